@@ -5,6 +5,12 @@
  * Raft asks during a turn, and needs an answer at once. The guard answers from the last *survey*, in which
  * the leader has collected every member's inventory, and starts the next one in the background. It keeps
  * nothing on disk, because a new leader makes its own survey before it removes anybody.
+ *
+ * A *watch* is the series of surveys for one membership in one term:
+ * 1. The first question starts it. The first survey begins `SETTLE_MS` later.
+ * 2. After each survey and a pause, the next question starts another.
+ * 3. A survey can allow a removal for `FRESH_MS`, and forbids it until the next one.
+ * 4. The watch ends `WATCH_MS` after the last question.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -70,6 +76,8 @@ type Verdict =
  */
 const SETTLE_MS = 1_000;
 const MIN_PAUSE_MS = 500;
+/** Well below the time without progress after which a command gives up. */
+const MAX_PAUSE_MS = 20_000;
 /** The pause after a survey, as a multiple of its duration. Listing a large folder keeps the disk busy. */
 const PAUSE_FACTOR = 4;
 /** How long a survey can allow a removal. */
@@ -107,9 +115,11 @@ export class RemovalGuard {
     const watch = this.#consider(members, id);
 
     while (this.#watch === watch && nowMs() - startMs < REQUEST_WAIT_MS) {
-      const { survey } = watch;
-      if (survey !== null && survey.startedAtMs >= startMs && this.#verdict(watch, id).kind !== 'unknown')
-        break;
+      // A refusal should have a current count. A permission must be used before it is stale.
+      const { kind } = this.#verdict(watch, id);
+      const isNew = (watch.survey?.startedAtMs ?? -Infinity) >= startMs;
+      if (kind === 'allowed' || (kind === 'files-missing' && isNew)) break;
+
       this.#surveyIfDue(watch);
       await sleep(POLL_MS, undefined, { ref: false });
     }
@@ -165,7 +175,8 @@ export class RemovalGuard {
     watch.nextAtMs = Infinity;
     void this.#survey(watch).then((survey) => {
       watch.survey = survey ?? watch.survey;
-      watch.nextAtMs = nowMs() + Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * (survey?.busyMs ?? 0));
+      const pauseMs = Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * (survey?.busyMs ?? 0));
+      watch.nextAtMs = nowMs() + Math.min(pauseMs, MAX_PAUSE_MS);
     });
   }
 
@@ -215,7 +226,14 @@ export class RemovalGuard {
 /** Decides on the removal of one member. Pure. */
 function judge(survey: Survey, members: readonly ClusterMember[], id: NodeId): Verdict {
   const voters = members.filter((it) => it.role === 'voter' && it.id !== id).map((it) => it.id);
-  const { files, missingBytes, lacking, unavailable } = assessRemoval(survey, voters);
+  const risk = assessRemoval(survey, voters);
+
+  // Removing a learner changes no majority, so it risks only the files that the learner has.
+  const isLearner = members.some((it) => it.id === id && it.role === 'learner');
+  const ownFiles = () => survey.files.filter((file) => survey.inventories.get(id)?.held.has(file.id));
+  const { files, missingBytes, lacking } = isLearner
+    ? assessRemoval({ ...survey, files: ownFiles() }, voters)
+    : risk;
 
   if (files > 0) {
     const causes = [...lacking].map(([node, count]) => lackText(survey, node, count));
@@ -224,7 +242,7 @@ function judge(survey: Survey, members: readonly ClusterMember[], id: NodeId): V
   }
 
   // A node that runs may well have the files that the others lack.
-  if (unavailable > 0 && survey.silent.length > 0)
+  if (risk.unavailable > 0 && survey.silent.length > 0)
     return unknown(
       id,
       `${survey.silent.join(', ')} did not list its files, and may have some that no other node has`,

@@ -8,12 +8,19 @@ import { mkdir, open, readFile, readdir, rename, rm, stat, statfs, type FileHand
 import { dirname, join } from 'node:path';
 import { createHash, randomBytes } from 'node:crypto';
 import { diskSpace } from '../disk/disk-space.ts';
+import { isNotFound } from '../disk/disk.ts';
 import { FileFolderError, rethrowAsFolderError, isFileId, readUpload, type Upload } from './upload.ts';
 import { SerialQueue } from './serial-queue.ts';
 
 /** Disk space reserved for the Raft log. Uploads are refused before the chat has to stop. */
 export const LOG_RESERVE_BYTES = 512 * 2 ** 20;
 const CHECK_SPACE_EVERY_BYTES = 16 * 2 ** 20;
+
+/**
+ * What a read does after an error such as EACCES or EIO. Most callers can treat the file as absent, and fetch
+ * it again. A caller that concludes that a file is lost must not.
+ */
+export type OnReadError = 'treat-as-absent' | 'throw';
 
 /** A complete file on this node's disk. */
 export interface HeldFile {
@@ -49,7 +56,7 @@ export class FileFolder {
   clean(): Promise<void> {
     return this.writeQueue
       .run(async () => {
-        const names = new Set(await this.#fileNames());
+        const names = new Set(await this.#fileNames('treat-as-absent'));
         for (const name of names) {
           const path = join(this.path, name);
           const isLeftover = name.endsWith(PART_SUFFIX) && !this.unfinished.has(path);
@@ -66,20 +73,21 @@ export class FileFolder {
    * Lists complete files. It calls `stat` for one at a time, because thousands of parallel calls would delay
    * the log's disk I/O.
    */
-  async list(): Promise<readonly HeldFile[]> {
+  async list(onError: OnReadError = 'treat-as-absent'): Promise<readonly HeldFile[]> {
     const files: HeldFile[] = [];
-    for (const name of await this.#fileNames()) {
-      const file = isFileId(name) ? await this.statFile(name) : null;
+    for (const name of await this.#fileNames(onError)) {
+      const file = isFileId(name) ? await this.statFile(name, onError) : null;
       if (file !== null) files.push(file);
     }
     return files;
   }
 
-  async statFile(id: string): Promise<HeldFile | null> {
+  async statFile(id: string, onError: OnReadError = 'treat-as-absent'): Promise<HeldFile | null> {
     try {
       const { size, mtimeMs } = await stat(this.pathOf(id));
       return { id, bytes: size, modifiedAtMs: mtimeMs };
-    } catch {
+    } catch (error) {
+      if (onError === 'throw' && !isNotFound(error)) throw error;
       return null;
     }
   }
@@ -159,10 +167,11 @@ export class FileFolder {
     }
   }
 
-  async #fileNames(): Promise<readonly string[]> {
+  async #fileNames(onError: OnReadError): Promise<readonly string[]> {
     try {
       return await readdir(this.path);
-    } catch {
+    } catch (error) {
+      if (onError === 'throw' && !isNotFound(error)) throw error;
       return [];
     }
   }

@@ -28,7 +28,7 @@ import {
   type MissingCounts,
   recentUntil,
 } from './file-keeper.ts';
-import type { HeldFile, IncomingFile } from './file-folder.ts';
+import type { HeldFile, IncomingFile, OnReadError } from './file-folder.ts';
 import { Scrubber } from './scrubber.ts';
 
 const TOO_MANY_UPLOADS = 'too many uploads are in progress: try again in a moment';
@@ -125,9 +125,17 @@ export class FileStore {
     return this.#keeper.countMissing(Date.now());
   }
 
-  /** Lists the folder now, and so notices files that were added or removed by hand. */
+  /** Lists the folder now, and so notices files that were added or removed by hand. Rejects if it cannot. */
   rescan(): Promise<readonly HeldFile[]> {
-    return this.#track(this.#rescanFolder());
+    return this.#track(this.#rescanFolder('throw'));
+  }
+
+  /** Whether the disk fails to tell if it has this file. */
+  isUnreadable(id: string): Promise<boolean> {
+    return this.#options.folder.statFile(id, 'throw').then(
+      () => false,
+      () => true,
+    );
   }
 
   /** Resolves when all writes have ended. Close the connections that transfer files first. */
@@ -405,8 +413,8 @@ export class FileStore {
   /** Removes the unsent uploads of deleted accounts, and counts the others against their present owners. */
   #reviewUploaders(): void {
     for (const account of this.#unsent.accounts) {
-      if (this.#uploaders.isDeleted(account)) this.#inBackground(this.#removeUnsent(account));
-      else this.#unsent.updateOwner(account);
+      if (!this.#uploaders.isDeleted(account)) this.#unsent.updateOwner(account);
+      else this.#inBackground(this.#removeUnsent(account));
     }
   }
 
@@ -415,15 +423,14 @@ export class FileStore {
    * account's messages too, so a file that none of them refers to will never be sent.
    */
   async #removeUnsent(account: number): Promise<void> {
-    const ids = this.#unsent.idsOf(account);
-    for (const id of ids) this.#unsent.forget(id);
-
-    for (const id of ids) {
+    for (const id of this.#unsent.takeUnreviewed(account)) {
       const upload = await this.#options.folder.readMetadata(id);
       if (this.#state === 'closed') return;
+
       // An import's uploads have no cluster time. It may still send them, in the name of any account.
-      if (upload?.clusterMs !== undefined && this.#findReferenced(id) === null)
-        this.#keeper.removeReferenced(id);
+      if (upload?.clusterMs === undefined || this.#findReferenced(id) !== null) continue;
+      this.#unsent.forget(id);
+      this.#keeper.removeReferenced(id);
     }
   }
 
@@ -465,11 +472,11 @@ export class FileStore {
   }
 
   /** Lists the folder, updates the record of held files, and repairs files of the wrong size. */
-  async #rescanFolder(): Promise<readonly HeldFile[]> {
+  async #rescanFolder(onError?: OnReadError): Promise<readonly HeldFile[]> {
     this.#listedAtMs = Date.now();
     const { folder } = this.#options;
     this.#folderIdentity = await folder.identity();
-    const files = await folder.list();
+    const files = await folder.list(onError);
     const listedIds = new Set(files.map(({ id }) => id));
     // A file that arrived during the listing is not in it, so each is checked again.
     for (const id of this.#keeper.held)

@@ -27,7 +27,9 @@ interface Uploader {
   /** The account that they count against. */
   owner: number;
   bytes: number;
-  readonly keys: Set<unknown>;
+  count: number;
+  /** The keys of those that `takeUnreviewed` has not returned. */
+  readonly unreviewed: Set<unknown>;
 }
 
 /**
@@ -57,9 +59,12 @@ export class UnsentUploads {
     return this.#uploaders.keys();
   }
 
-  /** The IDs of the account's finished uploads. */
-  idsOf(account: number): readonly string[] {
-    return [...(this.#uploaders.get(account)?.keys ?? [])].filter((key) => typeof key === 'string');
+  /** The IDs of the account's finished uploads that no earlier call has returned. They stay counted. */
+  takeUnreviewed(account: number): readonly string[] {
+    const unreviewed = this.#uploaders.get(account)?.unreviewed;
+    const ids = [...(unreviewed ?? [])].filter((key) => typeof key === 'string');
+    unreviewed?.clear();
+    return ids;
   }
 
   /**
@@ -130,11 +135,13 @@ export class UnsentUploads {
     const uploader = this.#uploaders.get(account) ?? {
       owner: this.#ownerOf(account),
       bytes: 0,
-      keys: new Set(),
+      count: 0,
+      unreviewed: new Set(),
     };
-    if (sign === 1) uploader.keys.add(key);
-    else uploader.keys.delete(key);
-    if (uploader.keys.size === 0) this.#uploaders.delete(account);
+    if (sign === 1) uploader.unreviewed.add(key);
+    else uploader.unreviewed.delete(key);
+    uploader.count += sign;
+    if (uploader.count === 0) this.#uploaders.delete(account);
     else this.#uploaders.set(account, uploader);
 
     uploader.bytes += sign * bytes;

@@ -13,9 +13,16 @@ const CHECKING = 'still checking';
  * A guard with a clock that the test advances. Each file is a letter, and has 10 bytes.
  * @param held the files of each voter, or null if it does not respond.
  */
-function guardOf(files: string, held: Record<string, string | null>) {
+function guardOf(
+  files: string,
+  held: Record<string, string | null>,
+  roleOfN1: 'voter' | 'learner' = 'voter',
+) {
   const world = { files, held, term: 1, isCurrent: true, silent: '', nowMs: 0 };
-  const members = Object.keys(held).map((id) => initialMember(addressesOf(nodeId(id)), id));
+  const members = Object.keys(held).map((id) => ({
+    ...initialMember(addressesOf(nodeId(id)), id),
+    ...(id === n1 && { role: roleOfN1 }),
+  }));
   const guard = new RemovalGuard({
     source: {
       referencedFiles: () => Array.from(world.files, (id) => ({ id, bytes: 10 })),
@@ -62,6 +69,12 @@ describe('RemovalGuard', () => {
   it('does not wait for a file that no reachable node has', async () => {
     expect(await guardOf('ab', { n1: 'a', n2: 'a' }).afterSurvey()).toBeNull();
     expect(await guardOf('ab', { n1: null, n2: 'a', n3: 'a' }).afterSurvey()).toBeNull();
+  });
+
+  it('keeps a learner only for the files that it has itself', async () => {
+    expect(await guardOf('ab', { n1: null, n2: 'ab', n3: '' }, 'learner').afterSurvey()).toBeNull();
+    expect(await guardOf('ab', { n1: 'a', n2: 'ab', n3: 'a' }, 'learner').afterSurvey()).toBeNull();
+    expect(await guardOf('ab', { n1: 'a', n2: 'ab', n3: '' }, 'learner').afterSurvey()).toContain('1 file');
   });
 
   it('does not count an unreachable voter as a copy', async () => {

@@ -69,7 +69,7 @@ it("a bot's uploads move to its creator once that is known", () => {
   unsent.updateOwner(101);
   expect(unsent.hasRoom(1)).toBe(false);
 
-  for (const id of unsent.idsOf(101)) unsent.forget(id);
+  for (const id of unsent.takeUnreviewed(101)) unsent.forget(id);
   expect([fill(unsent, 1), [...unsent.accounts]]).toEqual([250, [1]]);
 });
 
@@ -79,4 +79,11 @@ it.each([25, 5_000])('a hundred accounts with files of up to %i MB leave space f
     for (let bytes = maxMB * MEGABYTE, file = 0; bytes >= 1; bytes /= 2)
       while (unsent.accepts(account, bytes)) unsent.add(`${account} ${file++}`, account, bytes);
   expect([unsent.accepts(101, MEGABYTE / 4), unsent.accepts(101, 25 * MEGABYTE)]).toEqual([true, false]);
+});
+
+it('UnsentUploads returns each upload for review once, and keeps counting it', () => {
+  const unsent = new UnsentUploads();
+  unsent.add('a', 1, 2 ** 30);
+  expect([unsent.takeUnreviewed(1), unsent.takeUnreviewed(1)]).toEqual([['a'], []]);
+  expect(unsent.hasRoom(2)).toBe(false);
 });

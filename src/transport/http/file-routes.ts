@@ -150,7 +150,15 @@ export function addFileRoutes(app: FastifyInstance, source: FileRouteSource): vo
       request.raw.socket.setTimeout(IDLE_TIMEOUT_MS);
       // A backup asks each node in turn, and so need not wait for this one to fetch the file.
       const { wait } = request.query as Readonly<Record<string, unknown>>;
-      if ((await source.store.find(id, wait === '0' ? 0 : FETCH_TIMEOUT_MS)) === null)
+      const path = await source.store.find(id, wait === '0' ? 0 : FETCH_TIMEOUT_MS);
+      if (path === null && (await source.store.isUnreadable(id)))
+        return refuse(
+          reply,
+          503,
+          'unreadable',
+          'This node cannot read its copy of the file: try another node.',
+        );
+      if (path === null)
         return refuse(
           reply.header('retry-after', '5'),
           503,
