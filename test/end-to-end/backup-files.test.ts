@@ -172,6 +172,43 @@ it('a node of an earlier release is asked again if it sends a snapshot that was 
   }
 });
 
+describe('a node that has founded another cluster at the address of a member', () => {
+  let impostor: Command;
+
+  beforeAll(async () => {
+    const { peer, client, http } = cluster.node('n1');
+    const addresses = Object.entries({ peer, client, http }).map(([key, it]) => [key, formatAddress(it)]);
+    const config = JSON.parse(readFileSync(cluster.config.file, 'utf8'));
+    const nodes = [{ id: 'n1', ...Object.fromEntries(addresses) }];
+    writeFileSync(at('alone.json'), JSON.stringify({ ...config, dataDir: 'other', nodes }));
+
+    await cluster.kill('n1');
+    await cluster.leader();
+    impostor = new Command(['node', 'n1', '--config', at('alone.json')], cluster.folder);
+    await until('it leads its cluster', async () => (await cluster.status('n1'))?.role === 'leader');
+  });
+  afterAll(async () => {
+    impostor.kill();
+    await impostor.ended;
+    cluster.start('n1');
+    await cluster.untilNodeReady('n1');
+    ann = await cluster.connect('n1');
+    await until('ann is logged in', async () => /logged in/i.test(await ann.ask('0|ann123')));
+  });
+
+  it('fails the backup, and keeps the older one', async () => {
+    const before = readFileSync(at('mon'));
+    const saved = await conclave('backup', 'mon');
+    expect(saved).toMatchObject({ code: 2, stderr: expect.stringContaining('different clusters') });
+    expect(readFileSync(at('mon'))).toEqual(before);
+  });
+
+  it('does not prevent a backup of the cluster that --ask chooses', async () => {
+    expect(await conclave('backup', 'asked', '--ask', addressOf('n2'))).toMatchObject({ code: 0 });
+    expect((await verify('asked')).stdout).toContain('1 account');
+  });
+});
+
 describe('a file that nodes lack', () => {
   it('is taken from another node if the first has a damaged copy', async () => {
     await post('c.bin');
@@ -194,6 +231,17 @@ describe('a file that nodes lack', () => {
     expect(saved.stderr).toContain('no node sent the file d.bin, but n3 may have it');
     expect(readFileSync(at('mon'))).toEqual(before);
     expect(await verify('mon')).toMatchObject({ code: 0, stderr: '' });
+  });
+
+  it('fails the backup while a node cannot tell whether it has it', async () => {
+    // A link to itself makes every look-up fail, even for root.
+    rmSync(copyOn('n2', 'd.bin'), { force: true });
+    symlinkSync(ids['d.bin']!, copyOn('n2', 'd.bin'));
+    const saved = await conclave('backup', 'mon');
+    rmSync(copyOn('n2', 'd.bin'));
+
+    expect(saved.code).toBe(2);
+    expect(saved.stderr).toMatch(/n2 and n3 may have it.*cannot read/);
   });
 
   it('is noted beside the backup if no node has it, and only then passes --verify', async () => {

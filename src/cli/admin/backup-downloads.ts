@@ -12,6 +12,7 @@ import { decodeMembers } from '../../raft/driver/members-payload.ts';
 import type { Credentials } from '../../secrets/cluster-keys.ts';
 import type { NodeStatus } from '../../status/node-status.ts';
 import type { ReferencedFile } from '../../uploads/upload.ts';
+import { isForeign } from '../api/one-cluster.ts';
 import { RequestError, requestHttp, type HttpReply } from '../api/query-node.ts';
 import { CliError } from '../output.ts';
 
@@ -21,7 +22,7 @@ export interface BackupNodes {
   readonly sources: readonly string[];
   /** The addresses of all nodes, beginning with `sources`. */
   readonly all: readonly string[];
-  /** The status of each node that responded. */
+  /** The status of each node of this cluster that responded. */
   readonly statuses: readonly NodeStatus[];
   readonly credentials: readonly Credentials[];
 }
@@ -108,17 +109,20 @@ export class BackupDownloads {
       const verified = await verifyBackup(path);
       if (verified.kind === 'damaged') return `sent a damaged backup: ${verified.why}`;
 
-      // Whatever was acknowledged had been committed. Indexes of another cluster say nothing about this one.
       const chat = await readBackup(path);
       const { clusterId, members } = decodeMembers(chat.applier.lastApplied.members);
-      if (this.#nodes.statuses.some((node) => node.clusterId === clusterId && node.commitIndex > chat.index))
-        continue;
+      const { statuses } = this.#nodes;
+      if (statuses.some((node) => isForeign(node, clusterId))) return 'sent a backup of another cluster';
+
+      // Whatever was acknowledged before the command had been committed by then.
+      if (statuses.some(({ commitIndex }) => commitIndex > chat.index)) continue;
 
       return {
         bytes: verified.bytes,
         index: chat.index,
         clusterId,
-        members: members.map(({ id }) => id),
+        // A member without a folder ID has never connected, and so has no files.
+        members: members.filter(({ folderId }) => folderId !== '').map(({ id }) => id),
         files: filesOf(chat),
         needsConfirmation: headers['conclave-confirm'] === 'later',
       };
@@ -191,6 +195,7 @@ export class BackupDownloads {
     if (reply.status === 200) return { kind: 'lacking', node };
     const { code } = (reply.json() ?? {}) as { code?: unknown };
     if (code === 'unavailable') return { kind: 'lacking', node };
+    if (code === 'unreadable') return { kind: 'unknown', why: 'cannot read its copy' };
     if (code === 'not-found') return { kind: 'deleted' };
     return { kind: 'unknown', why: `answers with status ${reply.status}` };
   }

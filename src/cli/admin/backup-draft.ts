@@ -20,7 +20,7 @@ import {
   readLostFiles,
 } from '../../node/backups/backup-files.ts';
 import { linkOrCopy } from '../../node/backups/restore-files.ts';
-import type { ReferencedFile } from '../../uploads/upload.ts';
+import { isFileId, type ReferencedFile } from '../../uploads/upload.ts';
 
 /** Matches what a draft appends to a name. Releases before 0.7.1 appended only `.part`. */
 const DRAFT_SUFFIX = /^(\.[0-9a-f]{8})?\.part$/;
@@ -62,7 +62,7 @@ export class BackupDraft {
     for (const name of neighbors)
       if (name.startsWith(ownName) && DRAFT_SUFFIX.test(name.slice(ownName.length)))
         unlinkSync(join(parent, name));
-    this.#removeFiles((name) => name.endsWith('.part'));
+    this.#removeFiles((name) => isFileId(name.split('.', 1)[0]) && name.endsWith('.part'));
 
     this.#otherFolders = neighbors
       .filter((name) => name.endsWith('.files') && name !== basename(this.#folder))
@@ -130,7 +130,7 @@ export class BackupDraft {
   /** After `publish`, removes what only the older backup needed from the files and the note. */
   removeOlderFiles(): void {
     const savedIds = new Set(this.saved.map(({ id }) => id));
-    this.#removeFiles((name) => !savedIds.has(name));
+    this.#removeFiles((name) => isFileId(name) && !savedIds.has(name));
 
     const note = lostFilesNote(this.path);
     if (this.lost.length > 0) replaceFile(note, encodeLostFiles(this.lost));

@@ -6,6 +6,7 @@
 
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { parseAddress } from '../../config/address.ts';
 import { diskErrorCode, systemCode } from '../../disk/disk.ts';
 import { backupFilesFolder, checkBackupFiles, lostFilesNote } from '../../node/backups/backup-files.ts';
 import { readBackup, resemblesBackup } from '../../node/backups/saved-chat.ts';
@@ -13,6 +14,7 @@ import type { NodeStatus } from '../../status/node-status.ts';
 import { filesText } from '../../status/file-copies.ts';
 import { CliError, EXIT, printError, describeChat, printLines, shellPath, formatSize } from '../output.ts';
 import { queryCluster, type ClusterOptions } from '../api/query-cluster.ts';
+import { clusterIdOf, runningNodes, statusAt, withinCluster } from '../api/one-cluster.ts';
 import { operatorCredentials } from '../api/credentials.ts';
 import { BackupDownloads, type BackupNodes, type SavedSnapshot } from './backup-downloads.ts';
 import { BackupDraft } from './backup-draft.ts';
@@ -125,8 +127,13 @@ async function refuseToOverwrite(file: string): Promise<void> {
  */
 async function findNodes(options: ClusterOptions): Promise<BackupNodes> {
   const credentials = operatorCredentials(options);
-  const { answers, members } = await queryCluster(options, credentials);
-  const statuses = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
+  const found = await queryCluster(options, credentials);
+
+  // A member's address may lead to another cluster, whose chat must never replace a backup of this one.
+  const askedAddress = parseAddress(options.ask ?? '');
+  const asked = askedAddress === undefined ? null : await statusAt(askedAddress, credentials);
+  const { answers, members } = withinCluster(found, asked?.clusterId ?? clusterIdOf(found));
+  const statuses = runningNodes({ answers });
 
   const voters = statuses
     .filter(({ standing }) => standing === 'voting')

@@ -37,5 +37,12 @@ export function describeRestoredFiles(files: RestoredFiles): readonly string[] {
     ...nameFiles(`Files that could not be copied (${files.problem})`, files.notCopied),
   ];
   if (leftOut.length === 0) return included;
-  return [...included, ...leftOut, 'These files were left out. Their messages are intact.'];
+
+  const advice = "Correct that error, and copy them by hand into files/ in any node's data folder.";
+  return [
+    ...included,
+    ...leftOut,
+    ...(files.problem === null ? [] : [advice]),
+    'These files were left out. Their messages are intact.',
+  ];
 }

@@ -1,5 +1,5 @@
 /*
- * Keeps a command that changes the members within one cluster. Nodes with the right names and addresses may
+ * Keeps a backup or a change of members within one cluster. Nodes with the right names and addresses may
  * still belong to another one, such as a node that has founded its own. Only the cluster ID tells them apart.
  */
 

@@ -129,11 +129,18 @@ export async function createClusterFrom(
 ): Promise<void> {
   machine.expireClients();
   machine.skipMessageNumbers(maxMessagesSince(atMs, Date.now()));
+
+  const path = nodeDataDir(config, bootstrapNode);
   await bootstrapFromState(applier, {
-    path: nodeDataDir(config, bootstrapNode),
+    path,
     firstNode: bootstrapNode,
     nodes: config.nodes.map(memberAddresses),
     segmentBytes: config.storage.segmentBytes,
+  }).catch((error: Error) => {
+    // An error with a code explains itself. The others come from writing the snapshot or the log.
+    if ('code' in error) throw error;
+    const advice = 'Check the free space on its disk, and run the command again';
+    throw new BackupError(`${path} cannot be created (${error.message}). ${advice}.`, { cause: error });
   });
 }
 

@@ -17,19 +17,28 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
-/** Writes a draft. Each file has its ID as its content, and no node has those that begin with `lost`. */
+/** Files have short names here. On disk, each has that name in hexadecimal as its ID. */
+const idOf = (name: string): string => Buffer.from(name).toString('hex').padEnd(32, '0');
+const withNames = (text: string): string =>
+  text.replace(/[\da-f]{32}/, (id) => Buffer.from(id, 'hex').toString().replaceAll('\0', ''));
+const pathOf = (backup: string, name: string): string => join(folder, `${backup}.files`, idOf(name));
+
+/** Writes a draft. Each file has its name as its content, and no node has those that begin with `lost`. */
 async function writeDraft(name: string, snapshot: string, ids: readonly string[]): Promise<BackupDraft> {
   const draft = new BackupDraft(join(folder, name));
   draft.begin();
   writeFileSync(draft.snapshotPath, snapshot);
   for (const id of ids) {
     const checksum = createHash('sha256').update(id).digest('hex');
-    await draft.addFile({ id, name: id, type: 'text/plain', bytes: id.length, checksum }, async (path) => {
-      if (id.startsWith('lost')) return 'lost';
-      downloaded.push(id);
-      writeFileSync(path, id);
-      return 'saved';
-    });
+    await draft.addFile(
+      { id: idOf(id), name: id, type: 'text/plain', bytes: id.length, checksum },
+      async (path) => {
+        if (id.startsWith('lost')) return 'lost';
+        downloaded.push(id);
+        writeFileSync(path, id);
+        return 'saved';
+      },
+    );
   }
   return draft;
 }
@@ -44,10 +53,11 @@ async function backUp(name: string, snapshot: string, ids: readonly string[]): P
 function contents(): Record<string, string> {
   const paths = readdirSync(folder, { recursive: true, encoding: 'utf8' });
   const files = paths.filter((path) => statSync(join(folder, path)).isFile());
-  return Object.fromEntries(files.map((path) => [path, readFileSync(join(folder, path), 'utf8')]));
+  return Object.fromEntries(files.map((path) => [withNames(path), readFileSync(join(folder, path), 'utf8')]));
 }
 
-const lostIds = (name: string): readonly string[] => readLostFiles(join(folder, name)).map(({ id }) => id);
+const lostIds = (name: string): readonly string[] =>
+  readLostFiles(join(folder, name)).map(({ id }) => withNames(id));
 
 describe('BackupDraft', () => {
   it('leaves the older backup unchanged if it is discarded', async () => {
@@ -70,24 +80,31 @@ describe('BackupDraft', () => {
     expect(lostIds('mon')).toEqual(['lost1', 'lost2']);
 
     draft.removeOlderFiles();
-    expect(readdirSync(join(folder, 'mon.files'))).toEqual(['two']);
+    expect(readdirSync(join(folder, 'mon.files'))).toEqual([idOf('two')]);
     expect(lostIds('mon')).toEqual(['lost2']);
   });
 
   it('shares intact files with other backups, and downloads damaged ones again', async () => {
     await backUp('mon', 'old', ['one', 'two']);
-    writeFileSync(join(folder, 'mon.files/two'), 'twx');
+    writeFileSync(pathOf('mon', 'two'), 'twx');
     downloaded = [];
 
     await backUp('tue', 'new', ['one', 'two']);
     expect(downloaded).toEqual(['two']);
-    expect(statSync(join(folder, 'tue.files/one')).nlink).toBe(2);
+    expect(statSync(pathOf('tue', 'one')).nlink).toBe(2);
     expect(contents()).toMatchObject({ 'mon.files/two': 'twx', 'tue.files/two': 'two' });
+  });
+
+  it('removes no file that a backup did not write', async () => {
+    await backUp('mon', 'old', ['one']);
+    for (const name of ['notes.txt', 'notes.part']) writeFileSync(join(folder, 'mon.files', name), 'mine');
+    await backUp('mon', 'new', []);
+    expect(contents()).toEqual({ mon: 'new', 'mon.files/notes.txt': 'mine', 'mon.files/notes.part': 'mine' });
   });
 
   it('replaces a damaged file of the older backup', async () => {
     await backUp('mon', 'old', ['one']);
-    writeFileSync(join(folder, 'mon.files/one'), 'onx');
+    writeFileSync(pathOf('mon', 'one'), 'onx');
     await backUp('mon', 'new', ['one']);
     expect(contents()).toEqual({ mon: 'new', 'mon.files/one': 'one' });
   });
