@@ -25,6 +25,7 @@ import { requireRoomFor, requireSafeRemoval } from './membership-checks.ts';
 import {
   Progress,
   admissionSummary,
+  keepBothRunning,
   lastCopyLines,
   removalStage,
   untilAdmitted,
@@ -95,7 +96,12 @@ export async function replaceMember(old: string, id: string, options: NewNodeOpt
 
   // After an interruption, the same command follows the replacement that is under way.
   let message = `${id} is already replacing ${old}`;
-  if (!target.cluster.members.some((member) => member.id === id && member.replaces === old)) {
+  const isUnderWay = target.cluster.members.some((member) => member.id === id && member.replaces === old);
+  if (isUnderWay && findLeader(runningNodes(target.cluster)) === null) {
+    printError(`conclave: ${message}, but the cluster has no leader. Start both, and run the command again.`);
+    return EXIT.failed;
+  }
+  if (!isUnderWay) {
     requireSafeRemoval(target.cluster, old, 'replace');
     const reply = await target.send({ method: 'POST', path, body });
     if (reply.code !== 'done') return printReply(reply);
@@ -115,7 +121,7 @@ export async function replaceMember(old: string, id: string, options: NewNodeOpt
   const outcome = await untilAdmitted(admission, () => target.query());
   if (outcome.kind === 'stuck') {
     printError(
-      `conclave: ${outcome.why}. Keep ${old} running. The replacement continues once that is corrected.`,
+      `conclave: ${outcome.why}. ${keepBothRunning(old, id)} The replacement continues once that is corrected.`,
     );
     return EXIT.failed;
   }

@@ -36,12 +36,14 @@ export function requireSafeRemoval(cluster: ClusterAnswers, old: string, change:
   const hasFiles = running.some(
     ({ node, files }) => node === old && (files?.count ?? 0) > (files?.missing ?? 0),
   );
-  const remaining = voters.length - (change === 'remove' ? 1 : 0);
+  // After a replacement, the new voter keeps the number the same.
+  const remaining = change === 'remove' ? voters.length - 1 : voters.length;
   if (older.length === 0 || !hasFiles || remaining === 0) return;
 
   const { lacking } = judgeCluster(cluster.answers).copies;
   const complete = running.filter(({ node }) => node !== old && !lacking.some((it) => it.node === node));
-  if (2 * complete.length > remaining) return;
+  const majorityHasFiles = 2 * complete.length > remaining;
+  if (majorityHasFiles) return;
 
   const firstStep = change === 'replace' ? 'add the new node without replacing one, ' : '';
   throw new CliError(

@@ -42,24 +42,34 @@ export class Progress {
 
   /** @returns why the change is stuck; null if it is not. */
   report(stage: Stage, nowMs: number = performance.now()): string | null {
-    const { kind, text, cause = text, left = 0 } = stage;
+    this.#print(stage, nowMs);
+
+    const { kind, text, cause = text } = stage;
+    const limitMs = kind === 'chat' ? CHAT_STALL_MS : STALL_MS;
+    return this.#countStall(stage, nowMs) > limitMs ? `no progress for ${limitMs / 1_000} s: ${cause}` : null;
+  }
+
+  #print(stage: Stage, nowMs: number): void {
+    const { kind, text } = stage;
     const last = this.#printed;
     if (last?.stage.kind !== kind || (last.stage.text !== text && nowMs - last.atMs >= PRINT_EVERY_MS)) {
       printLines(`${text}…`);
       this.#printed = { stage, atMs: nowMs };
     }
+  }
 
+  /** Returns the time spent in this stage since the last progress. */
+  #countStall({ kind, left = 0 }: Stage, nowMs: number): number {
     if (left < (this.#least.get(kind) ?? Infinity)) {
       this.#least.set(kind, left);
       this.#stalledMs.clear();
       this.#reportedAtMs = nowMs;
     }
+
     const stalledMs = (this.#stalledMs.get(kind) ?? 0) + nowMs - this.#reportedAtMs;
     this.#stalledMs.set(kind, stalledMs);
     this.#reportedAtMs = nowMs;
-
-    const limitMs = kind === 'chat' ? CHAT_STALL_MS : STALL_MS;
-    return stalledMs > limitMs ? `no progress for ${limitMs / 1_000} s: ${cause}` : null;
+    return stalledMs;
   }
 }
 
@@ -147,6 +157,10 @@ const waitingForLeader = ({ answers }: ClusterAnswers): Stage => ({
   text: 'Waiting for a leader',
   cause: judgeCluster(answers).line,
 });
+
+/** The advice for a stuck replacement. The successor may already vote, so a majority may need both nodes. */
+export const keepBothRunning = (old: string, id: string): string =>
+  `Keep ${old} and ${id} running. To give up, run "npx --no conclave members remove ${id}" before you stop ${id}.`;
 
 /** Returns a warning about the last copy of a file, unless the leader's reply has given one already. */
 export function lastCopyLines(cluster: ClusterAnswers, old: string, reply: string): readonly string[] {

@@ -16,7 +16,12 @@ import { ConfigError, readText } from '../../config/config-error.ts';
 import { configFilePath, loadConfig, resolveConfig } from '../../config/load-config.ts';
 import { adoptPath, makeFolder, replaceFile } from '../../disk/durable-files.ts';
 import { requireRoomFor, requireSafeRemoval } from '../admin/membership-checks.ts';
-import { admissionSummary, untilAdmitted, type Admission } from '../admin/membership-progress.ts';
+import {
+  admissionSummary,
+  keepBothRunning,
+  untilAdmitted,
+  type Admission,
+} from '../admin/membership-progress.ts';
 import { sendAdminRequest, pickNodeAddress } from '../api/admin-request.ts';
 import { clusterIdOf, foreignNodeError, isForeign, runningNodes, withinCluster } from '../api/one-cluster.ts';
 import { queryCluster, type ClusterAnswers } from '../api/query-cluster.ts';
@@ -78,7 +83,7 @@ export async function joinCommand(hostArgument: string, options: JoinOptions): P
   const credentials = operatorCredentials(options);
   const outcome = await untilAdmitted(admission, () => queryCluster(options, credentials));
   if (outcome.kind === 'stuck') {
-    const keep = replacedId === undefined ? '' : ` Keep ${replacedId} and its data.`;
+    const keep = replacedId === undefined ? '' : ` ${keepBothRunning(replacedId, node.id)}`;
     printError(`conclave: ${outcome.why}.${keep} ${node.id} keeps trying. ${RESUME_ADVICE}`);
     return EXIT.failed;
   }
