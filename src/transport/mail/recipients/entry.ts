@@ -28,7 +28,9 @@ export function readEntry(text: string): Entry {
   if (invalid !== undefined) return { kind: 'none', text: invalid };
   if (candidates.length > 1) return { kind: 'several', text };
 
-  return isBrokenUp(text) ? { kind: 'none', text } : { kind: 'address', address };
+  // In `Ann <ann@example.com> Ben <ben.example.com>`, the second person would be left out.
+  const hasMistypedAddress = (text.match(/<[^<>@]{1,254}>/g) ?? []).some(resemblesAddress);
+  return hasMistypedAddress || isBrokenUp(text) ? { kind: 'none', text } : { kind: 'address', address };
 }
 
 /** Reads a cell of the email column. Names are rare there, so a word before the address is more suspect. */

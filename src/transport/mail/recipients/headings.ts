@@ -28,7 +28,7 @@ const NAME = anyOf(
 );
 /** Words that change nothing about a heading. */
 const FILLER = anyOf(
-  String.raw`\d+ e id value primary main first last full display de del di .lectronique electr.nico elettronica`,
+  String.raw`\d+ e id value primary main first last full display required optional de del di .lectronique electr.nico elettronica`,
 );
 
 const MAX_HEADING_LENGTH = 60;
@@ -46,6 +46,9 @@ export function headingOf(cell: string): Heading {
   // Microsoft 365 lists people by their "user principal name". Outlook's "E-mail Display Name" is a name.
   if (has(/^(?:upn|principal)$/) && !has(EMAIL)) return 'work-email';
   if (has(NAME)) return 'name';
+
+  // A "contact email" may be a relative's, so any other email column comes first.
+  if (has(/^(?:contacts?|kontakt)$/)) return 'address';
   if (has(EMAIL)) return has(WORK) ? 'work-email' : 'email';
   return has(ADDRESS) ? 'address' : 'unknown';
 }

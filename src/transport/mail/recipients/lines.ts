@@ -18,7 +18,6 @@ export function readLines(text: string, delimiters: readonly string[]): readonly
   const rows = rowsOf(text, delimiters);
 
   // Alone, `ann@example.com;Sales` may be two recipients. Lines with equally many cells are a table.
-  const canBeRow = ({ text }: Row): boolean => candidatesIn(text).length <= 1 && !/> ?; /.test(text);
   const rowsByWidth = new Map<number, number>();
   for (const { cells } of rows.filter(canBeRow))
     rowsByWidth.set(cells.length, (rowsByWidth.get(cells.length) ?? 0) + 1);
@@ -28,6 +27,20 @@ export function readLines(text: string, delimiters: readonly string[]): readonly
     const entries = isInTable || isAboutOnePerson(row) ? [readEntry(row.text)] : readLine(row.text);
     return entries.map((entry) => ({ ...entry, line: row.line }));
   });
+}
+
+/** Whether nothing suggests that the line names a second recipient. */
+function canBeRow({ text, cells }: Row): boolean {
+  const [address = '', ...others] = candidatesIn(text);
+
+  // Outlook puts `; ` after each recipient.
+  if (others.length > 0 || /(?:>|@[\w.-]{1,254}) ?; /.test(text)) return false;
+
+  // A row may have a website or a user name such as `ann.lee`, but `ben.example.com` has lost its `@`.
+  const [, domain = ''] = address.toLowerCase().split('@');
+  const hasLostItsAt = (cell: string): boolean =>
+    !/@|^www\.|^https?:/.test(cell) && cell !== domain && cell.endsWith(domain);
+  return domain === '' || !cells.some((cell) => hasLostItsAt(cell.toLowerCase()));
 }
 
 /** Whether a line that is not part of a table is a row all the same. */
@@ -40,8 +53,10 @@ function isAboutOnePerson({ text, cells }: Row): boolean {
   if (details.some(resemblesAddress)) return false;
   if (text.includes('\t') || namesOwnerOf(address, details.join(' '))) return true;
 
-  // A name usually comes before its address. Semicolons usually separate recipients.
-  return !text.includes(';') && cells[0]?.includes('@') === false;
+  // A name usually comes before its address, and has a capital, unlike the start of `ann,lee@example.com`.
+  // Semicolons usually separate recipients.
+  const [first = ''] = cells;
+  return !text.includes(';') && !first.includes('@') && !/^\p{Ll}+$/u.test(first);
 }
 
 /** Reads a series of entries. */
@@ -80,10 +95,11 @@ function splitAtCommas(text: string, isBetweenSemicolons: boolean): readonly str
     // The fields since the last address are either the start of this name, or entries without an address.
     const [address = ''] = candidatesIn(field);
     const hasName = /^[^<@]*\p{L}[^<@]*</u.test(field.slice(0, MAX_NAME_LENGTH));
+    const hasFullName = /^\s*\p{L}{2,}\s+\p{L}{2,}/u.test(field.slice(0, MAX_NAME_LENGTH));
     const isStartOfName = (other: string): boolean => {
       if (resemblesAddress(other)) return false;
       if (addressCount === 1 && (hasName || isBetweenSemicolons)) return true;
-      return namesOwnerOf(address, other) || (hasName && !/\S\s+\S/.test(other));
+      return namesOwnerOf(address, other) || (hasName && !hasFullName && !/\S\s+\S/.test(other));
     };
     for (const other of waiting) if (!isStartOfName(other)) entries.push(other);
     entries.push(field);

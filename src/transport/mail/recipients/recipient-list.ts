@@ -68,6 +68,6 @@ function describeFaults(faults: readonly Exclude<NumberedEntry, { kind: 'address
     'must have exactly one email address for each person:',
     ...named,
     ...more,
-    'Nothing was sent. Correct or remove these entries. In a table, give the right column the heading "Email"',
+    'Nothing was sent. Correct or remove these entries. Write a name as in Ann <ann@example.com>. In a table, give the right column the heading "Email"',
   ].join('\n');
 }

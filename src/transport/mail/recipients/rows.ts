@@ -10,7 +10,10 @@ export interface Row {
   readonly cells: readonly string[];
 }
 
-/** Returns the rows that are not empty. The text's lines must end in `\n`. */
+/** An empty cell, or the rule that PowerShell prints below a header. */
+const BLANK = /^[\s-]*$/;
+
+/** Returns the rows that are not blank. The text's lines must end in `\n`. */
 export function rowsOf(text: string, delimiters: readonly string[]): readonly Row[] {
   const lines = text.split('\n');
   const options = { delimiter: [...delimiters], record_delimiter: '\n', relax_column_count: true };
@@ -33,7 +36,7 @@ export function rowsOf(text: string, delimiters: readonly string[]): readonly Ro
     const cells = record.map((cell) => cell.trim());
     return { line: first + 1, text: lines.slice(first, start).join(' '), cells };
   });
-  return rows.filter(({ cells }) => cells.some((cell) => cell !== ''));
+  return rows.filter(({ cells }) => cells.some((cell) => !BLANK.test(cell)));
 }
 
 function parseOrNull(text: string, options: Options): readonly (readonly string[])[] | null {

@@ -14,6 +14,15 @@ interface Header {
   readonly known: number;
 }
 
+interface Table {
+  readonly header: Row;
+  /** The indexes of the columns with people's own addresses. */
+  readonly columns: readonly number[];
+  /** Whether the first column has something other than addresses. */
+  readonly startsWithText: boolean;
+  readonly hasSecondPerson: boolean;
+}
+
 /**
  * Returns the entries, or null if the text has no header.
  * @param delimiters those that may separate the cells.
@@ -33,8 +42,26 @@ export function readTable(text: string, delimiters: readonly string[]): readonly
   // Files that were joined repeat the header.
   const body = rows.filter(({ line, text }) => line > header.line && text !== header.text);
   const columns = emailColumns(header, body);
-  return body.flatMap((row) => readRow(row, header, columns).map((entry) => ({ ...entry, line: row.line })));
+  if (isPerson(header, columns)) return null;
+
+  const table = {
+    header,
+    columns,
+    startsWithText: body.some(({ cells: [first = ''] }) => first !== '' && !first.includes('@')),
+    hasSecondPerson: header.cells.some(isSecondName),
+  };
+  return body.flatMap((row) => readRow(row, table).map((entry) => ({ ...entry, line: row.line })));
 }
+
+/** Whether a row such as `Ben,,Business Contacts` only happens to have a word that headings have too. */
+function isPerson({ cells }: Row, columns: readonly number[]): boolean {
+  const headings = cells.map(headingOf);
+  const isVague = headings.every((heading) => heading === 'address' || heading === 'unknown');
+  return isVague && !columns.some((column) => headings[column] === 'address');
+}
+
+/** Matches "Name 2", but not Outlook's "E-mail 2 Display Name". */
+const isSecondName = (heading: string): boolean => heading.endsWith('2') && headingOf(heading) === 'name';
 
 /** Finds the row with the most known headings above the first address. A title may have one too. */
 function findHeader(rows: readonly Row[]): Header | null {
@@ -74,7 +101,7 @@ function emailColumns(header: Row, body: readonly Row[]): readonly number[] {
 /** Whether a row reaches beyond the header, as when `Lee, Ann` lacks its quotes. */
 const isShifted = (row: Row, header: Row): boolean => row.cells.length > header.cells.length;
 
-function readRow(row: Row, header: Row, columns: readonly number[]): readonly Entry[] {
+function readRow(row: Row, { header, columns, startsWithText, hasSecondPerson }: Table): readonly Entry[] {
   const { cells, text } = row;
   const withoutAddress: Entry = { kind: 'none', text: cells.filter((cell) => cell !== '').join(', ') };
 
@@ -82,6 +109,15 @@ function readRow(row: Row, header: Row, columns: readonly number[]): readonly En
   const isOneColumn = header.cells.length === 1;
   if (cells.length === 1 && !isOneColumn) return readLine(text);
   if (isOneColumn && candidatesIn(text).length > 1) return readLine(text);
+
+  // Such a line can have commas too. It then has an address where other rows have a name or other text.
+  const filledCount = cells.filter((cell) => cell !== '').length;
+  const hasOnlyAddresses = cells.every((cell) => cell === '' || cell.includes('@'));
+  if (hasOnlyAddresses && filledCount > 1 && candidatesIn(text).length === filledCount) {
+    const others = [...cells.keys()].filter((column) => cells[column] !== '' && !columns.includes(column));
+    if (others.some((column) => headingOf(header.cells[column] ?? '') === 'name')) return readLine(text);
+    if (others.includes(0) && startsWithText) return [{ kind: 'several', text }];
+  }
 
   // The header does not apply to a shifted row, which must therefore have only one address. If its own cell
   // may be an empty one, that address may be another person's.
@@ -96,9 +132,12 @@ function readRow(row: Row, header: Row, columns: readonly number[]): readonly En
   // Several columns hold addresses, and any of them could be a manager's.
   if (columns.length === 0) return [text.includes('@') ? { kind: 'several', text } : withoutAddress];
 
-  // Outlook's "E-mail 2 Address" is the same person's, and counts only if the first one is empty.
+  // Outlook's "E-mail 2 Address" is the same person's, and counts only if the first one is empty. Beside
+  // "Name 2", it is another person's.
   const filled = columns.filter((column) => (cells[column] ?? '') !== '');
-  const chosen = filled.filter((column, i) => i === 0 || !/\d/.test(header.cells[column] ?? ''));
+  const chosen = filled.filter(
+    (column, i) => i === 0 || hasSecondPerson || !/\d/.test(header.cells[column] ?? ''),
+  );
   const cell = chosen.map((column) => cells[column]).join(', ');
   return [cell.includes('@') ? readCell(cell) : withoutAddress];
 }

@@ -105,6 +105,12 @@ describe('a list with a header', () => {
     '\ufffd\ufffdEmail\tManager\nann@\tboss@\nbob@\tboss@',
     'Name,Email\nAnn,ann@\n\ufeffName,Email\nBob,Bob Ray <bob@>',
     'Name,Email\nLee, Ann,ann@\nbob@',
+    'Name,Email\nann@,bob@',
+    'Email,Manager\nann@,none\nbob@,boss@',
+    'Name,Email,Manager\nann@,ann@,boss@\nBob,bob@,',
+    'Name,Contact Email,Employee Email\nAnn,mum@home.example,ann@\nBob,,bob@',
+    'Email Address [Required],Recovery Email\nann@,a@home.example\nbob@,',
+    'Name  Email\n----  -----\nAnn   ann@\nBob   bob@',
     'Name,Email\nAnn,ann@,\nBob,Bob Ray bob@',
     'Name, Email\n"Ann, ann@\nBob "B" Ray, "bob@"',
     '"First Name","Notes","E-mail Address","E-mail Type","E-mail Display Name","E-mail 2 Address"\r\n' +
@@ -153,6 +159,15 @@ describe('an entry without exactly one address', () => {
     ['Name,Email\nAnn,"ann@; lee@"', 'has several'],
     ['Name,Email,Notes\nAnn,ann@,"two\nlines"\nBen,,', 'line 4: "Ben" is not one'],
     ['Name,Home,Boss\nAnn,ann@,\nBen,,boss@', 'the heading "Email"'],
+    ['Dept,Email\nSales,ann@\nbob@,cy@', 'line 3: "bob@example.com,cy@example.com" has several'],
+    ['Name 1,Email 1,Name 2,Email 2\nAnn,ann@,Bob,bob@', 'has several'],
+    ['ann@, ben.example.com\ncy@, dora.example.com', 'line 2: "dora.example.com" is not one'],
+    ['ann@; Sales Team\ncy@; Marketing', 'line 2: "Marketing" is not one'],
+    ['Ann Lee <ann@>, Sales, Bob Ray <bob@>', '"Sales" is not one'],
+    ['Ann Lee <ann@> Ben Okafor <ben.example.com>', 'is not one'],
+    ['Ben,,Business Contacts\nAnn,ann@,Sales', 'line 1'],
+    ['ann@\nann,lee@', 'line 2'],
+    ['Name,Email (required),Manager\nAnn,,boss@', 'line 2'],
     ['Name,Email', 'at least one email address'],
   ])('in %j is named, and nothing is sent', async (list, named) => {
     const message = expect.stringContaining(named);
