@@ -346,7 +346,7 @@ function boundConnections(server: Server, maxConnections: number): void {
 
   // An address's webhooks count apart from its other connections, so that a flood of those spares them.
   server.on(CODE_ACCEPTED, (socket: Socket) => {
-    if (owners.has(socket)) takeSlot(socket, `webhooks of ${addressOf(socket)}`);
+    if (owners.has(socket)) takeSlot(socket, `${addressOf(socket)} with a code`);
   });
 
   // A connection gives up its slot during an upload, because uploads have their own limit. The file store no

@@ -5,7 +5,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import { FILE_ID } from '../../chat/commands/file.ts';
 import { MAX_FILES } from '../../chat/commands/files.ts';
-import { isObject } from '../../chat/text/webhook-fields.ts';
+import { isObject, type Fields } from '../../chat/text/webhook-fields.ts';
 import { admits } from './admin/admin-guard.ts';
 import { isForm } from './file-routes.ts';
 import { chunksOf, readText, readWithFiles, validated } from './webhook-bodies.ts';
@@ -59,7 +59,7 @@ const POST = z.object(
     channel_id: TEXT,
     message: TEXT,
     root_id: TEXT,
-    props: z.object({ attachments: z.unknown().optional() }).nullish(),
+    props: z.custom<Fields>(isObject, 'must be an object').nullish(),
     // The length is checked first, so that a long list is not validated.
     file_ids: z
       .custom(
@@ -92,8 +92,8 @@ async function createPost(poster: HookPoster, sender: Sender): Promise<object> {
   const args = isObject(parsed) ? withApiKeys(parsed) : null;
   const body = validated(POST, args);
 
-  const props = withApiKeys({ attachments: body.props?.attachments });
-  const message = messageText(body.message, props, poster.isAccount);
+  const { attachments } = withApiKeys(body.props ?? {});
+  const message = messageText(body.message, { attachments }, poster.isAccount);
   const fileIds = body.file_ids ?? [];
   const rootId = Number(/^p(\d{25})$/.exec(body.root_id)?.[1] ?? 0);
   const posted = await poster.post(sender, {

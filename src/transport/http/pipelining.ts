@@ -18,7 +18,8 @@ const isWaiting = (response: ServerResponse): boolean => response.socket === nul
 
 /**
  * Lets the waiting requests of a closed connection be collected. The route of its current request may still
- * run, and Node's listeners on the socket and on that response refer to all of them.
+ * run, and Node's listeners on the socket and on that response refer to all of them. So does the response's
+ * `_onPendingData`, which is private to Node. A test fails if they are no longer collected.
  */
 function dropBacklog(socket: Socket, current: ServerResponse | undefined): void {
   for (const event of ['data', 'end', 'drain', 'close']) socket.removeAllListeners(event);

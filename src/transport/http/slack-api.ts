@@ -51,9 +51,9 @@ export function addSlackRoute(routes: FastifyInstance, poster: HookPoster): void
         );
       const token = tokenInHead(request);
       const bearer = token === '' ? null : await poster.authorize(request, token);
-      const args = { ...Object(request.query), ...(await argumentsIn(request)) } as Fields;
+      const args = withApiKeys({ ...Object(request.query), ...(await argumentsIn(request)) });
       const sender = bearer ?? (await poster.authorize(request, validated(TOKEN, args).token));
-      return { ok: true, ...(await method(poster, sender, withApiKeys(args))) };
+      return { ok: true, ...(await method(poster, sender, args)) };
     },
   });
 }

@@ -1,8 +1,8 @@
 /*
  * Bounds the memory and the time that requests to the webhooks' routes take. A request with a known code in
- * its URL or header counts against its webhook. One with an unknown code waits for the node to catch up, and
- * one with none must be parsed to find its token. Those count against their address. Each of the three kinds
- * has its own lane, so a flood of one kind cannot displace the others.
+ * its URL or header counts against its webhook, or the user who created that. One with an unknown code
+ * waits for the node to catch up, and one with none must be parsed to find its token. Those count against
+ * their address. Each of the three kinds has its own lane, so a flood of one kind cannot displace the others.
  */
 
 import { setImmediate } from 'node:timers/promises';
@@ -126,8 +126,11 @@ export class WaitingBody {
   #queued: Queued | null = null;
   #isEvicted = false;
 
-  /** @throws {HookError} if there is no room. */
-  constructor(lane: Lane, owner: string, { raw }: FastifyRequest) {
+  /**
+   * @param unread what Node may buffer of the body. It counts until `read` counts the real bytes instead.
+   * @throws {HookError} if there is no room.
+   */
+  constructor(lane: Lane, owner: string, { raw }: FastifyRequest, unread: number) {
     let reject: (error: HookError) => void;
     this.evicted = new Promise((_, rejectEvicted) => (reject = rejectEvicted));
     this.evicted.catch(() => undefined);
@@ -141,7 +144,7 @@ export class WaitingBody {
 
     this.#bytes = headBytes(raw);
     this.#claim.isPinned = true;
-    this.#claim.resize(this.#bytes + unreadBytes(raw));
+    this.#claim.resize(this.#bytes + unread);
     if (this.#isEvicted) throw tooManyWaiting();
   }
 
@@ -213,7 +216,8 @@ export function waitingBodyOf(request: FastifyRequest): WaitingBody {
 export interface BodyOwners {
   /** The code in the URL or a header. Empty if there is none. */
   codeOf(request: FastifyRequest): string;
-  isKnown(code: string): boolean;
+  /** Whose share a code uses; null if it is unknown. All webhooks of one user have the same. */
+  ownerOf(code: string): string | null;
   addressOf(request: FastifyRequest): string;
 }
 
@@ -225,14 +229,16 @@ export function boundWaitingBodies(routes: FastifyInstance, owners: BodyOwners):
 
   routes.addHook('onRequest', async (request) => {
     const code = owners.codeOf(request);
-    if (code !== '' && owners.isKnown(code)) {
-      waitingBodies.set(request, new WaitingBody(withCode, code, request));
+    const owner = code === '' ? null : owners.ownerOf(code);
+    if (owner !== null) {
+      waitingBodies.set(request, new WaitingBody(withCode, owner, request, unreadBytes(request.raw)));
       routes.server.emit(CODE_ACCEPTED, request.socket);
       return;
     }
 
-    const lane = code === '' ? withoutCode : withUnknownCode;
-    waitingBodies.set(request, new WaitingBody(lane, owners.addressOf(request), request));
+    // Without a code, the route reads the body or refuses at once, so none of it waits unread.
+    const [lane, unread] = code === '' ? [withoutCode, 0] : [withUnknownCode, unreadBytes(request.raw)];
+    waitingBodies.set(request, new WaitingBody(lane, owners.addressOf(request), request, unread));
   });
   // This runs even if the client has gone, and only then has the route let go of the body.
   routes.addHook('onSend', (request, _reply, payload, done) => {

@@ -10,10 +10,12 @@ export const isChannelField = (name: string): boolean => /^channel(?:s|_id)?$/i.
 
 /** Slack's ID of a user (`U`, `W`) or of a direct message (`D`). Older IDs may have no digit. */
 const SLACK_ID = /^[UWD][\dA-Z]{8,11}$/;
+/** Some scripts put `#` before any channel. Without a digit, that is far more likely to be a room. */
+const PREFIXED_SLACK_ID = /^#[UWD](?=[A-Z]{0,10}\d)[\dA-Z]{8,11}$/;
 /** Mattermost's name of a direct channel, which joins the IDs of its two users. */
 const MATTERMOST_NAME = /^[\da-z]{26}__[\da-z]{26}$/;
 /** `@ann`, or Slack's `<@U…>`. */
-const MENTION = /^<?@/;
+const MENTION = /^[#<]?@/;
 
 /** Every channel that a JSON object names, whether or not it chooses the room. */
 export const channelsIn = (fields: Fields): readonly string[] =>
@@ -36,5 +38,5 @@ export const isMention = (channel: string): boolean => MENTION.test(channel);
  */
 export function looksLikePerson(channel: string): boolean {
   const [first = ''] = channel.split(/[,;]/, 1);
-  return [SLACK_ID, MATTERMOST_NAME].some((form) => form.test(first.trimEnd()));
+  return [SLACK_ID, PREFIXED_SLACK_ID, MATTERMOST_NAME].some((form) => form.test(first.trimEnd()));
 }

@@ -377,7 +377,11 @@ export class HookPoster {
       return await read({
         maxBytes,
         store: async (file) => {
+          const isFirst = !hasFiles;
           hasFiles = true;
+
+          // A file that could not be posted would stay as an unsent upload, once for each retry.
+          if (isFirst) this.#creators.checkUpload(sender, Number(request.headers['content-length']) || 0);
           const ticket = await this.uploadTicket(sender, 0);
           return storeUpload(request, await this.#filesOf(sender), {
             ticket,

@@ -29,6 +29,8 @@ const ESCAPES = new Set(Buffer.from('"\\/bfnrt'));
 const HEX = '0123456789abcdef';
 
 const LOOKS_LIKE_JSON = /^\s*(?:\{|\[\s*\{)/;
+/** A message that is still in the quotes of a shell, or was encoded twice. It is posted as plain text. */
+const QUOTED_JSON = /^\s{0,9}['"](?:payload=)?\[?\{/;
 /** A field with a string value in malformed JSON. */
 const JSON_FIELD = /["']([\w-]{1,64})["'] {0,9}: {0,9}["']([^"']*)["'],?/g;
 /** A field whose quotes a shell has removed or escaped, as in `{channel:@ann}`. */
@@ -80,7 +82,12 @@ function cleaned(text: string, isAccount: (name: string) => boolean): string {
  */
 function textInForm(form: Form): TextBody {
   const payload = form.find(([name]) => name === 'payload');
-  if (payload !== undefined) return textIn(payload[1]);
+  if (payload !== undefined) {
+    // An `&` that the sender did not encode, as in a URL, cuts the payload. Its end is in the other fields.
+    const found = textIn(payload[1]);
+    const cutOff = form.filter((field) => field !== payload).flatMap(([, value]) => mangledChannelsIn(value));
+    return { ...found, channels: [...(found.channels ?? []), ...cutOff] };
+  }
 
   const text = form.flatMap(([name, value]) => (mayPost(name) ? value : [])).join('\n');
   const isSlack = form.some(([name]) => name === 'text') && !LOOKS_LIKE_JSON.test(text);
@@ -90,11 +97,12 @@ function textInForm(form: Form): TextBody {
 /** Extracts the text from a body that is JSON or plain text. */
 function textIn(text: string, type = ''): TextBody {
   const isJson = /^application\/(?:[\w.-]+\+)?json/i.test(type);
-  if (!isJson && !LOOKS_LIKE_JSON.test(text)) return { kind: 'text', text };
+  const channels = QUOTED_JSON.test(text) ? mangledChannelsIn(text) : [];
+  if (!isJson && !LOOKS_LIKE_JSON.test(text)) return { kind: 'text', text, channels };
 
   const message = parseLenientJson(text);
   if (message === undefined) return textInMalformedJson(text);
-  if (!isObject(message)) return { kind: 'text', text: asText(message) };
+  if (!isObject(message)) return { kind: 'text', text: asText(message), channels };
   return textInMessages(Array.isArray(message) ? message : [message]);
 }
 
@@ -126,17 +134,13 @@ function textInMalformedJson(json: string): TextBody {
     return isCredential(name) ? '' : field;
   });
 
-  const mangled = Array.from(
-    json.matchAll(MANGLED_FIELD),
-    ([, name = '', value = '']) => [name, value] as const,
-  );
-  return {
-    kind: 'text',
-    text,
-    settings: Object.fromEntries(fields),
-    channels: channelsInForm([...fields, ...mangled]),
-  };
+  const channels = [...channelsInForm(fields), ...mangledChannelsIn(json)];
+  return { kind: 'text', text, settings: Object.fromEntries(fields), channels };
 }
+
+/** The channels in a text that was meant to be JSON. */
+const mangledChannelsIn = (json: string): readonly string[] =>
+  channelsInForm(Array.from(json.matchAll(MANGLED_FIELD), ([, name = '', value = '']) => [name, value]));
 
 /**
  * Parses JSON, or returns undefined. It tolerates raw line breaks and Windows paths in strings, which scripts

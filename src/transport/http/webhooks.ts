@@ -12,6 +12,7 @@ import { addMattermostRoutes } from './mattermost-api.ts';
 import { addSlackRoute, threadOfTs, tokenInHead } from './slack-api.ts';
 import { boundWaitingBodies } from './waiting-bodies.ts';
 import { badForm, readWithFiles } from './webhook-bodies.ts';
+import { channelsIn } from './webhook-channels.ts';
 import { HookError, onHookError } from './webhook-errors.ts';
 import type { BodyFault } from './webhook-forms.ts';
 import { HookPoster, type HookSource } from './webhook-poster.ts';
@@ -43,7 +44,10 @@ export function addHookRoutes(app: FastifyInstance, source: HookSource, addresse
     hooks.addContentTypeParser('*', (_request, _body, parsed) => parsed(null));
     boundWaitingBodies(hooks, {
       codeOf: (request) => (request.params as { readonly code?: string }).code ?? tokenInHead(request),
-      isKnown: (code) => (source.views()?.hook(hookKeyOf(code)) ?? null) !== null,
+      ownerOf(code) {
+        const hook = source.views()?.hook(hookKeyOf(code)) ?? null;
+        return hook && (hook.creator === null ? `code ${code}` : `user ${hook.creator}`);
+      },
       addressOf: ({ raw }) => rateLimitKey(addresses.of(raw)),
     });
 
@@ -73,7 +77,7 @@ function addHookRoute(routes: FastifyInstance, poster: HookPoster): void {
     await poster.post(sender, {
       text,
       channel: typeof settings['channel'] === 'string' ? settings['channel'] : '',
-      namedChannels: channels,
+      namedChannels: [...channels, ...channelsIn(Object(request.query))],
       isLenient: true,
       thread: threadOfTs(settings),
       files: uploads,

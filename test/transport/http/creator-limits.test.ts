@@ -7,6 +7,7 @@ import type { HookView } from '../../../src/chat/views/hook-view.ts';
 import { CreatorLimits, type PostSize } from '../../../src/transport/http/creator-limits.ts';
 import { buildHttpApp } from '../../../src/transport/http/http-server.ts';
 import { HookError } from '../../../src/transport/http/webhook-errors.ts';
+import { hookKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
 import { adminSourceWith } from './admin/stub-admin-source.ts';
 import { STUB_HOOK } from './stub-hook.ts';
 import { statusWith } from './stub-status.ts';
@@ -115,6 +116,36 @@ describe("a post over the limit of the webhook's creator", () => {
       [429, '1', expect.stringContaining('"error":"ratelimited"')],
       [429, '1', expect.stringContaining('api.context.rate_limited.app_error')],
     ]);
+  });
+
+  it('is refused before its file is stored, so that retries leave no unsent uploads', async () => {
+    const files = { views: () => ({ limits: { file: 10_000, ofSender: 1_000 }, sentBy: () => undefined }) };
+    const upload = { id: 'f'.repeat(32), name: 'a', type: '', bytes: 900, account: 1 };
+    const store = { replicateUnsent: async () => upload, discardBody() {} };
+    const bots = { [hookKeyOf('first')]: 1, [hookKeyOf('second')]: 2 };
+    const hook = (key: string) => ({
+      ...hookOf(1, 7),
+      bot: hookOf(bots[key]!, bots[key]!).bot,
+      hasRichPosts: true,
+    });
+    const app = buildHttpApp({
+      address: { host: '127.0.0.1', port: 0 },
+      source: { status: () => statusWith({}), ready: () => ({ ready: true, why: '' }) },
+      admin: adminSourceWith(),
+      hooks: {
+        views: () => ({ hook, hasAccount: () => false }),
+        isCurrentWithin: async () => true,
+        nodeCommands: { submit: (_, done) => done('done') },
+        // It cannot issue a ticket, so an attempt to store a file would get status 500.
+        files: { ...files, store } as never,
+      },
+    });
+    app.addHook('onRequest', async ({ socket }) => void Object.assign(socket, { setTimeout() {} }));
+    const post = (url: string, code: string, payload: string | object) =>
+      app.inject({ method: 'POST', url, payload, headers: { authorization: `Bearer ${code}` } });
+
+    expect((await post('/api/v4/posts', 'first', { file_ids: [upload.id] })).statusCode).toBe(201);
+    expect((await post('/api/v4/files?filename=b', 'second', 'x'.repeat(900))).body).toContain('daily limit');
   });
 
   it('is not caused by posts that the chat refused', async () => {

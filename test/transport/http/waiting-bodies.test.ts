@@ -3,6 +3,8 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { accountIndex } from '../../../src/chat/ids.ts';
+import { hookKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
 import type { ExternalCommand, TaskDone } from '../../../src/transport/pipe/submissions.ts';
 import { collectGarbage } from '../../support/heap.ts';
 import { until } from '../../support/until.ts';
@@ -15,6 +17,7 @@ import {
   untilAtLeast,
   type Connection,
 } from './flooded-node.ts';
+import { STUB_HOOK } from './stub-hook.ts';
 
 const LARGE = JSON.stringify({ text: 'x'.repeat(250_000) });
 const ALERT = JSON.stringify({ text: 'disk full '.repeat(300) });
@@ -31,6 +34,16 @@ async function expectPostsToWork({ post }: Awaited<ReturnType<typeof startNode>>
   expect(await post('/api/v4/posts', '{"message":"hi"}', bearer)).toMatch(/^201/);
   expect(await post('/api/chat.postMessage', `token=${CODE}&text=hi`)).toMatch(/^200 {"ok":true/);
 }
+
+it("the webhooks of one user share one bound, and cannot displace an operator's webhook", async () => {
+  const hook = (key: string) => ({ ...STUB_HOOK, creator: key === hookKeyOf(CODE) ? null : accountIndex(1) });
+  const node = await startNode({}, { views: () => ({ hook, hasAccount: () => false }) });
+  const flood = await node.openMany(100, (index) => unfinished(`/hooks/code-${index}`));
+
+  await untilAtLeast(15, flood, isRefused);
+  const burst = await Promise.all(Array.from({ length: 30 }, () => node.post(`/hooks/${CODE}`, LARGE)));
+  expect(new Set(burst)).toEqual(new Set(['200 ok']));
+});
 
 describe('bodies without a code', () => {
   it('are bounded for each address, which can still post', async () => {

@@ -95,6 +95,12 @@ const oddRequestsFor = (channel: string): readonly Request[] => [
   [HOOK, multipart({ channels: channel, initial_comment: 'hi' })],
   [HOOK, `{channel:${channel},text:hi}`],
   [HOOK, String.raw`{\"channel\": \"${channel}\", \"text\": \"hi\"}`],
+  [HOOK, `payload={"text":"see https://example.com/?a=1&b=2","channel":"${channel}"}`],
+  [HOOK, `'{"channel":"${channel}","text":"hi"}'`],
+  [HOOK, `payload='{"channel":"${channel}","text":"hi"}'`],
+  [HOOK, `'payload={"channel":"${channel}","text":"hi"}'`],
+  [HOOK, JSON.stringify(JSON.stringify({ channel, text: 'hi' }))],
+  [`${HOOK}?channel=${encodeURIComponent(channel)}`, 'hi'],
   [MESSAGE, { channel_id: channel, text: 'hi' }],
   [UPLOAD, { channel, files }],
   [MATTERMOST, { channel, message: 'hi' }],
@@ -103,7 +109,9 @@ const oddRequestsFor = (channel: string): readonly Request[] => [
 describe("a webhook's message for one person", () => {
   it.each([
     '@ben',
+    '#@ben',
     'U04ANN0X1YZ',
+    '#U04ANN0X1YZ',
     'UB3NQ7K2M',
     'USLACKBOT',
     'WAB12CD34',
@@ -152,12 +160,20 @@ describe("the keys of a webhook's body", () => {
     [{ Channel: 'ops', Username: 'ci', Text: 'hi' }, 'hi'],
     [{ Text: 'other', text: 'hi' }, 'hi'],
     [{ Attachments: [{ Title: 'down', Fields: [{ Title: 'Host', Value: 'db1' }] }] }, 'down\nHost: db1'],
+    [{ Text: 'sent {"channel":"@ben"}' }, 'sent {"channel":"@ben"}'],
     [{ Type: 'Alarm', Host: 'db1' }, 'Type: Alarm\nHost: db1'],
   ])("are read in any case if they are Slack's, and otherwise shown as sent: %j", async (body, text) => {
     const { post, posts } = createNode(ONE_ROOM);
     await post(HOOK, body);
     expect(posts).toMatchObject([{ text }]);
   });
+});
+
+it("the token of Slack's API and Mattermost's props are read in any case", async () => {
+  const { post, posts } = createNode(ONE_ROOM);
+  await post(MESSAGE, { Token: CODE, Text: 'one' }, '');
+  await post(MATTERMOST, { Props: { Attachments: [{ Text: 'two' }] } });
+  expect(posts).toMatchObject([{ text: 'one' }, { text: 'two' }]);
 });
 
 describe('files.completeUploadExternal without a channel', () => {
