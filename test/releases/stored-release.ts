@@ -17,6 +17,7 @@ export const RELEASES = [
   '0.6.0',
   '0.6.1',
   '0.7.0',
+  '0.7.1',
 ] as const;
 
 /** The entry point of a release, relative to the folder that it was unpacked into. */
