@@ -120,8 +120,8 @@ describe('HTTP idle timeout', () => {
       if (url.startsWith('/messages/')) continue;
       // Imports are refused at once, because this cluster's version does not support them.
       if (url.startsWith('/import')) continue;
-      // Restart permits and links to the replay involve no other node.
-      if (url.endsWith('/restart') || url.startsWith('/replay')) continue;
+      // Restart permits, links to the replay and the confirmation of a backup involve no other node.
+      if (url.endsWith('/restart') || url.startsWith('/replay') || url === '/backup/confirm') continue;
       // Mattermost's other routes are an upload, and the refusal of those that are not supported.
       if (url.startsWith('/api/v4/') && url !== '/api/v4/posts') continue;
       isHookKnown = false;
