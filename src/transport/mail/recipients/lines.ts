@@ -94,7 +94,7 @@ function splitAtCommas(text: string, isBetweenSemicolons: boolean): readonly str
 
     // The fields since the last address are either the start of this name, or entries without an address.
     const [address = ''] = candidatesIn(field);
-    const hasName = /^[^<@]*\p{L}[^<@]*</u.test(field.slice(0, MAX_NAME_LENGTH));
+    const hasName = /^[^<@\p{L}]*\p{L}[^<@]*</u.test(field.slice(0, MAX_NAME_LENGTH));
     const hasFullName = /^\s*\p{L}{2,}\s+\p{L}{2,}/u.test(field.slice(0, MAX_NAME_LENGTH));
     const isStartOfName = (other: string): boolean => {
       if (resemblesAddress(other)) return false;
