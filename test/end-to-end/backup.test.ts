@@ -106,12 +106,18 @@ describe('conclave backup when a node fails', () => {
     dyingNode?: string,
   ): Promise<CommandResult & { readonly asked: readonly string[] }> {
     const bytes = readFileSync(join(cluster.folder, BACKUP));
+    // The fake nodes belong to the backup's cluster, and have committed nothing that it lacks.
+    const { clusterId } = await until('n1 responds', () => cluster.status('n1'));
     const asked: string[] = [];
     const servers = ['n1', 'n2', 'n3'].map((node) => {
       const server = createServer((request, reply) => {
         if (request.url === '/status') {
           const role = node === 'n3' ? 'leader' : 'follower';
-          return reply.end(JSON.stringify(statusWith({ node, role, diskFull: node === 'n1', members })));
+          return reply.end(
+            JSON.stringify(
+              statusWith({ node, clusterId, commitIndex: 1, role, diskFull: node === 'n1', members }),
+            ),
+          );
         }
         asked.push(node);
         if (node === servingNode) return reply.end(bytes);
