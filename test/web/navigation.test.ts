@@ -46,7 +46,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('finding and joining conversation
     const person = await Person.open(cluster, 'n1', name, browser);
     await person.createAccount();
     await person.openConversation('#general');
-    // The button appears when the page has finished loading.
+    // The shortcuts work once their hint is shown. The page may still be loading its lists.
     await button(person, 'Ctrl+K').waitFor();
     return person;
   }
@@ -126,8 +126,11 @@ describe.skipIf(chromium === null || !IS_DEEP)('finding and joining conversation
       await page.keyboard.press('Control+k');
       await page.keyboard.type(`${typed}\n`);
     };
-    await switchTo('yilm');
-    await page.keyboard.type('hi\n');
+    await page.keyboard.press('Control+k');
+    await page.keyboard.type('yilm');
+    // Until the page has Ben's profile, the only option is to search the messages, and Enter would choose it.
+    await page.getByRole('option', { name: 'Ben Yılmaz', selected: true }).waitFor();
+    await page.keyboard.type('\nhi\n');
     await page.getByRole('region', { name: 'Conversation with Ben Yılmaz' }).waitFor();
     await savedMessage(gus, 'hi').waitFor();
     await switchTo('');
