@@ -29,7 +29,8 @@ let mail: TestMailServer;
 
 beforeAll(async () => {
   if (!IS_DEEP) return;
-  cluster = await RealCluster.prepare();
+  // A password check may take long on a busy machine.
+  cluster = await RealCluster.prepare({ timings: { commandTimeoutMs: 60_000 } });
   process.env['NODE_EXTRA_CA_CERTS'] = CA_FILE;
   for (const id of cluster.ids) cluster.start(id);
   await cluster.untilReady();

@@ -45,7 +45,12 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
     process.env['NODE_EXTRA_CA_CERTS'] = CA_FILE;
     mail = await TestMailServer.open();
     [cluster, browser] = await Promise.all([
-      RealCluster.launch({ nodes: 1, secret: 'one-secret-for-all-nodes-and-operators' }),
+      RealCluster.launch({
+        nodes: 1,
+        secret: 'one-secret-for-all-nodes-and-operators',
+        // A password check may take long on a busy machine.
+        timings: { commandTimeoutMs: 60_000 },
+      }),
       startChromium(chromium ?? ''),
     ]);
     await cluster.untilNewestRules();
@@ -81,7 +86,8 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
   /** Creates an account without a browser, and sends its commands. */
   async function account(name: string, ...commands: readonly string[]): Promise<LineClient> {
     const client = await cluster.connect('n1');
-    for (const line of [`1|${name}|${PASSWORD}`, ...commands]) await client.askAll(line);
+    expect((await client.askAll(`1|${name}|${PASSWORD}`)).join()).toContain('Success New Account Creation!');
+    for (const line of commands) await client.askAll(line);
     return client;
   }
 
