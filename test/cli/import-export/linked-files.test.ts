@@ -11,6 +11,7 @@ import { LinkedFiles, isSlackUrl } from '../../../src/cli/import-export/linked-f
 
 const MAX_BYTES = 1_000;
 const FILE_CONTENT = 'a picture of a cat';
+const isTrusted = ({ pathname }: URL): boolean => !pathname.startsWith('/elsewhere');
 
 let server: Server;
 let origin: string;
@@ -27,8 +28,8 @@ beforeEach(async () => {
   await new Promise<void>((listening) => server.listen(0, '127.0.0.1', listening));
   const { port } = server.address() as AddressInfo;
   origin = `http://127.0.0.1:${port}`;
-  const isTrusted = ({ pathname }: URL): boolean => !pathname.startsWith('/elsewhere');
-  files = new LinkedFiles({ isTrusted, retryDelayMs: 1, idleTimeoutMs: 200 });
+  // A busy machine must not cause a timeout, because the retry would add a request.
+  files = new LinkedFiles({ isTrusted, retryDelayMs: 1, idleTimeoutMs: 600_000 });
 });
 afterEach(() => {
   server.closeAllConnections();
@@ -77,7 +78,10 @@ describe('LinkedFiles (downloads of files that an export links to)', () => {
       if (url === '/long') response.write('x'.repeat(MAX_BYTES + 1), () => response.end());
       else response.write(FILE_CONTENT, () => url === '/short' && response.destroy());
     };
-    for (const path of ['/short', '/long', '/silent']) await expect(download(path)).rejects.toThrow();
+    for (const path of ['/short', '/long']) await expect(download(path)).rejects.toThrow();
+
+    files = new LinkedFiles({ isTrusted, retryDelayMs: 1, idleTimeoutMs: 200 });
+    await expect(download('/silent')).rejects.toThrow();
   });
 
   it('aborts the import if the server is unreachable, instead of skipping the file', async () => {
