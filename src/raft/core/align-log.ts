@@ -29,9 +29,13 @@ export function alignLogWithSnapshot(
       `the log on disk begins after entry ${base.index}, and the newest snapshot ends at ${snapshotIndex}: the entries between are gone`,
     );
   }
+
   if (snapshot === null) return { base, log, reset: null };
+
+  // A log that has the snapshot's last entry agrees with the snapshot up to there (Log Matching, §5.3).
   const { index, term } = snapshot;
   const termAtSnapshot = index === base.index ? base.term : log[index - base.index - 1]?.term;
   if (termAtSnapshot === term) return { base, log, reset: null };
+
   return { base: { index, term }, log: [], reset: { index, term } };
 }

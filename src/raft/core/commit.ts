@@ -18,7 +18,9 @@ export function advanceCommitIndex(state: RaftState, role: Leader): void {
   });
   const durableOnMajority = reachedByMajority(durableIndexes);
   if (durableOnMajority <= state.commitIndex) return;
+
   if (state.log.termAt(durableOnMajority) === role.term) state.commitTo(durableOnMajority);
+
   // Remember which voters had these entries on disk first. The leader sends new entries to them at once, and
   // may batch those for the other followers.
   role.quickest = state.membership.inForce.voters.filter(

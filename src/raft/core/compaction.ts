@@ -10,6 +10,8 @@ export function onSnapshotTaken(
   state: RaftState,
   { meta, dropUpTo }: Extract<Input, { kind: 'snapshot-taken' }>,
 ): void {
+  // The snapshot must end at a committed entry of this log. The log no longer knows that entry's term if a
+  // leader's newer snapshot has replaced it meanwhile.
   if (meta.index > state.commitIndex) {
     invariantViolated(`a snapshot was taken at ${meta.index}, but only ${state.commitIndex} is committed`);
   }
@@ -19,7 +21,9 @@ export function onSnapshotTaken(
       `a snapshot was taken at ${meta.index} in term ${meta.term}, but that entry is of term ${termAtSnapshot}`,
     );
   }
+
   if (meta.index > (state.snapshot?.index ?? -1)) state.snapshot = meta;
+
   if (dropUpTo > (state.snapshot?.index ?? 0)) {
     invariantViolated(
       `the log is to be dropped up to ${dropUpTo}, beyond the newest snapshot at ${state.snapshot?.index}`,

@@ -14,7 +14,9 @@ export interface LogOutline {
   readonly terms: readonly (readonly [term: Term, upTo: LogIndex])[];
 }
 
-/** The replacer for `JSON.stringify`, which encodes maps and sets. */
+/**
+ * The replacer for `JSON.stringify`, which encodes a map as `{ map: pairs }` and a set as `{ set: items }`.
+ */
 export function jsonReplacer(_key: string, value: unknown): unknown {
   if (value instanceof Map) return { map: [...value] };
   return value instanceof Set ? { set: [...value] } : value;

@@ -34,6 +34,9 @@ const NO_WRITE = writeSeq(0);
  * Each write has an increasing sequence number, which effects and `toJSON` call `ticket`. Confirmations are
  * matched by that number, never by index or term, so that an old confirmation cannot count for entries that
  * were overwritten later.
+ *
+ * For example, write 7 appends entries 10 to 12. Before the disk confirms it, a new leader replaces entries
+ * 11 and 12 in write 8. Confirming write 7 then makes the log durable only up to entry 10.
  */
 export class Durability {
   #lastIssued = NO_WRITE;
@@ -119,10 +122,12 @@ export class Durability {
     return write?.ticket ?? invariantViolated(`the disk was never asked for entry ${index}`);
   }
 
+  /** Stages a new term or vote. `termTicket` moves to this write only if the term is new. */
   stageHardState(hardState: HardState): void {
     const staged = this.#stage();
     if (hardState.term > this.#hardState.term) this.#termWriteSeq = staged.write.ticket;
     this.#voteWriteSeq = staged.write.ticket;
+
     this.#hardState = hardState;
     staged.hardState = hardState;
   }
@@ -134,6 +139,7 @@ export class Durability {
   stageTruncation(from: LogIndex): void {
     const staged = this.#stage();
     if (staged.entries.length > 0) invariantViolated('one step appended entries and then cut the log');
+
     staged.truncateFrom = from;
     this.#capDurableAt(logIndex(from - 1));
   }
@@ -146,6 +152,7 @@ export class Durability {
     const staged = this.#stage();
     if (staged.entries.length > 0 || staged.truncateFrom !== null)
       invariantViolated('one step changed the log and then reset it');
+
     staged.reset = base;
     this.#capDurableAt(NO_INDEX);
     staged.write.upTo = base.index;
@@ -154,6 +161,7 @@ export class Durability {
   stageEntries(entries: readonly Entry[]): void {
     const last = entries.at(-1);
     if (last === undefined) return;
+
     const staged = this.#stage();
     for (const entry of entries) staged.entries.push(entry);
     staged.write.upTo = last.index;
@@ -163,6 +171,7 @@ export class Durability {
   takeStaged(): Persist | null {
     const staged = this.#staged;
     if (staged === null) return null;
+
     this.#staged = null;
     const { write, hardState, reset, truncateFrom, entries } = staged;
     return { kind: 'persist', ticket: write.ticket, hardState, reset, truncateFrom, entries };
@@ -177,6 +186,8 @@ export class Durability {
       invariantViolated(`the disk confirmed ticket ${seq}, but only ${this.#lastIssued} were issued`);
     if (seq <= this.#lastConfirmed) return;
     this.#lastConfirmed = seq;
+
+    // Writes are confirmed in order, so the newest confirmed one says how far the log is durable.
     const firstUnconfirmed = this.#pending.findIndex((write) => write.ticket > seq);
     const confirmedWrites = this.#pending.splice(
       0,
@@ -189,10 +200,13 @@ export class Durability {
   /** Returns this step's staged write, and starts one with the next sequence number if there is none. */
   #stage(): Staged {
     if (this.#staged !== null) return this.#staged;
+
+    // The write starts out empty, so it makes the log durable only as far as the write before it does.
     this.#lastIssued = writeSeq(this.#lastIssued + 1);
     const upTo = this.#pending.at(-1)?.upTo ?? this.#durableIndex;
     const write = { ticket: this.#lastIssued, issuedAtTick: this.#ticks, upTo };
     this.#pending.push(write);
+
     this.#staged = { write, hardState: null, reset: null, truncateFrom: null, entries: [] };
     return this.#staged;
   }

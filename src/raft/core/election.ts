@@ -25,6 +25,7 @@ export function campaign(state: RaftState, reason: RequestVote['reason']): void 
     votes: new Set(),
   };
   changeRole(state, role, reason === 'transfer' ? 'asked-to-take-over' : 'pre-vote-won');
+
   for (const to of state.membership.otherVoters) {
     state.send(to, {
       kind: 'request-vote',
@@ -56,10 +57,12 @@ export function ignoresVoteRequest(state: RaftState, from: NodeId, { reason }: R
  * too, because it may have been promoted without knowing it yet.
  */
 export function onRequestVote(state: RaftState, from: NodeId, message: RequestVote): void {
+  // Once this term has a leader, a vote for another node could change nothing.
   const isVoteAvailable = state.votedFor === null && state.leader === null;
   const granted =
     (isVoteAvailable || state.votedFor === from) &&
     state.log.isOutdatedOrEqualTo(message.lastLogTerm, message.lastLogIndex);
+
   if (granted) grantVote(state, from);
   answerRequestVote(state, from, granted ? 'granted' : 'refused');
 }
@@ -80,6 +83,7 @@ export function onRequestVoteResponse(
 /** Counts the candidate's own vote once it is durable. */
 export function countOwnVote(state: RaftState, role: Candidate): void {
   if (role.votes.has(state.id) || !state.durability.isConfirmed(state.durability.voteTicket)) return;
+
   // The vote requests were withheld until this write finished. Restart the timer, so that the time spent on
   // it does not shorten the wait for the votes.
   role.timer = drawCampaignTimer(state);
@@ -110,8 +114,10 @@ function countVote(state: RaftState, role: Candidate, voter: NodeId): void {
 
 function grantVote(state: RaftState, candidate: NodeId): void {
   state.voteFor(candidate);
+
+  // Granting a vote resets the election timer, so that the candidate has time to win (§5.2). A pre-candidate
+  // gives up its own attempt.
   const { role } = state;
   const follower = role.kind === 'follower' ? role : becomeFollower(state, state.term, null, 'election-lost');
-  // Granting a vote resets the election timer, so that the candidate has time to win (§5.2).
   follower.timer = drawElectionTimer(state.options);
 }

@@ -4,7 +4,10 @@ import { invariantViolated } from './errors.ts';
 /** Entries per chunk. Dropping the front of the log clears at most this many entries one by one. */
 const CHUNK_SIZE = 1024;
 
-/** Up to `CHUNK_SIZE` consecutive entries. The first slot belongs to the index `number * CHUNK_SIZE + 1`. */
+/**
+ * Up to `CHUNK_SIZE` consecutive entries. Chunk 0 has the slots for indexes 1 to 1024, chunk 1 those for 1025
+ * to 2048, and so on.
+ */
 interface Chunk {
   readonly number: number;
   /** Null where an entry was dropped, so that the chunk does not keep its bytes alive. */
@@ -22,9 +25,11 @@ interface Chunk {
  * only on disk.
  */
 export class EntryChunks {
+  /** Consecutive chunks. After a drop, the first one need not be chunk 0. */
   readonly #chunks: Chunk[] = [];
   #base: number;
   #last: number;
+  /** The cumulative size at the base, which is kept here because its chunk may be gone. */
   #bytesUpToBase = 0;
   /** The bytes of command entries up to this index were released from memory. */
   #released: number;
@@ -53,6 +58,7 @@ export class EntryChunks {
 
   push(entry: Entry): void {
     const bytesUpTo = this.#bytesUpTo(this.#last) + sizeOf(entry);
+
     const position = entry.index - 1;
     let chunk = this.#chunks.at(-1);
     if (chunk === undefined || chunk.number !== Math.floor(position / CHUNK_SIZE)) {
@@ -64,6 +70,7 @@ export class EntryChunks {
       }
       this.#chunks.push(chunk);
     }
+
     chunk.entries.push(entry);
     chunk.bytesUpTo.push(bytesUpTo);
     this.#last = entry.index;
@@ -109,7 +116,10 @@ export class EntryChunks {
     if (index < this.#released)
       invariantViolated(`entries above ${index} are to be dropped, but ${this.#released} has left memory`);
     if (index >= this.#last) return;
+
     this.#last = index;
+
+    // Remove whole chunks from the end, and shorten the one that holds the new last entry.
     for (let chunk = this.#chunks.at(-1); chunk !== undefined; chunk = this.#chunks.at(-1)) {
       const keptSlots = index - chunk.number * CHUNK_SIZE;
       if (keptSlots > 0) {
@@ -126,14 +136,21 @@ export class EntryChunks {
     if (index <= this.#base) return;
     if (index > this.#last)
       invariantViolated(`entries up to ${index} are to be dropped, but the log ends at ${this.#last}`);
+
     this.#bytesUpToBase = this.#bytesUpTo(index);
+
+    // Remove the chunks that lie entirely at or before `index`.
     const firstKeptChunk = this.#chunks.findIndex((chunk) => (chunk.number + 1) * CHUNK_SIZE > index);
     this.#chunks.splice(0, firstKeptChunk === -1 ? this.#chunks.length : firstKeptChunk);
+
+    // The first remaining chunk may begin with dropped entries. Clear their slots, so that their bytes are
+    // freed.
     const first = this.#chunks[0];
     if (first !== undefined) {
       const from = Math.max(0, this.#base - first.number * CHUNK_SIZE);
       first.entries.fill(null, from, index - first.number * CHUNK_SIZE);
     }
+
     this.#base = index;
     this.#released = Math.max(this.#released, index);
   }

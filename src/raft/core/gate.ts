@@ -72,6 +72,7 @@ export class Gate {
     const released = this.#withheld.filter((held) => durability.isConfirmed(held.ticket));
     if (released.length === 0) return released;
     this.#withheld = this.#withheld.filter((held) => !durability.isConfirmed(held.ticket));
+
     const highest = released.reduce<Withheld | null>(highestAcceptance, null);
     return released.filter((held) => held.message.kind !== 'append-entries-accepted' || held === highest);
   }

@@ -18,13 +18,17 @@ export function onSnapshotReceived(
   if (term > state.term) becomeFollower(state, term, from, 'leader-found');
   if (term === state.term) followLeader(state, from);
   else if (state.role.kind === 'leader') return;
+
   install(state, meta);
+
+  // Committed entries match every leader's, so the whole committed prefix can be acknowledged.
   if (term === state.term) accept(state, from, state.commitIndex);
 }
 
 function install(state: RaftState, meta: SnapshotMeta): void {
   // A late or duplicate snapshot has nothing new, and must not roll the state back.
   if (meta.index <= state.commitIndex) return;
+
   if (state.log.termAt(meta.index) === meta.term) {
     // Step 6: the log already has the snapshot's last entry, and so all before it (Log Matching). Keep the
     // log, and apply the entries from it.

@@ -46,6 +46,7 @@ export function becomeLeader(state: RaftState, votes: ReadonlySet<NodeId>): void
   const nextIndex = logIndex(state.log.lastIndex + 1);
   const createPeer = (id: NodeId): Peer =>
     votes.has(id) ? newOptimisticPeer(id, nextIndex) : newPeer(id, nextIndex);
+
   const role: Leader = {
     kind: 'leader',
     term: state.term,
@@ -58,14 +59,18 @@ export function becomeLeader(state: RaftState, votes: ReadonlySet<NodeId>): void
     ticksSinceHeartbeat: 0,
     transfer: null,
   };
+
   state.suspectedLeader = null;
   changeRole(state, role, 'election-won');
+
+  // The noop needs no time of its own: an entry's time is raised to that of the entry before it.
   appendToOwnLog(state, role, [{ kind: 'noop', clusterTimeMs: 0, payload: new Uint8Array() }]);
   replicateToAll(state, role);
 }
 
 export function tickLeader(state: RaftState, role: Leader): void {
   for (const peer of role.peers.values()) tickPeer(peer);
+
   if (!hasQuorum(state, role)) {
     becomeFollower(state, state.term, null, 'quorum-lost');
     return;
@@ -74,8 +79,10 @@ export function tickLeader(state: RaftState, role: Leader): void {
     becomeFollower(state, state.term, null, 'disk-stalled');
     return;
   }
+
   tickTransfer(state, role);
   sendDeferred(state, role);
+
   role.ticksSinceHeartbeat += 1;
   if (role.ticksSinceHeartbeat >= state.options.heartbeatTicks) onHeartbeatInterval(state, role);
 }
@@ -90,6 +97,7 @@ export function onLogReadsStalled(state: RaftState): void {
   if (role.kind !== 'leader') return;
   if (countResponsive(state, role, membership.otherVoters) < majorityOf(membership.inForce.voters.length))
     return;
+
   const follower = becomeFollower(state, state.term, null, 'disk-stalled');
   const timeoutTicks = follower.timer.timeoutTicks + EXTRA_TIMEOUTS_AFTER_STALL * options.electionTicks;
   follower.timer = { elapsedTicks: 0, timeoutTicks };
@@ -121,8 +129,10 @@ export function onHeartbeatResponse(
       `${peer.id} has heard of read round ${readSeq} of term ${role.term}, whose leader has begun only ${newestSeq}: it has led this term before, and the disk has lost entries`,
     );
   }
+
   if (readSeq > peer.readSeq) peer.readSeq = readSeq;
   confirmReads(state, role);
+
   if (awaitsFirstResponse(peer)) probeAgain(state, role, peer);
   else replicateTo(state, role, peer);
 }
@@ -135,6 +145,8 @@ function onHeartbeatInterval(state: RaftState, role: Leader): void {
   role.ticksSinceHeartbeat = 0;
   beginWaitingRound(role);
   broadcastHeartbeats(state, role);
+
+  // Repeat whatever may have been lost: a TimeoutNow, the acknowledgement of a snapshot, or entries.
   continueTransfer(state, role);
   const ackTimeoutTicks = 2 * state.options.heartbeatTicks;
   for (const peer of role.peers.values()) {

@@ -38,7 +38,7 @@ export class Log implements LogView {
     this.append(entries);
   }
 
-  /** Summarizes the log as its base and the last index of each term. */
+  /** Summarizes the log as its base and the last index of each term. It walks back one term at a time. */
   outline(): LogOutline {
     const terms: [Term, LogIndex][] = [];
     for (let upTo = this.lastIndex; upTo > this.#base.index;) {
@@ -89,6 +89,7 @@ export class Log implements LogView {
     if (from > to) return [];
     if (from <= this.#base.index || to > this.lastIndex)
       invariantViolated(`no entries ${from} to ${to}: ${this.#describeRange()}`);
+
     // Binary search for the last entry that fits into `maxBytes`.
     let last: number = from;
     for (let high: number = to; last < high;) {
@@ -97,6 +98,7 @@ export class Log implements LogView {
       else high = middle - 1;
     }
     last = this.#recordOrReplay(last);
+
     const slice: Entry[] = [];
     for (let next: number = from; next <= last; next += 1) slice.push(this.entryAt(logIndex(next)));
     return slice;
@@ -125,6 +127,7 @@ export class Log implements LogView {
       if (this.#entries.bytesBetween(middle, upTo) >= keepBytes) low = middle;
       else high = middle - 1;
     }
+
     this.#entries.release(low);
     return this.#entries.oldestCommandEntry();
   }
@@ -177,7 +180,10 @@ export class Log implements LogView {
     return lastTerm === this.lastTerm ? lastIndex >= this.lastIndex : lastTerm > this.lastTerm;
   }
 
-  /** The first index above the base whose term is not below this one; last index + 1 if there is none. */
+  /**
+   * The first index above the base whose term is not below this one; last index + 1 if there is none. Terms
+   * never decrease along the log, so a binary search finds it.
+   */
   firstIndexFromTerm(term: Term): LogIndex {
     let low: number = this.#base.index + 1;
     let high = this.lastIndex + 1;
@@ -191,6 +197,7 @@ export class Log implements LogView {
 
   /** Returns the last index, including the base, whose term is exactly `wanted`, or null. */
   lastIndexOfTerm(wanted: Term): LogIndex | null {
+    // The only candidate is the index just before the later terms begin.
     const index = logIndex(this.firstIndexFromTerm(term(wanted + 1)) - 1);
     return index !== NO_INDEX && this.termAt(index) === wanted ? index : null;
   }

@@ -30,9 +30,11 @@ export function changeMembers(
     state.emit({ kind: 'change-refused', reason: reason ?? 'not-leader' });
     return;
   }
+
   appendToOwnLog(state, role, [{ kind: 'members', clusterTimeMs, payload }]);
   updatePeers(state, role);
   replicateToAll(state, role);
+
   // Pending reads may have been waiting only for the voter that was just removed.
   confirmReads(state, role);
 }
@@ -45,7 +47,9 @@ export function changeMembers(
 export function setGuests(state: RaftState, ids: readonly NodeId[]): void {
   const { role } = state;
   if (role.kind !== 'leader') return;
+
   for (const { id, isGuest } of role.peers.values()) if (isGuest && !ids.includes(id)) role.peers.delete(id);
+
   for (const id of ids) {
     if (id === state.id || role.peers.has(id)) continue;
     const peer = newPeer(id, logIndex(state.log.lastIndex + 1));
@@ -63,6 +67,7 @@ export function dropRemovedPeers(state: RaftState, role: Leader): void {
   for (const peer of role.peers.values()) {
     const { id, leavingAt: removalIndex, commitTold: sentCommit, ticksSinceHeard, progress } = peer;
     if (removalIndex === null || removalIndex > state.commitIndex) continue;
+
     const wouldNeedSnapshot = progress.kind !== 'snapshot' && needsSnapshot(state, peer);
     if (sentCommit >= removalIndex || wouldNeedSnapshot || ticksSinceHeard >= state.options.electionTicks)
       role.peers.delete(id);
@@ -75,6 +80,7 @@ export function dropRemovedPeers(state: RaftState, role: Leader): void {
  */
 export function stepDownIfRemoved(state: RaftState, role: Leader): void {
   if (!state.membershipCommitted || state.membership.isVoter(state.id)) return;
+
   broadcastCommit(state, role);
   const successor = mostUpToDateVoter(state, role);
   if (successor !== undefined) state.send(successor.id, { kind: 'timeout-now', term: role.term });
@@ -85,10 +91,13 @@ export function stepDownIfRemoved(state: RaftState, role: Leader): void {
 function changeRefusalReason(state: RaftState, role: Leader, payload: Uint8Array): ChangeRefusal | null {
   if (role.transfer !== null) return 'transferring';
   if (!state.membershipCommitted) return 'another-change-under-way';
+
   // Until an entry of this term is committed, an earlier leader's change that is missing here could still be
   // committed. The two memberships could then differ by two voters, and have disjoint majorities. This is the
   // bug in single-server changes that Ongaro reported in 2015.
   if (state.commitIndex < role.noopIndex) return 'leader-too-new';
+
+  // If two memberships differ by one voter, every majority of one overlaps every majority of the other.
   const before = state.membership.inForce.voters;
   const after = votersOf(state.options.readMembership(payload));
   if (after.length === 0) return 'nobody-left';
@@ -97,8 +106,11 @@ function changeRefusalReason(state: RaftState, role: Leader, payload: Uint8Array
     ...before.filter((id) => !after.includes(id)),
   ];
   if (changedVoters.length > 1) return 'too-many-at-once';
+
+  // The change takes effect at once, so a majority of the new voters must be there to commit it.
   const needed = majorityOf(after.length);
   if (countResponsive(state, role, after) < needed) return 'too-few-would-count';
+
   // A new leader counts every peer as recently seen, even one that was down before the election. So require
   // an actual response.
   const responsiveVoters = after.filter((id) => id === state.id || role.peers.get(id)?.hasAnswered === true);
@@ -112,6 +124,8 @@ function changeRefusalReason(state: RaftState, role: Leader, payload: Uint8Array
 function updatePeers(state: RaftState, role: Leader): void {
   // `quickest` caches the voters that formed the last majority. Clear it, because the voters have changed.
   role.quickest = [];
+
+  // Every member is an ordinary peer, even if it was a guest or was leaving.
   const { others, inForce } = state.membership;
   for (const id of others) {
     const peer = role.peers.get(id);
@@ -120,6 +134,8 @@ function updatePeers(state: RaftState, role: Leader): void {
       peer.isGuest = false;
     } else role.peers.set(id, newPeer(id, logIndex(state.log.lastIndex + 1)));
   }
+
+  // Any other peer that is not a guest was removed, by this change or by an earlier one.
   for (const peer of role.peers.values()) {
     if (!others.includes(peer.id) && !peer.isGuest) peer.leavingAt ??= inForce.index;
   }

@@ -27,6 +27,8 @@ export class MembershipTracker {
   constructor(self: NodeId, read: ReadMembership, snapshot: SnapshotMeta | null, log: Log) {
     this.#self = self;
     this.#readMembership = read;
+
+    // Start from the snapshot's membership, and replay the changes in the log after it.
     this.reset(snapshot);
     const snapshotIndex = snapshot?.index ?? NO_INDEX;
     for (let index = logIndex(snapshotIndex + 1); index <= log.lastIndex; index = logIndex(index + 1)) {

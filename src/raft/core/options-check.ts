@@ -8,6 +8,7 @@ import type { RaftOptions } from './options.ts';
  */
 export function assertOptions(options: RaftOptions): void {
   const { electionTicks, heartbeatTicks, hardState, log } = options;
+
   if (!Number.isSafeInteger(heartbeatTicks) || heartbeatTicks < 1) {
     invariantViolated(`heartbeatTicks must be a whole number of at least 1, not ${heartbeatTicks}`);
   }
@@ -16,12 +17,15 @@ export function assertOptions(options: RaftOptions): void {
       `electionTicks must be at least 3 * heartbeatTicks = ${3 * heartbeatTicks}, not ${electionTicks}`,
     );
   }
+
   if (hardState.standing === 'recovering')
     invariantViolated('this server may have lost data, and must rejoin under a new identity');
+
   const lastTerm = log.at(-1)?.term ?? 0;
   if (lastTerm > hardState.term) {
     invariantViolated(`the log on disk ends in term ${lastTerm}, but the saved term is ${hardState.term}`);
   }
+
   assertSnapshotFits(options);
 }
 
@@ -34,6 +38,7 @@ function assertSnapshotFits({ snapshot, base, log }: RaftOptions): void {
   if (base.index > snapshotIndex)
     invariantViolated(`the log begins after ${base.index}, beyond the snapshot at ${snapshotIndex}`);
   if (snapshot === null) return;
+
   const termAtSnapshot = snapshotIndex === base.index ? base.term : log[snapshotIndex - base.index - 1]?.term;
   if (termAtSnapshot !== snapshot.term) {
     invariantViolated(

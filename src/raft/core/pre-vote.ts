@@ -20,8 +20,11 @@ import { isElectedBy, mayCampaign } from './voters.ts';
  */
 export function tickElectionTimer(state: RaftState, role: Follower | PreCandidate | Candidate): void {
   if (role.kind === 'follower') tickForwardedReads(state, role);
+
   role.timer.elapsedTicks += 1;
   if (!hasExpired(role.timer)) return;
+
+  // With a stalled disk, the timer stays expired, so that the next tick checks again.
   if (!mayCampaign(state)) clearLeaderAndRestartTimer(state, role);
   else if (isDiskResponsive(state)) startPreVote(state);
 }
@@ -34,6 +37,7 @@ export function tickElectionTimer(state: RaftState, role: Follower | PreCandidat
 export function onLeaderSuspected(state: RaftState, leader: NodeId): void {
   const { role } = state;
   if (role.kind !== 'follower' || role.leader !== leader) return;
+
   state.suspectedLeader = { id: leader, term: state.term, rounds: 0 };
   role.timer = drawRetryTimer(state.options, 0);
   if (mayCampaign(state) && isDiskResponsive(state)) startPreVote(state);
@@ -54,9 +58,10 @@ export function onPreVote(state: RaftState, from: NodeId, message: PreVote): voi
     nextTerm: message.nextTerm,
     granted,
   });
+
+  // If this node is a pre-candidate too, it competes with the sender.
   const { role } = state;
   if (role.kind !== 'pre-candidate' || !state.membership.otherVoters.includes(from)) return;
-  // The sender is a competing pre-candidate.
   if (!granted) repeatPreVoteRequest(state, role, from);
   else if (winsTie(state, from, message)) becomeFollower(state, state.term, null, 'election-lost');
 }
@@ -93,6 +98,7 @@ function startPreVote(state: RaftState): void {
   const nextTerm = term(state.term + 1);
   const { suspectedLeader } = state;
   if (suspectedLeader !== null) suspectedLeader.rounds += 1;
+
   const role: PreCandidate = {
     kind: 'pre-candidate',
     timer:
@@ -103,6 +109,7 @@ function startPreVote(state: RaftState): void {
     votes: new Set(),
   };
   changeRole(state, role, state.leader === null ? 'election-timeout' : 'leader-lost');
+
   for (const to of state.membership.otherVoters) requestPreVote(state, role, to);
   countPreVote(state, role, state.id);
 }

@@ -44,7 +44,7 @@ export interface Peer {
   isGuest: boolean;
   /** The highest commit index sent to the follower. */
   commitTold: LogIndex;
-  /** The newest read round that the follower has confirmed. */
+  /** The newest read round (a numbered heartbeat, see `ReadRounds`) that the follower has confirmed. */
   readSeq: number;
   /** Ticks since its last message, or since this leader began to track it. */
   ticksSinceHeard: number;
@@ -128,6 +128,7 @@ export function acknowledge(peer: Peer, matchIndex: LogIndex, base: LogIndex): v
   if (advanced) peer.matchIndex = matchIndex;
   if (advanced) peer.vainRounds = 0;
   if (peer.progress.kind === 'replicate' && advanced) peer.progress.ticksWithoutAck = 0;
+
   // Each of the other three states ends once the follower has confirmed the index that it was waiting for.
   if (peer.progress.kind === 'probe' && matchIndex >= peer.nextIndex - 1) {
     peer.progress = { kind: 'replicate', ticksWithoutAck: 0 };
@@ -139,6 +140,7 @@ export function acknowledge(peer: Peer, matchIndex: LogIndex, base: LogIndex): v
     peer.progress = { kind: 'replicate', ticksWithoutAck: 0 };
     peer.nextIndex = logIndex(peer.matchIndex + 1);
   }
+
   // In every state, `nextIndex` stays above `matchIndex`.
   if (peer.nextIndex <= peer.matchIndex) peer.nextIndex = logIndex(peer.matchIndex + 1);
 }
@@ -153,8 +155,11 @@ export function backtrack(peer: Peer, rejection: AppendEntriesRejected, log: Log
   if (prevLogIndex <= peer.matchIndex || prevLogIndex >= peer.nextIndex) return false;
   if (peer.progress.kind === 'snapshot') return false;
   if (peer.progress.kind === 'probe' && prevLogIndex !== peer.nextIndex - 1) return false;
+
+  // The rejected index does not match, so go back at least to it. Never go back into what is known to match.
   const guess = Math.min(guessNextIndex(rejection, log), prevLogIndex);
   peer.nextIndex = logIndex(Math.max(guess, peer.matchIndex + 1));
+
   if (peer.progress.kind === 'replicate') peer.vainRounds += 1;
   peer.progress = { kind: 'probe', awaitsAnswer: false };
   return true;
@@ -164,6 +169,9 @@ export function backtrack(peer: Peer, rejection: AppendEntriesRejected, log: Log
  * Estimates `nextIndex` from a rejection. All the follower's entries from `conflictIndex` to `prevLogIndex`
  * have `conflictTerm`. If the leader has entries of that term there too, the logs may match up to the last of
  * them. Otherwise they match at best up to the entry before `conflictIndex`.
+ *
+ * For example, the follower has entries 4 to 9 of term 2. If the leader's last entry of term 2 is 6, it
+ * continues with 7. If it has none of that term, it continues with 4.
  */
 function guessNextIndex({ conflictTerm, conflictIndex }: AppendEntriesRejected, log: Log): number {
   const lastOfTerm = log.lastIndexOfTerm(conflictTerm);

@@ -71,12 +71,17 @@ export class Raft {
     const state = this.#state;
     // An optional listener that records the inputs.
     state.options.hears?.(input);
+
     const before = observe(state);
     this.#dispatch(input);
+
+    // Many inputs can advance the commit index or change the membership, so what follows from that is done
+    // once, here. A removed leader steps down in `#onCommitAdvanced`, so the role is checked again after it.
     if (state.role.kind === 'leader') broadcastCommit(state, state.role);
     if (state.commitIndex > before.commitIndex) this.#onCommitAdvanced();
     if (state.role.kind === 'leader') dropRemovedPeers(state, state.role);
     state.announceMembership();
+
     assertStep(before, state);
     return state.takeEffects();
   }
@@ -280,6 +285,7 @@ export class Raft {
     const state = this.#state;
     state.emit({ kind: 'commit', index: state.commitIndex });
     state.membership.forgetBefore(state.commitIndex);
+
     if (state.role.kind === 'leader') stepDownIfRemoved(state, state.role);
     else giveUpIfRemoved(state, state.role);
   }
@@ -295,6 +301,9 @@ export class Raft {
     const state = this.#state;
     state.durability.confirm(seq);
     state.sendReleased();
+
+    // A node's own vote and its own entries count only once they are durable. A sole voter becomes leader on
+    // the first of these lines, and then runs the second too.
     if (state.role.kind === 'candidate') countOwnVote(state, state.role);
     if (state.role.kind === 'leader') advanceCommitIndex(state, state.role);
   }

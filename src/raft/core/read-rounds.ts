@@ -62,6 +62,10 @@ export class ReadRounds {
     return (this.#pending.at(-1)?.seq ?? 0) > this.#newestSeq;
   }
 
+  /**
+   * Queues a read for the next round. A round that began before the read arrived cannot prove that this node
+   * still led at that moment.
+   */
   add(reader: Reader, readIndex: LogIndex): void {
     this.#pending.push({ reader, readIndex, seq: this.#newestSeq + 1 });
   }
@@ -75,6 +79,7 @@ export class ReadRounds {
     if (seq > this.#newestSeq)
       invariantViolated(`read round ${seq} was confirmed, but the newest is ${this.#newestSeq}`);
     if (seq <= this.#confirmedSeq) return [];
+
     this.#confirmedSeq = seq;
     const firstUnconfirmed = this.#pending.findIndex((read) => read.seq > seq);
     return this.#pending.splice(0, firstUnconfirmed === -1 ? this.#pending.length : firstUnconfirmed);

@@ -60,21 +60,24 @@ export function refuseReadIndexRequest(state: RaftState, to: NodeId, { id }: Rea
 export function onReadIndexResponse(state: RaftState, from: NodeId, response: ReadIndexResponse): void {
   const { role } = state;
   if (role.kind !== 'follower' || role.leader !== from) return;
+
   const forwarded = role.reads.get(response.id);
   if (forwarded === undefined) return;
   role.reads.delete(response.id);
+
   if (response.readIndex === null) failLocalRead(state, forwarded.id, 'refused-by-leader');
   else state.emit({ kind: 'read-ready', id: forwarded.id, index: response.readIndex });
 }
 
 /**
  * Serves the reads whose round a majority has confirmed. Then starts the next round, if reads are waiting for
- * one.
+ * one. The loop repeats only for a sole voter, which confirms the new round by itself.
  */
 export function confirmReads(state: RaftState, role: Leader): void {
   while (role.reads.isUnderWay) {
     const confirmed = role.reads.confirm(confirmedByMajority(state, role));
     for (const pending of confirmed) serve(state, pending);
+
     if (role.reads.isUnderWay || !role.reads.wantsNext) return;
     beginRound(state, role);
   }
@@ -124,7 +127,11 @@ function startRead(state: RaftState, role: Leader, reader: Reader): void {
     refuse(state, reader, 'too-many');
     return;
   }
+
   role.reads.add(reader, readIndexOf(state, role));
+
+  // During a round, the read waits for the next one. Otherwise its round begins now, and a sole voter
+  // confirms it at once.
   if (role.reads.isUnderWay) return;
   beginRound(state, role);
   confirmReads(state, role);
@@ -151,6 +158,7 @@ function forwardRead(state: RaftState, role: Follower, id: ReadId): void {
     failLocalRead(state, id, 'too-many');
     return;
   }
+
   const requestId = state.takeReadRequestNumber();
   role.reads.set(requestId, { id, waitedTicks: 0 });
   state.send(role.leader, { kind: 'read-index-request', term: state.term, id: requestId });

@@ -29,6 +29,9 @@ import type { RaftState } from './state.ts';
  */
 export function receive(state: RaftState, from: NodeId, message: Message): void {
   if (from === state.id) return;
+
+  // Two requests must not raise this node's term, or a node that was cut off could unseat a healthy leader: a
+  // pre-vote, and a vote request that is refused because the leader is alive.
   if (message.kind === 'pre-vote') {
     onPreVote(state, from, message);
     return;
@@ -37,6 +40,7 @@ export function receive(state: RaftState, from: NodeId, message: Message): void 
     answerRequestVote(state, from, 'refused');
     return;
   }
+
   if (message.term < state.term) {
     onStaleMessage(state, from, message);
     return;
@@ -74,6 +78,7 @@ function assertTermNotLost(state: RaftState, from: NodeId, message: Message): vo
 
 function adoptHigherTerm(state: RaftState, from: NodeId, message: Message): void {
   assertTermNotLost(state, from, message);
+
   const transferTarget = state.role.kind === 'leader' ? state.role.transfer?.target : undefined;
   const isTransfer = message.kind === 'request-vote' && from === transferTarget;
   const isFromLeader =
@@ -88,7 +93,10 @@ function receiveInCurrentTerm(
   message: Exclude<Message, { kind: 'pre-vote' }>,
 ): void {
   const { role } = state;
+
+  // Only a leader has peers. It ignores the responses of a node that it does not replicate to.
   const peer = role.kind === 'leader' ? recordContact(role, from) : undefined;
+
   switch (message.kind) {
     case 'request-vote':
       onRequestVote(state, from, message);

@@ -19,25 +19,31 @@ import type { RaftState } from './state.ts';
 export function onAppendEntries(state: RaftState, from: NodeId, message: AppendEntries): void {
   const follower = followLeader(state, from);
   const { prevLogIndex, prevLogTerm, entries, leaderCommit } = message;
-  // Entries covered by a snapshot are committed, so they match every leader's, even though their terms are no
-  // longer known.
+
+  // Figure 2, step 2: reject the message unless the log has the entry that precedes the new ones. Entries
+  // covered by a snapshot are committed, so they match every leader's, even though their terms are no longer
+  // known.
   const isInSnapshot = prevLogIndex < state.log.baseIndex;
   if (!isInSnapshot && state.log.termAt(prevLogIndex) !== prevLogTerm) {
     assertNoEntriesLost(follower, prevLogIndex);
     state.send(from, buildRejection(state, message));
     return;
   }
+
+  // Steps 3 and 4: keep the entries that match, and replace the rest of the log from the first that doesn't.
   assertWellFormed(message);
   const conflict = state.log.findConflict(entries);
   if (conflict !== null) {
     assertNoEntriesLost(follower, conflict);
     overwriteFrom(state, conflict, entries);
   }
-  // Commit only as far as this message verified the log. Later entries may be left over from an earlier
-  // leader.
+
+  // Step 5: commit only as far as this message verified the log. Later entries may be left over from an
+  // earlier leader.
   const verified = logIndex(prevLogIndex + entries.length);
   if (verified > follower.comparedIndex) follower.comparedIndex = verified;
   state.commitTo(leaderCommit < verified ? leaderCommit : verified);
+
   // If the leader probed inside the snapshot, let it skip ahead, because all committed entries match.
   accept(state, from, isInSnapshot && verified < state.commitIndex ? state.commitIndex : verified);
 }
@@ -54,14 +60,18 @@ export function accept(state: RaftState, leader: NodeId, matchIndex: LogIndex): 
  */
 export function onHeartbeat(state: RaftState, from: NodeId, { commitIndex, readSeq }: Heartbeat): void {
   const follower = followLeader(state, from);
+
+  // A heartbeat's commit index never exceeds what this node has acknowledged, so the log must reach that far.
   if (commitIndex > state.log.lastIndex) {
     throwDiskForgot(
       `the leader ${from} knows that this node had entry ${commitIndex} on disk, but its log ends at ${state.log.lastIndex}: the disk has lost entries`,
     );
   }
   if (commitIndex > follower.knownIndex) follower.knownIndex = commitIndex;
+
   const matchesLeader = commitIndex <= follower.comparedIndex || state.log.termAt(commitIndex) === state.term;
   if (matchesLeader) state.commitTo(commitIndex);
+
   state.send(from, { kind: 'heartbeat-response', term: state.term, readSeq });
 }
 
@@ -77,9 +87,11 @@ function ensureFollowerOf(state: RaftState, from: NodeId): Follower {
   const { role } = state;
   if (role.kind === 'leader')
     invariantViolated(`${from} leads term ${state.term}, and so does this node (§5.2)`);
+
   if (role.kind !== 'follower' || role.leader === null) {
     return becomeFollower(state, state.term, from, 'leader-found');
   }
+
   if (role.leader !== from)
     invariantViolated(`${from} leads term ${state.term}, and so does ${role.leader} (§5.2)`);
   return role;
@@ -90,8 +102,10 @@ function ensureFollowerOf(state: RaftState, from: NodeId): Follower {
  * entries are never changed.
  */
 function overwriteFrom(state: RaftState, conflict: LogIndex, entries: readonly Entry[]): void {
+  // No leader may replace a committed entry. On a voter, `truncateFrom` throws for that.
   if (conflict <= state.commitIndex && !state.membership.isVoter(state.id))
     throwLeaderLacksCommitted(state, conflict);
+
   if (conflict <= state.log.lastIndex) state.truncateFrom(conflict);
   state.append(entries.filter((entry) => entry.index >= conflict));
 }
@@ -107,16 +121,22 @@ function assertNoEntriesLost({ leader, knownIndex: acknowledged }: Follower, dif
   );
 }
 
+/** Builds the response to a failed consistency check, with a hint at where the leader should continue. */
 function buildRejection(state: RaftState, { prevLogIndex }: AppendEntries): AppendEntriesRejected {
   const localTerm = state.log.termAt(prevLogIndex);
   if (prevLogIndex <= state.commitIndex) {
     throwLeaderLacksCommitted(state, prevLogIndex);
   }
+
   const kind = 'append-entries-rejected';
+
+  // The log is too short, so the leader continues after its end.
   if (localTerm === undefined) {
     const conflictIndex = logIndex(state.log.lastIndex + 1);
     return { kind, term: state.term, prevLogIndex, conflictTerm: NO_TERM, conflictIndex };
   }
+
+  // The log has an entry of another term there, so the leader may skip back over that whole term.
   const conflictIndex = state.log.firstIndexFromTerm(localTerm);
   return { kind, term: state.term, prevLogIndex, conflictTerm: localTerm, conflictIndex };
 }

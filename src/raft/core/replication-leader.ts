@@ -42,6 +42,7 @@ export function propose(
   const { role } = state;
   if (proposals.some(({ kind }) => kind === 'members'))
     invariantViolated('a membership was proposed like any other entry');
+
   if (role.kind !== 'leader') {
     state.emit({ kind: 'proposal-refused', reason: 'not-leader', leader: state.leader });
   } else if (role.transfer !== null) {
@@ -50,6 +51,7 @@ export function propose(
     state.emit({ kind: 'proposal-refused', reason: 'too-much-uncommitted', leader: state.id });
   } else {
     appendToOwnLog(state, role, proposals);
+
     const sendsToAll = role.asksAll || awaited === 'anywhere';
     for (const peer of role.peers.values())
       if (sendsToAll || !mayDefer(state, role, peer)) replicateTo(state, role, peer);
@@ -65,8 +67,10 @@ export function propose(
 function mayDefer({ log, options }: RaftState, role: Leader, peer: Peer): boolean {
   const { putOffBytes = 0 } = options;
   if (putOffBytes === 0 || role.quickest.length === 0 || role.quickest.includes(peer.id)) return false;
+
   // Never defer for a follower that is catching up or being removed, or during a leadership transfer.
   if (peer.progress.kind !== 'replicate' || peer.leavingAt !== null || role.transfer !== null) return false;
+
   return log.bytesBetween(logIndex(peer.nextIndex - 1), log.lastIndex) <= putOffBytes;
 }
 
@@ -105,9 +109,11 @@ export function hurry(state: RaftState, to: NodeId | null): void {
     if (role.kind === 'leader') sendDeferred(state, role);
     return;
   }
+
   const peer = role.kind === 'leader' ? role.peers.get(to) : undefined;
   if (role.kind !== 'leader' || peer?.progress.kind !== 'replicate' || needsSnapshot(state, peer)) return;
   replicateTo(state, role, peer);
+
   // If the last commit index sent to it (`commitTold`) is outdated, send the new one in an empty message.
   if (peer.commitTold < state.commitIndex && peer.commitTold < peer.nextIndex - 1)
     sendAppend(state, role, peer, prevLogPosition(state, peer), []);
@@ -117,6 +123,7 @@ export function hurry(state: RaftState, to: NodeId | null): void {
 export function appendToOwnLog(state: RaftState, role: Leader, proposals: readonly Proposal[]): void {
   if (role.term !== state.term)
     invariantViolated(`a leader of term ${role.term} cannot append in term ${state.term}`);
+
   let index = state.log.lastIndex;
   let clusterTimeMs = state.log.lastClusterTimeMs;
   const entries = proposals.map(({ kind, payload, clusterTimeMs: proposedMs }) => {
@@ -139,6 +146,8 @@ export function replicateTo(state: RaftState, role: Leader, peer: Peer): void {
     sendSnapshot(state, role, peer);
     return;
   }
+
+  // A probe is a single message. `nextIndex` stays, because the follower may well reject it.
   if (progress.kind === 'probe') {
     if (progress.awaitsAnswer) return;
     progress.awaitsAnswer = true;
@@ -146,6 +155,9 @@ export function replicateTo(state: RaftState, role: Leader, peer: Peer): void {
     sendAppend(state, role, peer, prevLogPosition(state, peer), entries);
     return;
   }
+
+  // Otherwise pipeline: send message after message without waiting, and advance `nextIndex` as if each were
+  // accepted.
   while (peer.nextIndex <= state.log.lastIndex && !isWindowFull(state, peer)) {
     const freeBytes = state.options.maxInflightBytes - inflightBytes(peer, state.log);
     const entries = nextEntries(state, peer, Math.min(freeBytes, state.options.maxAppendBytes));
@@ -175,8 +187,11 @@ export function onAppendEntriesAccepted(
       `${peer.id} has entry ${matchIndex} from this node, which leads term ${role.term} and has none beyond ${state.log.lastIndex}: it has led this term before, and the disk has lost entries`,
     );
   }
+
   acknowledge(peer, matchIndex, state.log.baseIndex);
   advanceCommitIndex(state, role);
+
+  // The acknowledgement may have made room for more entries, or completed the log of a transfer's target.
   if (!mayDefer(state, role, peer)) replicateTo(state, role, peer);
   continueTransfer(state, role);
 }
@@ -217,6 +232,7 @@ export const needsSnapshot = (state: RaftState, peer: Peer): boolean => peer.nex
 function sendSnapshot(state: RaftState, role: Leader, peer: Peer): void {
   // `leavingAt` is set for a removed node, which need not catch up again.
   if (peer.leavingAt !== null) return;
+
   const meta =
     state.snapshot ??
     invariantViolated(`entries up to ${state.log.baseIndex} were dropped without a snapshot`);
@@ -250,6 +266,7 @@ function sendAppend(
     entries,
     leaderCommit: state.commitIndex,
   });
+
   // The follower commits only as far as this message verifies its log. `commitTold` records the highest
   // commit index that it was sent.
   const verified = prev.index + entries.length;

@@ -36,6 +36,7 @@ function placeholderEntries({ base, terms }: LogOutline): readonly Entry[] {
   for (const [term, upTo] of terms) {
     if (upTo - base.index > MAX_ENTRIES)
       throw new RangeError(`a log of ${upTo - base.index} entries is too long`);
+
     for (let index = base.index + entries.length + 1; index <= upTo; index += 1)
       entries.push({
         term,

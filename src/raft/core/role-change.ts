@@ -27,6 +27,8 @@ export function becomeFollower(
 ): Follower {
   if (term < state.term) invariantViolated(`cannot follow in term ${term}: the current one is ${state.term}`);
   if (term > state.term) state.enterTerm(term, null);
+
+  // A leader has no election timer to keep.
   const timer = state.role.kind === 'leader' ? drawElectionTimer(state.options) : state.role.timer;
   const follower = newFollower(leader, timer);
   changeRole(state, follower, reason);

@@ -63,6 +63,9 @@ export class RaftState {
   constructor(options: RaftOptions) {
     this.options = options;
     this.id = options.id;
+
+    // Restore what the disk holds. The commit index is not stored, but a snapshot covers only committed
+    // entries.
     const { snapshot } = options;
     this.snapshot = snapshot;
     this.commitIndex = snapshot?.index ?? NO_INDEX;
@@ -71,14 +74,20 @@ export class RaftState {
     this.durability = new Durability(options.hardState, this.log.lastIndex);
     this.#term = options.hardState.term;
     this.#votedFor = options.hardState.votedFor;
+
+    // Every server starts as a follower (§5.2). The initial state counts as announced, so it causes no
+    // effect.
     this.role = newFollower(null, drawElectionTimer(options));
     this.#announced = { role: this.role.kind, term: this.#term, leader: null };
     this.#announcedMembership = { inForce: this.membership.inForce, committed: this.membershipCommitted };
+
     // Start at a random ID below 2^52, so that a late response to a request from before a restart cannot
     // confirm a new read.
     this.#nextReadRequest = options.random.below(2 ** 31) * 2 ** 21;
+
     // A leader's snapshot may have become durable before its term did.
     if (snapshot !== null && snapshot.term > this.#term) this.enterTerm(snapshot.term, null);
+
     if (options.copy !== undefined) this.#restore(options.copy);
   }
 
@@ -88,6 +97,7 @@ export class RaftState {
     const { id, electionTicks, heartbeatTicks, putOffBytes = 0 } = this.options;
     const { maxUncommittedBytes, maxAppendBytes, maxInflightBytes } = this.options;
     const sizes = { putOffBytes, maxUncommittedBytes, maxAppendBytes, maxInflightBytes };
+
     return {
       settings: { id, electionTicks, heartbeatTicks, ...sizes },
       term: this.#term,
@@ -127,6 +137,7 @@ export class RaftState {
   /** Enters a later term (§5.1), and discards the earlier term's messages that still wait for the disk. */
   enterTerm(term: Term, votedFor: NodeId | null): void {
     if (term <= this.#term) invariantViolated(`cannot enter term ${term} from term ${this.#term}`);
+
     this.#term = term;
     this.#votedFor = votedFor;
     this.gate.clear();
@@ -139,6 +150,7 @@ export class RaftState {
     if (this.#votedFor !== null) {
       invariantViolated(`the vote of term ${this.#term} is ${this.#votedFor}'s, not ${candidate}'s`);
     }
+
     this.#votedFor = candidate;
     this.#stageHardState();
   }
@@ -160,6 +172,7 @@ export class RaftState {
     const { index, term, clusterTimeMs } = snapshot;
     if (index <= this.commitIndex)
       invariantViolated(`a snapshot at ${index} is to replace what is committed up to ${this.commitIndex}`);
+
     this.log.reset({ index, term }, clusterTimeMs);
     this.membership.reset(snapshot);
     this.durability.stageReset({ index, term });
@@ -198,6 +211,7 @@ export class RaftState {
     const { term, leader } = this;
     const before = this.#announced;
     if (before.role === role && before.term === term && before.leader === leader) return;
+
     this.#announced = { role, term, leader };
     this.emit({ kind: 'role-changed', role, term, leader, reason });
   }
@@ -208,6 +222,7 @@ export class RaftState {
     const { inForce } = this.membership;
     if (inForce === this.#announcedMembership.inForce && committed === this.#announcedMembership.committed)
       return;
+
     this.#announcedMembership = { inForce, committed };
     this.emit({ kind: 'membership-changed', membership: { members: inForce.members }, committed });
   }
@@ -226,6 +241,7 @@ export class RaftState {
     const persist = this.durability.takeStaged();
     const effects = this.#effects;
     if (persist === null && effects.length === 0) return NO_EFFECTS;
+
     if (persist !== null) effects.unshift(persist);
     this.#effects = [];
     return effects;
@@ -235,7 +251,9 @@ export class RaftState {
    * Updates a message that waited for the disk to the current state. Returns null if it should be dropped.
    */
   #refreshWithheld(to: NodeId, message: Message): Message | null {
+    // A node that has stopped campaigning needs no votes.
     if (message.kind === 'request-vote') return this.role.kind === 'candidate' ? message : null;
+
     if (message.kind !== 'pre-vote-response' || !hasLiveLeader(this, to)) return message;
     // A leader has appeared since the pre-vote was granted. Sending the grant now would help to unseat it
     // (dissertation §4.2.3).

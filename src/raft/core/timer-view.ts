@@ -25,6 +25,7 @@ export function timerOf({ role, options }: Pick<RaftState, 'role' | 'options'>):
 export function ticksUntilDue(state: RaftState): number {
   const { role, options, durability } = state;
   const { electionTicks, heartbeatTicks } = options;
+
   if (role.kind !== 'leader') {
     // A non-leader's deadlines are its election timeout, and the timeout of the oldest read that it has
     // forwarded. That read is the first in the map.
@@ -32,8 +33,10 @@ export function ticksUntilDue(state: RaftState): number {
     const readTicks = oldestRead === undefined ? Infinity : electionTicks - oldestRead.waitedTicks;
     return Math.max(1, Math.min(role.timer.timeoutTicks - role.timer.elapsedTicks, readTicks));
   }
+
   // Entries that the leader has held back for a follower are sent on the next tick.
   for (const peer of role.peers.values()) if (hasDeferred(state, peer)) return 1;
+
   // A leader's deadlines are the next heartbeat, the transfer timeout, a stalled disk write, and each
   // follower's silence reaching an election timeout.
   const ticksUntilSilent = [...role.peers.values()]

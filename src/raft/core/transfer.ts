@@ -12,8 +12,10 @@ import type { RaftState } from './state.ts';
 export function startTransfer(state: RaftState, to: NodeId | null): void {
   const { role } = state;
   if (role.kind !== 'leader' || isTransferringTo(role, to)) return;
+
   const target = to ?? mostUpToDateVoter(state, role)?.id;
   if (target === undefined || !isOtherVoter(state, target)) return;
+
   role.transfer = { wished: to, target, elapsedTicks: 0 };
   continueTransfer(state, role);
 }
@@ -25,9 +27,11 @@ export function startTransfer(state: RaftState, to: NodeId | null): void {
 export function continueTransfer(state: RaftState, role: Leader): void {
   const { transfer } = role;
   if (transfer === null) return;
+
   const hasWholeLog = (id: NodeId): boolean => role.peers.get(id)?.matchIndex === state.log.lastIndex;
   if (transfer.wished === null && !hasWholeLog(transfer.target))
     transfer.target = mostUpToDateVoter(state, role)?.id ?? transfer.target;
+
   if (!hasWholeLog(transfer.target)) return;
   state.send(transfer.target, { kind: 'timeout-now', term: role.term });
 }
