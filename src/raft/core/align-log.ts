@@ -1,5 +1,6 @@
 import type { Entry } from './entry.ts';
 import { invariantViolated } from './errors.ts';
+import { NO_INDEX } from './ids.ts';
 import type { LogPosition } from './snapshot-meta.ts';
 
 /**
@@ -23,7 +24,7 @@ export function alignLogWithSnapshot(
   base: LogPosition,
   log: readonly Entry[],
 ): AlignedLog {
-  const snapshotIndex = snapshot?.index ?? 0;
+  const snapshotIndex = snapshot?.index ?? NO_INDEX;
   if (base.index > snapshotIndex) {
     invariantViolated(
       `the log on disk begins after entry ${base.index}, and the newest snapshot ends at ${snapshotIndex}: the entries between are gone`,

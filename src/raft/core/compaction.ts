@@ -22,11 +22,11 @@ export function onSnapshotTaken(
     );
   }
 
-  if (meta.index > (state.snapshot?.index ?? -1)) state.snapshot = meta;
+  if (state.snapshot === null || meta.index > state.snapshot.index) state.snapshot = meta;
 
-  if (dropUpTo > (state.snapshot?.index ?? 0)) {
+  if (dropUpTo > state.snapshot.index) {
     invariantViolated(
-      `the log is to be dropped up to ${dropUpTo}, beyond the newest snapshot at ${state.snapshot?.index}`,
+      `the log is to be dropped up to ${dropUpTo}, beyond the newest snapshot at ${state.snapshot.index}`,
     );
   }
   state.log.dropUpTo(dropUpTo);

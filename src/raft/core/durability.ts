@@ -189,11 +189,8 @@ export class Durability {
 
     // Writes are confirmed in order, so the newest confirmed one says how far the log is durable.
     const firstUnconfirmed = this.#pending.findIndex((write) => write.ticket > seq);
-    const confirmedWrites = this.#pending.splice(
-      0,
-      firstUnconfirmed === -1 ? this.#pending.length : firstUnconfirmed,
-    );
-    const last = confirmedWrites.at(-1);
+    const confirmedCount = firstUnconfirmed === -1 ? this.#pending.length : firstUnconfirmed;
+    const last = this.#pending.splice(0, confirmedCount).at(-1);
     if (last !== undefined && last.upTo > this.#durableIndex) this.#durableIndex = last.upTo;
   }
 

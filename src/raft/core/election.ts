@@ -104,7 +104,8 @@ export function giveUpIfRemoved(state: RaftState, role: Follower | PreCandidate 
  */
 function drawCampaignTimer({ suspectedLeader, term, options }: RaftState): ElectionTimer {
   if (suspectedLeader === null) return drawElectionTimer(options);
-  return drawSuspicionTimer(options, term - suspectedLeader.term - 1);
+  const failedElections = term - suspectedLeader.term - 1;
+  return drawSuspicionTimer(options, failedElections);
 }
 
 function countVote(state: RaftState, role: Candidate, voter: NodeId): void {

@@ -16,6 +16,9 @@ interface Chunk {
   readonly bytesUpTo: number[];
 }
 
+const chunkNumberOf = (index: number): number => Math.floor((index - 1) / CHUNK_SIZE);
+const slotOf = (index: number): number => (index - 1) % CHUNK_SIZE;
+
 /**
  * The in-memory storage of the Raft log: consecutive entries by index, in chunks of fixed size. Entries are
  * appended and truncated at the end, and *dropped* at the front. Dropping takes time proportional to the
@@ -53,18 +56,17 @@ export class EntryChunks {
 
   at(index: number): Entry | undefined {
     if (index <= this.#base || index > this.#last) return undefined;
-    return this.#chunkOf(index).entries[(index - 1) % CHUNK_SIZE] ?? undefined;
+    return this.#chunkOf(index).entries[slotOf(index)] ?? undefined;
   }
 
   push(entry: Entry): void {
     const bytesUpTo = this.#bytesUpTo(this.#last) + sizeOf(entry);
 
-    const position = entry.index - 1;
     let chunk = this.#chunks.at(-1);
-    if (chunk === undefined || chunk.number !== Math.floor(position / CHUNK_SIZE)) {
-      // Chunks start at multiples of `CHUNK_SIZE`, so pad the slots before the very first entry.
-      chunk = { number: Math.floor(position / CHUNK_SIZE), entries: [], bytesUpTo: [] };
-      for (let slot = 0; slot < position % CHUNK_SIZE; slot += 1) {
+    if (chunk === undefined || chunk.number !== chunkNumberOf(entry.index)) {
+      // A log may begin in the middle of a chunk. Pad the slots before its first entry.
+      chunk = { number: chunkNumberOf(entry.index), entries: [], bytesUpTo: [] };
+      for (let slot = 0; slot < slotOf(entry.index); slot += 1) {
         chunk.entries.push(null);
         chunk.bytesUpTo.push(0);
       }
@@ -93,9 +95,9 @@ export class EntryChunks {
   release(index: number): void {
     for (let next = this.#released + 1; next <= index; next += 1) {
       const { entries } = this.#chunkOf(next);
-      const position = (next - 1) % CHUNK_SIZE;
-      const entry = entries[position];
-      if (entry?.kind === 'commands') entries[position] = withoutContent(entry);
+      const slot = slotOf(next);
+      const entry = entries[slot];
+      if (entry?.kind === 'commands') entries[slot] = withoutContent(entry);
     }
     this.#released = Math.max(this.#released, index);
   }
@@ -147,8 +149,9 @@ export class EntryChunks {
     // freed.
     const first = this.#chunks[0];
     if (first !== undefined) {
-      const from = Math.max(0, this.#base - first.number * CHUNK_SIZE);
-      first.entries.fill(null, from, index - first.number * CHUNK_SIZE);
+      const indexBeforeChunk = first.number * CHUNK_SIZE;
+      const alreadyCleared = Math.max(0, this.#base - indexBeforeChunk);
+      first.entries.fill(null, alreadyCleared, index - indexBeforeChunk);
     }
 
     this.#base = index;
@@ -158,17 +161,12 @@ export class EntryChunks {
   /** Returns the cumulative size at this index, which is clamped to the stored range. */
   #bytesUpTo(index: number): number {
     if (index <= this.#base) return this.#bytesUpToBase;
-    return (
-      this.#chunkOf(Math.min(index, this.#last)).bytesUpTo[(Math.min(index, this.#last) - 1) % CHUNK_SIZE] ??
-      0
-    );
+    const stored = Math.min(index, this.#last);
+    return this.#chunkOf(stored).bytesUpTo[slotOf(stored)] ?? 0;
   }
 
   #chunkOf(index: number): Chunk {
     const first = this.#chunks[0]?.number ?? 0;
-    return (
-      this.#chunks[Math.floor((index - 1) / CHUNK_SIZE) - first] ??
-      invariantViolated(`no chunk holds entry ${index}`)
-    );
+    return this.#chunks[chunkNumberOf(index) - first] ?? invariantViolated(`no chunk holds entry ${index}`);
   }
 }

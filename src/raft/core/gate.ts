@@ -29,21 +29,24 @@ export class Gate {
   #withheld: Withheld[] = [];
 
   withhold(seq: WriteSeq, to: NodeId, message: Message): void {
-    if (isReadMessage(message) && this.#withheld.length >= MAX_WITHHELD_WITH_READS) return;
-    const duplicateIndex = isReadMessage(message)
-      ? -1
-      : this.#withheld.findIndex(
-          (held) => held.ticket === seq && held.to === to && held.message.kind === message.kind,
-        );
-    // Replace a duplicate (same kind, peer and write), so that a stalled disk does not accumulate a response
-    // for every heartbeat. Read messages are never duplicates.
-    if (duplicateIndex === -1) this.#withheld.push({ ticket: seq, to, message });
-    else
-      this.#withheld[duplicateIndex] = {
-        ticket: seq,
-        to,
-        message: supersedingMessage(this.#withheld[duplicateIndex]?.message, message),
-      };
+    // Each read message has its own ID, so none is a duplicate of another.
+    if (isReadMessage(message)) {
+      if (this.#withheld.length < MAX_WITHHELD_WITH_READS) this.#withheld.push({ ticket: seq, to, message });
+      return;
+    }
+
+    const duplicateIndex = this.#withheld.findIndex(
+      (held) => held.ticket === seq && held.to === to && held.message.kind === message.kind,
+    );
+    if (duplicateIndex === -1) {
+      this.#withheld.push({ ticket: seq, to, message });
+      return;
+    }
+
+    // Keep only one of two duplicates (same kind, peer and write), so that a stalled disk does not accumulate
+    // a response for every heartbeat.
+    const kept = supersedingMessage(this.#withheld[duplicateIndex]?.message, message);
+    this.#withheld[duplicateIndex] = { ticket: seq, to, message: kept };
   }
 
   /**
@@ -123,5 +126,6 @@ function supersedingMessage(held: Message | undefined, message: Message): Messag
 /** Returns the acceptance with the higher `matchIndex`, or the later one if they are equal. */
 function highestAcceptance(best: Withheld | null, held: Withheld): Withheld | null {
   if (held.message.kind !== 'append-entries-accepted') return best;
-  return best === null || supersedingMessage(best.message, held.message) === held.message ? held : best;
+  if (best === null) return held;
+  return supersedingMessage(best.message, held.message) === held.message ? held : best;
 }

@@ -16,13 +16,14 @@ export function onSnapshotReceived(
   { from, term, meta }: Extract<Input, { kind: 'snapshot-received' }>,
 ): void {
   if (term > state.term) becomeFollower(state, term, from, 'leader-found');
-  if (term === state.term) followLeader(state, from);
+  const isFromCurrentLeader = term === state.term;
+  if (isFromCurrentLeader) followLeader(state, from);
   else if (state.role.kind === 'leader') return;
 
   install(state, meta);
 
   // Committed entries match every leader's, so the whole committed prefix can be acknowledged.
-  if (term === state.term) accept(state, from, state.commitIndex);
+  if (isFromCurrentLeader) accept(state, from, state.commitIndex);
 }
 
 function install(state: RaftState, meta: SnapshotMeta): void {

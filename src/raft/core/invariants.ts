@@ -86,7 +86,8 @@ function assertLeader(before: Observation, state: RaftState, role: Leader): void
   if (role.term !== state.term)
     invariantViolated(`a leader of term ${role.term} was left in term ${state.term}`);
 
-  if (before.isLeader && before.term === state.term && state.log.lastIndex < before.lastIndex) {
+  const ledThisTermBefore = before.isLeader && before.term === state.term;
+  if (ledThisTermBefore && state.log.lastIndex < before.lastIndex) {
     invariantViolated(
       `a leader's log shrank from ${before.lastIndex} to ${state.log.lastIndex} (§5.3, append-only)`,
     );

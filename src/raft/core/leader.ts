@@ -95,8 +95,8 @@ export function tickLeader(state: RaftState, role: Leader): void {
 export function onLogReadsStalled(state: RaftState): void {
   const { role, membership, options } = state;
   if (role.kind !== 'leader') return;
-  if (countResponsive(state, role, membership.otherVoters) < majorityOf(membership.inForce.voters.length))
-    return;
+  const responsiveOthers = countResponsive(state, role, membership.otherVoters);
+  if (responsiveOthers < majorityOf(membership.inForce.voters.length)) return;
 
   const follower = becomeFollower(state, state.term, null, 'disk-stalled');
   const timeoutTicks = follower.timer.timeoutTicks + EXTRA_TIMEOUTS_AFTER_STALL * options.electionTicks;

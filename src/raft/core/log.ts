@@ -41,7 +41,8 @@ export class Log implements LogView {
   /** Summarizes the log as its base and the last index of each term. It walks back one term at a time. */
   outline(): LogOutline {
     const terms: [Term, LogIndex][] = [];
-    for (let upTo = this.lastIndex; upTo > this.#base.index;) {
+    let upTo = this.lastIndex;
+    while (upTo > this.#base.index) {
       const { term } = this.entryAt(upTo);
       terms.unshift([term, upTo]);
       upTo = logIndex(this.firstIndexFromTerm(term) - 1);
@@ -92,7 +93,8 @@ export class Log implements LogView {
 
     // Binary search for the last entry that fits into `maxBytes`.
     let last: number = from;
-    for (let high: number = to; last < high;) {
+    let high: number = to;
+    while (last < high) {
       const middle = Math.ceil((last + high) / 2);
       if (this.#entries.bytesBetween(from - 1, middle) <= maxBytes) last = middle;
       else high = middle - 1;
@@ -133,12 +135,14 @@ export class Log implements LogView {
   }
 
   append(entries: readonly Entry[]): void {
-    let { index, term }: LogPosition = { index: this.lastIndex, term: this.lastTerm };
+    let index = this.lastIndex;
+    let term = this.lastTerm;
     for (const entry of entries) {
       if (entry.index !== index + 1) invariantViolated(`entry ${entry.index} cannot follow ${index}`);
       if (entry.term < term) invariantViolated(`entry ${entry.index}: term ${entry.term} after ${term}`);
       this.#entries.push(entry);
-      ({ index, term } = entry);
+      index = entry.index;
+      term = entry.term;
     }
   }
 

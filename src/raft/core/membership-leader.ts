@@ -25,9 +25,13 @@ export function changeMembers(
   { payload, clusterTimeMs }: Extract<Input, { kind: 'change-members' }>,
 ): void {
   const { role } = state;
-  const reason = role.kind === 'leader' ? changeRefusalReason(state, role, payload) : 'not-leader';
-  if (role.kind !== 'leader' || reason !== null) {
-    state.emit({ kind: 'change-refused', reason: reason ?? 'not-leader' });
+  if (role.kind !== 'leader') {
+    state.emit({ kind: 'change-refused', reason: 'not-leader' });
+    return;
+  }
+  const reason = changeRefusalReason(state, role, payload);
+  if (reason !== null) {
+    state.emit({ kind: 'change-refused', reason });
     return;
   }
 
@@ -65,12 +69,13 @@ export function setGuests(state: RaftState, ids: readonly NodeId[]): void {
  */
 export function dropRemovedPeers(state: RaftState, role: Leader): void {
   for (const peer of role.peers.values()) {
-    const { id, leavingAt: removalIndex, commitTold: sentCommit, ticksSinceHeard, progress } = peer;
+    const removalIndex = peer.leavingAt;
     if (removalIndex === null || removalIndex > state.commitIndex) continue;
 
-    const wouldNeedSnapshot = progress.kind !== 'snapshot' && needsSnapshot(state, peer);
-    if (sentCommit >= removalIndex || wouldNeedSnapshot || ticksSinceHeard >= state.options.electionTicks)
-      role.peers.delete(id);
+    const wasNotified = peer.commitTold >= removalIndex;
+    const isUnreachable = peer.ticksSinceHeard >= state.options.electionTicks;
+    const wouldNeedSnapshot = peer.progress.kind !== 'snapshot' && needsSnapshot(state, peer);
+    if (wasNotified || isUnreachable || wouldNeedSnapshot) role.peers.delete(peer.id);
   }
 }
 
@@ -113,8 +118,8 @@ function changeRefusalReason(state: RaftState, role: Leader, payload: Uint8Array
 
   // A new leader counts every peer as recently seen, even one that was down before the election. So require
   // an actual response.
-  const responsiveVoters = after.filter((id) => id === state.id || role.peers.get(id)?.hasAnswered === true);
-  return responsiveVoters.length < needed ? 'leader-too-new' : null;
+  const haveAnswered = after.filter((id) => id === state.id || role.peers.get(id)?.hasAnswered === true);
+  return haveAnswered.length < needed ? 'leader-too-new' : null;
 }
 
 /**

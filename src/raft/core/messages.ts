@@ -118,6 +118,9 @@ export interface Heartbeat {
   readonly readSeq: number;
 }
 
+/** The `readSeq` of a response that confirms no read. Rounds are numbered from 1. */
+export const NO_READ_ROUND = 0;
+
 export interface HeartbeatResponse {
   readonly kind: 'heartbeat-response';
   readonly term: Term;

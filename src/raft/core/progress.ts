@@ -5,7 +5,7 @@
 
 import { logIndex, NO_INDEX, type LogIndex, type NodeId } from './ids.ts';
 import type { Log } from './log.ts';
-import type { AppendEntriesRejected } from './messages.ts';
+import { NO_READ_ROUND, type AppendEntriesRejected } from './messages.ts';
 import type { LogPosition } from './snapshot-meta.ts';
 
 /**
@@ -82,7 +82,7 @@ export function newPeer(
     leavingAt: null,
     isGuest: false,
     commitTold: NO_INDEX,
-    readSeq: 0,
+    readSeq: NO_READ_ROUND,
     ticksSinceHeard: 0,
     hasAnswered: false,
     vainRounds: 0,
@@ -125,12 +125,14 @@ export function tickPeer(peer: Peer): void {
 export function acknowledge(peer: Peer, matchIndex: LogIndex, base: LogIndex): void {
   const { progress } = peer;
   const advanced = matchIndex > peer.matchIndex;
-  if (advanced) peer.matchIndex = matchIndex;
-  if (advanced) peer.vainRounds = 0;
-  if (peer.progress.kind === 'replicate' && advanced) peer.progress.ticksWithoutAck = 0;
+  if (advanced) {
+    peer.matchIndex = matchIndex;
+    peer.vainRounds = 0;
+    if (progress.kind === 'replicate') progress.ticksWithoutAck = 0;
+  }
 
   // Each of the other three states ends once the follower has confirmed the index that it was waiting for.
-  if (peer.progress.kind === 'probe' && matchIndex >= peer.nextIndex - 1) {
+  if (progress.kind === 'probe' && matchIndex >= peer.nextIndex - 1) {
     peer.progress = { kind: 'replicate', ticksWithoutAck: 0 };
   }
   if (progress.kind === 'optimistic' && matchIndex >= progress.from) {
@@ -147,11 +149,13 @@ export function acknowledge(peer: Peer, matchIndex: LogIndex, base: LogIndex): v
 
 /**
  * Moves `nextIndex` back to where the logs may agree, skipping a whole term at once (end of §5.3). Returns
- * false, and changes nothing, for a late or duplicate rejection: one of an index that is already matched, or
- * of an outdated probe.
+ * false, and changes nothing, for a late or duplicate rejection.
  */
 export function backtrack(peer: Peer, rejection: AppendEntriesRejected, log: Log): boolean {
   const { prevLogIndex } = rejection;
+
+  // The rejection is outdated if the index has been matched since, or `nextIndex` has already moved back.
+  // While probing, only the response to the latest probe counts.
   if (prevLogIndex <= peer.matchIndex || prevLogIndex >= peer.nextIndex) return false;
   if (peer.progress.kind === 'snapshot') return false;
   if (peer.progress.kind === 'probe' && prevLogIndex !== peer.nextIndex - 1) return false;

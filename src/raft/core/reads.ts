@@ -2,7 +2,7 @@ import type { ReadId } from '../../base/ordered-log.ts';
 import type { ReadFailure } from './effect.ts';
 import { broadcastHeartbeats } from './heartbeat.ts';
 import type { LogIndex, NodeId } from './ids.ts';
-import type { ReadIndexRequest, ReadIndexResponse } from './messages.ts';
+import { NO_READ_ROUND, type ReadIndexRequest, type ReadIndexResponse } from './messages.ts';
 import { reachedByMajority } from './quorum.ts';
 import { hurry } from './replication-leader.ts';
 import type { PendingRead, Reader } from './read-rounds.ts';
@@ -41,12 +41,15 @@ export function read(state: RaftState, id: ReadId): void {
 
 /** Handles a follower's request for a ReadIndex. */
 export function onReadIndexRequest(state: RaftState, from: NodeId, request: ReadIndexRequest): void {
-  if (state.role.kind !== 'leader') refuseReadIndexRequest(state, from, request);
-  else {
-    startRead(state, state.role, { kind: 'remote', peer: from, id: request.id });
-    // The follower can serve the read only after applying up to the read index, so catch it up now.
-    hurry(state, from);
+  if (state.role.kind !== 'leader') {
+    refuseReadIndexRequest(state, from, request);
+    return;
   }
+
+  startRead(state, state.role, { kind: 'remote', peer: from, id: request.id });
+
+  // The follower can serve the read only after applying up to the read index, so catch it up now.
+  hurry(state, from);
 }
 
 /** Refuses explicitly, so that the follower does not have to wait for its timeout. */
@@ -71,7 +74,7 @@ export function onReadIndexResponse(state: RaftState, from: NodeId, response: Re
 
 /**
  * Serves the reads whose round a majority has confirmed. Then starts the next round, if reads are waiting for
- * one. The loop repeats only for a sole voter, which confirms the new round by itself.
+ * one. The loop checks that round too, because a sole voter confirms it by itself.
  */
 export function confirmReads(state: RaftState, role: Leader): void {
   while (role.reads.isUnderWay) {
@@ -86,7 +89,7 @@ export function confirmReads(state: RaftState, role: Leader): void {
 /** The newest round that a majority of the voters has confirmed. */
 function confirmedByMajority(state: RaftState, role: Leader): number {
   const seqs = state.membership.inForce.voters.map((voter) =>
-    voter === state.id ? role.reads.newestSeq : (role.peers.get(voter)?.readSeq ?? 0),
+    voter === state.id ? role.reads.newestSeq : (role.peers.get(voter)?.readSeq ?? NO_READ_ROUND),
   );
   return reachedByMajority(seqs);
 }
@@ -174,6 +177,7 @@ function refuse(state: RaftState, reader: Reader, reason: ReadFailure): void {
   else respondToFollower(state, reader, null);
 }
 
+/** A `readIndex` of null refuses the request. */
 function respondToFollower(
   state: RaftState,
   reader: Extract<Reader, { kind: 'remote' }>,

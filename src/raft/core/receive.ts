@@ -13,7 +13,7 @@ import {
 import { throwDiskForgot } from './errors.ts';
 import type { NodeId } from './ids.ts';
 import { recordContact, onHeartbeatResponse } from './leader.ts';
-import type { Message } from './messages.ts';
+import { NO_READ_ROUND, type Message } from './messages.ts';
 import { onPreVote, onPreVoteResponse } from './pre-vote.ts';
 import { onReadIndexRequest, onReadIndexResponse } from './reads.ts';
 import { followLeader, onAppendEntries, onHeartbeat } from './replication-follower.ts';
@@ -50,18 +50,23 @@ export function receive(state: RaftState, from: NodeId, message: Message): void 
 }
 
 /**
- * Treats a partly received long message as a sign of life, on both leaders and followers. A follower whose
- * heartbeat is overdue responds as if it had arrived, so that the leader's check-quorum passes. That response
- * has `readSeq` 0, so that it confirms no read.
+ * Treats a partly received long message as a sign of life, because the sender's heartbeats or responses are
+ * queued behind it.
  */
 export function onArriving(state: RaftState, from: NodeId): void {
   const { role, term, options } = state;
-  const peer = role.kind === 'leader' ? role.peers.get(from) : undefined;
-  if (peer?.hasAnswered === true) peer.ticksSinceHeard = 0;
-  if (role.kind !== 'follower' || role.leader !== from || role.timer.elapsedTicks <= options.heartbeatTicks)
+  if (role.kind === 'leader') {
+    const peer = role.peers.get(from);
+    if (peer?.hasAnswered === true) peer.ticksSinceHeard = 0;
     return;
+  }
+  if (role.kind !== 'follower' || role.leader !== from) return;
+
+  // A follower responds as if the heartbeat had arrived, so that the leader's check-quorum passes.
+  const isHeartbeatOverdue = role.timer.elapsedTicks > options.heartbeatTicks;
+  if (!isHeartbeatOverdue) return;
   followLeader(state, from);
-  state.send(from, { kind: 'heartbeat-response', term, readSeq: 0 });
+  state.send(from, { kind: 'heartbeat-response', term, readSeq: NO_READ_ROUND });
 }
 
 /**
@@ -79,12 +84,17 @@ function assertTermNotLost(state: RaftState, from: NodeId, message: Message): vo
 function adoptHigherTerm(state: RaftState, from: NodeId, message: Message): void {
   assertTermNotLost(state, from, message);
 
-  const transferTarget = state.role.kind === 'leader' ? state.role.transfer?.target : undefined;
-  const isTransfer = message.kind === 'request-vote' && from === transferTarget;
+  // Only a leader sends these three kinds.
   const isFromLeader =
     message.kind === 'append-entries' || message.kind === 'heartbeat' || message.kind === 'timeout-now';
-  if (isFromLeader) becomeFollower(state, message.term, from, 'leader-found');
-  else becomeFollower(state, message.term, null, isTransfer ? 'handed-over' : 'higher-term-seen');
+  if (isFromLeader) {
+    becomeFollower(state, message.term, from, 'leader-found');
+    return;
+  }
+
+  const transferTarget = state.role.kind === 'leader' ? state.role.transfer?.target : undefined;
+  const isTransfer = message.kind === 'request-vote' && from === transferTarget;
+  becomeFollower(state, message.term, null, isTransfer ? 'handed-over' : 'higher-term-seen');
 }
 
 function receiveInCurrentTerm(

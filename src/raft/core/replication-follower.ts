@@ -45,7 +45,8 @@ export function onAppendEntries(state: RaftState, from: NodeId, message: AppendE
   state.commitTo(leaderCommit < verified ? leaderCommit : verified);
 
   // If the leader probed inside the snapshot, let it skip ahead, because all committed entries match.
-  accept(state, from, isInSnapshot && verified < state.commitIndex ? state.commitIndex : verified);
+  const canSkipAhead = isInSnapshot && verified < state.commitIndex;
+  accept(state, from, canSkipAhead ? state.commitIndex : verified);
 }
 
 /** Sends an acceptance. `RaftState.send` withholds it until everything up to `matchIndex` is durable. */

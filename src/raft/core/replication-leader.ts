@@ -1,4 +1,5 @@
 import { advanceCommitIndex } from './commit.ts';
+import type { ProposalRefusal } from './effect.ts';
 import type { Entry, Proposal } from './entry.ts';
 import { invariantViolated, throwDifferentHistory } from './errors.ts';
 import { logIndex, type LogIndex, type NodeId } from './ids.ts';
@@ -44,19 +45,30 @@ export function propose(
     invariantViolated('a membership was proposed like any other entry');
 
   if (role.kind !== 'leader') {
-    state.emit({ kind: 'proposal-refused', reason: 'not-leader', leader: state.leader });
-  } else if (role.transfer !== null) {
-    state.emit({ kind: 'proposal-refused', reason: 'transferring', leader: state.id });
-  } else if (uncommittedBytes(state) > state.options.maxUncommittedBytes) {
-    state.emit({ kind: 'proposal-refused', reason: 'too-much-uncommitted', leader: state.id });
-  } else {
-    appendToOwnLog(state, role, proposals);
-
-    const sendsToAll = role.asksAll || awaited === 'anywhere';
-    for (const peer of role.peers.values())
-      if (sendsToAll || !mayDefer(state, role, peer)) replicateTo(state, role, peer);
-    role.asksAll = false;
+    refuseProposals(state, 'not-leader');
+    return;
   }
+  if (role.transfer !== null) {
+    refuseProposals(state, 'transferring');
+    return;
+  }
+  if (uncommittedBytes(state) > state.options.maxUncommittedBytes) {
+    refuseProposals(state, 'too-much-uncommitted');
+    return;
+  }
+
+  appendToOwnLog(state, role, proposals);
+
+  // Nothing is deferred for the first entries after a tick, or if another node's client waits for them.
+  const sendsToAll = role.asksAll || awaited === 'anywhere';
+  for (const peer of role.peers.values()) {
+    if (sendsToAll || !mayDefer(state, role, peer)) replicateTo(state, role, peer);
+  }
+  role.asksAll = false;
+}
+
+function refuseProposals(state: RaftState, reason: ProposalRefusal): void {
+  state.emit({ kind: 'proposal-refused', reason, leader: state.leader });
 }
 
 /**
@@ -66,12 +78,17 @@ export function propose(
  */
 function mayDefer({ log, options }: RaftState, role: Leader, peer: Peer): boolean {
   const { putOffBytes = 0 } = options;
-  if (putOffBytes === 0 || role.quickest.length === 0 || role.quickest.includes(peer.id)) return false;
+  if (putOffBytes === 0) return false;
+
+  // Until a majority has formed, `quickest` is empty, and any follower may be needed.
+  const mayBeNeeded = role.quickest.length === 0 || role.quickest.includes(peer.id);
+  if (mayBeNeeded) return false;
 
   // Never defer for a follower that is catching up or being removed, or during a leadership transfer.
   if (peer.progress.kind !== 'replicate' || peer.leavingAt !== null || role.transfer !== null) return false;
 
-  return log.bytesBetween(logIndex(peer.nextIndex - 1), log.lastIndex) <= putOffBytes;
+  const unsentBytes = log.bytesBetween(logIndex(peer.nextIndex - 1), log.lastIndex);
+  return unsentBytes <= putOffBytes;
 }
 
 /**
@@ -83,7 +100,7 @@ export function sendDeferred(state: RaftState, role: Leader): void {
   for (const peer of role.peers.values()) if (hasDeferred(state, peer)) replicateTo(state, role, peer);
 }
 
-/** Whether this follower has deferred entries. */
+/** Whether this follower has deferred entries: unsent ones for which `replicateTo` would act right now. */
 export function hasDeferred(state: RaftState, peer: Peer): boolean {
   const { log, options } = state;
   const { putOffBytes = 0 } = options;
@@ -93,7 +110,9 @@ export function hasDeferred(state: RaftState, peer: Peer): boolean {
 
 /** Whether so much is in flight to this follower that the next entry must wait for an acknowledgement. */
 function isWindowFull({ log, options }: RaftState, peer: Peer): boolean {
+  // With nothing in flight, one entry may always go, however large it is.
   if (!hasInflight(peer)) return false;
+
   const nextEntryBytes = log.bytesBetween(logIndex(peer.nextIndex - 1), peer.nextIndex);
   return isStalled(peer) || inflightBytes(peer, log) + nextEntryBytes > options.maxInflightBytes;
 }
@@ -105,17 +124,20 @@ function isWindowFull({ log, options }: RaftState, peer: Peer): boolean {
  */
 export function hurry(state: RaftState, to: NodeId | null): void {
   const { role } = state;
+  if (role.kind !== 'leader') return;
   if (to === null) {
-    if (role.kind === 'leader') sendDeferred(state, role);
+    sendDeferred(state, role);
     return;
   }
 
-  const peer = role.kind === 'leader' ? role.peers.get(to) : undefined;
-  if (role.kind !== 'leader' || peer?.progress.kind !== 'replicate' || needsSnapshot(state, peer)) return;
+  const peer = role.peers.get(to);
+  if (peer?.progress.kind !== 'replicate' || needsSnapshot(state, peer)) return;
   replicateTo(state, role, peer);
 
-  // If the last commit index sent to it (`commitTold`) is outdated, send the new one in an empty message.
-  if (peer.commitTold < state.commitIndex && peer.commitTold < peer.nextIndex - 1)
+  // The follower can commit only entries that it was sent. If more of those are committed than it has been
+  // told (`commitTold`), tell it in an empty message.
+  const lastSentIndex = peer.nextIndex - 1;
+  if (peer.commitTold < Math.min(state.commitIndex, lastSentIndex))
     sendAppend(state, role, peer, prevLogPosition(state, peer), []);
 }
 
@@ -242,6 +264,7 @@ function sendSnapshot(state: RaftState, role: Leader, peer: Peer): void {
 
 /** Returns the next entries to send, at least one if any is unsent. A stalled follower gets only that one. */
 function nextEntries({ log }: RaftState, peer: Peer, maxBytes: number): readonly Entry[] {
+  // `slice` returns one entry even for a limit of 0 bytes.
   return log.slice(peer.nextIndex, log.lastIndex, isStalled(peer) ? 0 : maxBytes);
 }
 

@@ -1,6 +1,6 @@
 import { answerRequestVote } from './election.ts';
 import { logIndex, NO_TERM, type NodeId } from './ids.ts';
-import type { Message } from './messages.ts';
+import { NO_READ_ROUND, type Message } from './messages.ts';
 import { onPreVoteResponse } from './pre-vote.ts';
 import { refuseReadIndexRequest } from './reads.ts';
 import type { RaftState } from './state.ts';
@@ -30,9 +30,9 @@ export function onStaleMessage(
       });
       return;
     case 'heartbeat':
-      // `readSeq` numbers the heartbeat rounds that confirm reads. Send 0 instead of echoing it, because each
-      // term numbers its rounds anew, and the sender may lead our term by the time this arrives.
-      state.send(from, { kind: 'heartbeat-response', term, readSeq: 0 });
+      // `readSeq` numbers the heartbeat rounds that confirm reads. Do not echo it, because each term numbers
+      // its rounds anew, and the sender may lead our term by the time this arrives.
+      state.send(from, { kind: 'heartbeat-response', term, readSeq: NO_READ_ROUND });
       return;
     case 'read-index-request':
       refuseReadIndexRequest(state, from, message);

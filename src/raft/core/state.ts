@@ -220,8 +220,8 @@ export class RaftState {
   announceMembership(): void {
     const { membershipCommitted: committed } = this;
     const { inForce } = this.membership;
-    if (inForce === this.#announcedMembership.inForce && committed === this.#announcedMembership.committed)
-      return;
+    const before = this.#announcedMembership;
+    if (before.inForce === inForce && before.committed === committed) return;
 
     this.#announcedMembership = { inForce, committed };
     this.emit({ kind: 'membership-changed', membership: { members: inForce.members }, committed });

@@ -1,4 +1,5 @@
 import { hasDeferred } from './replication-leader.ts';
+import type { Candidate, Follower, Leader, PreCandidate } from './role.ts';
 import type { RaftState } from './state.ts';
 
 /**
@@ -23,32 +24,38 @@ export function timerOf({ role, options }: Pick<RaftState, 'role' | 'options'>):
  * counters, so a driver may sleep and then deliver them together. Every input may change the result.
  */
 export function ticksUntilDue(state: RaftState): number {
-  const { role, options, durability } = state;
-  const { electionTicks, heartbeatTicks } = options;
+  const { role } = state;
+  const ticks = role.kind === 'leader' ? ticksUntilLeaderIsDue(state, role) : ticksUntilTimeout(state, role);
+  return Math.max(1, ticks);
+}
 
-  if (role.kind !== 'leader') {
-    // A non-leader's deadlines are its election timeout, and the timeout of the oldest read that it has
-    // forwarded. That read is the first in the map.
-    const [oldestRead] = role.kind === 'follower' ? role.reads.values() : [];
-    const readTicks = oldestRead === undefined ? Infinity : electionTicks - oldestRead.waitedTicks;
-    return Math.max(1, Math.min(role.timer.timeoutTicks - role.timer.elapsedTicks, readTicks));
-  }
+/**
+ * A non-leader's deadlines are its election timeout, and the timeout of the oldest read that it has
+ * forwarded.
+ */
+function ticksUntilTimeout({ options }: RaftState, role: Follower | PreCandidate | Candidate): number {
+  const untilElection = role.timer.timeoutTicks - role.timer.elapsedTicks;
+  if (role.kind !== 'follower') return untilElection;
+
+  // A map keeps the order of insertion, so the oldest read is the first.
+  const [oldestRead] = role.reads.values();
+  if (oldestRead === undefined) return untilElection;
+  return Math.min(untilElection, options.electionTicks - oldestRead.waitedTicks);
+}
+
+function ticksUntilLeaderIsDue(state: RaftState, role: Leader): number {
+  const { electionTicks, heartbeatTicks } = state.options;
 
   // Entries that the leader has held back for a follower are sent on the next tick.
   for (const peer of role.peers.values()) if (hasDeferred(state, peer)) return 1;
 
-  // A leader's deadlines are the next heartbeat, the transfer timeout, a stalled disk write, and each
-  // follower's silence reaching an election timeout.
-  const ticksUntilSilent = [...role.peers.values()]
+  const untilHeartbeat = role.peers.size === 0 ? Infinity : heartbeatTicks - role.ticksSinceHeartbeat;
+  // Without a transfer, this limits the sleep to one election timeout.
+  const untilTransferFails = electionTicks - (role.transfer?.elapsedTicks ?? 0);
+  const untilDiskCountsAsStalled = 2 * electionTicks - state.durability.oldestWaitTicks;
+  // Check-quorum can change its result when a follower's silence reaches an election timeout.
+  const untilEachIsSilent = [...role.peers.values()]
     .map(({ ticksSinceHeard }) => electionTicks - ticksSinceHeard)
     .filter((ticks) => ticks > 0);
-  return Math.max(
-    1,
-    Math.min(
-      role.peers.size === 0 ? Infinity : heartbeatTicks - role.ticksSinceHeartbeat,
-      electionTicks - (role.transfer?.elapsedTicks ?? 0),
-      2 * electionTicks - durability.oldestWaitTicks,
-      ...ticksUntilSilent,
-    ),
-  );
+  return Math.min(untilHeartbeat, untilTransferFails, untilDiskCountsAsStalled, ...untilEachIsSilent);
 }

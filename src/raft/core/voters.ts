@@ -13,16 +13,18 @@ export function isElectedBy({ membership: { inForce } }: RaftState, votes: Reado
  * may be the only node that has that entry (dissertation §4.2.2, Figure 4.6).
  */
 export function mayCampaign({ membership, membershipCommitted, id }: RaftState): boolean {
-  return (
-    membership.isVoter(id) || (!membershipCommitted && membership.fallback?.voters.includes(id) === true)
-  );
+  if (membership.isVoter(id)) return true;
+
+  // `fallback` is the membership before the current one.
+  return !membershipCommitted && membership.fallback?.voters.includes(id) === true;
 }
 
 /** Counts the voters that have responded within an election timeout. The leader itself always counts. */
 export function countResponsive(state: RaftState, role: Leader, voters: readonly NodeId[]): number {
   const isResponsive = (voter: NodeId): boolean => {
-    const silentTicks = voter === state.id ? 0 : role.peers.get(voter)?.ticksSinceHeard;
-    return silentTicks !== undefined && silentTicks < state.options.electionTicks;
+    if (voter === state.id) return true;
+    const peer = role.peers.get(voter);
+    return peer !== undefined && peer.ticksSinceHeard < state.options.electionTicks;
   };
   return voters.filter(isResponsive).length;
 }
