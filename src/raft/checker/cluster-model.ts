@@ -52,12 +52,13 @@ export class ClusterModel {
 
   /**
    * Checks Log Matching. One leader appends all entries of a term, so it is enough that each term starts at
-   * the same position in all logs.
+   * the same position in all logs. The start of a log's first run is unknown, and is skipped.
    */
   checkLogMatching({ log }: NodeModel, line: TraceLine): void {
     for (const [position, [term]] of log.runs.entries()) {
       const previousRun = log.runs[position - 1];
       if (previousRun === undefined) continue;
+
       const start = `after entry ${previousRun[1]} of term ${previousRun[0]}`;
       const known = this.#termStarts.get(term) ?? start;
       if (known !== start) reject(line, `Log Matching: term ${term} begins ${start}, and elsewhere ${known}`);

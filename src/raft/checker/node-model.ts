@@ -76,6 +76,7 @@ export class NodeModel {
    */
   constructor(line: TraceLine) {
     const { nid, server, state, role, base, baseTerm = 0, terms = [], durable, confs = [], resumes } = line;
+
     this.server = server;
     this.nid = nid;
     this.term = state.term;
@@ -86,12 +87,16 @@ export class NodeModel {
     this.base = base;
     this.durable = durable;
     this.confs = confs;
+
+    // Without `resumes`, the process has just started, and its volatile state is empty.
     this.votes = new Set(resumes?.votes);
     this.preVotes = new Set(resumes?.preVotes);
     this.reads = new ReadModel(resumes?.reads);
     this.match = new Map(Object.entries(resumes?.match ?? {}));
     this.verified = resumes?.verified ?? 0;
     this.upToDate = new Set(resumes?.granted);
+
+    // With writes in progress, the trace does not show what the disk holds.
     this.#pendingWrites = resumes?.writes.map(({ ticket: seq, upTo }) => ({ seq, upTo, disk: null })) ?? [];
     this.#disk = this.#pendingWrites.length === 0 ? this.#currentState : null;
     this.#voteWriteSeq = resumes?.voteTicket ?? 0;
@@ -143,6 +148,8 @@ export class NodeModel {
   recordWrite({ ticket: seq = 0, hardState }: TraceLine, changesLog: boolean): void {
     const upTo = changesLog ? this.log.lastIndex : (this.#pendingWrites.at(-1)?.upTo ?? this.durable);
     this.#pendingWrites.push({ seq, upTo, disk: this.#currentState });
+
+    // The first write of a term makes the term durable. The vote is durable only with the latest one.
     if (hardState === undefined) return;
     this.#voteWriteSeq = seq;
     this.#termWriteSeq ??= seq;
@@ -152,9 +159,11 @@ export class NodeModel {
   confirmWrites(seq: number): void {
     const last = this.#pendingWrites.findLast((write) => write.seq <= seq);
     if (last === undefined) return;
+
     this.#pendingWrites = this.#pendingWrites.filter((write) => write.seq > seq);
     this.#disk = last.disk;
     this.durable = Math.max(this.durable, last.upTo);
+
     if (this.#voteWriteSeq <= seq) this.#voteWriteSeq = 0;
     if ((this.#termWriteSeq ?? Infinity) <= seq) this.#termWriteSeq = 0;
   }

@@ -4,6 +4,9 @@ type Run = readonly [term: number, upTo: number];
 /**
  * The trace checker's model of a Raft log, which holds only the terms of the entries from `base` on. It is
  * immutable, and run-length encoded, so its size grows only with the number of terms.
+ *
+ * For example, entries 1 to 5 with the terms 1, 1, 3, 3, 3 have the runs [0, 0], [1, 2] and [3, 5]. The first
+ * of these stands for the base, which is index 0 in term 0.
  */
 export class TermLog {
   /** Terms before this index are not known. */
@@ -35,8 +38,11 @@ export class TermLog {
 
   /** Returns a new log that keeps the entries up to `keep`, followed by entries of these terms. */
   truncatedAndAppended(keep: number, terms: readonly number[]): TermLog {
+    // Keep the runs that end before `keep`, and cut the next one there.
     const runs = this.runs.filter(([, upTo]) => upTo < keep);
     runs.push([this.termAt(keep) ?? 0, keep]);
+
+    // Each new entry extends the last run if it has the same term, and otherwise begins a run.
     for (const [position, term] of terms.entries()) {
       if (runs.at(-1)?.[0] === term) runs.pop();
       runs.push([term, keep + position + 1]);

@@ -75,6 +75,7 @@ export class TraceChecker {
     const previousRun = this.#nodes.get(line.nid);
     const { log, term, commit } = node;
     this.#nodes.set(line.nid, node);
+
     if (line.resumes === undefined) {
       if (previousRun?.isRunning === true) reject(line, 'it runs already');
       if (previousRun !== undefined && previousRun.server === node.server && !couldRestart(previousRun, node))
@@ -83,6 +84,7 @@ export class TraceChecker {
         reject(line, 'a node starts as a follower, with only its snapshot committed');
       if (line.durable !== line.log) reject(line, 'all entries that it starts with are on its disk');
     }
+
     if (line.log !== log.lastIndex) reject(line, `its log ends at ${log.lastIndex}`);
     if (typeof line.leader === 'string') this.#cluster.recordLeader(line, term, line.leader);
     this.#cluster.checkLogMatching(node, line);
@@ -124,10 +126,12 @@ export class TraceChecker {
 
   #checkElection(node: NodeModel, line: TraceLine): void {
     this.#cluster.recordLeader(line, node.term, node.nid);
+
     if (node.vote !== node.nid || !node.isVoteDurable) reject(line, 'its own vote is not on its disk');
     const votes = node.voters.filter((voter) => voter === node.nid || node.votes.has(voter)).length;
     if (2 * votes <= node.voters.length)
       reject(line, `it leads with ${votes} votes of ${node.voters.length}`);
+
     this.#cluster.recordElection(node, line);
   }
 
@@ -136,6 +140,7 @@ export class TraceChecker {
    * is the log that Raft's rules for receivers require, or null if a follower's log must not change.
    */
   #checkLogChange(node: NodeModel, { cause, events }: TraceStep, expectedLog: TermLog | null): void {
+    // Apply the step's changes and its write to the model.
     const changes = events.filter(({ name }) => LOG_CHANGE_EVENTS.has(name));
     for (const change of changes) {
       if (change.name !== 'Replicate' && expectedLog === null)
@@ -145,6 +150,8 @@ export class TraceChecker {
       this.#cluster.checkLogMatching(node, change);
     }
     for (const event of events) if (event.name === 'Persist') node.recordWrite(event, changes.length > 0);
+
+    // The model must now agree with Raft's rules, and with the state that the node reports.
     const { log, durable, voters } = node;
     if (expectedLog !== null && !expectedLog.isSameAs(log))
       reject(cause, `its log should have ${expectedLog.toString()}, and has ${log.toString()}`);
@@ -189,6 +196,7 @@ export class TraceChecker {
     const { name, base, index = 0 } = line;
     if (name === 'SnapshotTaken' && index > node.commit)
       reject(line, `its snapshot has the uncommitted entry ${index}`);
+
     if (base === node.base) return;
     if (base < node.base || base > node.commit || (name !== 'SnapshotTaken' && name !== 'ReceiveSnapshot'))
       reject(line, `its log began after entry ${node.base}, and now begins after ${base}`);
@@ -220,16 +228,20 @@ function checkAppend(node: NodeModel, change: TraceLine): void {
   const isLeaderAppend = change.name === 'Replicate';
   if (keep > node.log.lastIndex || keep < node.commit) reject(change, `it keeps ${keep} entries of its log`);
   if (isLeaderAppend && keep !== node.log.lastIndex) reject(change, 'a leader overwrites entries');
+
   node.truncate(keep);
   node.confs = node.confs.filter(({ index }) => index <= keep);
+
   for (const [position, { index, term, voters }] of entries.entries()) {
     if (index !== keep + position + 1) reject(change, `entry ${index} is at ${keep + position + 1}`);
     if (isLeaderAppend && term !== node.term)
       reject(change, `a leader of term ${node.term} appends an entry of term ${term}`);
+
     if (voters === undefined) continue;
     if (isLeaderAppend) checkVoterChange(node, change, voters);
     node.confs = [...node.confs, { index, voters }];
   }
+
   const terms = entries.map(({ term }) => term);
   node.log = node.log.truncatedAndAppended(keep, terms);
 }
@@ -242,6 +254,8 @@ function checkVoterChange(node: NodeModel, line: TraceLine, voters: readonly str
   if (!node.isConfCommitted) reject(line, 'it changes the membership before the last change is committed');
   if (node.log.termAt(node.commit) !== node.term)
     reject(line, 'it changes the membership before an entry of its term is committed');
+
+  // A voter that is in only one of the two lists was added or removed.
   const changed = [...voters, ...node.voters].filter(
     (id) => voters.includes(id) !== node.voters.includes(id),
   );
@@ -255,6 +269,8 @@ function checkVoterChange(node: NodeModel, line: TraceLine, voters: readonly str
 function couldRestart({ possibleDisks }: NodeModel, { log, term, vote, commit }: NodeModel): boolean {
   return possibleDisks.some((disk) => {
     if (disk === null) return true;
+
+    // A node starts with only its snapshot committed, so `commit` is the snapshot's index.
     const snapshotTerm = log.termAt(commit) ?? 0;
     const isReplaced = log.lastIndex === commit && commit > 0 && disk.log.termAt(commit) !== snapshotTerm;
     const hardState = snapshotTerm > disk.term ? { term: snapshotTerm, vote: null } : disk;

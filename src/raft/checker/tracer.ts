@@ -114,6 +114,7 @@ export class Tracer {
   ): TraceStep {
     this.#steps += 1;
     this.#lastStates.set(nid, observed);
+
     const { term, vote, commit, role, leader, log, durable, base, standing, voters } = observed;
     const common = {
       step: this.#steps,
@@ -126,6 +127,7 @@ export class Tracer {
       base,
       standing,
     };
+
     const lineOf = (event: TraceEvent): TraceLine => ({ ...common, conf: [voters, []], ...event });
     return { nid, cause: lineOf(cause), events: events.map(lineOf) };
   }

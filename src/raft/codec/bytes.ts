@@ -33,6 +33,7 @@ export function putU64(view: DataView, offset: number, value: number): void {
 export function getU64(view: DataView, offset: number): number {
   const high = view.getUint32(offset + 4, true);
   if (high > 0x1f_ffff) throw new CodecError(`the number at byte ${offset} is above 2^53 - 1`);
+
   const low = view.getUint32(offset, true);
   // Skip the multiplication if possible. V8 stores its result as a heap number even if it is small, which
   // would enlarge every log entry.
@@ -106,6 +107,10 @@ export class ByteWriter {
     return this.#bytes.subarray(0, this.#length);
   }
 
+  /**
+   * Makes room for `count` bytes, and returns their offset. Call it before reading `#bytes` or `#view`,
+   * because it may replace both.
+   */
   #reserve(count: number): number {
     const at = this.#length;
     this.#length += count;
@@ -195,6 +200,7 @@ export class ByteReader {
     if (this.remaining !== 0) throw new CodecError(`${this.remaining} bytes too many`);
   }
 
+  /** Consumes `count` bytes, and returns their offset. */
   #advance(count: number): number {
     const start = this.#offset;
     if (count > this.#bytes.byteLength - start) {
@@ -247,6 +253,7 @@ export function joinChecksums(first: number, second: number, secondLength: numbe
   return (shifted ^ second) >>> 0;
 }
 
+/** The remainder of each byte value, so that `shortChecksum` takes one step for a byte instead of eight. */
 const CRC_TABLE = Uint32Array.from({ length: 256 }, (_, byte) => {
   let remainder = byte;
   for (let bit = 0; bit < 8; bit += 1)

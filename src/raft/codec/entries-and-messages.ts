@@ -64,6 +64,7 @@ function encodeEntry(memory: Allocator, term: Term, index: LogIndex, proposal: P
   const { kind, clusterTimeMs } = proposal;
   if (!isValidTime(clusterTimeMs))
     throw new CodecError(`a cluster time must be a number of milliseconds, not ${clusterTimeMs}`);
+
   const bytes = memory.cut(ENTRY_HEADER_BYTES + proposal.payload.byteLength);
   const view = viewOf(bytes);
   view.setUint32(0, bytes.byteLength, true);
@@ -73,6 +74,8 @@ function encodeEntry(memory: Allocator, term: Term, index: LogIndex, proposal: P
   view.setUint8(32, VERSION);
   view.setUint8(33, codeOfKind[kind]);
   bytes.set(proposal.payload, ENTRY_HEADER_BYTES);
+
+  // The checksum comes last, because it covers the rest.
   view.setUint32(CRC_OFFSET, crc32(bytes.subarray(CHECKSUMMED_FROM)), true);
   return { term, index, kind, clusterTimeMs, payload: bytes.subarray(ENTRY_HEADER_BYTES), bytes };
 }
@@ -94,6 +97,7 @@ export function decodeEntryIn(bytes: Uint8Array, view: DataView, offset: number)
   if (length < ENTRY_HEADER_BYTES || length > available) {
     throw new CodecError(`the entry at byte ${offset} claims ${length} bytes; ${available} are there`);
   }
+
   const entryBytes = bytes.subarray(offset, offset + length);
   if (
     crc32(bytes.subarray(offset + CHECKSUMMED_FROM, offset + length)) !==
@@ -101,6 +105,8 @@ export function decodeEntryIn(bytes: Uint8Array, view: DataView, offset: number)
   ) {
     throw new CodecError(`the entry at byte ${offset} does not match its checksum`);
   }
+
+  // The checksum matches, so a bad value from here on was written that way, for example by a later release.
   const version = view.getUint8(offset + 32);
   if (version !== VERSION) {
     throw new CodecError(
@@ -113,6 +119,7 @@ export function decodeEntryIn(bytes: Uint8Array, view: DataView, offset: number)
   const clusterTimeMs = view.getFloat64(offset + 24, true);
   if (!isValidTime(clusterTimeMs))
     throw new CodecError(`the entry at byte ${offset} has an impossible cluster time`);
+
   return {
     term: term(getU64(view, offset + 8)),
     index: logIndex(getU64(view, offset + 16)),
@@ -174,6 +181,7 @@ export function maxMessageBytes(message: Message): number {
 /** Appends an encoded message to `writer`. */
 export function writeMessage(writer: ByteWriter, message: Message): ByteWriter {
   writer.u8(KIND[message.kind]).u64(message.term);
+
   switch (message.kind) {
     case 'request-vote':
       return writer
@@ -298,6 +306,8 @@ function readAppendEntries(term: Term, reader: ByteReader, memory: Allocator): A
   if (count * ENTRY_HEADER_BYTES > reader.remaining) {
     throw new CodecError(`${count} entries cannot be in ${reader.remaining} bytes`);
   }
+
+  // Copy all entries out of the frame at once. Each must then follow the one before, in index and term.
   const bytes = memory.copy(reader.raw(reader.remaining));
   const entries: Entry[] = [];
   let offset = 0;
@@ -314,12 +324,14 @@ function readAppendEntries(term: Term, reader: ByteReader, memory: Allocator): A
         `entry ${entry.index} has term ${entry.term}; from ${previous.term} to ${term} is possible here`,
       );
     }
+
     // The caller may reuse `memory`, so entries that stay referenced for long are copied out of it.
     const needsNoCopy = entry.kind === 'commands' || memory === receivedEntries;
     entries.push(needsNoCopy ? entry : decodeEntry(receivedEntries.copy(entry.bytes), 0));
     offset += entry.bytes.byteLength;
     previous = entry;
   }
+
   if (offset !== bytes.byteLength)
     throw new CodecError(`${bytes.byteLength - offset} bytes too many after the last entry`);
   return { kind: 'append-entries', term, prevLogIndex, prevLogTerm, entries, leaderCommit };

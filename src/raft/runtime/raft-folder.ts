@@ -103,16 +103,19 @@ export async function openRaftFolder(
     void unlocked.close();
   });
   const disk = new GuardedDisk(new NodeDisk(options.path), lock);
+
   const aside = (): AsideFiles => asideFilesIn(options.path);
   const close = (): Promise<void> => disk.close();
   const onFailure = (error: DiskError): void => {
     if (error.code !== 'closed') options.onFailure(error);
   };
+
   try {
     const folder = openFolder({ ...options, onFailure, disk, randomBytes, keptCommands });
     const members = membersOf(folder);
     // An earlier process died after writing the first entry, but before storing the cluster ID.
     if (members !== null && folder.clusterId === null) folder.rememberCluster(members.clusterId);
+
     // From now on, these files are rewritten if the folder is removed while the node runs.
     disk.guard(isLogOrSnapshot);
     const monitor = new FolderMonitor({ disk, onAlarm: options.onFolder ?? (() => undefined), onFailure });
@@ -120,6 +123,7 @@ export async function openRaftFolder(
       monitor.check();
       folder.store.retryReserve();
     };
+
     const clusterId = folder.clusterId ?? members?.clusterId ?? null;
     const keepRecording = (json: string): string | null => writeRecording(options.path, json);
     return { ...folder, clusterId, members, aside, tend, keepRecording, isGone: () => monitor.isGone, close };
@@ -184,6 +188,7 @@ class FolderMonitor {
   check(): void {
     const state = this.#checkFolder();
     if (state === null) return;
+
     switch (state.kind) {
       case 'there':
         return this.#reportPresent('the data folder is available again');
@@ -346,6 +351,7 @@ function loadSnapshot<Result>(
         reject(error);
       }
     };
+
     const loader = new SnapshotLoader({
       store: { read: () => new PieceReader(disk, name, stored.bytes, () => undefined) },
       machine,
@@ -382,9 +388,13 @@ export async function bootstrapFromState(applier: Applier<unknown>, cluster: New
   const members = nodes.map((node) =>
     node.id === firstNode ? initialMember(node, folderId) : promotableLearner(node),
   );
+
+  // Freeze the old state without its connections, and give it the new cluster's membership.
   endIncarnations(applier);
   const { meta, pieces } = applier.freeze();
   const newMeta = { ...meta, members: encodeMembers({ clusterId, members, genesis: new Uint8Array() }) };
+
+  // An earlier attempt may have left an unfinished folder behind.
   const unfinished = `${path}.unfinished`;
   await rm(unfinished, { recursive: true, force: true });
   const disk = new NodeDisk(unfinished);
@@ -403,6 +413,7 @@ export async function bootstrapFromState(applier: Applier<unknown>, cluster: New
   } finally {
     await disk.close();
   }
+
   renameSync(unfinished, path);
   syncFolder(dirname(path));
 }
@@ -420,6 +431,8 @@ const promotableLearner = (node: MemberAddresses): ClusterMember => ({
 function endIncarnations(applier: Applier<unknown>): void {
   for (const [node, { incarnation, nonce }] of applier.sessions.entries()) {
     if (nonce === ENDED) continue;
+
+    // The entry is only applied, and stored in no log. Its effect reaches the new cluster in the snapshot.
     const { index, term, clusterTimeMs } = applier.lastApplied;
     const payload = encodeIncarnation({ node, replaces: incarnation, nonce: ENDED });
     const entry = sealEntry(term, logIndex(index + 1), { kind: 'incarnation', clusterTimeMs, payload });

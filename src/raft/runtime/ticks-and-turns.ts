@@ -53,6 +53,7 @@ export class Ticker {
 
   #sleepUntil(atMs: number): void {
     if (this.#timer !== null) clearTimeout(this.#timer);
+
     const nowMs = performance.now();
     this.#requestedAtMs = atMs;
     this.#firesAtMs = Math.max(atMs, nowMs + 1);
@@ -63,6 +64,7 @@ export class Ticker {
     this.#state = 'due';
     this.#lateMs = Math.max(0, performance.now() - this.#firesAtMs);
     this.#requestedAtMs = null;
+
     // After a pause there may be much to read, so let the event loop read the sockets twice.
     if (this.#lateMs < this.#tickMs) setImmediate(() => this.#deliver());
     else setImmediate(() => setImmediate(() => this.#deliver()));
@@ -71,9 +73,11 @@ export class Ticker {
   #deliver(): void {
     if (this.#state !== 'due') return;
     this.#state = 'idle';
+
     // Set the timer now only for a fixed interval. Otherwise `look` sets it after the tick, when the length
     // of the sleep is known, because a timer that is set and then postponed still wakes the process.
     if (this.#nextMs() === null) this.#sleepUntil(performance.now() + this.#tickMs);
+
     this.#tick();
     this.look();
   }
