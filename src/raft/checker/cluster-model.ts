@@ -59,7 +59,8 @@ export class ClusterModel {
       const previousRun = log.runs[position - 1];
       if (previousRun === undefined) continue;
 
-      const start = `after entry ${previousRun[1]} of term ${previousRun[0]}`;
+      const [previousTerm, previousEnd] = previousRun;
+      const start = `after entry ${previousEnd} of term ${previousTerm}`;
       const known = this.#termStarts.get(term) ?? start;
       if (known !== start) reject(line, `Log Matching: term ${term} begins ${start}, and elsewhere ${known}`);
       this.#termStarts.set(term, start);
@@ -72,28 +73,45 @@ export class ClusterModel {
    * the term in which they were committed, or null if unknown.
    */
   recordCommit({ log, commit }: NodeModel, line: TraceLine, oldCommit: number, inTerm: number | null): void {
+    // Split the newly committed entries into one range for each term.
     let from = Math.max(oldCommit + 1, log.base);
     for (const [term, end] of log.runs) {
       const upTo = Math.min(end, commit);
       if (upTo < from) continue;
-      // Terms never decrease along a log, so committed ranges of earlier terms must end before this one, and
-      // later ones must start after it.
-      for (const [otherTerm, known] of this.#committedRanges)
-        if ((otherTerm < term && known.upTo >= from) || (otherTerm > term && known.from <= upTo))
-          reject(
-            line,
-            `State Machine Safety: it commits entries ${from} to ${upTo} of term ${term}, where others committed term ${otherTerm}`,
-          );
-      const known = this.#committedRanges.get(term) ?? { from, upTo };
-      this.#committedRanges.set(term, { from: Math.min(known.from, from), upTo: Math.max(known.upTo, upTo) });
+      this.#recordCommittedRange(line, term, from, upTo);
       from = upTo + 1;
     }
     this.#commit = Math.max(this.#commit, commit);
-    if (inTerm === null || commit <= (this.#lastCommittedInTerm.get(inTerm)?.index ?? 0)) return;
+
+    // Only a term's highest commit matters, because a log with that entry has all earlier ones.
+    if (inTerm === null) return;
+    const highestSoFar = this.#lastCommittedInTerm.get(inTerm)?.index ?? 0;
+    if (commit <= highestSoFar) return;
+
     const entry = { index: commit, term: log.termAt(commit) ?? 0 };
     this.#lastCommittedInTerm.set(inTerm, entry);
     for (const [term, leaderLog] of this.#logsAtElection)
       if (term > inTerm) assertLeaderHasEntry(line, term, leaderLog, entry);
+  }
+
+  /**
+   * Records that the entries `from` to `upTo` are committed with this term, and checks State Machine Safety.
+   */
+  #recordCommittedRange(line: TraceLine, term: number, from: number, upTo: number): void {
+    // Terms never decrease along a log, so committed ranges of earlier terms must end before this one, and
+    // later ones must start after it.
+    for (const [otherTerm, other] of this.#committedRanges) {
+      const endsTooLate = otherTerm < term && other.upTo >= from;
+      const startsTooEarly = otherTerm > term && other.from <= upTo;
+      if (endsTooLate || startsTooEarly)
+        reject(
+          line,
+          `State Machine Safety: it commits entries ${from} to ${upTo} of term ${term}, where others committed term ${otherTerm}`,
+        );
+    }
+
+    const known = this.#committedRanges.get(term) ?? { from, upTo };
+    this.#committedRanges.set(term, { from: Math.min(known.from, from), upTo: Math.max(known.upTo, upTo) });
   }
 
   recordSent(message: TraceMessage): void {

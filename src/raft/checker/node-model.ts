@@ -19,6 +19,9 @@ interface PendingWrite {
   readonly disk: DiskContent | null;
 }
 
+/** Takes the place of a write's sequence number once the disk has confirmed it. Real ones start at 1. */
+const CONFIRMED = 0;
+
 /**
  * One node as the trace checker sees it, from a start to a crash. The checker verifies recorded runs of Raft
  * (traces), and updates this model from each line. The model holds the node's Raft state, the votes and
@@ -62,13 +65,10 @@ export class NodeModel {
   /** The disk's content after the confirmed writes, or null if it is unknown. */
   #disk: DiskContent | null;
   #pendingWrites: PendingWrite[];
-  /** The sequence number of the write that makes the term and vote durable; 0 once it is confirmed. */
+  /** The sequence number of the write that makes the term and vote durable, or `CONFIRMED`. */
   #voteWriteSeq: number;
-  /**
-   * The sequence number of the current term's first write: 0 once it is confirmed, null before it is
-   * requested.
-   */
-  #termWriteSeq: number | null = 0;
+  /** The sequence number of the current term's first write, or `CONFIRMED`. Null before it is requested. */
+  #termWriteSeq: number | null = CONFIRMED;
 
   /**
    * `line` is the `InitState` line with which the node's trace begins. If the node was already running then,
@@ -99,7 +99,7 @@ export class NodeModel {
     // With writes in progress, the trace does not show what the disk holds.
     this.#pendingWrites = resumes?.writes.map(({ ticket: seq, upTo }) => ({ seq, upTo, disk: null })) ?? [];
     this.#disk = this.#pendingWrites.length === 0 ? this.#currentState : null;
-    this.#voteWriteSeq = resumes?.voteTicket ?? 0;
+    this.#voteWriteSeq = resumes?.voteTicket ?? CONFIRMED;
   }
 
   get voters(): readonly string[] {
@@ -112,11 +112,11 @@ export class NodeModel {
 
   /** Whether its current term and vote are on its disk. */
   get isVoteDurable(): boolean {
-    return this.#voteWriteSeq === 0;
+    return this.#voteWriteSeq === CONFIRMED;
   }
 
   get isTermDurable(): boolean {
-    return this.#termWriteSeq === 0;
+    return this.#termWriteSeq === CONFIRMED;
   }
 
   /**
@@ -146,7 +146,8 @@ export class NodeModel {
    * the term or vote.
    */
   recordWrite({ ticket: seq = 0, hardState }: TraceLine, changesLog: boolean): void {
-    const upTo = changesLog ? this.log.lastIndex : (this.#pendingWrites.at(-1)?.upTo ?? this.durable);
+    const previousUpTo = this.#pendingWrites.at(-1)?.upTo ?? this.durable;
+    const upTo = changesLog ? this.log.lastIndex : previousUpTo;
     this.#pendingWrites.push({ seq, upTo, disk: this.#currentState });
 
     // The first write of a term makes the term durable. The vote is durable only with the latest one.
@@ -164,8 +165,8 @@ export class NodeModel {
     this.#disk = last.disk;
     this.durable = Math.max(this.durable, last.upTo);
 
-    if (this.#voteWriteSeq <= seq) this.#voteWriteSeq = 0;
-    if ((this.#termWriteSeq ?? Infinity) <= seq) this.#termWriteSeq = 0;
+    if (this.#voteWriteSeq <= seq) this.#voteWriteSeq = CONFIRMED;
+    if (this.#termWriteSeq !== null && this.#termWriteSeq <= seq) this.#termWriteSeq = CONFIRMED;
   }
 
   get #currentState(): DiskContent {

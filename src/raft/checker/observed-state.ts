@@ -7,7 +7,7 @@
 import type { Effect, RoleName } from '../core/effect.ts';
 import type { Input } from '../core/input.ts';
 import { votersOf, type VotingStatus } from '../core/membership.ts';
-import { jsonReviver } from '../core/copy.ts';
+import { jsonReviver, type LogOutline } from '../core/copy.ts';
 import type { StateCopy } from '../core/state.ts';
 import type { Resumed } from './trace-file.ts';
 import type { Raft } from '../core/raft.ts';
@@ -71,44 +71,67 @@ export interface CoreStart {
  * Its volatile state is then captured too.
  */
 export function captureCoreStart(core: Raft, age: 'new' | 'running'): CoreStart {
-  // The core's private state is only reachable through its JSON copy. In that, `gate` holds the outgoing
-  // messages that wait for a disk write, and `durability.open` the unconfirmed writes.
-  const { settings, log, membership, role, durability, gate } = JSON.parse(
-    core.copy(),
-    jsonReviver,
-  ) as StateCopy;
-  const terms: number[] = [];
-  for (const [term, upTo] of log.terms) while (log.base.index + terms.length < upTo) terms.push(term);
-  const confs = membership.map(({ index, voters }) => ({ index, voters }));
+  // The core's private state is only reachable through its JSON copy.
+  const copy = JSON.parse(core.copy(), jsonReviver) as StateCopy;
+
   const start: CoreStart = {
     observed: observedStateOf(core),
-    server: settings.id,
-    terms,
+    server: copy.settings.id,
+    terms: termOfEachEntry(copy.log),
     snapshot: core.snapshot?.index ?? 0,
-    confs,
+    confs: copy.membership.map(({ index, voters }) => ({ index, voters })),
   };
-  if (age === 'new') return start;
-  // `Resumed` describes each field and its text format. Guests are nodes that receive the log before they are
-  // members. `voteTicket` is the sequence number of the write that stores the vote.
-  const resumes: Resumed = {
-    // The index up to which the log is known to match the leader's. An acceptance that still waits for the
-    // disk proves such a match too, even after the node has left the follower role.
-    verified: Math.max(
-      role.kind === 'follower' ? role.comparedIndex : 0,
-      ...gate.map(({ message }) => (message.kind === 'append-entries-accepted' ? message.matchIndex : 0)),
-    ),
-    match: Object.fromEntries([...core.peers, ...core.guests].map(({ id, matchIndex }) => [id, matchIndex])),
+  return age === 'new' ? start : { ...start, resumes: volatileStateOf(core, copy) };
+}
+
+/** Expands the outline of a log, which has only the last index of each term. */
+function termOfEachEntry(log: LogOutline): number[] {
+  const terms: number[] = [];
+  for (const [term, upTo] of log.terms) {
+    while (log.base.index + terms.length < upTo) terms.push(term);
+  }
+  return terms;
+}
+
+/**
+ * Returns the state that a restart would lose. In the copy, `gate` holds the outgoing messages that wait for
+ * a disk write, and `durability.open` the unconfirmed writes.
+ */
+function volatileStateOf(core: Raft, { role, durability, gate }: StateCopy): Resumed {
+  // A follower knows how far its log matches the leader's. An acceptance that still waits for the disk proves
+  // such a match too, even after the node has left the follower role.
+  let verified: number = role.kind === 'follower' ? role.comparedIndex : 0;
+  for (const { message } of gate) {
+    if (message.kind === 'append-entries-accepted') verified = Math.max(verified, message.matchIndex);
+  }
+
+  // The vote requests whose response still waits for the disk, as `type/candidate@term`.
+  const granted: string[] = [];
+  for (const { to, message } of gate) {
+    if (message.kind === 'request-vote-response') granted.push(`request-vote/${to}@${message.term}`);
+    if (message.kind === 'pre-vote-response') granted.push(`pre-vote/${to}@${message.nextTerm}`);
+  }
+
+  // The reads of other nodes that this leader has not served yet, as `node/id`.
+  const reads: string[] = [];
+  const pendingReads = role.kind === 'leader' ? role.reads.toJSON().pending : [];
+  for (const { reader } of pendingReads) {
+    if (reader.kind === 'remote') reads.push(`${reader.peer}/${reader.id}`);
+  }
+
+  // Guests are nodes that receive the log before they are members.
+  const followers = [...core.peers, ...core.guests];
+  // `voteTicket` is the sequence number of the write that stores the vote. The trace has 0 once it is
+  // durable.
+  const isVoteDurable = durability.voteTicket <= durability.confirmed;
+  return {
+    verified,
+    match: Object.fromEntries(followers.map(({ id, matchIndex }) => [id, matchIndex])),
     votes: role.kind === 'candidate' ? [...role.votes] : [],
     preVotes: role.kind === 'pre-candidate' ? [...role.votes].map((id) => `${id}@${role.nextTerm}`) : [],
-    reads: (role.kind === 'leader' ? role.reads.toJSON().pending : []).flatMap(({ reader }) =>
-      reader.kind === 'remote' ? `${reader.peer}/${reader.id}` : [],
-    ),
+    reads,
     writes: durability.open,
-    voteTicket: durability.voteTicket > durability.confirmed ? durability.voteTicket : 0,
-    granted: gate.flatMap(({ to, message }) => {
-      if (message.kind === 'request-vote-response') return `request-vote/${to}@${message.term}`;
-      return message.kind === 'pre-vote-response' ? `pre-vote/${to}@${message.nextTerm}` : [];
-    }),
+    voteTicket: isVoteDurable ? 0 : durability.voteTicket,
+    granted,
   };
-  return { ...start, resumes };
 }

@@ -23,6 +23,9 @@ interface ReadRequest {
   readonly round: number;
 }
 
+/** A read from before the trace began. Any read index reaches its commit index, and any round is later. */
+const EARLIER_REQUEST: ReadRequest = { commit: 0, round: -1 };
+
 /**
  * Models the reads of one node in one term (ReadIndex, dissertation §6.4). A leader may serve a read once a
  * majority has confirmed a *round* of heartbeats that began after the read arrived. Reads from before the
@@ -35,25 +38,23 @@ export class ReadModel {
   readonly #confirmedRounds = new Map<string, number>();
   #newestRound = 0;
 
-  /**
-   * `waiting`: the keys of reads that arrived before the trace began. They get commit index 0 and round -1,
-   * which pass the checks of both.
-   */
+  /** `waiting`: the keys of reads that arrived before the trace began. */
   constructor(waiting: readonly string[] = []) {
-    for (const key of waiting) this.#requests.set(key, { commit: 0, round: -1 });
+    for (const key of waiting) this.#requests.set(key, EARLIER_REQUEST);
   }
 
   /** Records the read request or heartbeat response that caused a step. */
   recordInput(node: NodeState, { name, msg, readId }: TraceLine): void {
     if (node.role !== 'leader') return;
     if (name === 'ReadRequest') this.#recordRequest(`${node.nid}/${readId}`, node);
+
+    // Messages count only in the leader's own term.
     if (msg?.term !== node.term) return;
     if (name === 'ReceiveReadIndexRequest') this.#recordRequest(`${msg.from}/${msg.readId}`, node);
-    if (name === 'ReceiveHeartbeatResponse')
-      this.#confirmedRounds.set(
-        msg.from,
-        Math.max(this.#confirmedRounds.get(msg.from) ?? 0, msg.readSeq ?? 0),
-      );
+    if (name === 'ReceiveHeartbeatResponse') {
+      const confirmedSoFar = this.#confirmedRounds.get(msg.from) ?? 0;
+      this.#confirmedRounds.set(msg.from, Math.max(confirmedSoFar, msg.readSeq ?? 0));
+    }
   }
 
   /**
@@ -63,16 +64,21 @@ export class ReadModel {
   checkEvent(node: NodeState, line: TraceLine, cause: TraceLine, isLeader: boolean): void {
     const { name, msg } = line;
     if (name === 'SendHeartbeatRequest') this.#newestRound = Math.max(this.#newestRound, msg?.readSeq ?? 0);
-    else if (name === 'SendReadIndexResponse' && msg?.reject === false) {
+
+    // A leader serves a follower's read by sending it a read index.
+    if (name === 'SendReadIndexResponse' && msg?.reject === false) {
       if (!isLeader) reject(line, 'it gives a read index and does not lead');
       this.#checkServed(node, line, `${msg.to}/${msg.readId}`, msg.index ?? 0);
-    } else if (name === 'ReadReady' && isLeader)
+    }
+
+    // A node serves its own read. A follower may only pass on the index that it has just received.
+    if (name !== 'ReadReady') return;
+    if (isLeader) {
       this.#checkServed(node, line, `${node.nid}/${line.readId}`, line.index ?? 0);
-    else if (
-      name === 'ReadReady' &&
-      (cause.name !== 'ReceiveReadIndexResponse' || cause.msg?.index !== line.index)
-    )
-      reject(line, 'it serves a read without a read index from its leader');
+      return;
+    }
+    const hasIndexFromLeader = cause.name === 'ReceiveReadIndexResponse' && cause.msg?.index === line.index;
+    if (!hasIndexFromLeader) reject(line, 'it serves a read without a read index from its leader');
   }
 
   #recordRequest(key: string, { commit }: NodeState): void {
@@ -84,15 +90,20 @@ export class ReadModel {
    * round.
    */
   #checkServed({ nid, voters, log, term }: NodeState, line: TraceLine, key: string, index: number): void {
-    if ((log.termAt(index) ?? term) !== term)
+    // A leader knows the commit index only from an entry of its own term (§8). The term of a compacted entry
+    // is unknown, and passes.
+    const termAtIndex = log.termAt(index);
+    if (termAtIndex !== undefined && termAtIndex !== term)
       reject(line, `its read index ${index} is an entry of an earlier term`);
+
     const request = this.#requests.get(key);
     if (request === undefined) return;
     if (index < request.commit)
       reject(line, `its read index is ${index}, and ${request.commit} was committed before the read`);
-    const { length: confirmations } = voters.filter(
-      (id) => id === nid || (this.#confirmedRounds.get(id) ?? 0) > request.round,
-    );
+
+    const hasConfirmed = (id: string): boolean =>
+      id === nid || (this.#confirmedRounds.get(id) ?? 0) > request.round;
+    const confirmations = voters.filter(hasConfirmed).length;
     if (2 * confirmations <= voters.length)
       reject(
         line,

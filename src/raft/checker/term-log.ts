@@ -25,15 +25,19 @@ export class TermLog {
   }
 
   get lastIndex(): number {
-    return this.runs.at(-1)?.[1] ?? 0;
+    const [, upTo = 0] = this.runs.at(-1) ?? [];
+    return upTo;
   }
 
   get lastTerm(): number {
-    return this.runs.at(-1)?.[0] ?? 0;
+    const [term = 0] = this.runs.at(-1) ?? [];
+    return term;
   }
 
   termAt(index: number): number | undefined {
-    return index < this.base ? undefined : this.runs.find(([, upTo]) => upTo >= index)?.[0];
+    if (index < this.base) return undefined;
+    const [term] = this.runs.find(([, upTo]) => upTo >= index) ?? [];
+    return term;
   }
 
   /** Returns a new log that keeps the entries up to `keep`, followed by entries of these terms. */

@@ -1,6 +1,6 @@
 import { ClusterModel } from './cluster-model.ts';
 import { NodeModel } from './node-model.ts';
-import { checkReceive } from './receives.ts';
+import { checkReceive, type ExpectedLog } from './receives.ts';
 import { checkSend } from './sends.ts';
 import { TermLog } from './term-log.ts';
 import { reject, type TraceLine, type TraceStep } from './trace-file.ts';
@@ -35,6 +35,8 @@ export class TraceChecker {
     const { cause, events, nid } = step;
     for (const event of events)
       if (stateAsText(event) !== stateAsText(cause)) reject(event, 'it has another state than its step');
+
+    // A node takes steps only between its start and its crash.
     if (cause.name === 'InitState') return this.#checkStart(cause);
     const node = this.#nodes.get(nid);
     if (node?.isRunning !== true) return reject(cause, 'it does not run');
@@ -42,22 +44,38 @@ export class TraceChecker {
       node.isRunning = false;
       return;
     }
+
+    // `isLeader` includes a leader that steps down within its term, because it may commit and send before
+    // that.
     const wasLeader = node.role === 'leader' && node.term === cause.state.term;
     const isLeader = wasLeader || cause.role === 'leader';
+
+    // Update the model part by part, because each check relies on the parts before it: first the term, vote
+    // and role, then what the input tells the node.
     this.#checkRoleChange(node, step);
     const expectedLog = checkReceive(node, cause);
     if (cause.msg !== undefined && this.#isComplete && !this.#cluster.wasSent(cause.msg))
       reject(cause, 'nobody has sent that');
     node.reads.recordInput(node, cause);
-    if (events.some(({ name }) => name === 'BecomeCandidate')) checkCampaign(node, cause);
-    // `Ready` is the disk's confirmation of all writes up to the sequence number `ticket`.
+
+    // The input may be what a campaign or an election was waiting for. `Ready` is the disk's confirmation of
+    // all writes up to the sequence number `ticket`.
+    if (startsCampaign(step)) checkCampaign(node, cause);
     if (cause.name === 'Ready') node.confirmWrites(cause.ticket ?? 0);
     if (isLeader && !wasLeader) this.#checkElection(node, cause);
+
+    // Then the log, and what is committed and compacted of it.
     this.#checkLogChange(node, step, expectedLog);
     if (cause.state.commit !== node.commit) this.#checkCommit(node, cause, isLeader);
     if (node.role === 'leader' && node.isConfCommitted && !node.voters.includes(nid))
       reject(cause, 'it still leads after its removal was committed (dissertation §4.2.2)');
     this.#checkCompaction(node, cause);
+
+    this.#checkOutput(node, step, isLeader);
+  }
+
+  /** Checks the reads that the step serves and the messages that it sends, against the state after it. */
+  #checkOutput(node: NodeModel, { cause, events }: TraceStep, isLeader: boolean): void {
     for (const event of events) {
       node.reads.checkEvent(node, event, cause, isLeader);
       if (event.msg === undefined) continue;
@@ -78,7 +96,8 @@ export class TraceChecker {
 
     if (line.resumes === undefined) {
       if (previousRun?.isRunning === true) reject(line, 'it runs already');
-      if (previousRun !== undefined && previousRun.server === node.server && !couldRestart(previousRun, node))
+      const hasSameFolder = previousRun !== undefined && previousRun.server === node.server;
+      if (hasSameFolder && !couldRestart(previousRun, node))
         reject(line, 'it comes back with another state than its disk can have had');
       if (commit !== (line.snapshot ?? 0) || line.role !== 'follower')
         reject(line, 'a node starts as a follower, with only its snapshot committed');
@@ -92,31 +111,14 @@ export class TraceChecker {
   }
 
   /** Checks and records the step's changes of term, vote and role (§5.1, §5.2). */
-  #checkRoleChange(node: NodeModel, { cause, events }: TraceStep): void {
+  #checkRoleChange(node: NodeModel, step: TraceStep): void {
+    checkTermAndVote(node, step);
+    if (startsCampaign(step)) checkCandidacy(node, step.cause);
+    checkRoleIsAnnounced(node, step);
+    checkTermAndVoteAreWritten(node, step);
+
+    const { cause } = step;
     const { term, vote } = cause.state;
-    const campaigns = events.some(({ name }) => name === 'BecomeCandidate');
-    if (term < node.term) reject(cause, 'its term falls');
-    if (term === node.term && node.vote !== null && vote !== node.vote)
-      reject(cause, 'it votes again in one term');
-    const receivedTerm = cause.msg?.term ?? cause.ofTerm ?? 0;
-    const isOwnNextTerm = campaigns && term === Math.max(node.term, receivedTerm) + 1;
-    if (term > node.term && term !== receivedTerm && !isOwnNextTerm)
-      reject(cause, `it goes from term ${node.term} to ${term}`);
-    if (campaigns && vote !== node.nid) reject(cause, 'a candidate votes for itself');
-    // Until its removal is committed, a node may be needed to commit it (dissertation §4.2.2). So the
-    // previous membership counts too while the latest is uncommitted.
-    const confs = node.confs.slice(node.isConfCommitted ? -1 : -2);
-    if (campaigns && !confs.some(({ voters }) => voters.includes(node.nid)))
-      reject(cause, 'it campaigns and is not a voter');
-    const roleEvent = events.findLast(({ name }) => name.startsWith('Become'));
-    if (
-      (roleEvent !== undefined || cause.role !== node.role) &&
-      roleEvent?.name !== EVENT_FOR_ROLE.get(cause.role)
-    )
-      reject(cause, `it was ${node.role} and is ${cause.role}`);
-    const isWritten = events.some(({ hardState }) => hardState?.term === term && hardState.vote === vote);
-    if ((term !== node.term || vote !== node.vote) && !isWritten)
-      reject(cause, `it does not write term ${term} and the vote for ${vote} to its disk`);
     if (term > node.term) node.enterTerm();
     node.term = term;
     node.vote = vote;
@@ -137,13 +139,13 @@ export class TraceChecker {
 
   /**
    * Checks and records the step's log changes. `Replicate` is a leader's append to its own log. `expectedLog`
-   * is the log that Raft's rules for receivers require, or null if a follower's log must not change.
+   * is the log that Raft's rules for receivers require.
    */
-  #checkLogChange(node: NodeModel, { cause, events }: TraceStep, expectedLog: TermLog | null): void {
+  #checkLogChange(node: NodeModel, { cause, events }: TraceStep, expectedLog: ExpectedLog): void {
     // Apply the step's changes and its write to the model.
     const changes = events.filter(({ name }) => LOG_CHANGE_EVENTS.has(name));
     for (const change of changes) {
-      if (change.name !== 'Replicate' && expectedLog === null)
+      if (change.name !== 'Replicate' && expectedLog === 'own-appends-only')
         reject(change, "a follower's log changes on its own");
       if (change.name === 'InstallSnapshot') installSnapshot(node, change, cause.voters ?? []);
       else checkAppend(node, change);
@@ -153,13 +155,17 @@ export class TraceChecker {
 
     // The model must now agree with Raft's rules, and with the state that the node reports.
     const { log, durable, voters } = node;
-    if (expectedLog !== null && !expectedLog.isSameAs(log))
+    if (expectedLog !== 'own-appends-only' && !expectedLog.isSameAs(log))
       reject(cause, `its log should have ${expectedLog.toString()}, and has ${log.toString()}`);
     if (cause.log !== log.lastIndex) reject(cause, `its log ends at ${cause.log}, not at ${log.lastIndex}`);
     if (cause.durable !== durable)
       reject(cause, `it counts ${cause.durable} entries as durable, not ${durable}`);
-    if (cause.conf[0].join() !== voters.join())
-      reject(cause, `its voters are ${cause.conf[0].join()}, and the latest in its log are ${voters.join()}`);
+    const [reportedVoters] = cause.conf;
+    if (reportedVoters.join() !== voters.join())
+      reject(
+        cause,
+        `its voters are ${reportedVoters.join()}, and the latest in its log are ${voters.join()}`,
+      );
   }
 
   /**
@@ -168,27 +174,23 @@ export class TraceChecker {
    */
   #checkCommit(node: NodeModel, cause: TraceLine, isLeader: boolean): void {
     const { commit } = cause.state;
-    const { log, voters, commit: before } = node;
+    const { log, commit: before } = node;
     if (commit < before) reject(cause, 'its commit index falls');
     if (commit > log.lastIndex) reject(cause, `it commits up to ${commit}, past the end of its log`);
-    if (isLeader) {
-      const matchIndexOf = (voter: string): number =>
-        voter === node.nid ? node.durable : (node.match.get(voter) ?? 0);
-      const votersWithEntry = voters.filter((voter) => matchIndexOf(voter) >= commit).length;
-      if (2 * votersWithEntry <= voters.length)
-        reject(cause, `it commits entry ${commit}, which ${votersWithEntry} of ${voters.length} voters hold`);
-      if (log.termAt(commit) !== node.term)
-        reject(cause, `it commits entry ${commit} of term ${log.termAt(commit)} by counting (§5.4.2)`);
-    } else if (cause.name === 'ReceiveSnapshot') {
-      if (commit !== cause.index || (this.#isComplete && commit > this.#cluster.commit))
-        reject(cause, `it commits up to ${commit} by a snapshot, which no leader has committed`);
-    } else if (commit > Math.min(cause.msg?.commit ?? 0, node.verified))
-      reject(
-        cause,
-        `it commits up to ${commit}; the leader announced ${cause.msg?.commit}, and ${node.verified} are verified`,
-      );
+
+    if (isLeader) checkCommitByMajority(node, cause);
+    else if (cause.name === 'ReceiveSnapshot') this.#checkCommitBySnapshot(cause);
+    else checkCommitByAnnouncement(node, cause);
+
     node.commit = commit;
     this.#cluster.recordCommit(node, cause, before, node.term);
+  }
+
+  /** A snapshot commits exactly up to its last index, which some node must have committed before. */
+  #checkCommitBySnapshot(cause: TraceLine): void {
+    const { commit } = cause.state;
+    if (commit !== cause.index || (this.#isComplete && commit > this.#cluster.commit))
+      reject(cause, `it commits up to ${commit} by a snapshot, which no leader has committed`);
   }
 
   /** Only committed entries go into a snapshot, and only a snapshot replaces entries (§7). */
@@ -198,15 +200,88 @@ export class TraceChecker {
       reject(line, `its snapshot has the uncommitted entry ${index}`);
 
     if (base === node.base) return;
-    if (base < node.base || base > node.commit || (name !== 'SnapshotTaken' && name !== 'ReceiveSnapshot'))
+    const hasNewSnapshot = name === 'SnapshotTaken' || name === 'ReceiveSnapshot';
+    if (base < node.base || base > node.commit || !hasNewSnapshot)
       reject(line, `its log began after entry ${node.base}, and now begins after ${base}`);
     node.base = base;
   }
 }
 
+const startsCampaign = ({ events }: TraceStep): boolean =>
+  events.some(({ name }) => name === 'BecomeCandidate');
+
+/** A term never falls, and has only one vote (§5.1, §5.2). */
+function checkTermAndVote(node: NodeModel, step: TraceStep): void {
+  const { cause } = step;
+  const { term, vote } = cause.state;
+  if (term < node.term) reject(cause, 'its term falls');
+  if (term === node.term && node.vote !== null && vote !== node.vote)
+    reject(cause, 'it votes again in one term');
+
+  // A new term comes from a message or a snapshot (`ofTerm`), or from a campaign. A TimeoutNow can do both in
+  // one step: the node adopts its term, and campaigns in the next.
+  const receivedTerm = cause.msg?.term ?? cause.ofTerm ?? 0;
+  const isOwnNextTerm = startsCampaign(step) && term === Math.max(node.term, receivedTerm) + 1;
+  if (term > node.term && term !== receivedTerm && !isOwnNextTerm)
+    reject(cause, `it goes from term ${node.term} to ${term}`);
+}
+
+/** A candidate votes for itself, and must be a voter. */
+function checkCandidacy(node: NodeModel, cause: TraceLine): void {
+  if (cause.state.vote !== node.nid) reject(cause, 'a candidate votes for itself');
+
+  // Until its removal is committed, a node may be needed to commit it (dissertation §4.2.2). So the previous
+  // membership counts too while the latest is uncommitted.
+  const confs = node.confs.slice(node.isConfCommitted ? -1 : -2);
+  if (!confs.some(({ voters }) => voters.includes(node.nid)))
+    reject(cause, 'it campaigns and is not a voter');
+}
+
+/** The step's last `Become…` event must name the node's new role. Without one, the role must not change. */
+function checkRoleIsAnnounced(node: NodeModel, { cause, events }: TraceStep): void {
+  const roleEvent = events.findLast(({ name }) => name.startsWith('Become'));
+  if (roleEvent === undefined && cause.role === node.role) return;
+  if (roleEvent?.name !== EVENT_FOR_ROLE.get(cause.role))
+    reject(cause, `it was ${node.role} and is ${cause.role}`);
+}
+
+/** A step that changes the term or the vote must also request their write. */
+function checkTermAndVoteAreWritten(node: NodeModel, { cause, events }: TraceStep): void {
+  const { term, vote } = cause.state;
+  if (term === node.term && vote === node.vote) return;
+  const isWritten = events.some(({ hardState }) => hardState?.term === term && hardState.vote === vote);
+  if (!isWritten) reject(cause, `it does not write term ${term} and the vote for ${vote} to its disk`);
+}
+
+/** A leader commits an entry of its own term that a majority has on disk (§5.3, §5.4.2). */
+function checkCommitByMajority(node: NodeModel, cause: TraceLine): void {
+  const { commit } = cause.state;
+  const { log, voters } = node;
+
+  const matchIndexOf = (voter: string): number =>
+    voter === node.nid ? node.durable : (node.match.get(voter) ?? 0);
+  const votersWithEntry = voters.filter((voter) => matchIndexOf(voter) >= commit).length;
+  if (2 * votersWithEntry <= voters.length)
+    reject(cause, `it commits entry ${commit}, which ${votersWithEntry} of ${voters.length} voters hold`);
+
+  if (log.termAt(commit) !== node.term)
+    reject(cause, `it commits entry ${commit} of term ${log.termAt(commit)} by counting (§5.4.2)`);
+}
+
+/** A follower commits what its leader announces, as far as its log is known to match (Figure 2, rule 5). */
+function checkCommitByAnnouncement(node: NodeModel, cause: TraceLine): void {
+  const { commit } = cause.state;
+  const announced = cause.msg?.commit;
+  if (commit > Math.min(announced ?? 0, node.verified))
+    reject(
+      cause,
+      `it commits up to ${commit}; the leader announced ${announced}, and ${node.verified} are verified`,
+    );
+}
+
 /** An election needs a majority of pre-votes, or the leader's request (dissertation §9.6, §3.10). */
 function checkCampaign({ nid, voters, preVotes, term }: NodeModel, cause: TraceLine): void {
-  const { length: granted } = voters.filter((voter) => voter === nid || preVotes.has(`${voter}@${term}`));
+  const granted = voters.filter((voter) => voter === nid || preVotes.has(`${voter}@${term}`)).length;
   if (cause.name !== 'ReceiveTimeoutNow' && 2 * granted <= voters.length)
     reject(cause, `it campaigns with ${granted} pre-votes of ${voters.length}`);
 }
@@ -272,9 +347,12 @@ function couldRestart({ possibleDisks }: NodeModel, { log, term, vote, commit }:
 
     // A node starts with only its snapshot committed, so `commit` is the snapshot's index.
     const snapshotTerm = log.termAt(commit) ?? 0;
-    const isReplaced = log.lastIndex === commit && commit > 0 && disk.log.termAt(commit) !== snapshotTerm;
     const hardState = snapshotTerm > disk.term ? { term: snapshotTerm, vote: null } : disk;
-    return hardState.term === term && hardState.vote === vote && (isReplaced || disk.log.isSameAs(log));
+    if (hardState.term !== term || hardState.vote !== vote) return false;
+
+    // A log that lacks the snapshot's last entry is discarded, so that nothing follows the snapshot.
+    const isReplaced = commit > 0 && log.lastIndex === commit && disk.log.termAt(commit) !== snapshotTerm;
+    return isReplaced || disk.log.isSameAs(log);
   });
 }
 

@@ -58,18 +58,21 @@ export class Tracer {
    */
   step(nid: string, { input, effects, after }: CoreStep): TraceStep | null {
     const before = this.#lastStates.get(nid) ?? after;
+
+    // The order of a trace differs from that of the effects, so each kind has its own pass.
     const events: TraceEvent[] = [];
-    for (const effect of effects)
-      if (effect.kind === 'role-changed')
-        events.push({ name: EVENT_FOR_ROLE[effect.role], ofTerm: effect.term, reason: effect.reason });
-    for (const effect of effects)
-      if (effect.kind === 'persist') events.push(...this.#writeEvents(effect, before, after));
+    for (const { role, term, reason } of effectsOfKind(effects, 'role-changed'))
+      events.push({ name: EVENT_FOR_ROLE[role], ofTerm: term, reason });
+    for (const persist of effectsOfKind(effects, 'persist'))
+      events.push(...this.#writeEvents(persist, before, after));
     if (after.commit > before.commit) events.push({ name: 'Commit', from: before.commit, to: after.commit });
-    for (const effect of effects) if (effect.kind === 'send') events.push(sendEvent(nid, effect));
-    for (const effect of effects)
-      if (effect.kind === 'read-ready')
-        events.push({ name: 'ReadReady', readId: effect.id, index: effect.index });
-    if (events.length === 0 && !ALWAYS_TRACED.has(input.kind) && isSameState(before, after)) return null;
+    for (const send of effectsOfKind(effects, 'send')) events.push(sendEvent(nid, send));
+    for (const { id, index } of effectsOfKind(effects, 'read-ready'))
+      events.push({ name: 'ReadReady', readId: id, index });
+
+    const hadNoEffect = events.length === 0 && isSameState(before, after);
+    if (hadNoEffect && !ALWAYS_TRACED.has(input.kind)) return null;
+
     const voters = input.kind === 'snapshot-received' ? this.#votersIn(input.meta.members) : {};
     return this.#buildStep(nid, after, { ...inputEvent(nid, input), ...voters }, events);
   }
@@ -86,15 +89,19 @@ export class Tracer {
     const { ticket, hardState, reset, truncateFrom, entries } = effect;
     const events: TraceEvent[] = [];
     if (reset !== null) events.push({ name: 'InstallSnapshot', index: reset.index, logTerm: reset.term });
-    if (truncateFrom !== null || entries.length > 0)
+
+    if (truncateFrom !== null || entries.length > 0) {
+      const lastIndexBefore = reset?.index ?? before.log;
       events.push({
         name: after.role === 'leader' ? 'Replicate' : 'Append',
-        keep: truncateFrom === null ? (reset?.index ?? before.log) : truncateFrom - 1,
+        keep: truncateFrom === null ? lastIndexBefore : truncateFrom - 1,
         entries: entries.map((entry) => ({
           ...summarizeEntry(entry),
           ...(entry.kind === 'members' ? this.#votersIn(entry.payload) : {}),
         })),
       });
+    }
+
     if (hardState === null) return [...events, { name: 'Persist', ticket }];
     const { term, votedFor } = hardState;
     const vote = votedFor === null ? null : this.#toNodeName(votedFor);
@@ -132,6 +139,9 @@ export class Tracer {
     return { nid, cause: lineOf(cause), events: events.map(lineOf) };
   }
 }
+
+const effectsOfKind = <Kind extends Effect['kind']>(effects: readonly Effect[], kind: Kind) =>
+  effects.filter((effect): effect is Extract<Effect, { kind: Kind }> => effect.kind === kind);
 
 /** The inputs that are traced even if they had no visible effect. */
 const ALWAYS_TRACED = new Set<Input['kind']>([
