@@ -14,6 +14,8 @@ export class CodecError extends Error {
 }
 
 const TWO_TO_32 = 0x1_0000_0000;
+/** The upper four bytes of 2^53 - 1. */
+const MAX_HIGH_HALF = 0x1f_ffff;
 
 /**
  * Writes a whole number from 0 to 2^53 - 1 as 8 bytes, little-endian. Throws `CodecError` for any other
@@ -32,7 +34,7 @@ export function putU64(view: DataView, offset: number, value: number): void {
  */
 export function getU64(view: DataView, offset: number): number {
   const high = view.getUint32(offset + 4, true);
-  if (high > 0x1f_ffff) throw new CodecError(`the number at byte ${offset} is above 2^53 - 1`);
+  if (high > MAX_HIGH_HALF) throw new CodecError(`the number at byte ${offset} is above 2^53 - 1`);
 
   const low = view.getUint32(offset, true);
   // Skip the multiplication if possible. V8 stores its result as a heap number even if it is small, which
@@ -220,31 +222,48 @@ export function continueChecksum(checksum: number, bytes: Uint8Array): number {
 /** The CRC-32 polynomial, with its bits reversed. */
 const POLYNOMIAL = 0xedb8_8320;
 
+/*
+ * A CRC is the remainder of a division of polynomials over GF(2), where adding is XOR. Each bit of a
+ * remainder is one coefficient. The highest bit is that of x^0, and the lowest that of x^31.
+ */
+const X_TO_THE_0 = 0x8000_0000;
+const X_TO_THE_8 = X_TO_THE_0 >>> 8;
+
+/** Multiplies a remainder by x. If that produces x^32, the CRC-32 polynomial is subtracted. */
+const timesX = (remainder: number): number =>
+  (remainder & 1) === 0 ? remainder >>> 1 : (remainder >>> 1) ^ POLYNOMIAL;
+
 /**
- * Multiplies two remainders as polynomials over GF(2), modulo the CRC-32 polynomial. The highest bit is x^0.
+ * Multiplies two remainders, modulo the CRC-32 polynomial. For each term x^n of `a`, it adds `b` times x^n.
  */
 function multiplyModPolynomial(a: number, b: number): number {
   let sum = 0;
   let shifted = b;
-  for (let bit = 0x8000_0000; bit !== 0; bit >>>= 1) {
+  for (let bit = X_TO_THE_0; bit !== 0; bit >>>= 1) {
     if ((a & bit) !== 0) sum ^= shifted;
-    shifted = (shifted & 1) === 0 ? shifted >>> 1 : (shifted >>> 1) ^ POLYNOMIAL;
+    shifted = timesX(shifted);
   }
   return sum >>> 0;
 }
 
+/** Returns `count` remainders: `first`, its square, the square of that, and so on. */
+function repeatedSquares(first: number, count: number): number[] {
+  const squares: number[] = [];
+  for (let next = first; squares.length < count; next = multiplyModPolynomial(next, next)) squares.push(next);
+  return squares;
+}
+
 /**
  * Entry `n` is the factor by which appending 2^n zero bytes multiplies a CRC remainder: x^8, x^16, x^32 and
- * so on. Each is the square of the one before, as in zlib's `crc32_combine`.
+ * so on, as in zlib's `crc32_combine`. There is one for each of the 53 bits of a length.
  */
-const ZERO_BYTE_FACTORS: readonly number[] = Array.from({ length: 52 }).reduce<number[]>(
-  (powers) => [...powers, multiplyModPolynomial(powers.at(-1) ?? 0, powers.at(-1) ?? 0)],
-  [0x0080_0000],
-);
+const ZERO_BYTE_FACTORS: readonly number[] = repeatedSquares(X_TO_THE_8, 53);
 
 /**
  * Returns the CRC-32 of two concatenated blocks from their CRCs, without reading them again. It advances the
- * first CRC over `secondLength` zero bytes, one power of two at a time, and XORs the second.
+ * first CRC over `secondLength` zero bytes, and XORs the second.
+ *
+ * Each set bit of the length costs one multiplication. For 5 bytes, it uses the factors for 1 and 4 bytes.
  */
 export function joinChecksums(first: number, second: number, secondLength: number): number {
   let shifted = first;
@@ -256,8 +275,7 @@ export function joinChecksums(first: number, second: number, secondLength: numbe
 /** The remainder of each byte value, so that `shortChecksum` takes one step for a byte instead of eight. */
 const CRC_TABLE = Uint32Array.from({ length: 256 }, (_, byte) => {
   let remainder = byte;
-  for (let bit = 0; bit < 8; bit += 1)
-    remainder = (remainder & 1) === 1 ? (remainder >>> 1) ^ POLYNOMIAL : remainder >>> 1;
+  for (let bit = 0; bit < 8; bit += 1) remainder = timesX(remainder);
   return remainder;
 });
 
@@ -267,7 +285,9 @@ const CRC_TABLE = Uint32Array.from({ length: 256 }, (_, byte) => {
  */
 export function shortChecksum(bytes: Uint8Array, from: number, to: number): number {
   let remainder = 0xffff_ffff;
-  for (let at = from; at < to; at += 1)
-    remainder = (remainder >>> 8) ^ (CRC_TABLE[(remainder ^ (bytes[at] ?? 0)) & 0xff] ?? 0);
+  for (let at = from; at < to; at += 1) {
+    const lowByte = (remainder ^ (bytes[at] ?? 0)) & 0xff;
+    remainder = (remainder >>> 8) ^ (CRC_TABLE[lowByte] ?? 0);
+  }
   return (remainder ^ 0xffff_ffff) >>> 0;
 }

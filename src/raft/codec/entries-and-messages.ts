@@ -23,10 +23,16 @@ import type { AppendEntries, Message } from '../core/messages.ts';
  *   33  u8   kind
  *   34  ...  payload
  */
-const ENTRY_HEADER_BYTES = 34;
-const VERSION = 1;
 const CRC_OFFSET = 4;
 const CHECKSUMMED_FROM = 8;
+const TERM_OFFSET = 8;
+const INDEX_OFFSET = 16;
+const TIME_OFFSET = 24;
+const VERSION_OFFSET = 32;
+const KIND_OFFSET = 33;
+const ENTRY_HEADER_BYTES = 34;
+
+const VERSION = 1;
 
 const codeOfKind: Readonly<Record<EntryKind, number>> = {
   noop: 1,
@@ -68,11 +74,11 @@ function encodeEntry(memory: Allocator, term: Term, index: LogIndex, proposal: P
   const bytes = memory.cut(ENTRY_HEADER_BYTES + proposal.payload.byteLength);
   const view = viewOf(bytes);
   view.setUint32(0, bytes.byteLength, true);
-  putU64(view, 8, term);
-  putU64(view, 16, index);
-  view.setFloat64(24, clusterTimeMs, true);
-  view.setUint8(32, VERSION);
-  view.setUint8(33, codeOfKind[kind]);
+  putU64(view, TERM_OFFSET, term);
+  putU64(view, INDEX_OFFSET, index);
+  view.setFloat64(TIME_OFFSET, clusterTimeMs, true);
+  view.setUint8(VERSION_OFFSET, VERSION);
+  view.setUint8(KIND_OFFSET, codeOfKind[kind]);
   bytes.set(proposal.payload, ENTRY_HEADER_BYTES);
 
   // The checksum comes last, because it covers the rest.
@@ -99,30 +105,29 @@ export function decodeEntryIn(bytes: Uint8Array, view: DataView, offset: number)
   }
 
   const entryBytes = bytes.subarray(offset, offset + length);
-  if (
-    crc32(bytes.subarray(offset + CHECKSUMMED_FROM, offset + length)) !==
-    view.getUint32(offset + CRC_OFFSET, true)
-  ) {
+  const checksum = crc32(bytes.subarray(offset + CHECKSUMMED_FROM, offset + length));
+  if (checksum !== entryChecksum(view, offset)) {
     throw new CodecError(`the entry at byte ${offset} does not match its checksum`);
   }
 
   // The checksum matches, so a bad value from here on was written that way, for example by a later release.
-  const version = view.getUint8(offset + 32);
+  const version = view.getUint8(offset + VERSION_OFFSET);
   if (version !== VERSION) {
     throw new CodecError(
       `the entry at byte ${offset} has version ${version}; this program reads version ${VERSION}`,
     );
   }
-  const kind = kindOfCode.get(view.getUint8(offset + 33));
+  const kindCode = view.getUint8(offset + KIND_OFFSET);
+  const kind = kindOfCode.get(kindCode);
   if (kind === undefined)
-    throw new CodecError(`the entry at byte ${offset} is of an unknown kind, ${view.getUint8(offset + 33)}`);
-  const clusterTimeMs = view.getFloat64(offset + 24, true);
+    throw new CodecError(`the entry at byte ${offset} is of an unknown kind, ${kindCode}`);
+  const clusterTimeMs = view.getFloat64(offset + TIME_OFFSET, true);
   if (!isValidTime(clusterTimeMs))
     throw new CodecError(`the entry at byte ${offset} has an impossible cluster time`);
 
   return {
-    term: term(getU64(view, offset + 8)),
-    index: logIndex(getU64(view, offset + 16)),
+    term: term(getU64(view, offset + TERM_OFFSET)),
+    index: logIndex(getU64(view, offset + INDEX_OFFSET)),
     kind,
     clusterTimeMs,
     payload: entryBytes.subarray(ENTRY_HEADER_BYTES),
@@ -161,6 +166,7 @@ const KIND = {
 /** Whether a message that starts with this byte is an AppendEntries. */
 export const isAppendEntries = (kind: number | undefined): boolean => kind === KIND['append-entries'];
 
+/** No message is longer than this, apart from its entries. */
 const SMALL_MESSAGE_BYTES = 40;
 /** Memory for received entries. Slab allocation suits them, because the log drops entries in order. */
 const receivedEntries = new SlabAllocator();
@@ -237,6 +243,10 @@ export function decodeMessage(frame: Uint8Array, memory: Allocator = receivedEnt
   return message;
 }
 
+/**
+ * Reads the fields after the kind and term. Properties are evaluated in order, so their order here is the
+ * format.
+ */
 function readFields(code: number, term: Term, reader: ByteReader, memory: Allocator): Message {
   switch (code) {
     case KIND['request-vote']: {

@@ -343,15 +343,6 @@ function loadSnapshot<Result>(
   supported: SupportedVersions,
 ): Promise<LoadedSnapshot> {
   return new Promise((resolve, reject) => {
-    const turn = (): void => {
-      try {
-        const loaded = loader.turn();
-        if (loaded !== null) resolve(loaded);
-      } catch (error) {
-        reject(error);
-      }
-    };
-
     const loader = new SnapshotLoader({
       store: { read: () => new PieceReader(disk, name, stored.bytes, () => undefined) },
       machine,
@@ -360,6 +351,17 @@ function loadSnapshot<Result>(
       nowMs: () => performance.now(),
       schedule: () => void setImmediate(turn),
     });
+
+    // The loader requests turns until one of them returns the loaded snapshot.
+    function turn(): void {
+      try {
+        const loaded = loader.turn();
+        if (loaded !== null) resolve(loaded);
+      } catch (error) {
+        reject(error);
+      }
+    }
+
     loader.begin(stored);
   });
 }
@@ -418,8 +420,12 @@ export async function bootstrapFromState(applier: Applier<unknown>, cluster: New
   syncFolder(dirname(path));
 }
 
+/** The folder ID of a member that has not been admitted with a folder yet. */
+const NO_FOLDER_ID = '';
+
+/** A learner that the leader makes a voter once it has caught up. */
 const promotableLearner = (node: MemberAddresses): ClusterMember => ({
-  ...initialMember(node, ''),
+  ...initialMember(node, NO_FOLDER_ID),
   role: 'learner',
   promote: true,
 });
