@@ -193,18 +193,24 @@ export function identifyFolder(options: FolderOptions): Identity {
   const { disk, nodeId, configured, randomBytes } = options;
   const found = findIdentity(disk, nodeId);
   if (found.kind === 'own') return found.identity;
+
   if (found.kind === 'none') {
     const identity = newIdentity(nodeId, newFolderId(randomBytes), EMPTY_FOLDER);
     writeIdentity(disk, identity);
     return identity;
   }
+
+  // The files are not this node's, so whatever it has acknowledged is gone. Only the others can restore that.
   if (!areMajorityWithout(nodeId, configured)) throw found.error;
   const forgotCluster = found.isOfCluster;
+
+  // The old identity is copied, not moved, so that a start after a crash finds the same problem.
   const names = disk.list().filter(isLogOrSnapshot);
   const asideNumber = nextAsideNumber(disk.list());
   for (const name of names) moveAside(disk, asideNumber, found.doubt, name);
   if (disk.list().includes(IDENTITY_FILE))
     copyAside(disk, asideNumber, found.doubt, IDENTITY_FILE, disk.readFile(IDENTITY_FILE));
+
   const file = disk.pathOf(IDENTITY_FILE);
   const what =
     `${found.summary} ${asideMessage(asideNumber)} ` +
@@ -353,7 +359,7 @@ export function asideReader(disk: DiskReader, number: number): DiskReader {
   };
 }
 
-/** Returns an unused number for setting files aside. */
+/** Returns an unused number for setting files aside: one more than the highest so far, or 1. */
 export function nextAsideNumber(names: readonly string[]): number {
   return names.reduce((next, name) => Math.max(next, Number(ASIDE_NUMBER.exec(name)?.[1] ?? 0) + 1), 1);
 }

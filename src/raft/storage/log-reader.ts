@@ -88,6 +88,7 @@ export class TermRuns {
         `a log of the entries ${this.#base.index + 1} to ${this.#lastIndex} cannot be cut from entry ${index} on`,
       );
     }
+
     while ((this.#runs.at(-1)?.from ?? 0) >= index) this.#runs.pop();
     this.#lastIndex = logIndex(index - 1);
   }
@@ -171,6 +172,7 @@ const withoutCommands = (entry: Entry): Entry =>
 function checkHardStateChange(before: HardState, after: HardState): HardState {
   if (after.term < before.term)
     throw new RaftInvariantError(`term ${after.term} cannot follow term ${before.term}`);
+
   const voted = before.votedFor !== null && after.term === before.term;
   if (voted && after.votedFor !== before.votedFor) {
     throw new RaftInvariantError(
@@ -233,6 +235,7 @@ export function readSegment(
   onBatch: (batch: FoundBatch) => void,
 ): SegmentReading {
   const file: RecordFile = { bytes: segment, view: viewOf(segment) };
+
   let end = RECORDS_START;
   let lastBatch = batchBefore;
   let next = readBatch(file, end, identity, lastBatch);
@@ -242,13 +245,17 @@ export function readSegment(
     lastBatch = next.batch.batch;
     next = readBatch(file, end, identity, lastBatch);
   }
-  // Scan the rest of the file. A record whose previous batch is beyond the last complete one proves damage.
+
+  // Scan the rest of the file. A batch is begun only once the one before it is durable. So if batch 7 is the
+  // last complete one, a record that follows batch 7 may be torn, but one that follows batch 8 proves that
+  // batch 8 was complete, and has been damaged since.
   let highestBatch = lastBatch;
   let laterRecord: SegmentReading['laterRecord'] = null;
   for (const { offset, header } of recordHeadersFrom(file, end, identity)) {
     highestBatch = Math.max(highestBatch, header.batch);
     if (header.previousBatch > lastBatch) laterRecord ??= { offset, batch: header.batch };
   }
+
   return { end, lastBatch, highestBatch, stopReason: next.stopReason, laterRecord };
 }
 

@@ -73,14 +73,18 @@ const NO_REPAIR: RepairOptions = { isInDoubt: false, termAbove: NO_TERM, done: (
  */
 export function startLog(options: LogOptions, found: FoundLog, repair: RepairOptions = NO_REPAIR): OpenedLog {
   const { snapshot, disk } = options;
+
+  // What was just read may exist only in the system's cache, so make it durable first.
   if (found.current !== null) {
     const { name, capacity } = found.current;
     rewriteUnmarked(disk, name, repair.isInDoubt ? { from: 0, to: capacity } : found.unmarked);
   }
   const durableLog = makeDurable(disk, found);
   const store = new LogWriter(options, durableLog);
+
   const { hardState, tornTail } = durableLog.log;
   const { base, log, reset } = alignLogWithSnapshot(snapshot, durableLog.log.base, durableLog.log.entries);
+
   // The snapshot's term may be newer than the log's. That term had a leader, and this node did not vote in
   // it, or the vote would be on disk.
   const latestKnownTerm = term(Math.max(snapshot?.term ?? 0, repair.termAbove));
@@ -88,6 +92,8 @@ export function startLog(options: LogOptions, found: FoundLog, repair: RepairOpt
   const state: HardState = isBehind
     ? { term: latestKnownTerm, votedFor: null, standing: 'voting' }
     : { ...hardState, standing: 'voting' };
+
+  // A repair is finished only when a write has followed it, so it always gets one.
   if (reset !== null || isBehind || repair.isInDoubt)
     store.append({ hardState: state, reset, truncateFrom: null, entries: [] }, repair.done);
   return { recovered: { hardState: state, base, entries: log, tornTail }, store };
@@ -126,8 +132,11 @@ function tryWriteMark(disk: Disk, name: string, { offset, bytes }: NextMark): bo
 function makeDurable(disk: Disk, found: FoundLog): FoundLog {
   const { current, unsealed, end } = found;
   if (current === null) return found;
+
   const mark = nextMark(current, end, 'open');
   if (!tryWriteMark(disk, current.name, mark)) return found;
+
+  // A crash may have come between the header of the current segment and the seal of the one before it.
   if (unsealed !== null) {
     const seal = nextMark(unsealed, end, 'sealed');
     disk.writeDurably(unsealed.name, seal.offset, seal.bytes);
@@ -210,6 +219,7 @@ class LogWriter implements DiskLogStore {
     this.#disk = options.disk;
     this.#options = options;
     this.#folderId = Buffer.from(options.folderId, 'hex');
+
     this.#terms = found.terms;
     this.#end = found.end;
     this.#hardState = found.log.hardState;
@@ -217,6 +227,7 @@ class LogWriter implements DiskLogStore {
     this.#highestBatch = found.highestBatch;
     this.#segment = found.current;
     this.#olderSegments = new OlderSegments(found.older);
+
     this.#reserver = new SegmentReserver({
       disk: options.disk,
       sequence: found.spare?.sequence ?? (found.current?.sequence ?? found.older.at(-1)?.sequence ?? 0) + 1,
@@ -228,6 +239,7 @@ class LogWriter implements DiskLogStore {
     });
     // Reserve the next segment. A minimum of 0 bytes gives it the usual size.
     this.#reserver.prepare(0);
+
     this.#reader = new EntryReader(
       options.disk,
       (index) => this.#olderSegments.fileNameFor(index) ?? this.#segment?.name ?? null,
@@ -240,11 +252,16 @@ class LogWriter implements DiskLogStore {
 
   append(batch: LogBatch, done: () => void): void {
     if (this.#state === 'failed') return;
+
+    // Update the log as it will be once the queue is written. A truncation's record stores the term of the
+    // last entry that stays, so the records are built before the new entries are added.
     if (batch.reset !== null) this.#terms.reset(batch.reset);
     if (batch.truncateFrom !== null) this.#terms.truncateFrom(batch.truncateFrom);
     const records = recordsOf(batch, this.#terms.lastTerm);
     for (const entry of batch.entries) this.#terms.append(entry.index, entry.term);
     this.#queuedHardState = batch.hardState ?? this.#queuedHardState;
+
+    // A batch needs at least one record, so an empty append repeats the term and vote.
     const bodies = records.length === 0 ? [hardStateBody(this.#queuedHardState)] : records.map(encodeBody);
     const bytes = bytesOf(bodies);
     this.#queuedBytes += bytes;
@@ -256,6 +273,7 @@ class LogWriter implements DiskLogStore {
       drops: records.filter(({ kind }) => kind === 'truncate' || kind === 'reset'),
       done,
     });
+
     this.#writeNext();
   }
 
@@ -267,6 +285,7 @@ class LogWriter implements DiskLogStore {
   endSegment(done: (lastIndex: number) => void): void {
     const sequence = this.#segment?.sequence;
     if (sequence === undefined || this.lacks !== 'nothing') return;
+
     this.#mustEndSegment = true;
     // An empty append writes the term and vote to the new segment, without which the earlier ones
     // cannot be removed.
@@ -290,6 +309,7 @@ class LogWriter implements DiskLogStore {
     if (this.#state !== 'idle' || segment === null || this.#isMarked) return;
     this.#state = 'busy';
     const mark = nextMark(segment, this.#end, 'open');
+
     const proceed = (): void => {
       this.#state = 'idle';
       this.#writeNext();
@@ -304,6 +324,7 @@ class LogWriter implements DiskLogStore {
       this.#setBlockedWrite({ lack, retry: () => this.markEnd() });
       proceed();
     };
+
     this.#disk.write(segment.name, mark.offset, [mark.bytes], this.#onWriteDone(onWritten, onShortage));
   }
 
@@ -318,8 +339,10 @@ class LogWriter implements DiskLogStore {
   get reserveBytes(): number {
     const spareBytes = this.#reserver.readyBytes;
     if (this.#state === 'failed' || this.#blockedWrite !== null) return 0;
+
     // With the next segment ready and nothing queued, there is no limit.
     if (spareBytes > 0 && this.#queuedBytes === 0 && this.lacks === 'nothing') return Number.MAX_SAFE_INTEGER;
+
     const { capacity = 0, position = 0 } = this.#segment ?? {};
     // Count the last available segment: the next one if it is ready, otherwise the rest of the current one.
     const freeBytes = spareBytes > 0 ? spareBytes - RECORDS_START : capacity - position - this.#writingBytes;
@@ -334,11 +357,14 @@ class LogWriter implements DiskLogStore {
 
   retryReserve(): void {
     if (this.#state === 'failed') return;
+
+    // `retry` is null while the write is repeated, so that a second call does not start it twice.
     if (this.#blockedWrite !== null) {
       const { lack, retry } = this.#blockedWrite;
       this.#blockedWrite = { lack, retry: null };
       retry?.();
     }
+
     this.#reserver.retry();
   }
 
@@ -394,22 +420,29 @@ class LogWriter implements DiskLogStore {
   #writeBatch(segment: OpenSegment, appends: readonly QueuedAppend[]): void {
     const last = appends.at(-1);
     if (last === undefined) return;
+
     const bodies = this.#segmentPreamble(segment).concat(...appends.map((waiting) => waiting.bodies));
     const batch = this.#highestBatch + 1;
     const stamp = { identity: segment.identity, batch, previousBatch: this.#end.batch };
     const { chunks, bytes } = encodeBatch(bodies, stamp);
     this.#highestBatch = batch;
     this.#writingBytes = bytes;
+
     const mark = this.#isMarked ? null : nextMark(segment, this.#end, 'open');
     const records = { offset: segment.position, chunks };
+
     this.#write(segment.name, mark === null ? [records] : [partOf(mark), records], () => {
       this.#segment = withAdvancedPosition(mark?.segment ?? segment, bytes);
       this.#isMarked = false;
       this.#writingBytes = 0;
       this.#end = { index: last.end.index, term: last.end.term, batch };
       this.#hardState = last.hardState;
+
+      // Truncations and resets are durable now, so older segments may no longer be needed.
       for (const { drops } of appends) for (const record of drops) this.#olderSegments.apply(record);
       this.#dropCovered();
+
+      // Start the next write before the callbacks, so that the disk works while they run.
       this.#state = 'idle';
       this.#writeNext();
       for (const { done } of appends) done();
@@ -426,6 +459,7 @@ class LogWriter implements DiskLogStore {
     const previousBatch = this.#end.batch;
     const predecessor = { firstIndex: this.#end.index + 1, previousBatch, previousTerm: this.#end.term };
     const header = encodeHeader({ sequence, identity, folderId: this.#folderId, ...predecessor });
+
     const newSegment: OpenSegment = {
       name,
       sequence,
@@ -440,11 +474,13 @@ class LogWriter implements DiskLogStore {
       this.#segment = newSegment;
       this.#isMarked = true;
       this.#state = 'idle';
+
       // Reserve the next segment now, so that a full disk is detected with a whole segment left. Sooner is
       // unsafe, because only the last segment may lack a header.
       this.#reserver.prepare(0);
       this.#writeNext();
     };
+
     const previous = this.#segment;
     this.#write(name, [{ offset: 0, chunks: [header] }], () => {
       if (previous === null) proceed();

@@ -118,19 +118,25 @@ export function openFolder(options: FolderOptions): OpenedFolder {
   const snapshots = scanSnapshots(disk);
   const result = checkFolder(options, identity, snapshots);
   const asideNumber = nextAsideNumber(disk.list());
+
   // No acknowledged data is missing, so the folder keeps its ID.
   if (result.kind === 'sound') {
     for (const { name } of snapshots.invalid) moveAside(disk, asideNumber, 'damaged', name);
     return openCheckedFolder(options, identity, snapshots, result.found);
   }
-  // If a process died during a repair, the recorded doubt describes the problem better than the half-repaired
-  // files do.
+
+  // Step 1. If a process died during a repair, the recorded doubt describes the problem better than the
+  // half-repaired files do.
   const doubt = identity.doubt ?? result.doubt;
   const identityWithDoubt = withDoubt(options, identity, doubt);
   writeIdentity(disk, identityWithDoubt);
+
+  // Step 2.
   for (const { name } of snapshots.invalid) moveAside(disk, doubt.aside, doubt.kind, name);
   if (result.prefix !== undefined)
     truncateLog(disk, result.prefix, { number: doubt.aside, reason: doubt.kind });
+
+  // Step 3 follows in the background, once the repaired log has taken its first write.
   const snapshot = snapshots.newest?.meta ?? null;
   return openCheckedFolder(
     options,
@@ -149,6 +155,7 @@ export function dropCoveredLog(disk: Disk, nodeId: string): void {
   try {
     const identity = readIdentity(disk);
     if (identity?.nodeId !== nodeId || identity.doubt !== null) return;
+
     const snapshot = scanSnapshots(disk).newest?.meta ?? null;
     const recovery = tryRecoverLog({ disk, folderIds: folderIdsOf(identity), snapshot });
     if (recovery.kind === 'sound') removeAtStart(disk, recovery.found.covered);
@@ -161,6 +168,7 @@ export function dropCoveredLog(disk: Disk, nodeId: string): void {
 function finishSettingAllAside(disk: Disk, identity: Identity): Identity {
   const { doubt } = identity;
   if (doubt?.setsAllAside !== true) return identity;
+
   for (const name of disk.list().filter(isLogOrSnapshot)) moveAside(disk, doubt.aside, doubt.kind, name);
   const updated = { ...identity, doubt: { ...doubt, setsAllAside: false } };
   writeIdentity(disk, updated);
@@ -210,6 +218,7 @@ function checkFolder(options: FolderOptions, identity: Identity, snapshots: Foun
     snapshot: newest?.meta ?? null,
   });
   const canOthersRestore = areMajorityWithout(nodeId, votersOf(identity, options));
+
   if (recovery.kind === 'broken') {
     const { problem, prefix } = recovery;
     // A sole voter may continue after losing its log's tail. Any other problem needs nodes that can restore
@@ -223,10 +232,12 @@ function checkFolder(options: FolderOptions, identity: Identity, snapshots: Foun
       prefix,
     };
   }
+
   // The log is readable. If it has no write at all although the folder belongs to a cluster, the whole log
   // was lost.
   const belongsToCluster = identity.clusterId !== null || newest !== null;
   if (!belongsToCluster || recovery.found.end.batch > 0) return { kind: 'sound', found: recovery.found };
+
   const file = disk.pathOf(IDENTITY_FILE);
   const problemText = `this folder belongs to cluster ${identity.clusterId ?? 'unknown'}, but its log is empty: the log has been lost or removed.`;
   if (!canOthersRestore)
@@ -251,11 +262,13 @@ function describeDoubt(
 ): StoredDoubt {
   const kind = problem instanceof LogSuspectError ? 'suspect' : 'damaged';
   const aside = nextAsideNumber(disk.list());
+
   const names = namesSetAsideByTruncation(disk, prefix, { number: aside, reason: kind });
   const setAside = names.length === 0 ? '' : ` Set aside: ${names.join(', ')}.`;
   const unusable = invalid.map(({ name, why }) => ` The snapshot ${name} cannot be used: ${why}.`).join('');
   const nextStep = canOthersRestore ? RECOVERY_MESSAGE : SOLE_VOTER_MESSAGE;
   const what = `${problem.summary}${unusable} ${intactMessage(prefix, newest)}${setAside} ${nextStep}`;
+
   const { file, offset } = problem;
   const lostTerm = problem instanceof LogSuspectError ? problem.mark.term : 0;
   return { kind, what, file, offset, aside, lostTerm };
@@ -407,6 +420,7 @@ function truncateLog(disk: Disk, prefix: ValidPrefix | null, { number, reason }:
   for (const sequence of segmentsBeyond(disk, prefix?.segment.sequence ?? 0).toReversed())
     moveAside(disk, number, reason, segmentFileName(sequence));
   if (prefix === null) return;
+
   const { segment, end } = prefix;
   const lastSegment = readLastSegment(disk, prefix);
   if (lastSegment.end > segment.position) {
@@ -414,6 +428,7 @@ function truncateLog(disk: Disk, prefix: ValidPrefix | null, { number, reason }:
     for (let at = segment.position; at < lastSegment.end; at += ZERO_BLOCK_BYTES)
       disk.writeDurably(segment.name, at, new Uint8Array(Math.min(ZERO_BLOCK_BYTES, lastSegment.end - at)));
   }
+
   const mark = nextMark(segment, end, 'open');
   disk.writeDurably(segment.name, mark.offset, mark.bytes);
 }
@@ -459,10 +474,13 @@ interface FolderContents {
 export function readFolder(disk: DiskReader): FolderContents | null {
   const identity = readIdentity(disk);
   if (identity === null) return null;
+
   // The candidates are the current files, and each numbered set of files that a repair has set aside.
   const asides = Array.from({ length: nextAsideNumber(disk.list()) - 1 }, (_, at) =>
     asideReader(disk, at + 1),
   );
+
+  // On a tie, the earlier candidate wins: the current files, and then the newest set.
   const logs = [disk, ...asides.toReversed()].map((reader) => readLog(reader, identity));
   return logs.reduce((latest, log) =>
     endsLater(lastEntryPosition(log), lastEntryPosition(latest)) ? log : latest,

@@ -93,10 +93,12 @@ export function readRecordHeader(
   identity: Uint8Array,
 ): RecordHeader | null {
   if (offset + RECORD_HEADER_BYTES > bytes.byteLength) return null;
+
   for (let at = 0; at < identity.byteLength; at += 1)
     if (bytes[offset + IDENTITY_OFFSET + at] !== identity[at]) return null;
   if (shortChecksum(bytes, offset + 4, offset + RECORD_HEADER_BYTES) !== view.getUint32(offset, true))
     return null;
+
   return {
     length: view.getUint32(offset + 4, true),
     checksum: view.getUint32(offset + 8, true),
@@ -124,6 +126,8 @@ export function* recordHeadersFrom(
   const { buffer, byteOffset, byteLength } = file.bytes;
   const haystack = Buffer.from(buffer, byteOffset, byteLength);
   const needle = Buffer.from(identity);
+
+  // Records are aligned, so the identity at any other offset is only part of a body.
   let at = haystack.indexOf(needle, from + IDENTITY_OFFSET);
   while (at >= 0) {
     const offset = at - IDENTITY_OFFSET;
@@ -234,8 +238,10 @@ export function decodeBody(
     }
     return { kind: 'entry', entry };
   }
+
   const body = bytes.subarray(start, start + length);
   if (crc32(body) !== checksum) throw new CodecError('a record does not match its checksum');
+
   const reader = new ByteReader(body);
   const record = readNonEntryBody(kindCode, reader);
   reader.end();
@@ -297,6 +303,9 @@ export function bytesOf(bodies: readonly RecordBody[]): number {
 /**
  * Lays out the records of one batch. Headers, paddings and small bodies are gathered in one buffer; large
  * bodies go in by reference.
+ *
+ * For a small, a large and a small record, there are three chunks: the buffer up to the second header, the
+ * large body, and the rest of the buffer.
  */
 export function encodeBatch(bodies: readonly RecordBody[], stamp: BatchStamp): EncodedBatch {
   const bytes = bytesOf(bodies);
@@ -304,6 +313,8 @@ export function encodeBatch(bodies: readonly RecordBody[], stamp: BatchStamp): E
   for (const body of bodies) if (isLarge(body)) referencedBytes += body.bytes.byteLength;
   const gathered = new Uint8Array(bytes - referencedBytes);
   const view = viewOf(gathered);
+
+  // `at` is the next free byte of `gathered`. The part from `chunkStart` on is not in `chunks` yet.
   const chunks: Uint8Array[] = [];
   let chunkStart = 0;
   let at = 0;
@@ -312,6 +323,7 @@ export function encodeBatch(bodies: readonly RecordBody[], stamp: BatchStamp): E
     const length = body.bytes.byteLength;
     putRecordHeader(gathered, view, at, stamp, { kindCode, checksum, length, last: i === bodies.length - 1 });
     at += RECORD_HEADER_BYTES;
+
     if (isLarge(body)) {
       chunks.push(gathered.subarray(chunkStart, at), body.bytes);
       chunkStart = at;
@@ -319,10 +331,12 @@ export function encodeBatch(bodies: readonly RecordBody[], stamp: BatchStamp): E
       gathered.set(body.bytes, at);
       at += length;
     }
+
     // Skip the padding.
     at += recordBytes(length) - RECORD_HEADER_BYTES - length;
   });
   if (at > chunkStart) chunks.push(gathered.subarray(chunkStart, at));
+
   return { chunks, bytes };
 }
 

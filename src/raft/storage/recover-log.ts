@@ -146,9 +146,11 @@ function firstNeededIndex({ disk, folderIds, snapshot }: RecoverOptions, run: re
   return run.findLastIndex((sequence) => {
     const found = readHeader(disk.readRange(segmentFileName(sequence), 0, new Uint8Array(SECTOR_BYTES)));
     if (found.kind !== 'header') return false;
+
     const { firstIndex, folderId } = found.header;
     const isOurs = folderIds.includes(Buffer.from(folderId).toString('hex'));
     if (!isOurs || found.header.sequence !== sequence) return false;
+
     return firstIndex - 1 <= (snapshot?.index ?? 0);
   });
 }
@@ -171,6 +173,7 @@ function recoverRun(
     recovery = readSegments(options, run, start, leftovers);
   }
   if (recovery.kind === 'sound' || start >= firstNeeded) return recovery;
+
   // The problem may be in a redundant segment, so try again without those. Prefer that result if it is
   // complete, or at least has a readable prefix.
   const neededOnly = readSegments(options, run, firstNeeded, leftovers);
@@ -330,6 +333,7 @@ class LogWalk {
     if (bytes.byteLength < RECORDS_START) {
       throw new LogDamagedError({ file, offset: 0 }, `the file was cut to ${bytes.byteLength} bytes`);
     }
+
     const found = readHeader(bytes);
     switch (found.kind) {
       case 'unknown-version':
@@ -352,6 +356,7 @@ class LogWalk {
   finish(): FoundLog {
     const current = this.#current;
     if (current !== null) this.#checkEnd(current);
+
     const { terms, entries, hardState, hasHardState } = this.#replay;
     const tornTail = current === null ? null : this.#tornTail(current);
     return {
@@ -404,7 +409,11 @@ class LogWalk {
         `it was created as ${segmentFileName(header.sequence)} and has been renamed`,
       );
     }
+
+    // The first segment of the walk is taken as given.
     if (this.#current === null) this.#begin(header);
+
+    // The header names a batch that was not read, so the previous segment has lost its end.
     if (header.previousBatch > this.#lastBatch) {
       const previous = this.#current;
       const at =
@@ -415,6 +424,8 @@ class LogWalk {
         `${why}, though the next segment was started after batch ${header.previousBatch}`,
       );
     }
+
+    // Any other mismatch means that this segment does not continue the previous one.
     if (header.previousBatch < this.#lastBatch || header.firstIndex !== this.#replay.terms.lastIndex + 1) {
       const found = `batch ${this.#lastBatch} and entry ${this.#replay.terms.lastIndex}`;
       throw new LogDamagedError(

@@ -89,6 +89,7 @@ export function runsOf(names: readonly string[]): readonly (readonly number[])[]
 export function encodeHeader(header: SegmentHeader): Uint8Array {
   const bytes = new Uint8Array(SECTOR_BYTES);
   const view = viewOf(bytes);
+
   bytes.set(MAGIC, 0);
   view.setUint32(8, FORMAT_VERSION, true);
   putU64(view, 16, header.sequence);
@@ -97,6 +98,7 @@ export function encodeHeader(header: SegmentHeader): Uint8Array {
   putU64(view, 48, header.firstIndex);
   putU64(view, 56, header.previousBatch);
   putU64(view, 64, header.previousTerm);
+
   view.setUint32(12, crc32(bytes.subarray(CHECKED_FROM)), true);
   return bytes;
 }
@@ -109,9 +111,11 @@ export function readHeader(file: Uint8Array): HeaderReading {
   const view = viewOf(bytes);
   if (MAGIC.some((byte, at) => bytes[at] !== byte))
     return { kind: 'unreadable', why: 'it has no segment header' };
+
+  // Verify the checksum before believing an unknown version. The checksum of later versions also covers the
+  // version field, so it starts from the CRC of that field instead of 0.
   const version = view.getUint32(8, true);
   const isKnown = version === FORMAT_VERSION;
-  // The checksum of later versions also covers the version field.
   const checksum = crc32(bytes.subarray(CHECKED_FROM), isKnown ? 0 : crc32(bytes.subarray(...VERSION_BYTES)));
   if (checksum !== view.getUint32(12, true)) {
     return { kind: 'unreadable', why: 'its header does not match its checksum' };
@@ -135,6 +139,7 @@ const ZEROS = Buffer.alloc(64 * 1024);
 /** Returns the offset after the last nonzero byte, or `from` if all bytes from there on are zero. */
 export function endOfData(file: Uint8Array, from: number): number {
   const bytes = Buffer.from(file.buffer, file.byteOffset, file.byteLength);
+
   // Skip the trailing zeros a block at a time, and then a byte at a time.
   let end = bytes.byteLength;
   while (end > from) {
@@ -401,11 +406,13 @@ export class SegmentReserver {
       this.prepare(bytes);
       return null;
     }
+
     const reserved = {
       name: segmentFileName(this.#sequence),
       sequence: this.#sequence,
       bytes: this.#spareBytes,
     };
+
     this.#sequence += 1;
     this.#spareBytes = 0;
     if (this.#state === 'idle') this.#wantedBytes = 0;

@@ -82,6 +82,7 @@ export function isSnapshotFileName(name: string): boolean {
 export function encodeHead({ index, term, clusterTimeMs, members }: SnapshotMeta): Uint8Array {
   const bytes = new Uint8Array(HEAD_START + META_BYTES + members.byteLength);
   const view = viewOf(bytes);
+
   bytes.set(MAGIC, 0);
   view.setUint32(8, SNAPSHOT_VERSION, true);
   view.setUint32(16, META_BYTES + members.byteLength, true);
@@ -89,6 +90,7 @@ export function encodeHead({ index, term, clusterTimeMs, members }: SnapshotMeta
   putU64(view, 28, term);
   view.setFloat64(36, clusterTimeMs, true);
   bytes.set(members, HEAD_START + META_BYTES);
+
   view.setUint32(12, crc32(bytes.subarray(HEAD_START)), true);
   return bytes;
 }
@@ -102,6 +104,7 @@ export function encodePieceHeader(piece: Uint8Array): {
     throw new RangeError(
       `a piece of a snapshot has ${piece.byteLength} bytes; the limit is ${MAX_PIECE_BYTES}`,
     );
+
   const header = new Uint8Array(PIECE_HEADER_BYTES);
   const checksum = crc32(piece);
   const view = viewOf(header);
@@ -121,6 +124,7 @@ export function encodeTrailer(
   view.setUint32(0, TRAILER_MARKER, true);
   view.setUint32(4, pieces, true);
   putU64(view, 8, bytesBefore + TRAILER_BYTES);
+
   const checksum = continueChecksum(checksumBefore, bytes.subarray(0, TRAILER_BYTES - CHECKSUM_BYTES));
   view.setUint32(TRAILER_BYTES - CHECKSUM_BYTES, checksum, true);
   return { bytes, checksum };
@@ -143,13 +147,17 @@ export function readStart(bytes: Uint8Array): SnapshotStart {
     return { kind: 'unreadable', why: `it was cut to ${bytes.byteLength} bytes` };
   if (MAGIC.some((byte, at) => bytes[at] !== byte))
     return { kind: 'unreadable', why: 'it has no snapshot header' };
+
   const view = viewOf(bytes);
   const version = view.getUint32(8, true);
   const headBytes = view.getUint32(16, true);
   const headChecksum = view.getUint32(12, true);
+
+  // The head of an unknown version may be shorter than this version's metadata.
   const isKnown = version === SNAPSHOT_VERSION;
   if ((isKnown && headBytes < META_BYTES) || headBytes > MAX_HEAD_BYTES)
     return { kind: 'unreadable', why: `its head claims ${headBytes} bytes` };
+
   return isKnown
     ? { kind: 'start', headBytes, headChecksum }
     : { kind: 'unknown-version', version, headBytes, headChecksum };
@@ -276,9 +284,11 @@ export class PieceReader implements SnapshotReader {
       if (found.pieces === this.#pieceCount && found.fileBytes === this.#fileBytes) return null;
       throw new CodecError(`it ends after ${this.#pieceCount} pieces of ${found.pieces}`);
     }
+
     const piece = bytes.subarray(PIECE_HEADER_BYTES, PIECE_HEADER_BYTES + found.bytes);
     if (piece.byteLength < found.bytes || crc32(piece) !== found.checksum)
       throw new CodecError('a piece does not match its checksum');
+
     this.#offset += PIECE_HEADER_BYTES + found.bytes;
     this.#pieceCount += 1;
     return piece;
@@ -344,11 +354,13 @@ export class VerifiedFile implements SnapshotFile {
       this.#checksum = 0;
     }
     if (offset !== this.#verifiedBytes) return true;
+
     const checksumOffset = this.stored.bytes - CHECKSUM_BYTES;
     const dataBytes = Math.max(0, Math.min(bytes.byteLength, checksumOffset - offset));
     this.#checksum = continueChecksum(this.#checksum, bytes.subarray(0, dataBytes));
     this.#verifiedBytes += bytes.byteLength;
     if (this.#verifiedBytes < checksumOffset) return true;
+
     // The file's last 4 bytes store the checksum of the rest. A chunk may end among them, so compare only
     // those that it has, each with the expected byte at the same distance from `checksumOffset`.
     const expectedTail = new Uint8Array(CHECKSUM_BYTES);
@@ -415,12 +427,14 @@ export function readSnapshotFile(disk: DiskReader, name: string): StoredSnapshot
   if (start.kind === 'unreadable') return start.why;
   const { headBytes, headChecksum } = start;
   const head = disk.readRange(name, HEAD_START, new Uint8Array(headBytes));
+
   if (start.kind === 'unknown-version') {
     const { version } = start;
     if (!checksumConfirmsVersion(version, head, headChecksum))
       return 'its version does not match its checksum';
     throw new LogFormatError(disk.pathOf(name), version, SNAPSHOT_VERSION);
   }
+
   let meta: SnapshotMeta;
   try {
     meta = readHead(head, headChecksum);
@@ -428,6 +442,8 @@ export function readSnapshotFile(disk: DiskReader, name: string): StoredSnapshot
     if (!(error instanceof CodecError)) throw error;
     return error.message;
   }
+
+  // The file must be long enough for a trailer, and end with the checksum of everything before.
   const { bytes, checksum, last } = checksumFile(disk, name);
   const stored: StoredSnapshot = { meta, bytes, checksum };
   const trailer = viewOf(last);
@@ -462,17 +478,21 @@ function checksumFile(
   let bytes = 0;
   let tailBytes: Uint8Array = new Uint8Array();
   const memory = new Uint8Array(CHECKSUM_BLOCK_BYTES);
+
   for (;;) {
     const block = disk.readRange(name, bytes, memory);
     bytes += block.byteLength;
-    // The last 4 bytes read are held back, because they may be the stored checksum. They are data if at least
-    // 4 more bytes follow.
+
+    // The last 4 bytes read are held back in `tailBytes`, because they may be the stored checksum. They are
+    // data if at least 4 more bytes follow. A shorter block ends the file, and is joined to them.
     const hasFourMoreBytes = block.byteLength >= CHECKSUM_BYTES;
     if (hasFourMoreBytes) checksum = continueChecksum(checksum, tailBytes);
     const unsummed = hasFourMoreBytes ? block : Buffer.concat([tailBytes, block]);
+
     const dataBytes = Math.max(0, unsummed.byteLength - CHECKSUM_BYTES);
     checksum = continueChecksum(checksum, unsummed.subarray(0, dataBytes));
     tailBytes = Uint8Array.from(unsummed.subarray(dataBytes));
+
     if (block.byteLength < CHECKSUM_BLOCK_BYTES) return { bytes, checksum, last: tailBytes };
   }
 }

@@ -70,6 +70,7 @@ export class SnapshotFolder implements SnapshotStore {
       published: (stored) => this.#onPublished(stored),
       failed: (error) => this.#onFailed(error),
     };
+
     const names = disk.list();
     this.#lastPartNumber = Math.max(0, ...names.map(partNumber));
     for (const name of obsoleteSnapshots(names, newest)) disk.remove(name);
@@ -90,6 +91,7 @@ export class SnapshotFolder implements SnapshotStore {
     const unfinishedBytes = (this.#receiving?.unfinishedBytes ?? 0) + (this.#writing?.unfinishedBytes ?? 0);
     const freeBytes = (this.#disk.freeBytes ?? Infinity) + unfinishedBytes;
     if (bytes <= freeBytes) return true;
+
     const message = `this node cannot catch up: it needs a snapshot of ${formatMB(bytes)} MB, and its disk has ${formatMB(freeBytes)} MB left. Free disk space; the node resumes automatically`;
     this.#reportShortage('space', message);
     return false;
@@ -123,11 +125,14 @@ export class SnapshotFolder implements SnapshotStore {
   #onPublished(stored: StoredSnapshot): void {
     if (this.#shortage !== 'nothing') this.#onAlarm('snapshot-written-again');
     this.#shortage = 'nothing';
+
+    // An own snapshot and a received one may finish in either order. Only the later state is kept.
     const before = this.#newest;
     if (before !== null && before.meta.index > stored.meta.index) {
       this.#deleteWhenUnused(storedFileName(stored));
       return;
     }
+
     this.#newest = stored;
     // An identical file may be marked for deletion while a reader still holds it.
     this.#outdated.delete(storedFileName(stored));
@@ -155,10 +160,12 @@ export class SnapshotFolder implements SnapshotStore {
   /** Protects a file from deletion until the returned function is called. */
   #pin(name: string): () => void {
     this.#readers.set(name, (this.#readers.get(name) ?? 0) + 1);
+
     let isPinned = true;
     return () => {
       if (!isPinned) return;
       isPinned = false;
+
       const remainingReaders = (this.#readers.get(name) ?? 1) - 1;
       if (remainingReaders > 0) this.#readers.set(name, remainingReaders);
       else {
@@ -222,9 +229,12 @@ class OwnSnapshot implements SnapshotWriter {
     let bytes = 0;
     for (const piece of pieces) {
       const { header, checksum } = encodePieceHeader(piece);
+
+      // The piece's own CRC is joined to the file's, so that its bytes are not checksummed twice.
       this.#addToChecksum(header);
       this.#checksum = joinChecksums(this.#checksum, checksum, piece.byteLength);
       this.#bytes += piece.byteLength;
+
       bytes = this.#copyToBuffer(bytes, header);
       bytes = this.#copyToBuffer(bytes, piece);
       this.#pieceCount += 1;
@@ -239,6 +249,8 @@ class OwnSnapshot implements SnapshotWriter {
       this.#listener.failed(error);
       if (!this.#isAbandoned) done(error, null);
     };
+
+    // If `add` was never called, the head is still unwritten.
     this.#part.append([...this.#head, bytes], (error) => {
       if (error !== null) return failed(error);
       this.#part.publish(snapshotFileName({ ...this.#meta, checksum }), (error) => {
@@ -327,6 +339,7 @@ class ReceivedSnapshot implements SnapshotReceiver {
       });
       return;
     }
+
     const stored = { meta, bytes: this.file.bytes, checksum: this.file.checksum };
     this.#part.publish(snapshotFileName(this.file), (error) => {
       if (error === null) this.#listener.published(stored);
@@ -345,9 +358,11 @@ class ReceivedSnapshot implements SnapshotReceiver {
     const at = this.received;
     this.#tooLong ||= at + bytes.byteLength > this.file.bytes;
     if (this.#tooLong) return;
+
     const dataBytes = Math.max(0, Math.min(bytes.byteLength, this.file.bytes - CHECKSUM_BYTES - at));
     this.#checksum = continueChecksum(this.#checksum, bytes.subarray(0, dataBytes));
     this.#tail = Buffer.concat([this.#tail, bytes.subarray(dataBytes)]);
+
     // Collect the head in two steps, because its length is only known once the first `HEAD_START` bytes are
     // there.
     const missingBytes = this.#headEnd() - this.#firstBytes.byteLength;
@@ -373,6 +388,7 @@ class ReceivedSnapshot implements SnapshotReceiver {
     if (this.#tooLong || this.received !== bytes || this.#checksum !== checksum) return null;
     if (this.#tail.byteLength !== CHECKSUM_BYTES || viewOf(this.#tail).getUint32(0, true) !== checksum)
       return null;
+
     const start = readStart(this.#firstBytes);
     if (start.kind !== 'start') return null;
     try {
@@ -480,6 +496,7 @@ class PartFile {
       this.#state = 'gone';
       this.#disk.remove(this.#name);
     }
+
     if (abandoned) return;
     if (error === null) next();
     else done(error);
