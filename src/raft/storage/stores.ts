@@ -1,8 +1,8 @@
 /*
  * The interfaces through which Raft stores its log and its snapshots on disk, followed by the errors that
- * opening them can throw. The log is a series of preallocated files, called *segments*, and the next one is
- * always *reserved* (created) in advance. A snapshot is one file, made of *pieces* of the state machine's
- * state.
+ * opening them can throw. The log is a series of files, called *segments*. The next one is always
+ * *preallocated* (filled with zeros) in advance, so that a full disk is noticed before the log needs the
+ * space. A snapshot is one file, made of *pieces* of the state machine's state.
  */
 
 import type { Entry } from '../core/entry.ts';
@@ -38,7 +38,7 @@ export interface RecoveredLog {
 /**
  * Alarms about writes that fail temporarily. `no-space` means a full disk, `no-files` too many open files,
  * and `no-folder` a missing folder. A suffix says which write failed, and each has its own all-clear:
- * - No suffix: the log's next segment cannot be reserved. The space kept for votes remains. It ends with
+ * - No suffix: the log's next segment cannot be preallocated. The space kept for votes remains. It ends with
  *   `room-again`.
  * - `-for-note`: the "note", which is the folder's identity.json, cannot be written. Nothing that depends on
  *   it is acknowledged. It ends with `noted-again`, once that file has been written.
@@ -55,7 +55,7 @@ export type LogStoreAlarm =
 export interface LogStore {
   /**
    * Appends a batch. Batches that arrive during a sync are written together with the next one, in order.
-   * `done` is called once this batch and all earlier ones are durable. If no new segment can be reserved,
+   * `done` is called once this batch and all earlier ones are durable. If no new segment can be preallocated,
    * batches wait (`onAlarm('no-space')`) until one can. After a failed write or sync, `onFailure` is called
    * once, `done` is never called again, and the node must stop.
    */
@@ -72,24 +72,29 @@ export interface DiskLogStore extends LogStore {
   /**
    * Continues the log in a new segment, so that `dropUpTo` can remove all that was written so far. Calls back
    * with the last index in the ended segments. Does nothing, and does not call back, if no segment is
-   * reserved.
+   * preallocated.
    */
   endSegment?(done: (lastIndex: number) => void): void;
   /**
-   * The free space ("room") for new commands: the bytes of `commands` entries that may be appended now, or 0
-   * while the next segment cannot be reserved. It excludes the space kept for votes, no-ops, memberships and
-   * resets, which may always be appended. A larger append may wait for space, and so may all later ones.
+   * The bytes of new commands that may be appended now. It is 0 while the next segment cannot be
+   * preallocated. It excludes the space kept for votes, no-ops, memberships and resets, which may always be
+   * appended. A larger append may wait for space, and so may all later ones.
    */
   readonly roomBytes: number;
   /**
-   * The free space for `commands` entries of earlier terms. It equals `roomBytes`, but does not drop to 0
-   * just because the next segment cannot be reserved. These entries may use up the last space, because a new
-   * leader's entries cannot be accepted without them. While the disk is full, this is the rest of the last
-   * segment.
+   * The bytes of commands from earlier terms that may be appended now. It equals `roomBytes`, except while
+   * the next segment cannot be preallocated. Then it is what the log still has in reserve: the rest of the
+   * last segment.
+   *
+   * For example, the disk is full, and the last segment has 6 MiB left, of which 1 MiB is kept for votes.
+   * `roomBytes` is 0, so the node refuses new commands, and `reserveBytes` is 5 MiB. Now a new leader is
+   * elected, and this follower lacks 2 MiB of older commands. They precede the leader's no-op, so the
+   * follower cannot accept the no-op without them, and no read is served until that is committed (§8). So
+   * these commands may use the reserve, which leaves 3 MiB.
    */
   readonly reserveBytes: number;
   /**
-   * The resource whose shortage blocks the log's last reservation or write, such as disk space. It is
+   * The resource whose shortage blocks the log's last preallocation or write, such as disk space. It is
    * `nothing` if the disk is merely slow.
    */
   readonly lacks: Lack;
@@ -104,7 +109,10 @@ export interface DiskLogStore extends LogStore {
    * temporary. If a store lacks this method, all entries stay in memory.
    */
   readEntries?(wanted: readonly EntryId[], done: EntriesRead): void;
-  /** Retries reserving a segment after a lack of space, and otherwise does nothing. Call it periodically. */
+  /**
+   * Retries a preallocation or write that lacked a resource, and otherwise does nothing. Call it
+   * periodically.
+   */
   retryReserve(): void;
 }
 
