@@ -102,28 +102,43 @@ export function writeIdentity(disk: Disk, identity: Identity): void {
   disk.replaceFile(IDENTITY_FILE, new TextEncoder().encode(text));
 }
 
+/** The fields of a JSON object, before their types are checked. */
+type UncheckedFields = Readonly<Record<string, unknown>>;
+
 function parseIdentity(path: string, text: string): Identity {
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch (cause) {
-    throw new IdentityError(path, `it is not JSON. ${RESTORE_ADVICE}`, {
-      cause,
-    });
-  }
-  const { check, ...fields } = (value ?? {}) as Readonly<Record<string, unknown>>;
-  const { format, nodeId, folderId, pastFolderIds, clusterId, voters, doubt } = fields;
-  const forgotCluster = fields['forgotCluster'] === true;
+  const { check, ...fields } = parseFields(path, text);
   if (check !== checksumOf(fields))
     throw new IdentityError(path, `it does not match its checksum. ${RESTORE_ADVICE}`);
+
+  // The checksum matches, so another format number is not damage. Another release wrote the file.
+  const { format } = fields;
   if (typeof format === 'number' && format !== FORMAT) throw new LogFormatError(path, format, FORMAT);
-  const hasValidName = typeof format === 'number' && typeof nodeId === 'string' && nodeId !== '';
-  const hasValidIds = isId(folderId) && (clusterId === null || isId(clusterId));
-  const hasValidLists = isIdList(pastFolderIds) && isNameList(voters);
-  const hasValidDoubt = doubt === null || isStoredDoubt(doubt);
-  if (!hasValidName || !hasValidIds || !hasValidLists || !hasValidDoubt) {
+
+  const identity = format === FORMAT ? identityFrom(fields) : null;
+  if (identity === null)
     throw new IdentityError(path, `it does not hold a node, a folder and a cluster. ${RESTORE_ADVICE}`);
+  return identity;
+}
+
+function parseFields(path: string, text: string): UncheckedFields {
+  try {
+    // The text `null` is valid JSON too.
+    return (JSON.parse(text) ?? {}) as UncheckedFields;
+  } catch (cause) {
+    throw new IdentityError(path, `it is not JSON. ${RESTORE_ADVICE}`, { cause });
   }
+}
+
+/** Returns the identity that these fields describe, or null if one of them is missing or invalid. */
+function identityFrom(fields: UncheckedFields): Identity | null {
+  const { nodeId, folderId, pastFolderIds, clusterId, voters, doubt } = fields;
+  if (typeof nodeId !== 'string' || nodeId === '') return null;
+  if (!isId(folderId) || !isIdList(pastFolderIds)) return null;
+  if (clusterId !== null && !isId(clusterId)) return null;
+  if (!isNameList(voters)) return null;
+  if (doubt !== null && !isStoredDoubt(doubt)) return null;
+
+  const forgotCluster = fields['forgotCluster'] === true;
   return { nodeId, folderId, pastFolderIds, clusterId, voters, forgotCluster, doubt };
 }
 
@@ -131,7 +146,7 @@ function parseIdentity(path: string, text: string): Identity {
  * The checksum of all other fields, in file order. It is needed because a name or number with a flipped bit
  * may still look valid.
  */
-function checksumOf(fields: Readonly<Record<string, unknown>>): number {
+function checksumOf(fields: UncheckedFields): number {
   return crc32(JSON.stringify(fields));
 }
 
@@ -148,7 +163,7 @@ function isId(value: unknown): value is string {
 }
 
 function isStoredDoubt(value: unknown): value is StoredDoubt {
-  const { kind, what, file, offset, aside } = (value ?? {}) as Readonly<Record<string, unknown>>;
+  const { kind, what, file, offset, aside } = (value ?? {}) as UncheckedFields;
   const isKnown = DOUBT_KINDS.some((known) => known === kind);
   const hasValidNumbers = Number.isSafeInteger(offset) && Number.isSafeInteger(aside);
   return isKnown && typeof what === 'string' && typeof file === 'string' && hasValidNumbers;
@@ -230,38 +245,56 @@ export function areMajorityWithout(nodeId: string, voters: readonly string[]): b
 }
 
 type FoundIdentity =
-  | { readonly kind: 'own'; readonly identity: Identity }
-  | { readonly kind: 'none' }
-  | {
-      readonly kind: 'not-ours';
-      readonly doubt: DoubtKind;
-      readonly summary: string;
-      /** Whether the folder holds, or may hold, a cluster's data. */
-      readonly isOfCluster: boolean;
-      readonly error: IdentityError;
-    };
+  { readonly kind: 'own'; readonly identity: Identity } | { readonly kind: 'none' } | NotOurs;
+
+/** A folder that belongs to another node, or whose owner is unknown. */
+interface NotOurs {
+  readonly kind: 'not-ours';
+  readonly doubt: DoubtKind;
+  /** The first sentence of the operator's message, if the folder is repaired. */
+  readonly summary: string;
+  /** Whether the folder holds, or may hold, a cluster's data. */
+  readonly isOfCluster: boolean;
+  /** What to throw, if the folder cannot be repaired. */
+  readonly error: IdentityError;
+}
 
 function findIdentity(disk: Disk, nodeId: string): FoundIdentity {
   const file = disk.pathOf(IDENTITY_FILE);
+
+  let identity: Identity | null;
   try {
-    const identity = readIdentity(disk);
-    if (identity?.nodeId === nodeId) return { kind: 'own', identity };
-    if (identity !== null) {
-      const summary = `This folder belongs to ${identity.nodeId}, but ${nodeId} was started on it.`;
-      const error = new IdentityError(
-        file,
-        `this folder belongs to ${identity.nodeId}, but ${nodeId} was started on it. Nothing was changed. Every node needs its own folder. Restore the folder of ${nodeId}; ${UNKNOWN_OWNER_ADVICE}`,
-      );
-      const isOfCluster = identity.clusterId !== null || identity.forgotCluster;
-      return { kind: 'not-ours', doubt: 'foreign', summary, isOfCluster, error };
-    }
+    identity = readIdentity(disk);
   } catch (error) {
     if (!(error instanceof IdentityError)) throw error;
     const summary = `${file} is invalid.`;
     return { kind: 'not-ours', doubt: 'damaged', summary, isOfCluster: holdsRecords(disk), error };
   }
-  // `holdsRecords` also checks aside files, in case a process died while setting everything aside.
-  if (!disk.list().some(isLogOrSnapshot) && !holdsRecords(disk)) return { kind: 'none' };
+
+  if (identity?.nodeId === nodeId) return { kind: 'own', identity };
+  if (identity !== null) return ofAnotherNode(file, identity, nodeId);
+
+  // Without an identity file, the folder must be unused. `holdsRecords` also checks aside files, in case a
+  // process died while setting everything aside.
+  const isUnused = !disk.list().some(isLogOrSnapshot) && !holdsRecords(disk);
+  return isUnused ? { kind: 'none' } : ofUnknownNode(disk, file);
+}
+
+function ofAnotherNode(file: string, owner: Identity, nodeId: string): NotOurs {
+  const error = new IdentityError(
+    file,
+    `this folder belongs to ${owner.nodeId}, but ${nodeId} was started on it. Nothing was changed. Every node needs its own folder. Restore the folder of ${nodeId}; ${UNKNOWN_OWNER_ADVICE}`,
+  );
+  return {
+    kind: 'not-ours',
+    doubt: 'foreign',
+    summary: `This folder belongs to ${owner.nodeId}, but ${nodeId} was started on it.`,
+    isOfCluster: owner.clusterId !== null || owner.forgotCluster,
+    error,
+  };
+}
+
+function ofUnknownNode(disk: Disk, file: string): NotOurs {
   const error = new IdentityError(
     file,
     'the file is missing, though the folder holds a log. Nothing was changed. Without the file, the owner of this log is unknown. Restore it; ' +
@@ -361,10 +394,15 @@ export function asideReader(disk: DiskReader, number: number): DiskReader {
 
 /** Returns an unused number for setting files aside: one more than the highest so far, or 1. */
 export function nextAsideNumber(names: readonly string[]): number {
-  return names.reduce((next, name) => Math.max(next, Number(ASIDE_NUMBER.exec(name)?.[1] ?? 0) + 1), 1);
+  let highest = 0;
+  for (const name of names) {
+    const digits = ASIDE_NUMBER.exec(name)?.[1];
+    if (digits !== undefined) highest = Math.max(highest, Number(digits));
+  }
+  return highest + 1;
 }
 
-/** Moves a file aside, durably. */
+/** Moves a file aside, durably. If the name is in use, it gets a copy number, from 2 on. */
 export function moveAside(disk: Disk, number: number, reason: DoubtKind, name: string): void {
   const names = disk.list();
   let target = asideName(number, reason, name);

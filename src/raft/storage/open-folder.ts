@@ -26,13 +26,8 @@ import {
   type SnapshotStore,
   type StoredSnapshot,
 } from './stores.ts';
-import {
-  recoverLog,
-  tryRecoverLog,
-  type FoundLog,
-  type LogProblem,
-  type ValidPrefix,
-} from './recover-log.ts';
+import { recoverLog, tryRecoverLog, type FoundLog, type LogProblem } from './recover-log.ts';
+import type { ValidPrefix } from './log-walk.ts';
 import { startLog } from './log-writer.ts';
 import { SnapshotFolder, obsoleteSnapshots } from './snapshot-folder.ts';
 import { scanSnapshots, snapshotFileName, type FoundSnapshots } from './snapshot-file.ts';
@@ -133,17 +128,12 @@ export function openFolder(options: FolderOptions): OpenedFolder {
 
   // Step 2.
   for (const { name } of snapshots.invalid) moveAside(disk, doubt.aside, doubt.kind, name);
-  if (result.prefix !== undefined)
-    truncateLog(disk, result.prefix, { number: doubt.aside, reason: doubt.kind });
+  if (result.kind === 'broken') truncateLog(disk, result.prefix, { number: doubt.aside, reason: doubt.kind });
 
   // Step 3 follows in the background, once the repaired log has taken its first write.
   const snapshot = snapshots.newest?.meta ?? null;
-  return openCheckedFolder(
-    options,
-    identityWithDoubt,
-    snapshots,
-    recoverLog({ ...options, folderIds: folderIdsOf(identityWithDoubt), snapshot }),
-  );
+  const repairedLog = recoverLog({ ...options, folderIds: folderIdsOf(identityWithDoubt), snapshot });
+  return openCheckedFolder(options, identityWithDoubt, snapshots, repairedLog);
 }
 
 /**
@@ -199,11 +189,10 @@ function withDoubt(options: FolderOptions, identity: Identity, doubt: StoredDoub
 
 type CheckResult =
   | { readonly kind: 'sound'; readonly found: FoundLog }
-  /**
-   * `prefix` is the part of the log to keep when truncating it. It is null if no part is readable, and absent
-   * if no truncation is needed.
-   */
-  | { readonly kind: 'doubted'; readonly doubt: StoredDoubt; readonly prefix?: ValidPrefix | null };
+  /** The log must be truncated to `prefix`, which is null if no part is readable. */
+  | { readonly kind: 'broken'; readonly doubt: StoredDoubt; readonly prefix: ValidPrefix | null }
+  /** The whole log is gone, so there is nothing to truncate. */
+  | { readonly kind: 'lost'; readonly doubt: StoredDoubt };
 
 /**
  * Checks the log and the snapshots together, without changing them. Throws the problem if no other nodes can
@@ -226,17 +215,15 @@ function checkFolder(options: FolderOptions, identity: Identity, snapshots: Foun
     const isSoleVotersLostTail =
       problem instanceof LogSuspectError && prefix !== null && isSoleVoter(identity, options);
     if (!canOthersRestore && !isSoleVotersLostTail) throw problem;
-    return {
-      kind: 'doubted',
-      doubt: describeDoubt(options, snapshots, problem, prefix, canOthersRestore),
-      prefix,
-    };
+    const doubt = describeDoubt(options, snapshots, problem, prefix, canOthersRestore);
+    return { kind: 'broken', doubt, prefix };
   }
 
   // The log is readable. If it has no write at all although the folder belongs to a cluster, the whole log
   // was lost.
   const belongsToCluster = identity.clusterId !== null || newest !== null;
-  if (!belongsToCluster || recovery.found.end.batch > 0) return { kind: 'sound', found: recovery.found };
+  const hasWrites = recovery.found.end.batch > 0;
+  if (!belongsToCluster || hasWrites) return { kind: 'sound', found: recovery.found };
 
   const file = disk.pathOf(IDENTITY_FILE);
   const problemText = `this folder belongs to cluster ${identity.clusterId ?? 'unknown'}, but its log is empty: the log has been lost or removed.`;
@@ -247,7 +234,7 @@ function checkFolder(options: FolderOptions, identity: Identity, snapshots: Foun
     );
   const what = `${file}: ${problemText} ${intactMessage(null, newest)} ${RECOVERY_MESSAGE}`;
   return {
-    kind: 'doubted',
+    kind: 'lost',
     doubt: { kind: 'lost', what, file, offset: 0, aside: nextAsideNumber(disk.list()) },
   };
 }
@@ -291,30 +278,31 @@ function intactMessage(prefix: ValidPrefix | null, newest: StoredSnapshot | null
 /** Opens a checked or repaired log for writing, and assembles the `OpenedFolder`. */
 function openCheckedFolder(
   options: FolderOptions,
-  initialIdentity: Identity,
+  identity: Identity,
   { newest }: FoundSnapshots,
   log: FoundLog,
 ): OpenedFolder {
   const { disk } = options;
-  let identity = initialIdentity;
-  const persist = (changes: Partial<Identity>): void => {
-    const changed = { ...identity, ...changes };
-    writeIdentity(disk, changed);
-    identity = changed;
-  };
   const { folderId, pastFolderIds, clusterId, forgotCluster, doubt } = identity;
-  const snapshot = newest?.meta ?? null;
+  const identityFile = new IdentityFile(options, identity);
+
   // Free space first, because there may be none for anything else. A folder in doubt keeps all its files.
   if (doubt === null) removeAtStart(disk, [...log.covered, ...obsoleteSnapshots(disk.list(), newest)]);
+
+  const snapshot = newest?.meta ?? null;
   const { recovered, store } = startLog({ ...options, folderId, pastFolderIds, snapshot }, log, {
     isInDoubt: doubt !== null,
     // The term of the lost entries must not be used again.
     termAbove: term(doubt?.lostTerm ?? 0),
     done: () => {
-      if (identity.doubt === doubt && doubt !== null) writeIfPossible(() => persist({ doubt: null }));
+      if (doubt !== null) identityFile.finishRepair(doubt);
     },
   });
+
+  // A folder without any entry holds nothing of its cluster. It may join any cluster, but if it once belonged
+  // to one, it must not bootstrap another.
   const isEmpty = newest === null && recovered.base.index === 0 && recovered.entries.length === 0;
+  const hasLostItsCluster = isEmpty && clusterId !== null;
   return {
     folderId,
     clusterId: isEmpty ? null : clusterId,
@@ -322,28 +310,72 @@ function openCheckedFolder(
     store,
     snapshots: new SnapshotFolder(disk, newest, options.onAlarm),
     doubt,
-    forgotCluster: forgotCluster || (isEmpty && clusterId !== null),
-    rememberCluster: (clusterId) => persist({ clusterId }),
-    rememberVoters: (voters) =>
-      voters.join() === identity.voters.join() ? 'noted' : writeIfPossible(() => persist({ voters })),
-    noteForgotten: (what, log = 'incomplete') => {
-      const file = disk.pathOf(IDENTITY_FILE);
-      const aside = nextAsideNumber(disk.list());
-      // Keep the log if the other nodes are no majority without this one, because they need its data.
-      const setsAllAside =
-        log === 'useless' && areMajorityWithout(options.nodeId, votersOf(identity, options));
-      const nextStep = setsAllAside ? `${asideMessage(aside)} ${RECOVERY_MESSAGE}` : RECOVERY_MESSAGE;
-      const reportedDoubt = {
-        kind: 'suspect',
-        what: `${what}. ${nextStep}`,
-        file,
-        offset: 0,
-        aside,
-        setsAllAside,
-      } as const;
-      persist(withDoubt(options, identity, reportedDoubt));
-    },
+    forgotCluster: forgotCluster || hasLostItsCluster,
+    rememberCluster: (id) => identityFile.rememberCluster(id),
+    rememberVoters: (voters) => identityFile.rememberVoters(voters),
+    noteForgotten: (what, forgotten = 'incomplete') => identityFile.noteForgotten(what, forgotten),
   };
+}
+
+/**
+ * Keeps the identity.json of an open folder up to date. `OpenedFolder` documents the methods of the same
+ * name.
+ */
+class IdentityFile {
+  readonly #options: FolderOptions;
+  /** What the file holds now. */
+  #identity: Identity;
+
+  constructor(options: FolderOptions, identity: Identity) {
+    this.#options = options;
+    this.#identity = identity;
+  }
+
+  rememberCluster(clusterId: string): void {
+    this.#write({ clusterId });
+  }
+
+  rememberVoters(voters: readonly string[]): 'noted' | 'no-room' {
+    if (voters.join() === this.#identity.voters.join()) return 'noted';
+    return writeIfPossible(() => this.#write({ voters }));
+  }
+
+  /**
+   * Removes the doubt that was repaired at this start. One that was noted since then stays for the next
+   * start.
+   */
+  finishRepair(repaired: StoredDoubt): void {
+    if (this.#identity.doubt === repaired) writeIfPossible(() => this.#write({ doubt: null }));
+  }
+
+  noteForgotten(what: string, log: ForgottenLog): void {
+    const options = this.#options;
+    const file = options.disk.pathOf(IDENTITY_FILE);
+    const aside = nextAsideNumber(options.disk.list());
+
+    // Even a useless log is kept if the other nodes are no majority without this one, because they need its
+    // data.
+    const setsAllAside =
+      log === 'useless' && areMajorityWithout(options.nodeId, votersOf(this.#identity, options));
+    const nextStep = setsAllAside ? `${asideMessage(aside)} ${RECOVERY_MESSAGE}` : RECOVERY_MESSAGE;
+
+    const doubt: StoredDoubt = {
+      kind: 'suspect',
+      what: `${what}. ${nextStep}`,
+      file,
+      offset: 0,
+      aside,
+      setsAllAside,
+    };
+    this.#write(withDoubt(options, this.#identity, doubt));
+  }
+
+  /** Writes the changed identity. If that throws, the identity in memory stays as it was. */
+  #write(changes: Partial<Identity>): void {
+    const changed = { ...this.#identity, ...changes };
+    writeIdentity(this.#options.disk, changed);
+    this.#identity = changed;
+  }
 }
 
 /**
@@ -401,12 +433,9 @@ function namesSetAsideByTruncation(
   prefix: ValidPrefix | null,
   { number, reason }: AsideLabel,
 ): readonly string[] {
-  const lastKeptSequence = prefix?.segment.sequence ?? 0;
-  const beyond = segmentsBeyond(disk, lastKeptSequence).map((sequence) => segmentFileName(sequence));
-  const cut =
-    prefix !== null && readLastSegment(disk, prefix).end > prefix.segment.position
-      ? [prefix.segment.name]
-      : [];
+  const beyond = segmentsBeyond(disk, prefix).map((sequence) => segmentFileName(sequence));
+  const cutsLastSegment = prefix !== null && readLastSegment(disk, prefix).end > prefix.segment.position;
+  const cut = cutsLastSegment ? [prefix.segment.name] : [];
   return [...cut, ...beyond].map((name) => asideName(number, reason, name));
 }
 
@@ -417,7 +446,7 @@ function namesSetAsideByTruncation(
  * is cut at the same offset.
  */
 function truncateLog(disk: Disk, prefix: ValidPrefix | null, { number, reason }: AsideLabel): void {
-  for (const sequence of segmentsBeyond(disk, prefix?.segment.sequence ?? 0).toReversed())
+  for (const sequence of segmentsBeyond(disk, prefix).toReversed())
     moveAside(disk, number, reason, segmentFileName(sequence));
   if (prefix === null) return;
 
@@ -445,7 +474,12 @@ function readLastSegment(
   return { file, end: endOfData(file, Math.min(segment.position, file.byteLength)) };
 }
 
-function segmentsBeyond(disk: Disk, lastKeptSequence: number): readonly number[] {
+/**
+ * The numbers of the segments after the prefix. Without a prefix, that is all of them, because they begin at
+ * 1.
+ */
+function segmentsBeyond(disk: Disk, prefix: ValidPrefix | null): readonly number[] {
+  const lastKeptSequence = prefix?.segment.sequence ?? 0;
   return disk
     .list()
     .map(sequenceOf)
@@ -476,9 +510,8 @@ export function readFolder(disk: DiskReader): FolderContents | null {
   if (identity === null) return null;
 
   // The candidates are the current files, and each numbered set of files that a repair has set aside.
-  const asides = Array.from({ length: nextAsideNumber(disk.list()) - 1 }, (_, at) =>
-    asideReader(disk, at + 1),
-  );
+  const highestAsideNumber = nextAsideNumber(disk.list()) - 1;
+  const asides = Array.from({ length: highestAsideNumber }, (_, at) => asideReader(disk, at + 1));
 
   // On a tie, the earlier candidate wins: the current files, and then the newest set.
   const logs = [disk, ...asides.toReversed()].map((reader) => readLog(reader, identity));
@@ -499,22 +532,29 @@ export function lastEntryPosition({
 const endsLater = (one: LogPosition, other: LogPosition): boolean =>
   one.term === other.term ? one.index > other.index : one.term > other.term;
 
+/** Reads the newest snapshot, and the entries after it as far as they are intact. */
 function readLog(disk: DiskReader, identity: Identity): FolderContents {
   const stored = scanSnapshots(disk).newest;
   const snapshotMeta = stored?.meta ?? null;
-  const folderIds = [identity.folderId, ...identity.pastFolderIds];
-  const recovery = tryRecoverLog({ disk, folderIds, snapshot: snapshotMeta });
-  const isSound = recovery.kind === 'sound';
-  const base = isSound ? recovery.found.log.base : (recovery.prefix?.base ?? snapshotMeta);
-  const found = isSound ? recovery.found.log.entries : recovery.entries;
-  const { log } = alignLogWithSnapshot(snapshotMeta, base ?? BEGINNING, found);
-  const entries = log.filter(({ index }) => index > (snapshotMeta?.index ?? 0));
-  const name = stored === null ? '' : snapshotFileName({ ...stored.meta, checksum: stored.checksum });
+  const recovery = tryRecoverLog({ disk, folderIds: folderIdsOf(identity), snapshot: snapshotMeta });
+
+  // A broken log without a readable prefix counts as an empty one that follows the snapshot.
+  const readable =
+    recovery.kind === 'sound'
+      ? recovery.found.log
+      : { base: recovery.prefix?.base ?? snapshotMeta ?? BEGINNING, entries: recovery.entries };
+  const { log } = alignLogWithSnapshot(snapshotMeta, readable.base, readable.entries);
+  const snapshotIndex = snapshotMeta?.index ?? 0;
+
+  const snapshot =
+    stored === null
+      ? null
+      : { name: snapshotFileName({ ...stored.meta, checksum: stored.checksum }), stored };
   return {
     identity,
     disk,
-    snapshot: stored === null ? null : { name, stored },
-    entries,
-    problem: isSound ? null : recovery.problem,
+    snapshot,
+    entries: log.filter(({ index }) => index > snapshotIndex),
+    problem: recovery.kind === 'sound' ? null : recovery.problem,
   };
 }
