@@ -151,9 +151,13 @@ export class LogReplay {
 
   #truncate(from: LogIndex, previousTerm: Term): void {
     const { base } = this.terms;
-    if (this.#startsMidLog && from <= base.index && from > 0) {
-      this.terms.reset({ index: logIndex(from - 1), term: previousTerm });
-    } else this.terms.truncateFrom(from);
+
+    // A truncation may reach into segments that were not read. If the replay began after entry 100, a
+    // truncation from entry 98 moves the base back to 97, whose term the record supplies.
+    const reachesBelowBase = this.#startsMidLog && from <= base.index && from > 0;
+    if (reachesBelowBase) this.terms.reset({ index: logIndex(from - 1), term: previousTerm });
+    else this.terms.truncateFrom(from);
+
     this.entries.length = Math.max(0, from - 1 - this.terms.base.index);
   }
 }
@@ -190,9 +194,12 @@ export class ReusedFileBuffer {
   read(disk: Pick<DiskReader, 'readFile' | 'readRange'>, name: string): Uint8Array {
     const read = disk.readRange(name, 0, this.#memory);
     if (read.byteLength < this.#memory.byteLength) return read;
-    const paddedBytes = disk.readFile(name);
-    this.#memory = new Uint8Array(paddedBytes.byteLength + 1);
-    return paddedBytes;
+
+    // The file may be larger than the buffer. Read it into memory of its own, and enlarge the buffer for the
+    // next.
+    const wholeFile = disk.readFile(name);
+    this.#memory = new Uint8Array(wholeFile.byteLength + 1);
+    return wholeFile;
   }
 }
 
@@ -263,6 +270,7 @@ type BatchReading =
   | { readonly kind: 'batch'; readonly batch: FoundBatch }
   | { readonly kind: 'none'; readonly stopReason: string };
 
+/** Reads the batch at `start`, record by record, if it is complete and directly follows `previousBatch`. */
 function readBatch(
   file: RecordFile,
   start: number,
@@ -275,15 +283,16 @@ function readBatch(
   for (;;) {
     const header = readRecordHeader(file, at, identity);
     if (header === null) return noBatch(`no valid record begins at byte ${at}`);
-    if (
-      header.previousBatch !== previousBatch ||
-      header.batch <= previousBatch ||
-      (batch !== null && header.batch !== batch)
-    ) {
+
+    // The first record determines the batch's number, and all others must repeat it.
+    const followsPreviousBatch = header.previousBatch === previousBatch && header.batch > previousBatch;
+    const isSameBatch = batch === null || header.batch === batch;
+    if (!followsPreviousBatch || !isSameBatch) {
       return noBatch(
         `the record at byte ${at} belongs to batch ${header.batch}, not to the one that follows batch ${previousBatch}`,
       );
     }
+
     const bodyStart = at + RECORD_HEADER_BYTES;
     const bodyEnd = bodyStart + header.length;
     if (bodyEnd > file.bytes.byteLength)
@@ -294,6 +303,7 @@ function readBatch(
       if (!(error instanceof CodecError)) throw error;
       return noBatch(`the record at byte ${at} cannot be read: ${error.message}`);
     }
+
     batch = header.batch;
     at += recordBytes(header.length);
     if (header.last) {
@@ -333,7 +343,23 @@ interface ReadPosition {
   readonly position: number;
 }
 
-/** Reads entries back from an open log's segments in blocks, concurrently with writes. */
+/** A read in progress. Entries are found in order, so `found` is always the beginning of `wanted`. */
+interface PendingRead {
+  readonly wanted: readonly EntryId[];
+  readonly found: readonly Entry[];
+  readonly done: EntriesRead;
+}
+
+/** The first entry that a read still lacks, or undefined if it is complete. */
+const nextWanted = ({ wanted, found }: PendingRead): EntryId | undefined => wanted[found.length];
+
+/**
+ * Reads entries back from an open log's segments in blocks, concurrently with writes.
+ *
+ * A segment has no index of its entries, so a read scans it from the first record. A follower that catches up
+ * asks for one range after the other, so the reader remembers where each read ended. After entries 100 to
+ * 199, a read from entry 200 continues at that position.
+ */
 export class EntryReader {
   readonly #disk: Pick<Disk, 'read'>;
   readonly #segmentOf: (index: number) => string | null;
@@ -348,64 +374,64 @@ export class EntryReader {
 
   /** Reads these entries, which must be consecutive and durable. */
   read(wanted: readonly EntryId[], done: EntriesRead): void {
-    this.#continueRead(wanted, [], done);
+    this.#continueRead({ wanted, found: [], done });
   }
 
-  /** Continues a read in the segment that holds the first entry of `wanted` that is not in `found` yet. */
-  #continueRead(wanted: readonly EntryId[], found: readonly Entry[], done: EntriesRead): void {
-    const next = wanted[found.length];
-    const name = next === undefined ? null : this.#segmentOf(next.index);
+  /** Continues a read in the segment that holds its next entry. */
+  #continueRead(read: PendingRead): void {
+    const next = nextWanted(read);
     if (next === undefined) {
-      done(found);
+      read.done(read.found);
       return;
     }
+
+    const name = this.#segmentOf(next.index);
     if (name === null) {
-      done(null, 'for-now');
+      read.done(null, 'for-now');
       return;
     }
+
     const cachedPosition = this.#positions.findLast(({ nextIndex }) => nextIndex === next.index)?.end;
-    if (cachedPosition?.name === name) {
-      this.#scan(cachedPosition, wanted, found, done);
-      return;
-    }
+    if (cachedPosition?.name === name) this.#scan(read, cachedPosition, BLOCK_BYTES);
+    else this.#scanFromStart(read, name);
+  }
+
+  /**
+   * Scans a segment from its first record. Its header has the identity by which its records are recognized.
+   */
+  #scanFromStart(read: PendingRead, name: string): void {
     this.#disk.read(name, 0, new Uint8Array(RECORDS_START), (error, bytes) => {
-      if (bytes === null) {
-        failRead(done, error);
-        return;
-      }
-      const header = readHeader(bytes);
-      if (header.kind !== 'header') done(null);
-      else
-        this.#scan({ name, identity: header.header.identity, position: RECORDS_START }, wanted, found, done);
+      if (bytes === null) return failRead(read.done, error);
+      const found = readHeader(bytes);
+      if (found.kind !== 'header') return read.done(null);
+
+      this.#scan(read, { name, identity: found.header.identity, position: RECORDS_START }, BLOCK_BYTES);
     });
   }
 
   /** Reads a segment block by block from `start`, until all wanted entries are found or its records end. */
-  #scan(
-    start: ReadPosition,
-    wanted: readonly EntryId[],
-    found: readonly Entry[],
-    done: EntriesRead,
-    blockBytes = BLOCK_BYTES,
-  ): void {
+  #scan(read: PendingRead, start: ReadPosition, blockBytes: number): void {
+    const { wanted, done } = read;
     this.#disk.read(start.name, start.position, new Uint8Array(blockBytes), (error, bytes) => {
-      if (bytes === null) {
-        failRead(done, error);
-        return;
+      if (bytes === null) return failRead(done, error);
+      const block = tryScanBlock(bytes, start.identity, wanted.slice(read.found.length));
+      if (block === null) return done(null);
+
+      const found = [...read.found, ...block.entries];
+      const end = { ...start, position: start.position + block.end };
+      if (found.length === wanted.length) {
+        this.#advancePosition(wanted, end);
+        return done(found);
       }
-      const block = tryScanBlock(bytes, start.identity, wanted.slice(found.length));
-      if (block === null) {
-        done(null);
-        return;
-      }
-      const foundSoFar = [...found, ...block.entries];
-      const next = { ...start, position: start.position + block.end };
-      if (foundSoFar.length === wanted.length) {
-        this.#advancePosition(wanted, next);
-        done(foundSoFar);
-      } else if (block.neededBytes === 'nothing' || bytes.byteLength < blockBytes)
-        this.#continueInNextSegment(start.name, wanted, foundSoFar, done);
-      else this.#scan(next, wanted, foundSoFar, done, Math.max(BLOCK_BYTES, block.neededBytes));
+
+      // Entries are still missing. They are in another segment if this one has no more records.
+      const rest = { wanted, found, done };
+      const isEndOfFile = bytes.byteLength < blockBytes;
+      if (block.neededBytes === 'nothing' || isEndOfFile)
+        return this.#continueInNextSegment(rest, start.name);
+
+      // The next block begins with the record that this one cut off, and must be large enough for it.
+      this.#scan(rest, end, Math.max(BLOCK_BYTES, block.neededBytes));
     });
   }
 
@@ -413,20 +439,16 @@ export class EntryReader {
   #advancePosition(read: readonly EntryId[], end: ReadPosition): void {
     const previous = this.#positions.findIndex(({ nextIndex }) => nextIndex === read[0]?.index);
     if (previous !== -1) this.#positions.splice(previous, 1);
+
     this.#positions.push({ nextIndex: (read.at(-1)?.index ?? 0) + 1, end });
     if (this.#positions.length > MAX_CACHED_POSITIONS) this.#positions.shift();
   }
 
-  /** Called at the end of a segment. The missing entries must be in another one. */
-  #continueInNextSegment(
-    finishedSegment: string,
-    wanted: readonly EntryId[],
-    found: readonly Entry[],
-    done: EntriesRead,
-  ): void {
-    const next = wanted[found.length];
-    if (next === undefined || this.#segmentOf(next.index) === finishedSegment) done(null);
-    else this.#continueRead(wanted, found, done);
+  /** Called at the end of a segment. If the next entry should have been in that segment, it is lost. */
+  #continueInNextSegment(read: PendingRead, finishedSegment: string): void {
+    const next = nextWanted(read);
+    if (next === undefined || this.#segmentOf(next.index) === finishedSegment) read.done(null);
+    else this.#continueRead(read);
   }
 }
 
@@ -465,18 +487,21 @@ function scanBlock(bytes: Uint8Array, identity: Uint8Array, wanted: readonly Ent
   const entries: Entry[] = [];
   let end = 0;
   while (entries.length < wanted.length) {
-    if (end + RECORD_HEADER_BYTES > bytes.byteLength)
-      return { entries, end, neededBytes: RECORD_HEADER_BYTES };
+    // Stop at a record that is not wholly in this block, and where the segment's records end.
+    const bodyStart = end + RECORD_HEADER_BYTES;
+    if (bodyStart > bytes.byteLength) return { entries, end, neededBytes: RECORD_HEADER_BYTES };
     const header = readRecordHeader(file, end, identity);
     if (header === null) return { entries, end, neededBytes: 'nothing' };
-    const paddedBytes = recordBytes(header.length);
-    if (end + paddedBytes > bytes.byteLength) return { entries, end, neededBytes: paddedBytes };
+    const wholeRecordBytes = recordBytes(header.length);
+    if (end + wholeRecordBytes > bytes.byteLength) return { entries, end, neededBytes: wholeRecordBytes };
+
+    // Only the next wanted entry is decoded and verified. Any other record is skipped.
     const next = wanted[entries.length];
-    if (next !== undefined && isWantedEntry(file, end + RECORD_HEADER_BYTES, header, next)) {
-      const record = decodeBody(file, end + RECORD_HEADER_BYTES, header);
+    if (next !== undefined && isWantedEntry(file, bodyStart, header, next)) {
+      const record = decodeBody(file, bodyStart, header);
       if (record.kind === 'entry') entries.push(record.entry);
     }
-    end += paddedBytes;
+    end += wholeRecordBytes;
   }
   return { entries, end, neededBytes: 'nothing' };
 }

@@ -38,6 +38,8 @@ import { bytesOf, encodeBatch, encodeBody, recordsOf, type LogRecord, type Recor
 import { EntryReader, type EntriesRead, type EntryId, type TermRuns } from './log-reader.ts';
 
 const REWRITE_BLOCK_BYTES = 16 * 1024 * 1024;
+/** The minimum size for a reserved segment that needs to be no larger than `segmentBytes`. */
+const USUAL_SIZE = 0;
 
 export interface OpenedLog {
   readonly recovered: RecoveredLog;
@@ -228,17 +230,18 @@ class LogWriter implements DiskLogStore {
     this.#segment = found.current;
     this.#olderSegments = new OlderSegments(found.older);
 
+    // An unused segment from an earlier process becomes the next one. In an empty folder, that is segment 1.
+    const lastSequence = found.current?.sequence ?? found.older.at(-1)?.sequence ?? 0;
     this.#reserver = new SegmentReserver({
       disk: options.disk,
-      sequence: found.spare?.sequence ?? (found.current?.sequence ?? found.older.at(-1)?.sequence ?? 0) + 1,
+      sequence: found.spare?.sequence ?? lastSequence + 1,
       segmentBytes: options.segmentBytes,
       spareBytes: found.spare?.bytes ?? 0,
       onReady: () => this.#writeNext(),
       onShortageChange: () => this.#reportShortage(),
       onFailure: (error) => this.#fail(error),
     });
-    // Reserve the next segment. A minimum of 0 bytes gives it the usual size.
-    this.#reserver.prepare(0);
+    this.#reserver.prepare(USUAL_SIZE);
 
     this.#reader = new EntryReader(
       options.disk,
@@ -290,7 +293,8 @@ class LogWriter implements DiskLogStore {
     // An empty append writes the term and vote to the new segment, without which the earlier ones
     // cannot be removed.
     this.append({ hardState: null, reset: null, truncateFrom: null, entries: [] }, () => {
-      if (this.#segment?.sequence !== sequence) done(this.#olderSegments.list.at(-1)?.neededUpTo ?? 0);
+      const hasNewSegment = this.#segment?.sequence !== sequence;
+      if (hasNewSegment) done(this.#olderSegments.list.at(-1)?.neededUpTo ?? 0);
     });
   }
 
@@ -299,8 +303,8 @@ class LogWriter implements DiskLogStore {
    * remain in the log.
    */
   #dropCovered(): void {
-    const { position = 0 } = this.#segment ?? {};
-    if (this.#state === 'failed' || position <= RECORDS_START) return;
+    const hasBatch = this.#segment !== null && this.#segment.position > RECORDS_START;
+    if (this.#state === 'failed' || !hasBatch) return;
     for (const { name } of this.#olderSegments.takeCovered(this.#coveredUpTo)) this.#disk.remove(name);
   }
 
@@ -375,24 +379,28 @@ class LogWriter implements DiskLogStore {
   #writeNext(): void {
     const [first] = this.#queue;
     if (this.#state !== 'idle' || first === undefined) return;
-    const segment = this.#segment;
+
     // A segment ends early only if the next one is ready, and it is not empty itself.
-    const startsNewSegment =
+    const segment = this.#segment;
+    const endsEarly =
       this.#mustEndSegment && this.#reserver.readyBytes > 0 && segment?.position !== RECORDS_START;
     this.#mustEndSegment = false;
-    const count = segment === null || startsNewSegment ? 0 : this.#countThatFit(segment);
-    if (segment !== null && count > 0) {
-      this.#state = 'busy';
-      const appends = this.#queue.splice(0, count);
-      for (const { bytes } of appends) this.#queuedBytes -= bytes;
-      this.#writeBatch(segment, appends);
-      return;
+
+    if (segment !== null && !endsEarly) {
+      const count = this.#countThatFit(segment);
+      if (count > 0) {
+        this.#state = 'busy';
+        const appends = this.#queue.splice(0, count);
+        for (const { bytes } of appends) this.#queuedBytes -= bytes;
+        this.#writeBatch(segment, appends);
+        return;
+      }
     }
+
     // The next segment must hold its header, the term and vote, and the first append. If no such segment is
     // ready yet, the reserver's `onReady` calls this method again.
-    const reserved = this.#reserver.take(
-      RECORDS_START + bytesOf([hardStateBody(this.#hardState)]) + first.bytes,
-    );
+    const neededBytes = RECORDS_START + bytesOf([hardStateBody(this.#hardState)]) + first.bytes;
+    const reserved = this.#reserver.take(neededBytes);
     if (reserved === null) return;
     this.#state = 'busy';
     this.#beginSegment(reserved);
@@ -469,7 +477,8 @@ class LogWriter implements DiskLogStore {
       markCounter: 0,
       cutTo: 0,
     };
-    const proceed = (): void => {
+
+    const switchToNewSegment = (): void => {
       if (this.#segment !== null) this.#olderSegments.add(this.#segment, predecessor);
       this.#segment = newSegment;
       this.#isMarked = true;
@@ -477,14 +486,14 @@ class LogWriter implements DiskLogStore {
 
       // Reserve the next segment now, so that a full disk is detected with a whole segment left. Sooner is
       // unsafe, because only the last segment may lack a header.
-      this.#reserver.prepare(0);
+      this.#reserver.prepare(USUAL_SIZE);
       this.#writeNext();
     };
 
     const previous = this.#segment;
     this.#write(name, [{ offset: 0, chunks: [header] }], () => {
-      if (previous === null) proceed();
-      else this.#write(previous.name, [partOf(nextMark(previous, this.#end, 'sealed'))], proceed);
+      if (previous === null) switchToNewSegment();
+      else this.#write(previous.name, [partOf(nextMark(previous, this.#end, 'sealed'))], switchToNewSegment);
     });
   }
 
@@ -507,13 +516,16 @@ class LogWriter implements DiskLogStore {
   #onWriteDone(next: () => void, onShortage: (lack: Lack) => void): DiskDone {
     return (error) => {
       if (this.#state === 'failed') return;
-      const lack = error === null ? null : shortageOf(error);
-      if (lack !== null) onShortage(lack);
-      else if (error !== null) this.#fail(error);
-      else {
+
+      if (error === null) {
         this.#setBlockedWrite(null);
         next();
+        return;
       }
+
+      const lack = shortageOf(error);
+      if (lack !== null) onShortage(lack);
+      else this.#fail(error);
     };
   }
 

@@ -116,7 +116,8 @@ export function readHeader(file: Uint8Array): HeaderReading {
   // version field, so it starts from the CRC of that field instead of 0.
   const version = view.getUint32(8, true);
   const isKnown = version === FORMAT_VERSION;
-  const checksum = crc32(bytes.subarray(CHECKED_FROM), isKnown ? 0 : crc32(bytes.subarray(...VERSION_BYTES)));
+  const initialChecksum = isKnown ? 0 : crc32(bytes.subarray(...VERSION_BYTES));
+  const checksum = crc32(bytes.subarray(CHECKED_FROM), initialChecksum);
   if (checksum !== view.getUint32(12, true)) {
     return { kind: 'unreadable', why: 'its header does not match its checksum' };
   }
@@ -364,7 +365,9 @@ interface ReserverOptions {
 export class SegmentReserver {
   readonly #options: ReserverOptions;
   #sequence: number;
+  /** The size of the next segment's file, or 0 if there is none. */
   #spareBytes: number;
+  /** The largest size that was requested for it. A large batch may need more than `segmentBytes`. */
   #wantedBytes = 0;
   #state: 'idle' | 'reserving' | 'refused' = 'idle';
   #shortage: Lack = 'nothing';
@@ -415,6 +418,7 @@ export class SegmentReserver {
 
     this.#sequence += 1;
     this.#spareBytes = 0;
+    // After a refused attempt, the wanted size stays, because `retry` uses it.
     if (this.#state === 'idle') this.#wantedBytes = 0;
     return reserved;
   }
@@ -428,19 +432,24 @@ export class SegmentReserver {
     const bytes = this.#wantedBytes;
     this.#state = 'reserving';
     this.#options.disk.reserve(segmentFileName(this.#sequence), bytes, (error) => {
-      const lack = error === null ? 'nothing' : shortageOf(error);
       if (error === null) {
         this.#state = 'idle';
         this.#spareBytes = bytes;
         this.#setShortage('nothing');
         this.#options.onReady();
-      } else if (lack !== null) {
-        this.#state = 'refused';
-        this.#setShortage(lack);
-        this.#options.onReady();
-      } else {
-        this.#options.onFailure(error);
+        return;
       }
+
+      const lack = shortageOf(error);
+      if (lack === null) {
+        this.#options.onFailure(error);
+        return;
+      }
+
+      // The attempt may have been to enlarge a spare segment, which can be taken again at its old size.
+      this.#state = 'refused';
+      this.#setShortage(lack);
+      this.#options.onReady();
     });
   }
 

@@ -199,7 +199,7 @@ function readPieceHeader(bytes: Uint8Array): NextPiece {
  */
 const BLOCK_BYTES = 16 * MAX_PIECE_BYTES + 32 * PIECE_HEADER_BYTES;
 
-/** Reads and verifies the pieces of a snapshot file. */
+/** Reads and verifies the pieces of a snapshot file, one block at a time. */
 export class PieceReader implements SnapshotReader {
   readonly #disk: DiskReader;
   readonly #name: string;
@@ -267,7 +267,8 @@ export class PieceReader implements SnapshotReader {
   #parsePieces(block: Uint8Array): readonly Uint8Array[] | null {
     const pieces: Uint8Array[] = [];
     let rest = block;
-    // A piece that the block's end cuts off is read again with the next block.
+    // A piece that the block's end cuts off is read again with the next block. The first piece always fits,
+    // so if that one is cut off, the file is damaged, and `#parsePiece` throws.
     while (pieces.length === 0 || !isCutOff(rest)) {
       const piece = this.#parsePiece(rest);
       if (piece === null) break;
@@ -332,11 +333,12 @@ export class VerifiedFile implements SnapshotFile {
 
   read(offset: number, bytes: number, done: DiskReadDone): void {
     this.#disk.read(this.#name, offset, new Uint8Array(bytes), (error, found) => {
-      if (error !== null || found === null) done(error, found);
-      else if (found.byteLength < bytes)
-        done(this.#damageError(`it ends at byte ${offset + found.byteLength}`), null);
-      else if (this.#verifyChunk(offset, found)) done(null, found);
-      else done(this.#damageError('it does not match its checksum any more'), null);
+      if (error !== null || found === null) return done(error, found);
+      if (found.byteLength < bytes)
+        return done(this.#damageError(`it ends at byte ${offset + found.byteLength}`), null);
+      if (!this.#verifyChunk(offset, found))
+        return done(this.#damageError('it does not match its checksum any more'), null);
+      done(null, found);
     });
   }
 
@@ -349,6 +351,7 @@ export class VerifiedFile implements SnapshotFile {
    * complete and does not match.
    */
   #verifyChunk(offset: number, bytes: Uint8Array): boolean {
+    // A transfer that starts over is checked anew.
     if (offset === 0) {
       this.#verifiedBytes = 0;
       this.#checksum = 0;
@@ -365,9 +368,9 @@ export class VerifiedFile implements SnapshotFile {
     // those that it has, each with the expected byte at the same distance from `checksumOffset`.
     const expectedTail = new Uint8Array(CHECKSUM_BYTES);
     viewOf(expectedTail).setUint32(0, this.stored.checksum, true);
-    const storedChecksumMatches = bytes
-      .subarray(dataBytes)
-      .every((byte, at) => byte === expectedTail[offset + dataBytes + at - checksumOffset]);
+    const tail = bytes.subarray(dataBytes);
+    const tailStart = offset + dataBytes - checksumOffset;
+    const storedChecksumMatches = tail.every((byte, at) => byte === expectedTail[tailStart + at]);
     return storedChecksumMatches && this.#checksum === this.stored.checksum;
   }
 
@@ -410,12 +413,11 @@ export function scanSnapshots(disk: DiskReader): FoundSnapshots {
 /** Verifies a snapshot file and its name. Returns the snapshot, or the reason why it is invalid. */
 function verifySnapshot(disk: DiskReader, name: string): StoredSnapshot | string {
   const snapshotOrReason = readSnapshotFile(disk, name);
-  if (
-    typeof snapshotOrReason === 'string' ||
-    snapshotFileName({ ...snapshotOrReason.meta, checksum: snapshotOrReason.checksum }) === name
-  )
-    return snapshotOrReason;
-  return 'its content does not match its file name';
+  if (typeof snapshotOrReason === 'string') return snapshotOrReason;
+
+  const snapshot = snapshotOrReason;
+  const expectedName = snapshotFileName({ ...snapshot.meta, checksum: snapshot.checksum });
+  return name === expectedName ? snapshot : 'its content does not match its file name';
 }
 
 /**
@@ -446,10 +448,8 @@ export function readSnapshotFile(disk: DiskReader, name: string): StoredSnapshot
   // The file must be long enough for a trailer, and end with the checksum of everything before.
   const { bytes, checksum, last } = checksumFile(disk, name);
   const stored: StoredSnapshot = { meta, bytes, checksum };
-  const trailer = viewOf(last);
-  const isIntact =
-    bytes >= HEAD_START + headBytes + TRAILER_BYTES &&
-    trailer.getUint32(last.byteLength - CHECKSUM_BYTES, true) === checksum;
+  const hasRoomForTrailer = bytes >= HEAD_START + headBytes + TRAILER_BYTES;
+  const isIntact = hasRoomForTrailer && viewOf(last).getUint32(0, true) === checksum;
   return isIntact ? stored : 'it does not match its checksum';
 }
 

@@ -365,15 +365,16 @@ class ReceivedSnapshot implements SnapshotReceiver {
 
     // Collect the head in two steps, because its length is only known once the first `HEAD_START` bytes are
     // there.
+    const rest = this.#collectHead(bytes);
+    this.#collectHead(rest);
+  }
+
+  /** Adds to `#firstBytes` what it lacks up to `#headEnd`, and returns the rest of `bytes`. */
+  #collectHead(bytes: Uint8Array): Uint8Array {
     const missingBytes = this.#headEnd() - this.#firstBytes.byteLength;
-    if (missingBytes > 0)
-      this.#firstBytes = Buffer.concat([this.#firstBytes, bytes.subarray(0, missingBytes)]);
-    const stillMissing = this.#headEnd() - this.#firstBytes.byteLength;
-    if (missingBytes > 0 && stillMissing > 0)
-      this.#firstBytes = Buffer.concat([
-        this.#firstBytes,
-        bytes.subarray(missingBytes, missingBytes + stillMissing),
-      ]);
+    if (missingBytes <= 0) return bytes;
+    this.#firstBytes = Buffer.concat([this.#firstBytes, bytes.subarray(0, missingBytes)]);
+    return bytes.subarray(missingBytes);
   }
 
   /** Returns the offset at which the head ends, or `HEAD_START` while its length is unknown. */
@@ -403,7 +404,13 @@ class ReceivedSnapshot implements SnapshotReceiver {
 
 const PART_SUFFIX = '.part';
 
-/** A temporary file that is renamed once it is complete. It supports one call at a time. */
+/**
+ * A temporary file that is renamed once it is complete. It supports one call at a time.
+ *
+ * Each call is a chain of disk operations. `next` is the rest of the chain, and `done` is the caller's
+ * callback, which gets the first error. The file is `busy` during a chain, and `gone` once it has been
+ * renamed, has failed or was abandoned.
+ */
 class PartFile {
   readonly #disk: Disk;
   readonly #name: string;
