@@ -14,6 +14,7 @@ export interface Meter {
 }
 
 const meters = new Set<Meter>();
+/** Removes a meter once its index or cache has been garbage-collected. */
 const collected = new FinalizationRegistry<Meter>((meter) => meters.delete(meter));
 
 /** Creates the meter of an index or cache. It counts until `holder` is garbage-collected. */
@@ -42,6 +43,9 @@ const SHARE_BYTES = 400;
 /**
  * A map with a bound in bytes. When it is full, an owner with more than an even share loses its own least
  * recently set entries. So one account cannot evict the entries of an account that has fewer.
+ *
+ * For example, ann has 90 entries and bob 10, all of one size, and the cache is full. Whichever of them adds
+ * an entry, ann loses her oldest.
  */
 export class BoundedCache<Key, Value> {
   readonly #meter: Meter;

@@ -68,8 +68,12 @@ export class LineSplitter {
     const newline = chunk.indexOf(NEWLINE);
     this.skip(newline === -1 ? chunk.length : newline + 1);
     if (newline === -1) return this.#append(chunk);
+
+    // A line that lies within one chunk is returned without a copy.
     const piece = chunk.subarray(0, newline);
     if (!this.isInLine) return this.#toSplitLine(piece);
+
+    // At most one of these is a line, because a line that became too long has already been taken.
     const tooLongLine = this.#append(piece);
     const line = this.endLine();
     return tooLongLine ?? line;
@@ -104,12 +108,15 @@ export class LineSplitter {
   /** Adds to the unfinished line. Returns that line if it has become too long. */
   #append(piece: Uint8Array): SplitLine | null {
     if (this.#isSkippingLongLine || piece.length === 0) return null;
+
+    // A `\r` at the end may be the start of the line ending, which does not count toward the limit.
     const length = this.#partialBytes + piece.length;
     const endingBytes = piece[piece.length - 1] === CARRIAGE_RETURN ? 1 : 0;
     if (length - endingBytes > this.#maxLineBytes) {
       this.#isSkippingLongLine = true;
       return { bytes: this.#partialBytes > 0 ? this.#takePartial() : piece, isTooLong: true };
     }
+
     if (length > this.#partial.length) {
       const larger = new Uint8Array(Math.max(length, 2 * this.#partial.length, INITIAL_CAPACITY));
       larger.set(this.#partial);

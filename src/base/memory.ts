@@ -79,10 +79,12 @@ export class SlabAllocator {
   /** Allocates `bytes` bytes, aligned to 8. */
   cut(bytes: number): Uint8Array {
     if (bytes > LARGE_PIECE_BYTES) return allocateUncounted(bytes);
+
     if (this.#used + bytes > this.#slab.byteLength) {
       this.#slab = allocateUncounted(SLAB_BYTES);
       this.#used = 0;
     }
+
     const from = this.#used;
     this.#used = (from + bytes + 7) & ~7;
     return this.#slab.subarray(from, from + bytes);
@@ -131,10 +133,12 @@ export class ReusedSlabs {
       this.#usedBeforeLastCut = this.#used;
       return new Uint8Array(bytes);
     }
+
     if (this.#used + bytes > this.#slabBytes) {
       this.#slabs.push(this.#spare.pop() ?? new ArrayBuffer(this.#slabBytes));
       this.#used = 0;
     }
+
     const slab = this.#slabs.at(-1) ?? new ArrayBuffer(this.#slabBytes);
     const from = this.#used;
     this.#usedBeforeLastCut = from;

@@ -9,10 +9,13 @@ export function unlessStopped(stopped: Promise<never>): <Value>(step: Promise<Va
     isStopped = true;
     rejectStep?.(reason);
   });
+
   return (step) =>
     new Promise((resolve, reject) => {
       rejectStep = reject;
       step.then(resolve, reject);
+
+      // The handler above has already run, and cannot reject this step.
       if (isStopped) stopped.catch(reject);
     });
 }

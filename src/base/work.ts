@@ -12,7 +12,10 @@ const BYTES_PER_UNIT = 8;
 /** Copying an array is this many times as fast as looking up its entries. */
 const COPIES_PER_UNIT = 16;
 
-/** A field, because V8 would allocate each new value of a module's variable. */
+/**
+ * The count is a field, because V8 would allocate each new fractional value of a module's variable. It starts
+ * at a fraction, so that V8 stores the field as a floating-point number from the beginning.
+ */
 const total = { units: 0.5 };
 
 /** The units of work that this thread has done. Only differences are meaningful. */
@@ -30,7 +33,7 @@ export function countCopy(entries: number): void {
   total.units += entries / COPIES_PER_UNIT;
 }
 
-/** A map that charges a pass over all its entries to each loop over it. */
+/** A map that counts work by itself. Each loop over its keys or entries counts as a copy of the whole map. */
 export class CountedMap<Key, Value> extends Map<Key, Value> {
   override keys(): MapIterator<Key> {
     countCopy(this.size);

@@ -42,6 +42,7 @@ const OWNER_ONLY = 0o600;
 export function replaceFile(path: string, content: Uint8Array | string): void {
   const tempPath = `${path}${TEMP_SUFFIX}`;
   rmSync(tempPath, { force: true });
+
   try {
     withFile(tempPath, 'wx', (file) => {
       copyPermissions(file, tempPath, path);
@@ -53,6 +54,7 @@ export function replaceFile(path: string, content: Uint8Array | string): void {
     rmSync(tempPath, { force: true });
     throw error;
   }
+
   syncFolder(dirname(path));
 }
 
@@ -152,9 +154,12 @@ const isRoot = (): boolean => process.getuid?.() === 0;
  */
 export function adoptFile(file: number, path: string, owner?: Owner): void {
   if (!isRoot()) return;
+
+  // Go on only if `path` itself is the open file, and not a symlink to it.
   const opened = fstatSync(file);
   const atPath = lstatSync(path);
   if (opened.ino !== atPath.ino || opened.dev !== atPath.dev) return;
+
   ignoreIfUnsupported(() => fchownSync(file, ...uidAndGid(owner ?? lstatSync(dirname(path)))));
 }
 
@@ -236,6 +241,7 @@ export class WatchedFiles {
       this.#lastContents = [];
       return this.#onError(error as Error);
     }
+
     if (contents.every((bytes, index) => this.#lastContents[index]?.equals(bytes) === true)) return;
     this.#lastContents = contents;
     this.#onChange(contents);

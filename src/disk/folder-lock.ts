@@ -84,6 +84,8 @@ interface HeldLock {
 
 function acquire(folder: string, path: string): HeldLock {
   const text = JSON.stringify(thisProcess());
+
+  // Another process may be starting at the same time, and take or remove the lock between any two calls.
   try {
     makeFolder(folder);
     for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt += 1) {
@@ -100,12 +102,14 @@ function acquire(folder: string, path: string): HeldLock {
     const reason = `cannot lock the folder ${resolve(folder)}: ${(cause as Error).message}`;
     throw new DiskError(code, path, reason, { cause });
   }
+
   throw lockedError(folder, path, null);
 }
 
 /**
- * Atomically creates the lock file, already written and locked. @returns its descriptor, or null if a lock
- * file exists.
+ * Atomically creates the lock file, already written and locked. It is prepared under a temporary name and
+ * then linked, because a link, unlike a rename, fails if the name exists.
+ * @returns its descriptor, or null if a lock file exists.
  */
 function createLockFile(path: string, text: string): number | null {
   const tempPath = tempPathOf(path);
@@ -156,6 +160,7 @@ function unlinkUnlessReplaced(path: string, staleText: string): void {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return;
     throw error;
   }
+
   if (readFileSync(tempPath, 'utf8') !== staleText) linkSync(tempPath, path);
   unlinkSync(tempPath);
 }
@@ -321,6 +326,7 @@ export function isAlive(pid: number): boolean {
   }
 }
 
+/** The fields of /proc/PID/stat after the process's name, which may itself contain spaces and parentheses. */
 function procStatFields(pid: number): readonly string[] | null {
   const stat = readText(`/proc/${pid}/stat`);
   return stat === null ? null : stat.slice(stat.lastIndexOf(')') + 2).split(' ');

@@ -61,15 +61,18 @@ export class GuardedDisk implements Disk {
    */
   checkFolder(): FolderState {
     if (this.#state === 'unguarded') return INTACT;
+
     // Operators may edit this file, and editors save by replacing it. Hold the new file, so that the edit is
     // not mistaken for a deletion and undone.
     if (fs.existsSync(this.pathOf(JOINED_FILE))) this.#hold(JOINED_FILE);
+
     const missing = this.#held.missing();
     if (missing.length === 0) {
       this.#renewLock();
       this.#state = INTACT;
       return INTACT;
     }
+
     const problem = this.#reasonNotToRestore(missing) ?? this.#restore(missing);
     this.#state = problem === null ? INTACT : { kind: 'gone', what: problem };
     return problem === null
@@ -190,6 +193,7 @@ export class GuardedDisk implements Disk {
     // Write nothing while the folder is gone, because whatever is now at its path may belong to another
     // process.
     if (this.#isGone) return void setImmediate(done, this.#folderGoneError(name));
+
     this.#held.drop(this.pathOf(name));
     createFile((error) => {
       if (error === null) this.#hold(name);
@@ -216,6 +220,7 @@ export class GuardedDisk implements Disk {
    * just deleted.
    */
   #reasonNotToRestore(missing: readonly string[]): string | null {
+    // A missing file that still has a name somewhere was not deleted.
     const currentPath = missing.map((path) => this.#held.currentPath(path)).find((found) => found !== null);
     if (currentPath !== undefined) {
       const advice = 'If this node stops before that, do not start it until the folder is back';
@@ -223,6 +228,9 @@ export class GuardedDisk implements Disk {
         ? `the volume of the data folder ${this.#folder} is no longer mounted. Mount it again. ${advice}`
         : `the data folder ${this.#folder} was moved to ${dirname(currentPath)}. Move it back. ${advice}`;
     }
+
+    // The files were deleted. They are restored, unless the folder of another node or cluster has taken their
+    // place.
     const identity = this.pathOf(IDENTITY_FILE);
     if (!missing.includes(identity) || !isOtherFolder(identity, this.#held.read(identity))) return null;
     return `the data folder ${this.#folder} was replaced by a different one. Do not stop this node, or its data is lost. Move the new folder away, and the node will restore its own`;
@@ -331,6 +339,7 @@ class HeldFiles {
   restore(path: string): void {
     const held = this.#files.get(path);
     if (held === undefined) return;
+
     const tempPath = `${path}.again.tmp`;
     const copy = fs.openSync(tempPath, 'w', 0o600);
     try {
@@ -343,6 +352,7 @@ class HeldFiles {
     } finally {
       fs.closeSync(copy);
     }
+
     this.hold(path);
   }
 

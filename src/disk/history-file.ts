@@ -155,6 +155,7 @@ export class HistoryFile implements ColdStore {
     const extent = new Extent(bytes, onFree);
     this.#extents.add(extent);
     this.#status.unwrittenBytes += extent.length;
+
     if (this.#writes.size >= MAX_QUEUED_WRITES && this.#status.writeError === null) this.#writeSync(extent);
     else this.#writes.add(extent);
     this.#writeNext();
@@ -210,6 +211,7 @@ export class HistoryFile implements ColdStore {
         extent.idleSweeps = 0;
       },
     };
+
     this.#finalizer.register(handle, extent);
     return handle;
   }
@@ -224,10 +226,14 @@ export class HistoryFile implements ColdStore {
     if (!this.#extents.delete(extent)) return;
     extent.isReleased = true;
     this.#dropBytes(extent);
+
+    // An extent that never reached the file has nothing to erase.
     if (extent.firstPage === null) {
       this.#writes.delete(extent);
       return;
     }
+
+    // Queued without its bytes, the extent is overwritten with zeros.
     for (let page = 0; page < extent.checksums.length; page++) this.#cache.delete(extent.firstPage + page);
     this.#writes.add(extent);
     this.#writeNext();
@@ -243,6 +249,7 @@ export class HistoryFile implements ColdStore {
     if (this.#writing !== null || (this.#status.writeError !== null && when === 'unless-failing')) return;
     const [extent] = this.#writes;
     if (extent === undefined) return;
+
     this.#writes.delete(extent);
     this.#writing = extent;
     const { bytes } = extent;
@@ -283,10 +290,13 @@ export class HistoryFile implements ColdStore {
       this.#writes.add(extent);
       return;
     }
+
     const first = extent.firstPage ?? 0;
     this.#status.fileBytes = Math.max(this.#status.fileBytes, first * this.#pageBytes + extent.length);
     extent.onFree?.();
     this.#dropBytes(extent);
+
+    // Pages are reused only once they have been overwritten with zeros.
     if (written === 'bytes') return;
     const pages = extent.checksums.length;
     const free = this.#freeExtents.get(pages) ?? [];
@@ -302,10 +312,13 @@ export class HistoryFile implements ColdStore {
    */
   #window(extent: Extent, at: number, bytes: number): ColdWindow {
     if (extent.bytes !== null) return { view: viewOf(extent.bytes), start: at };
+
     const pageBytes = this.#pageBytes;
     const page = Math.floor(at / pageBytes);
     const start = at - page * pageBytes;
     if (start + bytes <= pageBytes) return { view: this.#loadPage(extent, page), start };
+
+    // Copy the first page from `start` on, and the following ones from their beginning.
     const joined = new Uint8Array(bytes);
     for (let done = 0, next = page; done < bytes; next += 1) {
       const view = this.#loadPage(extent, next);
@@ -332,6 +345,7 @@ export class HistoryFile implements ColdStore {
   #readSync(extent: Extent, from: number, to: number): Uint8Array {
     const { into, position } = this.#prepareRead(extent, from, to);
     this.#status.blockingReads += 1;
+
     let problem: unknown;
     try {
       this.#file.readSync(into, position);
@@ -340,6 +354,7 @@ export class HistoryFile implements ColdStore {
       problem = error;
     }
     if (problem === null) return into;
+
     const error = new HistoryReadError(problem);
     this.#onFailure(error);
     throw error;
@@ -395,6 +410,7 @@ export class HistoryFile implements ColdStore {
       if (problem !== null) return this.#onFailure(new HistoryReadError(problem));
       if (isForCache) this.#cachePages((extent.firstPage ?? 0) + from, bytes);
     }
+
     this.#readNext();
     for (const done of waiting) done(bytes);
   }

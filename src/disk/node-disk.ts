@@ -344,15 +344,20 @@ type ReserveDone = (error: Error | null, descriptor: number | null) => void;
 function fillWithZeros(tempPath: string, path: string, bytes: number, done: ReserveDone): void {
   fs.open(tempPath, 'w+', 0o600, (error, file) => {
     if (error !== null) return done(error, null);
+
+    // The steps are `fill`, which calls itself until the file is full, and `publish`. Any error ends in
+    // `abort`.
     const abort = (error: Error): void => {
       fs.close(file, () => fs.unlink(tempPath, () => done(error, null)));
     };
+
     const publish = (): void => {
       fs.rename(tempPath, path, (error) => {
         if (error !== null) return abort(error);
         syncFolderAsync(dirname(path), (error) => (error === null ? done(null, file) : abort(error)));
       });
     };
+
     const fill = (from: number): void => {
       if (from >= bytes) {
         fs.fsync(file, (error) => (error === null ? publish() : abort(error)));
@@ -366,6 +371,7 @@ function fillWithZeros(tempPath: string, path: string, bytes: number, done: Rese
         else fs.fdatasync(file, (error) => (error === null ? fill(to) : abort(error)));
       });
     };
+
     try {
       adoptFile(file, tempPath);
     } catch (error) {
@@ -409,6 +415,7 @@ class FileHandles {
       fs.closeSync(descriptor);
       return;
     }
+
     const replaced = this.#handles.get(path);
     this.#handles.delete(path);
     if (replaced !== undefined) this.#retire(replaced);
@@ -459,6 +466,7 @@ class FileHandles {
   #getOrOpen(path: string): Handle {
     const open = this.#handles.get(path);
     if (open !== undefined) {
+      // A map keeps the order of insertion, so this makes the handle the most recently used.
       this.#handles.delete(path);
       this.#handles.set(path, open);
       return open;

@@ -83,6 +83,7 @@ export class UnnamedFile implements RawFile {
       if (this.#isClosed) this.close();
       else done(error ?? shortTransferError(count, buffer));
     };
+
     this.#pendingCalls += 1;
     try {
       call(this.#open(), finish);
@@ -94,6 +95,7 @@ export class UnnamedFile implements RawFile {
   #open(): number {
     if (this.#isClosed) throw new Error('the file is closed');
     if (this.#descriptor !== null) return this.#descriptor;
+
     // Remove any leftover first. A crash between creating and unlinking the file leaves an empty one.
     rmSync(this.#path, { force: true });
     this.#descriptor = openSync(this.#path, 'wx+', 0o600);
