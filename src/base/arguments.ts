@@ -38,11 +38,14 @@ export function whenAborted(signal: AbortSignalLike | undefined, callback: () =>
   if (signal === undefined) return () => undefined;
   const { callbacks, listener } = watches.get(signal) ?? startWatching(signal);
 
+  // The last callback to leave removes the shared listener. A second call does nothing.
   const stop = (): void => {
-    if (!callbacks.delete(onAbort) || callbacks.size > 0) return;
+    const wasWaiting = callbacks.delete(onAbort);
+    if (!wasWaiting || callbacks.size > 0) return;
     signal.removeEventListener('abort', listener);
     watches.delete(signal);
   };
+
   const onAbort = (): void => {
     stop();
     callback();

@@ -41,6 +41,12 @@ interface Share<Key, Value> {
 const SHARE_BYTES = 400;
 
 /**
+ * What an owner's share costs besides its entries. It is charged with the first entry, and freed with the
+ * last.
+ */
+const overheadOf = (owner: Owner): number => (owner === null ? 0 : SHARE_BYTES);
+
+/**
  * A map with a bound in bytes. When it is full, an owner with more than an even share loses its own least
  * recently set entries. So one account cannot evict the entries of an account that has fewer.
  *
@@ -67,15 +73,15 @@ export class BoundedCache<Key, Value> {
     this.delete(key, owner);
     const bytes = this.#bytesOf(value, key);
     if (bytes + overheadOf(owner) > this.#meter.limitBytes) return;
+
     const share = this.#shares.get(owner) ?? { entries: new Map(), bytes: 0 };
-    this.#charge(share, bytes + (share.entries.size === 0 ? overheadOf(owner) : 0));
+    const isFirstEntry = share.entries.size === 0;
+    this.#charge(share, isFirstEntry ? bytes + overheadOf(owner) : bytes);
     share.entries.set(key, { value, bytes });
     this.#shares.set(owner, share);
+
     while (this.#meter.bytes > this.#meter.limitBytes) {
-      const isLarge = share.entries.size > 1 && share.bytes * this.#shares.size >= this.#meter.bytes;
-      const victim = isLarge ? owner : this.#largeOwnerBesides(share);
-      const [oldest] = this.#shares.get(victim)?.entries.keys() ?? [];
-      this.delete(oldest as Key, victim);
+      this.#evictOldestOf(this.#ownerToShrink(owner, share));
     }
   }
 
@@ -84,10 +90,25 @@ export class BoundedCache<Key, Value> {
     const share = this.#shares.get(owner);
     const entry = share?.entries.get(key);
     if (share === undefined || entry === undefined) return false;
+
     share.entries.delete(key);
-    this.#charge(share, -entry.bytes - (share.entries.size === 0 ? overheadOf(owner) : 0));
-    if (share.entries.size === 0) this.#shares.delete(owner);
+    const wasLastEntry = share.entries.size === 0;
+    const freedBytes = wasLastEntry ? entry.bytes + overheadOf(owner) : entry.bytes;
+    this.#charge(share, -freedBytes);
+    if (wasLastEntry) this.#shares.delete(owner);
     return true;
+  }
+
+  /** Chooses who loses an entry after `owner` has added one. The new entry itself always stays. */
+  #ownerToShrink(owner: Owner, share: Share<Key, Value>): Owner {
+    const hasOlderEntry = share.entries.size > 1;
+    const holdsAtLeastAverage = share.bytes * this.#shares.size >= this.#meter.bytes;
+    return hasOlderEntry && holdsAtLeastAverage ? owner : this.#largeOwnerBesides(share);
+  }
+
+  #evictOldestOf(owner: Owner): void {
+    const [oldest] = this.#shares.get(owner)?.entries.keys() ?? [];
+    this.delete(oldest as Key, owner);
   }
 
   #charge(share: Share<Key, Value>, bytes: number): void {
@@ -100,14 +121,15 @@ export class BoundedCache<Key, Value> {
    * so that the next search does not pass them again.
    */
   #largeOwnerBesides(own: Share<Key, Value>): Owner {
+    const otherOwners = this.#shares.size - 1;
+    const bytesOfOthers = this.#meter.bytes - own.bytes;
     for (const [owner, share] of this.#shares) {
-      if (share !== own && share.bytes * (this.#shares.size - 1) >= this.#meter.bytes - own.bytes)
-        return owner;
+      if (share !== own && share.bytes * otherOwners >= bytesOfOthers) return owner;
+
+      // A map keeps the order of insertion.
       this.#shares.delete(owner);
       this.#shares.set(owner, share);
     }
     throw new Error('a full cache has no entries');
   }
 }
-
-const overheadOf = (owner: Owner): number => (owner === null ? 0 : SHARE_BYTES);

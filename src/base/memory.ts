@@ -26,7 +26,8 @@ let countedBytes = 0;
  */
 export function allocateUncounted(bytes: number): Uint8Array {
   allocatedBytes += bytes;
-  if (countedBytes * COUNTED_ONE_IN >= allocatedBytes) return new Uint8Array(new SharedArrayBuffer(bytes));
+  const isEnoughCounted = countedBytes * COUNTED_ONE_IN >= allocatedBytes;
+  if (isEnoughCounted) return new Uint8Array(new SharedArrayBuffer(bytes));
   countedBytes += bytes;
   return new Uint8Array(bytes);
 }
@@ -63,6 +64,8 @@ function copyViaScratch(scratchOffset: number, from: Uint8Array, to: Uint8Array,
  */
 const LARGE_PIECE_BYTES = SLAB_BYTES / 4;
 
+const roundUpTo8 = (offset: number): number => (offset + 7) & ~7;
+
 /**
  * Allocates byte arrays. `cut` returns a new array of a given length, and `copy` a copy of an existing one.
  */
@@ -86,7 +89,7 @@ export class SlabAllocator {
     }
 
     const from = this.#used;
-    this.#used = (from + bytes + 7) & ~7;
+    this.#used = roundUpTo8(from + bytes);
     return this.#slab.subarray(from, from + bytes);
   }
 
@@ -142,7 +145,7 @@ export class ReusedSlabs {
     const slab = this.#slabs.at(-1) ?? new ArrayBuffer(this.#slabBytes);
     const from = this.#used;
     this.#usedBeforeLastCut = from;
-    this.#used = (from + bytes + 7) & ~7;
+    this.#used = roundUpTo8(from + bytes);
     return new Uint8Array(slab, from, bytes);
   }
 
@@ -164,7 +167,9 @@ export class ReusedSlabs {
   /** Frees all slabs older than the one that holds this piece. Does nothing if no slab holds it. */
   freeBefore({ buffer }: Uint8Array): void {
     const slabIndex = this.#slabs.findIndex((slab) => slab === buffer);
-    for (const slab of this.#slabs.splice(0, Math.max(0, slabIndex))) {
+    if (slabIndex === -1) return;
+
+    for (const slab of this.#slabs.splice(0, slabIndex)) {
       // Detaches the buffer, which empties every view of it.
       const recycled = structuredClone(slab, { transfer: [slab] });
       if (this.#spare.length < MAX_SPARE_SLABS) this.#spare.push(recycled);

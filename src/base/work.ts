@@ -48,5 +48,8 @@ export class CountedMap<Key, Value> extends Map<Key, Value> {
 
 /** Runs a query's generator to its end at once. It blocks where it would have waited for the disk. */
 export function withoutYielding<Result>(steps: Generator<unknown, Result>): Result {
-  for (let step = steps.next(); ; step = steps.next()) if (step.done === true) return step.value;
+  for (;;) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+  }
 }

@@ -28,12 +28,19 @@ const blockBytesByFolder = new Map<string, number>();
  * in units of `frsize`. `bsize` is the preferred size of a transfer, which is 256 times as large on virtiofs.
  */
 export function diskSpace(folder: string, counts: BlockCounts = statfsSync(folder)): DiskSpace {
-  const { bavail, blocks, bsize, frsize = 0 } = counts;
+  const { bavail, blocks } = counts;
   if (blocks === 0) return { freeBytes: Infinity, sizeBytes: Infinity };
-  // Use `frsize` if Node reports it. Otherwise use `bsize` if it is at most the usual size. If it is larger,
-  // it may be a transfer size, so ask the `stat` program, and fall back to `bsize` only if that fails.
-  const blockBytes = frsize || (bsize > USUAL_BLOCK_BYTES && blockBytesFromStat(folder)) || bsize;
+
+  const blockBytes = blockBytesOf(folder, counts);
   return { freeBytes: bavail * blockBytes, sizeBytes: blocks * blockBytes };
+}
+
+function blockBytesOf(folder: string, { bsize, frsize }: BlockCounts): number {
+  if (frsize) return frsize;
+  if (bsize <= USUAL_BLOCK_BYTES) return bsize;
+
+  // A larger `bsize` may be a transfer size. So ask the `stat` program, and use `bsize` only if that fails.
+  return blockBytesFromStat(folder) || bsize;
 }
 
 /** Gets `frsize` from the `stat` program of Linux, once for each folder. Returns 0 if that fails. */

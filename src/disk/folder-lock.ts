@@ -90,17 +90,15 @@ function acquire(folder: string, path: string): HeldLock {
     makeFolder(folder);
     for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt += 1) {
       const existingLock = openIfThere(path);
-      if (existingLock === null) {
-        const file = createLockFile(path, text);
-        if (file !== null) return { text, file };
-      } else removeIfStale(folder, path, existingLock);
+      if (existingLock !== null) {
+        removeIfStale(folder, path, existingLock);
+        continue;
+      }
+      const file = createLockFile(path, text);
+      if (file !== null) return { text, file };
     }
   } catch (cause) {
-    const code = cause instanceof DiskError ? cause.code : diskErrorCode(cause);
-    if (code === 'no-space') throw diskFullError(folder, path, cause);
-    if (cause instanceof DiskError) throw cause;
-    const reason = `cannot lock the folder ${resolve(folder)}: ${(cause as Error).message}`;
-    throw new DiskError(code, path, reason, { cause });
+    throw lockingError(folder, path, cause);
   }
 
   throw lockedError(folder, path, null);
@@ -136,11 +134,15 @@ function removeIfStale(folder: string, path: string, file: number): void {
     const isKernelLocked = takeKernelLock(file) === 'held-by-another';
     const text = readFileSync(file, 'utf8');
     const holder = parseHolder(text);
-    const isVisiblyRunning = holder !== null && isRunning(holder);
-    if (isVisiblyRunning || (isKernelLocked && holder !== null && isElsewhere(holder)))
-      throw lockedError(folder, path, holder);
+
+    // A holder in another container or machine cannot be seen from here. Only its kernel lock shows that it
+    // runs.
+    const isHolderRunning = holder !== null && (isRunning(holder) || (isKernelLocked && isElsewhere(holder)));
+    if (isHolderRunning) throw lockedError(folder, path, holder);
+
     // The recorded holder has exited, so the kernel lock belongs to another process that is taking over.
     if (isKernelLocked) throw lockedError(folder, path, null);
+
     // Only the process that has the file locked removes it. It may have been removed before we locked it.
     if (isStillAt(path, file)) unlinkUnlessReplaced(path, text);
   } finally {
@@ -214,6 +216,16 @@ function lockedError(folder: string, path: string, holder: Holder | null): DiskE
   );
 }
 
+/** Converts an error that occurred while locking into a `DiskError` for the operator. */
+function lockingError(folder: string, path: string, cause: unknown): DiskError {
+  const code = cause instanceof DiskError ? cause.code : diskErrorCode(cause);
+  if (code === 'no-space') return diskFullError(folder, path, cause);
+  if (cause instanceof DiskError) return cause;
+
+  const reason = `cannot lock the folder ${resolve(folder)}: ${(cause as Error).message}`;
+  return new DiskError(code, path, reason, { cause });
+}
+
 function diskFullError(folder: string, path: string, cause: unknown): DiskError {
   return new DiskError(
     'no-space',
@@ -268,6 +280,9 @@ function parseHolder(text: string): Holder | null {
 /** Whether the holder is running and visible from here. Processes in other containers are not visible. */
 function isRunning({ pid, started }: Holder): boolean {
   if (!isAlive(pid)) return false;
+
+  // Another process may have got the same PID since. If a start time is unknown, assume that it is the
+  // holder.
   const startedNow = processStart(pid);
   return started === null || startedNow === null || started === startedNow;
 }

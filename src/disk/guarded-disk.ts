@@ -74,13 +74,15 @@ export class GuardedDisk implements Disk {
     }
 
     const problem = this.#reasonNotToRestore(missing) ?? this.#restore(missing);
-    this.#state = problem === null ? INTACT : { kind: 'gone', what: problem };
-    return problem === null
-      ? {
-          kind: 'written-again',
-          what: `files in the data folder ${this.#folder} were deleted while this node was running`,
-        }
-      : this.#state;
+    if (problem !== null) {
+      this.#state = { kind: 'gone', what: problem };
+      return this.#state;
+    }
+
+    // The restoration is reported once. From the next check on, the folder is simply there.
+    this.#state = INTACT;
+    const what = `files in the data folder ${this.#folder} were deleted while this node was running`;
+    return { kind: 'written-again', what };
   }
 
   async close(): Promise<void> {
@@ -224,7 +226,8 @@ export class GuardedDisk implements Disk {
     const currentPath = missing.map((path) => this.#held.currentPath(path)).find((found) => found !== null);
     if (currentPath !== undefined) {
       const advice = 'If this node stops before that, do not start it until the folder is back';
-      return fs.statSync(currentPath, { throwIfNoEntry: false }) === undefined
+      const isUnmounted = fs.statSync(currentPath, { throwIfNoEntry: false }) === undefined;
+      return isUnmounted
         ? `the volume of the data folder ${this.#folder} is no longer mounted. Mount it again. ${advice}`
         : `the data folder ${this.#folder} was moved to ${dirname(currentPath)}. Move it back. ${advice}`;
     }
@@ -232,20 +235,22 @@ export class GuardedDisk implements Disk {
     // The files were deleted. They are restored, unless the folder of another node or cluster has taken their
     // place.
     const identity = this.pathOf(IDENTITY_FILE);
-    if (!missing.includes(identity) || !isOtherFolder(identity, this.#held.read(identity))) return null;
+    const isReplaced = missing.includes(identity) && isOtherFolder(identity, this.#held.read(identity));
+    if (!isReplaced) return null;
     return `the data folder ${this.#folder} was replaced by a different one. Do not stop this node, or its data is lost. Move the new folder away, and the node will restore its own`;
   }
 
   /** Restores the missing files. @returns null on success, otherwise the reason for the failure. */
   #restore(missing: readonly string[]): string | null {
+    // Restore the identity file last, because its presence means that the folder is complete.
     const identity = this.pathOf(IDENTITY_FILE);
+    const inOrder = missing.filter((path) => path !== identity);
+    if (missing.includes(identity)) inOrder.push(identity);
+
     try {
       makeFolder(this.#folder);
       this.#lock.renew();
-      // Restore the identity file last, because its presence means that the folder is complete.
-      for (const path of missing.toSorted(
-        (one, other) => Number(one === identity) - Number(other === identity),
-      )) {
+      for (const path of inOrder) {
         this.#held.restore(path);
         this.#disk.reopen(basename(path));
       }

@@ -156,7 +156,9 @@ export class HistoryFile implements ColdStore {
     this.#extents.add(extent);
     this.#status.unwrittenBytes += extent.length;
 
-    if (this.#writes.size >= MAX_QUEUED_WRITES && this.#status.writeError === null) this.#writeSync(extent);
+    // While writes fail, blocking would not help, so the queue grows instead.
+    const isQueueFull = this.#writes.size >= MAX_QUEUED_WRITES;
+    if (isQueueFull && this.#status.writeError === null) this.#writeSync(extent);
     else this.#writes.add(extent);
     this.#writeNext();
     return this.#handleOf(extent);
@@ -246,7 +248,8 @@ export class HistoryFile implements ColdStore {
   }
 
   #writeNext(when: 'unless-failing' | 'also-after-error' = 'unless-failing'): void {
-    if (this.#writing !== null || (this.#status.writeError !== null && when === 'unless-failing')) return;
+    const waitsForRetry = this.#status.writeError !== null && when === 'unless-failing';
+    if (this.#writing !== null || waitsForRetry) return;
     const [extent] = this.#writes;
     if (extent === undefined) return;
 
@@ -275,6 +278,7 @@ export class HistoryFile implements ColdStore {
     const pageBytes = this.#pageBytes;
     if (extent.firstPage === null) {
       const pages = this.#pagesIn(extent.length);
+      // Reuse a free extent of the same length, or else grow the file.
       extent.firstPage = this.#freeExtents.get(pages)?.pop() ?? this.#allocatedPages;
       this.#allocatedPages = Math.max(this.#allocatedPages, extent.firstPage + pages);
       extent.checksums = Array.from({ length: pages }, (_, page) =>
@@ -365,28 +369,40 @@ export class HistoryFile implements ColdStore {
    */
   #prefetch(extent: Extent, at: number, bytes: number, pending: PendingReads): boolean {
     if (extent.bytes !== null) return true;
+
     let isCached = true;
     for (let page = Math.floor(at / this.#pageBytes); page < this.#pagesIn(at + bytes); page++) {
       const cached = this.#cachedPage(extent, page);
-      if (cached !== undefined) {
-        // Mark the page as recently used, so that this caller's other reads do not evict it.
-        if (cached !== this.#lastTouchedPage) this.#cache.set((extent.firstPage ?? 0) + page, cached);
-        this.#lastTouchedPage = cached;
+      if (cached === undefined) {
+        isCached = false;
+        this.#queuePageRead(extent, page, pending.add());
         continue;
       }
-      isCached = false;
-      // Callers request pages in ascending or descending order, so an adjacent page is merged into the last
-      // queued read.
-      const last = this.#reads.at(-1);
-      if (last?.extent === extent && last.isForCache && page >= last.from - 1 && page <= last.to) {
-        last.from = Math.min(last.from, page);
-        last.to = Math.max(last.to, page + 1);
-        last.waiting.push(pending.add());
-      } else
-        this.#reads.push({ extent, from: page, to: page + 1, isForCache: true, waiting: [pending.add()] });
+
+      // Mark the page as recently used, so that this caller's other reads do not evict it.
+      if (cached !== this.#lastTouchedPage) this.#cache.set((extent.firstPage ?? 0) + page, cached);
+      this.#lastTouchedPage = cached;
     }
+
     this.#readNext();
     return isCached;
+  }
+
+  /**
+   * Queues a read of one page into the cache. Callers request pages in ascending or descending order, so a
+   * page within or next to the last queued read joins that read.
+   */
+  #queuePageRead(extent: Extent, page: number, done: () => void): void {
+    const last = this.#reads.at(-1);
+    const joinsLast = last?.extent === extent && last.isForCache && page >= last.from - 1 && page <= last.to;
+    if (!joinsLast) {
+      this.#reads.push({ extent, from: page, to: page + 1, isForCache: true, waiting: [done] });
+      return;
+    }
+
+    last.from = Math.min(last.from, page);
+    last.to = Math.max(last.to, page + 1);
+    last.waiting.push(done);
   }
 
   #readNext(): void {
@@ -405,7 +421,8 @@ export class HistoryFile implements ColdStore {
   #finishRead({ extent, from, isForCache, waiting }: PageRead, bytes: Uint8Array, error: Error | null): void {
     // Skip a prefetch whose extent was released during the read, because its pages may hold other data by
     // now.
-    if (!isForCache || !extent.isReleased) {
+    const isObsolete = isForCache && extent.isReleased;
+    if (!isObsolete) {
       const problem = error ?? this.#verifyPages(extent, from, bytes);
       if (problem !== null) return this.#onFailure(new HistoryReadError(problem));
       if (isForCache) this.#cachePages((extent.firstPage ?? 0) + from, bytes);

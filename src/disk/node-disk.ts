@@ -260,8 +260,10 @@ export class NodeDisk implements Disk {
 /** Reads until `into` is full or the file ends. */
 function readFullySync(file: number, offset: number, into: Uint8Array): Uint8Array {
   let read = 0;
-  for (let lastCount = 1; lastCount > 0 && read < into.byteLength; read += lastCount) {
-    lastCount = fs.readSync(file, into, read, into.byteLength - read, offset + read);
+  while (read < into.byteLength) {
+    const count = fs.readSync(file, into, read, into.byteLength - read, offset + read);
+    if (count === 0) break;
+    read += count;
   }
   return into.subarray(0, read);
 }
@@ -367,8 +369,9 @@ function fillWithZeros(tempPath: string, path: string, bytes: number, done: Rese
         if (error !== null) return abort(error);
         const to = from + written;
         // Sync whenever the write has crossed a multiple of `SYNC_EVERY_BYTES`.
-        if (Math.floor(to / SYNC_EVERY_BYTES) === Math.floor(from / SYNC_EVERY_BYTES)) fill(to);
-        else fs.fdatasync(file, (error) => (error === null ? fill(to) : abort(error)));
+        const isSyncDue = Math.floor(to / SYNC_EVERY_BYTES) > Math.floor(from / SYNC_EVERY_BYTES);
+        if (isSyncDue) fs.fdatasync(file, (error) => (error === null ? fill(to) : abort(error)));
+        else fill(to);
       });
     };
 
