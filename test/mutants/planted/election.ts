@@ -154,8 +154,8 @@ export const electionBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: "An idle leader's wake-up time ignores the heartbeat interval, so its heartbeats are late.",
     file: 'src/raft/core/timer-view.ts',
-    find: '      role.peers.size === 0 ? Infinity : heartbeatTicks - role.ticksSinceHeartbeat,\n',
-    replace: '',
+    find: 'Math.min(untilHeartbeat, untilTransferFails,',
+    replace: 'Math.min(untilTransferFails,',
     heldBy: 'test/raft/core/timer-view.test.ts',
   },
   {

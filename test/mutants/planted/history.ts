@@ -26,8 +26,8 @@ export const historyBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Messages are evicted from memory although writing them to disk failed, so they are lost.',
     file: HISTORY_FILE_SOURCE,
-    find: '      this.#writes.add(extent);\n      return;\n    }\n    const first',
-    replace: '      this.#dropBytes(extent);\n      return;\n    }\n    const first',
+    find: '      this.#writes.add(extent);\n      return;\n    }\n\n    const first',
+    replace: '      this.#dropBytes(extent);\n      return;\n    }\n\n    const first',
   },
   {
     name: 'history-in-use-is-released',

@@ -26,8 +26,9 @@ export const logOnDiskBugs: readonly Mutant[] = [
     origin: shippedBy('PostgreSQL', 'fsyncgate, 2018'),
     breaks: 'A failed sync counts as successful, so entries that are not on disk are acknowledged.',
     file: 'src/raft/storage/log-writer.ts',
-    find: 'else if (error !== null) this.#fail(error);',
-    replace: "else if (error !== null && this.#state !== 'busy') this.#fail(error);",
+    find: '      if (error === null) {\n        this.#setBlockedWrite(null);',
+    replace:
+      "      if (error === null || (shortageOf(error) === null && this.#state === 'busy')) {\n        this.#setBlockedWrite(null);",
   },
   {
     name: 'truncation-not-written',
@@ -58,7 +59,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
     origin: shippedBy('etcd', '#10166, #16220'),
     breaks:
       'Recovery accepts a log that ends before its segment mark, so the node silently loses acknowledged entries.',
-    file: 'src/raft/storage/recover-log.ts',
+    file: 'src/raft/storage/log-walk.ts',
     find: '    if (mark !== null && mark.position > reading.end) {\n      throw new LogSuspectError',
     replace: '    if (mark !== null && mark.position < 0) {\n      throw new LogSuspectError',
   },
@@ -77,7 +78,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
     origin: shippedBy('amelie', '#17'),
     breaks:
       'New records are written after a torn tail instead of over it, so the next recovery cannot reach them.',
-    file: 'src/raft/storage/recover-log.ts',
+    file: 'src/raft/storage/log-walk.ts',
     find: '    return { segment: { ...segmentEndingAt(reading.end), cutTo }, mark, reading, dataEnd };',
     replace:
       '    return { segment: { ...segmentEndingAt(Math.ceil(dataEnd / 8) * 8), cutTo }, mark, reading, dataEnd };',
@@ -131,23 +132,23 @@ export const logOnDiskBugs: readonly Mutant[] = [
     origin: shippedBy('etcd', '#10166, #21178'),
     breaks: 'A member whose log was deleted starts as if it were new, and votes despite its lost entries.',
     file: 'src/raft/storage/open-folder.ts',
-    find: 'if (!belongsToCluster || recovery.found.end.batch > 0)',
-    replace: 'if (!belongsToCluster || recovery.found.end.batch >= 0)',
+    find: 'const hasWrites = recovery.found.end.batch > 0;',
+    replace: 'const hasWrites = recovery.found.end.batch >= 0;',
   },
   {
     name: 'folder-of-another-node',
     origin: plantedByUs,
     breaks: "A node starts on another node's data folder, and then waits forever to be admitted.",
     file: 'src/raft/storage/folder-identity.ts',
-    find: "    if (identity?.nodeId === nodeId) return { kind: 'own', identity };",
-    replace: "    if (identity !== null) return { kind: 'own', identity };",
+    find: "  if (identity?.nodeId === nodeId) return { kind: 'own', identity };",
+    replace: "  if (identity !== null) return { kind: 'own', identity };",
   },
   {
     name: 'log-of-another-folder',
     origin: plantedByUs,
     breaks:
       "Recovery accepts segments from another data folder, so a node adopts another node's entries and votes.",
-    file: 'src/raft/storage/recover-log.ts',
+    file: 'src/raft/storage/log-walk.ts',
     find: '    if (!this.#folderIds.includes(folderId))\n',
     replace: '    if (this.#folderIds.length === 0)\n',
   },

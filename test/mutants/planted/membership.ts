@@ -67,8 +67,8 @@ export const membershipBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A node that is not a voter starts elections, and can win them.',
     file: 'src/raft/core/voters.ts',
-    find: 'membership.isVoter(id) ||',
-    replace: 'membership.inForce.members.length > 0 ||',
+    find: 'if (membership.isVoter(id)) return true;',
+    replace: 'if (membership.inForce.members.length > 0) return true;',
   },
   {
     name: 'removed-leader-counts-itself',

@@ -26,8 +26,8 @@ export const repairBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Finishing the repair of one data loss also clears the record of a newer one.',
     file: 'src/raft/storage/open-folder.ts',
-    find: 'if (identity.doubt === doubt && doubt !== null)',
-    replace: 'if (doubt !== null)',
+    find: 'if (this.#identity.doubt === repaired) writeIfPossible(',
+    replace: 'if (repaired !== null) writeIfPossible(',
     heldBy: 'test/raft/storage/folder-data-loss.test.ts',
   },
   {
@@ -66,7 +66,8 @@ export const repairBugs: readonly Mutant[] = [
       'The data loss record is cleared before the log marks the node as recovering, so a crash in between lets it vote.',
     file: 'src/raft/storage/open-folder.ts',
     find: '  const { recovered, store } = startLog(',
-    replace: '  if (doubt !== null) persist({ doubt: null });\n  const { recovered, store } = startLog(',
+    replace:
+      '  if (doubt !== null) identityFile.finishRepair(doubt);\n  const { recovered, store } = startLog(',
     heldBy: 'test/raft/storage/folder-data-loss.test.ts',
   },
   {
@@ -120,7 +121,7 @@ export const repairBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'Recovery falls back on an older segment mark if the newest is unreadable, so lost entries can go unnoticed.',
-    file: 'src/raft/storage/recover-log.ts',
+    file: 'src/raft/storage/log-walk.ts',
     find: '    if ((mark?.batch ?? 0) < minMarkedBatch) {',
     replace: '    if ((mark?.batch ?? 0) < 0 * minMarkedBatch) {',
   },
@@ -129,7 +130,7 @@ export const repairBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'Damage in the middle of the log is treated as a torn tail, so a single node silently loses all later entries.',
-    file: 'src/raft/storage/recover-log.ts',
+    file: 'src/raft/storage/log-walk.ts',
     find: '    if (reading.laterRecord !== null) {',
     replace: '    if (reading.laterRecord !== null && reading.laterRecord.offset < 0) {',
   },

@@ -52,8 +52,8 @@ export const replicationBugs: readonly Mutant[] = [
     origin: shippedBy('PySyncObj', '#167; raftos #25; raft.tla #18'),
     breaks: "A delayed acknowledgement lowers the follower's match index.",
     file: 'src/raft/core/progress.ts',
-    find: '  if (advanced) peer.matchIndex = matchIndex;',
-    replace: '  peer.matchIndex = matchIndex;',
+    find: '  if (advanced) {\n    peer.matchIndex = matchIndex;\n',
+    replace: '  peer.matchIndex = matchIndex;\n  if (advanced) {\n',
   },
   {
     name: 'match-from-rejection',

@@ -7,8 +7,8 @@ export const transferBugs: readonly Mutant[] = [
     origin: shippedBy('hashicorp/raft', '#581'),
     breaks: 'A leader accepts proposals during a transfer, so under load its successor never catches up.',
     file: 'src/raft/core/replication-leader.ts',
-    find: '  } else if (role.transfer !== null) {\n',
-    replace: '  } else if (role.transfer !== null && role.term < 0) {\n',
+    find: '  if (role.transfer !== null) {\n',
+    replace: '  if (role.transfer !== null && role.term < 0) {\n',
   },
   {
     name: 'transfer-never-ends',
