@@ -478,6 +478,9 @@ function beginLog(
       onAlarm: (alarm: string) => reject(new Error(`the new log cannot be written: ${alarm}`)),
       onFailure: reject,
     };
+
+    // The folder has no segments yet. Opening it as in doubt makes `startLog` write a first batch, with the
+    // reset to the snapshot, and call `done` once that is durable.
     const recoveredLog = recoverLog({ disk, folderIds: [folderId], snapshot: meta });
     startLog(options, recoveredLog, { isInDoubt: true, termAbove: meta.term, done: resolve });
   });
