@@ -137,10 +137,13 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   wallTimeAt(clusterTimeMs: number): number | null {
     const newestMs = this.#newestTimeMs();
     if (newestMs === null) return null;
+
     const { offsetMs } = this.#state.conversations;
     // Prefer the offset that the nodes reported (0: none yet). Cluster time stops while the cluster is down,
     // and only that offset includes the gap.
     if (offsetMs !== 0) return Math.max(newestMs, Math.floor(clusterTimeMs + offsetMs));
+
+    // Without an offset, start from the last message applied here, and add the cluster time since.
     const estimatedWallMs =
       this.#lastSentMs === 0 ? 0 : this.#lastSentMs + clusterTimeMs - this.#lastSentClusterMs;
     return Math.max(newestMs, estimatedWallMs);
@@ -210,11 +213,15 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     if (state.nodes.get(node)?.incarnation !== incarnation) return { kind: 'noted' };
     const decoded = decodeCommand(bytes, start, end);
     if (decoded === null) return { kind: 'unreadable' };
+
     state.atMs = clusterTimeMs;
     const decide = this.#rulesOf(state.rules);
     const { result, changes } = decide(state, { node, number: decoded.connection }, decoded);
+
     for (const change of changes) applyChange(state, change);
     state.presence.flush(state);
+
+    // Keep the message's time on both clocks, so that `wallTimeAt` can convert between them.
     if (result.kind === 'sent') {
       this.#lastSentMs = result.wallTimeMs;
       this.#lastSentClusterMs = clusterTimeMs;
@@ -229,20 +236,26 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   incarnationChanged({ node, incarnation, clusterTimeMs }: IncarnationChange): void {
     const state = this.#state;
     state.atMs = clusterTimeMs;
+
     const previous = state.nodes.get(node);
     if (previous !== undefined) {
       if (incarnation <= previous.incarnation) return;
+
       const refs = Array.from(previous.connections.values(), (connection) => connection.ref);
       // Sorted, because the order in which clients become idle must be the same on every replica.
       for (const at of refs.sort((a, b) => a.number - b.number)) {
         applyChange(state, { kind: 'endConnection', at });
       }
+
       // The state hash combines the hashes of individual records ("facts"), so the old one is removed and the
       // new one added.
       state.hash.remove(nodeFact(node, previous.incarnation));
     }
+
     state.nodes.set(node, newNodeRecord(incarnation));
     state.hash.add(nodeFact(node, incarnation));
+
+    // The previous incarnation reported the node's clock offset, so it is dropped too.
     if (state.conversations.clocks.has(node)) setClock(state, { node, offsetMs: null });
     state.presence.flush(state);
   }
@@ -253,7 +266,10 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
    */
   behaviourChanged(version: number): void {
     if (version <= this.#state.rules) return;
+
+    // Throws before anything changes, if this release lacks the version.
     this.#rulesOf(version);
+
     // Tests can supply their own list of rules, so features are detected by the rules themselves and not by
     // the version number.
     const activeRules = new Set(this.#rules.slice(0, version));
@@ -262,6 +278,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     const withPeople = hasFeaturesOf(VERSION_WITH_PEOPLE);
     const withConversations = hasFeaturesOf(VERSION_WITH_CONVERSATIONS);
     const withMetadata = hasFeaturesOf(VERSION_WITH_METADATA);
+
     applyChange(this.#state, {
       kind: 'setRules',
       version,
@@ -317,6 +334,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     markReadersDirty(this.#state);
     const { dirtyNodes } = this.#state;
     if (dirtyNodes.size === 0) return [];
+
     const nodes = [...dirtyNodes];
     dirtyNodes.clear();
     return nodes;
@@ -330,6 +348,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     markReadersDirty(this.#state);
     const dirty = this.#state.nodes.get(node)?.dirtyConnections;
     if (dirty === undefined || dirty.size === 0) return [];
+
     countEntries(dirty.size);
     const numbers = [...dirty].sort((a, b) => a - b);
     dirty.clear();
@@ -349,6 +368,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     const client = this.#state.clients.get(key);
     const stored = client?.results.get(number);
     if (client === undefined || stored?.fingerprint !== fingerprint) return undefined;
+
     return replayResult(this.#state, client, number, stored);
   }
 
@@ -359,6 +379,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   credentialById(id: string): CredentialView | undefined {
     const account = accountWithId(this.#state, id);
     if (account === undefined) return undefined;
+
     const { index, credentialVersion, passwordHash } = account;
     const serves = this.#state.people.personOf(index).oneTimePasswordUntilMs === null ? 'always' : 'once';
     return { account: index, credentialVersion, passwordHash, serves };
@@ -371,6 +392,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   client(key: ClientKey): ClientView | undefined {
     const client = this.#state.clients.get(key);
     if (client === undefined) return undefined;
+
     return {
       next: Math.max(client.floor, ...[...client.results.keys()].map((number) => number + 1)),
       isForgotten: client.floor === EXPIRED_FLOOR,

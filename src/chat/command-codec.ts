@@ -54,6 +54,7 @@ export function encodeCommand(command: ChatCommand): Uint8Array {
 export function commandView({ connection, request, body }: ChatCommand): Uint8Array {
   const entry = BY_KIND.get(body.kind);
   if (entry === undefined) throw new TypeError(`There is no command ${body.kind}.`);
+
   writer.clear();
   writer.byte(FORMAT);
   writer.byte(request === null ? entry.code : entry.code | WITH_REQUEST);
@@ -62,6 +63,7 @@ export function commandView({ connection, request, body }: ChatCommand): Uint8Ar
     writer.whole(request.number);
     writer.digest(request.fingerprint);
   }
+
   entry.codec.write(writer, body);
   return writer.view();
 }
@@ -74,6 +76,7 @@ export function decodeCommand(bytes: Uint8Array, start = 0, end = bytes.length):
   try {
     reader.open(bytes, start, end);
     if (reader.byte() !== FORMAT) return null;
+
     const code = reader.byte();
     const connection = connectionNumber(reader.whole());
     const request = code >= WITH_REQUEST ? readRequest(reader) : null;

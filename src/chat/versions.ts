@@ -56,9 +56,11 @@ export function rulesOfVersion(version: number): Rules {
     const ruleVersion = Math.max(...[...command.rules.keys()].filter((it) => it <= version));
     const rule = command.rules.get(ruleVersion);
     if (rule === undefined) continue;
+
     const decide = withSenderChecks(command, version < VERSION_WITH_METADATA ? rule : hidePrivateRooms(rule));
     deciders.set(command.kind, rejectNewerFields(command, version, decide));
   }
+
   return (state, ref, { request, body }) =>
     deciders.get(body.kind)?.(state, ref, request, body) ?? UNREADABLE;
 }
@@ -96,11 +98,13 @@ function withSenderChecks({ sender, needsSpaceFor }: Command, rule: AnyRule): De
     case 'node':
       return (state, ref, _, body) =>
         ref.number === 0 ? rule(state, ref as never, body, sourceOf(state, ref, null)) : UNREADABLE;
+
     case 'connection':
       return (state, ref, request, body) => {
         const source = sourceOf(state, ref, request);
         return rule(state, source as never, body, source);
       };
+
     case 'anyone':
       return (state, ref, request, body) => {
         const source = sourceOf(state, ref, request);
@@ -109,6 +113,7 @@ function withSenderChecks({ sender, needsSpaceFor }: Command, rule: AnyRule): De
           decideRequest(state, source, () => rule(state, source as never, body, source)),
         );
       };
+
     case 'account':
       return (state, ref, request, body) => {
         const source = sourceOf(state, ref, request);
@@ -117,11 +122,13 @@ function withSenderChecks({ sender, needsSpaceFor }: Command, rule: AnyRule): De
           decideRequest(state, source, () => {
             const account = source.login === null ? undefined : state.accounts.get(source.login);
             if (account === undefined) return changeNothing({ kind: 'not-logged-in' });
+
             const full = needsSpaceFor === 'line' ? refuseIfNoSpaceForLine(state) : null;
             return full ?? rule(state, account as never, body, source);
           }),
         );
       };
+
     default:
       return sender satisfies never;
   }
@@ -172,16 +179,20 @@ export function decideRequest(state: ChatState, source: CommandSource, decide: (
   switch (status) {
     case 'none':
       return source.request === null ? decide() : changeNothing({ kind: 'not-a-client' });
+
     case 'replaced':
       return changeNothing({ kind: 'replaced' });
+
     case 'forgotten':
     case 'expired':
       return changeNothing({ kind: 'expired' });
+
     case 'current':
       // Without a number it could be executed twice, and clients are promised that this never happens.
       if (source.client === undefined || source.request === null)
         return changeNothing({ kind: 'unreadable' });
       return decideOnce(state, source.client, source.request, decide);
+
     default:
       return status satisfies never;
   }
@@ -200,20 +211,28 @@ function decideOnce(
 ): Decision {
   const { number, fingerprint } = request;
   if (number < client.floor) return changeNothing({ kind: 'below-floor', floor: client.floor });
+
+  // A repeat must have the same fingerprint. Otherwise the client has reused the number.
   const stored = client.results.get(number);
   if (stored !== undefined) {
     return changeNothing(
       stored.fingerprint === fingerprint ? replayResult(state, client, number, stored) : { kind: 'conflict' },
     );
   }
+
+  // The window of open numbers bounds how many results the state stores for one client.
   const limit = state.limits.outstandingPerClient;
   if (number >= client.floor + limit) return changeNothing({ kind: 'too-many-outstanding', limit });
+
   const { result, changes } = decide();
   // Nothing was decided yet, so the client may use the number again: after another check of the password, or
   // when there is space.
   if (result.kind === 'check-again' || isFullOfBytes(result)) return changeNothing(result);
+
+  // Storing the result takes memory too, unless the command frees more than that.
   const full = freesSpace(changes) ? null : refuseIfReserveFull(state);
   if (full !== null) return full;
+
   return {
     result,
     changes: [

@@ -184,6 +184,7 @@ export function defineInternalCommand<
     Object.entries(olderRules).map(([version, rule]) => [Number(version), rule]),
   );
   rules.set(sinceVersion, decide);
+
   return {
     kind,
     code,
@@ -209,6 +210,7 @@ export function defineCommand<
 ): ProtocolCommand<BodyOf<Kind, Fields>, { readonly kind: Kind } & Typed> {
   const { syntax, parse, help, slashCommand, scope, runsAlone, bindsConnectionTo, numbered } = declared;
   const replies: Readonly<Record<string, string>> = declared.replies ?? {};
+
   return {
     ...defineInternalCommand(kind, declared as unknown as RuleSpec<Sender, Fields, never>),
     protocol: {
@@ -248,9 +250,8 @@ export interface Decision<Action extends string = string> {
 type ResultOf<Action extends string> = Exclude<ChatResult, Done> | Done<Action>;
 
 /**
- * A client's number for a command, which makes the command take effect exactly once
- * (docs/reference/protocol.md, part
- * 2).
+ * A client's number for a command, which makes the command take effect exactly once (part 2 of
+ * docs/reference/protocol.md).
  */
 export interface ClientRequest {
   readonly number: number;

@@ -30,6 +30,7 @@ export function leaveSomeRooms(state: ChatState, deleted: DeletedAccount): reado
   const roomsPerStep = Math.max(1, Math.ceil(conversations.limits.roomsOfAccount / STEPS_FOR_ALL_ROOMS));
   const maxRooms = Math.min(MAX_ROOMS_PER_STEP, roomsPerStep);
   const isInSteps = state.rules >= VERSION_WITH_DEPARTURES;
+
   let roomCount = 0;
   let membershipCount = 0;
   const changes: Change[] = [];
@@ -37,14 +38,18 @@ export function leaveSomeRooms(state: ChatState, deleted: DeletedAccount): reado
   for (const index of conversations.ascendingOf(deleted.index)) {
     const room = conversations.isPair(index) ? undefined : conversations.table.get(index);
     if (room?.kind !== 'room') continue;
+
     if (isInSteps && (roomCount >= maxRooms || membershipCount >= MAX_MEMBERSHIPS_PER_STEP))
       return [...changes, { kind: 'beginDeparture', account: deleted.index, name: deleted.name }];
+
     roomCount += 1;
     membershipCount += room.memberships.size;
     // A member leaves the room. An invitation or a ban is just dropped.
     if (memberOf(room, deleted.index) !== null) changes.push(...leaveChanges(state, room, deleted));
     else changes.push({ kind: 'setMembership', room: index, account: deleted.index, membership: null });
   }
+
+  // No room is left. Only an account that needed several steps has a record to remove.
   if (state.people.departures.has(deleted.index))
     changes.push({ kind: 'endDeparture', account: deleted.index });
   return changes;

@@ -93,6 +93,7 @@ const refuseUnlessCreator = ({ index }: HookActor, { maker }: Hook, name: string
 function addRoom(state: ChatState, room: Readonly<Room>, bot: Readonly<Account>): Decision<'hook-made'> {
   if (state.hookRoomsOf.count(bot.index) + 1 >= MAX_HOOK_ROOMS)
     return refuse('too-many-hook-rooms', '', MAX_HOOK_ROOMS);
+
   const hookRoom = HookRoom.create({ account: bot.index, room: room.index, since: state.nextMessage });
   return (
     refuseIfNoSpaceForBot(state, room) ??
@@ -108,6 +109,7 @@ function addRoom(state: ChatState, room: Readonly<Room>, bot: Readonly<Account>)
 /** The refusal if a bot with this name cannot be created in the room; null if it can. */
 function refuseNewBot(state: ChatState, room: Readonly<Room>, bot: string): Decision<never> | null {
   if (isTaken(state, bot)) return refuse('bot-taken', bot);
+
   const { accounts: limit } = state.limits;
   return (
     refuseIfNoSpaceForBot(state, room) ??
@@ -120,6 +122,7 @@ function refuseNewBot(state: ChatState, room: Readonly<Room>, bot: string): Deci
 function refuseIfNoSpaceForBot(state: ChatState, room: Readonly<Room>): Decision<never> | null {
   if (hooksOfRoom(state, room.index).length >= MAX_HOOKS)
     return refuse('too-many-hooks', room.name, MAX_HOOKS);
+
   const { roomMembers } = state.conversations.limits;
   return room.members >= roomMembers ? refuse('room-full', room.name, roomMembers) : null;
 }

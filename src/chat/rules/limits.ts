@@ -84,6 +84,7 @@ export function enforceQuotas<Action extends string>(
   { index: account }: Readonly<Account>,
   decision: Decision<Action>,
 ): Decision<Action> {
+  // The decision's changes show what the command would use up.
   for (const change of decision.changes) {
     let refusal: Decision<never> | null = null;
     if (change.kind === 'sendDirect') refusal = checkUnreadQuota(state, account, change.to);
@@ -102,10 +103,12 @@ function checkUnreadQuota(state: ChatState, sender: AccountIndex, to: AccountInd
   const recipient = state.accounts.get(to);
   const pair = conversations.pairOf(sender, to);
   if (recipient === undefined) return null;
+
   const unread = pair === undefined ? 0 : people.unreadBySender.messagesTo(sender, to, pair);
   const leftInMailbox = limits.mailboxMessages - recipient.mailbox.size - recipient.outstanding;
   if (isUsedUp(unread, quota(leftInMailbox, limits.mailboxMessages, MAILBOX_FACTOR)))
     return refuse('unread-by', recipient.name, unread);
+
   const { history } = conversations;
   const amount = people.unreadBySender.messagesOf(sender);
   const leftMessages = limits.storedMessages - (messages.live - history.messages);
@@ -151,9 +154,11 @@ export function checkGroupQuota(
 ): Decision<never> | null {
   const limit = GROUPS_PER_ROOM * conversations.limits.rooms;
   if (conversations.groupCount >= limit) return refuse('too-many-talks', '', limit);
+
   const createdCount = conversations.groupsCreatedBy(account);
   const isAtLimit =
     rules >= VERSION_WITH_COMMENTS && createdCount >= GROUPS_PER_ROOM * conversations.limits.roomsOfAccount;
+
   return isAtLimit || isUsedUp(createdCount, quota(limit - conversations.groupCount, limit, ROOMS_FACTOR))
     ? refuse('too-many-talks-begun', '', createdCount)
     : null;

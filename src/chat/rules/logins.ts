@@ -33,11 +33,14 @@ export function loginChanges(
   // Only devices have `receivedUpTo`.
   if (source.client !== undefined && source.client.receivedUpTo !== null)
     return deviceLoginChanges(state, source, source.client.key, account);
+
+  // End the caller's login to another account, and the session that this account has elsewhere.
   const changes: Change[] = [];
   if (source.login !== null) changes.push({ kind: 'endSession', account: source.login, because: null });
   if ((state.accounts.get(account)?.session ?? null) !== null) {
     changes.push({ kind: 'endSession', account, because: 'elsewhere' });
   }
+
   changes.push(...evictAccountClients(state, source, account));
   changes.push({ kind: 'beginSession', account, at: source.at });
   return changes;
@@ -72,11 +75,13 @@ export function logIn(
   app = '',
 ): Decision<never> {
   if (state.hooks.has(index)) return refuse('only-posts', name);
+
   const person = state.people.personOf(index);
   if (person.ban !== null) return refuse('banned', person.ban);
   if (person.oneTimePasswordUntilMs !== null)
     return refuse(person.oneTimePasswordUntilMs < state.atMs ? 'password-lapsed' : 'choose-password', name);
   if (isSsoExpired(state, person)) return refuse('rests', providerOf(state)?.name ?? '');
+
   return {
     result: { kind: 'logged-in', name },
     changes: [
@@ -133,6 +138,8 @@ export function revokeAppPassword(
   name: string,
 ): readonly Change[] {
   const changes: Change[] = [{ kind: 'dropAppPassword', account: index, name }];
+
+  // End the session and the device logins, as far as they used this password.
   const login =
     session?.kind === 'client' ? state.clients.get(session.client) : session && state.connection(session.at);
   if (usesAppPassword(login, name)) changes.push({ kind: 'endSession', account: index, because: 'password' });
@@ -171,6 +178,7 @@ export const loginProof: Codec<LoginProof> = {
       writer.byte(NONE);
       return;
     }
+
     writer.byte(proof.passwordMatches ? MATCHES : FAILED);
     writer.whole(proof.account);
     writer.whole(proof.credentialVersion);
@@ -179,6 +187,7 @@ export const loginProof: Codec<LoginProof> = {
     const tag = reader.byte();
     if (tag === NONE) return { kind: 'none' };
     if (tag > MATCHES) throw new UnreadableBytesError(`A login's proof is of the unknown kind ${tag}.`);
+
     return {
       kind: 'checked',
       account: accountIndex(reader.whole()),
@@ -198,6 +207,7 @@ export function checkProof(
 ): 'proven' | 'refused' | 'not-checked' {
   if (account.passwordHash === null) return 'proven';
   if (proof.kind === 'none') return 'not-checked';
+
   const isCurrent = proof.account === account.index && proof.credentialVersion === account.credentialVersion;
   if (!isCurrent) return 'not-checked';
   return proof.passwordMatches ? 'proven' : 'refused';
@@ -215,6 +225,7 @@ export interface NewAccount {
 export function createPerson(state: ChatState, source: CommandSource, account: NewAccount): Decision<never> {
   const { result, changes } = createAccount(state, source, account);
   if (result.kind !== 'created') return { result, changes };
+
   const now = wallTimeNow(state);
   const person = { ...Person.create({ account: state.nextAccount }), createdMs: now, loginMs: now };
   return { result, changes: [...changes, { kind: 'setPerson', person }] };
@@ -243,10 +254,12 @@ export function createAccount(
   { name, passwordHash }: NewAccount,
 ): Decision<never> {
   if (isTaken(state, name)) return changeNothing({ kind: 'name-taken', name });
+
   const limit = state.limits.accounts;
   if (state.accounts.size >= limit) return changeNothing({ kind: 'full', what: 'accounts', limit });
   const full = refuseIfFull(state);
   if (full !== null) return full;
+
   return {
     result: { kind: 'created', name },
     changes: [
@@ -270,6 +283,7 @@ export function endLogins(
     { kind: 'dropAppPasswords', account: index },
     { kind: 'dropSubscriptions', account: index },
   ];
+
   if (session !== null && !(except !== null && belongsTo(session, except)))
     changes.push({ kind: 'endSession', account: index, because: reason });
   for (const client of devices)
@@ -333,10 +347,12 @@ function evictAccountClients(
 ): readonly Change[] {
   const { client } = source;
   if (client === undefined || client.boundTo === account) return [];
+
   const boundClients = state.accounts.get(account)?.clients ?? [];
   const excess = boundClients.length + 1 - state.limits.clientsPerAccount;
   const evicted = oldestClients(state, boundClients, excess);
   if (evicted.length === 0) return [];
+
   const expired = evicted.map((key): Change => ({ kind: 'expireClient', client: key }));
   return [...evictUnboundClients(state, evicted.length, client.key), ...expired];
 }
@@ -354,6 +370,7 @@ export function evictUnboundClients(
   const isAboutToBind = loggingIn !== null && unboundClients.has(loggingIn);
   const excess = unboundClients.size - (isAboutToBind ? 1 : 0) + count - limits.clientsWithoutAccount;
   if (excess <= 0) return [];
+
   const others = isAboutToBind ? [...unboundClients].filter((key) => key !== loggingIn) : unboundClients;
   return oldestClients(state, others, excess).map((client) => ({ kind: 'forgetClient', client }));
 }

@@ -31,17 +31,20 @@ export function addLineTo<const Action extends string>(
   action: Action,
 ): Decision<Action> {
   const { nextMessage: id, conversations } = state;
+
   if (to.startsWith('#')) {
     const room = roomToWriteIn(state, caller, to);
     if (isRefusal(room)) return room;
     const wallTimeMs = timeOfLine(state, latestLineMs(state, room));
     return done(action, { subject: room.name, id, wallTimeMs }, [roomLine(room.index, caller, kind, text)]);
   }
+
   const person = findAccount(state, to);
   if (person === undefined) return refuse('no-person', to);
   const botRefusal = refuseHookBot(state, person);
   if (botRefusal !== null) return botRefusal;
   if (isBlocked(state, person.index, caller.index)) return refuse('blocked-by', person.name);
+
   const pair = conversations.pairOf(caller.index, person.index);
   const wallTimeMs = timeOfLine(state, pair === undefined ? 0 : conversations.lines.latestMs(pair));
   return done(action, { subject: person.name, id, wallTimeMs }, [
@@ -173,6 +176,8 @@ function pruneBlocks(state: ChatState, blocks: readonly Block[], limit: number):
     pinned ??= pinsBeforeHistory(state);
     return (pinned[indexAbove(pinned, 0, pinned.length, after)] ?? Infinity) <= upTo;
   });
+
+  // Too many are left, so keep only the newest `limit` of the ended ones.
   if (needed.length <= limit) return needed;
   const newestEnded = new Set(needed.filter(({ upTo }) => upTo !== null).slice(-limit));
   return needed.filter((it) => it.upTo === null || newestEnded.has(it));

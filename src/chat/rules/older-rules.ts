@@ -32,6 +32,7 @@ export function sendByVersion1(
 ): Decision<never> {
   const recipient = findAccount(state, to);
   if (recipient === undefined) return changeNothing({ kind: 'no-recipient', to });
+
   const { mailboxMessages, storedMessages } = state.limits;
   if (recipient.mailbox.size + recipient.outstanding >= mailboxMessages) {
     return changeNothing({ kind: 'mailbox-full', recipient: recipient.name, limit: mailboxMessages });
@@ -41,8 +42,10 @@ export function sendByVersion1(
   }
   const full = refuseIfFull(state);
   if (full !== null) return full;
+
   const id = state.nextMessage;
   const pushTo = onlineConnection(state, recipient)?.ref ?? null;
+
   return {
     result: {
       kind: 'sent',
@@ -84,11 +87,14 @@ export function mayReadBeforeVersion4(state: ChatState, account: AccountIndex, i
   const line = state.messages.lineHead(id);
   const conversation = line === undefined ? undefined : state.conversations.table.get(line.conversation);
   if (line === undefined || conversation === undefined) return false;
+
   // An edit event is hidden once the message that it is about is gone.
   if (line.kind === 'edit' && (line.about === 0 || state.messages.lineHead(line.about) === undefined))
     return false;
+
   if (conversation.kind === 'pair')
     return conversation.first.account === account || conversation.second.account === account;
+
   const membership = memberOf(conversation, account);
   if (membership === null || (conversation.shows === 'joining' && id < membership.since)) return false;
   return !isHidden(blocksOf(state, account), line.sender, id);

@@ -64,6 +64,7 @@ export const addMember = (
   const since = messageId(state.nextMessage + linesBefore);
   const conversation = state.conversations.table.get(room);
   const previous = conversation?.kind === 'room' ? membershipIn(state, conversation, account) : undefined;
+
   return {
     kind: 'setMembership',
     room,
@@ -99,8 +100,11 @@ export function leaveChanges(
     roomLine(room.index, member, 'left', removedBy ?? ''),
     { kind: 'setMembership', room: room.index, account: member.index, membership },
   ];
+
   const nextOwner = room.owner === member.index ? nextOwnerOf(state, room) : null;
   if (nextOwner !== null) changes.push({ kind: 'setOwner', room: room.index, owner: nextOwner });
+
+  // The member still counts in `room.members`, so this tests whether all the others are bots.
   const bots = hooksOfRoom(state, room.index).filter(({ account }) => account !== member.index);
   if (bots.length === room.members - 1) changes.push(...bots.map(removalOf));
   return changes;
@@ -147,6 +151,8 @@ export function makeSpaceForOutsider(
   const { roomMembers } = state.conversations.limits;
   const outsiders = room.memberships.size - room.members;
   if (outsiders < roomMembers || membershipIn(state, room, outsider) !== undefined) return [];
+
+  // There is no space. An invitation whose sender was banned or deleted is void, so its record can go.
   const accounts = state.rules < VERSION_WITH_WITHDRAWALS ? [] : Array.from(room.memberships.keys());
   const voided = accounts.filter((it) => membershipIn(state, room, it) === undefined);
   return outsiders - voided.length >= roomMembers
@@ -292,6 +298,7 @@ export function memberForOwner(
   const room = roomOfMember(state, caller, roomName);
   if (isRefusal(room)) return room;
   if (room.owner !== caller.index) return refuseUnprivileged(room, 'not-the-owner');
+
   const person = findAccount(state, name);
   if (person === undefined) return refuse('no-person', name);
   if (memberOf(room, person.index) === null) return refuse('no-member', person.name);
@@ -382,6 +389,7 @@ export function memberToRemove(
   | Decision<never> {
   const room = roomOfOperator(state, caller, roomName);
   if (isRefusal(room)) return room;
+
   const person = findAccount(state, name);
   if (person === undefined) return refuse('no-person', name);
   const membership = memberOf(room, person.index);
@@ -404,6 +412,7 @@ export function hideRoomInRefusal(
   const { result } = decision;
   if (login === null || result.kind !== 'refused') return decision;
   if (result.why !== 'not-a-member' && result.why !== 'not-invited') return decision;
+
   const roomName = typedRoomName(body as RoomFields);
   return roomName === null || isRoomVisible(state, login, roomName) ? decision : refuse('no-room', roomName);
 }

@@ -33,13 +33,16 @@ export function spendTicket(
   ticket: CommandTicket,
 ): readonly Change[] | Decision<never> {
   if (rules < VERSION_WITH_SPENT_UPLOADS) return [];
+
   const spent = files.find(({ id }) => spentUploads.has(sender, id));
   if (spent !== undefined) return refuse('file-sent', spent.name);
+
   // A ticket from the future would outlive the record of its file.
   const isValid =
     ticket?.account === sender &&
     ticket.clusterMs <= atMs &&
     !spentUploads.isTooOld(sender, ticket.clusterMs, atMs);
+
   return isValid
     ? [{ kind: 'spendUploads', sender, ids: files.map(({ id }) => id) }]
     : refuse('no-upload', files[0]?.id ?? '');
