@@ -34,6 +34,7 @@ function acknowledgeForClient(source: CommandSource, id: MessageId): Decision<ne
   if (source.client === undefined || source.connection === undefined)
     return changeNothing({ kind: 'not-a-client' });
   if (source.login === null) return changeNothing({ kind: 'not-logged-in' });
+
   for (const { by: sentBy, ordinal, message: pushed } of source.connection.inFlight) {
     if (sentBy !== 'push' || pushed !== id) continue;
     return {
@@ -52,6 +53,7 @@ function acknowledgeForDevice(
   id: MessageId,
 ): Decision<never> {
   if (source.login === null) return changeNothing({ kind: 'not-logged-in' });
+
   const upTo = messageId(Math.min(id, state.messages.length));
   return { result: { kind: 'acknowledged' }, changes: [{ kind: 'receive', client, upTo }] };
 }

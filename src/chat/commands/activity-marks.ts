@@ -44,14 +44,17 @@ export const activityRead = defineCommand('activity-read', {
   sinceVersion: 6,
   decide(state, caller, { message: requested, only }) {
     const marks = activityMarksOf(state, caller.index);
+
     // A mark beyond the last message would hide future entries.
     const id = messageId(Math.min(requested, state.messages.length));
     const readUpTo = only ? marks.readUpTo : messageId(Math.max(marks.readUpTo, id));
+
     const newlyOpened = id === requested ? [id] : [];
     const opened = [...new Set([...marks.opened, ...newlyOpened])]
       .filter((it) => it > readUpTo)
       .sort((a, b) => a - b)
       .slice(-MAX_MARKS);
+
     return done(only ? 'activity-opened' : 'activity-read', { subject: `${only ? requested : readUpTo}` }, [
       { kind: 'setActivityMarks', marks: { ...marks, readUpTo, opened } },
     ]);
@@ -89,6 +92,7 @@ export const mute = defineCommand('mute', {
   decide(state, caller, { message: id, muted: isMuted }) {
     const visible = isMuted ? findVisibleMessage(state, caller, id) : null;
     if (visible !== null && isRefusal(visible)) return visible;
+
     const marks = activityMarksOf(state, caller.index);
     const muted = [...marks.muted.filter((it) => it !== id), ...(isMuted ? [id] : [])].slice(-MAX_MARKS);
     return done(isMuted ? 'thread-muted' : 'thread-unmuted', { subject: `${id}` }, [

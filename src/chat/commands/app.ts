@@ -34,10 +34,13 @@ export const app = defineCommand('app', {
   decide(state, account, { name, key }, source) {
     const refusal = refuseIfAppPassword(source) ?? refuseIfFull(state);
     if (refusal !== null) return refusal;
+
+    // Repeating the command changes nothing. Another code for the same name replaces the old password.
     const existing = state.apps.get(appKey({ account: account.index, name }));
     if (existing?.key === key) return done('app-made', { subject: existing.name }, []);
     if (existing === undefined && state.appsOf.count(account.index) >= MAX_APPS)
       return refuse('too-many-apps', '', MAX_APPS);
+
     return done('app-made', { subject: name }, [
       ...(existing === undefined ? [] : revokeAppPassword(state, account, name)),
       { kind: 'addAppPassword', app: { account: account.index, name, key, createdMs: wallTimeNow(state) } },
@@ -50,6 +53,7 @@ export const app = defineCommand('app', {
     const name = normalText(typed);
     const nameError = profileFault('name', name);
     if (nameError !== null) return fault(nameError);
+
     return name !== '' && code !== null && APP_PASSWORD_PATTERN.test(code.trim())
       ? { name, code: code.trim() }
       : fault(
@@ -79,6 +83,7 @@ export const unapp = defineCommand('unapp', {
   decide(state, account, { name }, source) {
     const refusal = refuseIfAppPassword(source);
     if (refusal !== null) return refusal;
+
     const app = state.apps.get(appKey({ account: account.index, name }));
     return app === undefined
       ? refuse('no-app', name)
@@ -119,10 +124,12 @@ export const logInApp = defineInternalCommand('log-in-app', {
   decide(state, source, { id, key, after }) {
     const account = accountWithId(state, id);
     if (account === undefined) return changeNothing({ kind: 'not-recognized', id });
+
     const app = state.appsOf.of(account.index).find((it) => it.key === key);
     // The app password was revoked after the node matched it, so the node must check the typed password
     // again.
     if (app === undefined) return changeNothing({ kind: 'check-again' });
+
     const { result, changes } = logIn(state, source, account, app.name);
     return {
       result,

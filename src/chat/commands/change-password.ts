@@ -15,11 +15,13 @@ export const changePassword = defineCommand('change-password', {
   decide(_state, account, { proof, passwordHash }, source) {
     const refusal = refuseIfAppPassword(source);
     if (refusal !== null) return refusal;
+
     // The account has no password, so the checked one belonged to an earlier account of this name.
     const isProofOfEarlierAccount = account.passwordHash === null && proof.kind !== 'none';
     const verdict = isProofOfEarlierAccount ? 'not-checked' : checkProof(account, proof);
     if (verdict === 'not-checked') return changeNothing({ kind: 'check-again' });
     if (verdict === 'refused') return refuse('wrong-password', account.name);
+
     return done('password-changed', { subject: account.name }, [
       { kind: 'setPassword', account: account.index, passwordHash },
       ...endLogins(account, 'password', source),

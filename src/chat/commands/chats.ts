@@ -29,6 +29,7 @@ export const chats = defineQuery('chats', {
       // Lets other work run, because an account may have thousands of conversations.
       yield;
     }
+
     const sorted = yield* sortInSteps(summaries, reader === 'person' ? starredFirst : newestFirst);
     return {
       lines: formatLazily(sorted, (it) => chatLine(it, reader)),

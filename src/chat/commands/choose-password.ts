@@ -18,9 +18,11 @@ export const choosePassword = defineInternalCommand('choose-password', {
   decide(state, source, { id, proof, passwordHash }) {
     const account = accountWithId(state, id);
     if (account === undefined) return changeNothing({ kind: 'not-recognized', id });
+
     const verdict = checkProof(account, proof);
     if (verdict === 'not-checked') return changeNothing({ kind: 'check-again' });
     if (verdict === 'refused') return changeNothing({ kind: 'not-recognized', id });
+
     const person = state.people.personOf(account.index);
     if (person.ban !== null) return refuse('banned', person.ban);
     // The password is not one-time, so the line was a normal login with `|` in its password. The node must
@@ -29,6 +31,7 @@ export const choosePassword = defineInternalCommand('choose-password', {
     if (person.oneTimePasswordUntilMs < state.atMs) return refuse('password-lapsed', account.name);
     // `rests` is the stored word for an expired single sign-on.
     if (isSsoExpired(state, person)) return refuse('rests', providerOf(state)?.name ?? '');
+
     return {
       result: { kind: 'logged-in', name: account.name },
       changes: [

@@ -39,8 +39,10 @@ function collectMailbox(
   if (account === undefined) return changeNothing({ kind: 'no-account', id });
   if (!mayUse(source, account)) return changeNothing({ kind: 'login-first' });
   if (account.mailbox.size === 0) return changeNothing({ kind: 'nothing-kept' });
+
   const messages = new StoredMail(state.messages, account.mailbox);
   const collected = { kind: 'collected', id: idOfName(account.name), messages } as const;
+
   if (source.client !== undefined && source.request !== null) {
     // A request that a client has numbered may be retried on another connection, so the messages stay with
     // its stored result. `upTo` is then 0. Otherwise it is the sequence number (ordinal) that the last of
@@ -51,6 +53,7 @@ function collectMailbox(
       changes: [{ kind: 'holdMailbox', account: account.index, client: key, number: source.request.number }],
     };
   }
+
   return {
     result: { ...collected, upTo: (source.connection?.lastOrdinal ?? 0) + account.mailbox.size },
     changes: [{ kind: 'collectMailbox', account: account.index, at: source.at }],

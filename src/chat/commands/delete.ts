@@ -43,8 +43,10 @@ function decideDeletion(
   if (!mayUse(source, account)) return changeNothing({ kind: 'login-first' });
   const refusal = account.passwordHash === null ? null : refuseIfAppPassword(source);
   if (refusal !== null) return refusal;
+
   if (account.mailbox.size > 0 || account.outstanding > countReadInFlight(source, account))
     return changeNothing({ kind: 'mailbox-not-empty' });
+
   return {
     result: { kind: 'deleted' },
     changes: [
@@ -61,6 +63,7 @@ function decideDeletion(
  */
 function countReadInFlight(source: CommandSource, account: Readonly<Account>): number {
   if (source.connection === undefined || account.outstanding === 0) return 0;
+
   const isRead = (it: InFlightEntry) =>
     it.account === account.index && (it.by === 'collect' || source.client === undefined);
   let count = 0;

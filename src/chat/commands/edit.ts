@@ -26,12 +26,14 @@ export const edit = defineCommand('edit', {
     const [rewritten, ...notifications] = decision.changes;
     // A refusal has no changes.
     if (rewritten === undefined) return decision;
+
     // Records the edit in the message's metadata. The file stays attached only if the new text still links to
     // it.
     const oldMetadata =
       state.messageMetadata.get(body.message) ?? MessageMetadata.create({ message: body.message });
     const keepsFile = oldMetadata.file !== null && body.text.includes(`/files/${oldMetadata.file.id}/`);
     const metadata = { ...oldMetadata, edit: state.nextMessage, file: keepsFile ? oldMetadata.file : null };
+
     return {
       result: decision.result,
       changes: [rewritten, { kind: 'setMetadata', metadata }, ...notifications],

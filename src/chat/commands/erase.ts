@@ -94,6 +94,7 @@ function deleteAsOperator(
   if (!isText(line.kind)) return null;
   if (isOperatorOf(room, line.sender) && room.owner !== caller.index)
     return refuse('not-the-owner', room.name);
+
   const { sender, from } = line;
   const wallTimeMs = timeOfLine(state, latestLineMs(state, room));
   return done('deleted', { subject: `${id}`, id: state.nextMessage, wallTimeMs }, [

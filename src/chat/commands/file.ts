@@ -73,10 +73,12 @@ function withFile(
 ): Decision<never> {
   const claim = claimFiles(state, caller.index, [attachment], ticket);
   if (isRefusal(claim)) return claim;
+
   const metadata = { ...MessageMetadata.create({ message: state.nextMessage }), file: attachment };
   const { result, changes } = send();
   // No changes means that the message was refused.
   if (changes.length === 0) return changeNothing(result);
+
   // Also stores the message's metadata, and removes the oldest files above the limits.
   return {
     result,
@@ -134,6 +136,7 @@ export function sendTo(
       roomLine(room.index, caller, 'text', text),
     ]) as Decision as Decision<never>;
   }
+
   const recipient = findAccount(state, to);
   return recipient === undefined
     ? changeNothing({ kind: 'no-recipient', to })
@@ -171,6 +174,7 @@ export const answer = defineCommand('answer', {
   parse(rest) {
     const parsed = parseReplyTarget(rest);
     if (isFault(parsed)) return parsed;
+
     const [, remainder] = firstField(rest);
     const [id, caption] = firstField(remainder);
     return FILE_ID.test(id)

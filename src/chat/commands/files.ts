@@ -66,10 +66,12 @@ export const files = defineCommand('files', {
     const [idList, caption] = firstField(remainder);
     const ids = idList.split(',').map((it) => it.trim());
     const [, kind, replyTarget] = REPLY_TARGET.exec(to) ?? [];
+
     if (to === '' || (kind === undefined && to.includes('=') && !to.startsWith('#')))
       return fault('files takes a conversation, reply=17 or comment=17, as in files|#lobby|ID,ID|caption');
     if (ids.length > MAX_FILES || !ids.every((id) => FILE_ID.test(id)))
       return fault(`files takes the IDs of 1 to ${MAX_FILES} uploads, as in files|#lobby|ID,ID|caption`);
+
     const parsedTarget: Target =
       kind === 'reply' || kind === 'comment'
         ? { kind, message: messageId(Number(replyTarget)) }

@@ -39,6 +39,7 @@ export const hello = defineCommand('hello', {
     const isWellFormed =
       number !== '' && others.length === 0 && (device === undefined || device === 'device');
     if (!isWellFormed || !CLIENT_ID.test(clientId)) return fault(HELLO_USAGE);
+
     const floor = Number(number);
     // `EXPIRED_FLOOR` is reserved for expired clients. If a client chose it, snapshots of the state could not
     // be loaded.

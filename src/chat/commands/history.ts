@@ -14,6 +14,7 @@ export const history = defineQuery('history', {
   parse(rest) {
     const [conversation = '', ...args] = rest?.split('|').map((it) => it.trim()) ?? [];
     if (conversation === '') return fault('the conversation is missing, as in history|ann or history|#room');
+
     const [direction, id] = args;
     const wantsNewest = direction !== 'before' && direction !== 'after';
     const countText = wantsNewest ? direction : args[2];
@@ -22,6 +23,7 @@ export const history = defineQuery('history', {
     const isValid = Number.isSafeInteger(from) && from >= 0 && Number.isSafeInteger(max) && max >= 1;
     if (!isValid || args.length > (wantsNewest ? 1 : 3))
       return fault('history takes a conversation, a message and a number, as in history|#room|before|17|50');
+
     const query: PageQuery = {
       direction: direction === 'after' ? 'after' : 'before',
       from,
@@ -42,11 +44,13 @@ export const history = defineQuery('history', {
   *answer(context, { conversation, query }) {
     const page = yield* context.views.loadPage(context.account, conversation, query, Infinity, context.scope);
     if (typeof page === 'string') return { refused: page, subject: conversation };
+
     const { lines, more } = page;
     const isBefore = query.direction === 'before';
     const next = isBefore ? lines[0]?.id : lines.at(-1)?.id;
     const request = nextRequest(context, `history|${conversation}|${query.direction}|${next}`);
     const moreHint = `; ${isBefore ? 'older' : 'newer'} ones: ${request}`;
+
     return {
       lines: linesFor(context, lines, false),
       end: more ? 'more' : 'end',

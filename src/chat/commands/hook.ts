@@ -33,6 +33,7 @@ export const hook = defineCommand('hook', {
     if (isFault(parsed)) return parsed;
     const name = hookOf(String(parsed['name']));
     if (!isHookName(name)) return fault(refusalText('bad-hook-name'));
+
     const code = rest?.split('|').slice(2).join('|').trim() ?? '';
     return HOOK_CODE.test(code)
       ? { room: String(parsed['room']), name, code }

@@ -177,12 +177,15 @@ function appendLate(state: ChatState, origin: string, batch: BatchLines): Decisi
   const conversation = index === undefined ? undefined : conversations.table.get(index);
   if (conversation === undefined || (conversation.kind === 'room' && isBeingImported(conversation)))
     return batchDecision(state, origin, 0, []);
+
   const lastMs = Math.max(conversation.lateMs, importedEnd(state, conversation.index).importedMs);
   if (lastMs !== after || lines.length === 0) return batchDecision(state, origin, lastMs, []);
+
   const { historyLines } = conversations.limits;
   // The imported lines would displace native ones.
   if (conversations.lines.size(conversation.index) + lines.length > historyLines)
     return changeNothing({ kind: 'full', what: 'messages', limit: historyLines });
+
   const stored = toStoredLines(state, batch);
   return (
     refuseIfNoSpaceToImport(state, lines.length) ??
@@ -215,6 +218,7 @@ function refuseIfNoSpaceToImport(state: ChatState, count: number): Decision<neve
   const { messages, bytes } = conversations.history;
   if (messages + count > limits.storedMessages * HISTORY_SHARE)
     return changeNothing({ kind: 'full', what: 'messages', limit: limits.storedMessages });
+
   const isIndexFull = state.exemptBytes > 0 && state.limitedBytes > limits.stateBytes * IMPORT_SHARE;
   if (bytes - state.exemptBytes > limits.stateBytes * HISTORY_SHARE || isIndexFull)
     return changeNothing({ kind: 'full', what: 'bytes', limit: limits.stateBytes });
@@ -317,11 +321,14 @@ function toStoredLines(
   const files = new Set<string>();
   let spaceForFiles = fileLimits(state).inAll - state.files.bytes;
   let wallTimeMs = after;
+
   for (const { by: authorIndex, laterMs, answersBeforeMs, file, ...it } of lines) {
     wallTimeMs += Math.max(1, laterMs);
     if (wallTimeMs > wallTimeNow(state)) break;
+
     const { account: sender = 0, name = '' } = authors[authorIndex] ?? {};
     const senderAccount = state.accounts.get(accountIndex(sender));
+
     // A file belongs to one message, and is deleted with it.
     const isNew = file !== null && !files.has(file.id) && fileWithId(state, file.id) === null;
     const keepsFile = isNew && file.bytes <= spaceForFiles;
@@ -329,6 +336,7 @@ function toStoredLines(
       files.add(file.id);
       spaceForFiles -= file.bytes;
     }
+
     stored.push({
       ...it,
       file: keepsFile ? file : null,

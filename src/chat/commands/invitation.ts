@@ -32,15 +32,18 @@ export const invitation = defineCommand('invitation', {
   decide(state, { index: inviter, name }, { key }, source) {
     const refusal = refuseIfAppPassword(source) ?? refuseIfFull(state);
     if (refusal !== null) return refusal;
+
     if (state.people.registration === 'closed') return refuse('registration-closed', '');
     const limit = invitationsPerUser(state);
     if (limit === 0) return refuse('invitations-by-operators', '');
+
     const userInvitations = invitationsOfUsers(state);
     const ownInvitations = userInvitations.filter((it) => it.inviter === inviter);
     if (ownInvitations.some((it) => it.key === key)) return done('invitation-made', { subject: name }, []);
     if (ownInvitations.length >= limit) return refuse('too-many-invitations-of-yours', '', limit);
     if (userInvitations.length >= MAX_USER_INVITATIONS)
       return refuse('too-many-invitations', '', MAX_USER_INVITATIONS);
+
     const created = createInvitation(state, { key, uses: 1, forMs: VALID_MS, note: `from ${name}`, inviter });
     return isRefusal(created) ? created : done('invitation-made', { subject: name }, created.changes);
   },

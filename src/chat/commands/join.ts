@@ -13,6 +13,7 @@ export const join = defineCommand('join', {
   decide(state, caller, { room: name }) {
     const room = roomToJoin(state, caller, name);
     if (isRefusal(room)) return room;
+
     if (memberOf(room, caller.index) !== null) return doneInRoom(state, 0, 'joined', room.name, '', []);
     return doneInRoom(state, latestLineMs(state, room), 'joined', room.name, '', [
       addMember(state, room.index, caller.index),

@@ -88,6 +88,7 @@ export const limitChat = defineInternalCommand('limit-chat', {
       const used = USAGE_BY_LIMIT[name](state);
       if (limit < used) return refuse('limit-in-use', name, used);
     }
+
     const { limits } = state;
     const { memoryMB, storedMessages, accounts, mailboxMessages } = requested;
     return {

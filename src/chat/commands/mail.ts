@@ -70,8 +70,10 @@ export const setMail = defineInternalCommand('set-mail', {
   decide(state, _node, { account, mail }) {
     const name = state.accounts.get(account)?.name;
     if (name === undefined) return refuse('link-used', '');
+
     const otherOwners = state.people.byMail.of(mailKey(mail)).filter((it) => it.account !== account);
     if (otherOwners.length > 0) return refuse('mail-taken', mail);
+
     const person = state.people.personOf(account);
     const changed = { mail, isMailFromOperator: false, isUnsubscribed: false, mailedUpTo: 0 as const };
     return {
@@ -97,6 +99,7 @@ export const mailed = defineInternalCommand('mailed', {
     // get another email for messages missed later.
     const isOnlineOrMailed = state.presence.online.has(account) || person.mailedUpTo !== 0;
     if (hasNoAddress || (upTo !== 0 && isOnlineOrMailed)) return changeNothing({ kind: 'noted' });
+
     const update = upTo === 0 ? { isUnsubscribed: true } : { mailedUpTo: upTo };
     return {
       result: operatorResult('', 1),
@@ -121,11 +124,13 @@ export const renewPassword = defineInternalCommand('renew-password', {
       return refuse('link-used', '');
     const botRefusal = refuseHookBot(state, account);
     if (botRefusal !== null) return botRefusal;
+
     const person = state.people.personOf(index);
     if (person.ban !== null) return refuse('banned', person.ban);
     // Refuses users with a single sign-on identity. A password would keep working after the provider has
     // revoked the user's access. `rests` is the stored word for "sign in through the provider".
     if (person.ssoIdentity !== '') return refuse('rests', providerOf(state)?.name ?? 'your company');
+
     return {
       result: { kind: 'logged-in', name: account.name },
       changes: [

@@ -24,6 +24,7 @@ export const notify = defineCommand('notify', {
   decide(state, caller, { conversation: conversationName, level }) {
     const target = findConversation(state, caller.index, conversationName);
     if (typeof target === 'string') return refuse(target, conversationName);
+
     const star = isStarred(state, target.index, caller.index);
     return done(OUTCOMES[level], { subject: target.kind === 'room' ? target.name : conversationName }, [
       { kind: 'setLevel', level: { conversation: target.index, account: caller.index, level, star } },
@@ -35,6 +36,7 @@ export const notify = defineCommand('notify', {
   parse(rest) {
     const parsed = parseConversation(rest);
     if (isFault(parsed)) return parsed;
+
     const typed = rest?.split('|')[1]?.trim().toLowerCase();
     const level = LEVELS.find((it) => it === typed);
     return level === undefined
@@ -76,6 +78,7 @@ export const star = defineCommand('star', {
   decide(state, caller, { conversation: conversationName, star: isStarred }) {
     const target = findConversation(state, caller.index, conversationName);
     if (typeof target === 'string') return refuse(target, conversationName);
+
     const level = levelOf(state, target, caller.index);
     return done(
       isStarred ? 'starred' : 'unstarred',
@@ -93,6 +96,7 @@ export const star = defineCommand('star', {
   parse(rest) {
     const parsed = parseStar(rest);
     if (isFault(parsed)) return parsed;
+
     const typed = rest?.split('|')[1]?.trim().toLowerCase();
     return typed === 'yes' || typed === 'no'
       ? { conversation: String(parsed['conversation']), star: typed === 'yes' }

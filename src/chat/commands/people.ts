@@ -37,6 +37,7 @@ export const people = defineQuery<'people', PeopleQuery>('people', {
   },
   *answer({ views, account, reader }, query) {
     const { people, next } = yield* views.findPeople(query);
+
     const ownName = views.accountName(account);
     const summary = counted(people.length, 'person', 'people');
     return {

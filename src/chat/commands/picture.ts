@@ -30,17 +30,22 @@ export const picture = defineCommand('picture', {
   decide(state, caller, { file, ticket }) {
     const subject = caller.name;
     const current = state.pictures.get(caller.index);
+
     if (file === null)
       return done('picture-cleared', { subject }, [{ kind: 'setPicture', account: caller.index, file }]);
+
+    // Repeating the command changes nothing.
     if (current?.file.id === file.id) return done('picture-set', { subject }, []);
     if (fileWithId(state, file.id) !== null) return refuse('file-sent', file.name);
     if (!TYPES.includes(file.type) || file.bytes > MAX_BYTES) return refuse('not-a-picture', '', MAX_KIB);
     const claim = spendTicket(state, caller.index, [file], ticket);
     if (isRefusal(claim)) return claim;
+
     // Pictures are never deleted to free space, so each one is counted at the maximum size.
     const maxPictures = Math.floor(fileLimits(state).inAll / MAX_BYTES);
     if (current === undefined && state.pictures.size >= maxPictures)
       return refuse('too-many-pictures', '', maxPictures);
+
     return (
       refuseIfFull(state) ??
       done('picture-set', { subject }, [

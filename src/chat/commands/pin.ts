@@ -22,10 +22,12 @@ export const pin = defineCommand('pin', {
     const { conversation } = target;
     if (conversation.kind === 'room' && !mayPin(conversation, caller.index))
       return refuse('not-an-operator', conversation.name);
+
     const pinned = pinsOf(state, conversation.index);
     const replyFields = { subject: `${id}`, id };
     if (pinned.includes(id)) return done('pinned', replyFields, []);
     if (pinned.length >= MAX_PINS) return refuse('too-many-pins', '', MAX_PINS);
+
     const messages = [...pinned, id];
     return (
       refuseIfFull(state) ??

@@ -49,6 +49,7 @@ export const profile = defineCommand('profile', {
       done(action, { subject: subject === '' ? caller.name : subject }, [
         { kind: 'setProfile', account: caller.index, to: update },
       ]);
+
     switch (part) {
       case 'name': {
         const accountWithName = findAccount(state, words);
@@ -56,24 +57,30 @@ export const profile = defineCommand('profile', {
           ? setProfile({ displayName: words })
           : refuse('name-of-another', words);
       }
+
       case 'status':
         return setProfile({
           status: words,
           ...(state.people.personOf(caller.index).statusUntilMs !== 0 && { statusUntilMs: 0 }),
         });
+
       case 'until': {
         const statusUntilMs = parseEpochMs(words);
         return setProfile({ statusUntilMs }, statusUntilMs === 0 ? caller.name : isoTime(statusUntilMs));
       }
+
       case 'hours':
         // Quiet hours are private, so they are not stored with `setProfile`.
         return done(action, { subject: words }, [
           { kind: 'setPerson', person: { ...state.people.personOf(caller.index), quietHours: words } },
         ]);
+
       case 'away':
         return setProfile({ away: words });
+
       case 'bot':
         return setProfile({ isBot: words !== '' }, caller.name);
+
       case 'quiet': {
         const quietUntilMs = parseEpochMs(words);
         const subject = quietUntilMs === 0 ? caller.name : isoTime(quietUntilMs);
@@ -82,6 +89,7 @@ export const profile = defineCommand('profile', {
           { kind: 'setPerson', person: { ...state.people.personOf(caller.index), quietUntilMs } },
         ]);
       }
+
       default:
         return part satisfies never;
     }

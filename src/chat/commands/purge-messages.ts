@@ -43,8 +43,11 @@ export const purgeMessages = defineInternalCommand('unsay', {
   decide(state, _node, { account: index, messages, ended }) {
     const author = state.accounts.get(index);
     if (author === undefined) return changeNothing(operatorResult('', 0));
+
     const found = groupByDelivery(state, linesBy(state, author, messages));
     const { unread, inFlight, received, count } = found;
+
+    // Nobody needs to be told about messages that were never shown, because they only waited in a mailbox.
     const conversationsWithSeenMessages = new Set(
       [...inFlight, ...received].map((id) => state.messages.lineHead(id)?.conversation),
     );
@@ -54,6 +57,7 @@ export const purgeMessages = defineInternalCommand('unsay', {
         conversationsWithSeenMessages.has(it.conversation) ||
         isOtherSideOnline(state, author, it.conversation),
     );
+
     return {
       result: operatorResult(author.name, count),
       changes: [
@@ -86,6 +90,7 @@ export const deleteBefore = defineInternalCommand('delete-before', {
     const oldMail = mail.filter(
       (it) => isOld(it.message) && state.accounts.get(it.account)?.mailbox.has(it.message),
     );
+
     return {
       result: operatorResult('', found.count + oldMail.length),
       changes: [{ kind: 'dropMail', mail: [...found.unread, ...oldMail] }, ...removeSent(found)],
@@ -132,19 +137,24 @@ function groupByDelivery(state: ChatState, ids: Iterable<MessageId>): ByDelivery
   const inFlight: MessageId[] = [];
   const received: MessageId[] = [];
   let count = 0;
+
   for (const id of new Set(ids)) {
     const head = messages.lineHead(id);
     if (head === undefined) continue;
     if (isText(head.kind)) count += 1;
+
     if (!messages.isWaiting(id)) {
       received.push(id);
       continue;
     }
+
+    // The message is still waiting for its recipient: either in the mailbox, or on a connection.
     const pair = conversations.table.get(head.conversation);
     const recipient = pair?.kind === 'pair' ? otherSide(pair, head.sender).account : head.sender;
     if (accounts.get(recipient)?.mailbox.has(id) === true) unread.push({ account: recipient, message: id });
     else if (isText(head.kind)) inFlight.push(id);
   }
+
   return { unread, inFlight, received, count };
 }
 

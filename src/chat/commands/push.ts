@@ -29,18 +29,23 @@ export const push = defineCommand('push', {
     // An app password must not subscribe, because the notifications would continue after it is revoked.
     const refusal = refuseIfAppPassword(source);
     if (refusal !== null) return refusal;
+
+    // A subscription that the browser repeats is only renewed once it is no longer fresh.
     const renewedMs = wallTimeNow(state);
     const existing = state.subscriptions.get(address);
     const isSame = existing?.account === index && existing.key === key && existing.auth === auth;
     if (isSame && renewedMs - existing.renewedMs < FRESH_MS) return done('push-begun', { subject: name }, []);
+
     const full = existing === undefined ? refuseIfFull(state) : null;
     if (full !== null) return full;
+
     // Drops the account's oldest subscriptions to stay within the limit.
     const others = state.subscriptionsOf
       .of(index)
       .filter((it) => it.address !== address)
       .toSorted((a, b) => a.renewedMs - b.renewedMs);
     const oldestExcess = others.slice(0, Math.max(0, others.length - MAX_SUBSCRIPTIONS + 1));
+
     return done('push-begun', { subject: name }, [
       ...oldestExcess.map((it): Change => ({ kind: 'dropSubscription', address: it.address })),
       { kind: 'setSubscription', subscription: { account: index, address, key, auth, renewedMs } },

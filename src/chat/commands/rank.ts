@@ -141,6 +141,7 @@ function decideRank(
   if (isRefusal(room)) return room;
   const target = findAccount(state, name);
   if (target === undefined) return refuse('no-person', name);
+
   switch (requested) {
     case 'operator':
     case 'speaker':
@@ -173,6 +174,7 @@ function setRank(
   const botRefusal = refuseHookBot(state, target);
   if (botRefusal !== null) return botRefusal;
   if (room.owner === target.index) return refuse('owns-the-room', target.name);
+
   const { name } = target;
   // Making an operator a speaker changes nothing, because an operator may write anyway.
   const speaks = requested === 'speaker' && membership.rank !== 'operator';
@@ -203,9 +205,11 @@ function ban(
 ): Decision<'banned'> {
   const refusal = refuseRemoval(room, caller, target);
   if (refusal !== null) return refusal;
+
   const membership = room.memberships.get(target.index)?.kind ?? 'none';
   const space = makeSpaceForOutsider(state, room, target.index);
   if (isRefusal(space)) return space;
+
   const banned = { kind: 'banned' as const };
   const changes: readonly Change[] =
     membership === 'member'
@@ -233,6 +237,7 @@ function clearMembership(
   if (membership.kind === 'member') return refuse('member-already', target.name);
   if (membership.kind !== 'invited' && !isOperatorOf(room, caller.index))
     return refuse('not-an-operator', room.name);
+
   return done(
     membership.kind === 'invited' ? 'invitation-withdrawn' : 'unbanned',
     { subject: room.name, name: target.name },

@@ -21,10 +21,13 @@ export const react = defineCommand('react', {
   decide(state, caller, { message: id, emoji }) {
     const target = findReactableMessage(state, caller, id);
     if (isRefusal(target)) return target;
+
     const metadata = state.messageMetadata.get(id) ?? MessageMetadata.create({ message: id });
     const { reactions } = metadata;
     const existing = reactions.find((it) => it.emoji === emoji);
     const replyFields = { subject: `${id}`, id };
+
+    // Repeating a reaction changes nothing, even if a limit has been reached since.
     if (existing?.by.includes(caller.index) === true) return done('reacted', replyFields, []);
     if (existing === undefined && reactions.length >= MAX_DISTINCT_EMOJI)
       return refuse('too-many-emoji', `${id}`, MAX_DISTINCT_EMOJI);
@@ -32,6 +35,7 @@ export const react = defineCommand('react', {
       return refuse('too-many-reactions', `${id}`, MAX_REACTIONS);
     const full = refuseIfFull(state);
     if (full !== null) return full;
+
     // `concat` allocates no spare slots, unlike a spread. They would take more memory than the reaction.
     const updated =
       existing === undefined

@@ -16,6 +16,7 @@ export const reactions = defineQuery('reactions', {
       rest?.split('|').map((it) => it.trim()) ?? [];
     if (conversation === '')
       return fault('the conversation is missing, as in reactions|ann or reactions|#room');
+
     const isValid = first === '' ? last === '' : POSITIVE_INTEGER.test(first) && POSITIVE_INTEGER.test(last);
     if (!isValid || others.length > 0)
       return fault('reactions takes a conversation and two messages, as in reactions|#room|17|116');
@@ -33,6 +34,7 @@ export const reactions = defineQuery('reactions', {
   *answer(context, { conversation, between: range }) {
     const page = yield* context.views.reactions(context.account, conversation, range, context.scope);
     if (typeof page === 'string') return { refused: page, subject: conversation };
+
     const { messages, next } = page;
     const count = counted(messages.length, 'message with reactions', 'messages with reactions');
     return {

@@ -31,10 +31,12 @@ export const read = defineCommand('read', {
   decide(state, caller, { conversation, message: id, seen }) {
     const target = findConversation(state, caller.index, conversation);
     if (typeof target === 'string') return refuse(target, conversation);
+
     const last = state.conversations.lines.of(target.index).last ?? messageId(0);
     const mark = target.kind === 'pair' ? sideOf(target, caller.index) : memberOf(target, caller.index);
     // The read mark never goes back.
     const upTo = messageId(Math.max(mark?.readUpTo ?? 0, Math.min(id, last)));
+
     return done('read', { subject: conversation, id: upTo }, [
       { kind: 'markRead', account: caller.index, conversation: target.index, upTo, seen },
     ]);

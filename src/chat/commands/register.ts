@@ -44,12 +44,15 @@ function registerInvited(
 ): Decision<never> {
   const { registration, invitations } = state.people;
   if (registration === 'closed') return refuse('registration-closed', '');
+
   const invitation = invitations
     .ascending()
     .find((it) => it.key === key && it.uses > 0 && it.untilMs >= state.atMs && !isInviterGone(state, it));
   if (invitation === undefined) return refuse('no-invitation', '');
+
   const decision = createPerson(state, source, { name, passwordHash });
   if (decision.result.kind !== 'created') return decision;
+
   const useInvitation: Change = {
     kind: 'setInvitation',
     invitation: { ...invitation, uses: invitation.uses - 1 },

@@ -74,16 +74,20 @@ export function replyTo(
 ): Decision<'replied'> {
   const target = findVisibleMessage(state, caller, replyTarget);
   if (isRefusal(target)) return target;
+
   const { conversation } = target;
   const { offsetMs, lines } = state.conversations;
+
   if (conversation.kind === 'pair') {
     const other = otherSide(conversation, caller.index);
     const recipient = state.accounts.get(other.account);
     if (recipient === undefined) return changeNothing({ kind: 'no-recipient', to: other.name });
     return enforceQuotas(state, caller, sendDirect(state, caller, recipient, replyTarget, text, offsetMs));
   }
+
   const refusal = refusePosting(conversation, caller);
   if (refusal !== null) return refusal;
+
   const { name, index } = conversation;
   const wallTimeMs = timeOfLine(state, lines.latestMs(index));
   return done('replied', { subject: name, id: state.nextMessage, wallTimeMs }, [

@@ -64,25 +64,32 @@ export const room = defineCommand('room', {
   decide(state, caller, { room: roomName, setting, to }) {
     const target = roomOfOperator(state, caller, roomName);
     if (isRefusal(target)) return target;
+
     switch (setting) {
       case 'name':
         return rename(state, caller, target, to);
+
       case 'display':
         return setDisplayName(state, caller, target, to);
+
       case 'entry':
         return setEntry(state, caller, target, to === 'open' ? 'open' : 'invited');
+
       case 'shows':
         return setHistoryVisibility(state, caller, target, to === 'all' ? 'all' : 'joining');
+
       case 'writes': {
         const who = WRITERS.find((it) => it === to) ?? 'all';
         const eventText = target.writes === who ? '' : roomEventText({ kind: `writes-${who}` });
         return applySetting(state, caller, target, `writes-${who}`, { writes: who }, eventText);
       }
+
       case 'topics': {
         const who = TOPIC_SETTERS.find((it) => it === to) ?? 'all';
         const eventText = target.topics === who ? '' : roomEventText({ kind: `topics-${who}` });
         return applySetting(state, caller, target, `topics-${who}`, { topics: who }, eventText);
       }
+
       default:
         return setting satisfies never;
     }
@@ -108,9 +115,11 @@ export const room = defineCommand('room', {
   parse(rest): ParsedRequest | Fault {
     const parsed = parseRoom(rest);
     if (isFault(parsed)) return parsed;
+
     const [, typed = '', value = ''] = rest?.split('|').map((it) => it.trim()) ?? [];
     const setting = SETTINGS.find((it) => it === typed.toLowerCase());
     if (setting === undefined) return fault(USAGE, POSTING_EXTENSION);
+
     if (setting === 'display') {
       const displayName = normalText(rest?.split('|').slice(2).join('|').trim().replace(/^#/, '') ?? '');
       const displayNameError = displayNameFault(displayName);
@@ -118,6 +127,7 @@ export const room = defineCommand('room', {
         ? { room: String(parsed['room']), setting, to: displayName }
         : fault(displayNameError, DISPLAY_EXTENSION);
     }
+
     const prefixedName = value.startsWith('#') ? value : `#${value}`;
     const to = setting === 'name' ? prefixedName : value.toLowerCase();
     const error = valueError(setting, to);
@@ -228,6 +238,7 @@ function applySetting(
           { kind: 'setRoom', room: room.index, to: settings },
           roomLine(room.index, caller, 'room', eventText),
         ];
+
   return doneInRoom(
     state,
     latestLineMs(state, room),
@@ -247,6 +258,8 @@ function rename(
 ): Decision<RoomOutcome> {
   const other = state.conversations.findRoom(name);
   if (other !== undefined && other !== room.index) return refuse('room-taken', name);
+
+  // A change of case keeps the earlier former name, because the old spelling still finds the room.
   const formerName = nameKey(name) === nameKey(room.name) ? room.formerName : room.name;
   const eventText = name === room.name ? '' : roomEventText({ kind: 'renamed', from: room.name, to: name });
   return applySetting(state, caller, room, 'renamed', { name, formerName, displayName: '' }, eventText);
@@ -261,6 +274,7 @@ function setDisplayName(
 ): Decision<RoomOutcome> {
   const other = displayName === '' ? undefined : state.conversations.findRoom(`#${displayName}`);
   if (other !== undefined && other !== room.index) return refuse('room-taken', `#${displayName}`);
+
   const eventText =
     displayName === ''
       ? 'removed the display name of the room'
@@ -295,6 +309,7 @@ function setEntry(
       { entry },
       isUnchanged ? '' : roomEventText({ kind: 'closed' }),
     );
+
   const eventText = isUnchanged ? '' : roomEventText({ kind: 'opened' });
   return room.shows === 'joining'
     ? applySetting(state, caller, room, 'opened', { entry }, eventText)
@@ -320,6 +335,7 @@ function setHistoryVisibility(
       { shows, opensFrom: state.nextMessage },
       isUnchanged ? '' : roomEventText({ kind: 'shows-all' }),
     );
+
   return applySetting(
     state,
     caller,

@@ -13,6 +13,7 @@ export const search = defineQuery('search', {
   parse(rest) {
     const [text = '', conversation = '', below = '', ...others] =
       rest?.split('|').map((it) => it.trim()) ?? [];
+
     const terms = searchTerms(text);
     const { words, from, sinceMs, untilMs, hasFile } = terms;
     const hasNoTimeRange = sinceMs === 0 && untilMs === Infinity;
@@ -20,6 +21,7 @@ export const search = defineQuery('search', {
       return fault('the words to look for are missing, as in search|tea or search|tea|#room');
     if (others.length > 0 || (below !== '' && !POSITIVE_INTEGER.test(below)))
       return fault('search takes words, a conversation and a message, as in search|tea|#room|17');
+
     return {
       terms,
       conversation: conversation === '' ? null : conversation,
@@ -38,6 +40,7 @@ export const search = defineQuery('search', {
     const query = { terms, conversation, below, isLate: ctx.isLate };
     const page = yield* ctx.views.search(ctx.account, query, ctx.scope);
     if (typeof page === 'string') return { refused: page, subject: conversation ?? '' };
+
     const { found, below: cursor } = page;
     return {
       lines: linesFor(ctx, found, true),

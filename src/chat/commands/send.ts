@@ -85,9 +85,11 @@ function sendToUserOrRoom(
     clockUpdate === null
       ? conversations.offsetMs
       : wallClockOffset(withClock(conversations, clockUpdate.node, clockUpdate.offsetMs));
+
   const decision = body.to.startsWith('#')
     ? (refuseIfNoSpaceForLine(state) ?? sendToRoom(state, sender, body, offsetMs))
     : sendToUser(state, sender, body, offsetMs);
+
   if (clockUpdate === null || decision.changes.length === 0) return decision;
   return { result: decision.result, changes: [clockUpdate, ...decision.changes] };
 }
@@ -133,16 +135,19 @@ export function sendDirect(
   const botRefusal = refuseHookBot(state, recipient);
   if (botRefusal !== null) return botRefusal;
   if (isBlocked(state, recipient.index, sender.index)) return refuse('blocked-by', recipient.name);
+
   const { mailboxMessages } = state.limits;
   if (recipient.mailbox.size + recipient.outstanding >= mailboxMessages)
     return changeNothing({ kind: 'mailbox-full', recipient: recipient.name, limit: mailboxMessages });
   const full = refuseIfNoSpaceForLine(state);
   if (full !== null) return full;
+
   const pair = state.conversations.pairOf(sender.index, recipient.index);
   const latestMs = pair === undefined ? 0 : state.conversations.lines.latestMs(pair);
   const pushTo = onlineConnection(state, recipient)?.ref ?? null;
   const isOnline =
     pushTo !== null || (recipient.devices.length > 0 && state.presence.online.has(recipient.index));
+
   return {
     result: {
       kind: 'sent',

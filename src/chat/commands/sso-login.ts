@@ -115,6 +115,7 @@ function logInAs(
   if (state.hooks.has(index)) return refuse('only-posts', name);
   const person = state.people.personOf(index);
   if (person.ban !== null) return refuse('banned', person.ban);
+
   const hadNoPassword = passwordHash === null;
   return {
     result: { kind: 'logged-in', name },
@@ -157,6 +158,7 @@ function createForIdentity(
     mail,
     displayName: displayNameFor(state, displayName),
   };
+
   return {
     result,
     changes: changes.map((it) =>
@@ -198,6 +200,7 @@ export const expireSsoLogins = defineInternalCommand('rest', {
       loggedOutCount += 1;
       if (loggedOutCount === MAX_LOGOUTS) break;
     }
+
     return { result: operatorResult('', loggedOutCount), changes };
   },
 });

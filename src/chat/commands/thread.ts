@@ -15,12 +15,14 @@ export const thread = defineQuery<'thread', ThreadQuery>('thread', {
   parse(rest) {
     const [message = '', after = '', ...others] = rest?.split('|').map((it) => it.trim()) ?? [];
     if (message === '') return fault('the message is missing, as in thread|17');
+
     if (
       !POSITIVE_INTEGER.test(message) ||
       (after !== '' && !POSITIVE_INTEGER.test(after)) ||
       others.length > 0
     )
       return fault('thread takes a message, and another one behind which to go on, as in thread|17|102');
+
     return { message: messageId(Number(message)), after: Number(after) };
   },
   sinceVersion: 4,
@@ -39,6 +41,7 @@ export const thread = defineQuery<'thread', ThreadQuery>('thread', {
       context.scope,
     );
     if (page === null) return { refused: 'no-message', subject: `${query.message}` };
+
     const { lines, upTo } = page;
     const request = nextRequest(context, `thread|${query.message}|${upTo}`);
     const moreHint = upTo === 0 ? '' : `; more of them: ${request}`;

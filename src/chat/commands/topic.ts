@@ -45,6 +45,7 @@ export const topic = defineCommand('topic', {
       const refusal = refusePosting(room, caller);
       if (refusal !== null) return refusal;
     }
+
     const action = newTopic === '' ? 'topic-cleared' : 'topic-set';
     return doneInRoom(state, latestLineMs(state, room), action, room.name, '', [
       { kind: 'setTopic', room: room.index, topic: newTopic },
@@ -57,9 +58,11 @@ export const topic = defineCommand('topic', {
     const parsed = parseRoom(rest);
     if (isFault(parsed)) return parsed;
     const room = String(parsed['room']);
+
     const barAt = rest?.indexOf('|') ?? -1;
     if (barAt === -1)
       return fault(`the topic is missing, as in topic|${room}|text; topic|${room}| clears it`);
+
     const newTopic = rest?.slice(barAt + 1) ?? '';
     return newTopic.length > MAX_TOPIC_LENGTH
       ? fault(refusalText('too-long', { subject: 'the topic', limit: MAX_TOPIC_LENGTH }))

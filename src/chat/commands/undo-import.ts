@@ -37,9 +37,11 @@ export const undoImport = defineInternalCommand('unbring', {
     const changes: Change[] = [];
     let deletedCount = 0;
     let lineBudget = MAX_LINES;
+
     for (const origin of new Set(origins)) {
       const index = conversations.findByOrigin(origin);
       if (index === undefined || lineBudget === 0 || hasPostsSinceImport(state, index)) continue;
+
       const isDirect = conversations.table.get(index)?.kind === 'pair';
       const lineCount = isDirect ? conversations.lines.size(index) : 0;
       // A room's webhooks are deleted with it.
@@ -49,6 +51,7 @@ export const undoImport = defineInternalCommand('unbring', {
       if (lineCount <= lineBudget) deletedCount += 1;
       lineBudget -= Math.min(lineBudget, lineCount);
     }
+
     const subject = `${deletedCount} ${deletedCount === 1 ? 'conversation' : 'conversations'}`;
     if (deletedCount > 0)
       changes.push(auditChange(state, { by: operator, what: 'delete', subject, note: `from ${exportName}` }));

@@ -16,6 +16,7 @@ export const unpin = defineCommand('unpin', {
     const { conversation } = target;
     if (conversation.kind === 'room' && !mayPin(conversation, caller.index))
       return refuse('not-an-operator', conversation.name);
+
     const { index } = conversation;
     return done(
       'unpinned',

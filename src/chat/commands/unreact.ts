@@ -14,10 +14,12 @@ export const unreact = defineCommand('unreact', {
   decide(state, caller, { message: id, emoji }) {
     const target = findVisibleMessage(state, caller, id);
     if (isRefusal(target)) return target;
+
     const replyFields = { subject: `${id}`, id };
     const metadata = state.messageMetadata.get(id);
     const existing = metadata?.reactions.find((it) => it.emoji === emoji && it.by.includes(caller.index));
     if (metadata === undefined || existing === undefined) return done('unreacted', replyFields, []);
+
     const reactions = metadata.reactions
       .map((it) =>
         it === existing ? { emoji, by: it.by.filter((account) => account !== caller.index) } : it,

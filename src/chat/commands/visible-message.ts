@@ -34,6 +34,7 @@ export function findVisibleMessage(
     (isText(head.kind) || head.kind === 'deleted') &&
     sees(viewer, message, head);
   if (!isVisible) return refuse('no-message', `${message}`);
+
   return { head, conversation: viewer.conversation, isDeleted: !seesText(viewer, message, head) };
 }
 
@@ -50,6 +51,7 @@ export function findReactableMessage(
   if (isRefusal(visible)) return visible;
   const { conversation, isDeleted } = visible;
   if (isDeleted) return refuse('deleted-message', `${message}`);
+
   const other = conversation.kind === 'pair' ? otherSide(conversation, caller.index) : null;
   return other !== null && isBlocked(state, other.account, caller.index)
     ? refuse('blocked-by', other.name)
