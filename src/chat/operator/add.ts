@@ -19,6 +19,7 @@ export const add = defineOperatorCommand('add', {
   decide(state, { name, passwordHash, forMs }, source) {
     const decision = createAccount(state, source, { name, passwordHash });
     if (decision.result.kind !== 'created') return decision;
+
     const person = {
       ...Person.create({ account: state.nextAccount }),
       createdMs: wallTimeNow(state),

@@ -16,11 +16,13 @@ export const grantAdmin = defineOperatorCommand('grant-admin', {
   decide: withAccount((state, account) => {
     const { index, name, passwordHash } = account;
     const person = state.people.personOf(index);
+
     const botRefusal = refuseHookBot(state, account);
     if (botRefusal !== null) return botRefusal;
     if (person.ban !== null) return refuse('is-deactivated', name);
     if (passwordHash === null || (passwordHash === NO_PASSWORD && person.ssoIdentity === ''))
       return refuse('has-no-credential', name);
+
     return { changes: [{ kind: 'setPerson', person: { ...person, isAdministrator: true } }] };
   }),
 

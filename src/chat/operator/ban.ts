@@ -20,6 +20,7 @@ export const ban = defineOperatorCommand('ban', {
       isBanByAdministrator: false,
       isAdministrator: false,
     };
+
     const revoked = state.rules < VERSION_WITH_WITHDRAWALS ? [] : revokeInvitationsBy(state, account.index);
     return {
       changes: [{ kind: 'setPerson', person }, ...revoked, ...endLogins(account, 'operator', null)],

@@ -100,10 +100,12 @@ export function decideOperatorCommand(
     source: CommandSource,
     operator: string,
   ) => OperatorOutcome | Decision<never>;
+
   const outcome = decide(state, command, source, operator);
   // An outcome with a `result` is already a decision: a refusal, or a command that had nothing to do. Neither
   // is audited.
   if ('result' in outcome) return outcome;
+
   const { subject, changes, note = '', count = 0 } = outcome;
   const audit = auditChange(state, { by: operator, what: command.kind, subject, note, administrator });
   return { result: operatorResult(subject, count), changes: [...changes, audit] };

@@ -33,6 +33,7 @@ export function createInvitation(
   const stale = [...invitations.values()].filter(({ uses, untilMs }) => uses === 0 || untilMs < state.atMs);
   if (invitations.size - stale.length >= MAX_INVITATIONS)
     return refuse('too-many-invitations', '', MAX_INVITATIONS);
+
   const number = invitationsEver + 1;
   return {
     subject: `${number}`,

@@ -56,6 +56,7 @@ export const login = defineOperatorCommand('login', {
   decide(state, { login, days, ...options }) {
     const { issuer } = options;
     if (issuer !== '' && !ISSUER.test(issuer)) return refuse('no-such-provider', issuer);
+
     const details = issuer === '' ? null : { ...options, days: `${days}` };
     const changes = switchService(state, 'login', login, details);
     return changes === null
@@ -147,6 +148,7 @@ export const mail = defineOperatorCommand('mail', {
     const { server, from } = details;
     if (server !== '' && !SERVER.test(server)) return refuse('no-such-server', server);
     if (server !== '' && !isMailAddress(from)) return refuse('no-mail-address', from);
+
     const changes = switchService(state, 'mail', mail, server === '' ? null : details);
     return changes === null
       ? refuse('no-such-server', '')
@@ -190,6 +192,7 @@ export const address = defineOperatorCommand('address', {
     if (mail !== '' && !isMailAddress(mail)) return refuse('no-mail-address', mail);
     const others = mail === '' ? [] : state.people.byMail.of(mailKey(mail));
     if (others.some((it) => it.account !== index)) return refuse('mail-taken', mail);
+
     const person = {
       ...state.people.personOf(index),
       mail,

@@ -14,6 +14,7 @@ export const owner = defineOperatorCommand('owner', {
     const room = findRoom(state, roomName);
     if (room === null || room.groupAccounts !== null || isBeingImported(room))
       return refuse('no-room', roomName);
+
     return (
       refuseAsOwner(state, room, account) ?? {
         note: room.name,

@@ -18,6 +18,7 @@ export const purgeMessages = defineOperatorCommand('unsay', {
     const room = roomName === '' ? null : findRoom(state, roomName);
     if (roomName !== '' && room === null) return refuse('no-room', roomName);
     if (found === 0) return changeNothing(operatorResult(account.name, 0));
+
     const where = room === null ? '' : ` in ${room.name}`;
     const since = sinceMs === 0 ? '' : ` since ${isoTime(sinceMs)}`;
     return { changes: [], note: `${found}${where}${since}`, count: found };

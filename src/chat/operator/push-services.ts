@@ -23,6 +23,7 @@ export const pushServices = defineOperatorCommand('push-services', {
     const names = services.split(/[ ,]+/).filter((it) => it !== '');
     if (names.length > MAX_SERVICES || !names.every((it) => SERVICE.test(it)))
       return refuse('no-such-services', services, MAX_SERVICES);
+
     const value = names.join(' ');
     const changes = [{ kind: 'setSetting' as const, setting: { name: PUSH_SERVICES, value } }];
     return { subject: value, changes, count: names.length };

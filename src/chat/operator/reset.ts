@@ -18,10 +18,12 @@ export const reset = defineOperatorCommand('reset', {
   decide: withAccount((state, account, { passwordHash, forMs }) => {
     const botRefusal = refuseHookBot(state, account);
     if (botRefusal !== null) return botRefusal;
+
     const before = state.people.personOf(account.index);
     // The operator has verified the user, which counts as a fresh single sign-on.
     const ssoLoginMs = before.ssoIdentity === '' ? 0 : state.atMs;
     const person = { ...before, ssoLoginMs, oneTimePasswordUntilMs: state.atMs + forMs };
+
     return {
       changes: [
         { kind: 'setPassword', account: account.index, passwordHash },

@@ -44,12 +44,15 @@ export const settings = defineOperatorCommand('settings', {
     // The initial values are copied from one node's configuration file, along with the marker `MOVED_FROM`. A
     // late or repeated copy must not overwrite what an operator has changed since.
     if (isInitialCopy && updated.has(MOVED_FROM)) return changeNothing(operatorResult('', 0));
+
     for (const { name, value } of values)
       if (value === null) updated.delete(name);
       else updated.set(name, value);
+
     const isTooLong = values.some(({ name, value }) => (name + (value ?? '')).length > MAX_SHARED_CHARACTERS);
     if (isTooLong || Math.max(values.length, updated.size) > MAX_SHARED)
       return changeNothing({ kind: 'unreadable' });
+
     const note = values.map(({ name, value }) => `${name}=${value ?? ''}`).join(' ');
     return {
       subject: 'cluster',

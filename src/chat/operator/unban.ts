@@ -11,6 +11,7 @@ export const unban = defineOperatorCommand('unban', {
     const isCounted = before.ban !== null && state.rules >= VERSION_WITH_WITHDRAWALS;
     const liftedBans = before.liftedBans + (isCounted ? 1 : 0);
     const person = { ...before, ban: null, isBanByAdministrator: false, liftedBans };
+
     // A ban under older rules has left the user's invitations to sign up in place.
     const revoked = isCounted ? revokeInvitationsBy(state, index) : [];
     return { changes: [{ kind: 'setPerson', person }, ...revoked] };

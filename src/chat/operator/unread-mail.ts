@@ -35,6 +35,7 @@ export function unreadOf(
   const max = state.rules < VERSION_WITH_DEPARTURES ? MAX_CLEARED : MAX_CLEARED_IN_STEPS;
   if (direction === 'kept')
     return account.mailbox.after(0, max).map((message) => ({ account: account.index, message }));
+
   const mail: MailboxEntry[] = [];
   let scanned = 0;
   // Sorted, so that all replicas agree.
@@ -58,10 +59,12 @@ function collectUnreadSent(
   const { conversations, messages, accounts, people } = state;
   const pair = conversations.isPair(conversation) ? conversations.table.get(conversation) : undefined;
   if (pair?.kind !== 'pair') return 0;
+
   const { account: to } = otherSide(pair, sender);
   let remaining = people.unreadBySender.messagesTo(sender, to, conversation);
   const recipient = remaining === 0 ? undefined : accounts.get(to);
   if (recipient === undefined) return 0;
+
   let scanned = 0;
   // Scan backwards, because undelivered messages are usually at the end.
   let scanBelowId = Infinity;
@@ -74,11 +77,13 @@ function collectUnreadSent(
       // Messages before `countedFrom` are not in that count. Stop there, because `remaining` never reaches 0
       // if counted messages have been removed since.
       if (id < people.countedFrom) return scanned;
+
       if (!messages.isWaiting(id)) continue;
       // A message in the recipient's mailbox is from this sender, which saves reading it. Other messages are
       // read only if the recipient has some in flight.
       const isInMailbox = recipient.mailbox.has(id);
       if (!isInMailbox && (recipient.outstanding === 0 || messages.lineHead(id)?.sender !== sender)) continue;
+
       remaining -= 1;
       if (isInMailbox) into.push({ account: recipient.index, message: id });
     }

@@ -21,6 +21,7 @@ export const welcome = defineOperatorCommand('welcome', {
     const invalidName = names.find((it) => !ROOM.test(it));
     if (invalidName !== undefined || names.length > MAX_WELCOME_ROOMS)
       return refuse('no-such-rooms', rooms, MAX_WELCOME_ROOMS);
+
     const value = names.join(' ');
     const changes = [{ kind: 'setSetting' as const, setting: { name: WELCOME, value } }];
     return { subject: value, changes, count: names.length };
