@@ -118,6 +118,8 @@ export class LineFramer {
    */
   next(nowMs: number, silentUntilMs: number): FramedLine | null {
     if (this.#asciiOffset < this.#asciiLines.length) return this.#nextAsciiLine();
+
+    // Take one line from the buffered chunks. The first newline shows that the client frames its commands.
     for (let chunk = this.#splitter.chunk; chunk !== undefined; chunk = this.#splitter.chunk) {
       if (this.#decodeAsciiLines(chunk)) return this.#nextAsciiLine();
       const newline = chunk.indexOf(NEWLINE);
@@ -127,6 +129,8 @@ export class LineFramer {
       const line = this.#splitter.readFromChunk();
       if (line !== null) return decodeLine(line, 'newline');
     }
+
+    // No newline is left in the buffer. The end of the input, or a long enough pause, ends the line too.
     if (this.#ended) return this.#flushPartialLine('end-of-input');
     const pauseEndsAtMs = this.pauseEndsAtMs();
     return pauseEndsAtMs !== null && silentUntilMs >= pauseEndsAtMs ? this.#flushPartialLine('pause') : null;
@@ -138,14 +142,17 @@ export class LineFramer {
    */
   #decodeAsciiLines(chunk: Uint8Array): boolean {
     if (this.#nonAsciiBytes > 0 || this.#splitter.isInLine) return false;
+
     const endsWithNewline = chunk[chunk.length - 1] === NEWLINE;
     const end = endsWithNewline ? chunk.length : chunk.lastIndexOf(NEWLINE) + 1;
     if (end === 0) return false;
+
     const text = decodedOrNull(endsWithNewline ? chunk : chunk.subarray(0, end));
     if (text?.length !== end) {
       this.#nonAsciiBytes = chunk.length;
       return false;
     }
+
     this.#splitter.skip(end);
     this.#framing = 'framed';
     this.#asciiLines = text;
@@ -158,13 +165,16 @@ export class LineFramer {
     const newline = this.#asciiLines.indexOf('\n', start);
     const end =
       newline > start && this.#asciiLines.charCodeAt(newline - 1) === CARRIAGE_RETURN ? newline - 1 : newline;
+
     const isTooLong = end - start > this.#options.maxLineBytes;
     const text = this.#asciiLines.slice(start, isTooLong ? Math.min(end, start + HEAD_BYTES) : end);
+
     this.#asciiOffset = newline + 1;
     if (this.#asciiOffset === this.#asciiLines.length) {
       this.#asciiLines = '';
       this.#asciiOffset = 0;
     }
+
     return isTooLong ? { kind: 'too-long', head: text } : { kind: 'line', text, endedBy: 'newline' };
   }
 

@@ -110,6 +110,7 @@ export const compilePattern = (source: string): PatternResult => {
   } catch {
     return { kind: 'refused', why: `"${quoteInput(source)}" is not a valid pattern` };
   }
+
   const instructions = compiled.programSize();
   if (instructions > MAX_INSTRUCTIONS) {
     return {
@@ -117,6 +118,7 @@ export const compilePattern = (source: string): PatternResult => {
       why: `the pattern "${quoteInput(source)}" is too large, use fewer or smaller repetitions`,
     };
   }
+
   return {
     kind: 'pattern',
     pattern: { stepsPerName: instructions, matches: (name) => compiled.testExact(name) },

@@ -214,6 +214,7 @@ export function conversationReply(result: Done | Refused): Reply {
     const chosenTemplate = subject === '' && withoutSubject !== undefined ? withoutSubject : template;
     return oneLine(code, inBrackets(fillTemplate(chosenTemplate, { subject, limit })));
   }
+
   const { action: outcome, subject, name, id, wallTimeMs } = result;
   const addedLine = id !== 0 && wallTimeMs !== 0;
   const sent = addedLine ? ({ id, wallTimeMs, state: 'said' } as const) : null;
@@ -270,6 +271,7 @@ export const formatReply = (tag: string | null, reply: Reply): string => {
   if (tag === null) {
     return reply.before.length === 0 ? `${reply.text}\n` : `${reply.before.join('\n')}\n${reply.text}\n`;
   }
+
   let lines = reply.facts === null ? '' : taggedLine(tag, '+', detailsText(reply.facts));
   for (const line of reply.before) lines += taggedLine(tag, '+', line);
   return lines + taggedLine(tag, reply.code, reply.text);
@@ -310,6 +312,7 @@ export function* textOf(tag: string | null, lines: Iterable<string>): Generator<
   let text = '';
   // Hold each line back until it is known whether it is the last.
   let heldLine: string | null = null;
+
   for (const line of lines) {
     if (heldLine !== null) text += formatLine(heldLine, '+');
     heldLine = line;
@@ -317,6 +320,7 @@ export function* textOf(tag: string | null, lines: Iterable<string>): Generator<
     yield text;
     text = '';
   }
+
   return heldLine === null ? text : text + formatLine(heldLine, 'ok');
 }
 

@@ -129,11 +129,13 @@ const PARSERS: ReadonlyMap<string, Parser> = new Map([
 export const parseLine = (rawLine: string, limits: ParseLimits): ParsedLine => {
   const line = rawLine.startsWith(BYTE_ORDER_MARK) ? rawLine.slice(1) : rawLine;
   if (!line.startsWith('#')) return { tag: null, command: line, request: parseCommand(line, limits) };
+
   const tag = tagOf(line);
   if (tag === null) {
     const request = invalid('a tag is # and 1 to 64 of A-Z a-z 0-9 _ - and a |, as in #7|2');
     return { tag: null, command: line, request };
   }
+
   const command = line.slice(tag.length + 2);
   return { tag, command, request: parseCommand(command, limits) };
 };
@@ -170,14 +172,17 @@ const parseCommand = (command: string, { maxPatternLength }: ParseLimits): Reque
     const typed = send.protocol.parse(command.slice(2));
     return isFault(typed) ? invalid(typed.fault) : { kind: 'send', to: typed.to, text: typed.text };
   }
+
   const bar = command.indexOf('|');
   const word = (bar === -1 ? command : command.slice(0, bar)).trim();
   const rest = bar === -1 ? null : command.slice(bar + 1);
   if (word === '')
     return invalid(rest === null ? 'the line is empty' : 'the command is missing before the first |');
+
   const parse = PARSERS.get(word.toLowerCase());
   // A bare `hello` is a person's greeting, not a client's handshake.
   if (parse === undefined || (word === 'hello' && rest === null)) return parseConnectionCommand(word, rest);
+
   const request = parse(rest);
   if (isFault(request)) {
     const { fault: why, newer } = request;
@@ -249,6 +254,7 @@ function buildHelp(version: number): Reply {
       ? rest.extensions.flatMap((added) => (added.sinceVersion <= version ? (added.helpRow ?? []) : []))
       : []),
   ]);
+
   const width = Math.max(MIN_COLUMN_WIDTH, ...rows.map(({ line }) => line.length + 2));
   return {
     code: 'ok',

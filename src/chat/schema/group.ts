@@ -114,6 +114,7 @@ function inHashOrder(fields: Fields, names: readonly string[] = Object.keys(fiel
 function withCodes(fields: Codecs): readonly (readonly [name: string, field: AnyCodec, code: number])[] {
   const entries = Object.entries(fields);
   const firstAdded = entries.findIndex(([, field]) => isAdded(field));
+
   return entries.map(([name, field], i) => {
     if (firstAdded !== -1 && i > firstAdded && !isAdded(field))
       throw new Error(`${name} must stand before all later fields.`);
@@ -156,8 +157,10 @@ function compileReader(label: string, fields: Codecs): unknown {
     const value = isAdded(field) ? source.capture(field.unset) : `${source.capture(field.read)}(reader)`;
     return `${JSON.stringify(name)}: ${value}`;
   });
+
   const object = `{ ${values.join(', ')} }`;
   if (addedByCode.size === 0) return source.compile(`read_${label}`, `(reader) { return ${object}; }`);
+
   const readAdded = (reader: ByteReader, into: Record<string, unknown>): void => {
     const code = reader.byte();
     const [name, field] = addedByCode.get(code) ?? [];
@@ -168,6 +171,7 @@ function compileReader(label: string, fields: Codecs): unknown {
     if (value === field.unset) throw new UnreadableBytesError(`The field ${name} is there, and is not set.`);
     into[name] = value;
   };
+
   const readAddedLoop = `while (reader.leftBytes > 0) ${source.capture(readAdded)}(reader, it);`;
   return source.compile(`read_${label}`, `(reader) { const it = ${object}; ${readAddedLoop} return it; }`);
 }
@@ -190,6 +194,7 @@ export function oneOf<const Kinds extends Readonly<Record<string, Fields>>>(
   const readers = entries.map(
     ([kind, fields]) => codecOf(`${label}_${kind}`, { kind: constant(kind), ...fields }).read,
   );
+
   return {
     write: compilePerKind(label, entries, 'write'),
     read: (reader) => wordAt(readers, reader.byte())(reader),
@@ -211,6 +216,7 @@ function compilePerKind(
   method: 'write' | 'hash',
 ): unknown {
   const source = new FunctionBuilder();
+
   const cases = kinds.map(([kind, fields], code) => {
     const tagStatement = method === 'write' ? `into.byte(${code})` : 'into.text(it.kind)';
     return `case ${JSON.stringify(kind)}: ${tagStatement}; ${statementsOf(fields, method, source)} return;`;

@@ -110,6 +110,7 @@ export function lineReader(template: string): LineReader<Readonly<Record<string,
   const parts = argumentsOf(template);
   if (parts.length === 0)
     return (rest) => (rest === null ? {} : fault(`${template} stands alone, nothing may follow it`));
+
   return (rest) => {
     const values: Record<string, unknown> = {};
     let remaining = rest;

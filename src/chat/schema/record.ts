@@ -114,6 +114,7 @@ export function record<F extends Fields>(
 ): RecordType<ValuesOf<F>, RequiredFields<F>> {
   claimCode('item', item, label);
   const { read, write, hash } = group(label, fields, hashOrder);
+
   return {
     item,
     read,
@@ -136,6 +137,7 @@ export function factOf<const F extends readonly Pick<Field<never>, 'hash'>[]>(
   claimCode('fact', fact, label);
   const source = new FunctionBuilder();
   const digest = source.capture(scratch);
+
   const parameters = fields.map((_, i) => `it${i}`);
   const lines = fields.map(({ hash }, i) => `${source.capture(hash)}(${digest}, it${i});`);
   const text = `(${parameters.join(', ')}) { ${digest}.begin(${fact}, ${bytes}); ${lines.join(' ')} return ${digest}; }`;

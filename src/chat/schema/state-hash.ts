@@ -55,6 +55,7 @@ export class FactDigest implements Fact {
     let b = Math.imul(this.#b ^ low, 0xc2b2ae35);
     a ^= a >>> 15;
     b ^= b >>> 13;
+
     a = Math.imul(a ^ high, 0x9e3779b1);
     b = Math.imul(b ^ high, 0x5f356495);
     this.#a = a ^ (a >>> 16);
@@ -76,6 +77,7 @@ export class FactDigest implements Fact {
       a ^= a >>> 16;
       b ^= b >>> 14;
     }
+
     this.#a = a;
     this.#b = b;
     return this;
@@ -85,6 +87,7 @@ export class FactDigest implements Fact {
   text(value: string): this {
     this.whole(value.length);
     if (value.length > SHORT_TEXT_LENGTH) return this.#mixLongText(value);
+
     let a = this.#a;
     let b = this.#b;
     let codeBits = 0;
@@ -94,6 +97,7 @@ export class FactDigest implements Fact {
       a = Math.imul(a ^ code, 0x9e3779b1);
       b = Math.imul(b ^ code, 0x5f356495);
     }
+
     this.#a = a;
     this.#b = b;
     // A string takes two bytes per character as soon as one character needs two.
@@ -105,6 +109,7 @@ export class FactDigest implements Fact {
   /** Mixes in bytes, four at a time. */
   raw(value: Uint8Array): this {
     this.whole(value.length);
+
     let a = this.#a;
     let b = this.#b;
     for (let i = 0; i < value.length; i += 4) {
@@ -120,6 +125,7 @@ export class FactDigest implements Fact {
       a ^= a >>> 15;
       b ^= b >>> 13;
     }
+
     this.#a = a;
     this.#b = b;
     this.#bytes += value.length;
@@ -135,16 +141,23 @@ export class FactDigest implements Fact {
   copyAndHash(to: DataView, start: number, head: number, { view, start: first, end }: BytesInPlace): this {
     const length = head + end - first;
     this.whole(length);
+
+    // Copy single bytes up to the next word boundary, and mix in the head with them.
     let from = first;
     let at = start + head;
     for (; from < end && (at - start) % 4 !== 0; from++, at++) to.setUint8(at, view.getUint8(from));
     this.#mixWords(to, start, at);
+
+    // Copy and mix the whole words in one pass. `& ~3` rounds down to a multiple of four.
     const wordBytes = (end - from) & ~3;
     this.#copyAndMixWords(to, at, view, from, wordBytes);
     from += wordBytes;
     at += wordBytes;
+
+    // Copy the last bytes, at most three, and mix them in as one word with its padding.
     for (let tailAt = at; from < end; from++, tailAt++) to.setUint8(tailAt, view.getUint8(from));
     this.#mixWords(to, at, start + length);
+
     this.#bytes += length;
     return this.whole(0);
   }
@@ -189,6 +202,7 @@ export class FactDigest implements Fact {
     const { written } = utf8.encodeInto(value, scratch);
     const words = (written + 3) >> 2;
     scratch.fill(0, written, words * 4);
+
     let a = this.#a;
     let b = this.#b;
     for (let i = 0; i < words; i++) {
@@ -199,6 +213,7 @@ export class FactDigest implements Fact {
       a ^= a >>> 15;
       b ^= b >>> 13;
     }
+
     this.#a = a;
     this.#b = b;
     this.#bytes += written;
