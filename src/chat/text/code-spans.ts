@@ -44,15 +44,18 @@ const LANGUAGE = /^[\w+#.-]*\n/;
 /** Returns all code in a text, in order. */
 export function codeIn(text: string): readonly Code[] {
   if (!text.includes('`')) return [];
+
   const runs = runsIn(text);
   const found: Code[] = [];
   for (let at = 0; at < runs.length; at += 1) {
     const run = runs[at];
     if (run === undefined) break;
+
     const isFence = run.length >= MIN_FENCE_LENGTH;
     const closerIndex = isFence ? run.nextAtLeastAsLong : run.nextSameLength;
     const closer = runs[closerIndex];
     if (closer === undefined) continue;
+
     const code = isFence ? blockBetween(text, run, closer) : inlineCodeBetween(text, run, closer);
     if (code === null) continue;
     found.push(code);

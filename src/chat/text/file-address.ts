@@ -63,11 +63,14 @@ export const fileUrlPath = ({ id, name }: Pick<FileAddress, 'id' | 'name'>): str
 export function parseFileText(text: string): FileText | null {
   // Fast path for nearly every text.
   if (!text.includes('/files/')) return null;
+
   const found = ADDRESS.exec(text);
   if (found === null) return null;
+
   const [, site = null, id = '', encoded = '', bytes, type = DEFAULT_TYPE, width, height, gone] = found;
   const name = decodeFileName(encoded);
   if (name === null) return null;
+
   return {
     caption: text.slice(0, found.index),
     site,
@@ -117,6 +120,7 @@ export function plainFileText(text: string): string {
   const found = parseFileText(text);
   if (found === null) return text;
   const { caption, site, file } = found;
+
   const label = `${file.name} (${fileSizeText(file.bytes)})`;
   const where = file.isGone ? 'is gone' : `${site ?? ''}${fileUrlPath(file)}`;
   return `${caption === '' ? '' : `${caption} `}${label} ${where}`;
@@ -133,6 +137,7 @@ export function fileSizeText(bytes: number): string {
     value /= 1_000;
     unit += 1;
   }
+
   const decimals = unit < 2 || value >= 99.5 ? 0 : 1;
   return bytes === 1 ? '1 byte' : `${value.toFixed(decimals)} ${UNITS[unit]}`;
 }
@@ -147,6 +152,7 @@ export function sanitizeFileName(raw: string): string {
     .replace(/[|<>:"?*]/g, '_')
     .trim()
     .replace(/^\.+/, '');
+
   const characters = Array.from(name);
   if (characters.length <= MAX_NAME_CHARACTERS) return name === '' ? 'file' : name;
   const extension = /\.[A-Za-z0-9]{1,10}$/.exec(name)?.[0] ?? '';

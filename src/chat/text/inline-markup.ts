@@ -116,12 +116,14 @@ function startsContent(text: string, start: number): boolean {
 function mayClose(text: string, start: number, end: number): boolean {
   const before = visibleBefore(text, skipMarks(text, start, -1));
   if (!isContent(before) && !BEFORE_CLOSING_MARK.test(before) && !CJK_PUNCTUATION.test(before)) return false;
+
   const edge = skipMarks(text, end, 1);
   const after = visibleAfter(text, edge);
   if (isBoundary(after) || AFTER_CLOSING_MARK.test(after)) return true;
   // `_config_.yml` and `_posts_/2026` do not close. `**E-mail**-address` does, because file names have no
   // doubled marks.
   if (after === '-' && end - start > 1) return true;
+
   const next = charAt(text, text.indexOf(after, edge) + 1);
   if (after === '/') return MARK.test(next);
   return after === "'" || (/[".:-]/.test(after) && !isContent(next));
@@ -189,34 +191,45 @@ class InlineParser {
   #readPart(): boolean {
     const char = this.#text.charAt(this.#at);
     if (this.#email !== null && this.#email.start <= this.#at && this.#takeEmail(this.#email)) return true;
+
     switch (char) {
       case '\n':
         this.#openers = [];
         this.#openerCounts.clear();
         return false;
+
       case CODE_PLACEHOLDER:
         return this.#emit(this.#at + 1, this.#takeCode());
+
       case '\\':
         // A backslash escapes the next mark, and is kept: ¯\_(ツ)_/¯
         if (ESCAPABLE.test(this.#text.charAt(this.#at + 1))) this.#at += 1;
         return false;
+
       case '*':
       case '_':
       case '~':
         return this.#readMark(char);
+
       case '(':
         return this.#takePhone() || this.#addOpener(char, 1);
+
       case '[':
         return this.#text.charAt(this.#at - 1) !== '!' && this.#addOpener(char, 1);
+
       case ')':
         if (this.#openerCounts.has('(')) this.#pop(this.#unwindTo(['(']));
         return false;
+
       case ']':
         return this.#openerCounts.has('[') && this.#takeNamedLink(this.#unwindTo(['[']));
+
       case '@':
         return this.#takeMention();
+
       case '#':
         return this.#takeRoom();
+
       default:
         return this.#takeUrl(char) || this.#takePhone() || this.#skip(ALPHANUMERIC);
     }
@@ -333,10 +346,12 @@ class InlineParser {
       this.#pop(opener);
       return false;
     }
+
     this.#flushText();
     const content = withoutLinks(mergeText(this.#parts.splice(opener.partIndex + 1)));
     this.#pop(opener);
     this.#parts.pop();
+
     const url = text.slice(start, address.endInBrackets);
     return this.#takeLink(address.endInBrackets + 1, url, [...content, ...hostSuffix(words, url)]);
   }
@@ -355,6 +370,7 @@ class InlineParser {
     const before = visibleBefore(this.#text, this.#at);
     // Digits that continue a word, a path or another number do not start a phone number.
     if (isWordChar(before) || /[.,/#@=&\\_-]/.test(before) || /\d[\s:]$/.test(twoBefore)) return false;
+
     const found = phoneAt(this.#text, this.#at);
     return found !== null && this.#takeLink(found.end, `tel:${found.number}`);
   }
@@ -448,6 +464,7 @@ export function mergeText(parts: readonly Markup[]): readonly Markup[] {
     while (isBlock(next) && text.charAt(end - 1) === '\n') end -= 1;
     if (end > 0) merged.push({ type: 'words', text: text.slice(0, end) });
   };
+
   for (const part of parts) {
     if (part.type === 'words') words.push(part.text);
     else {

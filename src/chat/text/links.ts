@@ -54,6 +54,7 @@ export function webAddressAt(text: string, start: number, marks: readonly string
   // `SCHEME` also matches `www.`.
   const hasNoScheme = scheme.endsWith('.');
   if (scheme === '' || (hasNoScheme && /[.-]/.test(text.charAt(start - 1)))) return null;
+
   const authorityStart = start + (hasNoScheme ? 0 : scheme.length);
   const hostEndsAt = hostEnd(text, matchLength(CREDENTIALS, text, authorityStart) + authorityStart);
   const portEnd = hostEndsAt + matchLength(PORT, text, hostEndsAt);
@@ -66,8 +67,10 @@ export function webAddressAt(text: string, start: number, marks: readonly string
     !URL.canParse(`http://${authority}`)
   )
     return null;
+
   const charBefore = text.charAt(start - 1);
   const closers = ENCLOSING.test(charBefore) ? [...marks, charBefore === '‘' ? '’' : charBefore] : marks;
+
   const endInBrackets = /[/?#]/.test(text.charAt(portEnd)) ? pathEnd(text, portEnd, closers) : portEnd;
   let end = endInBrackets;
   while (end > portEnd && TRAILING_PUNCTUATION.test(text.charAt(end - 1))) end -= 1;
@@ -78,6 +81,7 @@ export function webAddressAt(text: string, start: number, marks: readonly string
 function hostEnd(text: string, start: number): number {
   const ipv6Length = matchLength(IPV6, text, start);
   if (ipv6Length > 0) return start + ipv6Length;
+
   let end = start;
   /** The start of the last label, and the end of that label's ASCII prefix. */
   let labelStart = start;
@@ -92,8 +96,10 @@ function hostEnd(text: string, start: number): number {
     labelStart = end;
     asciiEnd = end;
   }
+
   if (asciiEnd > labelStart && asciiEnd < end && !/\p{Script=Latin}/u.test(charAt(text, asciiEnd)))
     end = asciiEnd;
+
   while (end > start && /[.-]/.test(text.charAt(end - 1))) end -= 1;
   return end;
 }
@@ -149,10 +155,12 @@ export function mailAddressAround(text: string, atSignIndex: number, from: numbe
     if (!LOCAL_PART_CHAR.test(before) || isUnspaced(before)) break;
     start -= 1;
   }
+
   const before = text.charAt(start - 1);
   // The scan hit its limit in the middle of the local part.
   const isCut = LOCAL_PART_CHAR.test(before) && !isUnspaced(before);
   while (start < atSignIndex && !isWordChar(text.charAt(start))) start += 1;
+
   const end = hostEnd(text, atSignIndex + 1);
   const domain = text.slice(atSignIndex + 1, end);
   // Not `icon@2x.png`, `git@example.com:team/tool` or `@ann@example.com`.
@@ -180,16 +188,20 @@ export function phoneAt(
   const [all = ''] = PHONE_DIGITS.exec(text.slice(start, start + MAX_PHONE_LENGTH)) ?? [];
   // `030 / 123456` is one number, and `0171 1234567 / 0172 1234567` are two.
   const typed = all.replaceAll(/\D/g, '').length > MAX_DIGITS ? (all.split(/ [/–-] /)[0] ?? '') : all;
+
   const end = start + typed.length;
   const isPartOfLongerToken =
     // The digits are part of something longer, such as a word, a time or an amount.
     /^(?:[\p{L}\p{N}:@%€$£]|[.,/-]\d)/u.test(text.slice(end, end + 2)) && !isUnspaced(charAt(text, end));
+
   const groups = typed.match(/\d+/g) ?? [];
   const digits = groups.join('');
   if (isPartOfLongerToken || digits.length > MAX_DIGITS || DATE.test(typed)) return null;
+
   // In `+49 (0)30 123456`, the zero is for callers within the country.
   if (/^\(?\+/.test(typed))
     return digits.length < 8 ? null : { end, number: `+${typed.replace('(0)', '').replaceAll(/\D/g, '')}` };
+
   // A national number begins with 0 and an area code. A North American one looks like `(212) 555-0100`.
   const isNational = /^(?:\(?0\d+\D|0[1-9]\d{8,9}$)/.test(typed) && digits.length >= 9 && digits.length <= 14;
   const isAmerican = /^(?:1\D)?(?:\([2-9]\d\d\)|[2-9]\d\d)\D+\d{3}\D\d{4}$/.test(typed);

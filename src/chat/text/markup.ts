@@ -32,6 +32,7 @@ export function markup(text: string): readonly Markup[] {
 }
 
 function read(text: string): readonly Markup[] {
+  // Replace each piece of code with a placeholder, so that nothing inside it is read as markup.
   const codes = codeIn(text);
   let masked = '';
   let from = 0;
@@ -39,6 +40,7 @@ function read(text: string): readonly Markup[] {
     masked += withoutPlaceholders(text.slice(from, start)) + CODE_PLACEHOLDER;
     from = end;
   }
+
   return new BlockParser(codes).read(masked + withoutPlaceholders(text.slice(from)), 0);
 }
 
@@ -80,6 +82,7 @@ class BlockParser {
       if (plainLines.length > 0) parts.push(...this.#parseInline(plainLines.join('\n') + end));
       plainLines = [];
     };
+
     for (let at = 0; at < lines.length;) {
       const block = depth < MAX_DEPTH ? blockAt(lines, at, minItems) : null;
       if (block === null) plainLines.push(lines[at] ?? '');
@@ -89,6 +92,7 @@ class BlockParser {
       }
       at += block?.lines.length ?? 1;
     }
+
     flushPlain();
     return mergeText(parts);
   }
@@ -156,8 +160,10 @@ function blockAt(lines: readonly string[], at: number, minItems: number): Block 
 function tableAt(lines: readonly string[], at: number): Block | null {
   const [header = '', delimiters = ''] = lines.slice(at, at + 2);
   if (!header.includes('|') || !delimiters.includes('|')) return null;
+
   const cells = cellsOf(delimiters);
   if (!cells.every((cell) => DELIMITER.test(cell)) || cells.length !== cellsOf(header).length) return null;
+
   let end = at + 2;
   while (lines[end]?.includes('|') === true) end += 1;
   return { type: 'table', lines: lines.slice(at, end) };

@@ -19,6 +19,7 @@ const PARSING_PASSES = 3;
 export function splitProse(text: string): readonly string[] {
   countBytes(PARSING_PASSES * text.length);
   const codes = codeIn(text);
+
   const nonProse: { readonly start: number; readonly end: number }[] = [];
   // The index of the first code that is not in `nonProse` yet.
   let next = 0;
@@ -34,6 +35,7 @@ export function splitProse(text: string): readonly string[] {
     const address = webAddressAt(text, index);
     if (address !== null) nonProse.push({ start: index, end: address.end });
   }
+
   const parts: string[] = [];
   let from = 0;
   for (const { start, end } of [...nonProse, ...codes.slice(next)]) {

@@ -61,6 +61,7 @@ export function endOfQuietHours(text: string, timeMs: number): number {
   const hours = text === '' ? null : parseQuietHours(text);
   const remainingMinutes = hours === null ? 0 : minutesLeft(hours, timeMs);
   if (hours === null || remainingMinutes === 0) return 0;
+
   const endMs = timeMs - (timeMs % MINUTE_MS) + remainingMinutes * MINUTE_MS;
   // Daylight saving time may begin or end before `endMs`. If the clock is set forward, the quiet hours end an
   // hour earlier. If it is set back, some of them are still left at `endMs`.

@@ -309,6 +309,7 @@ export function refusalIn(text: string): ParsedRefusal | null {
     .sort(
       ([, a], [, b]) => (b[0]?.length ?? 0) - (a[0]?.length ?? 0) || b.join('').length - a.join('').length,
     );
+
   const reasonPart = reasonText(text);
   for (const [reason, parts] of templates) {
     const values = matchTemplate(parts, reasonPart);
@@ -326,6 +327,7 @@ function matchTemplate(
   text: string,
 ): Record<string, string> | null {
   if (!text.startsWith(start)) return null;
+
   const values: Record<string, string> = {};
   let at = start.length;
   for (let index = 0; index < rest.length; index += 2) {

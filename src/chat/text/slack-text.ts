@@ -133,6 +133,7 @@ class SlackReader {
     // Many senders repeat the body at the start of the first attachment. Such lines are skipped, until the
     // first new line clears this set.
     const linesToSkip = new Set(body);
+
     for (const attachment of this.#objects(attachments)) {
       // The attachment's color becomes a colored circle. It goes at the end of the first line, because bots
       // and the web client match the beginning of an alert.
@@ -164,6 +165,7 @@ class SlackReader {
       Array.isArray(blocks) &&
       blocks.every((item) => item?.type === 'rich_text');
     if (isStoredTwice && asText(bot) === '' && textLines.length > 0) return textLines;
+
     const blockLines = this.takeWithinLimit(this.#blocks(blocks, 0));
     if (blockLines.length === 0) return textLines;
     // If a bot sends only `text` or only `blocks`, Slack generates the other. Avoid showing both.
@@ -173,6 +175,7 @@ class SlackReader {
       // Nor does the text add a word to the blocks, so keep the blocks for their layout.
       if (containsAllWords(blockLines, textLines)) return blockLines;
     }
+
     // In all other cases show the blocks, preceded by the text if it has a line that they lack.
     const known = new Set(blockLines.map(withoutMarks));
     const addsNothing = textLines.every((line) => known.has(withoutMarks(line)) || STUB_TEXT.test(line));
@@ -189,6 +192,7 @@ class SlackReader {
       yield* this.#controls(attachment['blocks'], 0);
       yield* this.#controls(attachment['actions'], 0);
     }
+
     // The other fields of an exported message are IDs and times.
     if (!this.#isWebhook) return;
     const others = this.#keys(message).filter((name) => !MESSAGE_FIELDS.has(name) && mayPost(name));
@@ -247,9 +251,11 @@ class SlackReader {
       case 'rich_text':
         for (const part of this.#objects(block['elements'])) yield* this.#richText(part, 0);
         return;
+
       case 'markdown':
         yield* linesIn(this.#readString(block['text']));
         return;
+
       case 'table':
       case 'data_table':
         for (const row of this.#objects(block['rows'])) {
@@ -257,15 +263,18 @@ class SlackReader {
           yield cells.join(' | ');
         }
         return;
+
       case 'context': {
         const shown = Array.from(this.#objects(block['elements'])).filter(({ type }) => type !== 'image');
         yield* [joinLines(this.#blocks(shown, level + 1))].filter((line) => line !== '');
         return;
       }
+
       case 'button':
         // A button cannot be pressed here, but its URL can be opened.
         if (asText(block['url']) !== '') yield `${this.#label(block['text'])} ${asText(block['url'])}`.trim();
         return;
+
       default:
         yield* this.#blockByFieldNames(block, level);
     }
@@ -301,6 +310,7 @@ class SlackReader {
       }
       return;
     }
+
     const lines = linesIn(Array.from(this.#objects(elements), (el) => this.#readElement(el)).join(''));
     if (type === 'rich_text_preformatted') yield* ['```', ...lines, '```'];
     else for (const line of lines) yield type === 'rich_text_quote' ? `> ${line}` : line;
@@ -437,10 +447,12 @@ const cleanWebhookText = (text: string): string =>
 function plainLine(line: string, shownLinks: Set<string> | undefined): string {
   if (!/[<&]/.test(line)) return line;
   const links = new Set<string>();
+
   const words = line.replace(
     MARKUP,
     (match, inside: string | undefined) => ENTITIES[match] ?? referenceText(inside ?? match, links),
   );
+
   const shown = [...links].filter((link) => !isPrefixOfAnother(link, links));
   for (const link of shown) if (shownLinks !== undefined && shownLinks.size < MAX_LINKS) shownLinks.add(link);
   return [words, ...shown].join(' ');
@@ -479,6 +491,7 @@ export function referenceIn(inside: string): Reference {
   const whole = unescaped(bar === -1 ? inside : inside.slice(0, bar)).trim();
   const words = unescaped(bar === -1 ? '' : inside.slice(bar + 1)).trim();
   const target = whole.replace(/^(?:[!@#]|mailto:|tel:)/i, '');
+
   if (whole.startsWith('@')) return { kind: 'person', target, words: words.replace(/^@/, '') || target };
   if (whole.startsWith('#')) return { kind: 'room', target, words: words || target };
   // A user group, a date, or everybody.
@@ -488,6 +501,7 @@ export function referenceIn(inside: string): Reference {
       target,
       words: mentionsEveryone(target) ? '@all' : words || target.replace(/^subteam\^/, '@'),
     };
+
   const hasNoLabel = ['', target, whole].includes(words);
   return hasNoLabel ? { kind: 'text', target, words: target } : { kind: 'link', target, words };
 }

@@ -124,6 +124,7 @@ function harmlessBidiControls(line: string): ReadonlySet<number> {
 /** Escapes and truncates input for quoting in an error. */
 export const quoteInput = (text: string): string => {
   if (text.length <= MAX_QUOTED_LENGTH) return visibleText(text);
+
   const characters = Array.from(text.slice(0, 2 * MAX_QUOTED_LENGTH));
   return `${visibleText(characters.slice(0, MAX_QUOTED_LENGTH).join(''))}…`;
 };
@@ -188,6 +189,7 @@ export const normalText = (text: string): string =>
 export function profileFault(field: ProfileText, text: string): string | null {
   const maxLength = MAX_LENGTHS[field];
   if (text.includes('|')) return refusalText('profile-bar', { subject: field });
+
   const isBlankName = field === 'name' && text !== '' && /^\p{M}*$/u.test(visibleForm(text));
   if (isBlankName || (field === 'name' ? visibleText : safeLine)(text) !== text)
     return refusalText('profile-invisible', { subject: field });
@@ -236,6 +238,7 @@ export function accountName(
 ): string {
   const baseName = candidates.map(plainName).find((candidate) => nameFault(candidate) === null) ?? '';
   if (!isTaken(baseName)) return baseName;
+
   for (let number = from; ; number += 1) {
     const next = `${baseName.slice(0, MAX_NAME_LENGTH - `${number}`.length)}${number}`;
     if (!isTaken(next)) return next;

@@ -33,6 +33,7 @@ export function headlineOf(item: Fields): string {
     firstText(item, TITLE_FIELDS) ||
     firstText(item['annotations'], [...TITLE_FIELDS, 'description']) ||
     (page === '' ? '' : firstText(item, ['name', 'tag_name', 'body']));
+
   const names = [firstText(item['labels'], ['alertname']), title].filter((value) => value !== '');
   if (names.length === 0) return '';
   const state = firstText(item, ['conclusion', 'status']);
@@ -59,9 +60,11 @@ export function colorMark(color: string): string {
     hex.length === 3 ? hex.replace(/./g, '$&$&') : hex,
     'hex',
   );
+
   const isGray = Math.max(red, green, blue) - Math.min(red, green, blue) < 48;
   // The angle on the color wheel in degrees: 0 is red, 60 yellow and 120 green.
   const hue = (Math.atan2(Math.sqrt(3) * (green - blue), 2 * red - green - blue) * 180) / Math.PI;
+
   if (isGray || hue < -30 || hue > 170) return '';
   if (hue < 15) return '🔴';
   return hue < 70 ? '🟡' : '🟢';

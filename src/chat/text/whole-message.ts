@@ -54,6 +54,7 @@ export function messageAround<Line extends MessageLine>(
   line: Line,
   lineAt: (id: number) => Line | undefined,
 ): WholeMessage<Line> {
+  // Collect the lines before and after this one that continue each other.
   const lines = [line];
   for (let first: Line | undefined = line; first?.isContinued === true;) {
     first = lineAt(first.id - 1);
@@ -61,6 +62,8 @@ export function messageAround<Line extends MessageLine>(
   }
   for (let next = lineAt(line.id + 1); next?.isContinued === true; next = lineAt(next.id + 1))
     lines.push(next);
+
+  // Deleted lines may have split them, so fold them, and pick the message that has this line.
   return wholeMessages(lines).find((message) => partsOf(message).some(({ id }) => id === line.id)) ?? line;
 }
 
