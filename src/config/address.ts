@@ -11,6 +11,7 @@ export const ADDRESS_PATTERN = /^(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9]([A-Za-z0-9._-]*
 /** Parses `host:port`; undefined if it is invalid. */
 export function parseAddress(text: string): Address | undefined {
   if (!ADDRESS_PATTERN.test(text)) return undefined;
+
   const colon = text.lastIndexOf(':');
   const port = Number(text.slice(colon + 1));
   if (port > 65_535) return undefined;
@@ -62,8 +63,10 @@ const CORRECTIONS: readonly (readonly [description: string, correct: (text: stri
 export function addressRule(input: unknown, example = 'such as "127.0.0.1:6666" or "[::1]:6666"'): string {
   const rule = 'must be host:port';
   if (typeof input !== 'string') return `${rule}, ${example}`;
+
   const { text, how } = correctedAddress(input);
   if (parseAddress(text) !== undefined && text !== input) return `${rule}: "${text}", ${how.join(' and ')}`;
+
   // The pattern recognizes a port that is too large.
   return /.:\d*[6-9]\d{4,}$|.:\d{6,}$/.test(text)
     ? `${rule} with a port of at most 65535`

@@ -77,6 +77,7 @@ function checkPorts(file: ClusterFile): Contradiction | undefined {
     for (const endpoint of ENDPOINTS) {
       const address = parseAddress(node[endpoint] ?? '');
       if (address === undefined || address.port === 0) continue;
+
       const path = ['nodes', index, endpoint];
       const clash = listeners.find(
         (other) =>
@@ -85,12 +86,14 @@ function checkPorts(file: ClusterFile): Contradiction | undefined {
           // Loopback addresses conflict only on the same machine.
           (!isLoopbackHost(address.host) || hostsOverlap(other.machine, machine)),
       );
+
       if (clash !== undefined) {
         return {
           path,
           what: `${formatAddress(address)} is already used by ${formatKeyPath(clash.path)}. Choose another port.`,
         };
       }
+
       listeners.push({ path, address, machine });
     }
   }
@@ -126,9 +129,11 @@ const isLoopbackHost = (host: string): boolean => /^(localhost|127\..*|\[?::1\]?
 function checkCertificate({ nodes, tls }: ClusterFile): Contradiction | undefined {
   const missing = (['certFile', 'keyFile'] as const).find((key) => tls[key] === null);
   if (missing === undefined) return undefined;
+
   const hasOneFile = tls.certFile !== null || tls.keyFile !== null;
   const usesTls = nodes.some(({ clientTls, https, ircTls }) => (clientTls ?? https ?? ircTls) !== undefined);
   if (!hasOneFile && !usesTls) return undefined;
+
   const reason = hasOneFile
     ? 'certFile and keyFile must be set together'
     : 'clientTls, https and ircTls need a certificate';
@@ -143,12 +148,14 @@ function checkTimings(file: ClusterFile): Contradiction | undefined {
       what: `must be at least one tick (timings.tickMs, ${tickMs}), not ${heartbeatMs}.`,
     };
   }
+
   if (electionTimeoutMs < 3 * heartbeatMs) {
     return {
       path: ['timings', 'electionTimeoutMs'],
       what: `must be at least three heartbeats (3 * timings.heartbeatMs, ${3 * heartbeatMs}), not ${electionTimeoutMs}.`,
     };
   }
+
   if (nodeSilenceMs < 2 * electionTimeoutMs) {
     return {
       path: ['timings', 'nodeSilenceMs'],
@@ -193,6 +200,7 @@ export function explainIssues(issues: readonly z.core.$ZodIssue[], root: unknown
   const issue = issues.find((candidate) => candidate.code === 'unrecognized_keys') ?? issues[0];
   if (issue === undefined) return { key: null, what: 'is not a valid configuration.' };
   if (issue.code === 'unrecognized_keys') return explainUnknownKey(issue.path, issue.keys[0] ?? '');
+
   const value = valueAt(root, issue.path);
   const key = formatKeyPath(issue.path);
   const rule =
@@ -247,6 +255,7 @@ function shorten(value: unknown): string {
 export function nearestKey(typed: string, known: readonly string[]): string | undefined {
   let nearest: string | undefined;
   let fewestEdits = Math.max(2, Math.floor(typed.length / 3)) + 1;
+
   for (const candidate of known) {
     const edits = editDistance(typed.toLowerCase(), candidate.toLowerCase());
     // A key is not close if all of its letters would have to change, however short it is.
@@ -260,6 +269,8 @@ export function nearestKey(typed: string, known: readonly string[]): string | un
 
 /** The Levenshtein distance between two words. */
 function editDistance(from: string, to: string): number {
+  // `previous[column]` is the distance from the letters of `from` before this row to the first `column`
+  // letters of `to`. Each row extends it by one letter, with a replacement, a deletion or an insertion.
   let previous = Array.from({ length: to.length + 1 }, (_, column) => column);
   for (let row = 1; row <= from.length; row += 1) {
     const current = [row];

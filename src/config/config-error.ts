@@ -119,6 +119,7 @@ export function parseJson(source: string, file: string, advice = ''): unknown {
   const { value, error } = parseLeniently(text);
   if (error !== undefined)
     throw new ConfigError({ file, key: null, what: `${explain(error, text)} ${advice}`.trimEnd() });
+
   rejectRepeatedKeys(text, file);
   try {
     // Prefer `JSON.parse`, which unlike the lenient parser treats `__proto__` like any other key.
@@ -141,6 +142,7 @@ function rejectRepeatedKeys(text: string, file: string): void {
       const first = linesOfKeys.at(-1)?.get(name);
       linesOfKeys.at(-1)?.set(name, line);
       if (first === undefined) return;
+
       const lines = first === line ? `line ${line + 1}` : `lines ${first + 1} and ${line + 1}`;
       const key = formatKeyPath([...path(), quoteInput(name)]);
       throw new RepeatedKeyError({ file, key, what: `appears twice (${lines}). Merge the two into one.` });
@@ -169,6 +171,7 @@ function explain(problem: ParseError | null, text: string): string {
   if (problem === null) return 'is not valid JSON: it is nested too deeply.';
   const { error, offset, length } = problem;
   if (text.trim() === '') return 'is empty; it must be a JSON object.';
+
   const linesUpToError = text.slice(0, offset).split(/\r\n|\r|\n/);
   const column = (linesUpToError.at(-1)?.length ?? 0) + 1;
   const code = printParseErrorCode(error);

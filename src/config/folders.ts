@@ -68,6 +68,8 @@ const SHELL_EXPANSION = /^~[^/]*|\$\w+|\$\{[^}]*\}/;
 export function findDataFolder(configuredPath: string, baseFolder: string): DataFolder {
   const literal = resolve(baseFolder, configuredPath);
   if (HOME_PREFIX.test(configuredPath)) return resolveInHome(configuredPath, literal);
+
+  // Refuse a path that was probably meant otherwise, unless a folder with that literal name exists.
   const [word] = SHELL_EXPANSION.exec(configuredPath) ?? [];
   if (word !== undefined && !existsSync(literal))
     return {
@@ -79,6 +81,7 @@ export function findDataFolder(configuredPath: string, baseFolder: string): Data
       kind: 'unclear',
       why: 'the file is not saved as UTF-8, so this path cannot be read; save it as UTF-8',
     };
+
   return { kind: 'folder', path: literal, notice: null };
 }
 
@@ -86,6 +89,7 @@ export function findDataFolder(configuredPath: string, baseFolder: string): Data
 function resolveInHome(configuredPath: string, literal: string): DataFolder {
   const home = homeFolder();
   const path = home === null ? null : join(home, configuredPath.replace(HOME_PREFIX, ''));
+
   if (hasNodeData(literal)) {
     const advice =
       path === null ? '' : ` To use the home folder, stop all nodes and move the data to ${path}.`;
@@ -95,6 +99,7 @@ function resolveInHome(configuredPath: string, literal: string): DataFolder {
       notice: `Using the data that an earlier release stored in ${literal}.${advice}`,
     };
   }
+
   if (path === null) return { kind: 'unclear', why: 'this user has no home folder. Write the full path' };
   return { kind: 'folder', path, notice: null };
 }

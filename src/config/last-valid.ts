@@ -50,6 +50,7 @@ export function saveSettings(saved: z.output<typeof SavedSchema>): void {
   const contents = `${JSON.stringify({ about: FILE_NOTE, ...saved }, null, 2)}\n`;
   // If nothing has changed, only update the modification time, by which the newest saved settings are chosen.
   if (readOrEmpty(path) === contents) return utimesSync(path, new Date(), new Date());
+
   try {
     if (!existsSync(dirname(path))) {
       // Not recursive, so that a deleted data folder is not recreated.
@@ -81,6 +82,7 @@ export function lastValidConfig(fault: ConfigError, search: SearchOptions = {}):
     newestSaved(fault.file, dataDirs, search.node) ??
     (fault instanceof RepeatedKeyError ? resolveWithRepeatedKeys(text, fault.file, search) : null);
   if (config === null) return null;
+
   const dataDirSource = search.dataDir === undefined ? 'file' : 'option';
   // Settings from `joined.json` get no `fault`, because such a node needs the broken file only to find its
   // folder.
@@ -123,8 +125,10 @@ export function readSaved(
     const folder = join(dataDir, node);
     const path = savedSettingsFile(folder);
     const saved = SavedSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
+
     const isJoined = saved.file === joinedFilePath(dataDir, nodeId(node));
     if (saved.folder !== folder || (saved.file !== file && !isJoined)) return null;
+
     const config = isJoined
       ? resolveJoined(saved.text, saved.file, dataDir)
       : { ...resolveConfig(saved.text, file), dataDir };
@@ -145,6 +149,7 @@ function resolveWithRepeatedKeys(text: string, file: string, search: SearchOptio
     const config = isJoined
       ? resolveJoined(lastValues, file, search.dataDir)
       : resolveConfig(lastValues, file);
+
     const { dataDir = config.dataDir, node } = search;
     const ids = node === undefined ? config.nodes.map(({ id }) => id) : [node];
     return ids.some((id) => existsSync(join(dataDir, id, IDENTITY_FILE))) ? { ...config, dataDir } : null;
@@ -162,16 +167,19 @@ const MAX_WORDS = 2_000;
  * default folders are not tried. They could hold an abandoned copy, and a node must never start from one.
  */
 function possibleDataDirs(text: string, file: string): readonly string[] {
+  // Split the text in two ways: at all punctuation, and only at quotes, for a path that has punctuation.
   const code = stripComments(text);
   const words = code
     .split(/["'`“”‘’,;:={}[\]\r\n]/)
     .flatMap((word) => word.trim() || [])
     .slice(0, MAX_WORDS);
   const quoted = code.split('"', MAX_WORDS).filter((word) => word !== '');
+
   const candidates = [...new Set([...words, ...quoted])].flatMap((word) => {
     const found = findDataFolder(word, dirname(file));
     return found.kind === 'folder' ? [found.path] : [];
   });
+
   const hasDataDirKey = words.some(
     (word, at) => nearestKey(word.slice(0, 20), ['dataDir']) !== undefined && isPath(words[at + 1] ?? ''),
   );

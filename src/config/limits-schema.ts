@@ -279,6 +279,7 @@ function addNetwork(list: BlockList, text: string): boolean {
   const [address = '', bits, ...rest] = text.split('/');
   const family = isIP(address);
   if (family === 0 || rest.length > 0 || (bits !== undefined && !/^\d{1,3}$/.test(bits))) return false;
+
   const maxBits = family === 4 ? 32 : 128;
   if (Number(bits ?? maxBits) > maxBits) return false;
   list.addSubnet(address, Number(bits ?? maxBits), family === 4 ? 'ipv4' : 'ipv6');
@@ -307,6 +308,7 @@ export class Networks {
       this.#list = new BlockList();
       for (const network of setting) addNetwork(this.#list, network);
     }
+
     const family = isIP(address);
     return family !== 0 && this.#list.check(address, family === 4 ? 'ipv4' : 'ipv6');
   }

@@ -65,10 +65,12 @@ export function resolveConfig(text: string, file: string): ClusterConfig {
   const parsed = parseJson(text, file);
   const checked = ClusterFileSchema.safeParse(parsed);
   if (!checked.success) throw new ConfigError({ file, ...explainIssues(checked.error.issues, parsed) });
+
   const contradiction = findContradiction(checked.data);
   if (contradiction !== undefined) {
     throw new ConfigError({ file, key: formatKeyPath(contradiction.path), what: contradiction.what });
   }
+
   return { ...toClusterConfig(checked.data, file), text };
 }
 
@@ -194,9 +196,11 @@ export function saveJoined({ dataDir, self, nodes, settings, keys = {} }: JoinDe
   }));
   const { secretFile = null, tls = null } = keys;
   const ownFiles = { secretFile, tls: tls ?? {} };
+
   makeFolder(dirname(file));
   const text = `${JSON.stringify({ about: JOINED_FILE_NOTE, nodes: nodeEntries, ...ownFiles, ...settings }, null, 2)}\n`;
   replaceFile(file, text);
+
   return {
     file,
     dataDir,
@@ -235,9 +239,11 @@ export function resolveJoined(text: string, file: string, dataDir: string): Clus
   const parsed = parseJson(text, file, JOINED_FILE_ADVICE);
   const checked = JoinedSchema.safeParse(parsed);
   if (!checked.success) throw new ConfigError({ file, ...explainIssues(checked.error.issues, parsed) });
+
   const { about: _, nodes, secretFile, tls, ...settings } = checked.data;
   const nodeConfigs = nodes.map((entry, index) => resolveNode(entry, `nodes[${index}]`, file));
   const keys = keyFiles({ secretFile, tls }, file);
+
   return {
     file,
     dataDir,
@@ -296,6 +302,7 @@ export function comparedSettings(
         address === null || typeof address === 'string' ? address : formatAddress(address),
       ]),
     );
+
   return {
     ...settingsOf(config),
     publicUrl: valuesByNode('publicUrl'),

@@ -96,13 +96,16 @@ export const publicUrlIn = (shared: SharedValues, node: string): string | undefi
 /** Overrides a configuration with the shared settings. `shared` is null while the cluster has none. */
 export function withShared(config: ClusterConfig, shared: SharedValues | null): ClusterConfig {
   if (shared === null) return config;
+
   const all = withDefaults(shared);
   const groupOf = (group: string, { shape }: z.ZodObject): object =>
     Object.fromEntries(Object.keys(shape).map((key) => [key, all[`${group}.${key}`]]));
+
   const limits = { ...config.limits, ...groupOf('limits', ClientLimitsSchema) };
   // Keep the file's limit on line length if the shared one would make messages between nodes exceed
   // `peerFrameBytes`.
   if (longestFrame(limits) > limits.peerFrameBytes) limits.lineBytes = config.limits.lineBytes;
+
   return {
     ...config,
     shared,
@@ -152,6 +155,7 @@ export function overridesOf(config: ClusterConfig, stored: SharedValues): Shared
   const inFile = nonDefaultSharedValues(config);
   const isUrl = (name: string): boolean => name === PUBLIC_URL || nodeInSettingName(name) !== null;
   const replacedUrls = Object.keys(inFile).some(isUrl) ? Object.keys(stored).filter(isUrl) : [];
+
   // The keys that a running cluster would ignore are the ones that win in a restore. They include defaults
   // that the file spells out. All are reset, and `inFile` then sets those with other values.
   const namedInFile = ignoredSettings(config, stored).map(({ name }) => name);
@@ -186,6 +190,7 @@ export function ignoredSettings(config: ClusterConfig, shared: SharedValues): re
   // Follows a dotted name into the file's JSON. `Object()` turns a missing group into an empty one.
   const isWritten = (name: string): boolean =>
     name.split('.').reduce((group, key) => Object(group)[key], fileJson) !== undefined;
+
   const all = withDefaults(shared);
   const valueInForce = (name: string): unknown => {
     const node = nodeInSettingName(name);
@@ -194,6 +199,7 @@ export function ignoredSettings(config: ClusterConfig, shared: SharedValues): re
     if (name === PUBLIC_URL) return [...new Set(config.nodes.map(({ id }) => publicUrlIn(shared, id)))];
     return all[name];
   };
+
   return allSharedValues(config).flatMap(([name, value]) => {
     const inFile = valueText(value);
     const inForce = valueText(valueInForce(name));
@@ -231,12 +237,14 @@ export function reportWithShared(settings: object, fileConfig: ClusterConfig, sh
 export function settingError(name: string, value: unknown): string | null {
   const schema = schemaOf(name);
   if (schema === undefined) return unknownSetting(name);
+
   const [issue] = value === null ? [] : (schema.safeParse(value).error?.issues ?? []);
   if (issue !== undefined) {
     const [index] = issue.path;
     const item = Array.isArray(value) && typeof index === 'number' ? `: ${JSON.stringify(value[index])}` : '';
     return `${name}${item} ${issue.message}.`;
   }
+
   return (name + JSON.stringify(value)).length > MAX_SHARED_CHARACTERS
     ? `${name} is longer than ${MAX_SHARED_CHARACTERS} characters. Name networks instead of single addresses.`
     : null;
@@ -252,6 +260,7 @@ function unknownSetting(name: string): string {
     return `${name} is not a shared setting. Change the chat's limits with npx --no conclave limits, and a node's in its file.`;
   if (!['limits', 'strangers'].includes(group) && Object.hasOwn(ClusterFileSchema.shape, group))
     return `${name} is not a shared setting. Change it in the configuration file of each node.`;
+
   const names = [...SHARED_SCHEMAS.keys()];
   const lastSegment = (setting: string): string => setting.split('.').at(-1) ?? '';
   const near = nearestKey(lastSegment(name).slice(0, 100), names.map(lastSegment));

@@ -38,9 +38,11 @@ export class Certificate {
     this.#hosts = hosts;
     const { certFile, keyFile } = files;
     const bytes = [readOrThrow(certFile), readOrThrow(keyFile)] as const;
+
     this.#files = files;
     this.#listener = listener;
     this.#inUse = load(files, ...bytes);
+
     this.#watcher = this.#watch(bytes);
     this.#checkTimer = setInterval(() => this.#reportProblems(), HOUR_MS).unref();
     this.#reportProblems();
@@ -97,6 +99,7 @@ export class Certificate {
         `${(error as Error).message} The previous certificate is still in use.`,
       );
     }
+
     this.#listener.changed();
     this.#reportProblems();
   }
@@ -147,9 +150,11 @@ function load(
   const privateKey = parse(keyFile, 'is not an unencrypted PEM private key', () => createPrivateKey(key));
   if (!certificate.checkPrivateKey(privateKey))
     throw new ConfigError({ file: keyFile, key: null, what: `is not the private key of ${certFile}.` });
+
   const context = parse(certFile, 'cannot be used', () => createSecureContext({ cert, key }));
   const covers = (host: string): boolean =>
     (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined;
+
   return {
     certificate,
     context,
@@ -206,6 +211,7 @@ interface MissingIssuer {
 export function missingIssuer(pem: string): MissingIssuer | null {
   const [leaf, ...others] = certificatesIn(pem);
   if (leaf === undefined) return null;
+
   const chain = [leaf];
   // Follow the issuers until a self-signed root is reached.
   for (let last = leaf; !isIssuedBy(last, last);) {
@@ -217,6 +223,7 @@ export function missingIssuer(pem: string): MissingIssuer | null {
       if ((chain.length > 1 && !isPublic) || hasTrustedIssuer(last)) return null;
       return { name: issuerName(last.issuer), fault: isPublic ? 'certain' : 'possible' };
     }
+
     chain.push(issuer);
     last = issuer;
   }

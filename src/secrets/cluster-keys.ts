@@ -123,6 +123,7 @@ export function operatorFinder({ secrets, operators }: ClusterKeys): FindOperato
       }),
     ),
   );
+
   return (identity) => {
     const [, readerName, idOfSecret = ''] = SECRET_READER_IDENTITY.exec(identity) ?? [];
     const key = readerKeys.get(idOfSecret);
@@ -255,6 +256,7 @@ export function acceptPsk(
       return key;
     },
   } as ConstructorParameters<typeof TLSSocket>[1]);
+
   channel(SECURED_SOCKET_CHANNEL).publish({ socket: secured });
   secured.on('error', () => socket.destroy());
   secured.once('secure', () => {
@@ -278,6 +280,7 @@ export function connectPsk(socket: Socket, { identity, key }: SharedKey): TLSSoc
     checkServerIdentity: () => undefined,
     pskCallback: () => ({ identity, psk: key }),
   });
+
   channel(SECURED_SOCKET_CHANNEL).publish({ socket: secured });
   return secured.prependOnceListener('secureConnect', () => {
     if (!secured.isSessionReused())

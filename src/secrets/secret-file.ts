@@ -61,6 +61,7 @@ export function parseSecretFile(bytes: Uint8Array, file: string): ClusterKeys {
   }
   const checked = SecretFileContents.safeParse(json);
   if (checked.success) return checked.data;
+
   const [issue] = checked.error.issues;
   const isInvalidSecret = issue?.path[0] === 'secrets' && issue.path.length > 1;
   let what = issue?.message ?? 'is invalid';
