@@ -52,7 +52,7 @@ const UNREADABLE = changeNothing({ kind: 'unreadable' });
 export function rulesOfVersion(version: number): Rules {
   const deciders = new Map<string, Decide>();
   for (const command of LOGGED_COMMANDS as readonly unknown[] as readonly Command[]) {
-    // Use the command's newest rule that this version includes.
+    // Use the command's newest rule that this version includes. A command of a later version has none.
     const ruleVersion = Math.max(...[...command.rules.keys()].filter((it) => it <= version));
     const rule = command.rules.get(ruleVersion);
     if (rule === undefined) continue;
@@ -71,10 +71,10 @@ export function rulesOfVersion(version: number): Rules {
  */
 function rejectNewerFields({ extensions }: Command, version: number, decide: Decide): Decide {
   const newerFields = extensions.filter(({ sinceVersion }) => sinceVersion > version);
-  return newerFields.length === 0
-    ? decide
-    : (state, ref, request, body) =>
-        newerFields.some(({ isUsedBy }) => isUsedBy(body)) ? UNREADABLE : decide(state, ref, request, body);
+  if (newerFields.length === 0) return decide;
+
+  return (state, ref, request, body) =>
+    newerFields.some(({ isUsedBy }) => isUsedBy(body)) ? UNREADABLE : decide(state, ref, request, body);
 }
 
 /** A rule for any kind of sender. The intersection is `never`, so the callers cast. */
@@ -108,25 +108,21 @@ function withSenderChecks({ sender, needsSpaceFor }: Command, rule: AnyRule): De
     case 'anyone':
       return (state, ref, request, body) => {
         const source = sourceOf(state, ref, request);
-        return withTrim(
-          state,
-          decideRequest(state, source, () => rule(state, source as never, body, source)),
-        );
+        const decision = decideRequest(state, source, () => rule(state, source as never, body, source));
+        return withTrim(state, decision);
       };
 
     case 'account':
       return (state, ref, request, body) => {
         const source = sourceOf(state, ref, request);
-        return withTrim(
-          state,
-          decideRequest(state, source, () => {
-            const account = source.login === null ? undefined : state.accounts.get(source.login);
-            if (account === undefined) return changeNothing({ kind: 'not-logged-in' });
+        const decision = decideRequest(state, source, () => {
+          const account = source.login === null ? undefined : state.accounts.get(source.login);
+          if (account === undefined) return changeNothing({ kind: 'not-logged-in' });
 
-            const full = needsSpaceFor === 'line' ? refuseIfNoSpaceForLine(state) : null;
-            return full ?? rule(state, account as never, body, source);
-          }),
-        );
+          const full = needsSpaceFor === 'line' ? refuseIfNoSpaceForLine(state) : null;
+          return full ?? rule(state, account as never, body, source);
+        });
+        return withTrim(state, decision);
       };
 
     default:

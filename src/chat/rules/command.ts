@@ -315,6 +315,12 @@ export const done = <const Action extends string>(
   changes,
 });
 
+/**
+ * Passes on a decision whose reply text another command declares, as `comment` does with that of `reply`.
+ * Only the type changes, so that this command need not declare the text again.
+ */
+export const withSharedReply = (decision: Decision): Decision<never> => decision as Decision<never>;
+
 /** Looks up the connection, client and login that a command comes from. */
 export function sourceOf(state: ChatState, ref: ConnectionRef, request: ClientRequest | null): CommandSource {
   const connection = state.connection(ref);

@@ -39,7 +39,8 @@ export function leaveSomeRooms(state: ChatState, deleted: DeletedAccount): reado
     const room = conversations.isPair(index) ? undefined : conversations.table.get(index);
     if (room?.kind !== 'room') continue;
 
-    if (isInSteps && (roomCount >= maxRooms || membershipCount >= MAX_MEMBERSHIPS_PER_STEP))
+    const isStepFull = roomCount >= maxRooms || membershipCount >= MAX_MEMBERSHIPS_PER_STEP;
+    if (isInSteps && isStepFull)
       return [...changes, { kind: 'beginDeparture', account: deleted.index, name: deleted.name }];
 
     roomCount += 1;
@@ -49,7 +50,7 @@ export function leaveSomeRooms(state: ChatState, deleted: DeletedAccount): reado
     else changes.push({ kind: 'setMembership', room: index, account: deleted.index, membership: null });
   }
 
-  // No room is left. Only an account that needed several steps has a record to remove.
+  // The account has left all rooms. Only an account that needed several steps has a record to remove.
   if (state.people.departures.has(deleted.index))
     changes.push({ kind: 'endDeparture', account: deleted.index });
   return changes;

@@ -21,17 +21,26 @@ import {
 } from '../state/settings-and-hooks.ts';
 import { changeNothing, refuse, type Decision } from './command.ts';
 import { refuseIfFull } from './limits.ts';
-import { addMember, deleteHookChanges, doneInRoom, latestLineMs, roomLine } from './rooms.ts';
+import { NO_LINE_MS, addMember, deleteHookChanges, doneInRoom, latestLineMs, roomLine } from './rooms.ts';
 
 /** The most webhooks in one room. */
 const MAX_HOOKS = 10;
 /** The most rooms of one webhook. */
 export const MAX_HOOK_ROOMS = 100;
 
-/** The account that creates or deletes a webhook. The index 0 stands for an operator of the cluster. */
+/** Stands in for the account index of an operator of the cluster, who has no account. */
+export const CLUSTER_OPERATOR = 0;
+
+/** The user or operator who creates or deletes a webhook. */
 interface HookActor {
-  readonly index: AccountIndex | 0;
+  readonly index: AccountIndex | typeof CLUSTER_OPERATOR;
   readonly name: string;
+}
+
+interface HookRequest {
+  readonly name: string;
+  /** The digest of the secret code in the webhook's URL. */
+  readonly key: string;
 }
 
 interface FoundHook {
@@ -47,76 +56,115 @@ export function makeHook(
   state: ChatState,
   room: Readonly<Room>,
   caller: HookActor,
-  { name, key }: { readonly name: string; readonly key: string },
+  request: HookRequest,
 ): Decision<'hook-made' | 'hook-replaced'> {
+  const { name, key } = request;
   if (!isHookName(name)) return refuse('hook-name', name);
+  // A group conversation (a `talk`) has a fixed list of members, so no bot can join it.
   if (room.groupAccounts !== null) return refuse('talk-stays', room.name);
+
+  // A name belongs to one webhook in the whole cluster, which may serve only other rooms so far.
   const named = findHook(state, name);
-  const existing = named !== null && servesRoom(state, named.hook, room.index) ? named : null;
-  if (existing === null && named?.hook.key === key && state.rules >= VERSION_WITH_RICH_POSTS)
+  const inThisRoom = named !== null && servesRoom(state, named.hook, room.index) ? named : null;
+
+  const isFromAnotherRoom = inThisRoom === null && named?.hook.key === key;
+  if (isFromAnotherRoom && state.rules >= VERSION_WITH_RICH_POSTS)
     return refuseUnlessCreator(caller, named.hook, name) ?? addRoom(state, room, named.bot);
-  const [other] = state.hooksByKey.of(key);
-  if (other !== undefined && other !== existing?.hook) return refuse('code-taken', '');
-  const hookFields = { key, maker: caller.index, by: caller.name, createdMs: wallTimeNow(state) };
-  if (existing !== null) {
-    // A command that is repeated changes nothing.
-    if (existing.hook.key === key) return doneInRoom(state, 0, 'hook-made', room.name, existing.bot.name, []);
-    // A new code would let an operator of one room post to the others.
-    const isShared = state.hookRoomsOf.count(existing.bot.index) > 0;
-    return (
-      (isShared ? refuseUnlessCreator(caller, existing.hook, name) : null) ??
-      doneInRoom(state, 0, 'hook-replaced', room.name, existing.bot.name, [
-        { kind: 'setHook', hook: { ...existing.hook, ...hookFields } },
-      ])
-    );
-  }
-  const bot = { index: state.nextAccount, name: botOf(name) };
-  return (
-    refuseNewBot(state, room, bot.name) ??
-    doneInRoom(state, latestLineMs(state, room), 'hook-made', room.name, bot.name, [
-      { kind: 'createAccount', name: bot.name, passwordHash: NO_PASSWORD },
-      {
-        kind: 'setPerson',
-        person: { ...Person.create({ account: bot.index }), createdMs: hookFields.createdMs, isBot: true },
-      },
-      addMember(state, room.index, bot.index),
-      roomLine(room.index, bot, 'joined', ''),
-      { kind: 'setHook', hook: Hook.create({ ...hookFields, account: bot.index, room: room.index }) },
-    ])
-  );
+
+  // A post finds its webhook by the code alone, so no other webhook may have the code.
+  const [withSameCode] = state.hooksByKey.of(key);
+  if (withSameCode !== undefined && withSameCode !== inThisRoom?.hook) return refuse('code-taken', '');
+
+  if (inThisRoom === null) return createHook(state, room, caller, request);
+  return replaceCode(state, room, caller, inThisRoom, request);
 }
+
+/** Creates a webhook with its bot account, which joins the room. */
+function createHook(
+  state: ChatState,
+  room: Readonly<Room>,
+  caller: HookActor,
+  { name, key }: HookRequest,
+): Decision<'hook-made'> {
+  const bot = { index: state.nextAccount, name: botOf(name) };
+  const refusal = refuseNewBot(state, room, bot.name);
+  if (refusal !== null) return refusal;
+
+  const hook = Hook.create({ ...codeFields(state, caller, key), account: bot.index, room: room.index });
+  const person = { ...Person.create({ account: bot.index }), createdMs: hook.createdMs, isBot: true };
+  return doneInRoom(state, latestLineMs(state, room), 'hook-made', room.name, bot.name, [
+    { kind: 'createAccount', name: bot.name, passwordHash: NO_PASSWORD },
+    { kind: 'setPerson', person },
+    addMember(state, room.index, bot.index),
+    roomLine(room.index, bot, 'joined', ''),
+    { kind: 'setHook', hook },
+  ]);
+}
+
+/** Gives a webhook of this room a new code. The caller counts as its creator from then on. */
+function replaceCode(
+  state: ChatState,
+  room: Readonly<Room>,
+  caller: HookActor,
+  { hook, bot }: FoundHook,
+  { name, key }: HookRequest,
+): Decision<'hook-made' | 'hook-replaced'> {
+  // A command that is repeated changes nothing.
+  if (hook.key === key) return doneInRoom(state, NO_LINE_MS, 'hook-made', room.name, bot.name, []);
+
+  // The code is valid in all the webhook's rooms, so a new one would let an operator of one room post to the
+  // others.
+  const isShared = state.hookRoomsOf.count(bot.index) > 0;
+  const refusal = isShared ? refuseUnlessCreator(caller, hook, name) : null;
+  if (refusal !== null) return refusal;
+
+  return doneInRoom(state, NO_LINE_MS, 'hook-replaced', room.name, bot.name, [
+    { kind: 'setHook', hook: { ...hook, ...codeFields(state, caller, key) } },
+  ]);
+}
+
+/** The fields of a webhook that hold its code, and record who chose that and when. */
+const codeFields = (
+  state: ChatState,
+  caller: HookActor,
+  key: string,
+): Pick<Hook, 'key' | 'maker' | 'by' | 'createdMs'> => ({
+  key,
+  maker: caller.index,
+  by: caller.name,
+  createdMs: wallTimeNow(state),
+});
 
 /** Returns null for the webhook's creator and for operators of the cluster, and otherwise a refusal. */
 const refuseUnlessCreator = ({ index }: HookActor, { maker }: Hook, name: string): Decision<never> | null =>
-  index === 0 || index === maker ? null : refuse('hook-of-another', name);
+  index === CLUSTER_OPERATOR || index === maker ? null : refuse('hook-of-another', name);
 
+/** Lets an existing webhook post to this room too. */
 function addRoom(state: ChatState, room: Readonly<Room>, bot: Readonly<Account>): Decision<'hook-made'> {
-  if (state.hookRoomsOf.count(bot.index) + 1 >= MAX_HOOK_ROOMS)
-    return refuse('too-many-hook-rooms', '', MAX_HOOK_ROOMS);
+  // The first room is stored in the webhook itself, and only the further ones in `hookRoomsOf`.
+  const roomCount = 1 + state.hookRoomsOf.count(bot.index);
+  if (roomCount >= MAX_HOOK_ROOMS) return refuse('too-many-hook-rooms', '', MAX_HOOK_ROOMS);
+  const refusal = refuseIfNoSpaceForBot(state, room) ?? refuseIfFull(state);
+  if (refusal !== null) return refusal;
 
   const hookRoom = HookRoom.create({ account: bot.index, room: room.index, since: state.nextMessage });
-  return (
-    refuseIfNoSpaceForBot(state, room) ??
-    refuseIfFull(state) ??
-    doneInRoom(state, latestLineMs(state, room), 'hook-made', room.name, bot.name, [
-      addMember(state, room.index, bot.index),
-      roomLine(room.index, bot, 'joined', ''),
-      { kind: 'setHookRoom', hookRoom },
-    ])
-  );
+  return doneInRoom(state, latestLineMs(state, room), 'hook-made', room.name, bot.name, [
+    addMember(state, room.index, bot.index),
+    roomLine(room.index, bot, 'joined', ''),
+    { kind: 'setHookRoom', hookRoom },
+  ]);
 }
 
 /** The refusal if a bot with this name cannot be created in the room; null if it can. */
 function refuseNewBot(state: ChatState, room: Readonly<Room>, bot: string): Decision<never> | null {
   if (isTaken(state, bot)) return refuse('bot-taken', bot);
 
+  const refusal = refuseIfNoSpaceForBot(state, room);
+  if (refusal !== null) return refusal;
+
   const { accounts: limit } = state.limits;
-  return (
-    refuseIfNoSpaceForBot(state, room) ??
-    (state.accounts.size >= limit
-      ? changeNothing({ kind: 'full', what: 'accounts', limit })
-      : refuseIfFull(state))
-  );
+  if (state.accounts.size >= limit) return changeNothing({ kind: 'full', what: 'accounts', limit });
+  return refuseIfFull(state);
 }
 
 function refuseIfNoSpaceForBot(state: ChatState, room: Readonly<Room>): Decision<never> | null {
@@ -135,16 +183,10 @@ export function deleteHook(
   name: string,
 ): Decision<'hook-ended'> {
   const found = findHook(state, name);
-  return found === null || !servesRoom(state, found.hook, room.index)
-    ? refuse('no-hook', name)
-    : doneInRoom(
-        state,
-        latestLineMs(state, room),
-        'hook-ended',
-        room.name,
-        found.bot.name,
-        deleteHookChanges(room, found.bot, caller.name),
-      );
+  if (found === null || !servesRoom(state, found.hook, room.index)) return refuse('no-hook', name);
+
+  const changes = deleteHookChanges(room, found.bot, caller.name);
+  return doneInRoom(state, latestLineMs(state, room), 'hook-ended', room.name, found.bot.name, changes);
 }
 
 function findHook(state: ChatState, name: string): FoundHook | null {

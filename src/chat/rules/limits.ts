@@ -104,19 +104,21 @@ function checkUnreadQuota(state: ChatState, sender: AccountIndex, to: AccountInd
   const pair = conversations.pairOf(sender, to);
   if (recipient === undefined) return null;
 
+  // Messages in flight to the recipient (`outstanding`) take space in the mailbox too.
   const unread = pair === undefined ? 0 : people.unreadBySender.messagesTo(sender, to, pair);
   const leftInMailbox = limits.mailboxMessages - recipient.mailbox.size - recipient.outstanding;
   if (isUsedUp(unread, quota(leftInMailbox, limits.mailboxMessages, MAILBOX_FACTOR)))
     return refuse('unread-by', recipient.name, unread);
 
+  // History counts as free space here, because it is removed when space is needed.
   const { history } = conversations;
-  const amount = people.unreadBySender.messagesOf(sender);
+  const unreadInAll = people.unreadBySender.messagesOf(sender);
   const leftMessages = limits.storedMessages - (messages.live - history.messages);
   const leftBytes = limits.stateBytes - (state.bytes - history.bytes);
-  return isUsedUp(amount, quota(leftMessages, limits.storedMessages, STORE_FACTOR)) ||
-    isUsedUp(people.unreadBySender.bytesOf(sender), quota(leftBytes, limits.stateBytes, STORE_FACTOR))
-    ? refuse('unread-in-all', '', amount)
-    : null;
+  const isStoreUsedUp =
+    isUsedUp(unreadInAll, quota(leftMessages, limits.storedMessages, STORE_FACTOR)) ||
+    isUsedUp(people.unreadBySender.bytesOf(sender), quota(leftBytes, limits.stateBytes, STORE_FACTOR));
+  return isStoreUsedUp ? refuse('unread-in-all', '', unreadInAll) : null;
 }
 
 /**
@@ -164,7 +166,10 @@ export function checkGroupQuota(
     : null;
 }
 
-/** One account's quota of a resource, of which `left` out of `limit` is still free. */
+/**
+ * One account's quota of a resource, of which `left` out of `limit` is still free. For a mailbox of 1,000
+ * messages, it is 2,000 while the mailbox is empty, 500 once it is half full, and 20 with 100 places left.
+ */
 const quota = (left: number, limit: number, factor: number): number => (factor * left * left) / limit;
 
 /** Whether an account has used up its quota. Its first message or room is always allowed. */

@@ -102,10 +102,12 @@ export function logInByPassword(
   account: Readonly<Account>,
 ): Decision<never> {
   const { ssoIdentity, oneTimePasswordUntilMs, ban } = state.people.personOf(account.index);
+  // A password from an operator is still accepted, and a banned user gets the refusal about the ban.
   const isOwnPasswordOfLinkedUser = ssoIdentity !== '' && oneTimePasswordUntilMs === null && ban === null;
-  return isOwnPasswordOfLinkedUser && isSsoRequired(state)
-    ? refuse('sso-required', providerOf(state)?.name ?? '')
-    : logIn(state, source, account);
+  if (isOwnPasswordOfLinkedUser && isSsoRequired(state))
+    return refuse('sso-required', providerOf(state)?.name ?? '');
+
+  return logIn(state, source, account);
 }
 
 /** The name of the app password with which the caller logged in; '' if none. */
@@ -115,14 +117,14 @@ const appPasswordOf = ({ client, connection }: CommandSource): string => (client
  * Records which app password, if any, a login used. The latest credential determines the login's rights, even
  * if the account stays the same. A new login starts without an app password.
  */
-export const recordAppPassword = (
+export function recordAppPassword(
   source: CommandSource,
   account: AccountIndex,
   app: string,
-): readonly Change[] =>
-  app === (source.login === account ? appPasswordOf(source) : '')
-    ? []
-    : [{ kind: 'setApp', at: source.at, app }];
+): readonly Change[] {
+  const recorded = source.login === account ? appPasswordOf(source) : '';
+  return app === recorded ? [] : [{ kind: 'setApp', at: source.at, app }];
+}
 
 /**
  * Refuses a change to an account's credentials if the caller logged in with an app password; otherwise
@@ -140,17 +142,22 @@ export function revokeAppPassword(
   const changes: Change[] = [{ kind: 'dropAppPassword', account: index, name }];
 
   // End the session and the device logins, as far as they used this password.
-  const login =
-    session?.kind === 'client' ? state.clients.get(session.client) : session && state.connection(session.at);
-  if (usesAppPassword(login, name)) changes.push({ kind: 'endSession', account: index, because: 'password' });
+  if (session !== null && usesAppPassword(holderOf(state, session), name))
+    changes.push({ kind: 'endSession', account: index, because: 'password' });
   const appDevices = devices.filter((client) => usesAppPassword(state.clients.get(client), name));
-  return [
-    ...changes,
-    ...appDevices.map((client): Change => ({ kind: 'endDeviceLogin', client, because: 'password' })),
-  ];
+  for (const client of appDevices) changes.push({ kind: 'endDeviceLogin', client, because: 'password' });
+  return changes;
 }
 
-const usesAppPassword = (login: { readonly app: string } | null | undefined, name: string): boolean =>
+/** A client or connection. `app` names the app password with which it logged in; '' if none. */
+interface LoginHolder {
+  readonly app: string;
+}
+
+const holderOf = (state: ChatState, session: Session): LoginHolder | undefined =>
+  session.kind === 'client' ? state.clients.get(session.client) : state.connection(session.at);
+
+const usesAppPassword = (login: LoginHolder | undefined, name: string): boolean =>
   nameKey(login?.app ?? '') === nameKey(name);
 
 /**
@@ -284,7 +291,8 @@ export function endLogins(
     { kind: 'dropSubscriptions', account: index },
   ];
 
-  if (session !== null && !(except !== null && belongsTo(session, except)))
+  const isSendersSession = session !== null && except !== null && belongsTo(session, except);
+  if (session !== null && !isSendersSession)
     changes.push({ kind: 'endSession', account: index, because: reason });
   for (const client of devices)
     if (client !== except?.client?.key) changes.push({ kind: 'endDeviceLogin', client, because: reason });
@@ -323,10 +331,8 @@ export const unlessBanned =
   (rule: RuleWithAccountId): RuleWithAccountId =>
   (state, source, body) => {
     const account = accountWithId(state, body.id);
-    const ban =
-      account === undefined || account.passwordHash !== null
-        ? null
-        : state.people.personOf(account.index).ban;
+    const needsNoLogin = account !== undefined && account.passwordHash === null;
+    const ban = needsNoLogin ? state.people.personOf(account.index).ban : null;
     return ban === null ? rule(state, source, body) : refuse('banned', ban);
   };
 

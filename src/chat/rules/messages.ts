@@ -5,15 +5,29 @@
  */
 
 import { indexAbove } from '../state/containers/message-lists.ts';
-import { blocksOf, isBlocked, memberOf, otherSide, type Block } from '../state/conversation.ts';
+import {
+  blocksOf,
+  isBlocked,
+  memberOf,
+  otherSide,
+  type Block,
+  type Conversation,
+} from '../state/conversation.ts';
 import { timeOfLine, type NewLine } from '../state/changes/lines.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { findAccount } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
 import { done, isRefusal, refuse, type Decision } from './command.ts';
 import { refuseIfFull } from './limits.ts';
-import { latestLineMs, refuseHookBot, roomLine, roomToWriteIn, refusePosting } from './rooms.ts';
-import { messageId, type MessageId } from '../ids.ts';
+import {
+  latestDirectLineMs,
+  latestLineMs,
+  refuseHookBot,
+  roomLine,
+  roomToWriteIn,
+  refusePosting,
+} from './rooms.ts';
+import { messageId, type AccountIndex, type MessageId } from '../ids.ts';
 import type { Change } from '../state/changes/change.ts';
 import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
 import { mayReadBeforeVersion4 } from './older-rules.ts';
@@ -30,7 +44,7 @@ export function addLineTo<const Action extends string>(
   { kind, text }: Pick<NewLine, 'kind' | 'text'>,
   action: Action,
 ): Decision<Action> {
-  const { nextMessage: id, conversations } = state;
+  const id = state.nextMessage;
 
   if (to.startsWith('#')) {
     const room = roomToWriteIn(state, caller, to);
@@ -45,8 +59,7 @@ export function addLineTo<const Action extends string>(
   if (botRefusal !== null) return botRefusal;
   if (isBlocked(state, person.index, caller.index)) return refuse('blocked-by', person.name);
 
-  const pair = conversations.pairOf(caller.index, person.index);
-  const wallTimeMs = timeOfLine(state, pair === undefined ? 0 : conversations.lines.latestMs(pair));
+  const wallTimeMs = timeOfLine(state, latestDirectLineMs(state, caller.index, person.index));
   return done(action, { subject: person.name, id, wallTimeMs }, [
     {
       kind: 'sendToDevices',
@@ -72,7 +85,10 @@ interface Rewrite<Action extends string> {
   readonly text: string;
 }
 
-/** Edits or deletes the text of one of the caller's own messages. */
+/**
+ * Edits or deletes the text of one of the caller's own messages. The stored message changes in place, and a
+ * new line announces that to the devices that already have the old text.
+ */
 export function rewrite<const Action extends string>(
   state: ChatState,
   caller: Readonly<Account>,
@@ -80,40 +96,80 @@ export function rewrite<const Action extends string>(
   { action, newKind, announcement, text }: Rewrite<Action>,
   canSee = seesByEarlierRules,
 ): Decision<Action> {
-  const noMessage = refuse('no-message', `${id}`);
-  const original = state.messages.line(id);
-  const conversation =
-    original === undefined ? undefined : state.conversations.table.get(original.conversation);
-  const isRoomGone = conversation?.kind === 'room' && conversation.members === 0;
-  if (original === undefined || conversation === undefined || isRoomGone) return noMessage;
-  // To an account that may not read it, the message does not exist.
-  if (original.sender !== caller.index)
-    return canSee(state, caller, id) ? refuse('not-your-message', `${id}`) : noMessage;
-  const isNotice = original.kind === 'notice';
-  if (original.kind !== 'text' && original.kind !== 'edited' && !isNotice) return noMessage;
+  const found = findOwnMessage(state, caller, id, canSee);
+  if (isRefusal(found)) return found;
+  const { conversation, isNotice } = found;
+  const refusal = refuseRewrite(state, caller, conversation, newKind);
+  if (refusal !== null) return refusal;
+
+  // An edited notice keeps its kind, which tells bots not to answer it.
+  const storedKind = isNotice && newKind === 'edited' ? 'notice' : newKind;
+  const changes: Change[] = [{ kind: 'rewrite', message: id, newKind: storedKind, text }];
+
+  // Announce the change. A deleted direct message that still waits in a mailbox is not delivered any more.
   const line = { kind: announcement, sender: caller.index, from: caller.name, about: id, text: '' };
-  const changes: Change[] = [
-    { kind: 'rewrite', message: id, newKind: isNotice && newKind === 'edited' ? 'notice' : newKind, text },
-  ];
   if (conversation.kind === 'pair') {
     const other = otherSide(conversation, caller.index);
-    if (newKind === 'edited' && isBlocked(state, other.account, caller.index))
-      return refuse('blocked-by', other.name);
     changes.push({ kind: 'sendToDevices', to: other.account, line });
     if (newKind === 'deleted') changes.push({ kind: 'removeFromMailbox', from: other.account, message: id });
   } else {
-    if (memberOf(conversation, caller.index) === null) return refuse('not-a-member', conversation.name);
-    const refusal = newKind === 'edited' ? refusePosting(conversation, caller) : null;
-    if (refusal !== null) return refusal;
     changes.push({ kind: 'addRoomLine', room: conversation.index, line });
   }
+
   const wallTimeMs = timeOfLine(state, state.conversations.lines.latestMs(conversation.index));
   return done(action, { subject: `${id}`, id: messageId(state.nextMessage), wallTimeMs }, changes);
 }
 
+/** Looks up a message that the caller wrote and that still has its text, or returns a refusal. */
+function findOwnMessage(
+  state: ChatState,
+  caller: Readonly<Account>,
+  id: MessageId,
+  canSee: VisibilityCheck,
+): { readonly conversation: Readonly<Conversation>; readonly isNotice: boolean } | Decision<never> {
+  const noMessage = refuse('no-message', `${id}`);
+  const original = state.messages.line(id);
+  if (original === undefined) return noMessage;
+
+  // A room ends with its last member, but its lines are only removed later.
+  const conversation = state.conversations.table.get(original.conversation);
+  const isRoomGone = conversation?.kind === 'room' && conversation.members === 0;
+  if (conversation === undefined || isRoomGone) return noMessage;
+
+  // To an account that may not read it, the message does not exist.
+  if (original.sender !== caller.index)
+    return canSee(state, caller, id) ? refuse('not-your-message', `${id}`) : noMessage;
+
+  // The other kinds are events, such as a join, and messages that are deleted already.
+  const isNotice = original.kind === 'notice';
+  const hasText = original.kind === 'text' || original.kind === 'edited' || isNotice;
+  return hasText ? { conversation, isNotice } : noMessage;
+}
+
+/**
+ * The refusal if the caller may not change their message in this conversation; null if they may. An edit
+ * shows others a new text, so it needs the right to write there. A deletion does not.
+ */
+function refuseRewrite(
+  state: ChatState,
+  caller: Readonly<Account>,
+  conversation: Readonly<Conversation>,
+  newKind: 'edited' | 'deleted',
+): Decision<never> | null {
+  const isEdit = newKind === 'edited';
+  if (conversation.kind === 'pair') {
+    const other = otherSide(conversation, caller.index);
+    return isEdit && isBlocked(state, other.account, caller.index) ? refuse('blocked-by', other.name) : null;
+  }
+
+  if (memberOf(conversation, caller.index) === null) return refuse('not-a-member', conversation.name);
+  return isEdit ? refusePosting(conversation, caller) : null;
+}
+
 /**
  * Blocks or unblocks a person. A block covers the message IDs above `after` and up to `upTo`, which is null
- * while it is active.
+ * while it is active. Unblocking only ends the block. If ann blocks ben after message 10 and unblocks him
+ * after message 20, the record stays, and goes on hiding what he wrote among the messages 11 to 20.
  */
 export function setBlock<const Action extends 'blocked' | 'unblocked'>(
   state: ChatState,
@@ -124,40 +180,56 @@ export function setBlock<const Action extends 'blocked' | 'unblocked'>(
   const person = findAccount(state, name);
   if (person === undefined) return refuse('no-person', name);
   if (person.index === caller.index) return refuse('not-yourself', person.name);
-  const lastMessage = state.messages.length;
+
+  // A deleted account has no name by which it could be unblocked, so its block ends now.
+  const isDeleted = (account: AccountIndex): boolean => state.accounts.get(account) === undefined;
+  const oldBlocks = endBlocks(state, blocksOf(state, caller.index), isDeleted);
+
   const limit = state.conversations.limits.blocked;
-  const oldBlocks = blocksOf(state, caller.index).map((it): Block => {
-    // A deleted account has no name by which it could be unblocked.
-    const isOfDeletedAccount = it.upTo === null && state.accounts.get(it.blocked) === undefined;
-    return isOfDeletedAccount ? { ...it, upTo: lastMessage } : it;
-  });
-  const active = oldBlocks.filter(({ upTo }) => upTo === null);
-  const isAlreadyBlocked = active.some(({ blocked }) => blocked === person.index);
-  if (action === 'blocked' && !isAlreadyBlocked && active.length >= limit)
-    return refuse('too-many-blocked', person.name, limit);
-  let updated: readonly Block[] = oldBlocks;
-  if (action === 'unblocked')
-    updated = oldBlocks.map((it) =>
-      it.blocked === person.index && it.upTo === null ? { ...it, upTo: lastMessage } : it,
-    );
-  else if (!isAlreadyBlocked)
-    updated = [...oldBlocks, { blocked: person.index, after: lastMessage, upTo: null }];
+  const active = oldBlocks.filter(isActive);
+  const isNewBlock = action === 'blocked' && !active.some(({ blocked }) => blocked === person.index);
+  if (isNewBlock && active.length >= limit) return refuse('too-many-blocked', person.name, limit);
+
+  let updated = oldBlocks;
+  if (isNewBlock)
+    updated = [...oldBlocks, { blocked: person.index, after: state.messages.length, upTo: null }];
+  if (action === 'unblocked') updated = endBlocks(state, oldBlocks, (account) => account === person.index);
+
   // From version 6 on, ended blocks are not dropped to stay within the limit. A new block is refused instead.
   const keepsEndedBlocks = state.rules >= VERSION_WITH_COMMENTS;
   const blocks = pruneBlocks(state, updated, keepsEndedBlocks ? Infinity : limit);
-  if (keepsEndedBlocks && updated.length > oldBlocks.length && blocks.length > limit) {
-    const max = TOTAL_BLOCKS_FACTOR * limit;
-    const refusal = blocks.length > max ? refuse('too-many-blocks', '', max) : refuseIfFull(state);
-    if (refusal !== null) return refusal;
-  }
+  const refusal = keepsEndedBlocks && isNewBlock ? refuseIfTooManyBlocks(state, blocks.length, limit) : null;
+  if (refusal !== null) return refusal;
+
   return done(action, { subject: person.name }, [{ kind: 'setBlocks', account: caller.index, blocks }]);
 }
+
+const isActive = ({ upTo }: Block): boolean => upTo === null;
+
+/** Ends the active blocks against the selected accounts, as of the last message. */
+const endBlocks = (
+  { messages }: ChatState,
+  blocks: readonly Block[],
+  isSelected: (account: AccountIndex) => boolean,
+): readonly Block[] =>
+  blocks.map((it) => (isActive(it) && isSelected(it.blocked) ? { ...it, upTo: messages.length } : it));
 
 /**
  * From version 6 of the rules on, a block is kept while it hides a message. Active and ended blocks together
  * are limited to this multiple of the limit for active ones.
  */
 const TOTAL_BLOCKS_FACTOR = 10;
+
+/**
+ * The refusal if an account may not have this many blocks, active and ended; null if it may. Up to
+ * `activeLimit` of them are allowed even while the state is full.
+ */
+function refuseIfTooManyBlocks(state: ChatState, count: number, activeLimit: number): Decision<never> | null {
+  if (count <= activeLimit) return null;
+
+  const max = TOTAL_BLOCKS_FACTOR * activeLimit;
+  return count > max ? refuse('too-many-blocks', '', max) : refuseIfFull(state);
+}
 
 /**
  * Drops blocks that no longer matter. Keeps the active ones, and the newest ended ones that still hide stored
@@ -174,13 +246,14 @@ function pruneBlocks(state: ChatState, blocks: readonly Block[], limit: number):
     // The block's range was trimmed from history, so only a pinned message can still be in it. Check whether
     // the first pin above `after` is within the range.
     pinned ??= pinsBeforeHistory(state);
-    return (pinned[indexAbove(pinned, 0, pinned.length, after)] ?? Infinity) <= upTo;
+    const firstPin = pinned[indexAbove(pinned, 0, pinned.length, after)];
+    return firstPin !== undefined && firstPin <= upTo;
   });
 
-  // Too many are left, so keep only the newest `limit` of the ended ones.
+  // If too many are left, keep only the newest `limit` of the ended ones.
   if (needed.length <= limit) return needed;
-  const newestEnded = new Set(needed.filter(({ upTo }) => upTo !== null).slice(-limit));
-  return needed.filter((it) => it.upTo === null || newestEnded.has(it));
+  const newestEnded = new Set(needed.filter((it) => !isActive(it)).slice(-limit));
+  return needed.filter((it) => isActive(it) || newestEnded.has(it));
 }
 
 /** Returns the pinned messages that are older than the remaining history, in ascending order. */

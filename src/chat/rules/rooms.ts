@@ -37,6 +37,19 @@ type ReadonlyAccount = Readonly<Account>;
 export const latestLineMs = ({ conversations }: ChatState, { index }: Readonly<Room>): number =>
   conversations.lines.latestMs(index);
 
+/** Stands in for the time of the latest line if a conversation has none, or if a command adds no line. */
+export const NO_LINE_MS = 0;
+
+/** The time of the latest line in the direct conversation of two accounts. */
+export function latestDirectLineMs(
+  { conversations }: ChatState,
+  one: AccountIndex,
+  other: AccountIndex,
+): number {
+  const pair = conversations.pairOf(one, other);
+  return pair === undefined ? NO_LINE_MS : conversations.lines.latestMs(pair);
+}
+
 type NewText = Extract<Change, { readonly kind: 'addRoomLine' }>['line']['text'];
 
 /** The change that adds a line to a room. */
@@ -127,17 +140,24 @@ export const deleteHookChanges = (
   removalOf({ account: bot.index, room: room.index }),
 ];
 
-/** The changes that withdraw the open invitations which these users sent for the room. */
-export const withdrawInvitations = (
+/**
+ * The changes that withdraw the open invitations which these users sent for the room. An invitee who had been
+ * removed before becomes `barred` again.
+ */
+export function withdrawInvitations(
   { rules }: ChatState,
   { index: room, memberships }: Readonly<Room>,
   inviters: ReadonlySet<AccountIndex>,
-): readonly Change[] =>
-  Array.from(rules < VERSION_WITH_WITHDRAWALS ? [] : memberships).flatMap(([account, it]): Change[] =>
-    it.kind === 'invited' && it.by !== undefined && inviters.has(it.by)
-      ? [{ kind: 'setMembership', room, account, membership: withoutInvitation(it) ?? null }]
-      : [],
-  );
+): readonly Change[] {
+  if (rules < VERSION_WITH_WITHDRAWALS) return [];
+
+  const changes: Change[] = [];
+  for (const [account, it] of memberships) {
+    if (it.kind !== 'invited' || it.by === undefined || !inviters.has(it.by)) continue;
+    changes.push({ kind: 'setMembership', room, account, membership: withoutInvitation(it) ?? null });
+  }
+  return changes;
+}
 
 /**
  * Invited, removed and banned users together are limited to the same number as members. Returns the changes
@@ -155,9 +175,8 @@ export function makeSpaceForOutsider(
   // There is no space. An invitation whose sender was banned or deleted is void, so its record can go.
   const accounts = state.rules < VERSION_WITH_WITHDRAWALS ? [] : Array.from(room.memberships.keys());
   const voided = accounts.filter((it) => membershipIn(state, room, it) === undefined);
-  return outsiders - voided.length >= roomMembers
-    ? refuse('room-full', room.name, roomMembers)
-    : voided.map((account) => ({ kind: 'setMembership', room: room.index, account, membership: null }));
+  if (outsiders - voided.length >= roomMembers) return refuse('room-full', room.name, roomMembers);
+  return voided.map((account) => ({ kind: 'setMembership', room: room.index, account, membership: null }));
 }
 
 /** The changes that remove a member from a room. Removing a webhook's bot deletes the webhook. */
@@ -241,19 +260,42 @@ export function roomToJoin(
 ): Readonly<Room> | Decision<never> {
   const room = findRoom(state, name);
   if (room === null || isBeingImported(room)) return refuse('no-room', name);
-  const membership = membershipIn(state, room, caller.index)?.kind ?? 'none';
-  if (membership === 'member') return room;
-  if (membership === 'banned') return refuse('banned-from', room.name);
+
+  const status = membershipIn(state, room, caller.index)?.kind ?? 'none';
+  if (status === 'member') return room;
+
+  return refuseEntry(room, caller, status) ?? refuseIfNoSpaceToJoin(state, room, caller) ?? room;
+}
+
+/** The refusal if a user with this status in the room has no right to join it; null if they have. */
+function refuseEntry(
+  room: Readonly<Room>,
+  caller: ReadonlyAccount,
+  status: 'invited' | 'barred' | 'banned' | 'none',
+): Decision<never> | null {
+  if (status === 'invited') return null;
+  if (status === 'banned') return refuse('banned-from', room.name);
+  // A user who was removed needs an invitation, even if the room is open.
+  if (status === 'barred') return refuse('not-invited', room.name);
+
   // `groupAccounts` lists the participants of a group conversation, and is null for other rooms. A
   // participant who has left may rejoin.
   const mayJoinUninvited = room.entry === 'open' || room.groupAccounts?.includes(caller.index) === true;
-  if (membership === 'barred' || (membership === 'none' && !mayJoinUninvited))
-    return refuse('not-invited', room.name);
+  return mayJoinUninvited ? null : refuse('not-invited', room.name);
+}
+
+/** The refusal if the room has too many members, or the account too many rooms; null if neither has. */
+function refuseIfNoSpaceToJoin(
+  state: ChatState,
+  room: Readonly<Room>,
+  caller: ReadonlyAccount,
+): Decision<never> | null {
+  // A group conversation is never full, because its participants are fixed.
+  if (room.groupAccounts !== null) return refuseIfTooManyRooms(state, caller, room.name, 'groups');
+
   const { roomMembers } = state.conversations.limits;
-  if (room.groupAccounts === null && room.members >= roomMembers)
-    return refuse('room-full', room.name, roomMembers);
-  const kind = room.groupAccounts === null ? 'rooms' : 'groups';
-  return refuseIfTooManyRooms(state, caller, room.name, kind) ?? room;
+  if (room.members >= roomMembers) return refuse('room-full', room.name, roomMembers);
+  return refuseIfTooManyRooms(state, caller, room.name, 'rooms');
 }
 
 /** Returns the room if the account is a member, and otherwise a refusal. */
@@ -315,6 +357,8 @@ export function refuseIfTooManyRooms(
   // From version 6 on, only the group conversations that the account created count. Otherwise others could
   // use up its limit.
   if (kind === 'groups' && state.rules >= VERSION_WITH_COMMENTS) return null;
+
+  // Group conversations are counted apart from rooms, and have a higher limit.
   const { roomsOfAccount } = state.conversations.limits;
   const limit = kind === 'rooms' ? roomsOfAccount : GROUPS_PER_ROOM * roomsOfAccount;
   if (state.conversations.membershipsOf(caller.index, kind) < limit) return null;
@@ -393,9 +437,9 @@ export function memberToRemove(
   const person = findAccount(state, name);
   if (person === undefined) return refuse('no-person', name);
   const membership = memberOf(room, person.index);
-  return membership === null
-    ? refuse('no-member', person.name)
-    : (refuseRemoval(room, caller, person) ?? { room, person, membership });
+  if (membership === null) return refuse('no-member', person.name);
+
+  return refuseRemoval(room, caller, person) ?? { room, person, membership };
 }
 
 /**

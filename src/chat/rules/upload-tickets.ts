@@ -37,13 +37,13 @@ export function spendTicket(
   const spent = files.find(({ id }) => spentUploads.has(sender, id));
   if (spent !== undefined) return refuse('file-sent', spent.name);
 
-  // A ticket from the future would outlive the record of its file.
+  // The state remembers sent uploads only for a time. A ticket must therefore be recent enough that the
+  // record of its file would still exist. A ticket from the future would outlive that record.
   const isValid =
     ticket?.account === sender &&
     ticket.clusterMs <= atMs &&
     !spentUploads.isTooOld(sender, ticket.clusterMs, atMs);
+  if (!isValid) return refuse('no-upload', files[0]?.id ?? '');
 
-  return isValid
-    ? [{ kind: 'spendUploads', sender, ids: files.map(({ id }) => id) }]
-    : refuse('no-upload', files[0]?.id ?? '');
+  return [{ kind: 'spendUploads', sender, ids: files.map(({ id }) => id) }];
 }
