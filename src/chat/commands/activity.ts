@@ -34,14 +34,16 @@ function* listPage(ctx: QueryContext, query: ActivityQuery, withThreads: boolean
     ...query,
     isLate: ctx.isLate,
   });
+  const isLastPage = below === 0;
   const olderHint = `; older ones: ${query.of === 'threads' ? 'threads' : 'activity'}|${below}`;
+
   return {
     lines:
       withThreads && ctx.reader === 'program'
         ? formatLazily(lines, (it) => `${it.thread}|${fieldsOf(ctx.readable(it), ctx.wantsFlags)}`)
         : linesFor(ctx, lines, true),
-    end: below === 0 ? 'end' : `more|${below}`,
-    words: `${counted(lines.length, 'message')}${below === 0 ? '' : olderHint}`,
+    end: isLastPage ? 'end' : `more|${below}`,
+    words: `${counted(lines.length, 'message')}${isLastPage ? '' : olderHint}`,
   };
 }
 

@@ -1,6 +1,7 @@
 /*
- * The command with which an administrator runs one of a few operator commands. It adds the checks that
- * keep an administrator from becoming another user, or from reading more than before (SECURITY.md).
+ * The command with which an administrator runs one of a few operator commands. An administrator is a user
+ * with a role, while an operator runs the cluster and has no account. This file adds the checks that keep an
+ * administrator from becoming another user, or from reading more than before (SECURITY.md).
  */
 
 import { VERSION_WITH_ADMINISTRATORS } from '../newest-version.ts';
@@ -8,7 +9,14 @@ import { withRoomPrefix } from '../operator/hook.ts';
 import { OPERATOR_COMMANDS, decideOperatorCommand, type OperatorCommand } from '../operator/index.ts';
 import { DAY_MS } from '../operator/operator-command.ts';
 import { auditChange } from '../rules/audit.ts';
-import { defineCommand, done, refuse, type CommandSource, type Decision } from '../rules/command.ts';
+import {
+  defineCommand,
+  done,
+  isRefusal,
+  refuse,
+  type CommandSource,
+  type Decision,
+} from '../rules/command.ts';
 import { refuseIfFull } from '../rules/limits.ts';
 import { refuseIfAppPassword } from '../rules/logins.ts';
 import { findRoom, refuseHookBot } from '../rules/rooms.ts';
@@ -30,6 +38,7 @@ import { CODE_PATTERN, MAX_USER_INVITATIONS, VALID_MS, invitationsOfUsers } from
 export const ADMINISTRATOR_COMMANDS = ['invite', 'revoke', 'ban', 'unban', 'unhook', 'owner'] as const;
 
 type AllowedCommand = Extract<OperatorCommand, { readonly kind: (typeof ADMINISTRATOR_COMMANDS)[number] }>;
+/** What an administrator can do. `password-link` has no operator command, and is decided in this file. */
 type Action = AllowedCommand | { readonly kind: 'password-link'; readonly name: string };
 
 /** An action as it was typed. The node replaces an invitation's code with its digest. */
@@ -57,14 +66,16 @@ export const administer = defineCommand('administer', {
     const refusal =
       refuseIfAppPassword(source) ?? refuseOverDailyLimit(state, caller) ?? refuseAction(state, action);
     if (refusal !== null) return refusal;
+
     const decision =
       action.kind === 'password-link'
         ? recordPasswordLink(state, caller, action.name)
         : runAsAdministrator(state, caller, action, source);
+
+    // `ordered` is the result kind of a successful operator command. It becomes a reply for the user.
     const { result, changes } = decision;
-    return result.kind === 'ordered'
-      ? done(`admin-${action.kind}`, { subject: result.subject }, changes)
-      : decision;
+    const hasSucceeded = result.kind === 'ordered';
+    return hasSucceeded ? done(`admin-${action.kind}`, { subject: result.subject }, changes) : decision;
   },
 
   syntax: 'admin|ban|name|reason',
@@ -98,53 +109,100 @@ function refuseOverDailyLimit(state: ChatState, { index }: Readonly<Account>): D
 
 /** Returns a refusal for an action that only an operator may take. */
 function refuseAction(state: ChatState, action: Action): Decision<never> | null {
-  if (action.kind === 'revoke' || action.kind === 'unhook') return null;
-  if (action.kind === 'invite') {
-    if (state.people.registration === 'closed') return refuse('registration-closed', '');
-    return invitationsOfUsers(state).length < MAX_USER_INVITATIONS
-      ? refuseIfFull(state)
-      : refuse('too-many-invitations', '', MAX_USER_INVITATIONS);
+  switch (action.kind) {
+    case 'revoke':
+    case 'unhook':
+      return null;
+    case 'invite':
+      return refuseInvitation(state);
+    case 'owner':
+      return refuseUnlessOwnerless(state, action.room) ?? refuseUnlessActiveUser(state, action.name);
+    case 'ban':
+    case 'password-link':
+      return refuseUnlessActiveUser(state, action.name);
+    case 'unban':
+      return refuseUnban(state, action.name);
+    default:
+      return action satisfies never;
   }
-  if (action.kind === 'owner') {
-    // A hidden room with an active owner must look like a missing one.
-    const room = findRoom(state, action.room);
-    if (room === null || !lacksActiveOwner(state, room)) return refuse('no-ownerless-room', action.room);
-  }
-  const target = findAccount(state, action.name);
-  if (target === undefined) return refuse('no-person', action.name);
-  const { isAdministrator, ban, isBanByAdministrator } = state.people.personOf(target.index);
-  if (isAdministrator) return refuse('is-administrator', target.name);
-  if (action.kind !== 'unban')
-    return ban === null ? refuseHookBot(state, target) : refuse('is-deactivated', target.name);
+}
+
+/** An administrator's invitations count among those of users, so that some remain for operators. */
+function refuseInvitation(state: ChatState): Decision<never> | null {
+  if (state.people.registration === 'closed') return refuse('registration-closed', '');
+  if (invitationsOfUsers(state).length >= MAX_USER_INVITATIONS)
+    return refuse('too-many-invitations', '', MAX_USER_INVITATIONS);
+  return refuseIfFull(state);
+}
+
+/** A missing room and one with an active owner get the same refusal, so that it reveals no hidden room. */
+function refuseUnlessOwnerless(state: ChatState, name: string): Decision<never> | null {
+  const room = findRoom(state, name);
+  return room === null || !lacksActiveOwner(state, room) ? refuse('no-ownerless-room', name) : null;
+}
+
+/** Refuses an account that is banned ("deactivated"), or that is a webhook's bot. */
+function refuseUnlessActiveUser(state: ChatState, name: string): Decision<never> | null {
+  const target = findTarget(state, name);
+  if (isRefusal(target)) return target;
+
+  if (state.people.personOf(target.index).ban !== null) return refuse('is-deactivated', target.name);
+  return refuseHookBot(state, target);
+}
+
+/** An administrator may lift only a ban that an administrator imposed. */
+function refuseUnban(state: ChatState, name: string): Decision<never> | null {
+  const target = findTarget(state, name);
+  if (isRefusal(target)) return target;
+
+  const { ban, isBanByAdministrator } = state.people.personOf(target.index);
   if (ban === null) return refuse('not-deactivated', target.name);
   return isBanByAdministrator ? null : refuse('banned-by-operator', target.name);
 }
 
+/** Looks up the account that an action names. Only operators may act on an administrator. */
+function findTarget(state: ChatState, name: string): Readonly<Account> | Decision<never> {
+  const target = findAccount(state, name);
+  if (target === undefined) return refuse('no-person', name);
+
+  const { isAdministrator } = state.people.personOf(target.index);
+  if (isAdministrator) return refuse('is-administrator', target.name);
+  return target;
+}
+
+/** Decides the operator command, with the administrator in the operator's place in the audit entry. */
 function runAsAdministrator(
   state: ChatState,
   { index, name }: Readonly<Account>,
   action: AllowedCommand,
   source: CommandSource,
 ): Decision<never> {
+  // Whatever the command holds, an invitation gets the terms of a user's: one account, within a week.
   const command = action.kind === 'invite' ? { ...action, uses: 1, forMs: VALID_MS, inviter: index } : action;
   const { result, changes } = decideOperatorCommand(state, null, { operator: name, command }, source, index);
-  // The operators' refusals would tell a private room from a missing one.
+
+  // Operators get `no-room` or `no-hook`, from which an administrator could learn that a private room exists.
   if (action.kind === 'unhook' && result.kind === 'refused') return refuse('no-hook', action.name);
-  const markBan = (change: Change): Change =>
-    change.kind === 'setPerson'
-      ? { ...change, person: { ...change.person, isBanByAdministrator: true } }
-      : change;
-  return { result, changes: action.kind === 'ban' ? changes.map(markBan) : changes };
+
+  return { result, changes: action.kind === 'ban' ? changes.map(markBanByAdministrator) : changes };
 }
+
+/** Records that an administrator imposed the ban, so that an administrator may also lift it. */
+const markBanByAdministrator = (change: Change): Change =>
+  change.kind === 'setPerson'
+    ? { ...change, person: { ...change.person, isBanByAdministrator: true } }
+    : change;
 
 /** Writes the audit entry for a password link. The submitting node emails the link afterwards. */
 function recordPasswordLink(state: ChatState, caller: Readonly<Account>, name: string): Decision<never> {
   const target = findAccount(state, name);
   if (target === undefined) return refuse('no-person', name);
+
   const { ssoIdentity, mail } = state.people.personOf(target.index);
   if (ssoIdentity !== '') return refuse('uses-sso', target.name);
   if (!isOn(state, 'mail')) return refuse('no-mail-server', '');
   if (mail === '') return refuse('has-no-address', target.name);
+
   const entry = { by: caller.name, administrator: caller.index, subject: target.name };
   return {
     result: operatorResult(target.name, 0),
@@ -152,6 +210,7 @@ function recordPasswordLink(state: ChatState, caller: Readonly<Account>, name: s
   };
 }
 
+/** Parses an action's word and its one or two arguments, as in `ban|ann|spam`. */
 function parseAction(rest: string | null): TypedAction | Fault {
   const [word, fields] = firstField(rest);
   const [first, remainder] = firstField(fields);
@@ -159,12 +218,14 @@ function parseAction(rest: string | null): TypedAction | Fault {
   const kind = word.toLowerCase();
   if (second.length > MAX_NOTE_LENGTH)
     return fault(refusalText('too-long', { subject: 'the text', limit: MAX_NOTE_LENGTH }));
+
   if (kind === 'invite' && CODE_PATTERN.test(first)) return { kind, code: first, note: second };
   if (kind === 'revoke' && /^[1-9]\d{0,14}$/.test(first)) return { kind, invitation: Number(first) };
   if (kind === 'ban' && first !== '') return { kind, name: first, note: second };
   if ((kind === 'unban' || kind === 'password-link') && first !== '') return { kind, name: first };
   if ((kind === 'unhook' || kind === 'owner') && first !== '' && second !== '')
     return { kind, room: withRoomPrefix(first), name: second };
+
   return fault(
     'admin takes invite|CODE|note, revoke|7, ban|name|reason, unban|name, unhook|#room|name, owner|#room|name ' +
       'or password-link|name; CODE is 16 to 128 random letters and digits',

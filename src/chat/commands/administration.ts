@@ -14,16 +14,24 @@ export const administration = defineQuery<'administration', AdministrationQuery>
     const [word, room] = firstField(rest);
     const list =
       word === '' ? 'administrators' : ADMINISTRATION_LISTS.find((it) => it === word.toLowerCase());
-    return list === undefined || (list === 'members') === (room === null)
-      ? fault('administration takes nothing, or invitations, webhooks, rooms, members|#room or audit')
-      : { list, room: room === null ? '' : withRoomPrefix(room.trim()) };
+
+    // `members` needs a room, and the other lists take none.
+    const hasRightFields = list === 'members' ? room !== null : room === null;
+    if (list === undefined || !hasRightFields)
+      return fault('administration takes nothing, or invitations, webhooks, rooms, members|#room or audit');
+
+    return { list, room: room === null ? '' : withRoomPrefix(room.trim()) };
   },
   sinceVersion: VERSION_WITH_ADMINISTRATORS,
   help: 'list the administrators; for them also invitations, webhooks, rooms, members|#room and audit',
   slashCommand: null,
   *answer({ views, account, appPassword = '' }, query) {
-    if (query.list !== 'administrators' && appPassword !== '')
+    const usesAppPassword = appPassword !== '';
+    if (query.list !== 'administrators' && usesAppPassword)
       return { refused: 'only-logs-in', subject: appPassword };
-    return listAnswer(yield* views.administration(account, query), query.room, String, 'entry', 'entries');
+
+    // The view returns its entries already formatted.
+    const entries = yield* views.administration(account, query);
+    return listAnswer(entries, query.room, String, 'entry', 'entries');
   },
 });

@@ -1,5 +1,5 @@
 import { defineCommand, refuse, type Decision } from '../rules/command.ts';
-import { doneInRoom, roomLine, addMember, refuseIfTooManyRooms } from '../rules/rooms.ts';
+import { NO_LINE_MS, doneInRoom, roomLine, addMember, refuseIfTooManyRooms } from '../rules/rooms.ts';
 import { enforceQuotas } from '../rules/limits.ts';
 import { text, word } from '../schema/field.ts';
 import { added } from '../schema/group.ts';
@@ -63,34 +63,12 @@ export const createRoom = defineCommand('found', {
       return fault('create makes a room, as in create|#room; an account is made with 1|name');
     const parsedRoom = parseRoom(typedName);
     if (isFault(parsedRoom)) return parsedRoom;
-    // There are two cases. If `nameError` is null, the typed name is the room name. Otherwise it may still
-    // serve as the display name, and the room name comes from the `name=#` option or is derived from it.
+
+    // A text that is no valid room name, such as `#Büro`, may still serve as the display name.
     const nameError = nameFault(typedName.slice(1), 'bad-room-name');
-    const displayName = nameError === null ? '' : normalText(typedName.slice(1));
-    const isDisplayNameUsable = displayName !== '' && !displayName.includes('~');
-    if (nameError !== null && (!isDisplayNameUsable || refusalIn(nameError)?.reason !== 'bad-room-name'))
-      return fault(nameError);
-    // Before display names existed, such a line failed with `nameError`. Clusters with older rules must still
-    // reply with it.
-    const displayNameExtension =
-      nameError === null ? undefined : { sinceVersion: VERSION_WITH_COMMENTS, ifUnsupported: nameError };
-    const displayNameError = displayNameFault(displayName);
-    if (displayNameError !== null) return fault(displayNameError, displayNameExtension);
-    const nameOption = nameError === null ? undefined : options.find((it) => it.startsWith(NAME_OPTION));
-    const chosenName = nameOption?.slice(NAME_OPTION.length);
-    const chosenError = chosenName === undefined ? null : nameFault(chosenName, 'bad-room-name');
-    if (chosenError !== null) return fault(chosenError, displayNameExtension);
-    if (options.some((it) => !['', 'open', 'invited', 'all', nameOption].includes(it)))
-      return fault(
-        'create takes a room, and invited and all if you like, as in create|#room|invited',
-        displayNameExtension,
-      );
-    const name = chosenName === undefined ? roomNameFor(displayName) : `#${chosenName}`;
-    return {
-      ...(nameError === null ? { room: typedName } : { room: name, displayName }),
-      entry: options.includes('invited') ? 'invited' : 'open',
-      shows: options.includes('all') ? 'all' : 'joining',
-    };
+    if (nameError !== null) return parseWithDisplayName(typedName, options, nameError);
+
+    return options.every(isAccessOption) ? { room: typedName, ...accessIn(options) } : fault(OPTIONS_USAGE);
   },
   help: 'create a room; rooms lists them, join|#room and leave|#room',
   slashCommand: {
@@ -103,28 +81,72 @@ export const createRoom = defineCommand('found', {
   replies: { founded: 'you created {subject}', 'founded-as': 'you created {subject}, shown as {name}' },
 });
 
+const OPTIONS_USAGE = 'create takes a room, and invited and all if you like, as in create|#room|invited';
+
+const isAccessOption = (option: string): boolean => ['', 'open', 'invited', 'all'].includes(option);
+
+const accessIn = (options: readonly string[]): Pick<NewRoom, 'entry' | 'shows'> => ({
+  entry: options.includes('invited') ? 'invited' : 'open',
+  shows: options.includes('all') ? 'all' : 'joining',
+});
+
+/** Parses a line whose first field is a display name. `nameError` is why that field is no room name. */
+function parseWithDisplayName(
+  typedName: string,
+  options: readonly string[],
+  nameError: string,
+): NewRoom | Fault {
+  // A display name only allows other characters and a greater length. A reserved name is still refused.
+  const displayName = normalText(typedName.slice(1));
+  const isUsable = displayName !== '' && !displayName.includes('~');
+  if (!isUsable || refusalIn(nameError)?.reason !== 'bad-room-name') return fault(nameError);
+
+  // Before display names existed, such a line failed with `nameError`. Clusters with older rules must still
+  // reply with it, in place of each of the errors below.
+  const extension = { sinceVersion: VERSION_WITH_COMMENTS, ifUnsupported: nameError };
+  const displayNameError = displayNameFault(displayName);
+  if (displayNameError !== null) return fault(displayNameError, extension);
+
+  const nameOption = options.find((it) => it.startsWith(NAME_OPTION));
+  const chosenName = nameOption?.slice(NAME_OPTION.length);
+  const chosenError = chosenName === undefined ? null : nameFault(chosenName, 'bad-room-name');
+  if (chosenError !== null) return fault(chosenError, extension);
+  if (!options.every((it) => it === nameOption || isAccessOption(it))) return fault(OPTIONS_USAGE, extension);
+
+  const room = chosenName === undefined ? roomNameFor(displayName) : `#${chosenName}`;
+  return { room, displayName, ...accessIn(options) };
+}
+
 function decideCreateRoom(
   state: ChatState,
   caller: Readonly<Account>,
   { room: requestedName, entry, shows, displayName = '' }: NewRoom,
 ): Decision<'founded' | 'founded-as'> {
   const { conversations } = state;
-  if (displayName !== '' && conversations.findRoom(`#${displayName}`) !== undefined)
+  const hasDisplayName = displayName !== '';
+  if (hasDisplayName && conversations.findRoom(`#${displayName}`) !== undefined)
     return refuse('room-taken', `#${displayName}`);
-  // If a name that was derived from a display name is in use, the new room's index is appended to it.
-  const suffix =
-    displayName !== '' && conversations.findRoom(requestedName) !== undefined ? `-${conversations.next}` : '';
-  const room =
-    suffix === '' ? requestedName : `${requestedName.slice(0, MAX_NAME_LENGTH - suffix.length)}${suffix}`;
+
+  const room = hasDisplayName ? withSuffixIfTaken(state, requestedName) : requestedName;
   if (conversations.findRoom(room) !== undefined) return refuse('room-taken', room);
+
   const { rooms } = conversations.limits;
   if (conversations.rooms >= rooms) return refuse('too-many-rooms', room, rooms);
   const refusal = refuseIfTooManyRooms(state, caller, room);
   if (refusal !== null) return refusal;
+
   const index = conversations.next;
-  return doneInRoom(state, 0, displayName === '' ? 'founded' : 'founded-as', room, displayName, [
+  return doneInRoom(state, NO_LINE_MS, hasDisplayName ? 'founded-as' : 'founded', room, displayName, [
     { kind: 'addRoom', room: { name: room, entry, shows, owner: caller.index, displayName } },
     addMember(state, index, caller.index),
     roomLine(index, caller, 'joined', ''),
   ]);
+}
+
+/** Appends the new room's index to a name that is in use, so that `#buro` becomes `#buro-17`. */
+function withSuffixIfTaken({ conversations }: ChatState, name: string): string {
+  if (conversations.findRoom(name) === undefined) return name;
+
+  const suffix = `-${conversations.next}`;
+  return `${name.slice(0, MAX_NAME_LENGTH - suffix.length)}${suffix}`;
 }

@@ -15,13 +15,11 @@ export const enter = defineCommand('enter', {
   sinceVersion: 3,
   decide(state, source, { id, key }) {
     const account = accountWithId(state, id);
-    const loginCode = account === undefined ? null : state.people.personOf(account.index).loginCode;
-    return account === undefined ||
-      loginCode === null ||
-      loginCode.key !== key ||
-      loginCode.untilMs < state.atMs
-      ? refuse('no-pass', '')
-      : logIn(state, source, account);
+    if (account === undefined) return refuse('no-pass', '');
+
+    const { loginCode } = state.people.personOf(account.index);
+    const isValid = loginCode !== null && loginCode.key === key && loginCode.untilMs >= state.atMs;
+    return isValid ? logIn(state, source, account) : refuse('no-pass', '');
   },
 
   syntax: 'enter|id|code',

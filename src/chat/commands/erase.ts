@@ -83,18 +83,21 @@ function deleteAsOperator(
   id: MessageId,
 ): Decision<'deleted'> | null {
   const line = state.messages.line(id);
-  const viewer = line === undefined ? null : viewerIn(state, null, caller.index, line.conversation);
+  if (line === undefined) return null;
+  const viewer = viewerIn(state, null, caller.index, line.conversation);
   const room = viewer?.conversation;
-  if (line === undefined || viewer === null || room?.kind !== 'room' || line.sender === caller.index)
-    return null;
+  if (viewer === null || room?.kind !== 'room' || line.sender === caller.index) return null;
+
   // Blocks are ignored here, but the room operator must be allowed to read that part of the history.
   if (!isOperatorOf(room, caller.index) || !sees({ ...viewer, blocks: [] }, id, line)) return null;
+
   // Another room operator has already deleted it.
   if (line.kind === 'deleted') return refuse('deleted-message', `${id}`);
   if (!isText(line.kind)) return null;
   if (isOperatorOf(room, line.sender) && room.owner !== caller.index)
     return refuse('not-the-owner', room.name);
 
+  // The event keeps the message's author as its sender, and its text names the room operator.
   const { sender, from } = line;
   const wallTimeMs = timeOfLine(state, latestLineMs(state, room));
   return done('deleted', { subject: `${id}`, id: state.nextMessage, wallTimeMs }, [

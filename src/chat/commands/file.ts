@@ -4,7 +4,15 @@
  * `claimFiles` and `sendTo`.
  */
 
-import { changeNothing, defineCommand, done, isRefusal, refuse, type Decision } from '../rules/command.ts';
+import {
+  changeNothing,
+  defineCommand,
+  done,
+  isRefusal,
+  refuse,
+  withSharedReply,
+  type Decision,
+} from '../rules/command.ts';
 import { latestLineMs, roomLine, roomToWriteIn } from '../rules/rooms.ts';
 import { enforceQuotas } from '../rules/limits.ts';
 import { TICKET_EXTENSION, spendTicket, uploadTicket, type CommandTicket } from '../rules/upload-tickets.ts';
@@ -17,7 +25,7 @@ import { MessageMetadata, fileLimits, storedFile, type StoredFile } from '../sta
 import { findAccount } from '../state/people.ts';
 import { fileWithId } from '../state/activity-marks-and-pictures.ts';
 import type { Account } from '../state/records.ts';
-import { sendDirect } from './send.ts';
+import { NOT_A_REPLY, sendDirect } from './send.ts';
 import type { AccountIndex, MessageId } from '../ids.ts';
 import { replyTo } from './reply.ts';
 
@@ -130,21 +138,16 @@ export function sendTo(
     const room = roomToWriteIn(state, caller, to);
     if (isRefusal(room)) return room;
     const wallTimeMs = timeOfLine(state, latestLineMs(state, room));
-    // The cast hides the outcome from this command's type, because the command `send` already declares its
-    // reply text.
-    return done('said', { subject: room.name, id: state.nextMessage, wallTimeMs }, [
+    const said = done('said', { subject: room.name, id: state.nextMessage, wallTimeMs }, [
       roomLine(room.index, caller, 'text', text),
-    ]) as Decision as Decision<never>;
+    ]);
+    return withSharedReply(said);
   }
 
   const recipient = findAccount(state, to);
-  return recipient === undefined
-    ? changeNothing({ kind: 'no-recipient', to })
-    : enforceQuotas(
-        state,
-        caller,
-        sendDirect(state, caller, recipient, 0, text, state.conversations.offsetMs),
-      );
+  if (recipient === undefined) return changeNothing({ kind: 'no-recipient', to });
+  const sent = sendDirect(state, caller, recipient, NOT_A_REPLY, text, state.conversations.offsetMs);
+  return enforceQuotas(state, caller, sent);
 }
 
 const parseReplyTarget = lineReader('answer|17');
@@ -158,15 +161,7 @@ export const answer = defineCommand('answer', {
   extensions: TICKET_EXTENSION,
   needsSpaceFor: 'line',
   decide: (state, caller, { message: replyTarget, text, file, ticket }) =>
-    // The cast hides the outcome from this command's type, because the command `reply` already declares its
-    // reply text.
-    withFile(
-      state,
-      caller,
-      file,
-      ticket,
-      () => replyTo(state, caller, replyTarget, text) as Decision as Decision<never>,
-    ),
+    withFile(state, caller, file, ticket, () => withSharedReply(replyTo(state, caller, replyTarget, text))),
 
   // The line that clients send. `17` stands for a message ID.
   syntax: 'answer|17|ID|caption',

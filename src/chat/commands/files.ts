@@ -1,4 +1,11 @@
-import { changeNothing, defineCommand, isRefusal, refuse, type Decision } from '../rules/command.ts';
+import {
+  changeNothing,
+  defineCommand,
+  isRefusal,
+  refuse,
+  withSharedReply,
+  type Decision,
+} from '../rules/command.ts';
 import { TICKET_EXTENSION, uploadTicket } from '../rules/upload-tickets.ts';
 import { list, message, name, textInPlace, type ValueOf } from '../schema/field.ts';
 import { group, oneOf } from '../schema/group.ts';
@@ -45,68 +52,88 @@ export const files = defineCommand('files', {
   decide(state, caller, { target: to, parts, ticket }) {
     const [first] = parts;
     if (first === undefined || parts.length > MAX_FILES) return refuse('too-many-files', '', MAX_FILES);
+
     const attachments = parts.map(({ file }) => file);
     const claim = claimFiles(state, caller.index, attachments, ticket);
     if (isRefusal(claim)) return claim;
+
+    // All lines have the same sender and target, so it is enough to decide an ordinary message with the first
+    // text. If that is accepted, its one change adds a line, which is repeated for each file.
     const { result, changes } = decideFirstLine(state, caller, to, first.text);
-    // The first change adds the first line, to a room or as a direct message, and is the template for the
-    // line of each file. Without it, the message was refused.
-    const [template] = changes;
-    if (template?.kind !== 'addRoomLine' && template?.kind !== 'sendDirect') return changeNothing(result);
-    const recipient = template.kind === 'sendDirect' ? state.accounts.get(template.to) : undefined;
+    const [firstLine] = changes;
+    if (!isLineChange(firstLine)) return changeNothing(result);
+
+    // A mailbox needs space for all the lines, and has been checked for one only.
+    const recipient = firstLine.kind === 'sendDirect' ? state.accounts.get(firstLine.to) : undefined;
     const limit = state.limits.mailboxMessages;
     if (recipient !== undefined && recipient.mailbox.size + recipient.outstanding + parts.length > limit)
       return changeNothing({ kind: 'mailbox-full', recipient: recipient.name, limit });
-    return { result, changes: fileLines(state, template, parts, claim) };
+
+    return { result, changes: fileLines(state, firstLine, parts, claim) };
   },
 
   syntax: 'files|#lobby|ID,ID|caption',
+  /** The line has only the uploads' IDs and a caption. The node builds `parts` and `ticket` from them. */
   parse(rest) {
     const [to, remainder] = firstField(rest);
     const [idList, caption] = firstField(remainder);
-    const ids = idList.split(',').map((it) => it.trim());
-    const [, kind, replyTarget] = REPLY_TARGET.exec(to) ?? [];
 
-    if (to === '' || (kind === undefined && to.includes('=') && !to.startsWith('#')))
+    const parsedTarget = parseTarget(to);
+    if (parsedTarget === null)
       return fault('files takes a conversation, reply=17 or comment=17, as in files|#lobby|ID,ID|caption');
+
+    const ids = idList.split(',').map((it) => it.trim());
     if (ids.length > MAX_FILES || !ids.every((id) => FILE_ID.test(id)))
       return fault(`files takes the IDs of 1 to ${MAX_FILES} uploads, as in files|#lobby|ID,ID|caption`);
 
-    const parsedTarget: Target =
-      kind === 'reply' || kind === 'comment'
-        ? { kind, message: messageId(Number(replyTarget)) }
-        : { kind: 'conversation', to };
     return { target: parsedTarget, ids, caption: caption ?? '' };
   },
   help: null,
   slashCommand: null,
 });
 
-/** The changes that add a line like `template` for each file. `claim` is the result of `claimFiles`. */
+/** Parses `#lobby`, `ann`, `reply=17` or `comment=17`. Returns null for anything else. */
+function parseTarget(to: string): Target | null {
+  const [, kind, replyTarget] = REPLY_TARGET.exec(to) ?? [];
+  if (kind === 'reply' || kind === 'comment') return { kind, message: messageId(Number(replyTarget)) };
+
+  // A room's display name may have a `=`, but an account's name cannot.
+  const isMalformedReply = to.includes('=') && !to.startsWith('#');
+  return to === '' || isMalformedReply ? null : { kind: 'conversation', to };
+}
+
+/** A change that adds a line, to a room or as a direct message. */
+type LineChange = Extract<Change, { readonly kind: 'addRoomLine' | 'sendDirect' }>;
+
+const isLineChange = (change: Change | undefined): change is LineChange =>
+  change?.kind === 'addRoomLine' || change?.kind === 'sendDirect';
+
+/**
+ * The changes that store a message with files. Each file gets a copy of `firstLine` with its own text.
+ * `claim` is the result of `claimFiles`, and records the uploads as sent.
+ */
 export function fileLines(
   state: ChatState,
-  template: Extract<Change, { readonly kind: 'addRoomLine' | 'sendDirect' }>,
+  firstLine: LineChange,
   parts: ValueOf<typeof fileParts>,
   claim: readonly Change[],
 ): readonly Change[] {
-  const lines = parts.flatMap(({ text, file }, position): readonly Change[] => [
-    {
-      ...template,
-      line: {
-        ...template.line,
-        text,
-        flags: (template.line.flags ?? 0) | (position === 0 ? 0 : FLAG.continued),
-      },
-    },
-    {
-      kind: 'setMetadata',
-      metadata: { ...MessageMetadata.create({ message: messageId(state.nextMessage + position) }), file },
-    },
-  ]);
-  return [...lines, ...claim, { kind: 'evictFiles', sender: template.line.sender }];
+  const { line } = firstLine;
+  const lines = parts.flatMap(({ text, file }, position): readonly Change[] => {
+    // The lines get consecutive IDs. The flag tells clients to show a line as a part of the one before it.
+    const id = messageId(state.nextMessage + position);
+    const flags = (line.flags ?? 0) | (position === 0 ? 0 : FLAG.continued);
+    return [
+      { ...firstLine, line: { ...line, text, flags } },
+      { kind: 'setMetadata', metadata: { ...MessageMetadata.create({ message: id }), file } },
+    ];
+  });
+
+  // The new files may exceed a limit, in which case the oldest ones are removed.
+  return [...lines, ...claim, { kind: 'evictFiles', sender: line.sender }];
 }
 
-/** Decides the message as if it had only its first line. */
+/** Decides the message as if it had only its first line, and no file. */
 function decideFirstLine(
   state: ChatState,
   caller: Readonly<Account>,
@@ -114,13 +141,7 @@ function decideFirstLine(
   text: ValueOf<typeof textInPlace>,
 ): Decision<never> {
   if (to.kind === 'conversation') return sendTo(state, caller, to.to, text);
-  // The cast hides the outcome from this command's type, because the command `reply` already declares its
-  // reply text.
-  return replyTo(
-    state,
-    caller,
-    to.message,
-    text,
-    to.kind === 'comment' ? FLAG.thread : 0,
-  ) as Decision as Decision<never>;
+
+  const flags = to.kind === 'comment' ? FLAG.thread : 0;
+  return withSharedReply(replyTo(state, caller, to.message, text, flags));
 }

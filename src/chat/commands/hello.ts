@@ -6,7 +6,7 @@ import { fault, type Fault } from '../schema/line.ts';
 import type { ClientKey } from '../ids.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { EXPIRED_FLOOR } from '../state/records.ts';
+import { EXPIRED_FLOOR, type Client } from '../state/records.ts';
 
 /** The usage error for a malformed `hello`. */
 export const HELLO_USAGE =
@@ -68,42 +68,55 @@ export function helloAs(
   floor: number,
 ): Decision<never> {
   const existing = state.clients.get(client);
-  // Refuses a known client that switches its kind. Only devices have `receivedUpTo`, and an expired client
-  // has no kind.
-  if (
-    existing !== undefined &&
-    existing.floor !== EXPIRED_FLOOR &&
-    (existing.receivedUpTo !== null) !== (kind === 'device')
-  )
-    return refuse('other-kind-of-client', '');
-  // Refuses a connection whose client has moved to another connection, or that already has another client.
-  const status = source.connection?.clientStatus;
-  if (status?.kind === 'replaced') return changeNothing({ kind: 'replaced' });
-  if (status?.kind === 'current' && status.client !== client) return changeNothing({ kind: 'conflict' });
+  const refusal = refuseOtherKind(existing, kind) ?? refuseUsedConnection(source, client);
+  if (refusal !== null) return refusal;
+
   const changes: Change[] = [];
   // A login from before the first `hello` ends.
   if (source.client === undefined && source.login !== null) {
     changes.push({ kind: 'endSession', account: source.login, because: null });
   }
+
   // An unknown client with a floor above 1 has sent commands before, so it must have been evicted.
-  if (existing === undefined ? floor > 1 : existing.floor === EXPIRED_FLOOR) {
+  const wasEvicted = existing === undefined ? floor > 1 : existing.floor === EXPIRED_FLOOR;
+  if (wasEvicted) {
     // Marks the connection, so that commands sent right after the hello are not executed either.
     changes.push({ kind: 'markExpired', at: source.at });
     return { result: { kind: 'expired' }, changes };
   }
+
   if (existing === undefined) {
     const full = refuseIfReserveFull(state);
     if (full !== null) return full;
     changes.push(...evictUnboundClients(state, 1, null), { kind: 'createClient', client });
     if (kind === 'device') changes.push({ kind: 'makeDevice', client });
   }
+
   const account = existing?.account ?? null;
   const person = account === null ? null : state.people.personOf(account);
   // The user is back, so messages that are missed later may be emailed again.
   if (person !== null && person.mailedUpTo !== 0)
     changes.push({ kind: 'setPerson', person: { ...person, mailedUpTo: 0 } });
+
   // Raise the floor first. That marks the messages in the replies that the client has received as delivered,
   // so that they do not move with it to this connection.
   changes.push({ kind: 'raiseFloor', client, floor }, { kind: 'moveClient', client, to: source.at });
   return { result: { kind: 'hello' }, changes };
+}
+
+/** Refuses a known client that switches its kind. An expired client has no kind. */
+function refuseOtherKind(existing: Readonly<Client> | undefined, kind: Hello['as']): Decision<never> | null {
+  if (existing === undefined || existing.floor === EXPIRED_FLOOR) return null;
+
+  // Only devices have `receivedUpTo`.
+  const existingKind = existing.receivedUpTo === null ? 'program' : 'device';
+  return existingKind === kind ? null : refuse('other-kind-of-client', '');
+}
+
+/** Refuses a connection whose client has moved to another connection, or that already has another client. */
+function refuseUsedConnection({ connection }: CommandSource, client: ClientKey): Decision<never> | null {
+  const status = connection?.clientStatus;
+  if (status?.kind === 'replaced') return changeNothing({ kind: 'replaced' });
+  if (status?.kind === 'current' && status.client !== client) return changeNothing({ kind: 'conflict' });
+  return null;
 }

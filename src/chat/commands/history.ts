@@ -15,20 +15,9 @@ export const history = defineQuery('history', {
     const [conversation = '', ...args] = rest?.split('|').map((it) => it.trim()) ?? [];
     if (conversation === '') return fault('the conversation is missing, as in history|ann or history|#room');
 
-    const [direction, id] = args;
-    const wantsNewest = direction !== 'before' && direction !== 'after';
-    const countText = wantsNewest ? direction : args[2];
-    const max = countText === undefined || countText === '' ? DEFAULT_LINES : Number(countText);
-    const from = wantsNewest ? Number.MAX_SAFE_INTEGER : Number(id);
-    const isValid = Number.isSafeInteger(from) && from >= 0 && Number.isSafeInteger(max) && max >= 1;
-    if (!isValid || args.length > (wantsNewest ? 1 : 3))
+    const query = parsePage(args);
+    if (query === null)
       return fault('history takes a conversation, a message and a number, as in history|#room|before|17|50');
-
-    const query: PageQuery = {
-      direction: direction === 'after' ? 'after' : 'before',
-      from,
-      max: Math.min(max, MAX_LINES),
-    };
     return { conversation, query };
   },
   sinceVersion: 2,
@@ -58,3 +47,19 @@ export const history = defineQuery('history', {
     };
   },
 });
+
+/** Parses the fields after the conversation, such as `50` or `before|17|50`. Null if they are invalid. */
+function parsePage(args: readonly string[]): PageQuery | null {
+  const [first, id, count] = args;
+  if (first === 'before' || first === 'after')
+    return args.length > 3 ? null : pageQuery(first, Number(id), count);
+
+  // The newest lines are those before the highest possible ID. The only field is then the count.
+  return args.length > 1 ? null : pageQuery('before', Number.MAX_SAFE_INTEGER, first);
+}
+
+function pageQuery(direction: PageQuery['direction'], from: number, typedCount = ''): PageQuery | null {
+  const max = typedCount === '' ? DEFAULT_LINES : Number(typedCount);
+  const isValid = Number.isSafeInteger(from) && from >= 0 && Number.isSafeInteger(max) && max >= 1;
+  return isValid ? { direction, from, max: Math.min(max, MAX_LINES) } : null;
+}

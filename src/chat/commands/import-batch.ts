@@ -31,18 +31,21 @@ import {
   type ValueOf,
 } from '../schema/field.ts';
 import { added, group, oneOf } from '../schema/group.ts';
-import { accountIndex, messageId, type ConversationIndex } from '../ids.ts';
+import { accountIndex, messageId, type AccountIndex, type ConversationIndex } from '../ids.ts';
 import { VERSION_WITH_IMPORT_UPDATES } from '../newest-version.ts';
 import { importedEnd, type ImportedEnd, type ImportedLine } from '../state/changes/imported.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { membershipIn, TOPIC_SETTERS, WRITERS, isBeingImported } from '../state/conversation.ts';
+import { membershipIn, TOPIC_SETTERS, WRITERS, isBeingImported, type Member } from '../state/conversation.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 import { fileLimits, storedFile } from '../state/message-metadata.ts';
 import { nameKey } from '../state/people.ts';
 import { fileWithId } from '../state/activity-marks-and-pictures.ts';
 import { HISTORY_SHARE, IMPORT_SHARE } from '../state/retention.ts';
 import { groupName } from './talk.ts';
+
+/** The owner of a room that has none yet, and the sender of a line whose author has no account. */
+const NO_ACCOUNT = accountIndex(0);
 
 /** The conversation to create if it does not exist yet. */
 const conversationSpec = oneOf('conversationSpec', {
@@ -87,8 +90,9 @@ const roomSetup = group('roomSetup', {
 
 /**
  * Imports lines with their original times. They are appended only if the conversation's last line has the
- * time `after`, so the command is idempotent. The result has the time of the last line. Event lines since the
- * last import, such as joins, are dropped. The log calls the command `bring`, and its outcome `brought`.
+ * time `after`, and the result has the time of the last line. Suppose a batch with `after` = 100 stores lines
+ * up to the time 250. If it is sent again, 100 no longer matches, so nothing is stored, and the result tells
+ * the importer to continue from 250. The log calls the command `bring`, and its outcome `brought`.
  */
 export const importBatch = defineInternalCommand('bring', {
   code: 69,
@@ -130,32 +134,37 @@ export const importBatch = defineInternalCommand('bring', {
       isLate,
       displayName = '',
     } = batch;
-    const { conversations } = state;
     if (isLate === true) return appendLate(state, origin, batch);
-    const existingIndex = conversations.findByOrigin(origin);
-    const { importedMs, lastMs, eventLines } =
-      existingIndex === undefined ? NOT_IMPORTED : importedEnd(state, existingIndex);
+
+    const existingIndex = state.conversations.findByOrigin(origin);
+    const isNew = existingIndex === undefined;
+    const { importedMs, lastMs, eventLines } = isNew ? NOT_IMPORTED : importedEnd(state, existingIndex);
+
     // Skips a repeated batch. Also skips lines once the conversation has native ones, because undoing an
     // import removes everything before its last line.
-    if (lastMs !== after || (lines.length > 0 && lastMs !== importedMs))
+    const hasNativeLines = lastMs !== importedMs;
+    if (lastMs !== after || (lines.length > 0 && hasNativeLines))
       return batchDecision(state, origin, lastMs, []);
+
     const full = lines.length === 0 ? null : refuseIfNoSpaceToImport(state, lines.length);
     if (full !== null) return full;
-    const creation =
-      existingIndex === undefined ? createConversation(state, origin, conversationSpec, displayName) : [];
+    const creation = isNew ? createConversation(state, origin, conversationSpec, displayName) : [];
     if (isRefusal(creation)) return creation;
-    const index = existingIndex ?? conversations.next;
+
+    // Event lines since the last import, such as joins, are newer than the imported lines that would follow
+    // them, so they are dropped.
+    const index = existingIndex ?? state.conversations.next;
     const stored = toStoredLines(state, batch);
-    return batchDecision(state, origin, stored.at(-1)?.wallTimeMs ?? after, [
-      ...creation,
-      ...(stored.length > 0 && eventLines.length > 0
-        ? [{ kind: 'dropLines', messages: eventLines } as const]
-        : []),
-      { kind: 'importLines', conversation: index, lines: stored },
-      ...(roomSetup === null ? [] : completeRoom(state, index, conversationSpec, stored.length, roomSetup)),
-      // Must come last, because it adds a line.
-      ...(existingIndex === undefined ? announceRename(state, conversationSpec) : []),
-    ]);
+    const changes: Change[] = [...creation];
+    if (stored.length > 0 && eventLines.length > 0) changes.push({ kind: 'dropLines', messages: eventLines });
+    changes.push({ kind: 'importLines', conversation: index, lines: stored });
+
+    const completion =
+      roomSetup === null ? [] : completeRoom(state, index, conversationSpec, stored.length, roomSetup);
+    // Must come last, because it adds a line, and `completeRoom` has counted only the imported ones.
+    const announcement = isNew ? announceRename(state, conversationSpec) : [];
+    const newLastMs = stored.at(-1)?.wallTimeMs ?? after;
+    return batchDecision(state, origin, newLastMs, [...changes, ...completion, ...announcement]);
   },
 });
 
@@ -178,6 +187,7 @@ function appendLate(state: ChatState, origin: string, batch: BatchLines): Decisi
   if (conversation === undefined || (conversation.kind === 'room' && isBeingImported(conversation)))
     return batchDecision(state, origin, 0, []);
 
+  // Late lines keep their original time only in `lateMs`, so the import ends at whichever is later.
   const lastMs = Math.max(conversation.lateMs, importedEnd(state, conversation.index).importedMs);
   if (lastMs !== after || lines.length === 0) return batchDecision(state, origin, lastMs, []);
 
@@ -199,7 +209,7 @@ const NOT_IMPORTED: ImportedEnd = { importedMs: 0, lastMs: 0, eventLines: [] };
 
 /**
  * The decision for a batch. `wallTimeMs` is the time of the conversation's last line, from which the importer
- * continues.
+ * continues. Only the importer reads the outcome, so the cast spares it a reply text.
  */
 const batchDecision = (
   state: ChatState,
@@ -219,13 +229,19 @@ function refuseIfNoSpaceToImport(state: ChatState, count: number): Decision<neve
   if (messages + count > limits.storedMessages * HISTORY_SHARE)
     return changeNothing({ kind: 'full', what: 'messages', limit: limits.storedMessages });
 
+  // If the text of history is exempt from the byte limit, its index still counts, and has its own share.
   const isIndexFull = state.exemptBytes > 0 && state.limitedBytes > limits.stateBytes * IMPORT_SHARE;
   if (bytes - state.exemptBytes > limits.stateBytes * HISTORY_SHARE || isIndexFull)
     return changeNothing({ kind: 'full', what: 'bytes', limit: limits.stateBytes });
+
   return refuseIfNoSpaceForLine(state);
 }
 
 type ConversationSpec = ValueOf<typeof conversationSpec>;
+type SpecOf<Kind> = Extract<ConversationSpec, { readonly kind: Kind }>;
+
+/** The settings of a room until its import is complete. */
+const WHILE_IMPORTING = { entry: 'invited', shows: 'all', writes: 'nobody', owner: NO_ACCOUNT } as const;
 
 /**
  * Creates the conversation with the next index. A room has no members and is hidden until its import is
@@ -237,72 +253,81 @@ function createConversation(
   conversationSpec: ConversationSpec,
   displayName: string,
 ): readonly Change[] | Decision<never> {
-  const { conversations, accounts } = state;
-  if (conversationSpec.kind === 'pair') {
-    const { one, other } = conversationSpec;
-    if (accounts.get(one) === undefined || accounts.get(other) === undefined) return refuse('no-person', '');
-    return conversations.pairOf(one, other) === undefined
-      ? [{ kind: 'openPair', one, other, origin }]
-      : refuse('room-taken', '');
+  switch (conversationSpec.kind) {
+    case 'pair':
+      return createPair(state, origin, conversationSpec);
+    case 'talk':
+      return createGroup(state, origin, conversationSpec);
+    case 'room':
+      return createRoom(state, origin, conversationSpec, displayName);
+    default:
+      return conversationSpec satisfies never;
   }
-  if (conversationSpec.kind === 'talk') return createGroup(state, origin, conversationSpec);
-  const { name, topic, aside: renameExistingTo } = conversationSpec;
-  const { rooms } = conversations.limits;
-  if (conversations.rooms >= rooms) return refuse('too-many-rooms', name, rooms);
+}
+
+/** Creates a direct conversation, unless the two users already have one. */
+function createPair(
+  { conversations, accounts }: ChatState,
+  origin: string,
+  { one, other }: SpecOf<'pair'>,
+): readonly Change[] | Decision<never> {
+  if (accounts.get(one) === undefined || accounts.get(other) === undefined) return refuse('no-person', '');
+  if (conversations.pairOf(one, other) !== undefined) return refuse('room-taken', '');
+  return [{ kind: 'openPair', one, other, origin }];
+}
+
+/** Creates a room. If an existing room has the name, that one is renamed first. */
+function createRoom(
+  state: ChatState,
+  origin: string,
+  { name, topic, aside: renameExistingTo }: SpecOf<'room'>,
+  displayName: string,
+): readonly Change[] | Decision<never> {
+  const { rooms } = state.conversations.limits;
+  if (state.conversations.rooms >= rooms) return refuse('too-many-rooms', name, rooms);
+
+  const changes: Change[] = [];
   const existing = findRoom(state, name);
-  const canRenameExisting = renameExistingTo !== '' && findRoom(state, renameExistingTo) === null;
-  if (existing !== null && !canRenameExisting) return refuse('room-taken', name);
-  // The existing room can be renamed to free its name, but not to free its display name.
-  if (existing !== null && nameKey(`#${existing.displayName}`) === nameKey(name))
-    return refuse('room-taken', name);
+  if (existing !== null) {
+    const hasFreeName = renameExistingTo !== '' && findRoom(state, renameExistingTo) === null;
+    // A room is also found by its display name, which it would keep under the new name.
+    const isFoundByDisplayName = nameKey(`#${existing.displayName}`) === nameKey(name);
+    if (!hasFreeName || isFoundByDisplayName) return refuse('room-taken', name);
+    changes.push({ kind: 'setRoom', room: existing.index, to: { name: renameExistingTo, formerName: '' } });
+  }
+
+  // The display name is dropped if it finds another room, now or after that renaming.
   const displayedAs = `#${displayName}`;
   const isDisplayNameFree =
     findRoom(state, displayedAs) === null && nameKey(displayedAs) !== nameKey(renameExistingTo);
-  const room = {
-    name,
-    displayName: isDisplayNameFree ? displayName : '',
-    topic,
-    origin,
-    entry: 'invited',
-    shows: 'all',
-    writes: 'nobody',
-    owner: accountIndex(0),
-  } as const;
-  return [
-    ...(existing === null
-      ? []
-      : [{ kind: 'setRoom', room: existing.index, to: { name: renameExistingTo, formerName: '' } } as const]),
-    { kind: 'addRoom', room },
-  ];
+  const room = { name, displayName: isDisplayNameFree ? displayName : '', topic, origin, ...WHILE_IMPORTING };
+  return [...changes, { kind: 'addRoom', room }];
 }
 
 /** Creates a group conversation, which is stored as a room with `groupAccounts`. */
 function createGroup(
   { conversations, accounts }: ChatState,
   origin: string,
-  { people, names, topic }: Extract<ConversationSpec, { readonly kind: 'talk' }>,
+  { people, names, topic }: SpecOf<'talk'>,
 ): readonly Change[] | Decision<never> {
   const limit = GROUPS_PER_ROOM * conversations.limits.rooms;
   if (conversations.groupCount >= limit) return refuse('too-many-talks', '', limit);
-  const room = {
-    name: groupName(names, conversations.next),
-    topic,
-    origin,
-    entry: 'invited',
-    shows: 'all',
-    writes: 'nobody',
-    owner: accountIndex(0),
-    groupAccounts: [...new Set(people)].filter((it) => accounts.get(it) !== undefined).sort((a, b) => a - b),
-  } as const;
-  return [{ kind: 'addRoom', room }];
+
+  const name = groupName(names, conversations.next);
+  const groupAccounts = [...new Set(people)]
+    .filter((it) => accounts.get(it) !== undefined)
+    .sort((a, b) => a - b);
+  return [{ kind: 'addRoom', room: { name, topic, origin, ...WHILE_IMPORTING, groupAccounts } }];
 }
 
 /** Announces the new name in a room that was renamed to free its name for the import. */
 function announceRename(state: ChatState, conversationSpec: ConversationSpec): readonly Change[] {
-  const existing = conversationSpec.kind === 'room' ? findRoom(state, conversationSpec.name) : null;
-  if (existing === null || conversationSpec.kind !== 'room') return [];
+  if (conversationSpec.kind !== 'room') return [];
+  const existing = findRoom(state, conversationSpec.name);
+  if (existing === null) return [];
+
   const words = roomEventText({ kind: 'renamed', from: existing.name, to: conversationSpec.aside });
-  return [roomLine(existing.index, { index: accountIndex(0), name: ANNOUNCER_NAME }, 'room', words)];
+  return [roomLine(existing.index, { index: NO_ACCOUNT, name: ANNOUNCER_NAME }, 'room', words)];
 }
 
 /** The author of that announcement. It has no account. */
@@ -326,7 +351,7 @@ function toStoredLines(
     wallTimeMs += Math.max(1, laterMs);
     if (wallTimeMs > wallTimeNow(state)) break;
 
-    const { account: sender = 0, name = '' } = authors[authorIndex] ?? {};
+    const { account: sender = NO_ACCOUNT, name = '' } = authors[authorIndex] ?? {};
     const senderAccount = state.accounts.get(accountIndex(sender));
 
     // A file belongs to one message, and is deleted with it.
@@ -341,7 +366,7 @@ function toStoredLines(
       ...it,
       file: keepsFile ? file : null,
       isComment: inThread.has(stored.length),
-      sender: senderAccount?.index ?? accountIndex(0),
+      sender: senderAccount?.index ?? NO_ACCOUNT,
       from: senderAccount?.name ?? name,
       wallTimeMs,
       answersMs: answersBeforeMs === 0 ? 0 : wallTimeMs - answersBeforeMs,
@@ -367,36 +392,50 @@ function completeRoom(
   const room = existing?.kind === 'room' ? existing : undefined;
   const isGroup = room === undefined ? conversationSpec.kind === 'talk' : room.groupAccounts !== null;
   const wasCompleted = room !== undefined && !isBeingImported(room);
+  // The participants of a group conversation are fixed, so a later import adds none.
   if (wasCompleted && isGroup) return [];
-  const { roomMembers } = state.conversations.limits;
+
+  // An account with any status in the room keeps it, so an import lifts no ban.
+  const hasStatus = (account: AccountIndex): boolean =>
+    room !== undefined && membershipIn(state, room, account) !== undefined;
   const ranks = new Map(members.map((it) => [it.account, it.rank]));
-  const newMembers = [...ranks].filter(
-    ([account]) =>
-      state.accounts.get(account) !== undefined && (room && membershipIn(state, room, account)) === undefined,
-  );
+  const newMembers = [...ranks].filter(([it]) => state.accounts.get(it) !== undefined && !hasStatus(it));
   const owner = newMembers[0]?.[0];
   if (owner === undefined) return [];
+
+  // The members join as of the last imported line. If the room hides earlier history from new members, the
+  // first members need an exception to read what was imported.
   const lastMessage = messageId(Math.max(1, state.nextMessage + lineCount - 1));
-  return [
-    ...newMembers
-      .slice(0, Math.max(0, roomMembers - (room?.members ?? 0)))
-      .map(([account, rank]): Change => ({
-        kind: 'setMembership',
-        room: index,
-        account,
-        membership: {
-          kind: 'member',
-          since: lastMessage,
-          readUpTo: lastMessage,
-          rank: rank === 'operator' ? rank : 'member',
-          // These members may read the imported history, even if the room hides earlier history from new
-          // members.
-          readsFrom: wasCompleted || settings.shows === 'all' ? 0 : messageId(1),
-          speaks: rank === 'speaker',
-          unreadFrom: 0,
-        },
-      })),
-    ...(wasCompleted || isGroup ? [] : [{ kind: 'setOwner', room: index, owner } as const]),
-    ...(wasCompleted ? [] : [{ kind: 'setRoom', room: index, to: settings } as const]),
-  ];
+  const readsFrom = wasCompleted || settings.shows === 'all' ? NO_EXCEPTION : FIRST_MESSAGE;
+  const freePlaces = Math.max(0, state.conversations.limits.roomMembers - (room?.members ?? 0));
+  const changes = newMembers.slice(0, freePlaces).map(([account, rank]): Change => ({
+    kind: 'setMembership',
+    room: index,
+    account,
+    membership: importedMembership(rank, lastMessage, readsFrom),
+  }));
+  if (wasCompleted) return changes;
+
+  if (!isGroup) changes.push({ kind: 'setOwner', room: index, owner });
+  changes.push({ kind: 'setRoom', room: index, to: settings });
+  return changes;
 }
+
+/** Two values of `readsFrom`, which lets a member read from a message that is older than their join. */
+const NO_EXCEPTION = 0;
+const FIRST_MESSAGE = messageId(1);
+
+/** The record of a member who has read everything up to `since`. A speaker is a member with `speaks`. */
+const importedMembership = (
+  rank: 'member' | 'speaker' | 'operator',
+  since: Member['since'],
+  readsFrom: Member['readsFrom'],
+): Member => ({
+  kind: 'member',
+  since,
+  readUpTo: since,
+  rank: rank === 'operator' ? rank : 'member',
+  readsFrom,
+  speaks: rank === 'speaker',
+  unreadFrom: 0,
+});

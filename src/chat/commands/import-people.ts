@@ -1,9 +1,10 @@
 import { defineInternalCommand } from '../rules/command.ts';
 import { displayNameFor } from '../rules/logins.ts';
-import { accountOrNone, list, text, whole } from '../schema/field.ts';
+import { accountOrNone, list, text, whole, type ValueOf } from '../schema/field.ts';
 import { group } from '../schema/group.ts';
-import { accountIndex } from '../ids.ts';
+import { accountIndex, type AccountIndex } from '../ids.ts';
 import type { Change } from '../state/changes/change.ts';
+import type { ChatState } from '../state/chat-state.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 import { Person, idOfName, isTaken, nameKey } from '../state/people.ts';
 import { MAX_DATE_MS } from '../text/search-terms.ts';
@@ -24,6 +25,7 @@ const importedUser = group('importedUser', {
   /** How long the one-time password is valid. */
   forMs: whole,
 });
+type ImportedUser = ValueOf<typeof importedUser>;
 
 /**
  * Imports users from another chat. Skips users who were imported before, and users whose name has been taken
@@ -39,40 +41,35 @@ export const importPeople = defineInternalCommand('bring-people', {
   decide(state, _node, { operator, from: exportName, people: users }) {
     const { accounts, people, limits } = state;
     const importedOrigins = new Set(Array.from(people.persons.values(), ({ origin }) => origin));
+    // The rule only reads the state, so it tracks the accounts that this batch creates itself.
     const newNameKeys = new Set<string>();
+    let createdCount = 0;
+    let linkedCount = 0;
     const changes: Change[] = [];
-    let count = 0;
-    let created = 0;
-    for (const { origin, account, name, displayName, mail, passwordHash, forMs: validForMs } of users) {
+
+    for (const user of users) {
+      const { origin, account, name } = user;
       if (importedOrigins.has(origin)) continue;
       importedOrigins.add(origin);
-      const mailFields = mail === '' ? {} : { mail, isMailFromOperator: true };
+
       const existing = accounts.get(accountIndex(account));
       if (existing !== undefined) {
-        const person = people.personOf(existing.index);
-        const newMailFields = person.mail === '' ? mailFields : {};
-        changes.push({ kind: 'setPerson', person: { ...person, ...newMailFields, origin } });
-        count += 1;
+        changes.push(linkToAccount(state, user, existing.index));
+        linkedCount += 1;
         continue;
       }
+
       // A name must not equal another account's name or ID, including those created by this batch.
       const nameKeys = [nameKey(name), nameKey(idOfName(name))];
       const canCreate = account === 0 && !isTaken(state, name) && !nameKeys.some((it) => newNameKeys.has(it));
-      if (!canCreate || accounts.size + created >= limits.accounts) continue;
+      if (!canCreate || accounts.size + createdCount >= limits.accounts) continue;
+
+      changes.push(...createAccountFor(state, user, accountIndex(state.nextAccount + createdCount)));
       for (const it of nameKeys) newNameKeys.add(it);
-      const index = accountIndex(state.nextAccount + created);
-      const person = {
-        ...Person.create({ account: index }),
-        ...mailFields,
-        createdMs: wallTimeNow(state),
-        oneTimePasswordUntilMs: Math.min(state.atMs + validForMs, MAX_DATE_MS),
-        displayName: displayNameFor(state, displayName),
-        origin,
-      };
-      changes.push({ kind: 'createAccount', name, passwordHash }, { kind: 'setPerson', person });
-      created += 1;
-      count += 1;
+      createdCount += 1;
     }
+
+    const count = linkedCount + createdCount;
     const subject = `${count} ${count === 1 ? 'person' : 'people'}`;
     const audit = auditChange(state, { by: operator, what: 'add', subject, note: `from ${exportName}` });
     return {
@@ -81,3 +78,29 @@ export const importPeople = defineInternalCommand('bring-people', {
     };
   },
 });
+
+/** An imported address counts as one that an operator has set. */
+const mailFields = (mail: string): Partial<Person> => (mail === '' ? {} : { mail, isMailFromOperator: true });
+
+/** Records that an existing account is this imported user. It keeps its email address, if it has one. */
+function linkToAccount(state: ChatState, { origin, mail }: ImportedUser, index: AccountIndex): Change {
+  const person = state.people.personOf(index);
+  const newMailFields = person.mail === '' ? mailFields(mail) : {};
+  return { kind: 'setPerson', person: { ...person, ...newMailFields, origin } };
+}
+
+/** The changes that create an account with a one-time password. `index` is the one that it will get. */
+function createAccountFor(state: ChatState, user: ImportedUser, index: AccountIndex): readonly Change[] {
+  const person = {
+    ...Person.create({ account: index }),
+    ...mailFields(user.mail),
+    createdMs: wallTimeNow(state),
+    oneTimePasswordUntilMs: Math.min(state.atMs + user.forMs, MAX_DATE_MS),
+    displayName: displayNameFor(state, user.displayName),
+    origin: user.origin,
+  };
+  return [
+    { kind: 'createAccount', name: user.name, passwordHash: user.passwordHash },
+    { kind: 'setPerson', person },
+  ];
+}

@@ -39,6 +39,7 @@ export const invitation = defineCommand('invitation', {
 
     const userInvitations = invitationsOfUsers(state);
     const ownInvitations = userInvitations.filter((it) => it.inviter === inviter);
+    // Repeating the command changes nothing, even if this invitation has reached the limit.
     if (ownInvitations.some((it) => it.key === key)) return done('invitation-made', { subject: name }, []);
     if (ownInvitations.length >= limit) return refuse('too-many-invitations-of-yours', '', limit);
     if (userInvitations.length >= MAX_USER_INVITATIONS)

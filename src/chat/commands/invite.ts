@@ -1,9 +1,17 @@
 import { defineCommand, isRefusal, refuse } from '../rules/command.ts';
-import { doneInRoom, makeSpaceForOutsider, refuseHookBot, roomOfMember } from '../rules/rooms.ts';
+import {
+  doneInRoom,
+  latestDirectLineMs,
+  makeSpaceForOutsider,
+  refuseHookBot,
+  roomOfMember,
+} from '../rules/rooms.ts';
 import { text } from '../schema/field.ts';
 import { VERSION_WITH_COMMENTS, VERSION_WITH_WITHDRAWALS } from '../newest-version.ts';
-import { isBlocked, membershipIn } from '../state/conversation.ts';
+import type { AccountIndex } from '../ids.ts';
+import { isBlocked, membershipIn, type RoomMembership } from '../state/conversation.ts';
 import type { Change } from '../state/changes/change.ts';
+import type { ChatState } from '../state/chat-state.ts';
 import { findAccount } from '../state/people.ts';
 
 /**
@@ -21,6 +29,7 @@ export const invite = defineCommand('invite', {
     if (isRefusal(room)) return room;
     // The participants of a group conversation (a `talk`, stored as a room with `groupAccounts`) are fixed.
     if (room.groupAccounts !== null) return refuse('talk-stays', room.name);
+
     const invitee = findAccount(state, name);
     if (invitee === undefined) return refuse('no-person', name);
     const membership = membershipIn(state, room, invitee.index);
@@ -29,30 +38,27 @@ export const invite = defineCommand('invite', {
     if (botRefusal !== null) return botRefusal;
     if (membership?.kind === 'banned') return refuse('banned-there', invitee.name);
     if (isBlocked(state, invitee.index, caller.index)) return refuse('blocked-by', invitee.name);
+
     const space = makeSpaceForOutsider(state, room, invitee.index);
     if (isRefusal(space)) return space;
-    const notification: Change = {
-      kind: 'sendToDevices',
-      to: invitee.index,
-      line: { kind: 'invitation', sender: caller.index, from: caller.name, about: 0, text: room.name },
-    };
-    // From version 6 of the rules on, an invitation records who sent it.
-    const { liftedBans } = state.people.personOf(caller.index);
-    const wasBarred = membership?.kind === 'invited' ? membership.wasBarred : membership?.kind === 'barred';
-    const invited = {
-      kind: 'invited',
-      ...(state.rules >= VERSION_WITH_COMMENTS && { by: caller.index }),
-      ...(liftedBans > 0 && { inviterLiftedBans: liftedBans }),
-      ...(state.rules >= VERSION_WITH_WITHDRAWALS && wasBarred === true && { wasBarred }),
-    } as const;
-    // The notification goes into the two users' direct conversation, and must not predate its last line.
-    const pair = state.conversations.pairOf(caller.index, invitee.index);
-    const latestMs = pair === undefined ? 0 : state.conversations.lines.latestMs(pair);
-    return doneInRoom(state, latestMs, 'invited', room.name, invitee.name, [
+
+    const invited = invitationBy(state, caller.index, membership);
+    const changes: Change[] = [
       ...space,
       { kind: 'setMembership', room: room.index, account: invitee.index, membership: invited },
-      ...(membership?.kind === 'invited' ? [] : [notification]),
-    ]);
+    ];
+
+    // A user who is invited already is not notified again.
+    if (membership?.kind !== 'invited')
+      changes.push({
+        kind: 'sendToDevices',
+        to: invitee.index,
+        line: { kind: 'invitation', sender: caller.index, from: caller.name, about: 0, text: room.name },
+      });
+
+    // The notification goes into the two users' direct conversation, and must not predate its last line.
+    const latestMs = latestDirectLineMs(state, caller.index, invitee.index);
+    return doneInRoom(state, latestMs, 'invited', room.name, invitee.name, changes);
   },
 
   syntax: 'invite|#room|name',
@@ -65,3 +71,23 @@ export const invite = defineCommand('invite', {
   },
   replies: { invited: 'you invited {name} to {subject}' },
 });
+
+/** The record of an invitation. `previous` is the invitee's status in the room until now. */
+function invitationBy(
+  state: ChatState,
+  inviter: AccountIndex,
+  previous: RoomMembership | undefined,
+): RoomMembership {
+  // A ban of the inviter voids the invitation. Once that ban is lifted, only this count still shows it.
+  const { liftedBans } = state.people.personOf(inviter);
+  // A user who had been removed becomes `barred` again if the invitation is withdrawn.
+  const wasBarred = previous?.kind === 'invited' ? previous.wasBarred : previous?.kind === 'barred';
+
+  // Each field is stored only from the version of the rules that introduced it.
+  return {
+    kind: 'invited',
+    ...(state.rules >= VERSION_WITH_COMMENTS && { by: inviter }),
+    ...(liftedBans > 0 && { inviterLiftedBans: liftedBans }),
+    ...(state.rules >= VERSION_WITH_WITHDRAWALS && wasBarred === true && { wasBarred }),
+  };
+}

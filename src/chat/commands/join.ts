@@ -1,5 +1,5 @@
 import { defineCommand, isRefusal } from '../rules/command.ts';
-import { doneInRoom, latestLineMs, roomLine, addMember, roomToJoin } from '../rules/rooms.ts';
+import { NO_LINE_MS, doneInRoom, latestLineMs, roomLine, addMember, roomToJoin } from '../rules/rooms.ts';
 import { text } from '../schema/field.ts';
 import { memberOf } from '../state/conversation.ts';
 
@@ -14,7 +14,9 @@ export const join = defineCommand('join', {
     const room = roomToJoin(state, caller, name);
     if (isRefusal(room)) return room;
 
-    if (memberOf(room, caller.index) !== null) return doneInRoom(state, 0, 'joined', room.name, '', []);
+    const isMember = memberOf(room, caller.index) !== null;
+    if (isMember) return doneInRoom(state, NO_LINE_MS, 'joined', room.name, '', []);
+
     return doneInRoom(state, latestLineMs(state, room), 'joined', room.name, '', [
       addMember(state, room.index, caller.index),
       roomLine(room.index, caller, 'joined', ''),

@@ -13,11 +13,12 @@ export const leave = defineCommand('leave', {
   sinceVersion: 4,
   decide(state, caller, body) {
     const room = findRoom(state, body.room);
-    return room !== null && membershipIn(state, room, caller.index)?.kind === 'invited'
-      ? done('declined', { subject: room.name }, [
-          { kind: 'setMembership', room: room.index, account: caller.index, membership: null },
-        ])
-      : leaveRoom(state, caller, body);
+    const isInvited = room !== null && membershipIn(state, room, caller.index)?.kind === 'invited';
+    if (!isInvited) return leaveRoom(state, caller, body);
+
+    return done('declined', { subject: room.name }, [
+      { kind: 'setMembership', room: room.index, account: caller.index, membership: null },
+    ]);
   },
   // The rules that `decide` replaced in version 4, keyed by the first version that used each.
   olderRules: { 2: leaveRoom },
@@ -35,12 +36,7 @@ function leaveRoom(
 ): Decision<'left'> {
   const room = roomOfMember(state, caller, name);
   if (isRefusal(room)) return room;
-  return doneInRoom(
-    state,
-    latestLineMs(state, room),
-    'left',
-    room.name,
-    '',
-    leaveChanges(state, room, caller),
-  );
+
+  const changes = leaveChanges(state, room, caller);
+  return doneInRoom(state, latestLineMs(state, room), 'left', room.name, '', changes);
 }

@@ -98,9 +98,10 @@ export const mailed = defineInternalCommand('mailed', {
     // Records nothing if an email is recorded already, or if the user has come online meanwhile and so must
     // get another email for messages missed later.
     const isOnlineOrMailed = state.presence.online.has(account) || person.mailedUpTo !== 0;
-    if (hasNoAddress || (upTo !== 0 && isOnlineOrMailed)) return changeNothing({ kind: 'noted' });
+    const isUnsubscribing = upTo === 0;
+    if (hasNoAddress || (!isUnsubscribing && isOnlineOrMailed)) return changeNothing({ kind: 'noted' });
 
-    const update = upTo === 0 ? { isUnsubscribed: true } : { mailedUpTo: upTo };
+    const update = isUnsubscribing ? { isUnsubscribed: true } : { mailedUpTo: upTo };
     return {
       result: operatorResult('', 1),
       changes: [{ kind: 'setPerson', person: { ...person, ...update } }],

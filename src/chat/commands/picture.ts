@@ -58,9 +58,9 @@ export const picture = defineCommand('picture', {
   syntax: 'picture|ID',
   parse(rest) {
     const id = rest?.trim();
-    return id === '' || (id !== undefined && FILE_ID.test(id))
-      ? { ids: id === '' ? [] : [id] }
-      : fault('picture takes the ID of an upload, as in picture|ID; picture| removes it');
+    if (id === '') return { ids: [] };
+    if (id !== undefined && FILE_ID.test(id)) return { ids: [id] };
+    return fault('picture takes the ID of an upload, as in picture|ID; picture| removes it');
   },
   help: null,
   slashCommand: null,

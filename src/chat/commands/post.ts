@@ -1,5 +1,12 @@
 import { VERSION_WITH_RICH_POSTS } from '../newest-version.ts';
-import { done, defineInternalCommand, isRefusal, refuse, type Decision } from '../rules/command.ts';
+import {
+  done,
+  defineInternalCommand,
+  isRefusal,
+  refuse,
+  withSharedReply,
+  type Decision,
+} from '../rules/command.ts';
 import { latestLineMs } from '../rules/rooms.ts';
 import { refuseIfNoSpaceForLine, withTrim } from '../rules/limits.ts';
 import { uploadTicket } from '../rules/upload-tickets.ts';
@@ -8,11 +15,14 @@ import { added, group } from '../schema/group.ts';
 import type { Change } from '../state/changes/change.ts';
 import { timeOfLine } from '../state/changes/lines.ts';
 import type { ChatState } from '../state/chat-state.ts';
+import type { Room } from '../state/conversation.ts';
+import type { Account } from '../state/records.ts';
 import { FLAG } from '../state/messages/message-codec.ts';
 import { busyAfterPost, hookRoomKey, MAX_BURST, servesRoom, type Hook } from '../state/settings-and-hooks.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 import { claimFiles } from './file.ts';
 import { MAX_FILES, fileLines, fileParts } from './files.ts';
+import { NOT_A_REPLY } from './send.ts';
 import { findVisibleMessage } from './visible-message.ts';
 
 /**
@@ -41,50 +51,70 @@ export const post = defineInternalCommand('post', {
     ifUnsupported: 'webhooks of this cluster post only text, to one room',
   },
   decide(state, _node, { key, text, roomIndex, thread, parts = [], ticket }) {
-    const [hook] = state.hooksByKey.of(key);
-    const bot = hook === undefined ? undefined : state.accounts.get(hook.account);
-    if (hook === undefined || bot === undefined) return refuse('no-hook', '');
-    const room = state.conversations.table.get(roomIndex ?? hook.room);
-    if (room?.kind !== 'room' || !servesRoom(state, hook, room.index)) return refuse('no-room', '');
-    const { ban } = state.people.personOf(bot.index);
-    if (ban !== null) return refuse('banned', ban);
-    // Webhooks may post where only operators write, because many are made for announcements.
-    if (room.writes === 'nobody') return refuse('nobody-writes', room.name);
+    const poster = findPoster(state, key, roomIndex);
+    if (isRefusal(poster)) return poster;
+    const { hook, bot, room } = poster;
+
     // The webhook's rate limit. Null means that it is exceeded.
     const busyUntilMs = busyAfterPost(hook, state.atMs);
     if (busyUntilMs === null) return refuse('hook-busy', '', MAX_BURST);
     const full = refuseIfNoSpaceForLine(state);
     if (full !== null) return full;
+
     if (thread !== undefined) {
       const parent = findVisibleMessage(state, bot, thread.message);
       if (isRefusal(parent) || parent.head.conversation !== room.index)
         return refuse('no-message', `${thread.message}`);
     }
+
     if (parts.length > MAX_FILES) return refuse('too-many-files', '', MAX_FILES);
     const files = parts.map(({ file }) => file);
     const claim = files.length === 0 ? [] : claimFiles(state, bot.index, files, ticket);
     if (isRefusal(claim)) return claim;
-    const about = thread?.message ?? 0;
+
+    // A post with files is stored as one such line for each file, with the text of its part.
+    const about = thread?.message ?? NOT_A_REPLY;
     const flags = thread?.isBroadcast === false ? FLAG.thread : 0;
     const notice = {
       kind: 'addRoomLine',
       room: room.index,
       line: { kind: 'notice', sender: bot.index, from: bot.name, about, text, flags },
     } as const;
+    const lines = files.length === 0 ? [notice] : fileLines(state, notice, parts, claim);
+
     const wallTimeMs = timeOfLine(state, latestLineMs(state, room));
     const posted = done('noticed', { subject: room.name, id: state.nextMessage, wallTimeMs }, [
       ...recordUse(state, { ...hook, busyUntilMs }, room.index),
-      ...(files.length === 0 ? [notice] : fileLines(state, notice, parts, claim)),
+      ...lines,
     ]);
-    // The cast hides the outcome `noticed` from this command's type, because the command `notice` already
-    // declares its reply text.
-    return withTrim(state, posted) as Decision as Decision<never>;
+    return withSharedReply(withTrim(state, posted));
   },
 });
+
+/** Looks up the webhook with this code, its bot and the room. Returns a refusal unless it may post there. */
+function findPoster(
+  state: ChatState,
+  key: string,
+  roomIndex: Room['index'] | undefined,
+): { readonly hook: Hook; readonly bot: Readonly<Account>; readonly room: Readonly<Room> } | Decision<never> {
+  const [hook] = state.hooksByKey.of(key);
+  const bot = hook === undefined ? undefined : state.accounts.get(hook.account);
+  if (hook === undefined || bot === undefined) return refuse('no-hook', '');
+
+  const room = state.conversations.table.get(roomIndex ?? hook.room);
+  if (room?.kind !== 'room' || !servesRoom(state, hook, room.index)) return refuse('no-room', '');
+
+  const { ban } = state.people.personOf(bot.index);
+  if (ban !== null) return refuse('banned', ban);
+  // Webhooks may post where only operators write, because many are made for announcements.
+  if (room.writes === 'nobody') return refuse('nobody-writes', room.name);
+  return { hook, bot, room };
+}
 
 /** The changes that store the webhook, and the time of its last post to this room. */
 function recordUse(state: ChatState, hook: Hook, room: Hook['room']): readonly Change[] {
   const usedMs = wallTimeNow(state);
+  // The time for the first room is in the webhook itself. Each further room has a record of its own.
   const furtherRoom = state.hookRooms.get(hookRoomKey({ account: hook.account, room }));
   if (furtherRoom === undefined) return [{ kind: 'setHook', hook: { ...hook, usedMs } }];
   return [

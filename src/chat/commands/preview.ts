@@ -12,7 +12,8 @@ const READING_QUERIES = [history, search, show, thread, pins, reactions] as read
 
 /**
  * Answers another query as if the account had joined the open rooms that show their history, as in
- * `preview|history|#room`. It is a prefix, because `show` and `pins` accept and ignore further fields.
+ * `preview|history|#room`. It is a prefix and not a last field, because `show` and `pins` already accept
+ * further fields, and ignore them.
  */
 export const preview = defineQuery<'preview', { readonly query: Query; readonly args: object }>('preview', {
   syntax: 'preview|history|#room',
@@ -23,6 +24,7 @@ export const preview = defineQuery<'preview', { readonly query: Query; readonly 
       return fault(
         'preview takes history, search, show, thread, pins or reactions, as in preview|history|#room',
       );
+
     const args = query.protocol.parse(fields) as object;
     return isFault(args) ? args : { query, args };
   },
@@ -30,6 +32,7 @@ export const preview = defineQuery<'preview', { readonly query: Query; readonly 
   help: 'read an open room without joining it; also before search, show, thread, pins and reactions',
   slashCommand: null,
   answer(context, { query: { answer }, args }) {
+    // `by-node` marks a query that the node's transport answers. None of `READING_QUERIES` is one.
     if (answer === 'by-node') throw new TypeError('preview needs a query that the views answer');
     return answer({ ...context, scope: 'with-open-rooms' }, args);
   },

@@ -5,7 +5,7 @@
 
 import { defineCommand, done, refuse } from '../rules/command.ts';
 import { text, word } from '../schema/field.ts';
-import { fault } from '../schema/line.ts';
+import { fault, type Fault } from '../schema/line.ts';
 import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
 import { findAccount, type Profile } from '../state/people.ts';
 import { isValidQuietHours } from '../text/quiet-hours.ts';
@@ -13,6 +13,11 @@ import { MAX_DATE_MS, isoTime, parseUtcTime } from '../text/search-terms.ts';
 import { normalText, profileFault } from '../text/visible-text.ts';
 
 const PARTS = ['name', 'status', 'away', 'bot', 'quiet', 'until', 'hours'] as const;
+
+interface ProfileUpdate {
+  readonly part: (typeof PARTS)[number];
+  readonly words: string;
+}
 
 /** When notification pauses were added, and the error that older versions return for them. */
 const PAUSE_EXTENSION = {
@@ -27,7 +32,7 @@ const USAGE =
 const SCHEDULE_EXTENSION = { sinceVersion: VERSION_WITH_COMMENTS, ifUnsupported: USAGE };
 
 /**
- * Parses a time in milliseconds since 1970, as `parse` below put it into the command. Returns 0 if there is
+ * Parses a time in milliseconds since 1970, as `parseValue` put it into the command. Returns 0 if there is
  * none.
  */
 const parseEpochMs = (words: string): number =>
@@ -58,6 +63,7 @@ export const profile = defineCommand('profile', {
           : refuse('name-of-another', words);
       }
 
+      // A new status must not inherit the expiry of the previous one.
       case 'status':
         return setProfile({
           status: words,
@@ -124,31 +130,8 @@ export const profile = defineCommand('profile', {
     const [typed = '', ...others] = rest?.split('|') ?? [];
     const part = PARTS.find((it) => it === typed.trim().toLowerCase());
     if (part === undefined || others.length === 0) return fault(USAGE, PAUSE_EXTENSION);
-    const words = normalText(others.join('|'));
-    if (part === 'bot') {
-      const answer = words.toLowerCase();
-      return ['yes', 'no', ''].includes(answer)
-        ? { part, words: answer === 'yes' ? answer : '' }
-        : fault('an account is a bot or not, as in profile|bot|yes');
-    }
-    if (part === 'hours')
-      return words === '' || isValidQuietHours(words)
-        ? { part, words }
-        : fault(
-            'quiet hours are two different times and a time zone, as in profile|hours|22:00-07:00 Europe/Berlin',
-            SCHEDULE_EXTENSION,
-          );
-    if (part === 'quiet' || part === 'until') {
-      const untilMs = parseUtcTime(words);
-      return words === '' || untilMs !== null
-        ? { part, words: untilMs === null ? '' : `${Math.max(1, untilMs)}` }
-        : fault(
-            `say until when, as in profile|${part}|2026-12-21T18:00Z; profile|${part}| ends it`,
-            part === 'quiet' ? PAUSE_EXTENSION : SCHEDULE_EXTENSION,
-          );
-    }
-    const error = profileFault(part, words);
-    return error === null ? { part, words } : fault(error);
+
+    return parseValue(part, normalText(others.join('|')));
   },
   help: 'be shown by a name with any letters; status, away; people|words finds people, notify|#room|none mutes',
   slashCommand: [
@@ -195,3 +178,35 @@ export const profile = defineCommand('profile', {
     'bot-cleared': '{subject} is no bot',
   },
 });
+
+/** Checks the typed value of a part, and converts it to its form in the log. An empty one clears the part. */
+function parseValue(part: ProfileUpdate['part'], words: string): ProfileUpdate | Fault {
+  if (part === 'bot') {
+    const answer = words.toLowerCase();
+    if (answer === 'yes') return { part, words: answer };
+    if (answer === 'no' || answer === '') return { part, words: '' };
+    return fault('an account is a bot or not, as in profile|bot|yes');
+  }
+
+  if (part === 'hours') {
+    if (words === '' || isValidQuietHours(words)) return { part, words };
+    return fault(
+      'quiet hours are two different times and a time zone, as in profile|hours|22:00-07:00 Europe/Berlin',
+      SCHEDULE_EXTENSION,
+    );
+  }
+
+  if (part === 'quiet' || part === 'until') {
+    if (words === '') return { part, words };
+    // The stored time is at least 1, because 0 means none.
+    const untilMs = parseUtcTime(words);
+    if (untilMs !== null) return { part, words: `${Math.max(1, untilMs)}` };
+    return fault(
+      `say until when, as in profile|${part}|2026-12-21T18:00Z; profile|${part}| ends it`,
+      part === 'quiet' ? PAUSE_EXTENSION : SCHEDULE_EXTENSION,
+    );
+  }
+
+  const error = profileFault(part, words);
+  return error === null ? { part, words } : fault(error);
+}

@@ -175,24 +175,27 @@ function setRank(
   if (botRefusal !== null) return botRefusal;
   if (room.owner === target.index) return refuse('owns-the-room', target.name);
 
-  const { name } = target;
   // Making an operator a speaker changes nothing, because an operator may write anyway.
   const speaks = requested === 'speaker' && membership.rank !== 'operator';
   const rank = requested === 'speaker' ? membership.rank : requested;
-  const speakerEvent = speaks ? 'voiced' : 'silenced';
-  const eventKind = rank === membership.rank ? speakerEvent : (`made-${rank}` as const);
-  const changes: readonly Change[] =
-    rank === membership.rank && speaks === membership.speaks
-      ? []
-      : [
-          {
-            kind: 'setMembership',
-            room: room.index,
-            account: target.index,
-            membership: { ...membership, rank, speaks },
-          },
-          roomLine(room.index, caller, 'room', roomEventText({ kind: eventKind, name })),
-        ];
+
+  const { name } = target;
+  const changes: Change[] = [];
+  if (rank !== membership.rank || speaks !== membership.speaks) {
+    // If both change, the announcement names only the new rank.
+    const speakerEvent = speaks ? 'voiced' : 'silenced';
+    const eventKind = rank === membership.rank ? speakerEvent : (`made-${rank}` as const);
+    changes.push(
+      {
+        kind: 'setMembership',
+        room: room.index,
+        account: target.index,
+        membership: { ...membership, rank, speaks },
+      },
+      roomLine(room.index, caller, 'room', roomEventText({ kind: eventKind, name })),
+    );
+  }
+
   return doneInRoom(state, latestLineMs(state, room), `made-${requested}`, room.name, name, changes);
 }
 

@@ -3,7 +3,14 @@
  * Both use `replyTo`, as do the commands that reply with files.
  */
 
-import { changeNothing, defineCommand, done, isRefusal, type Decision } from '../rules/command.ts';
+import {
+  changeNothing,
+  defineCommand,
+  done,
+  isRefusal,
+  withSharedReply,
+  type Decision,
+} from '../rules/command.ts';
 import { enforceQuotas } from '../rules/limits.ts';
 import { refusePosting } from '../rules/rooms.ts';
 import { message, textInPlace, type ValueOf } from '../schema/field.ts';
@@ -51,10 +58,8 @@ export const comment = defineCommand('comment', {
   sender: 'account',
   sinceVersion: 6,
   needsSpaceFor: 'line',
-  // The cast hides the outcome from this command's type, because the command `reply` already declares its
-  // reply text.
   decide: (state, caller, { message: replyTarget, text }) =>
-    replyTo(state, caller, replyTarget, text, FLAG.thread) as Decision as Decision<never>,
+    withSharedReply(replyTo(state, caller, replyTarget, text, FLAG.thread)),
 
   syntax: 'comment|17|text',
   help: 'reply in the thread only, without making the room unread',

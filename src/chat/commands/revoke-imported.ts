@@ -5,13 +5,20 @@
 
 import { changeNothing, defineInternalCommand } from '../rules/command.ts';
 import { roomLine, withdrawInvitations } from '../rules/rooms.ts';
-import { account, flag, list, text, word } from '../schema/field.ts';
+import { account, flag, list, text, word, type ValueOf } from '../schema/field.ts';
 import { group } from '../schema/group.ts';
 import { accountIndex, type AccountIndex } from '../ids.ts';
 import { VERSION_WITH_IMPORT_UPDATES } from '../newest-version.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { inviterOf, isBeingImported, membershipIn, type Member, type Room } from '../state/conversation.ts';
+import {
+  inviterOf,
+  isBeingImported,
+  membershipIn,
+  type Member,
+  type Room,
+  type RoomMembership,
+} from '../state/conversation.ts';
 import { roomEventText, type RoomEvent } from '../text/room-events.ts';
 import { operatorResult } from '../state/result.ts';
 import { auditChange } from '../rules/audit.ts';
@@ -22,7 +29,12 @@ export const MAX_REVOKED = 100;
 /** The author of the resulting event lines in the room. It has no account. */
 const EVENT_AUTHOR = { index: accountIndex(0), name: 'an operator' };
 
-/** It never grants a right, so it is safe to repeat. The result names the accounts that it changed. */
+/** `rank` is the highest rank that the account may keep. `none` removes it from the room. */
+const revokedMember = group('revoked', { account, rank: word('none', 'member', 'speaker') });
+type RevokedMember = ValueOf<typeof revokedMember>;
+type MaxRank = RevokedMember['rank'];
+
+/** Revokes rights in one room. It grants none, so it is safe to repeat. The result names who lost one. */
 export const revokeImported = defineInternalCommand('revoke-imported', {
   code: 92,
   fields: {
@@ -30,8 +42,7 @@ export const revokeImported = defineInternalCommand('revoke-imported', {
     operator: text,
     /** The source chat, and the room's ID there. */
     origin: text,
-    /** `rank` is the highest rank that the account may keep. `none` removes it from the room. */
-    members: list(group('revoked', { account, rank: word('none', 'member', 'speaker') })),
+    members: list(revokedMember),
     /** Makes the room invitation-only. */
     closes: flag,
     /** Makes the room read-only. */
@@ -43,34 +54,17 @@ export const revokeImported = defineInternalCommand('revoke-imported', {
     const index = state.conversations.findByOrigin(origin);
     const room = index === undefined ? undefined : state.conversations.table.get(index);
     if (room?.kind !== 'room' || room.groupAccounts !== null || isBeingImported(room)) return UNCHANGED;
-    const maxRanks = new Map(members.slice(0, MAX_REVOKED).map((it) => [it.account, it.rank]));
-    // Skips webhook bots, and users who were invited in this chat. Invitations to an open room do not count,
-    // because people without access can invite each other.
-    for (const member of maxRanks.keys())
-      if (
-        state.hooks.has(member) ||
-        (room.entry !== 'open' && inviterOf(membershipIn(state, room, member)) !== undefined)
-      )
-        maxRanks.delete(member);
+
+    // The owner is chosen first, because whoever owns the room afterwards keeps all their rights.
+    const maxRanks = maxRanksIn(state, room, members);
     const owner = chooseOwner(state, room, (it) => maxRanks.get(it) !== 'none');
-    const changedNames: string[] = [];
-    const changes: Change[] = owner === room.owner ? [] : [{ kind: 'setOwner', room: room.index, owner }];
-    const removed = new Set<AccountIndex>();
-    for (const [member, rank] of maxRanks) {
-      const person = state.accounts.get(member);
-      const membership = membershipIn(state, room, member);
-      if (person === undefined || member === owner) continue;
-      const removal = { kind: 'revokeMembership', room: room.index, account: member } as const;
-      const changesBefore = changes.length;
-      if (membership?.kind === 'invited' && rank === 'none') changes.push(removal);
-      else if (membership?.kind === 'member' && rank === 'none')
-        changes.push(roomLine(room.index, person, 'left', EVENT_AUTHOR.name), removal);
-      else if (membership?.kind === 'member')
-        changes.push(...demotionChanges(room, person, membership, rank === 'speaker'));
-      if (changes.length > changesBefore) changedNames.push(person.name);
-      if (membership?.kind === 'member' && rank === 'none') removed.add(member);
-    }
-    changes.unshift(...withdrawInvitations(state, room, removed));
+    maxRanks.delete(owner);
+    const { memberChanges, changedNames, removed } = lowerRanks(state, room, maxRanks);
+
+    const changes: Change[] = [...withdrawInvitations(state, room, removed)];
+    if (owner !== room.owner) changes.push({ kind: 'setOwner', room: room.index, owner });
+    changes.push(...memberChanges);
+
     if (closes && room.entry === 'open')
       changes.push(
         { kind: 'setRoom', room: room.index, to: { entry: 'invited' } },
@@ -82,6 +76,7 @@ export const revokeImported = defineInternalCommand('revoke-imported', {
         eventLine(room, { kind: 'writes-nobody' }),
       );
     if (changes.length === 0) return UNCHANGED;
+
     const note = `by an import${changedNames.length === 0 ? '' : `: ${changedNames.join(', ')}`}`;
     changes.push(auditChange(state, { by: operator, what: 'revoke', subject: room.name, note }));
     return { result: operatorResult(changedNames.join(','), changedNames.length), changes };
@@ -93,6 +88,71 @@ const UNCHANGED = changeNothing(operatorResult('', 0));
 const eventLine = (room: Readonly<Room>, event: RoomEvent): Change =>
   roomLine(room.index, EVENT_AUTHOR, 'room', roomEventText(event));
 
+/** The highest rank for each listed account, without those whose rights the export does not decide. */
+function maxRanksIn(
+  state: ChatState,
+  room: Readonly<Room>,
+  members: readonly RevokedMember[],
+): Map<AccountIndex, MaxRank> {
+  const maxRanks = new Map(members.slice(0, MAX_REVOKED).map((it) => [it.account, it.rank]));
+
+  // Skips webhook bots, and users who were invited in this chat. Invitations to an open room do not count,
+  // because people without access can invite each other.
+  const isInvitedHere = (member: AccountIndex): boolean =>
+    room.entry !== 'open' && inviterOf(membershipIn(state, room, member)) !== undefined;
+  for (const member of maxRanks.keys())
+    if (state.hooks.has(member) || isInvitedHere(member)) maxRanks.delete(member);
+  return maxRanks;
+}
+
+interface LoweredRanks {
+  readonly memberChanges: readonly Change[];
+  /** The accounts that lose a right. */
+  readonly changedNames: readonly string[];
+  /** The members who leave the room. The invitations that they sent must be withdrawn. */
+  readonly removed: ReadonlySet<AccountIndex>;
+}
+
+/** Lowers each account to its highest rank, in the order of the command. */
+function lowerRanks(
+  state: ChatState,
+  room: Readonly<Room>,
+  maxRanks: ReadonlyMap<AccountIndex, MaxRank>,
+): LoweredRanks {
+  const memberChanges: Change[] = [];
+  const changedNames: string[] = [];
+  const removed = new Set<AccountIndex>();
+
+  for (const [member, maxRank] of maxRanks) {
+    const person = state.accounts.get(member);
+    const membership = membershipIn(state, room, member);
+    if (person === undefined || membership === undefined) continue;
+
+    const changes = revocationChanges(room, person, membership, maxRank);
+    memberChanges.push(...changes);
+    if (changes.length > 0) changedNames.push(person.name);
+    if (membership.kind === 'member' && maxRank === 'none') removed.add(member);
+  }
+
+  return { memberChanges, changedNames, removed };
+}
+
+/** The changes that take from one account what exceeds `maxRank`. Empty if nothing does. */
+function revocationChanges(
+  room: Readonly<Room>,
+  person: { readonly index: AccountIndex; readonly name: string },
+  membership: RoomMembership,
+  maxRank: MaxRank,
+): readonly Change[] {
+  const removal = { kind: 'revokeMembership', room: room.index, account: person.index } as const;
+  if (membership.kind === 'invited') return maxRank === 'none' ? [removal] : [];
+  // A removed or banned user has no right to lose.
+  if (membership.kind !== 'member') return [];
+
+  if (maxRank === 'none') return [roomLine(room.index, person, 'left', EVENT_AUTHOR.name), removal];
+  return demotionChanges(room, person, membership, maxRank === 'speaker');
+}
+
 /**
  * Returns the owner, or else the room operator or member who has been there longest and stays. If nobody
  * stays, the owner is kept, because a room is deleted when its last member leaves.
@@ -103,20 +163,20 @@ function chooseOwner(
   stays: (account: AccountIndex) => boolean,
 ): AccountIndex {
   if (stays(room.owner)) return room.owner;
-  const candidates = [...room.memberships].flatMap(([index, membership]) =>
-    membership.kind === 'member' &&
-    stays(index) &&
-    state.accounts.get(index) !== undefined &&
-    !state.hooks.has(index)
-      ? [{ index, priority: membership.rank === 'operator' ? 0 : 1, since: membership.since }]
-      : [],
-  );
+
+  const mayOwn = (index: AccountIndex): boolean =>
+    stays(index) && state.accounts.get(index) !== undefined && !state.hooks.has(index);
+  const candidates = [...room.memberships].flatMap(([index, membership]) => {
+    if (membership.kind !== 'member' || !mayOwn(index)) return [];
+    return [{ index, priority: membership.rank === 'operator' ? 0 : 1, since: membership.since }];
+  });
+
   // The account index breaks ties, because imported members share `since`, and the order of `memberships`
   // differs after a snapshot.
-  return (
-    candidates.toSorted((a, b) => a.priority - b.priority || a.since - b.since || a.index - b.index)[0]
-      ?.index ?? room.owner
+  const [best] = candidates.toSorted(
+    (a, b) => a.priority - b.priority || a.since - b.since || a.index - b.index,
   );
+  return best?.index ?? room.owner;
 }
 
 /**
@@ -129,6 +189,7 @@ function demotionChanges(
   membership: Member,
   maySpeak: boolean,
 ): readonly Change[] {
+  // An operator may post like a speaker, and so keeps that right if `maySpeak`.
   const speaks = maySpeak && (membership.speaks || membership.rank === 'operator');
   if (membership.rank === 'member' && speaks === membership.speaks) return [];
   return [

@@ -1,9 +1,8 @@
 /*
  * The command `room|#room|setting|value`, and the rule for each setting. A change is announced by an event
- * line in the room. Each rule passes that line's `eventText` to `applySetting`, or `''` if the setting
- * already has the value, in which case nothing is changed or announced. Some settings were added by later
- * versions of the rules. Such an "extension" names that version, and the error with which a cluster on an
- * older version replies.
+ * line in the room. Each rule passes that line's `eventText` to `applySetting`, or `ALREADY_SET`, in which
+ * case nothing is changed or announced. Some settings were added by later versions of the rules. Such an
+ * "extension" names that version, and the error with which a cluster on an older version replies.
  *
  * Two settings affect who may read old messages. `opensFrom` is the first message that new members may read,
  * and the change `preserveReadAccess` lets current members keep what they can read now.
@@ -49,6 +48,9 @@ const USAGE =
  */
 const DISPLAY_EXTENSION = { sinceVersion: VERSION_WITH_COMMENTS, ifUnsupported: USAGE };
 
+/** Stands in for the text of the announcement if the setting already has the value. */
+const ALREADY_SET = '';
+
 const parseRoom = lineReader('room|#room');
 
 /**
@@ -80,13 +82,13 @@ export const room = defineCommand('room', {
 
       case 'writes': {
         const who = WRITERS.find((it) => it === to) ?? 'all';
-        const eventText = target.writes === who ? '' : roomEventText({ kind: `writes-${who}` });
+        const eventText = target.writes === who ? ALREADY_SET : roomEventText({ kind: `writes-${who}` });
         return applySetting(state, caller, target, `writes-${who}`, { writes: who }, eventText);
       }
 
       case 'topics': {
         const who = TOPIC_SETTERS.find((it) => it === to) ?? 'all';
-        const eventText = target.topics === who ? '' : roomEventText({ kind: `topics-${who}` });
+        const eventText = target.topics === who ? ALREADY_SET : roomEventText({ kind: `topics-${who}` });
         return applySetting(state, caller, target, `topics-${who}`, { topics: who }, eventText);
       }
 
@@ -217,9 +219,8 @@ function valueError(setting: Exclude<Setting, 'display'>, to: string): string | 
 type ReadonlyAccount = Readonly<Account>;
 
 /**
- * Applies a setting, and announces it. `eventText` follows the user's name in the announcement; an empty one
- * means that the setting already has this value, so nothing changes. `firstChanges` are applied before the
- * setting.
+ * Applies a setting, and announces it. `eventText` follows the user's name in the announcement.
+ * `firstChanges` are applied before the setting.
  */
 function applySetting(
   state: ChatState,
@@ -231,7 +232,7 @@ function applySetting(
   firstChanges: readonly Change[] = [],
 ): Decision<RoomOutcome> {
   const changes: readonly Change[] =
-    eventText === ''
+    eventText === ALREADY_SET
       ? []
       : [
           ...firstChanges,
@@ -239,14 +240,9 @@ function applySetting(
           roomLine(room.index, caller, 'room', eventText),
         ];
 
-  return doneInRoom(
-    state,
-    latestLineMs(state, room),
-    action,
-    settings.name ?? room.name,
-    settings.displayName ?? '',
-    changes,
-  );
+  // The reply names the room as it is called afterwards.
+  const subject = settings.name ?? room.name;
+  return doneInRoom(state, latestLineMs(state, room), action, subject, settings.displayName ?? '', changes);
 }
 
 /** Renames a room. The previous name still resolves to it, so that messages in flight arrive. */
@@ -261,7 +257,8 @@ function rename(
 
   // A change of case keeps the earlier former name, because the old spelling still finds the room.
   const formerName = nameKey(name) === nameKey(room.name) ? room.formerName : room.name;
-  const eventText = name === room.name ? '' : roomEventText({ kind: 'renamed', from: room.name, to: name });
+  const eventText =
+    name === room.name ? ALREADY_SET : roomEventText({ kind: 'renamed', from: room.name, to: name });
   return applySetting(state, caller, room, 'renamed', { name, formerName, displayName: '' }, eventText);
 }
 
@@ -275,19 +272,13 @@ function setDisplayName(
   const other = displayName === '' ? undefined : state.conversations.findRoom(`#${displayName}`);
   if (other !== undefined && other !== room.index) return refuse('room-taken', `#${displayName}`);
 
-  const eventText =
+  const announcement =
     displayName === ''
       ? 'removed the display name of the room'
       : `set the display name of the room to ${displayName}`;
+  const eventText = displayName === room.displayName ? ALREADY_SET : announcement;
   const action = displayName === '' ? 'display-cleared' : 'display-set';
-  return applySetting(
-    state,
-    caller,
-    room,
-    action,
-    { displayName },
-    displayName === room.displayName ? '' : eventText,
-  );
+  return applySetting(state, caller, room, action, { displayName }, eventText);
 }
 
 /**
@@ -299,23 +290,18 @@ function setEntry(
   room: Readonly<Room>,
   entry: Room['entry'],
 ): Decision<RoomOutcome> {
-  const isUnchanged = room.entry === entry;
-  if (entry === 'invited')
-    return applySetting(
-      state,
-      caller,
-      room,
-      'closed',
-      { entry },
-      isUnchanged ? '' : roomEventText({ kind: 'closed' }),
-    );
+  const action = entry === 'invited' ? 'closed' : 'opened';
+  const eventText = room.entry === entry ? ALREADY_SET : roomEventText({ kind: action });
 
-  const eventText = isUnchanged ? '' : roomEventText({ kind: 'opened' });
-  return room.shows === 'joining'
-    ? applySetting(state, caller, room, 'opened', { entry }, eventText)
-    : applySetting(state, caller, room, 'opened', { entry, opensFrom: state.nextMessage }, eventText, [
-        { kind: 'preserveReadAccess', room: room.index },
-      ]);
+  // If a room that shows its history is opened, anybody could join and read its private past. So its shown
+  // history starts again, and only the current members keep what they can read.
+  const exposesHistory = entry === 'open' && room.shows === 'all';
+  if (exposesHistory)
+    return applySetting(state, caller, room, action, { entry, opensFrom: state.nextMessage }, eventText, [
+      { kind: 'preserveReadAccess', room: room.index },
+    ]);
+
+  return applySetting(state, caller, room, action, { entry }, eventText);
 }
 
 /** Sets which history new members see. Earlier messages keep the setting under which they were written. */
@@ -325,7 +311,9 @@ function setHistoryVisibility(
   room: Readonly<Room>,
   shows: Room['shows'],
 ): Decision<RoomOutcome> {
-  const isUnchanged = room.shows === shows;
+  const eventText = room.shows === shows ? ALREADY_SET : roomEventText({ kind: `shows-${shows}` });
+
+  // Only messages from now on are shown to later members.
   if (shows === 'all')
     return applySetting(
       state,
@@ -333,16 +321,11 @@ function setHistoryVisibility(
       room,
       'history-opened',
       { shows, opensFrom: state.nextMessage },
-      isUnchanged ? '' : roomEventText({ kind: 'shows-all' }),
+      eventText,
     );
 
-  return applySetting(
-    state,
-    caller,
-    room,
-    'history-closed',
-    { shows, opensFrom: 0 },
-    isUnchanged ? '' : roomEventText({ kind: 'shows-joining' }),
-    [{ kind: 'preserveReadAccess', room: room.index }],
-  );
+  // Members who could read messages from before their join still can.
+  return applySetting(state, caller, room, 'history-closed', { shows, opensFrom: 0 }, eventText, [
+    { kind: 'preserveReadAccess', room: room.index },
+  ]);
 }

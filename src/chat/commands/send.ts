@@ -13,7 +13,7 @@ import {
   isRefusal,
   type CommandSource,
 } from '../rules/command.ts';
-import { latestLineMs, refuseHookBot, roomLine, roomToWriteIn } from '../rules/rooms.ts';
+import { latestDirectLineMs, latestLineMs, refuseHookBot, roomLine, roomToWriteIn } from '../rules/rooms.ts';
 import { refuseIfNoSpaceForLine, enforceQuotas } from '../rules/limits.ts';
 import type { TextInPlace } from '../bytes/byte-writer.ts';
 import { name, textInPlace, whole } from '../schema/field.ts';
@@ -38,6 +38,9 @@ export interface Send {
   readonly text: string | TextInPlace;
 }
 
+/** Stands in for the ID of the message that a text replies to, if it replies to none. */
+export const NOT_A_REPLY = 0;
+
 /** Sends a text to a person or a room. */
 export const send = defineCommand('send', {
   code: 4,
@@ -52,10 +55,12 @@ export const send = defineCommand('send', {
   // The line that clients send. `3` is the command word.
   syntax: '3|name|text',
   parse(rest) {
-    const barAt = rest?.indexOf('|') ?? -1;
-    const to = (barAt === -1 ? rest : rest?.slice(0, barAt))?.trim() ?? '';
+    const fields = rest ?? '';
+    const barAt = fields.indexOf('|');
+    const to = (barAt === -1 ? fields : fields.slice(0, barAt)).trim();
     if (to === '') return fault('the recipient is missing, as in 3|to|text');
-    const text = barAt === -1 ? '' : (rest?.slice(barAt + 1) ?? '');
+
+    const text = barAt === -1 ? '' : fields.slice(barAt + 1);
     return text === '' ? fault('the text is missing, as in 3|to|text') : { to, text };
   },
   help: 'send a message',
@@ -90,6 +95,7 @@ function sendToUserOrRoom(
     ? (refuseIfNoSpaceForLine(state) ?? sendToRoom(state, sender, body, offsetMs))
     : sendToUser(state, sender, body, offsetMs);
 
+  // A refusal has no changes, and does not update the clock either.
   if (clockUpdate === null || decision.changes.length === 0) return decision;
   return { result: decision.result, changes: [clockUpdate, ...decision.changes] };
 }
@@ -117,18 +123,18 @@ function sendToUser(
   const recipient = findAccount(state, to);
   return recipient === undefined
     ? changeNothing({ kind: 'no-recipient', to })
-    : sendDirect(state, sender, recipient, 0, text, offsetMs);
+    : sendDirect(state, sender, recipient, NOT_A_REPLY, text, offsetMs);
 }
 
 /**
- * Sends a direct message. `replyTarget` is the message that it replies to, or 0. The result's `state` is
- * `pushed` if the recipient is online, and `kept` if the message waits in their mailbox.
+ * Sends a direct message. `replyTarget` is the message that it replies to. The result's `state` is `pushed`
+ * if the recipient is online, and `kept` if the message waits in their mailbox.
  */
 export function sendDirect(
   state: ChatState,
   sender: Readonly<Account>,
   recipient: Readonly<Account>,
-  replyTarget: MessageId | 0,
+  replyTarget: MessageId | typeof NOT_A_REPLY,
   text: Send['text'],
   offsetMs: number,
 ): Decision<never> {
@@ -142,12 +148,12 @@ export function sendDirect(
   const full = refuseIfNoSpaceForLine(state);
   if (full !== null) return full;
 
-  const pair = state.conversations.pairOf(sender.index, recipient.index);
-  const latestMs = pair === undefined ? 0 : state.conversations.lines.latestMs(pair);
+  // `pushTo` is the connection of the recipient's one session. Their devices can be online without it.
   const pushTo = onlineConnection(state, recipient)?.ref ?? null;
   const isOnline =
     pushTo !== null || (recipient.devices.length > 0 && state.presence.online.has(recipient.index));
 
+  const latestMs = latestDirectLineMs(state, sender.index, recipient.index);
   return {
     result: {
       kind: 'sent',

@@ -56,26 +56,21 @@ export const ssoLogin = defineCommand('vouch', {
   sinceVersion: 5,
   decide(state, source, identity) {
     if (providerOf(state) === null) return refuse('no-provider', '');
+
     const { people, accounts } = state;
     const currentAccount = source.login === null ? undefined : accounts.get(source.login);
     const [linked] = people.bySsoIdentity.of(identity.company);
-    // The caller is already logged in. Refuses if the account has another identity, or the identity belongs
-    // to another account.
+
+    // A caller who is logged in already renews that login, or links the identity to that account.
     if (currentAccount !== undefined) {
-      const person = people.personOf(currentAccount.index);
-      if (linked === undefined ? person.ssoIdentity !== '' : linked.account !== currentAccount.index)
-        return refuse('other-login', currentAccount.name);
-      // A login by app password must not link an identity, which would outlive that password.
-      return (
-        (linked === undefined ? refuseIfAppPassword(source) : null) ??
-        logInAs(state, source, currentAccount, identity)
-      );
+      const refusal = refuseOtherIdentity(state, source, currentAccount, linked);
+      return refusal ?? logInAs(state, source, currentAccount, identity);
     }
+
     const owner = linked ?? personByMail(state, identity.mail);
     const account = owner === undefined ? undefined : accounts.get(owner.account);
-    return account === undefined
-      ? createForIdentity(state, source, identity)
-      : logInAs(state, source, account, identity);
+    if (account === undefined) return createForIdentity(state, source, identity);
+    return logInAs(state, source, account, identity);
   },
 
   syntax: 'vouch|ticket|code',
@@ -91,6 +86,24 @@ export const ssoLogin = defineCommand('vouch', {
   runsAlone: 'always', // Waits for the connection's earlier commands.
   bindsConnectionTo: 'login', // The cluster must be told when this connection ends.
 });
+
+/**
+ * The refusal if the caller's account may not use the identity; null if it may. `linked` is the user who has
+ * the identity already, if any.
+ */
+function refuseOtherIdentity(
+  state: ChatState,
+  source: CommandSource,
+  { index, name }: Readonly<Account>,
+  linked: Person | undefined,
+): Decision<never> | null {
+  if (linked !== undefined) return linked.account === index ? null : refuse('other-login', name);
+
+  // The identity is new, and an account has only one.
+  if (state.people.personOf(index).ssoIdentity !== '') return refuse('other-login', name);
+  // A login by app password must not link an identity, which would outlive that password.
+  return refuseIfAppPassword(source);
+}
 
 /**
  * Finds the account to which an operator gave this address. It must be the only such account without a linked
@@ -116,32 +129,27 @@ function logInAs(
   const person = state.people.personOf(index);
   if (person.ban !== null) return refuse('banned', person.ban);
 
+  // Anybody could log in to an account without a password, so its other logins end.
   const hadNoPassword = passwordHash === null;
-  return {
-    result: { kind: 'logged-in', name },
-    changes: [
-      ...(hadNoPassword ? endLogins(account, 'password', source) : []),
-      // Disables password logins if the account had no password, or only a one-time password.
-      ...(hadNoPassword || person.oneTimePasswordUntilMs !== null
-        ? [{ kind: 'setPassword' as const, account: index, passwordHash: NO_PASSWORD }]
-        : []),
-      ...loginChanges(state, source, index),
-      ...recordAppPassword(source, index, ''),
-      {
-        kind: 'setPerson',
-        person: {
-          ...person,
-          ssoIdentity,
-          ssoLoginMs: state.atMs,
-          mail: person.mail === '' ? mail : person.mail,
-          oneTimePasswordUntilMs: null,
-          loginMs: wallTimeNow(state),
-          loginCode: null,
-          mailedUpTo: 0,
-        },
-      },
-    ],
-  };
+  const changes: Change[] = hadNoPassword ? [...endLogins(account, 'password', source)] : [];
+  // Disables password logins if the account had no password, or only a one-time password.
+  if (hadNoPassword || person.oneTimePasswordUntilMs !== null)
+    changes.push({ kind: 'setPassword', account: index, passwordHash: NO_PASSWORD });
+
+  changes.push(...loginChanges(state, source, index), ...recordAppPassword(source, index, ''), {
+    kind: 'setPerson',
+    person: {
+      ...person,
+      ssoIdentity,
+      ssoLoginMs: state.atMs,
+      mail: person.mail === '' ? mail : person.mail,
+      oneTimePasswordUntilMs: null,
+      loginMs: wallTimeNow(state),
+      loginCode: null,
+      mailedUpTo: 0,
+    },
+  });
+  return { result: { kind: 'logged-in', name }, changes };
 }
 
 /** Creates an account without a password for a new identity, and logs in. */
@@ -152,6 +160,7 @@ function createForIdentity(
 ): Decision<never> {
   const account = { name: freeName(state, name), passwordHash: NO_PASSWORD };
   const { result, changes } = createPerson(state, source, account);
+
   const identityFields = {
     ssoIdentity,
     ssoLoginMs: state.atMs,

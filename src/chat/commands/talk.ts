@@ -3,8 +3,9 @@
  * generated name, no owner, and a fixed list of participants (`groupAccounts`).
  */
 
-import { defineCommand, refuse, type Decision } from '../rules/command.ts';
+import { defineCommand, isRefusal, refuse, type Decision } from '../rules/command.ts';
 import {
+  NO_LINE_MS,
   doneInRoom,
   latestLineMs,
   refuseHookBot,
@@ -39,37 +40,28 @@ export const openGroup = defineCommand('talk', {
   sinceVersion: 5,
   needsSpaceFor: 'line', // Refused while the history has no space for another entry.
   decide(state, caller, { names }) {
-    const people = new Map<AccountIndex, ReadonlyAccount>([[caller.index, caller]]);
-    for (const name of names) {
-      const person = findAccount(state, name);
-      if (person === undefined) return refuse('no-person', name);
-      const botRefusal = refuseHookBot(state, person);
-      if (botRefusal !== null) return botRefusal;
-      people.set(person.index, person);
-    }
-    if (people.size > MAX_PEOPLE) return refuse('talk-too-large', '', MAX_PEOPLE);
-    const others = [...people.values()].filter((it) => it !== caller);
-    if (others.length < 2) return refuse('talk-of-two', others[0]?.name ?? '');
-    const participants = [...people.keys()].toSorted((a, b) => a - b);
-    const index = state.conversations.findGroup(participants);
-    const room = index === undefined ? undefined : state.conversations.table.get(index);
-    const existing = room?.kind === 'room' ? room : null;
-    const toAdd = [caller, ...others].filter(
-      (it) =>
-        (existing === null || memberOf(existing, it.index) === null) &&
-        !isBlocked(state, it.index, caller.index),
-    );
+    const people = findParticipants(state, caller, names);
+    if (isRefusal(people)) return people;
+
+    // The same people always get the same conversation, in whatever order they are named.
+    const participants = people.map(({ index }) => index).toSorted((a, b) => a - b);
+    const existing = findGroup(state, participants);
+    const isMember = ({ index }: ReadonlyAccount): boolean =>
+      existing !== null && memberOf(existing, index) !== null;
+    const toAdd = people.filter((it) => !isMember(it) && !isBlocked(state, it.index, caller.index));
+
     // A new conversation is refused if only the caller is left to add, because all the other users block the
-    // caller.
-    const blocker = existing === null && toAdd.length === 1 ? others[0] : undefined;
+    // caller. The refusal names the first of them.
+    const blocker = existing === null && toAdd.length === 1 ? people[1] : undefined;
     if (blocker !== undefined) return refuse('blocked-by', blocker.name);
+
     for (const person of toAdd) {
       const refusal = refuseIfTooManyRooms(state, person, '', 'groups');
       if (refusal !== null) return person === caller ? refusal : refuse('in-too-many-talks', person.name);
     }
-    return existing === null
-      ? createGroup(state, caller, participants, [...people.values()], toAdd)
-      : addMembers(state, existing.index, existing.name, latestLineMs(state, existing), toAdd);
+
+    if (existing === null) return createGroup(state, caller, participants, people, toAdd);
+    return addMembers(state, existing.index, existing.name, latestLineMs(state, existing), toAdd);
   },
 
   syntax: 'talk|names',
@@ -87,6 +79,36 @@ export const openGroup = defineCommand('talk', {
   replies: { talking: 'you are in {subject}' },
 });
 
+/** Returns the caller and then the named users, each once, or a refusal. */
+function findParticipants(
+  state: ChatState,
+  caller: ReadonlyAccount,
+  names: readonly string[],
+): readonly ReadonlyAccount[] | Decision<never> {
+  const people = new Map<AccountIndex, ReadonlyAccount>([[caller.index, caller]]);
+  for (const name of names) {
+    const person = findAccount(state, name);
+    if (person === undefined) return refuse('no-person', name);
+    const botRefusal = refuseHookBot(state, person);
+    if (botRefusal !== null) return botRefusal;
+    people.set(person.index, person);
+  }
+
+  if (people.size > MAX_PEOPLE) return refuse('talk-too-large', '', MAX_PEOPLE);
+  const others = [...people.values()].filter((it) => it !== caller);
+  if (others.length < 2) return refuse('talk-of-two', others[0]?.name ?? '');
+  return [caller, ...others];
+}
+
+function findGroup(
+  { conversations }: ChatState,
+  participants: readonly AccountIndex[],
+): Readonly<Room> | null {
+  const index = conversations.findGroup(participants);
+  const room = index === undefined ? undefined : conversations.table.get(index);
+  return room?.kind === 'room' ? room : null;
+}
+
 function createGroup(
   state: ChatState,
   caller: ReadonlyAccount,
@@ -96,12 +118,14 @@ function createGroup(
 ): Decision<'talking'> {
   const quotaRefusal = checkGroupQuota(state, caller.index);
   if (quotaRefusal !== null) return quotaRefusal;
+
   const index = state.conversations.next;
   const name = groupName(
     people.map(({ name }) => name),
     index,
   );
-  const { result, changes } = addMembers(state, index, name, 0, toAdd);
+  const { result, changes } = addMembers(state, index, name, NO_LINE_MS, toAdd);
+
   const ownership = { owner: accountIndex(0), groupAccounts: participants, createdBy: caller.index };
   const room = { name, entry: 'invited', shows: 'all', ...ownership } as const;
   return { result, changes: [{ kind: 'addRoom', room }, ...changes] };

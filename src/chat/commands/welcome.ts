@@ -20,34 +20,41 @@ export const welcome = defineCommand('welcome', {
   sinceVersion: 4,
   needsSpaceFor: 'line', // Refused while the history has no space for another entry.
   decide(state, caller) {
-    const joinedNames: string[] = [];
-    const changes: Change[] = [];
-    let createdCount = 0;
-    // Two names may resolve to the same room.
-    const seenRooms = new Set<string | number>();
     const names = state.people.personOf(caller.index).isBot ? [] : welcomeRooms(state);
+
+    // The rule only reads the state, so it counts the rooms that it has joined and created itself.
+    const joinedNames: string[] = [];
+    let createdCount = 0;
+    const changes: Change[] = [];
+    const seenRooms = new Set<string | number>();
+
     for (const name of names) {
       const roomCount = state.conversations.membershipsOf(caller.index, 'rooms') + joinedNames.length;
       if (roomCount >= state.conversations.limits.roomsOfAccount) break;
+
+      // Two names may resolve to the same room.
       const room = findRoom(state, name);
       const key = room?.index ?? nameKey(name);
       if (seenRooms.has(key)) continue;
       seenRooms.add(key);
-      if (room === null && !mayCreate(state, caller, name, createdCount)) continue;
-      if (room !== null && !canJoin(state, caller, room)) continue;
+
+      const isAllowed =
+        room === null ? mayCreate(state, caller, name, createdCount) : canJoin(state, caller, room);
+      if (!isAllowed) continue;
+
       // A missing room gets the next free index, after those that this command has already created.
       const index = room?.index ?? conversationIndex(state.conversations.createdCount + 1 + createdCount);
       if (room === null) {
-        const roomSettings = { entry: 'open', shows: 'all', owner: caller.index } as const;
-        changes.push({ kind: 'addRoom', room: { name, ...roomSettings } });
+        changes.push({ kind: 'addRoom', room: { name, entry: 'open', shows: 'all', owner: caller.index } });
         createdCount += 1;
       }
-      changes.push(
-        addMember(state, index, caller.index, joinedNames.length),
-        roomLine(index, caller, 'joined', ''),
-      );
+
+      // Each earlier room has added one line, which moves the ID of this room's line.
+      const linesBefore = joinedNames.length;
+      changes.push(addMember(state, index, caller.index, linesBefore), roomLine(index, caller, 'joined', ''));
       joinedNames.push(room?.name ?? name);
     }
+
     return joinedNames.length === 0
       ? done('not-welcomed', { subject: caller.name }, [])
       : done('welcomed', { subject: joinedNames.join(', ') }, changes);

@@ -20,8 +20,10 @@ export const grantAdmin = defineOperatorCommand('grant-admin', {
     const botRefusal = refuseHookBot(state, account);
     if (botRefusal !== null) return botRefusal;
     if (person.ban !== null) return refuse('is-deactivated', name);
-    if (passwordHash === null || (passwordHash === NO_PASSWORD && person.ssoIdentity === ''))
-      return refuse('has-no-credential', name);
+
+    // `NO_PASSWORD` is a hash that no password matches. It disables passwords, as for single sign-on.
+    const hasNoWayToLogIn = passwordHash === NO_PASSWORD && person.ssoIdentity === '';
+    if (passwordHash === null || hasNoWayToLogIn) return refuse('has-no-credential', name);
 
     return { changes: [{ kind: 'setPerson', person: { ...person, isAdministrator: true } }] };
   }),

@@ -18,17 +18,20 @@ export const messageCount = (count: number): string => (count === 1 ? '1 message
 export const deleteMessages = defineOperatorCommand('delete-messages', {
   sinceVersion: VERSION_WITH_DELETION_BY_DATE,
   fields: { beforeMs: whole, found: whole },
-  decide: (state, { beforeMs, found }) =>
-    beforeMs > wallTimeNow(state)
-      ? refuse('future-day', dayOf(beforeMs))
-      : { subject: dayOf(beforeMs), changes: [], note: messageCount(found), count: found },
+  decide(state, { beforeMs, found }) {
+    const day = dayOf(beforeMs);
+    if (beforeMs > wallTimeNow(state)) return refuse('future-day', day);
+    return { subject: day, changes: [], note: messageCount(found), count: found };
+  },
 
+  // The rest declares its HTTP route. `usage` is empty, because its subcommand is written by hand.
   method: 'POST',
   path: '/messages/delete',
   usage: '',
   help: 'delete all messages and files from before a day',
   parameters: { before: time('the first day to keep') },
   timeoutMs: 600_000,
+  // The node replaces `found` with its count.
   toFields: ({ before }) => ({ beforeMs: before, found: 0 }),
   formatReply: ({ subject, count }) => `Deleted ${messageCount(count)} from before ${subject}.`,
 });

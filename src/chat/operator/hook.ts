@@ -1,5 +1,5 @@
 import { refuse } from '../rules/command.ts';
-import { makeHook } from '../rules/hooks.ts';
+import { CLUSTER_OPERATOR, makeHook } from '../rules/hooks.ts';
 import { findRoom } from '../rules/rooms.ts';
 import { digest, text } from '../schema/field.ts';
 import { isBeingImported } from '../state/conversation.ts';
@@ -8,21 +8,17 @@ import { toOperatorOutcome, defineOperatorCommand, requiredText } from './operat
 
 /**
  * The operator command that creates a webhook in any room, or replaces the secret code in an existing
- * webhook's URL. `key` is the digest of that code. The account index 0 stands for the operator, who has no
- * account.
+ * webhook's URL. `key` is the digest of that code.
  */
 export const hook = defineOperatorCommand('hook', {
   sinceVersion: 4,
   fields: { room: text, name: text, key: digest },
   decide(state, { room: roomName, name, key }, _source, operator) {
     const room = findRoom(state, roomName);
-    return room === null || isBeingImported(room)
-      ? refuse('no-room', roomName)
-      : toOperatorOutcome(
-          makeHook(state, room, { index: 0, name: operator }, { name, key }),
-          room.name,
-          name,
-        );
+    if (room === null || isBeingImported(room)) return refuse('no-room', roomName);
+
+    const decision = makeHook(state, room, { index: CLUSTER_OPERATOR, name: operator }, { name, key });
+    return toOperatorOutcome(decision, room.name, name);
   },
 
   // The rest declares its HTTP route, and its command line.

@@ -37,6 +37,18 @@ const issuerParameter: Parameter<string> = {
 const providerName = ({ issuer, name }: { readonly issuer: string; readonly name: string }): string =>
   name.trim() || (/^https:\/\/([^/:]+)/.exec(issuer)?.[1] ?? '');
 
+/** What the audit log shows for a service that is switched: its new URL, or else `on` or `off`. */
+const auditSubject = (switchTo: 'on' | 'off', url: string): string =>
+  switchTo === 'on' && url !== '' ? url : switchTo;
+
+/** Tells the operator which redirect URLs the provider must allow. Empty if no page has a URL. */
+function redirectAdvice(pages: readonly string[]): string {
+  if (pages.length === 0) return '';
+
+  const urls = pages.map((page) => `  ${page}/login/done`).join('\n');
+  return ` At the provider, allow exactly ${pages.length === 1 ? 'this redirect URL' : 'these redirect URLs'}:\n${urls}`;
+}
+
 /**
  * Turns single sign-on on or off. `client` is the client ID, and `only` a claim that users must have. The
  * client secret is stored in the replicated state, like the secrets for push notifications.
@@ -59,9 +71,8 @@ export const login = defineOperatorCommand('login', {
 
     const details = issuer === '' ? null : { ...options, days: `${days}` };
     const changes = switchService(state, 'login', login, details);
-    return changes === null
-      ? refuse('no-such-provider', '')
-      : { subject: login === 'off' ? login : issuer || login, changes };
+    if (changes === null) return refuse('no-such-provider', '');
+    return { subject: auditSubject(login, issuer), changes };
   },
 
   validate: ({ issuer, client }) =>
@@ -98,9 +109,7 @@ export const login = defineOperatorCommand('login', {
     issuer === 'off'
       ? 'Single sign-on is off. People who are signed in stay signed in.'
       : `People can sign in with ${provider || 'the provider'} now.` +
-        (pages.length === 0
-          ? ''
-          : ` At the provider, allow exactly ${pages.length === 1 ? 'this redirect URL' : 'these redirect URLs'}:\n${pages.map((page) => `  ${page}/login/done`).join('\n')}`) +
+        redirectAdvice(pages) +
         '\nTo test it: npx --no conclave doctor',
 });
 
@@ -150,9 +159,8 @@ export const mail = defineOperatorCommand('mail', {
     if (server !== '' && !isMailAddress(from)) return refuse('no-mail-address', from);
 
     const changes = switchService(state, 'mail', mail, server === '' ? null : details);
-    return changes === null
-      ? refuse('no-such-server', '')
-      : { subject: mail === 'off' ? mail : server || mail, changes };
+    if (changes === null) return refuse('no-such-server', '');
+    return { subject: auditSubject(mail, server), changes };
   },
 
   validate: ({ server, from }) =>

@@ -12,19 +12,20 @@ export const owner = defineOperatorCommand('owner', {
   fields: { room: text, name: text },
   decide: withAccount((state, account, { room: roomName }) => {
     const room = findRoom(state, roomName);
+    // A group conversation has no owner, and a room that is being imported is still hidden.
     if (room === null || room.groupAccounts !== null || isBeingImported(room))
       return refuse('no-room', roomName);
+    const refusal = refuseAsOwner(state, room, account);
+    if (refusal !== null) return refusal;
 
-    return (
-      refuseAsOwner(state, room, account) ?? {
-        note: room.name,
-        changes: [
-          { kind: 'setOwner', room: room.index, owner: account.index },
-          // A line needs an account as its author, and an operator has none.
-          roomLine(room.index, account, 'owner', account.name),
-        ],
-      }
-    );
+    return {
+      note: room.name,
+      changes: [
+        { kind: 'setOwner', room: room.index, owner: account.index },
+        // The new owner is the author of the announcement, because an operator has no account.
+        roomLine(room.index, account, 'owner', account.name),
+      ],
+    };
   }),
 
   method: 'POST',

@@ -8,6 +8,7 @@ export const unban = defineOperatorCommand('unban', {
   fields: { name: text },
   decide: withAccount((state, { index }) => {
     const before = state.people.personOf(index);
+    // The ban voided the user's invitations to rooms. They stay void, because they hold the old count.
     const isCounted = before.ban !== null && state.rules >= VERSION_WITH_WITHDRAWALS;
     const liftedBans = before.liftedBans + (isCounted ? 1 : 0);
     const person = { ...before, ban: null, isBanByAdministrator: false, liftedBans };

@@ -82,8 +82,11 @@ function collectUnreadSent(
       // A message in the recipient's mailbox is from this sender, which saves reading it. Other messages are
       // read only if the recipient has some in flight.
       const isInMailbox = recipient.mailbox.has(id);
-      if (!isInMailbox && (recipient.outstanding === 0 || messages.lineHead(id)?.sender !== sender)) continue;
+      const isFromSender =
+        isInMailbox || (recipient.outstanding !== 0 && messages.lineHead(id)?.sender === sender);
+      if (!isFromSender) continue;
 
+      // A message in flight is in the count too, but only those in a mailbox are deleted.
       remaining -= 1;
       if (isInMailbox) into.push({ account: recipient.index, message: id });
     }
