@@ -57,21 +57,19 @@ const RESERVED_NON_LATIN =
 export function looksOfficial(name: string): boolean {
   // Strip accents, so that Ádmin matches too.
   const unaccented = toLatin(name).normalize('NFD').replaceAll(/\p{M}/gu, '');
-  return (
-    RESERVED_NON_LATIN.test(foldForSearch(name)) ||
-    [
-      unaccented.toLowerCase(),
-      normalizeConfusables(unaccented, 'l'),
-      normalizeConfusables(unaccented, 'i'),
-    ].some(
-      (normalized) =>
-        RESERVED.has(normalized) ||
-        normalized
-          .split(/[^a-z]+/)
-          .some((part) => RESERVED_PARTS.has(mergeIAndL(part)) || part.endsWith('serv')),
-    )
-  );
+  if (RESERVED_NON_LATIN.test(foldForSearch(name))) return true;
+
+  // The digit 1 can be read as an l or as an i, so both readings are checked.
+  const readings = [
+    unaccented.toLowerCase(),
+    normalizeConfusables(unaccented, 'l'),
+    normalizeConfusables(unaccented, 'i'),
+  ];
+  return readings.some((reading) => RESERVED.has(reading) || hasReservedPart(reading));
 }
+
+const hasReservedPart = (name: string): boolean =>
+  name.split(/[^a-z]+/).some((part) => RESERVED_PARTS.has(mergeIAndL(part)) || part.endsWith('serv'));
 
 /** Whether IRC clients treat this exact name as a service, and may send it a password. */
 export const isService = (name: string): boolean => SERVICES.has(name.toLowerCase()) || endsInServ(name);

@@ -248,12 +248,15 @@ export function helpFor(version: number): Reply {
 
 function buildHelp(version: number): Reply {
   // One row per command of this version, and one per later addition to a command that this version includes.
-  const rows = PROTOCOL_REQUESTS.flatMap(({ sinceVersion, protocol: { syntax, help }, ...rest }) => [
-    ...(sinceVersion <= version && typeof help === 'string' ? [{ line: syntax, help }] : []),
-    ...('extensions' in rest
-      ? rest.extensions.flatMap((added) => (added.sinceVersion <= version ? (added.helpRow ?? []) : []))
-      : []),
-  ]);
+  const rows: { readonly line: string; readonly help: string }[] = [];
+  for (const request of PROTOCOL_REQUESTS) {
+    const { syntax, help } = request.protocol;
+    if (request.sinceVersion <= version && typeof help === 'string') rows.push({ line: syntax, help });
+
+    const extensions = 'extensions' in request ? request.extensions : [];
+    for (const { sinceVersion, helpRow } of extensions)
+      if (sinceVersion <= version && helpRow !== undefined) rows.push(helpRow);
+  }
 
   const width = Math.max(MIN_COLUMN_WIDTH, ...rows.map(({ line }) => line.length + 2));
   return {

@@ -123,8 +123,8 @@ function withCodes(fields: Codecs): readonly (readonly [name: string, field: Any
 }
 
 /**
- * Compiles `(into, it) => { write0(into, it.name0); write1(into, it.name1); …
- * }`, or its equivalent for `hash`.
+ * Compiles `(into, it) => { write0(into, it.name0); write1(into, it.name1); … }`, or its equivalent for
+ * `hash`.
  */
 export function perField(label: string, fields: Codecs, method: 'write' | 'hash'): unknown {
   const source = new FunctionBuilder();
@@ -146,8 +146,8 @@ function statementsOf(fields: Codecs, method: 'write' | 'hash', source: Function
 }
 
 /**
- * Compiles `(reader) => ({ name0: read0(reader), name1: read1(reader), …
- * })`. Any remaining bytes are read as `addedWithDefault` fields.
+ * Compiles `(reader) => ({ name0: read0(reader), name1: read1(reader), … })`. Added fields start with their
+ * unset value, and any remaining bytes are read as such fields, each behind its code.
  */
 function compileReader(label: string, fields: Codecs): unknown {
   const source = new FunctionBuilder();
@@ -166,6 +166,7 @@ function compileReader(label: string, fields: Codecs): unknown {
     const [name, field] = addedByCode.get(code) ?? [];
     if (name === undefined || field === undefined)
       throw new UnreadableBytesError(`There is no field with the code ${code}.`);
+
     const value = field.read(reader);
     // No writer emits an unset field, and releases older than the field could not read it.
     if (value === field.unset) throw new UnreadableBytesError(`The field ${name} is there, and is not set.`);

@@ -113,11 +113,13 @@ export function lineReader(template: string): LineReader<Readonly<Record<string,
 
   return (rest) => {
     const values: Record<string, unknown> = {};
-    let remaining = rest;
+    let remaining = rest ?? '';
     for (const { field, label, extent, read } of parts) {
-      const barAt = extent === 'rest' || remaining === null ? -1 : remaining.indexOf('|');
-      const typed: string = (barAt === -1 ? remaining : remaining?.slice(0, barAt)) ?? '';
-      remaining = remaining === null || barAt === -1 ? null : remaining.slice(barAt + 1);
+      // Cut off the argument. One that the line lacks is empty.
+      const barAt = extent === 'rest' ? -1 : remaining.indexOf('|');
+      const typed = barAt === -1 ? remaining : remaining.slice(0, barAt);
+      remaining = barAt === -1 ? '' : remaining.slice(barAt + 1);
+
       const value = read(extent === 'rest' ? typed : typed.trim());
       if (value === undefined) return fault(argumentError(typed.trim(), label, template));
       values[field] = value;

@@ -157,16 +157,23 @@ type HashedBy<F extends readonly unknown[]> = {
  */
 function compileConstructor(label: string, fields: Fields, what: 'create' | 'copy'): unknown {
   const source = new FunctionBuilder();
-  const values = Object.entries(fields).map(([name, field]) => {
-    const { begin, copy, unset } = field as Partial<WithInitial<unknown> & { readonly unset: unknown }>;
-    const value =
-      what === 'copy' && copy !== undefined
-        ? `${source.capture(copy)}(${propertyAccess(name)})`
-        : propertyAccess(name);
-    // `create` takes a field from its argument only if it has neither an initial nor an unset value.
-    if (what === 'copy' || (begin === undefined && !('unset' in field)))
-      return `${JSON.stringify(name)}: ${value}`;
-    return `${JSON.stringify(name)}: ${begin === undefined ? source.capture(unset) : `${source.capture(begin)}()`}`;
-  });
+  const valueOf = what === 'copy' ? copiedValue : initialValue;
+  const values = Object.entries(fields).map(
+    ([name, field]) => `${JSON.stringify(name)}: ${valueOf(source, name, field as DeclaredField)}`,
+  );
   return source.compile(`${what}_${label}`, `(it) { return { ${values.join(', ')} }; }`);
+}
+
+/** A field, with the properties that only some declarations have. */
+type DeclaredField = Partial<WithInitial<unknown> & { readonly unset: unknown }>;
+
+/** The source text of a field's value in `copy`. */
+const copiedValue = (source: FunctionBuilder, name: string, { copy }: DeclaredField): string =>
+  copy === undefined ? propertyAccess(name) : `${source.capture(copy)}(${propertyAccess(name)})`;
+
+/** The source text of a field's value in `create`. Only a field without a default comes from the argument. */
+function initialValue(source: FunctionBuilder, name: string, field: DeclaredField): string {
+  if (field.begin !== undefined) return `${source.capture(field.begin)}()`;
+  if ('unset' in field) return source.capture(field.unset);
+  return propertyAccess(name);
 }

@@ -135,8 +135,7 @@ export class FactDigest implements Fact {
   /**
    * Like `raw`, but copies the bytes to `to` while hashing them, which saves a pass. The first `head` bytes
    * are already at `start`, and the source range is copied after them. The padding up to the next multiple of
-   * four must be zero. There are three phases: copy single bytes up to a word boundary, copy and mix whole
-   * words, and copy and mix the remaining bytes.
+   * four must be zero.
    */
   copyAndHash(to: DataView, start: number, head: number, { view, start: first, end }: BytesInPlace): this {
     const length = head + end - first;
