@@ -26,13 +26,16 @@ interface BacktickRun {
   readonly length: number;
   /** The number of its line. */
   readonly line: number;
-  /** The number of the block quote that contains it, from 1. It is 0 outside quotes. */ readonly quote: number;
-  /** The index of the next run of the same length, which closes inline code. -1 if there is none. */
+  /** The number of the block quote that contains it, from 1. It is 0 outside quotes. */
+  readonly quote: number;
+  /** The index of the next run of the same length, which closes inline code, or `NO_RUN`. */
   nextSameLength: number;
-  /** The index of the next run that is at least as long, which closes a block. -1 if there is none. */
+  /** The index of the next run that is at least as long, which closes a block, or `NO_RUN`. */
   nextAtLeastAsLong: number;
 }
 
+/** An index at which no list of runs has an element. */
+const NO_RUN = -1;
 const MIN_FENCE_LENGTH = 3;
 const QUOTED = /^>(?: |$)/;
 /** What may precede a fence on its line: spaces and a list marker. */
@@ -46,6 +49,8 @@ export function codeIn(text: string): readonly Code[] {
   if (!text.includes('`')) return [];
 
   const runs = runsIn(text);
+  linkToClosers(runs);
+
   const found: Code[] = [];
   for (let at = 0; at < runs.length; at += 1) {
     const run = runs[at];
@@ -64,16 +69,19 @@ export function codeIn(text: string): readonly Code[] {
   return found;
 }
 
-/** Finds all runs of backticks, and links each to the later runs that could close it. */
+/** Finds all runs of backticks. They are not linked yet. */
 function runsIn(text: string): readonly BacktickRun[] {
   const runs: BacktickRun[] = [];
   let offset = 0;
   let quoteCount = 0;
   let wasQuoted = false;
+
   for (const [line, lineText] of text.split('\n').entries()) {
+    // Consecutive quoted lines form one quote.
     const isQuoted = lineText.startsWith('>') && QUOTED.test(lineText);
     if (isQuoted && !wasQuoted) quoteCount += 1;
     const quote = isQuoted ? quoteCount : 0;
+
     for (const { index, 0: run } of lineText.includes('`') ? lineText.matchAll(/`+/g) : [])
       runs.push({
         start: offset + index,
@@ -81,28 +89,36 @@ function runsIn(text: string): readonly BacktickRun[] {
         length: run.length,
         line,
         quote,
-        nextSameLength: -1,
-        nextAtLeastAsLong: -1,
+        nextSameLength: NO_RUN,
+        nextAtLeastAsLong: NO_RUN,
       });
+
     wasQuoted = isQuoted;
     offset += lineText.length + 1;
   }
-  // Walk backwards, so that all later runs are known.
+  return runs;
+}
+
+/** Links each run to the later runs that could close it. It walks backwards, so that those are known. */
+function linkToClosers(runs: readonly BacktickRun[]): void {
   const nearestByLength = new Map<number, number>();
   /**
    * A stack of the indexes of later runs, with the nearest on top. No run is longer than the one below it.
    */
   const longer: number[] = [];
+
   for (let at = runs.length - 1; at >= 0; at -= 1) {
     const run = runs[at];
     if (run === undefined) break;
-    run.nextSameLength = nearestByLength.get(run.length) ?? -1;
+
+    run.nextSameLength = nearestByLength.get(run.length) ?? NO_RUN;
     nearestByLength.set(run.length, at);
-    while ((runs[longer.at(-1) ?? -1]?.length ?? Infinity) < run.length) longer.pop();
-    run.nextAtLeastAsLong = longer.at(-1) ?? -1;
+
+    // Shorter runs leave the stack for good: for any earlier run that they could close, this one is nearer.
+    while ((runs[longer.at(-1) ?? NO_RUN]?.length ?? Infinity) < run.length) longer.pop();
+    run.nextAtLeastAsLong = longer.at(-1) ?? NO_RUN;
     longer.push(at);
   }
-  return runs;
 }
 
 /** Returns the inline code between two runs. A backtick within a word counts as an apostrophe. */
@@ -123,9 +139,11 @@ function blockBetween(text: string, opener: BacktickRun, closer: BacktickRun): C
   const crossesQuoteEnd = opener.quote !== 0 && closer.quote !== opener.quote;
   const content = crossesQuoteEnd ? '' : text.slice(opener.start + opener.length, closer.start);
   if (content.trim() === '') return null;
+
   const whole = { start: opener.start, end: closer.start + opener.length };
   const fillsLine = /^\n?$/.test(text.charAt(whole.start - 1)) && /^\n?$/.test(text.charAt(whole.end));
   if (!fillsLine && !content.includes('\n')) return { ...whole, text: content, kind: 'code' };
+
   const code = withoutPrefixes(text, opener, content.replace(LANGUAGE, ''));
   return { ...whole, text: code.replace(/\n$/, ''), kind: 'block' };
 }
@@ -133,12 +151,13 @@ function blockBetween(text: string, opener: BacktickRun, closer: BacktickRun): C
 /** Strips the quote marker or list indentation from each line of a code block. */
 function withoutPrefixes(text: string, opener: BacktickRun, code: string): string {
   if (opener.quote !== 0) return code.replaceAll(/^> ?/gm, '');
+
+  // Code in a list item is indented like its fence. Each line loses at most that much.
   const before = opener.column > MAX_INDENT ? '' : text.slice(opener.start - opener.column, opener.start);
   const indent = INDENT.test(before) ? before.length : 0;
-  return indent === 0
-    ? code
-    : code
-        .split('\n')
-        .map((line) => line.slice(Math.min(indent, line.length - line.trimStart().length)))
-        .join('\n');
+  if (indent === 0) return code;
+  return code
+    .split('\n')
+    .map((line) => line.slice(Math.min(indent, line.length - line.trimStart().length)))
+    .join('\n');
 }

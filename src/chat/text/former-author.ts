@@ -5,9 +5,13 @@
  * in the same way, as in `ann~17`.
  */
 
+/** Captures the name before `~`. A group conversation's name has a `~` too, but begins with `#`. */
 const FORMER = /^([^#].*)~\d*$/s;
 
-/** The name that stands for the author of a line with the flag `gone`. */
+/**
+ * The name that stands for the author of a line with the flag `gone`. In the direct conversation with that
+ * author it is the conversation's name, such as `ann~17`, and elsewhere `ann~`.
+ */
 export const formerAuthor = (from: string, conversation: string): string =>
   conversation.startsWith(`${from}~`) ? conversation : `${from}~`;
 

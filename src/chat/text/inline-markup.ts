@@ -40,14 +40,19 @@ interface ListItem {
 export const CODE_PLACEHOLDER = '\0';
 
 const MARK = /[*_~]/;
-/** The style of each mark, and its bit in `Opener.nestedMarks`. */
-const MARKS: Readonly<Record<string, { readonly type: 'bold' | 'italic' | 'struck'; readonly bit: number }>> =
-  {
-    '*': { type: 'italic', bit: 1 },
-    _: { type: 'italic', bit: 2 },
-    '**': { type: 'bold', bit: 4 },
-    '~~': { type: 'struck', bit: 8 },
-  };
+
+interface MarkStyle {
+  readonly type: 'bold' | 'italic' | 'struck';
+  /** The mark's bit in `Opener.nestedMarks`. */
+  readonly bit: number;
+}
+
+const MARKS: Readonly<Record<string, MarkStyle>> = {
+  '*': { type: 'italic', bit: 1 },
+  _: { type: 'italic', bit: 2 },
+  '**': { type: 'bold', bit: 4 },
+  '~~': { type: 'struck', bit: 8 },
+};
 
 /** Punctuation of Chinese and Japanese, which needs no space beside it. */
 const CJK_PUNCTUATION = /[\u3001-\u303f\uff01-\uff0f\uff1a-\uff20\uff3b-\uff40\uff5b-\uff65]/;
@@ -244,8 +249,12 @@ class InlineParser {
     while (text.charAt(end) === sign) end += 1;
     const count = end - this.#at;
     const isMark = sign === '*' ? count <= 3 : count === (sign === '~' ? 2 : 1);
+
+    // Closing comes first. Only marks that closed nothing may open a span.
     const unused = isMark && mayClose(text, this.#at, end) ? this.#close(sign, count) : count;
     if (isMark && unused === count && mayOpen(text, this.#at, end)) return this.#addOpener(sign, count);
+
+    // The marks that closed a span are consumed. Any others stay pending as plain text.
     if (unused < count) this.#emittedTo = end - unused;
     this.#at = end;
     return true;
@@ -261,30 +270,42 @@ class InlineParser {
         .map((length) => sign.repeat(length))
         .filter((kind) => this.#openerCounts.has(kind));
       if (unused === 0 || kinds.length === 0) return unused;
-      const opener = this.#unwindTo(kinds);
+
       // `***a***` is closed in two rounds: first the italics, then the bold.
+      const opener = this.#unwindTo(kinds);
       const used = opener.count === 3 && unused === 3 ? 1 : Math.min(opener.count, unused);
-      const { type, bit } = MARKS[sign.repeat(used)] ?? { type: 'italic', bit: 0 };
-      // `(*o*)` is a smiley, not italics.
-      const isSmiley =
-        this.#at - opener.end < 2 &&
-        this.#text.charAt(opener.end - 2) === '(' &&
-        this.#text.charAt(this.#at + 1) === ')';
-      if ((opener.nestedMarks & bit) !== 0 || isSmiley) {
+      const style = MARKS[sign.repeat(used)] ?? { type: 'italic', bit: 0 };
+
+      const wouldNestInItself = (opener.nestedMarks & style.bit) !== 0;
+      if (wouldNestInItself || this.#isSmiley(opener)) {
         this.#pop(opener);
         continue;
       }
-      this.#flushText();
-      const content = mergeText(this.#parts.splice(opener.partIndex + 1));
-      const rest = opener.count - used;
-      this.#pop(opener);
-      // Remove the opener's own text, which stood there in case it was never closed.
-      this.#parts.pop();
-      if (rest > 0) this.#reopen(opener, rest);
-      this.#parts.push({ type, content });
-      this.#addNestedMarks(bit);
+
+      this.#wrapSince(opener, used, style);
       unused -= used;
     }
+  }
+
+  /** Whether the opener and the mark at the current position are part of a smiley such as `(*o*)`. */
+  #isSmiley({ end }: Opener): boolean {
+    return (
+      this.#at - end < 2 && this.#text.charAt(end - 2) === '(' && this.#text.charAt(this.#at + 1) === ')'
+    );
+  }
+
+  /** Replaces the parts since the opener with one span, which takes `used` of the opener's marks. */
+  #wrapSince(opener: Opener, used: number, { type, bit }: MarkStyle): void {
+    this.#flushText();
+    const content = mergeText(this.#parts.splice(opener.partIndex + 1));
+
+    // Remove the opener's own text, which stood there in case it was never closed.
+    this.#pop(opener);
+    this.#parts.pop();
+    if (opener.count > used) this.#reopen(opener, opener.count - used);
+
+    this.#parts.push({ type, content });
+    this.#addNestedMarks(bit);
   }
 
   /** Records a delimiter that may open a span. */

@@ -55,23 +55,23 @@ export function webAddressAt(text: string, start: number, marks: readonly string
   const hasNoScheme = scheme.endsWith('.');
   if (scheme === '' || (hasNoScheme && /[.-]/.test(text.charAt(start - 1)))) return null;
 
+  // The authority is `user:password@host:port`, of which only the host is required.
   const authorityStart = start + (hasNoScheme ? 0 : scheme.length);
   const hostEndsAt = hostEnd(text, matchLength(CREDENTIALS, text, authorityStart) + authorityStart);
   const portEnd = hostEndsAt + matchLength(PORT, text, hostEndsAt);
   const authority = text.slice(authorityStart, portEnd);
-  // Only the host is validated, because the rest cannot make a URL invalid.
-  // Without a scheme, the host needs two dots, as in `www.example.com`.
-  if (
-    hostEndsAt === authorityStart ||
-    (hasNoScheme && !/\..*\./.test(authority)) ||
-    !URL.canParse(`http://${authority}`)
-  )
-    return null;
 
+  // Only the host is validated, because the rest cannot make a URL invalid. Without a scheme, the host needs
+  // two dots, as in `www.example.com`.
+  if (hostEndsAt === authorityStart || (hasNoScheme && !/\..*\./.test(authority))) return null;
+  if (!URL.canParse(`http://${authority}`)) return null;
+
+  // A quotation mark or bar before the URL ends its path, like an open mark.
   const charBefore = text.charAt(start - 1);
   const closers = ENCLOSING.test(charBefore) ? [...marks, charBefore === '‘' ? '’' : charBefore] : marks;
+  const hasPath = /[/?#]/.test(text.charAt(portEnd));
+  const endInBrackets = hasPath ? pathEnd(text, portEnd, closers) : portEnd;
 
-  const endInBrackets = /[/?#]/.test(text.charAt(portEnd)) ? pathEnd(text, portEnd, closers) : portEnd;
   let end = endInBrackets;
   while (end > portEnd && TRAILING_PUNCTUATION.test(text.charAt(end - 1))) end -= 1;
   return { end, endInBrackets, url: `${hasNoScheme ? 'http://' : ''}${text.slice(start, end)}` };
@@ -89,16 +89,18 @@ function hostEnd(text: string, start: number): number {
   for (let char = charAt(text, end); ; char = charAt(text, end)) {
     if (char !== '.' && !HOST_CHAR.test(char)) break;
     if (end - start > MAX_HOST_LENGTH) return start;
-    // The last label never mixes scripts, so `example.comを見て` ends after `com`. `bücher.de` continues.
+
     if (asciiEnd === end && /[a-z0-9-]/i.test(char)) asciiEnd += 1;
     end += char.length;
-    if (char !== '.') continue;
-    labelStart = end;
-    asciiEnd = end;
+    if (char === '.') {
+      labelStart = end;
+      asciiEnd = end;
+    }
   }
 
-  if (asciiEnd > labelStart && asciiEnd < end && !/\p{Script=Latin}/u.test(charAt(text, asciiEnd)))
-    end = asciiEnd;
+  // The last label never mixes scripts, so `example.comを見て` ends after `com`. `bücher.de` continues.
+  const isPartlyAscii = asciiEnd > labelStart && asciiEnd < end;
+  if (isPartlyAscii && !/\p{Script=Latin}/u.test(charAt(text, asciiEnd))) end = asciiEnd;
 
   while (end > start && /[.-]/.test(text.charAt(end - 1))) end -= 1;
   return end;
@@ -111,23 +113,29 @@ function hostEnd(text: string, start: number): number {
  */
 function pathEnd(text: string, start: number, closers: readonly string[]): number {
   const openBrackets: { readonly bracket: string; readonly at: number }[] = [];
+
+  // Plain characters are skipped in runs, so each round sees one character that may end the path.
   let at = start + matchLength(PLAIN_PATH, text, start);
   for (; at < text.length; at += 1 + matchLength(PLAIN_PATH, text, at + 1)) {
     const char = text.charAt(at);
-    if (
-      URL_TERMINATOR.test(char) ||
-      at - (openBrackets[0]?.at ?? at) > MAX_IN_BRACKETS ||
-      matchLength(NEXT_URL, text, at) > 0
-    )
-      break;
+    const isBracketOverdue = at - (openBrackets[0]?.at ?? at) > MAX_IN_BRACKETS;
+    if (URL_TERMINATOR.test(char) || isBracketOverdue || matchLength(NEXT_URL, text, at) > 0) break;
+
     if ('([{'.includes(char)) openBrackets.push({ bracket: char, at });
     else if (char in BRACKETS) {
       if (openBrackets.at(-1)?.bracket !== BRACKETS[char]) break;
       openBrackets.pop();
-    } else if (char === '’' && !isWordChar(charAt(text, at + 1))) break;
-    else if (closers.some((end) => text.startsWith(end, at) && !continuesUrl(text, at + end.length))) break;
+    } else if (isClosingDelimiter(text, at, closers)) break;
   }
+
   return openBrackets[0]?.at ?? at;
+}
+
+/** Whether a quotation mark or one of `closers` is at `at`, and the URL does not continue behind it. */
+function isClosingDelimiter(text: string, at: number, closers: readonly string[]): boolean {
+  // Before a letter, this is an apostrophe.
+  if (text.charAt(at) === '’' && !isWordChar(charAt(text, at + 1))) return true;
+  return closers.some((end) => text.startsWith(end, at) && !continuesUrl(text, at + end.length));
 }
 
 /** Whether the character at `at` continues a URL after punctuation that could have ended it. */
@@ -163,6 +171,7 @@ export function mailAddressAround(text: string, atSignIndex: number, from: numbe
 
   const end = hostEnd(text, atSignIndex + 1);
   const domain = text.slice(atSignIndex + 1, end);
+
   // Not `icon@2x.png`, `git@example.com:team/tool` or `@ann@example.com`.
   const isLookalike =
     /^\dx\./.test(domain) || /^(?::\S|\/)/.test(text.slice(end, end + 2)) || text.charAt(start - 1) === '@';
@@ -190,8 +199,8 @@ export function phoneAt(
   const typed = all.replaceAll(/\D/g, '').length > MAX_DIGITS ? (all.split(/ [/–-] /)[0] ?? '') : all;
 
   const end = start + typed.length;
+  // The digits are part of something longer, such as a word, a time or an amount.
   const isPartOfLongerToken =
-    // The digits are part of something longer, such as a word, a time or an amount.
     /^(?:[\p{L}\p{N}:@%€$£]|[.,/-]\d)/u.test(text.slice(end, end + 2)) && !isUnspaced(charAt(text, end));
 
   const groups = typed.match(/\d+/g) ?? [];

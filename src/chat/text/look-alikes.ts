@@ -42,7 +42,8 @@ const LATIN_BY_HOMOGLYPH: ReadonlyMap<string, string> = new Map(
 
 /** Removes invisible characters, and replaces homoglyphs with their Latin letters. */
 export function toLatin(name: string): string {
-  if (/^[\x20-\x7e]*$/.test(name)) return name;
+  const isPrintableAscii = /^[\x20-\x7e]*$/.test(name);
+  if (isPrintableAscii) return name;
   return Array.from(visibleForm(name), (letter) => LATIN_BY_HOMOGLYPH.get(letter) ?? letter).join('');
 }
 
@@ -66,6 +67,7 @@ export const normalizeConfusables = (name: string, digitOneAs: 'l' | 'i'): strin
     .replaceAll('vv', 'w')
     .replace(/[-_.]+/g, '-')
     .replace(/^-|-$/g, '');
+  // A name of nothing but separators is its own key, so that not all such names look alike.
   return normalized === '' ? name : normalized;
 };
 
@@ -79,5 +81,7 @@ export const lookKeys = (name: string): readonly string[] =>
 /** Whether a name reads as ASCII but has other letters, such as Cyrillic ones. The Turkish ı is ordinary. */
 export function imitatesLatin(name: string): boolean {
   const letters = name.replaceAll(/[\P{L}ı]/gu, '');
-  return /[^a-z]/i.test(letters) && !/[^a-z]/i.test(toLatin(letters));
+  return !hasOnlyAsciiLetters(letters) && hasOnlyAsciiLetters(toLatin(letters));
 }
+
+const hasOnlyAsciiLetters = (text: string): boolean => !/[^a-z]/i.test(text);

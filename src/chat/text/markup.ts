@@ -238,17 +238,36 @@ function withoutMarkup(text: string): string {
 /** Collapses whitespace. U+FEFF is kept, because it is not a space although `\s` matches it. */
 const inOneLine = (text: string): string => text.replaceAll(/[^\S\ufeff]+/g, ' ').trim();
 
-const flatten = (parts: readonly Markup[]): string =>
-  parts
-    .map((part) => {
-      if ('text' in part) return part.type === 'block' ? ` ${part.text} ` : part.text;
-      if (part.type === 'list')
-        return part.items.map(({ number, content }) => ` ${bullet(number)} ${flatten(content)} `).join('');
-      if (part.type === 'table') return ` ${part.rows.map((row) => row.map(flatten).join(', ')).join('; ')} `;
-      if (!('content' in part)) return part.name;
-      if (part.type === 'heading') return ` ${flatten(part.content)} `;
-      return part.type === 'quote' ? ` “${flatten(part.content)}” ` : flatten(part.content);
-    })
-    .join('');
+const flatten = (parts: readonly Markup[]): string => parts.map(flattenPart).join('');
+
+/** The text of one part. A block gets spaces around it, in place of its line breaks. */
+function flattenPart(part: Markup): string {
+  switch (part.type) {
+    case 'words':
+    case 'code':
+      return part.text;
+    case 'mention':
+    case 'room':
+      return part.name;
+    case 'bold':
+    case 'italic':
+    case 'struck':
+    case 'link':
+      return flatten(part.content);
+
+    case 'block':
+      return ` ${part.text} `;
+    case 'heading':
+      return ` ${flatten(part.content)} `;
+    case 'quote':
+      return ` “${flatten(part.content)}” `;
+    case 'list':
+      return part.items.map(({ number, content }) => ` ${bullet(number)} ${flatten(content)} `).join('');
+    case 'table':
+      return ` ${part.rows.map((row) => row.map(flatten).join(', ')).join('; ')} `;
+    default:
+      return part satisfies never;
+  }
+}
 
 const bullet = (number: number | null): string => (number === null ? '•' : `${number}.`);

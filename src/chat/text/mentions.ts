@@ -1,7 +1,7 @@
 import { countBytes, countEntries } from '../../base/work.ts';
 import { codeIn } from './code-spans.ts';
 import { ALPHABETS, CONTINUES_WORD, isWordChar, visibleBefore } from './letters.ts';
-import { webAddressAt } from './links.ts';
+import { webAddressAt, type Span } from './links.ts';
 
 /*
  * The tokenizer for `@name` mentions, which nodes and all clients share. Only a message's prose counts, not
@@ -18,31 +18,39 @@ const PARSING_PASSES = 3;
  */
 export function splitProse(text: string): readonly string[] {
   countBytes(PARSING_PASSES * text.length);
-  const codes = codeIn(text);
 
-  const nonProse: { readonly start: number; readonly end: number }[] = [];
+  const parts: string[] = [];
+  let from = 0;
+  for (const { start, end } of codeAndUrlsIn(text)) {
+    parts.push(text.slice(from, start), text.slice(start, end));
+    from = end;
+  }
+  return [...parts, text.slice(from)];
+}
+
+/** The ranges of a text that are code or URLs, in order. */
+function codeAndUrlsIn(text: string): readonly Span[] {
+  const codes = codeIn(text);
+  const nonProse: Span[] = [];
   // The index of the first code that is not in `nonProse` yet.
   let next = 0;
+
   for (const { index } of text.matchAll(URL_START)) {
     // Add the code that ends before this URL first, so that the ranges stay in order.
     for (let code = codes[next]; code !== undefined && code.end <= index; code = codes[next]) {
       nonProse.push(code);
       next += 1;
     }
-    // Skip a match inside the previous URL or inside code.
-    const isInsideNonProse = index < (nonProse.at(-1)?.end ?? 0) || index > (codes[next]?.start ?? Infinity);
-    if (isInsideNonProse || isWordChar(visibleBefore(text, index))) continue;
+
+    const isInsideUrl = index < (nonProse.at(-1)?.end ?? 0);
+    const isInsideCode = index > (codes[next]?.start ?? Infinity);
+    if (isInsideUrl || isInsideCode || isWordChar(visibleBefore(text, index))) continue;
+
     const address = webAddressAt(text, index);
     if (address !== null) nonProse.push({ start: index, end: address.end });
   }
 
-  const parts: string[] = [];
-  let from = 0;
-  for (const { start, end } of [...nonProse, ...codes.slice(next)]) {
-    parts.push(text.slice(from, start), text.slice(start, end));
-    from = end;
-  }
-  return [...parts, text.slice(from)];
+  return [...nonProse, ...codes.slice(next)];
 }
 
 /** Returns a test for whether an offset is outside code and URLs. The offsets must be passed in order. */
@@ -52,6 +60,7 @@ export function proseCursor(text: string): (offset: number) => boolean {
   let next = 0;
   let end = 0;
   return (offset) => {
+    // Advance until the offset is in the part before `next`. That is prose if its index is even.
     while (end <= offset && next < parts.length) end += parts[next++]?.length ?? 0;
     return next % 2 === 1;
   };

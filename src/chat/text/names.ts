@@ -28,38 +28,51 @@ export const MAX_NAME_UNITS = 256;
 
 const lowerAscii = (text: string): string => text.replaceAll(/[A-Z]+/g, (run) => run.toLowerCase());
 
+const isRoom = (address: string): boolean => address.startsWith('#');
+
 /** The display name as it is typed, alone and with the address that the page adds: `Ann Lee (ann)`. */
 function titlesOf({ name, displayName }: Named): readonly string[] {
-  const title = name.startsWith('#') ? `#${displayName}` : displayName;
+  const title = isRoom(name) ? `#${displayName}` : displayName;
   return displayName && title ? [title, `${title} (${name})`] : [];
+}
+
+/** One way to compare a typed name with a room or person. They match if their keys are equal. */
+interface Comparison {
+  readonly spellingsOf: (it: Named) => readonly string[];
+  readonly keyOf: (text: string) => string;
 }
 
 /**
  * The comparisons, best first. The first one with a match decides. The first three are those of the state
  * machine, so rooms that differ only in case or in invisible characters each keep their exact spelling.
  */
-const COMPARISONS: readonly (readonly [(it: Named) => readonly string[], (text: string) => string])[] = [
-  [({ name }) => [name], lowerAscii],
-  [({ formerName }) => (formerName ? [formerName] : []), lowerAscii],
-  [(it) => (it.name.startsWith('#') ? titlesOf(it).slice(0, 1) : []), lowerAscii],
-  [({ name, formerName }) => (formerName ? [name, formerName] : [name]), foldName],
-  [titlesOf, foldName],
+const COMPARISONS: readonly Comparison[] = [
+  // The address, the former address, and a room's display name.
+  { spellingsOf: ({ name }) => [name], keyOf: lowerAscii },
+  { spellingsOf: ({ formerName }) => (formerName ? [formerName] : []), keyOf: lowerAscii },
+  { spellingsOf: (it) => (isRoom(it.name) ? titlesOf(it).slice(0, 1) : []), keyOf: lowerAscii },
+  // Addresses and then all display names, in any case and Unicode form.
+  { spellingsOf: ({ name, formerName }) => (formerName ? [name, formerName] : [name]), keyOf: foldName },
+  { spellingsOf: titlesOf, keyOf: foldName },
   // People often omit the accents of a colleague's name.
-  [(it) => (it.name.startsWith('#') ? [] : titlesOf(it)), foldForSearch],
+  { spellingsOf: (it) => (isRoom(it.name) ? [] : titlesOf(it)), keyOf: foldForSearch },
 ];
 
 /** Creates a resolver for these rooms and people. Each index is built when a lookup first needs it. */
 export function nameResolver(known: Iterable<Named>): NameResolver {
   const all = [...known];
   const indexes: Map<string, Set<string>>[] = [];
+
   return (typed) => {
     if (typed.length > MAX_NAME_UNITS) return [];
     const wanted = normalText(typed).replace(/^@/, '');
-    for (const [at, [spellingsOf, keyOf]] of COMPARISONS.entries()) {
+    const wantsRoom = /^\s*#/.test(typed);
+
+    for (const [at, { spellingsOf, keyOf }] of COMPARISONS.entries()) {
       const index = (indexes[at] ??= indexBy(all, (it) => spellingsOf(it).map(keyOf)));
       const key = keyOf(wanted);
       // A person's display name may start with `#`, but never stands for a room.
-      const found = [...(index.get(key) ?? [])].filter((it) => it.startsWith('#') === /^\s*#/.test(typed));
+      const found = [...(index.get(key) ?? [])].filter((it) => isRoom(it) === wantsRoom);
       if (key !== '' && found.length > 0) return found;
     }
     return [];
@@ -102,14 +115,20 @@ export function namePrefixes(
   mayEndAt: (offset: number) => boolean,
 ): readonly NamePrefix[] {
   const [line = ''] = text.slice(0, MAX_NAME_UNITS).split('\n', 1);
-  // One character can stand for 18, and each lookup folds the whole prefix, so the limit counts those.
+
+  // Normalization can turn one character into 18, and each lookup normalizes the whole prefix. So the limit
+  // applies to the normalized length, which bounds the work.
   let foldedUnits = 0;
-  return [...line.matchAll(/\S/gu)].flatMap(({ index, 0: last }) => {
+  const prefixes: NamePrefix[] = [];
+  for (const { index, 0: last } of line.matchAll(/\S/gu)) {
     const end = index + last.length;
     foldedUnits += last.normalize('NFKC').length;
-    const names = foldedUnits <= MAX_NAME_UNITS && mayEndAt(end) ? resolve(line.slice(0, end)) : [];
-    return names.length === 0 ? [] : { end, names };
-  });
+    if (foldedUnits > MAX_NAME_UNITS || !mayEndAt(end)) continue;
+
+    const names = resolve(line.slice(0, end));
+    if (names.length > 0) prefixes.push({ end, names });
+  }
+  return prefixes;
 }
 
 /** Typed words that can mean several rooms or people. The candidates are written as `#room` or `@name`. */
@@ -122,7 +141,7 @@ export interface AmbiguousName {
 export const ambiguousName = (typed: string, names: readonly string[]): AmbiguousName => ({
   kind: 'ambiguous',
   typed,
-  candidates: names.map((name) => (name.startsWith('#') ? name : `@${name}`)),
+  candidates: names.map((name) => (isRoom(name) ? name : `@${name}`)),
 });
 
 /** Returns a typed `ann`, `@ann` or `#lobby` without the `@`; null if it is not a valid address. */
@@ -145,22 +164,22 @@ export function readLeadingName(
   resolve: NameResolver,
   next: 'names' | 'text' = 'names',
 ): { readonly kind: 'name'; readonly name: string; readonly rest: string } | AmbiguousName | null {
+  // The typed name is the longest known one, or else the first word.
   const prefixes = namePrefixes(text, resolve, (end) => NAME_END.test(text.slice(end, end + 2)));
-  const { end = text.search(/\s|$/), names: longest = [] } = prefixes.at(-1) ?? {};
-  const typed = text.slice(0, end);
-  // In `Ann Lee (ann2)`, the address decides.
-  const names = typed.endsWith(` (${longest[0]})`)
-    ? longest
-    : [...new Set(prefixes.flatMap((it) => it.names))];
+  const longest = prefixes.at(-1) ?? { end: text.search(/\s|$/), names: [] };
+  const typed = text.slice(0, longest.end);
+
+  // The shorter prefixes are candidates too, unless the address is spelled out, as in `Ann Lee (ann2)`.
+  const endsWithAddress = typed.endsWith(` (${longest.names[0]})`);
+  const names = endsWithAddress ? longest.names : [...new Set(prefixes.flatMap((it) => it.names))];
   if (names.length > 1) return ambiguousName(typed, names);
   const name = names[0] ?? addressIn(typed);
-  const address =
+  if (name === null) return null;
+
+  const exactAddress =
     next === 'text' ? prefixes.find((it) => addressIn(text.slice(0, it.end)) === name) : undefined;
-  const rest = text
-    .slice(address?.end ?? end)
-    .replace(NAME_END, '')
-    .trim();
-  return name === null ? null : { kind: 'name', name, rest };
+  const { end } = exactAddress ?? longest;
+  return { kind: 'name', name, rest: text.slice(end).replace(NAME_END, '').trim() };
 }
 
 /** The refusal of an ambiguous name, for the protocol, IRC and the terminal. */

@@ -294,21 +294,30 @@ export interface ParsedRefusal {
   readonly limit: string;
 }
 
-/** All refusal texts, split at their placeholders. Built on first use. */
-let templates: readonly (readonly [reason: string, parts: readonly string[]])[] | undefined;
+/** A refusal's text, split into literal text and placeholder names, which alternate. */
+type Template = readonly [reason: string, parts: readonly string[]];
 
-/** Parses the reason from a reply's text, in linear time. Returns null if the text is not declared here. */
-export function refusalIn(text: string): ParsedRefusal | null {
+/** All refusal texts, in the order in which they are tried. Built on first use. */
+let templates: readonly Template[] | undefined;
+
+function buildTemplates(): readonly Template[] {
+  const texts = [
+    ...Object.entries(REFUSALS).flatMap(([reason, [, ...texts]]) => texts.map((it) => [reason, it] as const)),
+    ...Object.entries(NODE_REFUSALS),
+  ];
+
   // Sort by the length of the leading literal text, longest first. A template that begins with a placeholder
   // must be tried last, because it could match another refusal that quotes user input.
-  templates ??= [
-    ...Object.entries(REFUSALS).flatMap(([reason, [, ...texts]]) => texts.map((t) => [reason, t] as const)),
-    ...Object.entries(NODE_REFUSALS),
-  ]
-    .map(([reason, template]) => [reason, template.split(PLACEHOLDER)] as const)
+  return texts
+    .map(([reason, text]): Template => [reason, text.split(PLACEHOLDER)])
     .sort(
       ([, a], [, b]) => (b[0]?.length ?? 0) - (a[0]?.length ?? 0) || b.join('').length - a.join('').length,
     );
+}
+
+/** Parses the reason from a reply's text, in linear time. Returns null if the text is not declared here. */
+export function refusalIn(text: string): ParsedRefusal | null {
+  templates ??= buildTemplates();
 
   const reasonPart = reasonText(text);
   for (const [reason, parts] of templates) {
@@ -331,8 +340,10 @@ function matchTemplate(
   const values: Record<string, string> = {};
   let at = start.length;
   for (let index = 0; index < rest.length; index += 2) {
+    // A value ends where the next literal text first occurs. The last literal must end the whole text.
     const [name = '', literal = ''] = rest.slice(index, index + 2);
-    const end = index + 2 < rest.length ? text.indexOf(literal, at) : text.length - literal.length;
+    const isLast = index + 2 >= rest.length;
+    const end = isLast ? text.length - literal.length : text.indexOf(literal, at);
     if (end < at || !text.startsWith(literal, end)) return null;
     values[name] = text.slice(at, end);
     at = end + literal.length;

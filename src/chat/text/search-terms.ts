@@ -134,34 +134,33 @@ const DAY = /^(\d{4})-(\d{1,2})-(\d{1,2})$/;
 const TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d(?::\d\d(?:\.\d{1,3})?)?(Z|[+-]\d\d:\d\d)?$/i;
 
 /**
- * Parses a query such as `tea from:ann after:2026-03-01 before:2026-04-01
- * has:file`. Days are in UTC. `after:` includes its day, and `before:` does not. A malformed filter is
- * treated as a word.
+ * Parses a query such as `tea from:ann after:2026-03-01 before:2026-04-01 has:file`. Days are in UTC.
+ * `after:` includes its day, and `before:` does not. A malformed filter is treated as a word.
  */
 export function searchTerms(typed: string): SearchTerms {
-  const words = new Set<string>();
+  // The parts at odd indexes were in quotation marks. They are searched as they are, and hold no filters.
+  const parts = typed.split(PHRASE);
+  const phrases = parts.filter((_, at) => at % 2 === 1);
+  const unquoted = parts.filter((_, at) => at % 2 === 0).join(' ');
+  const words = new Set(phrases.map((phrase) => foldForSearch(phrase.trim().replaceAll(/\s+/g, ' '))));
+
   const from = new Set<string>();
   let sinceMs = 0;
   let untilMs = Infinity;
   let hasFile = false;
-  // The parts at odd indexes were in quotation marks.
-  const parts = typed.split(PHRASE);
-  for (const phrase of parts.filter((_, at) => at % 2 === 1))
-    words.add(foldForSearch(phrase.trim().replaceAll(/\s+/g, ' ')));
-  for (const term of parts
-    .filter((_, at) => at % 2 === 0)
-    .join(' ')
-    .split(/\s+/)) {
+  for (const term of unquoted.split(/\s+/)) {
     const lower = term.toLowerCase();
     const [, name] = FROM.exec(term) ?? [];
     const after = lower.startsWith('after:') ? parseUtcTime(term.slice('after:'.length)) : null;
     const before = lower.startsWith('before:') ? parseUtcTime(term.slice('before:'.length)) : null;
+
     if (name !== undefined) from.add(name.toLowerCase());
     else if (after !== null) sinceMs = Math.max(sinceMs, after);
     else if (before !== null) untilMs = Math.min(untilMs, before);
     else if (lower === 'has:file') hasFile = true;
     else words.add(foldForSearch(term));
   }
+
   words.delete('');
   return { words: [...words], from: [...from], sinceMs, untilMs, hasFile };
 }
@@ -181,6 +180,7 @@ export function parseUtcTime(text: string): number | null {
     // Reject days that do not exist, such as February 31.
     return Number.isNaN(ms) || !new Date(ms).toISOString().startsWith(iso) ? null : ms;
   }
+
   const [whole, offset] = TIME.exec(text) ?? [];
   if (whole === undefined) return null;
   const ms = Date.parse(offset === undefined ? `${whole}Z` : whole);

@@ -195,6 +195,8 @@ class SlackReader {
 
     // The other fields of an exported message are IDs and times.
     if (!this.#isWebhook) return;
+
+    // Show the other fields that hold text, with their names if there are several, and then nested objects.
     const others = this.#keys(message).filter((name) => !MESSAGE_FIELDS.has(name) && mayPost(name));
     const texts = others.filter((name) => asText(message[name]) !== '');
     for (const name of texts)
@@ -285,6 +287,7 @@ class SlackReader {
     for (const name of Object.keys(block).slice(0, MAX_KEYS)) {
       const value = block[name];
       if (SKIPPED_FIELDS.has(name)) continue;
+
       if (name === 'fields')
         for (const field of this.#objects(value)) yield joinLines(this.#blocks([field], level + 1));
       else if (URL_FIELDS.has(name)) yield* urlIn(value);

@@ -46,10 +46,19 @@ export function isUnread(
   { readUpTo, unreadFrom }: ConversationMarks,
   entries: ReadEntries | null,
 ): boolean {
-  if (entries !== null && (id <= entries.upTo || entries.also.includes(id))) return false;
-  // A full list drops its oldest IDs, and those comments must not become unread again.
-  if (isComment) return !isSettled && id > (entries?.also.at(-MAX_READ_ENTRIES) ?? 0);
-  return unreadFrom > 0 ? id >= unreadFrom : id > readUpTo && !isSettled;
+  const isReadInActivity = entries !== null && (id <= entries.upTo || entries.also.includes(id));
+  if (isReadInActivity) return false;
+
+  // A full list drops its oldest IDs, and those comments must not become unread again. So once it is full,
+  // everything below its oldest ID counts as read.
+  if (isComment) {
+    const oldestOfFullList = entries?.also.at(-MAX_READ_ENTRIES) ?? 0;
+    return !isSettled && id > oldestOfFullList;
+  }
+
+  // Marking a conversation as unread again overrides its read mark.
+  if (unreadFrom > 0) return id >= unreadFrom;
+  return id > readUpTo && !isSettled;
 }
 
 /** The marks of a conversation in which nothing was read. */

@@ -61,11 +61,11 @@ export const safeLines = (text: string): string =>
 function escapeLine(line: string, allowed: string): string {
   if (PLAIN.test(line)) return line;
   const safeBidi = harmlessBidiControls(line);
-  return line.replace(FLAG_OR_UNPRINTABLE, (match, at: number) =>
-    match.length > 2 || match === allowed || HARMLESS.test(match) || safeBidi.has(at)
-      ? match
-      : escaped(match),
-  );
+  return line.replace(FLAG_OR_UNPRINTABLE, (match, at: number) => {
+    const isFlag = match.length > 2;
+    const isKept = isFlag || match === allowed || HARMLESS.test(match) || safeBidi.has(at);
+    return isKept ? match : escaped(match);
+  });
 }
 
 const LTR_EMBEDDINGS = '\u{202a}\u{2066}';
@@ -84,41 +84,75 @@ const ISOLATES = '\u{2066}\u{2067}\u{2068}';
  *   phone numbers.
  */
 function harmlessBidiControls(line: string): ReadonlySet<number> {
-  const harmless = new Set<number>();
-  const open: { readonly sign: string; readonly at: number }[] = [];
-  let openIsolates = 0;
-  /** The offset after which no letter has been seen so far. */
-  let lettersEnd = 0;
+  const controls = new BidiControls();
   let scannedTo = 0;
-  /**
-   * Closes the innermost `count` controls, and records the harmless ones. `open` means that the line ended
-   * without their terminator.
-   */
-  const closeControls = (count: number, how: 'ended' | 'open'): void => {
-    for (const { sign: char, at } of open.splice(open.length - count)) {
-      if (ISOLATES.includes(char)) openIsolates -= 1;
-      const isHarmless = char === LTR_OVERRIDE ? lettersEnd <= at : char !== RTL_OVERRIDE && how === 'ended';
-      if (isHarmless || LTR_EMBEDDINGS.includes(char)) harmless.add(at);
-    }
-  };
-  for (const { index, 0: char } of line.matchAll(BIDI_CONTROLS)) {
-    if (/\p{L}/u.test(line.slice(scannedTo, index))) lettersEnd = index;
+  for (const { index, 0: sign } of line.matchAll(BIDI_CONTROLS)) {
+    if (LETTER.test(line.slice(scannedTo, index))) controls.lettersEnd = index;
     scannedTo = index;
-    if (char === POP_FORMATTING || char === POP_ISOLATE) harmless.add(index);
-    else {
-      open.push({ sign: char, at: index });
-      if (ISOLATES.includes(char)) openIsolates += 1;
-    }
-    const last = open.at(-1);
-    if (char === POP_FORMATTING && last !== undefined && !ISOLATES.includes(last.sign))
-      closeControls(1, 'ended');
-    // The end of an isolate also ends everything that began inside it.
-    if (char === POP_ISOLATE && openIsolates > 0)
-      closeControls(open.length - open.findLastIndex((control) => ISOLATES.includes(control.sign)), 'ended');
+    controls.read(sign, index);
   }
-  if (open.length > 0 && /\p{L}/u.test(line.slice(scannedTo))) lettersEnd = line.length;
-  closeControls(open.length, 'open');
-  return harmless;
+
+  // The controls that are still open apply to the rest of the line.
+  if (controls.hasOpen && LETTER.test(line.slice(scannedTo))) controls.lettersEnd = line.length;
+  controls.endLine();
+  return controls.harmless;
+}
+
+const LETTER = /\p{L}/u;
+
+/** The bidi controls of one line. They nest like brackets, and each is judged when it is closed. */
+class BidiControls {
+  /** The offsets of the controls that have proved harmless. */
+  readonly harmless = new Set<number>();
+  /** The offset after which no letter has been seen so far. */
+  lettersEnd = 0;
+  /** The controls that still apply, innermost last. */
+  readonly #open: { readonly sign: string; readonly at: number }[] = [];
+  #openIsolates = 0;
+
+  get hasOpen(): boolean {
+    return this.#open.length > 0;
+  }
+
+  /** Takes the next control or terminator of the line. A terminator itself is always harmless. */
+  read(sign: string, at: number): void {
+    if (sign !== POP_FORMATTING && sign !== POP_ISOLATE) {
+      this.#open.push({ sign, at });
+      if (ISOLATES.includes(sign)) this.#openIsolates += 1;
+      return;
+    }
+    this.harmless.add(at);
+
+    // `POP_FORMATTING` ends the innermost control, unless that is an isolate.
+    const innermost = this.#open.at(-1);
+    if (sign === POP_FORMATTING && innermost !== undefined && !ISOLATES.includes(innermost.sign))
+      this.#closeFrom(this.#open.length - 1, 'terminator');
+
+    // The end of an isolate also ends everything that began inside it.
+    if (sign === POP_ISOLATE && this.#openIsolates > 0) {
+      const isolate = this.#open.findLastIndex((it) => ISOLATES.includes(it.sign));
+      this.#closeFrom(isolate, 'terminator');
+    }
+  }
+
+  endLine(): void {
+    this.#closeFrom(0, 'end-of-line');
+  }
+
+  /** Closes the open control at this depth and those inside it, and records the harmless ones. */
+  #closeFrom(depth: number, endedBy: 'terminator' | 'end-of-line'): void {
+    for (const { sign, at } of this.#open.splice(depth)) {
+      if (ISOLATES.includes(sign)) this.#openIsolates -= 1;
+      if (this.#isHarmless(sign, at, endedBy)) this.harmless.add(at);
+    }
+  }
+
+  #isHarmless(sign: string, at: number, endedBy: 'terminator' | 'end-of-line'): boolean {
+    if (LTR_EMBEDDINGS.includes(sign)) return true;
+    if (sign === RTL_OVERRIDE) return false;
+    if (sign === LTR_OVERRIDE) return this.lettersEnd <= at;
+    return endedBy === 'terminator';
+  }
 }
 
 /** Escapes and truncates input for quoting in an error. */
@@ -190,9 +224,11 @@ export function profileFault(field: ProfileText, text: string): string | null {
   const maxLength = MAX_LENGTHS[field];
   if (text.includes('|')) return refusalText('profile-bar', { subject: field });
 
+  // A name is checked more strictly, and may not even have the invisible characters that are harmless.
   const isBlankName = field === 'name' && text !== '' && /^\p{M}*$/u.test(visibleForm(text));
-  if (isBlankName || (field === 'name' ? visibleText : safeLine)(text) !== text)
-    return refusalText('profile-invisible', { subject: field });
+  const escape = field === 'name' ? visibleText : safeLine;
+  if (isBlankName || escape(text) !== text) return refusalText('profile-invisible', { subject: field });
+
   return Array.from(text).length > maxLength
     ? refusalText('too-long', { subject: field, limit: maxLength })
     : null;

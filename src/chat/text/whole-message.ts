@@ -30,18 +30,24 @@ export const hasText = ({ kind }: Pick<MessageLine, 'kind'>): boolean =>
  */
 export function wholeMessages<Line extends MessageLine>(lines: readonly Line[]): WholeMessage<Line>[] {
   const messages: WholeMessage<Line>[] = [];
-  let firstAt = -1;
+  /** The index in `messages` of the message that the next line may continue, if any. */
+  let openAt: number | null = null;
+
   for (const [at, line] of lines.entries()) {
-    if (line.isContinued !== true || lines[at - 1]?.id !== line.id - 1) firstAt = -1;
-    const first = messages[firstAt];
-    if (first !== undefined && hasText(line)) {
+    const continuesPrevious = line.isContinued === true && lines[at - 1]?.id === line.id - 1;
+    if (!continuesPrevious) openAt = null;
+
+    const first = openAt === null ? undefined : messages[openAt];
+    if (openAt !== null && first !== undefined && hasText(line)) {
       // The first line may have been folded before, and then has this one already.
       const earlier = first.further?.filter(({ id }) => id < line.id) ?? [];
-      messages[firstAt] = { ...first, further: [...earlier, line] };
-    } else {
-      if (hasText(line)) firstAt = messages.length;
-      messages.push(line);
+      messages[openAt] = { ...first, further: [...earlier, line] };
+      continue;
     }
+
+    // A line without text stands alone, and leaves an open message open.
+    if (hasText(line)) openAt = messages.length;
+    messages.push(line);
   }
   return messages;
 }
@@ -73,6 +79,8 @@ export const partsOf = <Line extends MessageLine>(message: WholeMessage<Line>): 
   ...(message.further ?? []),
 ];
 
+const isNotEmpty = (text: string): boolean => text !== '';
+
 /** What a message shows. Other clients can give each file a caption, and those are joined. */
 export function contentOf(message: WholeMessage): {
   readonly caption: string;
@@ -80,7 +88,10 @@ export function contentOf(message: WholeMessage): {
 } {
   const parts = partsOf(message).map(({ text }) => parseAllFiles(text));
   return {
-    caption: parts.flatMap(({ caption }) => caption || []).join('\n'),
+    caption: parts
+      .map(({ caption }) => caption)
+      .filter(isNotEmpty)
+      .join('\n'),
     files: parts.flatMap(({ files }) => files),
   };
 }
@@ -88,7 +99,8 @@ export function contentOf(message: WholeMessage): {
 /** A message as one text, with the addresses of all its files behind the caption. */
 export function wholeText(message: WholeMessage, origin = ''): string {
   const { caption, files } = contentOf(message);
-  return [caption || [], files.map((file) => origin + formatFileAddress(file))].flat().join(' ');
+  const addresses = files.map((file) => origin + formatFileAddress(file));
+  return [caption, ...addresses].filter(isNotEmpty).join(' ');
 }
 
 /**
@@ -100,12 +112,18 @@ export const captionEdits = (
   caption: string,
 ): readonly { readonly id: number; readonly text: string }[] =>
   partsOf(message).flatMap(({ id, text }, at) => {
-    const [before, after] = [parseAllFiles(text).caption, at === 0 ? caption : ''];
-    if (before === after) return [];
-    // A node adds its origin to the last address when it sends a text, so that address is made relative
-    // again.
-    const last = parseFileText(text);
-    const addresses =
-      last === null ? [] : [last.caption.slice(before.length).trim(), formatFileAddress(last.file)];
-    return { id, text: [after, ...addresses].filter((part) => part !== '').join(' ') };
+    const oldCaption = parseAllFiles(text).caption;
+    const newCaption = at === 0 ? caption : '';
+    if (oldCaption === newCaption) return [];
+    return { id, text: [newCaption, ...addressesAfter(oldCaption, text)].filter(isNotEmpty).join(' ') };
   });
+
+/** The file addresses behind a line's caption: all but the last as one text, and then the last one. */
+function addressesAfter(caption: string, text: string): readonly string[] {
+  const last = parseFileText(text);
+  if (last === null) return [];
+
+  // `parseFileText` takes only the last address, so its caption still has the others. A node adds its origin
+  // to the last address when it sends a text, so that address is made relative again.
+  return [last.caption.slice(caption.length).trim(), formatFileAddress(last.file)];
+}
