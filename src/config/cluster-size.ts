@@ -18,9 +18,11 @@ export function growsTooLarge(members: readonly Member[], next: readonly Member[
 
 /** The number of members once all replacements are complete. */
 function finalSize(members: readonly Member[]): number {
-  // A learner that is itself being replaced may be removed before it votes. Its predecessor then stays.
+  // Only a successor that is sure to vote removes a member. Suppose the learner n4 replaces n1, and n5
+  // replaces n4. Then n4 may be removed before it votes, and n1 stays.
   const isReplaced = (id: string): boolean => members.some(({ replaces }) => replaces === id);
   const successors = members.filter(({ id, role }) => role === 'voter' || !isReplaced(id));
 
-  return members.filter(({ id }) => !successors.some(({ replaces }) => replaces === id)).length;
+  const willBeRemoved = (id: string): boolean => successors.some(({ replaces }) => replaces === id);
+  return members.filter(({ id }) => !willBeRemoved(id)).length;
 }

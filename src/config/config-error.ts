@@ -47,11 +47,12 @@ export type KeyPath = readonly PropertyKey[];
 /** Formats a path as `nodes[0].client`. Returns null for the empty path, which is the whole file. */
 export function formatKeyPath(path: KeyPath): string | null {
   if (path.length === 0) return null;
-  return path
-    .map((step, index) =>
-      typeof step === 'number' ? `[${step}]` : index === 0 ? String(step) : `.${String(step)}`,
-    )
-    .join('');
+  return path.map(formatStep).join('');
+}
+
+function formatStep(step: PropertyKey, index: number): string {
+  if (typeof step === 'number') return `[${step}]`;
+  return index === 0 ? String(step) : `.${String(step)}`;
 }
 
 /** The value at a path; undefined if there is none. */
@@ -76,14 +77,15 @@ export function readText(file: string): string {
     return decodeText(readFileSync(file));
   } catch (cause) {
     const code = (cause as NodeJS.ErrnoException).code ?? 'unknown error';
-    const what =
-      code === 'ENOENT'
-        ? 'no such file. Create it with "npx --no conclave init", or specify another with --config FILE or CONCLAVE_CONFIG.'
-        : code === 'EISDIR'
-          ? 'is a folder, not a configuration file.'
-          : `cannot be read (${code}).`;
-    throw new ConfigError({ file, key: null, what }, { cause });
+    throw new ConfigError({ file, key: null, what: explainReadError(code) }, { cause });
   }
+}
+
+function explainReadError(code: string): string {
+  if (code === 'ENOENT')
+    return 'no such file. Create it with "npx --no conclave init", or specify another with --config FILE or CONCLAVE_CONFIG.';
+  if (code === 'EISDIR') return 'is a folder, not a configuration file.';
+  return `cannot be read (${code}).`;
 }
 
 /** Decodes UTF-8 or UTF-16 (which PowerShell's `>` writes), and removes a byte order mark. */

@@ -255,10 +255,16 @@ export function settingError(name: string, value: unknown): string | null {
  * spelling.
  */
 function unknownSetting(name: string): string {
+  // The name may lack its group, as in `lineBytes`, so a single word serves as both.
   const [group = '', key = group] = name.split('.');
-  if (Object.hasOwn(LimitsSchema.shape, key) && group !== 'strangers' && !SHARED_SCHEMAS.has(`limits.${key}`))
+  const isOtherLimit =
+    Object.hasOwn(LimitsSchema.shape, key) && group !== 'strangers' && !SHARED_SCHEMAS.has(`limits.${key}`);
+  if (isOtherLimit)
     return `${name} is not a shared setting. Change the chat's limits with npx --no conclave limits, and a node's in its file.`;
-  if (!['limits', 'strangers'].includes(group) && Object.hasOwn(ClusterFileSchema.shape, group))
+
+  const isOnlyInFile =
+    !['limits', 'strangers'].includes(group) && Object.hasOwn(ClusterFileSchema.shape, group);
+  if (isOnlyInFile)
     return `${name} is not a shared setting. Change it in the configuration file of each node.`;
 
   const names = [...SHARED_SCHEMAS.keys()];

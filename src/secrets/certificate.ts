@@ -105,22 +105,24 @@ export class Certificate {
   }
 
   #reportProblems(): void {
+    this.#listener.onProblem(this.#worstProblem());
+  }
+
+  /** The message about the most urgent problem of the certificate in use; null if it has none. */
+  #worstProblem(): string | null {
     const { expiresAt, missing } = this.#inUse;
     const leftMs = expiresAt.getTime() - Date.now();
     const day = expiresAt.toISOString().slice(0, 10);
     const { certFile } = this.#files;
+
     const uncovered = this.#hosts.find((host) => !this.#inUse.covers(host));
     if (uncovered !== undefined)
-      this.#listener.onProblem(
-        `the certificate ${certFile} is not valid for ${uncovered}, so clients reject it. Install this machine's certificate, or use one of its names in clientTls and ircTls`,
-      );
-    else if (leftMs > EXPIRY_WARNING_MS)
-      this.#listener.onProblem(missing?.fault === 'certain' ? missingChainMessage(certFile, missing) : null);
-    else if (leftMs > 0) this.#listener.onProblem(`the certificate ${certFile} expires on ${day}. Renew it`);
-    else
-      this.#listener.onProblem(
-        `the certificate ${certFile} expired on ${day}, so clients reject it. Renew it`,
-      );
+      return `the certificate ${certFile} is not valid for ${uncovered}, so clients reject it. Install this machine's certificate, or use one of its names in clientTls and ircTls`;
+
+    if (leftMs <= 0) return `the certificate ${certFile} expired on ${day}, so clients reject it. Renew it`;
+    if (leftMs <= EXPIRY_WARNING_MS) return `the certificate ${certFile} expires on ${day}. Renew it`;
+
+    return missing?.fault === 'certain' ? missingChainMessage(certFile, missing) : null;
   }
 }
 

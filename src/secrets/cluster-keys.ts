@@ -125,11 +125,12 @@ export function operatorFinder({ secrets, operators }: ClusterKeys): FindOperato
   );
 
   return (identity) => {
+    // A secret reader's key depends only on the secret, so it is found by the secret's ID.
     const [, readerName, idOfSecret = ''] = SECRET_READER_IDENTITY.exec(identity) ?? [];
     const key = readerKeys.get(idOfSecret);
-    return readerName === undefined || key === undefined
-      ? (namedOperators.get(identity) ?? null)
-      : { name: readerName, key };
+    if (readerName !== undefined && key !== undefined) return { name: readerName, key };
+
+    return namedOperators.get(identity) ?? null;
   };
 }
 
