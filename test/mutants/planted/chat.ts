@@ -102,7 +102,7 @@ export const chatBugs: readonly Mutant[] = [
     breaks:
       'An acknowledgement from a logged-out client succeeds, although its messages have returned to the mailbox.',
     file: 'src/chat/commands/acknowledge.ts',
-    find: "  if (source.login === null) return changeNothing({ kind: 'not-logged-in' });\n  for",
+    find: "  if (source.login === null) return changeNothing({ kind: 'not-logged-in' });\n\n  for",
     replace: '  for',
   },
 ];

@@ -78,7 +78,7 @@ export const integrationBugs: readonly Mutant[] = [
     breaks:
       'Unsubscribing is ignored if the user is online or was just reminded, so reminder emails keep coming.',
     file: 'src/chat/commands/mail.ts',
-    find: 'if (hasNoAddress || (upTo !== 0 && isOnlineOrMailed))',
+    find: 'if (hasNoAddress || (!isUnsubscribing && isOnlineOrMailed))',
     replace: 'if (hasNoAddress || isOnlineOrMailed)',
   },
 ];

@@ -24,7 +24,7 @@ export const loginBugs: readonly Mutant[] = [
     breaks:
       'An app password is not recorded on a client that was already logged in, so the client keeps full rights.',
     file: 'src/chat/rules/logins.ts',
-    find: "app === (source.login === account ? appPasswordOf(source) : '')\n    ?",
+    find: 'app === recorded ?',
     replace: 'app === appPasswordOf(source) || source.login === account ?',
     heldBy: APP_PASSWORDS_TEST,
   },
@@ -92,8 +92,8 @@ export const loginBugs: readonly Mutant[] = [
     breaks:
       'Linking an account without a password to single sign-on leaves it open, so anyone can still log in to it.',
     file: 'src/chat/commands/sso-login.ts',
-    find: '      ...(hadNoPassword || person.oneTimePasswordUntilMs !== null\n',
-    replace: '      ...(person.oneTimePasswordUntilMs !== null\n',
+    find: 'if (hadNoPassword || person.oneTimePasswordUntilMs !== null)',
+    replace: 'if (person.oneTimePasswordUntilMs !== null)',
     heldBy: SSO_LOGIN_TEST,
   },
   {

@@ -19,8 +19,8 @@ export const rankBugs: readonly Mutant[] = [
     breaks:
       "Opening a room's history applies retroactively, so new members can read messages from before it was opened.",
     file: 'src/chat/commands/room.ts',
-    find: "      { shows, opensFrom: state.nextMessage },\n      isUnchanged ? '' : roomEventText({ kind: 'shows-all' }),",
-    replace: "      { shows, opensFrom: 0 },\n      isUnchanged ? '' : roomEventText({ kind: 'shows-all' }),",
+    find: '{ shows, opensFrom: state.nextMessage }',
+    replace: '{ shows, opensFrom: 0 }',
     heldBy: ROOMS_AND_PROFILES_TEST,
   },
   {

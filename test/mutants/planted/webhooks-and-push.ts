@@ -54,7 +54,7 @@ export const webhookAndPushBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A room operator can replace the code of a webhook, and so post to its other rooms.',
     file: 'src/chat/rules/hooks.ts',
-    find: 'state.hookRoomsOf.count(existing.bot.index) > 0',
+    find: 'state.hookRoomsOf.count(bot.index) > 0',
     replace: 'false',
   },
   {
