@@ -22,6 +22,7 @@ class ShortTextCache {
   find(bytes: Buffer, start: number, end: number): string | null {
     const length = end - start;
     if (length > MAX_CACHED_BYTES) return null;
+
     // One pass computes an FNV-style hash, and ORs all bytes to detect one that is not ASCII.
     let hash = length;
     let allBits = 0;
@@ -31,9 +32,12 @@ class ShortTextCache {
       hash = Math.imul(hash ^ byte, 0x01000193);
     }
     if (allBits >= 0x80) return null;
+
     const slot = (hash ^ (hash >>> 15)) & (SLOTS - 1);
     const cached = this.#texts[slot] ?? '';
     if (cached.length === length && this.#slotMatches(slot, bytes, start, length)) return cached;
+
+    // A miss. The text replaces whatever the slot held.
     const text = bytes.toString('latin1', start, end);
     this.#texts[slot] = text;
     this.#bytes.set(bytes.subarray(start, end), slot * MAX_CACHED_BYTES);
@@ -103,6 +107,7 @@ export class ByteReader {
   whole(): number {
     const first = this.byte();
     if (first < 0x80) return first;
+
     let value = first & 0x7f;
     let scale = 0x80;
     for (;;) {
@@ -237,9 +242,14 @@ export function isUtf8(view: DataView, start: number, end: number): boolean {
 function sequenceLengthAt(view: DataView, at: number, end: number): number {
   const first = view.getUint8(at);
   if (first < 0x80) return 1;
+
+  // The first byte gives the length.
   let length = 2;
   if (first >= 0xe0) length = first < 0xf0 ? 3 : 4;
   if (first < 0xc2 || first > 0xf4 || at + length > end) return 0;
+
+  // The second byte has a narrower range after four of the first bytes. That excludes overlong forms (E0,
+  // F0), surrogates (ED), and code points above U+10FFFF (F4).
   const second = view.getUint8(at + 1);
   let lowest = 0x80;
   let highest = 0xbf;
@@ -248,6 +258,8 @@ function sequenceLengthAt(view: DataView, at: number, end: number): number {
   else if (first === 0xf0) lowest = 0x90;
   else if (first === 0xf4) highest = 0x8f;
   if (second < lowest || second > highest) return 0;
+
+  // The remaining bytes must have the form 10xxxxxx.
   for (let i = 2; i < length; i++) if ((view.getUint8(at + i) & 0xc0) !== 0x80) return 0;
   return length;
 }

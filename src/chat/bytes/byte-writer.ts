@@ -60,6 +60,7 @@ export class ByteWriter {
   view(): Uint8Array {
     if (this.#start > 0 || this.#length >= CACHED_VIEW_LENGTHS)
       return this.#bytes.subarray(this.#start, this.#length);
+
     const view = this.#views[this.#length] ?? this.#bytes.subarray(0, this.#length);
     this.#views[this.#length] = view;
     return view;
@@ -82,12 +83,15 @@ export class ByteWriter {
   /** Writes a text as UTF-8, prefixed with its length in bytes. A lone surrogate is written as U+FFFD. */
   text(value: string): void {
     if (value.length <= SHORT_TEXT_LENGTH && this.#tryWriteShortAscii(value)) return;
+
     this.#reserve(LENGTH_BYTES + 3 * value.length);
+
     // Leaves space for the length prefix of an ASCII text, and moves the bytes if the real prefix is longer.
     const at = this.#length + varintBytes(value.length);
     const written = this.#buffer.write(value, at);
     const textStart = this.#length + varintBytes(written);
     if (textStart !== at) this.#bytes.copyWithin(textStart, at, at + written);
+
     this.#length = putVarint(this.#bytes, this.#length, written);
     this.#length += written;
   }
@@ -108,6 +112,7 @@ export class ByteWriter {
       this.text(value);
       return;
     }
+
     this.byte(1);
     this.#reserve(16);
     for (let at = 0; at < 32; at += 2)
@@ -146,9 +151,11 @@ export class ByteWriter {
   #reserve(extraBytes: number): void {
     const needed = this.#length + extraBytes;
     if (needed <= this.#bytes.length) return;
+
     // Bytes that were taken stay in the old slab; the command that is being written moves to a new one.
     const slab = Buffer.allocUnsafeSlow(Math.max(SLAB_BYTES, (needed - this.#start) * 2));
     slab.set(this.#bytes.subarray(this.#start, this.#length));
+
     this.#buffer = slab;
     this.#bytes = plainBytes(slab);
     this.#dataView = new DataView(slab.buffer);
@@ -181,6 +188,7 @@ const BITS_28 = 2 ** 28;
  */
 export function putVarint(bytes: Uint8Array, at: number, value: number): number {
   if (value < BITS_28) return putSmallVarint(bytes, at, value);
+
   // Four bytes at a time, so that nearly all of it is done in small integers.
   const high = Math.floor(value / BITS_28);
   let low = value - high * BITS_28;
