@@ -52,11 +52,13 @@ function* writeItems(state: FrozenState, writer: ByteWriter): Generator<void> {
   begin(ITEM.head);
   writeHead(writer, state);
   yield;
+
   for (const account of state.accounts.values()) {
     begin(ITEM.account);
     Account.write(writer, account);
     yield;
   }
+
   // `firstLine` and `countedFrom` are 0 until the cluster's rules have conversations and `Person` records.
   if (state.conversations.firstLine !== 0) yield* writeConversations(state.conversations, writer);
   if (state.people.countedFrom !== 0) {
@@ -64,8 +66,10 @@ function* writeItems(state: FrozenState, writer: ByteWriter): Generator<void> {
     PeopleScalars.write(writer, state.people);
     yield;
   }
+
   for (const table of state.tables) yield* table.writeItems(writer);
   yield* writeMessages(state.messages, writer);
+
   for (const { index, mailbox } of state.accounts.values()) {
     if (mailbox.size === 0) continue;
     begin(ITEM.mailbox);
@@ -73,6 +77,7 @@ function* writeItems(state: FrozenState, writer: ByteWriter): Generator<void> {
     yield;
     yield* writeIds(ITEM.kept, mailbox.lists, writer);
   }
+
   for (const client of state.clients.values()) {
     begin(ITEM.client);
     Client.write(writer, client);
@@ -94,6 +99,7 @@ function* writeItems(state: FrozenState, writer: ByteWriter): Generator<void> {
       yield* writeIds(ITEM.held, [held?.messages ?? []], writer);
     }
   }
+
   for (const { node, incarnation, connections } of state.nodes) {
     begin(ITEM.node);
     writer.text(node);
@@ -110,6 +116,7 @@ function* writeItems(state: FrozenState, writer: ByteWriter): Generator<void> {
       }
     }
   }
+
   begin(ITEM.end);
   yield;
 }
@@ -178,23 +185,27 @@ function* writeConversations(it: FrozenConversations, writer: ByteWriter): Gener
   begin(ITEM.conversations);
   ConversationScalars.write(writer, it);
   yield;
+
   for (const [node, offsetMs] of it.clocks) {
     begin(ITEM.clock);
     writer.text(node);
     signed.write(writer, offsetMs);
     yield;
   }
+
   for (const hour of it.hours) {
     begin(ITEM.hour);
     Hour.write(writer, hour);
     yield;
   }
+
   for (const { account, blocks } of it.blocks.values()) {
     begin(ITEM.blocks);
     writer.whole(account);
     for (const it of blocks) block.write(writer, it);
     yield;
   }
+
   for (const conversation of it.table.values()) {
     if (conversation.kind === 'pair') {
       begin(ITEM.pair);
@@ -202,6 +213,7 @@ function* writeConversations(it: FrozenConversations, writer: ByteWriter): Gener
       yield;
       continue;
     }
+
     begin(ITEM.room);
     Room.write(writer, conversation);
     yield;
@@ -231,6 +243,7 @@ class PieceFiller {
       length >>>= 7;
     }
     if (this.#putByte(length)) yield this.#piece;
+
     for (let from = 0; from < item.length;) {
       const to = Math.min(item.length, from + PIECE_BYTES - this.#filledBytes);
       this.#piece.set(item.subarray(from, to), this.#filledBytes);

@@ -53,6 +53,7 @@ export class AccountBuilder {
     if (!isNew || index < 1 || index > nameList.length) {
       throw new SnapshotError(`account ${index} cannot be, or is in it twice`);
     }
+
     accounts.add(index, account);
     accountByNameKey.set(nameKey(name), index);
     nameList.fill(index - 1, name);
@@ -68,6 +69,7 @@ export class AccountBuilder {
   mailboxMessages(reader: ByteReader): void {
     if (this.#owner === null) throw new SnapshotError('a message is kept in no mailbox');
     const { index, mailbox } = this.#owner;
+
     let last = mailbox.last ?? 0;
     do {
       const id = message.read(reader);
@@ -116,15 +118,19 @@ export class ClientBuilder {
 
   client(reader: ByteReader): void {
     this.finishClient();
+
     const { clients, unboundClients, clientUses, hash } = this.#state;
     const client: Client = Client.read(reader);
     const { boundTo } = client;
     const isLoggedIn = client.account !== null;
+
     if (clients.get(client.key) !== undefined || client.lastUse > clientUses) {
       throw new SnapshotError('a client cannot be, or is in it twice');
     }
+
     clients.add(client.key, client);
     this.#client = client;
+
     if (boundTo === null) {
       if (isLoggedIn) throw new SnapshotError('a client is logged in as nobody');
       unboundClients.add(client.key);
@@ -136,6 +142,7 @@ export class ClientBuilder {
         this.#pendingLogin = account;
       }
     }
+
     hash.add(Client.fact(client));
   }
 
@@ -144,6 +151,7 @@ export class ClientBuilder {
     const client = this.#client;
     if (client === null || client.receivedUpTo !== null) throw new SnapshotError('a device is no client');
     conversations.device(reader, client);
+
     if (this.#pendingLogin === null) return;
     this.#pendingLogin.devices = [...this.#pendingLogin.devices, client.key];
     this.#state.deviceLogins += 1;
@@ -154,13 +162,16 @@ export class ClientBuilder {
     this.finishClient();
     const client = this.#client;
     if (client === null) throw new SnapshotError('a result is of no client');
+
     const number = reader.whole();
     const fingerprint = reader.digest();
     const account = reader.whole();
     const stored = { fingerprint, result: this.#internNames(chatResult.read(reader)) };
+
     if (client.results.has(number)) throw new SnapshotError(`a result for number ${number} is in it twice`);
     client.results.set(number, stored);
     this.#state.hash.add(resultFact(client.key, number, stored));
+
     // The account 0 means that the result holds no messages.
     if (account !== 0)
       this.#pendingHeld = { client, number, owner: this.#messages.writableAccount(account), messages: [] };
@@ -230,16 +241,19 @@ export class ConnectionBuilder {
     const connection: Connection = Connection.read(reader);
     const ref = this.#newRef(connection.ref.number);
     connection.ref = ref;
+
     if (connection.clientStatus.kind === 'current') this.#linkClient(connection.clientStatus.client, ref);
     if (connection.account !== null)
       logIn(this.#state, this.#messages.writableAccount(connection.account), {
         kind: 'connection',
         at: ref,
       });
+
     const { nodes, hash } = this.#state;
     nodes.get(ref.node)?.connections.add(ref.number, connection);
     hash.add(Connection.fact(connection));
     hash.add(ordinalFact(connection));
+
     // Mark the connection as dirty, because messages may have arrived for it while its node did not apply
     // entries.
     this.#state.markConnectionDirty(ref);
@@ -254,12 +268,14 @@ export class ConnectionBuilder {
   inFlight(reader: ByteReader): void {
     const connection = this.#connection;
     if (connection === null) throw new SnapshotError('a message is in flight to no connection');
+
     const entry = inFlightEntry.read(reader);
     const { ordinal } = entry;
     const owner = this.#messages.writableAccount(entry.account);
     if (ordinal <= this.#lastOrdinal || ordinal > connection.lastOrdinal) {
       throw new SnapshotError(`what is in flight to a connection is out of order at ${ordinal}`);
     }
+
     this.#lastOrdinal = ordinal;
     this.#messages.addReference(entry.message);
     connection.inFlight.add(entry);

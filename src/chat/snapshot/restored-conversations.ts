@@ -129,12 +129,15 @@ export class ConversationBuilder {
     if ((line === null) !== (firstLine === 0 || id < firstLine))
       throw new SnapshotError(`message ${id} is of a conversation, and cannot be, or is of none`);
     if (line === null) return;
+
     const { conversation, wallTimeMs } = line;
     if (!lines.isOpen(conversation)) throw new SnapshotError(`conversation ${conversation} is not in it`);
+
     if (id > lines.lastId(conversation)) {
       lines.add(conversation, id, wallTimeMs);
       return;
     }
+
     const outOfOrder = this.#outOfOrderLines.get(conversation);
     if (outOfOrder === undefined) this.#outOfOrderLines.set(conversation, [id]);
     else outOfOrder.push(id);
@@ -145,16 +148,20 @@ export class ConversationBuilder {
     const state = this.#state;
     const { conversations } = state;
     if (conversations.firstLine === 0) return;
+
     for (const [index, ids] of this.#outOfOrderLines) {
       conversations.lines.addOlder(index, ids);
       yield;
     }
+
     for (const room of this.#rooms) {
       this.#index(room);
       yield;
     }
+
     yield* this.#deriveMetadata();
     conversations.ended = conversations.ended.toSorted((a, b) => a - b);
+
     for (const { index, session, devices } of state.accounts.values()) {
       const isLoggedIn = session !== null || devices.length > 0;
       if (isLoggedIn) state.presence.markDirty(index);
@@ -280,11 +287,13 @@ export class MessageBuilder {
     for (let next = this.#firstWaiting; next <= this.#lastWaiting; next += 1) {
       const id = messages.skipGap(messageId(next));
       next = id;
+
       const head = messages.isWaiting(id) ? messages.lineHead(id) : undefined;
       if (head !== undefined) {
         conversations.history.remove(head.conversation, head.sender, messages.factOf(id)?.bytes ?? 0);
         countAsUnread(this.#state, id);
       }
+
       work += head === undefined ? 1 : WORK_PER_LINE;
       if (work < WORK_PER_YIELD) continue;
       work = 0;
@@ -327,6 +336,7 @@ export class MessageBuilder {
     const { messages } = this.#state;
     if (!Number.isInteger(id) || id < 1 || id > messages.length || messages.has(id))
       throw new SnapshotError(`message ${id} cannot be, or is in it twice`);
+
     this.#conversations.message(id, line);
     if (line !== null) return;
     this.#stored += 1;

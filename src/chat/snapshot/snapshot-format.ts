@@ -141,6 +141,7 @@ export class ItemSplitter {
         this.#neededBytes = end === null ? this.#bufferedBytes + 1 : end - at;
         return;
       }
+
       this.#visit(piece, this.#itemStart, end);
       at = end;
     }

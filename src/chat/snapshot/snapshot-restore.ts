@@ -65,6 +65,7 @@ export class SnapshotRestore implements StateRestore {
     // A step that throws ends the restore.
     this.#builder = null;
     if (!this.#splitter.isEmpty) throw new SnapshotError('it ends within an item');
+
     const { done } = (this.#deriveSteps ??= builder.derive()).next();
     this.#builder = builder;
     return done === true ? 'done' : 'more';
@@ -149,6 +150,7 @@ class StateBuilder {
     const kind = reader.byte();
     // An unknown kind gets the section -1, which is rejected as out of order.
     this.#enterSection(SECTION[kind] ?? (this.#state.tables.withItem(kind) === undefined ? -1 : TABLES));
+
     switch (kind) {
       case ITEM.head:
         this.#readHead(reader);
@@ -216,6 +218,7 @@ class StateBuilder {
       default:
         readRecord(this.#state, kind, reader);
     }
+
     reader.end();
   }
 
@@ -248,6 +251,7 @@ class StateBuilder {
     if (section < this.#section || isFirst !== (section === 0) || (isOnlyOne && section === this.#section)) {
       throw new SnapshotError('an item is of an unknown kind, or not in its place');
     }
+
     if (section > this.#section) this.#clients.finishClient();
     this.#section = section;
   }
@@ -259,8 +263,10 @@ class StateBuilder {
         `its format is ${format}, and this program reads formats ${FORMAT} to ${WITH_ADMINISTRATORS}`,
       );
     }
+
     const rules = reader.whole();
     this.#checkRules(rules);
+
     const state = this.#state;
     state.rules = rules;
     state.limits = limits.read(reader);
@@ -275,6 +281,7 @@ class StateBuilder {
     const incarnation = reader.whole();
     const { nodes, hash } = this.#state;
     if (nodes.has(node)) throw new SnapshotError(`the node ${node} is in it twice`);
+
     nodes.set(node, newNodeRecord(incarnation));
     hash.add(nodeFact(node, incarnation));
     this.#connections.node(node);
