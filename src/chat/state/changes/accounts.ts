@@ -68,6 +68,8 @@ export function deleteAccount(
   { account: index, by }: { account: AccountIndex; by: ConnectionRef },
 ): void {
   deliverAllOf(state, index, by);
+
+  // Log the account out everywhere.
   endSession(state, {
     account: index,
     because: loginOf(state, state.connection(by)) === index ? null : 'deleted',
@@ -75,6 +77,8 @@ export function deleteAccount(
   const requester = currentClient(state, state.connection(by))?.key;
   for (const device of state.accounts.get(index)?.devices ?? [])
     endDeviceLogin(state, { client: device, because: device === requester ? null : 'deleted' });
+
+  // Release its clients, and remove the account itself.
   const account = state.accounts.get(index);
   if (account === undefined) return;
   for (const client of account.clients) bindClient(state, client, null);
@@ -83,6 +87,8 @@ export function deleteAccount(
   state.accounts.remove(index);
   state.accountByNameKey.delete(nameKey(current.name));
   state.nameList.clear(index - 1);
+
+  // Remove the records that belong to it.
   setBlocks(state, { account: index, blocks: [] });
   leavePairs(state, index);
   state.people.persons.delete(index);
@@ -108,6 +114,8 @@ export function removeHookBot(
 ): void {
   const hook = state.hooks.get(bot);
   if (hook === undefined) return;
+
+  // The first of the other rooms becomes the webhook's first room, so it needs no `HookRoom` any more.
   const first = inEachRoom(state, hook).find((it) => it.room !== room);
   if (first !== undefined) {
     state.hooks.set(first);
@@ -116,6 +124,8 @@ export function removeHookBot(
     setMembership(state, { room, account: bot, membership: null });
     return;
   }
+
+  // There is no other room.
   for (const index of state.conversations.of(bot).slice())
     if (state.conversations.table.get(index)?.kind === 'room')
       setMembership(state, { room: index, account: bot, membership: null });
@@ -131,6 +141,7 @@ export function beginSession(
   { account, at }: { account: AccountIndex; at: ConnectionRef },
 ): void {
   const client = currentClient(state, state.connection(at));
+
   if (client === undefined) {
     state.alterConnection(at, (it) => {
       it.account = account;
@@ -141,6 +152,7 @@ export function beginSession(
     });
     return;
   }
+
   bindClient(state, client.key, account);
   state.alterClient(client.key, (it) => {
     it.account = account;
@@ -149,6 +161,7 @@ export function beginSession(
   state.alterAccount(account, (it) => {
     it.session = { kind: 'client', client: client.key };
   });
+
   state.markConnectionDirty(at);
   flushMailbox(state, account, at, 'push');
 }
@@ -170,10 +183,12 @@ export function endSession(
 ): void {
   const session = state.accounts.get(account)?.session ?? null;
   if (session === null) return;
+
   // Log out first, so that messages which go back to the mailbox stay there.
   state.alterAccount(account, (it) => {
     it.session = null;
   });
+
   if (session.kind === 'connection') {
     state.alterConnection(session.at, (it) => {
       it.account = null;
@@ -183,11 +198,13 @@ export function endSession(
     returnPushes(state, session.at);
     return;
   }
+
   state.alterClient(session.client, (it) => {
     it.account = null;
     it.app = '';
     it.loggedOutBecause = because;
   });
+
   const at = state.clients.get(session.client)?.connection ?? null;
   if (at === null) return;
   state.markConnectionDirty(at);
@@ -198,9 +215,11 @@ export function endSession(
 export function endConnection(state: ChatState, { at }: { at: ConnectionRef }): void {
   const connection = state.connection(at);
   if (connection === undefined) return;
+
   const client = currentClient(state, connection);
   if (client !== undefined) detachClient(state, client.key);
   if (connection.account !== null) endSession(state, { account: connection.account, because: null });
+
   returnAll(state, at);
   removeConnection(state, at);
 }
@@ -231,14 +250,17 @@ function removeConnection(state: ChatState, at: ConnectionRef): void {
 function bindClient(state: ChatState, key: ClientKey, to: AccountIndex | null): void {
   const from = state.clients.get(key)?.boundTo ?? null;
   if (from === to) return;
+
   unbindFromAccount(state, key, from);
   state.alterClient(key, (it) => {
     it.boundTo = to;
   });
+
   if (to === null) {
     state.unboundClients.add(key);
     return;
   }
+
   state.unboundClients.delete(key);
   const account = state.accounts.write(to);
   if (account !== undefined) account.clients = [...account.clients, key];
@@ -265,12 +287,14 @@ export function moveClient(
 ): void {
   const from = state.clients.get(key)?.connection ?? null;
   state.clientUses += 1;
+
   if (sameConnection(from, to)) {
     state.alterClient(key, (it) => {
       it.lastUse = state.clientUses;
     });
     return;
   }
+
   // The account is offline in between, so that messages which come back from the old connection wait for the
   // new one.
   state.alterClient(key, (it) => {
@@ -278,6 +302,7 @@ export function moveClient(
     it.lastUse = state.clientUses;
   });
   if (from !== null) detachConnection(state, from, 'replaced');
+
   state.alterConnection(to, (it) => {
     it.clientStatus = { kind: 'current', client: key };
     it.loggedOutBecause = null;
@@ -285,6 +310,7 @@ export function moveClient(
   state.alterClient(key, (it) => {
     it.connection = to;
   });
+
   const client = state.clients.get(key);
   // A device needs no push of the mailbox, because it reads the missed lines from its own position.
   if (client === undefined || client.account === null || client.receivedUpTo !== null) return;
@@ -295,15 +321,19 @@ export function moveClient(
 export function forgetClient(state: ChatState, { client: key }: { client: ClientKey }): void {
   const client = state.clients.get(key);
   if (client === undefined) return;
+
   const isDevice = client.receivedUpTo !== null;
   if (client.account !== null && !isDevice) endSession(state, { account: client.account, because: null });
   for (const number of [...client.held.keys()].sort((a, b) => a - b)) returnHeld(state, key, number);
   // The device is logged out last, so that the messages which it has received do not return to the mailbox.
   if (isDevice) forgetDevice(state, key);
+
+  // Read the record again, because the steps above may have replaced it with a copy.
   const current = state.clients.get(key) ?? client;
   if (current.connection !== null) detachConnection(state, current.connection, 'forgotten');
   for (const [number, storedResult] of current.results)
     state.hash.remove(resultFact(key, number, storedResult));
+
   state.hash.remove(Client.fact(current));
   unbindFromAccount(state, key, current.boundTo);
   state.unboundClients.delete(key);
@@ -334,9 +364,11 @@ export function raiseFloor(
 ): void {
   const oldFloor = state.clients.get(key)?.floor;
   if (oldFloor === undefined || floor <= oldFloor) return;
+
   state.alterClient(key, (it) => {
     it.floor = floor;
   });
+
   const client = state.clients.write(key);
   if (client === undefined) return;
   for (const [number, storedResult] of client.results) {
@@ -344,6 +376,7 @@ export function raiseFloor(
     client.results.delete(number);
     state.hash.remove(resultFact(key, number, storedResult));
   }
+
   for (const number of client.held.keys()) {
     if (number < floor) deliverHeld(state, key, number);
   }
@@ -400,16 +433,19 @@ export function beginDeviceLogin(
     it.account = index;
     it.loggedOutBecause = null;
   });
+
   const account = state.accounts.write(index);
   if (account === undefined) return;
   state.presence.markDirty(index);
   account.devices = [...account.devices, client];
   state.deviceLogins += 1;
+
   if (!isReturning) {
     // Start at `after` if it is given, but never past a message that is still unreceived.
     const [oldest = state.nextMessage] = unreceivedBy(state, index);
     setReceived(state, client, after === 0 ? messageId(oldest - 1) : messageId(Math.min(after, oldest - 1)));
   }
+
   markDeviceDirty(state, client);
 }
 
@@ -420,8 +456,10 @@ export function endDeviceLogin(
   const index = state.clients.get(client)?.account ?? null;
   const account = index === null ? undefined : state.accounts.write(index);
   if (account === undefined) return;
+
   account.devices = account.devices.filter((it) => it !== client);
   state.deviceLogins -= 1;
+
   state.alterClient(client, (it) => {
     it.account = null;
     it.app = '';

@@ -87,6 +87,7 @@ export function openPair(
   const [low, high] = one < other ? [one, other] : [other, one];
   const sides = { first: newSide(state, low), second: newSide(state, high) };
   const pair = Object.assign(Pair.create({ index: conversations.next, ...sides }), { origin });
+
   conversations.createdCount += 1;
   conversations.table.add(pair.index, pair);
   conversations.lines.open(pair.index);
@@ -116,10 +117,12 @@ export function markRead(
 ): void {
   const before = marksIn(state.conversations.table.get(conversation), account);
   if (before === null) return;
+
   const isAdvancing = before.readUpTo < upTo;
   const unreadFrom = isAdvancing || seen ? 0 : before.unreadFrom;
   if (isAdvancing || unreadFrom !== before.unreadFrom)
     setMarks(state, conversation, account, { readUpTo: isAdvancing ? upTo : before.readUpTo, unreadFrom });
+
   if (unreadFrom !== before.unreadFrom) state.pendingChanges.listChanged(account);
   if (isAdvancing || state.conversations.table.get(conversation)?.kind === 'pair')
     state.pendingChanges.marks(account, conversation);
@@ -143,6 +146,7 @@ export function markUnread(
 
 function setMarks(state: ChatState, index: ConversationIndex, account: AccountIndex, marks: Marks): void {
   const conversation = state.conversations.table.write(index);
+
   if (conversation?.kind === 'pair') {
     const { readUpTo, unreadFrom } = marks;
     alterConversation(state, index, (it) => {
@@ -158,6 +162,7 @@ function setMarks(state: ChatState, index: ConversationIndex, account: AccountIn
     });
     return;
   }
+
   const membership = conversation?.memberships.get(account);
   if (membership?.kind !== 'member') return;
   const marked = { ...membership, ...marks };
@@ -172,6 +177,7 @@ export function setBlocks(
   { account, blocks }: { account: AccountIndex; blocks: readonly Block[] },
 ): void {
   const { conversations, hash } = state;
+
   // An account can have thousands of blocks, so only those that differ are hashed again. Both lists are in
   // the order in which the blocks began, and are walked together. Each old block is unchanged (the same
   // object), updated (the same account and start), or dropped. The remaining blocks are new.
@@ -184,9 +190,12 @@ export function setBlocks(
     if (candidate !== old) hash.add(blockFact(account, candidate));
     newIndex += 1;
   }
+
   for (const block of blocks.slice(newIndex)) hash.add(blockFact(account, block));
+
   if (blocks.length === 0) conversations.blocks.delete(account);
   else conversations.blocks.set(account, { account, blocks });
+
   // The first lookup indexes the list. It happens here, because a query cannot yield meanwhile.
   isBlocked(state, account, account);
 }
@@ -236,6 +245,7 @@ export function addClearingLine(
 ): void {
   const { conversations, presence, pendingChanges } = state;
   const conversation = conversations.table.get(index);
+
   // Nobody reads a room that is still being imported, and the import resumes after its last line.
   if (
     conversation === undefined ||
@@ -243,12 +253,14 @@ export function addClearingLine(
     (conversation.kind === 'room' && isBeingImported(conversation))
   )
     return;
+
   const line = { kind: 'clearing', sender: accountIndex(0), from: OPERATOR_NAME, about: 0, text } as const;
   if (conversation.kind === 'room') addRoomLine(state, { room: index, line });
   else {
     addLine(state, index, line);
     for (const { account } of [conversation.first, conversation.second]) markDevicesDirty(state, account);
   }
+
   const accounts =
     conversation.kind === 'room'
       ? presence.inRoom(state, index)
@@ -332,10 +344,12 @@ export function preserveReadAccess(state: ChatState, { room: index }: { room: Co
   if (room?.kind !== 'room') return;
   for (const [account, membership] of room.memberships) {
     if (membership.kind !== 'member') continue;
+
     // Use 1 for "everything", because a `readsFrom` of 0 would mean that nothing from before joining may be
     // read.
     const readsFrom = messageId(firstReadable(room, membership) || 1);
     if (readsFrom >= membership.since || readsFrom === membership.readsFrom) continue;
+
     const updated = { ...membership, readsFrom };
     state.hash.remove(membershipFact(index, account, membership));
     room.memberships.set(account, updated);

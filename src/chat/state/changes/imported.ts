@@ -67,11 +67,13 @@ export function importLines(
   const { conversations, messages, hash } = state;
   const { lines, limits } = conversations;
   if (!lines.isOpen(conversation) || imported.length === 0) return;
+
   const first = state.nextMessage;
   const lastBeforeImport = lines.lastId(conversation);
   /** Lines of this command, by their times. */
   const idsByTime = new Map<number, MessageId>();
   const pinned = [...pinsOf(state, conversation)];
+
   for (const { kind, sender, from, wallTimeMs, answersMs, text, file, isPinned, ...extras } of imported) {
     const id = state.nextMessage;
     const about = answersMs === 0 ? 0 : (idsByTime.get(answersMs) ?? lineAt(state, conversation, answersMs));
@@ -91,11 +93,14 @@ export function importLines(
       setMetadata(state, { metadata: { ...MessageMetadata.create({ message: id }), reactions, file } });
     if (isPinned) pinned.push(id);
   }
+
   recordHour(state, first);
+
   if (pinned.length > 0) setPins(state, { conversation, messages: pinned });
   // Keep only the newest `MAX_PINS` pins, because each adds a cost to every later line, and pins never
   // expire.
   for (const id of pinned.slice(0, -MAX_PINS)) unpin(state, { conversation, message: id });
+
   trimToLineLimit(state, conversation, limits.historyLines, 2 * imported.length);
   skipImportedLines(state, conversation, lastBeforeImport, messageId(state.messages.length));
 }
@@ -111,6 +116,7 @@ export function appendLateLines(
   const { importedMs } = importedEnd(state, index);
   /** Lines of this command, by their original times. */
   const idsByTime = new Map<number, MessageId>();
+
   for (const { kind, sender, from, wallTimeMs, answersMs, text, reactions, file, isComment } of lines) {
     const repliesToEarlierImport = answersMs > 0 && answersMs <= importedMs;
     const about = repliesToEarlierImport ? lineAt(state, index, answersMs) : (idsByTime.get(answersMs) ?? 0);
@@ -118,15 +124,18 @@ export function appendLateLines(
     const id = addLine(state, index, { kind, sender, from, about, text, flags });
     if (id === null) return;
     idsByTime.set(wallTimeMs, id);
+
     const nonEmptyReactions = reactions.filter(({ by }) => by.length > 0);
     if (nonEmptyReactions.length > 0 || file !== null)
       setMetadata(state, {
         metadata: { ...MessageMetadata.create({ message: id }), reactions: nonEmptyReactions, file },
       });
   }
+
   alterConversation(state, index, (it) => {
     it.lateMs = lines.at(-1)?.wallTimeMs ?? it.lateMs;
   });
+
   const conversation = state.conversations.table.get(index);
   if (conversation?.kind === 'room') state.roomsWithNewLines.add(index);
   else if (conversation !== undefined)
@@ -166,10 +175,12 @@ export function importedEnd({ conversations, messages }: ChatState, index: Conve
   const lines = conversations.lines.of(index);
   const [last] = lines.before(shownFrom, 1);
   const importedMs = last === undefined ? 0 : (messages.line(last)?.wallTimeMs ?? 0);
+
   const linesAfter = lines.after(shownFrom - 1, MAX_EVENTS + 1);
   const hasOnlyEvents =
     linesAfter.length <= MAX_EVENTS &&
     linesAfter.every((id) => EVENT_KINDS.has(messages.lineHead(id)?.kind ?? 'text'));
+
   return hasOnlyEvents
     ? { importedMs, lastMs: importedMs, eventLines: linesAfter }
     : { importedMs, lastMs: conversations.lines.latestMs(index), eventLines: [] };
@@ -184,12 +195,14 @@ export function removeImported(
   { conversation: index, max }: { conversation: ConversationIndex; max: number },
 ): void {
   const conversation = state.conversations.table.get(index);
+
   if (conversation?.kind === 'pair') {
     for (const id of state.conversations.lines.of(index).after(0, max)) dropLine(state, id);
     for (const { account } of [conversation.first, conversation.second])
       state.pendingChanges.listChanged(account);
     return;
   }
+
   const accounts = [...(conversation?.memberships.keys() ?? [])];
   for (const account of accounts) revokeMembership(state, { room: index, account });
   if (accounts.length === 0) endConversation(state, index);
@@ -232,6 +245,7 @@ function skipImportedLines(
     it.first = moved(it.first);
     it.second = moved(it.second);
   });
+
   const room = state.conversations.table.write(index);
   if (room?.kind !== 'room') return;
   for (const account of room.memberships.keys()) {

@@ -76,17 +76,21 @@ export function addLine(
   const { conversations, messages } = state;
   const { lines } = conversations;
   if (!lines.isOpen(index)) return null;
+
   const id = state.nextMessage;
   const wallTimeMs = timeOfLine(state, lines.latestMs(index));
+
   head.kind = kind;
   head.conversation = index;
   head.sender = sender;
   head.about = about;
   head.flags = flags;
   state.hash.add(messages.appendLine(head, from, wallTimeMs, textInPlace(text), status));
+
   if (status === 'received') countAsHistory(state, index, sender, id);
   lines.add(index, id, wallTimeMs);
   recordHour(state, id);
+
   const { historyLines } = conversations.limits;
   // Removing up to two lines for each new one lets an overlong conversation shrink.
   if (lines.size(index) > historyLines) trimToLineLimit(state, index, historyLines, 2);
@@ -106,11 +110,13 @@ export function trimToLineLimit(
   const { lines } = state.conversations;
   // Checked first, because finding the protected lines may need the disk.
   if (lines.size(index) <= limit) return 'short-enough';
+
   const pinned = protectedLines(state, index);
   for (let dropped = 0; lines.size(index) > limit + pinned.length; dropped++) {
     const ids = lines.of(index);
     const first =
       pinned.length === 0 ? ids.first : ids.after(0, pinned.length + 1).find((id) => !pinned.includes(id));
+
     if (first === undefined || state.messages.isWaiting(first)) return 'short-enough';
     if (dropped === max) return 'longer';
     dropLine(state, first);
@@ -129,6 +135,8 @@ export function rewrite(
   const line = state.messages.line(message);
   const oldFact = state.messages.factOf(message);
   if (line === undefined || oldFact === undefined) return;
+
+  // The line's size changes, so it leaves its counters before the change, and enters them again afterwards.
   const isHistory = !state.messages.isWaiting(message);
   if (isHistory) uncountAsHistory(state, line.conversation, line.sender, message);
   else uncountAsUnread(state, message);
@@ -136,6 +144,7 @@ export function rewrite(
   state.hash.add(state.messages.rewrite({ ...line, kind: newKind }, textInPlace(text)));
   if (isHistory) countAsHistory(state, line.conversation, line.sender, message);
   else countAsUnread(state, message);
+
   if (newKind === 'deleted') dropMetadata(state, message);
   const { rewrites } = state.conversations;
   rewrites.set(line.conversation, (rewrites.get(line.conversation) ?? 0) + 1);
@@ -163,6 +172,7 @@ export function dropExpired(state: ChatState, ids: readonly MessageId[]): void {
 export function dropLine(state: ChatState, id: MessageId): void {
   const line = state.messages.lineHead(id);
   if (line === undefined || !isProtected(state, line.conversation, id)) return removeLine(state, id, line);
+
   const parts = linesPinnedWith(state, id);
   state.conversations.protectedByPins.delete(pinsOf(state, line.conversation));
   removeLine(state, id, line);
@@ -178,14 +188,19 @@ function removeLine(state: ChatState, id: MessageId, line: LineHead | undefined)
     dropMetadata(state, id);
     dropPin(state, index, id);
   }
+
   const fact = state.messages.remove(id);
   if (fact !== undefined) state.hash.remove(fact);
+
   const { lines, table } = state.conversations;
   const conversation = index === undefined ? undefined : table.get(index);
   if (conversation === undefined) return;
+
+  // Remove it from its conversation.
   const wasLast = lines.of(conversation.index).last === id;
   lines.remove(conversation.index, id);
   if (wasLast) lines.setLatest(conversation.index, latestTimeOf(state, conversation.index));
+
   if (lines.size(conversation.index) > 0) return;
   if (conversation.kind === 'pair' || conversation.members === 0) removeConversation(state, conversation);
 }
@@ -205,10 +220,12 @@ function removeConversation(state: ChatState, conversation: Readonly<Conversatio
   const position = conversations.ended.indexOf(conversation.index);
   if (position === -1) conversations.unindex(conversation);
   else conversations.ended = conversations.ended.toSpliced(position, 1);
+
   hash.remove(conversationFact(conversation));
   if (conversation.kind === 'pair')
     for (const { account } of [conversation.first, conversation.second])
       dropNotificationLevel(state, conversation.index, account);
+
   conversations.table.remove(conversation.index);
   conversations.rewrites.delete(conversation.index);
   conversations.lines.close(conversation.index);
@@ -222,13 +239,16 @@ export function endConversation(state: ChatState, index: ConversationIndex): voi
   const { conversations } = state;
   const conversation = conversations.table.get(index);
   if (conversation === undefined || conversations.ended.includes(index)) return;
+
   if (conversations.lines.size(index) === 0) {
     removeConversation(state, conversation);
     return;
   }
+
   conversations.unindex(conversation);
   const { ended } = conversations;
   conversations.ended = ended.toSpliced(indexAbove(ended, 0, ended.length, index), 0, index);
+
   // Clears the origin, or a restore would mistake the room for one that is still being imported.
   if (conversation.origin !== '')
     alterConversation(state, index, (it) => {
@@ -255,6 +275,7 @@ export function recordHour({ conversations, hash, atMs }: ChatState, first: Mess
   const hour = Math.floor(atMs / HOUR_MS);
   const last = conversations.hours.at(-1);
   if (last !== undefined && last.hour >= hour) return;
+
   const entry = { hour, first: messageId(first) };
   conversations.hours = [...conversations.hours, entry];
   hash.add(Hour.fact(entry));
@@ -297,9 +318,11 @@ function updateUnreadCount(
   step: 'begin' | 'end',
 ): void {
   if (people.countedFrom === 0 || id < people.countedFrom) return;
+
   const head = messages.lineHead(id);
   const pair = head === undefined ? undefined : conversations.table.get(head.conversation);
   if (head === undefined || pair?.kind !== 'pair') return;
+
   const { account: recipient } = otherSide(pair, head.sender);
   people.unreadBySender[step](head.sender, recipient, head.conversation, messages.factOf(id)?.bytes ?? 0);
 }

@@ -91,6 +91,7 @@ export function holdMailbox(
   const owner = state.accounts.write(account);
   const clientRecord = state.clients.write(client);
   if (owner === undefined || clientRecord === undefined) return;
+
   const held = { account, messages: takeMailbox(state, account) };
   clientRecord.held.set(number, held);
   state.hash.add(heldFact(client, number, held));
@@ -107,8 +108,10 @@ export function deliver(
 ): void {
   const connection = state.writeConnection(at);
   if (connection === undefined) return;
+
   const queue = connection.inFlight;
   const isSelected = (entry: InFlightEntry) => entry.ordinal <= upTo && (by === 'either' || entry.by === by);
+
   // Usually the selected entries are at the front. The whole queue is scanned only if an entry of the
   // other kind is in the way.
   let first = queue.first;
@@ -117,6 +120,7 @@ export function deliver(
     completeDelivery(state, at, first);
     first = queue.first;
   }
+
   if (by === 'either' || first === undefined || first.ordinal > upTo) return;
   for (const entry of queue.extract(isSelected)) completeDelivery(state, at, entry);
 }
@@ -155,6 +159,7 @@ export function returnAll(state: ChatState, at: ConnectionRef): void {
 function returnEntries(state: ChatState, at: ConnectionRef, filter: (entry: InFlightEntry) => boolean): void {
   const connection = state.writeConnection(at);
   if (connection === undefined || connection.inFlight.size === 0) return;
+
   const byAccount = new Map<AccountIndex, MessageId[]>();
   for (const entry of connection.inFlight.extract(filter)) {
     state.hash.remove(inFlightFact(at, entry));
@@ -162,6 +167,7 @@ function returnEntries(state: ChatState, at: ConnectionRef, filter: (entry: InFl
     if (ids === undefined) byAccount.set(entry.account, [entry.message]);
     else ids.push(entry.message);
   }
+
   state.markConnectionDirty(at);
   for (const [account, ids] of byAccount) putBack(state, account, ids);
 }
@@ -174,11 +180,13 @@ function putBack(state: ChatState, index: AccountIndex, ids: readonly MessageId[
   const account = state.accounts.write(index);
   if (account === undefined) return;
   account.outstanding -= ids.length;
+
   const receivedUpTo = account.devices.length === 0 ? 0 : furthestDevicePosition(state, account);
   const returning = ids.filter((id) => id > receivedUpTo);
   account.mailbox.insertAll(returning);
   for (const id of returning) state.hash.add(mailboxFact(index, id));
   for (const id of ids) if (id <= receivedUpTo) onReceived(state, index, id);
+
   const online = account.session?.kind === 'client' ? onlineConnection(state, account) : undefined;
   if (online !== undefined) flushMailbox(state, index, online.ref, 'push');
 }
@@ -203,6 +211,7 @@ function putInFlight(
   const connection = state.writeConnection(to);
   const owner = state.accounts.write(account);
   if (connection === undefined || owner === undefined || ids.length === 0) return;
+
   owner.outstanding += ids.length;
   state.hash.remove(ordinalFact(connection));
   for (const message of ids) putOneInFlight(state, connection, { account, message, by });
@@ -276,6 +285,7 @@ function onReceived(state: ChatState, recipient: AccountIndex, id: MessageId): v
     onLineReceived(state, recipient, id);
     return;
   }
+
   const fact = state.messages.remove(id);
   if (fact !== undefined) state.hash.remove(fact);
 }
@@ -288,13 +298,16 @@ function onLineReceived(state: ChatState, recipient: AccountIndex, id: MessageId
   const encoded = state.messages.bytesOf(id);
   const head = encoded && decodeLineHead(encoded);
   if (!head) return;
+
   const bytes = messageFactBytes(encoded.end - encoded.start);
   uncountOnReceipt(state, recipient, id, head, bytes);
   if (state.deviceLogins > 0) notifySender(state, head);
+
   if (isExpired(state, id, head)) {
     dropLine(state, id);
     return;
   }
+
   state.messages.mark(id, 'received');
   state.conversations.history.add(head.conversation, head.sender, bytes);
 }
@@ -320,10 +333,12 @@ export function dropMail(state: ChatState, { mail }: { mail: readonly MailboxEnt
 function dropUnread(state: ChatState, account: AccountIndex, id: MessageId): void {
   // A message from before conversations existed is stored only for the mailbox.
   if (!state.messages.isWaiting(id)) return removeFromMailbox(state, { from: account, message: id });
+
   const mailbox = state.accounts.write(account)?.mailbox;
   if (mailbox?.has(id) !== true) return;
   mailbox.remove(id);
   state.hash.remove(mailboxFact(account, id));
+
   uncountAsUnread(state, id);
   dropLine(state, id);
 }

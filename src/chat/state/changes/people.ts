@@ -41,6 +41,7 @@ export function setPassword(
 export function setPerson({ people, pendingChanges }: ChatState, { person }: { person: Person }): void {
   const { ban = null, isAdministrator = false } = people.persons.get(person.account) ?? {};
   people.persons.set(person);
+
   if ((ban === null) !== (person.ban === null) || isAdministrator !== person.isAdministrator)
     pendingChanges.profile(person.account, ['rights']);
 }

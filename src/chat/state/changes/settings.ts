@@ -23,8 +23,10 @@ export function setRules(
   state.rules = change.version;
   // From version 6 on, clients are sent the version along with the history limits.
   if (change.version >= VERSION_WITH_COMMENTS) state.pendingChanges.historyLimits();
+
   if (change.withMetadata && conversations.metadataFrom === 0) conversations.metadataFrom = state.nextMessage;
   if (change.withPeople && people.countedFrom === 0) people.countedFrom = state.nextMessage;
+
   if (!change.withConversations || conversations.firstLine !== 0) return;
   conversations.firstLine = state.nextMessage;
   conversations.trimmedTo = state.messages.length;
