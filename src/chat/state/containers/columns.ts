@@ -82,6 +82,7 @@ export class PairIndex {
   add(key: number, account = 0): number {
     const existing = this.find(key, account);
     if (existing !== 0) return existing;
+
     const pair = ++this.#size;
     const bucket = bucketOf(key, account);
     this.keys.set(pair, key);

@@ -154,6 +154,7 @@ export class RecordTable<K extends string | number, R extends TableRecord> {
   write(key: K): R | undefined {
     const record = this.#find(key);
     if (record === undefined || record.version === this.#version) return record;
+
     const copy = this.#copy(record);
     copy.version = this.#version;
     this.#records.set(key, copy);
@@ -240,6 +241,7 @@ export class ChunkedList<T> {
       chunk = { version: this.#version, index, items: [], live: 0 };
       this.#chunks.set(index, chunk);
     }
+
     // A frozen version may share this array, but never reads past its own length.
     chunk.items.push(item);
     chunk.live += 1;
@@ -257,6 +259,7 @@ export class ChunkedList<T> {
     const index = Math.floor(position / CHUNK_SIZE);
     const chunk = this.#writable(index);
     if (chunk === undefined) return;
+
     chunk.items[position % CHUNK_SIZE] = undefined;
     chunk.live -= 1;
     this.#live -= 1;

@@ -51,14 +51,18 @@ export class IdList {
   /** Adds an ID that is above all others. */
   add(id: MessageId): void {
     countEntries(1);
+
     // Copy the tail if it is the shared empty one, or if a copy of this list has appended to it.
     if (this.#tail === NO_TAIL || this.#tail.length !== this.#tailSize)
       this.#tail = this.#tail.slice(0, this.#tailSize);
+
     // Assigns by index, because V8 stops inlining `push` once it has seen arrays of both small integers and
     // doubles.
     this.#tail[this.#tailSize] = id;
     this.#tailSize += 1;
     this.#size += 1;
+
+    // A full tail becomes a chunk.
     if (this.#tailSize < CHUNK_SIZE) return;
     this.#chunks = [...this.#chunks, this.#tail];
     this.#tail = NO_TAIL;
@@ -71,6 +75,9 @@ export class IdList {
   insertAll(ids: readonly MessageId[]): void {
     const sorted = ids.toSorted((a, b) => a - b);
     const [first = Infinity] = sorted;
+
+    // Take out the chunks that have IDs above the lowest new one, and the tail. Then add all of them back in
+    // order, with the new IDs.
     let fullChunks = this.#chunks.length;
     while (fullChunks > 0 && (this.#chunks[fullChunks - 1]?.at(-1) ?? 0) > first) fullChunks -= 1;
     const following = this.#takeFrom(fullChunks);
@@ -165,6 +172,8 @@ export class IdList {
     this.#size -= 1;
     const [first] = this.#chunks;
     if (this.#removedAtFront < (first?.length ?? this.#tailSize)) return;
+
+    // The first chunk, or else the tail, is used up.
     this.#removedAtFront = 0;
     if (first !== undefined) this.#chunks = this.#chunks.length === 1 ? NO_CHUNKS : this.#chunks.slice(1);
     else {
@@ -178,9 +187,12 @@ export class IdList {
     const { ids, start, end } = this.#rangeOf(chunk);
     const position = indexAbove(ids, start, end, id - 1);
     if (position >= end || ids[position] !== id) return;
+
+    // The array may be shared with a copy of this list, so it is replaced instead of changed.
     const remaining = ids.slice(0, end).toSpliced(position, 1);
     countCopy(remaining.length + this.#chunks.length);
     this.#size -= 1;
+
     if (chunk < this.#chunks.length)
       this.#chunks =
         remaining.length === 0 ? this.#chunks.toSpliced(chunk, 1) : this.#chunks.with(chunk, remaining);
@@ -259,6 +271,7 @@ export class LineIndex {
   open(conversation: ConversationIndex): void {
     while (this.#lists.length <= conversation) this.#lists.push(undefined);
     this.#lists[conversation] = new IdList();
+
     if (conversation < this.#sizes.length) return;
     const size = 2 * Math.max(conversation, this.#sizes.length);
     this.#lastIds = copyIntoLarger(this.#lastIds, new Float64Array(size));
@@ -299,9 +312,11 @@ export class LineIndex {
   /** Adds a line, whose ID is above all others. */
   add(conversation: ConversationIndex, id: MessageId, ms: number): void {
     if (this.#pendingCount === BATCH) this.#flush();
+
     this.#pendingIds[this.#pendingCount] = id;
     this.#pendingConversations[this.#pendingCount] = conversation;
     this.#pendingCount += 1;
+
     this.#latestMs[conversation] = ms;
     this.#lastIds[conversation] = id;
     this.#sizes[conversation] = this.size(conversation) + 1;
@@ -409,6 +424,7 @@ export class InFlightQueue {
       if (entry !== undefined && entry.ordinal <= ordinal) low = middle + 1;
       else high = middle;
     }
+
     return this.#entries.slice(low, low + Math.max(0, max));
   }
 

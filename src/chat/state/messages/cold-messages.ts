@@ -117,6 +117,7 @@ export class ColdMessages {
     const slabs = new Map<MessageSlab, SlabLines>();
     let pages = 0;
     let downTo = 0;
+
     // Take lines until the budget of lines or pages is used up, and count them per cold slab.
     for (let next = descending.next(); next.done !== true; next = descending.next()) {
       const id = next.value;
@@ -132,6 +133,7 @@ export class ColdMessages {
       downTo = id;
       break;
     }
+
     const pending = new PendingReads();
     // Where a slab has many of these lines, scan its search texts instead of reading each line.
     for (const [{ searchTexts }, lines] of slabs) {
@@ -144,6 +146,7 @@ export class ColdMessages {
       });
     }
     yield pending;
+
     // A line that was edited or moved meanwhile is in another slab now, and stays on the list.
     const ids = candidates.filter((id) => {
       const location = this.#index.find(id);
@@ -153,6 +156,7 @@ export class ColdMessages {
       const origin = matches.get(offsetOf(location));
       return origin !== undefined && mayRead(id, origin);
     });
+
     yield* this.load(ids);
     return { ids, downTo };
   }

@@ -240,10 +240,12 @@ const mailCache = new WeakMap<HeldMessages, { readonly revision: number; readonl
 /** The messages that were taken out of a mailbox for a client's request, and are held for a retry of it. */
 export function heldMail(store: MessageStore, held: HeldMessages | undefined): Mail {
   if (held === undefined) return NO_MAIL;
+
   const { revision } = store;
   const entry = mailCache.get(held);
   const cached = entry?.revision === revision ? entry.mail.deref() : undefined;
   if (cached !== undefined) return cached;
+
   const mail = new StoredMail(store, held.messages);
   mailCache.set(held, { revision, mail: new WeakRef(mail) });
   return mail;

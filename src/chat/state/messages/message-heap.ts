@@ -81,6 +81,7 @@ export class MessageHeap {
     if (slab === undefined) return;
     const before = slab.liveBytes;
     slab.discard(at);
+
     if (number === this.#newest) return;
     this.#sealedLiveBytes -= before - slab.liveBytes;
     if (slab.liveBytes === 0) this.#free(number, slab);
@@ -93,6 +94,7 @@ export class MessageHeap {
   get mostWasteful(): number {
     const waste = this.#sealedBytes - this.#sealedLiveBytes;
     if (waste <= MIN_WASTE_BYTES || waste <= this.#sealedLiveBytes) return 0;
+
     let bestNumber = 0;
     let lowestLiveShare = 1;
     for (const [number, slab] of this.#slabs.entries()) {
@@ -127,9 +129,12 @@ export class MessageHeap {
     const number = this.#newest;
     this.#sealedBytes += sealed.usedBytes;
     this.#sealedLiveBytes += sealed.liveBytes;
+
     this.#newest = this.#freeNumbers.pop() ?? this.#slabs.length;
     this.#current = MessageSlab.empty(bytes, bytes === this.#cold?.slabBytes ? this.#spare.pop() : undefined);
     this.#slabs[this.#newest] = this.#current;
+
+    // The slab that was sealed becomes a warm one. Before the first message, there was none.
     if (number === 0) return;
     this.#warm.add(number);
     this.#warmMeter.bytes += sealed.usedBytes;

@@ -128,8 +128,10 @@ export class MessageIndex {
   skipGap(id: MessageId): MessageId {
     const page = pageOf(id);
     if (this.#pages.has(page)) return id;
+
     this.#skippedPages = page === this.#lastSkippedPage + 1 ? this.#skippedPages + 1 : 0;
     this.#lastSkippedPage = page;
+
     // Usually this advances by one page. Once more pages were skipped in a row than exist, scanning all pages
     // is cheaper, so jump to just before the next existing one. Such long gaps occur in a cluster restored
     // from a backup.
@@ -172,6 +174,7 @@ export class MessageIndex {
     if (page === undefined) return;
     page.locations[slotOf(id)] = 0;
     page.live -= 1;
+
     if (page.live > 0 || page.firstId + PAGE_SIZE - 1 > last) return;
     this.#pages.delete(pageOf(id));
     this.#latest = null;
@@ -219,6 +222,7 @@ export class MessageIndex {
   #writable(id: MessageId): IndexPage | undefined {
     const page = this.#pages.get(pageOf(id));
     if (page === undefined || page.version === this.#version) return page;
+
     const copy = new IndexPage(this.#version, page.firstId, page.locations);
     copy.live = page.live;
     this.#pages.set(pageOf(id), copy);

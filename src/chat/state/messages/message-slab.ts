@@ -59,6 +59,7 @@ export function readRecord(view: DataView, at: number, end: number, into: SlabRe
   const length = available < 0 ? 0 : view.getUint32(at + LENGTH_AT, true);
   const next = at + recordBytes(length);
   if (length > available || next > end) throw new UnreadableBytesError('A record ends too early.');
+
   into.id = messageId(view.getFloat64(at, true));
   into.view = view;
   into.start = at + HEADER_BYTES;
@@ -249,11 +250,13 @@ export class MessageSlab {
   erased(isStored: (id: MessageId, at: number) => boolean): MessageSlab {
     const bytes = new Uint8Array(this.#end);
     copyFromUncounted(this.#bytes.subarray(0, this.#end), bytes, 0);
+
     const record = newSlabRecord();
     for (let at = 0, next = 0; at < this.#end; at = next) {
       next = this.read(at, record);
       if (!isStored(record.id, at)) bytes.fill(0, at, at + LENGTH_AT).fill(0, at + HEADER_BYTES, next);
     }
+
     const copy = this.#copyWith(bytes);
     copy.#erasedBytes = this.#end - this.#liveBytes;
     return copy;
@@ -286,6 +289,7 @@ export class MessageSlab {
     const record = recordBytes(length);
     this.#end += record;
     this.#liveBytes += record;
+
     const fact = messageFactCopied(id, this.#view, at + HEADER_BYTES, writtenBytes, rest);
     this.#view.setFloat64(at, id, true);
     this.#view.setInt32(at + HASH_LOW_AT, fact.low, true);

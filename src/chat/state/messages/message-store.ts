@@ -187,6 +187,7 @@ export class MessageStore {
   rewrite({ id, from, wallTimeMs, ...head }: Omit<StoredLine, 'text'>, text: TextInPlace): Fact {
     const location = this.#index.find(id);
     this.#revision += 1;
+
     const slab = this.#slabFor(from, text);
     this.#index.move(id, this.#heap.newest, slab.usedBytes);
     const fact = slab.write(id, head, from, wallTimeMs, text);
@@ -229,6 +230,7 @@ export class MessageStore {
     const record = newSlabRecord();
     let at = slab.usedBytes;
     slab.append(records);
+
     for (let next = at; at < slab.usedBytes; at = next) {
       next = slab.read(at, record);
       accept(record, slab.fact(at));
@@ -243,10 +245,12 @@ export class MessageStore {
     const at = offsetOf(location);
     const slab = this.#heap.at(slabNumber);
     if (slab === undefined) return undefined;
+
     this.#index.remove(id, this.#length);
     this.#heap.discard(slabNumber, at);
     this.#live -= 1;
     this.#revision += 1;
+
     this.#compact(this.#heap.mostWasteful);
     return slab.fact(at);
   }
@@ -266,6 +270,7 @@ export class MessageStore {
     this.#length += 1;
     this.#live += 1;
     const id = messageId(this.#length);
+
     const slab = this.#slabFor(from, text);
     this.#index.add(id, this.#heap.newest, slab.usedBytes, state);
     const fact = slab.write(id, head, from, wallTimeMs, text);
@@ -291,11 +296,13 @@ export class MessageStore {
     const slab = this.#heap.at(slabNumber)?.loadSync();
     if (slab === undefined) return;
     countBytes(slab.usedBytes);
+
     const record = newSlabRecord();
     for (let at = 0, next = 0; at < slab.usedBytes; at = next) {
       next = slab.read(at, record);
       const { id, start, end } = record;
       if (!this.#index.isStoredAt(id, slabNumber, at)) continue;
+
       const to = this.#heap.slabFor(end - start);
       this.#index.move(id, this.#heap.newest, to.usedBytes);
       // The record is copied with its digest, because the state's hash includes that digest.
@@ -398,6 +405,7 @@ class RunReader {
     if (loaded !== null) this.#ahead.delete(slabNumber);
     this.#slab = loaded ?? this.#slabs[slabNumber]?.loadSync();
     this.#at = 0;
+
     const aheadNumber = slabNumber + SLABS_AHEAD;
     const slab = this.#slabs[aheadNumber];
     if (slab === undefined || slab.cold === null || this.#ahead.size >= SLABS_AHEAD) return;

@@ -25,17 +25,20 @@ export function searchTextsOf(slab: Uint8Array): Uint8Array {
   const texts: string[] = [];
   const fields: number[] = [];
   let end = 0;
+
   for (let at = 0, next = 0; at < slab.length; at = next) {
     next = readRecord(view, at, slab.length, record);
     // Erased records have the ID 0.
     const head = record.id === 0 ? null : decodeLineHead(record);
     if (head === null || !isText(head.kind)) continue;
+
     // No word contains a line break, so a match never spans two texts.
     const text = `${searchableText(decodeText(record))}\n`;
     end += Buffer.byteLength(text);
     texts.push(text);
     fields.push(end, at, head.conversation, head.sender);
   }
+
   const table = [texts.length, ...fields];
   const bytes = Buffer.alloc(U32 * table.length + end);
   for (const [at, value] of table.entries()) bytes.writeUInt32LE(value, U32 * at);
@@ -49,8 +52,10 @@ export function messagesWith(word: string, searchTexts: Uint8Array): ReadonlyMap
   const texts = bytes.subarray(U32 * (1 + FIELDS * bytes.readUInt32LE(0)));
   const needle = Buffer.from(word);
   const matches = new Map<number, TextOrigin>();
+
   let row = 0;
   const field = (at: number): number => bytes.readUInt32LE(U32 * (1 + FIELDS * row + at));
+
   // Finds the text that contains each hit, and continues behind that text.
   for (let hit = texts.indexOf(needle); hit !== -1; hit = texts.indexOf(needle, field(END))) {
     while (field(END) <= hit) row += 1;
