@@ -48,12 +48,14 @@ export function setPicture(
   const { pictures, files, pendingChanges } = state;
   const previous = pictures.get(account);
   if (previous === undefined && file === null) return;
+
   if (previous !== undefined) files.recordChange(previous.file.id, false);
   if (file === null) pictures.delete(account);
   else {
     pictures.set({ account, file });
     files.recordChange(file.id, true);
   }
+
   pendingChanges.profile(account, ['picture']);
 }
 

@@ -309,12 +309,15 @@ function withScalars(sum: StateHash, it: Scalars): string {
   hash.add(rulesFact(it.rules));
   hash.add(limitsFact(it.limits));
   hash.add(countersFact(it.accountsEver, it.messagesEver, it.clientUses));
+
+  // A feature's values enter the hash only once the rules have it, so that older states keep their hashes.
   const { conversations } = it;
   if (conversations.firstLine !== 0) {
     hash.add(conversationLimitsFact(conversations.limits));
     hash.add(ConversationScalars.fact(conversations));
   }
   if (it.people.countedFrom !== 0) hash.add(PeopleScalars.fact(it.people));
+
   return hash.toHex();
 }
 
@@ -360,6 +363,7 @@ export function recomputeBytes(state: FrozenState): number {
   const { messages, conversations, rules } = state;
   const bytes = sumOfFacts(state).bytes + messages.chunkBytes + state.nameList.chunkBytes;
   if (rules < VERSION_WITH_HISTORY_ON_DISK || conversations.firstLine === 0) return bytes;
+
   let historyBytes = 0;
   for (const { id, start, end } of messages.records())
     if (id >= conversations.firstLine && !messages.isWaiting(id))
@@ -373,15 +377,19 @@ function sumOfFacts(state: FrozenState): StateHash {
     sum.add(Account.fact(account));
     for (const message of account.mailbox) sum.add(mailboxFact(account.index, message));
   }
+
   for (const record of state.messages.records()) sum.add(messageFact(record.id, asBytes(record)));
+
   for (const client of state.clients.values()) {
     sum.add(Client.fact(client));
     if (client.receivedUpTo !== null) sum.add(deviceFact(client.key, client.receivedUpTo));
     for (const [number, stored] of client.results) sum.add(resultFact(client.key, number, stored));
     for (const [number, held] of client.held) sum.add(heldFact(client.key, number, held));
   }
+
   addConversationFacts(sum, state.conversations);
   for (const table of state.tables) table.addToHash(sum);
+
   for (const { node, incarnation, connections } of state.nodes) {
     sum.add(nodeFact(node, incarnation));
     for (const connection of connections.values()) {
@@ -390,6 +398,7 @@ function sumOfFacts(state: FrozenState): StateHash {
       for (const entry of connection.inFlight) sum.add(inFlightFact(connection.ref, entry));
     }
   }
+
   return sum;
 }
 
@@ -400,6 +409,7 @@ function addConversationFacts(sum: StateHash, it: FrozenConversations): void {
     for (const [account, membership] of conversation.memberships)
       sum.add(membershipFact(conversation.index, account, membership));
   }
+
   for (const { account, blocks } of it.blocks.values())
     for (const block of blocks) sum.add(blockFact(account, block));
   for (const [node, offsetMs] of it.clocks) sum.add(clockFact(node, offsetMs));

@@ -221,6 +221,7 @@ export class ConversationTables implements ConversationScalars {
   countMember(room: Room, account: AccountIndex, delta: 1 | -1): void {
     room.members += delta;
     if (room.groupAccounts !== null) return addTo(this.#joinedGroups, account, delta);
+
     const joined = this.#joinedRooms.get(account);
     if (joined === undefined) this.#joinedRooms.set(account, [room.index]);
     else if (delta === 1) joined.push(room.index);
@@ -235,6 +236,7 @@ export class ConversationTables implements ConversationScalars {
   pairOf(a: AccountIndex, b: AccountIndex): ConversationIndex | undefined {
     const last = this.#lastPair;
     if (last.a === a && last.b === b) return last.index;
+
     last.a = a;
     last.b = b;
     last.index = this.#pairs.get(pairKey(a, b));
@@ -300,6 +302,7 @@ export class ConversationTables implements ConversationScalars {
     this.indexOwner(conversation);
     this.#lastPair.a = 0;
     if (conversation.origin !== '') this.#byOrigin.set(conversation.origin, conversation.index);
+
     if (conversation.kind === 'room') {
       this.#rooms.set(nameKey(conversation.name), conversation.index);
       if (conversation.formerName !== '')
@@ -310,6 +313,7 @@ export class ConversationTables implements ConversationScalars {
       this.#indexLooks(conversation, [conversation.index]);
       return;
     }
+
     const { first, second, index } = conversation;
     this.#pairs.set(pairKey(first.account, second.account), index);
     this.addForAccount(first.account, index);
@@ -320,6 +324,7 @@ export class ConversationTables implements ConversationScalars {
   unindex(conversation: Readonly<Conversation>): void {
     this.#lastPair.a = 0;
     if (conversation.origin !== '') this.#byOrigin.delete(conversation.origin);
+
     if (conversation.kind === 'room') {
       this.#rooms.delete(nameKey(conversation.name));
       if (conversation.formerName !== '') this.#formerRooms.delete(nameKey(conversation.formerName));
@@ -329,6 +334,7 @@ export class ConversationTables implements ConversationScalars {
       this.#indexLooks(conversation, NONE);
       return;
     }
+
     const { first, second, index } = conversation;
     this.#pairs.delete(pairKey(first.account, second.account));
     for (const key of [index, ~index]) this.receipts.delete(key);
@@ -358,6 +364,7 @@ export class ConversationTables implements ConversationScalars {
     if (groupAccounts === null) return;
     this.#countGroup(createdBy, 1);
     if (isBeingImported(room)) return;
+
     const same = this.#groups.get(groupAccounts.join()) ?? NONE;
     this.#groups.set(
       groupAccounts.join(),
@@ -388,10 +395,13 @@ export class ConversationTables implements ConversationScalars {
     // After many linear scans of long lists, index the positions of this one.
     if (list.length > LONG_LIST && !this.#positions.has(account) && ++this.#longScans % SCANS_PER_INDEX === 0)
       this.#positions.set(account, new Map(list.map((it, position) => [it, position])));
+
     const positions = this.#positions.get(account);
     const at = positions === undefined ? list.indexOf(conversation) : (positions.get(conversation) ?? -1);
     if (positions === undefined) countCopy(at === -1 ? list.length : at + 1);
     if (at === -1) return;
+
+    // Fill the gap with the last element, unless that was the one to remove.
     const last = list.pop();
     positions?.delete(conversation);
     if (list.length === 0) {
@@ -468,12 +478,14 @@ export function findConversation(
   name: string,
 ): Readonly<Conversation> | 'no-room' | 'not-a-member' | 'no-person' | 'no-conversation' {
   const { conversations } = state;
+
   if (name.startsWith('#')) {
     const index = conversations.findRoom(name);
     const room = index === undefined ? undefined : conversations.table.get(index);
     if (room?.kind !== 'room') return 'no-room';
     return memberOf(room, account) === null ? 'not-a-member' : room;
   }
+
   const other = findAccount(state, name)?.index ?? deletedAccount(state, account, name);
   if (other === null) return 'no-person';
   const index = conversations.pairOf(account, other);
@@ -538,6 +550,7 @@ export function setClock(
   if (before !== undefined) hash.remove(clockFact(node, before));
   if (offsetMs !== null) hash.add(clockFact(node, offsetMs));
   conversations.clocks = withClock(conversations, node, offsetMs);
+
   if (conversations.clocks.size > 0) conversations.offsetMs = wallClockOffset(conversations.clocks);
 }
 

@@ -293,6 +293,9 @@ export function membershipIn(
   const membership = room.memberships.get(account);
   if (membership?.kind !== 'invited' || membership.by === undefined || rules < VERSION_WITH_WITHDRAWALS)
     return membership;
+
+  // A ban voids the invitation even after it is lifted. The sender's count of lifted bans then differs from
+  // the one in the invitation.
   const { ban, liftedBans } = people.personOf(membership.by);
   const isSenderActive = accounts.get(membership.by) !== undefined && ban === null;
   return isSenderActive && liftedBans === (membership.inviterLiftedBans ?? 0)
@@ -320,6 +323,7 @@ export function marksIn(
 ): Marks | null {
   if (conversation?.kind !== 'pair')
     return conversation === undefined ? null : memberOf(conversation, account);
+
   const { first, second, firstUnreadFrom, secondUnreadFrom } = conversation;
   if (first.account === account) return { readUpTo: first.readUpTo, unreadFrom: firstUnreadFrom };
   return second.account === account ? { readUpTo: second.readUpTo, unreadFrom: secondUnreadFrom } : null;
@@ -435,11 +439,14 @@ const sortedBlocks = new WeakMap<readonly Block[], readonly Block[]>();
 /** The last block against an account that began before the line with this ID was written. */
 export function lastBlock(blocks: readonly Block[], blocked: AccountIndex, id = Infinity): Block | undefined {
   if (blocks.length === 0) return undefined;
+
   let sorted = sortedBlocks.get(blocks);
   // The sort is stable, so the blocks against one account stay in the order in which they began.
   if (sorted === undefined)
     sortedBlocks.set(blocks, (sorted = blocks.toSorted((a, b) => a.blocked - b.blocked)));
-  // A binary search, because there may be thousands.
+
+  // A binary search, because there may be thousands. `low` ends at the first block that is against a later
+  // account, or that began too late. So the block before it is the candidate.
   let low = 0;
   for (let high = sorted.length; low < high;) {
     const middle = (low + high) >>> 1;
@@ -447,6 +454,7 @@ export function lastBlock(blocks: readonly Block[], blocked: AccountIndex, id = 
     if (other < blocked || (other === blocked && after < id)) low = middle + 1;
     else high = middle;
   }
+
   return low > 0 && sorted[low - 1]?.blocked === blocked ? sorted[low - 1] : undefined;
 }
 

@@ -44,13 +44,16 @@ export class HistoryUsage {
 
   add(conversation: ConversationIndex, sender: AccountIndex, bytes: number): void {
     if (conversation >= this.#messagesOf.length) this.#grow(2 * conversation);
+
     const before = this.#messagesOf[conversation] ?? 0;
     if (before === 0) this.#conversationCount += 1;
     this.#messagesOf[conversation] = before + 1;
     this.#bytesOf[conversation] = (this.#bytesOf[conversation] ?? 0) + bytes;
+
     this.#messages += 1;
     this.#bytes += bytes;
     this.#lineBytes += bytes;
+
     this.linesBySender.add(sender, 1);
     this.bytesBySender.add(sender, bytes);
   }
@@ -60,9 +63,11 @@ export class HistoryUsage {
     if (left === 0) this.#conversationCount -= 1;
     this.#messagesOf[conversation] = left;
     this.#bytesOf[conversation] = (this.#bytesOf[conversation] ?? 0) - bytes;
+
     this.#messages -= 1;
     this.#bytes -= bytes;
     this.#lineBytes -= bytes;
+
     this.linesBySender.add(sender, -1);
     this.bytesBySender.add(sender, -bytes);
   }

@@ -122,15 +122,18 @@ export function setMetadata(state: ChatState, { metadata }: { metadata: MessageM
   const { messageMetadata, messages, files, hash, conversations } = state;
   const line = messages.lineHead(metadata.message);
   if (line === undefined) return;
+
   const before = messageMetadata.get(metadata.message);
   const bytesBefore = hash.bytes;
   if (isEmpty(metadata)) messageMetadata.delete(metadata.message);
   else messageMetadata.set(metadata);
   conversations.history.changeBy(line.conversation, hash.bytes - bytesBefore);
+
   if (metadata.file !== before?.file) {
     if (before !== undefined && before.file !== null) files.remove(before.message, line.sender, before.file);
     if (metadata.file !== null) files.add(metadata.message, line.sender, metadata.file);
   }
+
   if (metadata.reactions !== before?.reactions) state.pendingChanges.reactions(metadata.message);
 }
 
@@ -164,6 +167,7 @@ export class RestoredMetadata {
     const metadata = messageMetadata.size === 0 ? undefined : messageMetadata.get(id);
     const line = metadata === undefined ? null : decodeLineHead(bytes);
     if (metadata === undefined || line === null) return;
+
     this.#matchedCount += 1;
     conversations.history.changeBy(line.conversation, MessageMetadata.fact(metadata).bytes);
     if (metadata.file !== null) this.#files.push([id, line.sender, metadata.file]);
@@ -179,6 +183,7 @@ export class RestoredMetadata {
       files.add(...file);
       yield;
     }
+
     if (this.#matchedCount === messageMetadata.size) return undefined;
     return [...messageMetadata.values()].find(({ message }) => messages.lineHead(message) === undefined)
       ?.message;
@@ -251,6 +256,7 @@ export function evictFiles(state: ChatState, { sender }: { sender: AccountIndex 
   for (let drops = 0; drops < MAX_EVICTIONS; drops++) {
     const isOverQuota = sender !== null && files.bytesOf(sender) > ofSender;
     if (!isOverQuota && files.bytes <= inAll) return;
+
     const oldest: MessageId | undefined = isOverQuota ? files.oldestOf(sender) : files.oldest;
     const metadata = oldest === undefined ? undefined : messageMetadata.get(oldest);
     if (metadata === undefined) return;
@@ -300,6 +306,7 @@ export class FileIndex {
     const changes = this.#changes;
     this.#changes = new Map();
     if (changes === null) return { kind: 'everything' };
+
     const ids = [...changes.keys()];
     return {
       kind: 'some',
@@ -347,6 +354,7 @@ export class FileIndex {
     senderFiles.bytes -= bytes;
     senderFiles.messages.remove(message);
     if (senderFiles.messages.size === 0) this.#bySender.delete(sender);
+
     this.#messages.remove(message);
     this.#byId.delete(id);
     this.#bytes -= bytes;

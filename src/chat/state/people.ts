@@ -413,8 +413,10 @@ export function findAccount(state: ChatState, nameOrId: string): Readonly<Accoun
   const { nameCache } = state;
   const cached = accountAt(state, nameCache.get(nameOrId));
   if (cached !== undefined) return cached;
+
   const account =
     accountAt(state, state.accountByNameKey.get(nameKey(nameOrId))) ?? accountWithId(state, nameOrId);
+
   if (nameCache.size >= NAME_CACHE_SIZE) nameCache.clear();
   if (account?.name === nameOrId) nameCache.set(account.name, account.index);
   return account;

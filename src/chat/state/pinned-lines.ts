@@ -15,6 +15,8 @@ export function linesPinnedWith({ rules, messages }: ChatState, id: MessageId): 
   if (rules < VERSION_WITH_WHOLE_PINS) return [id];
   const isContinued = (it: number): boolean =>
     ((messages.lineHead(messageId(it))?.flags ?? 0) & FLAG.continued) !== 0;
+
+  // Go back to the first line of the message, and then collect its lines from there.
   let first: number = id;
   while (isContinued(first) && messages.has(messageId(first - 1))) first -= 1;
   const lines = [messageId(first)];
@@ -35,6 +37,7 @@ export function isProtected(state: ChatState, conversation: ConversationIndex, i
 export function protectedLines(state: ChatState, conversation: ConversationIndex): readonly MessageId[] {
   const pinned = pinsOf(state, conversation);
   if (pinned.length === 0 || state.rules < VERSION_WITH_WHOLE_PINS) return pinned;
+
   const cache = state.conversations.protectedByPins;
   const lines = cache.get(pinned) ?? [...new Set(pinned.flatMap((id) => linesPinnedWith(state, id)))];
   cache.set(pinned, lines);

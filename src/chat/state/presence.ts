@@ -326,11 +326,13 @@ export class PendingChanges {
       this.#pending.set(node, emptyChangeSet());
       return { ...emptyChangeSet(), everything: true };
     }
+
     const { presence, marks, listChanged, reactions, pins, profiles, activityMarks, history } = collected;
     const isEmpty = [presence, marks, listChanged, reactions, pins, profiles, activityMarks].every(
       ({ size }) => size === 0,
     );
     if (isEmpty && !history) return null;
+
     this.#pending.set(node, emptyChangeSet());
     return collected;
   }

@@ -79,16 +79,20 @@ export const needsTrimming = (state: ChatState): boolean => {
 
 /** Removes a bounded amount of history. */
 export function trim(state: ChatState): void {
+  // First remove what must go however much space there is.
   drainEndedConversation(state);
   enforceLineLimit(state);
   if (hasTooManyFiles(state)) evictFiles(state, { sender: null });
   expireUpTo(state, lastExpiredId(state), MAX_DROPS);
   dropOldHours(state);
   state.spentUploads.expire(state.atMs);
+
+  // Then remove more if history takes too much of a limit.
   const exceeded = exceededLimit(state);
   if (exceeded === null) return;
   const maxDrops = isNearlyFull(state) ? MAX_DROPS : GRADUAL_DROPS;
   if (state.rules >= VERSION_WITH_FLOODERS && trimFlooders(state, exceeded, maxDrops)) return;
+
   // Take from a flooded conversation if there is one, and otherwise the oldest lines of all.
   if (trimFloodedConversation(state, exceeded, maxDrops) === 0)
     expireUpTo(state, state.messages.length, maxDrops);
@@ -98,10 +102,13 @@ export function trim(state: ChatState): void {
 function lastExpiredId({ conversations, messages, atMs }: ChatState): number {
   const { hours, limits } = conversations;
   const oldestKeptHour = Math.floor(atMs / HOUR_MS) - limits.historyDays * HOURS_A_DAY;
+
   const [firstHour] = hours;
   if (firstHour === undefined) return conversations.trimmedTo;
+
   // The common case.
   if (firstHour.hour >= oldestKeptHour) return firstHour.first - 1;
+
   const firstKeptHour = hours.find(({ hour }) => hour >= oldestKeptHour);
   return firstKeptHour === undefined ? messages.length : firstKeptHour.first - 1;
 }
@@ -143,17 +150,21 @@ function trimFlooder(state: ChatState, account: AccountIndex, usage: SenderUsage
   const upTo = messages.length - 1;
   let trimmedTo = conversations.trimmedToOf(account);
   let [scanned, drops] = [0, 0];
+
   while (trimmedTo < upTo && scanned < MAX_SCANNED && drops < maxDrops && usage.isFlooder(account)) {
     const id = messages.skipGap(messageId(trimmedTo + 1));
     trimmedTo = Math.min(id, upTo);
     if (id > upTo || !messages.has(id)) continue;
     scanned += 1;
+
     const head = messages.lineHead(id);
     if (head?.sender !== account || messages.isWaiting(id) || isProtected(state, head.conversation, id))
       continue;
     dropLine(state, id);
     drops += 1;
   }
+
+  // Record where the next command continues.
   const others = conversations.floodMarks?.filter((it) => it.account !== account) ?? [];
   conversations.floodMarks = [...others, { account, trimmedTo }].slice(-MAX_FLOOD_MARKS);
   return drops > 0 || trimmedTo < upTo;
@@ -169,6 +180,7 @@ function trimFloodedConversation(state: ChatState, exceeded: LimitKind, maxDrops
   // This applies from version 3 of the rules on, which makes `people.countedFrom` nonzero.
   const index = people.countedFrom === 0 ? undefined : messages.lineHead(latest)?.conversation;
   if (index === undefined || !conversations.history.isAboveAverage(index, exceeded)) return 0;
+
   let drops = 0;
   for (const id of conversations.lines.of(index).after(0, MAX_SCANNED)) {
     if (id === latest || drops === maxDrops || !conversations.history.isAboveAverage(index, exceeded)) break;
@@ -189,10 +201,13 @@ function expireUpTo(state: ChatState, upTo: number, maxDrops: number): void {
       conversations.trimmedTo = upTo;
       return;
     }
+
+    // Waiting and pinned lines stay. `trimmedTo` passes them, and they go when they are received or unpinned.
     const isStored = messages.has(id);
     const isHistory =
       isStored && id >= conversations.firstLine && !messages.isWaiting(id) && !isPinnedAnywhere(state, id);
     if (isHistory && drops === maxDrops) return;
+
     conversations.trimmedTo = id;
     if (isStored) scanned += 1;
     if (!isHistory) continue;
@@ -225,6 +240,7 @@ function dropOldHours({ conversations, hash }: ChatState): void {
   // Keeps the last hour that begins at or before the oldest kept message, so that the message's age stays
   // known.
   const firstKept = hours.findIndex((_, at) => (hours[at + 1]?.first ?? Infinity) > trimmedTo + 1);
+
   if (firstKept <= 0) return;
   for (const hour of hours.slice(0, firstKept)) hash.remove(Hour.fact(hour));
   conversations.hours = hours.slice(firstKept);

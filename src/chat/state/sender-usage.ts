@@ -24,11 +24,15 @@ export class SenderUsage {
   /** Counts a change. `amount` may be negative. */
   add(sender: AccountIndex, amount: number): void {
     this.#total += amount;
+
     // Lines of operators, and imported lines without an account, have the sender 0.
     if (sender === 0) return;
+
     if (sender >= this.#amounts.length)
       this.#amounts = copyIntoLarger(this.#amounts, new Float64Array(2 * sender));
     this.#amounts[sender] = this.#of(sender) + amount;
+
+    // With too many candidates, stop collecting them. The next call of `flooders` then scans all accounts.
     if (this.#of(sender) > this.#floor && this.#candidates.add(sender).size > MAX_CANDIDATES)
       this.#floor = Infinity;
   }

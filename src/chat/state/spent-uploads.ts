@@ -62,6 +62,7 @@ export class SpentUploads {
 
   hasExpired(atMs: number): boolean {
     if (this.#table.size === 0) return false;
+
     const { version } = this.#byExpiry;
     if (this.#next.version !== version || this.#byExpiry.count(this.#next.minute) === 0)
       this.#next = { version, minute: Math.min(...this.#byExpiry.fields()) };
