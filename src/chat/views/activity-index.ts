@@ -67,9 +67,11 @@ export class ActivityIndexer {
   ): Generator<Pause, ActivityIndex | null> {
     const isBehind = (index: ActivityIndex): boolean => index.upTo < Math.min(upTo, state.messages.length);
     const turn = new Turn();
+
     for (;;) {
       const index = yield* this.#withinLimits(state);
       if (!isBehind(index)) return index;
+
       const ids = idsAfter(state, index.upTo);
       yield* loadWithParents(state, ids);
       for (const id of ids) {
@@ -78,6 +80,7 @@ export class ActivityIndexer {
         if (id > index.upTo) index.add(state, id);
         this.#meter.bytes = index.memory.bytes;
       }
+
       if (!isBehind(index)) return index;
       if (isLate?.() === true) return null;
     }
@@ -92,6 +95,7 @@ export class ActivityIndexer {
     const maxIndexed = 2 * Math.min(state.messages.live, this.#maxLines) + MIN_LINES_FOR_REBUILD;
     if (index !== null && index.memory.bytes <= this.#maxBytes && index.indexedCount <= maxIndexed)
       return index;
+
     const after = yield* idBeforeNewest(state, this.#maxLines);
     // Another caller may have replaced the index meanwhile.
     if (this.#index === null || this.#index === index) this.#index = new ActivityIndex(after);
@@ -105,10 +109,12 @@ export class ActivityIndexer {
  */
 function* idBeforeNewest({ messages }: ChatState, lines: number): Generator<undefined, number> {
   if (messages.live <= lines) return 0;
+
   const countAfter = (id: number): number => messages.countBetween(id + 1, messages.length + 1);
   let low = 0;
   let high = messages.length - lines;
   if (countAfter(high) === lines) return high;
+
   while (high - low > 1) {
     // Each count visits all pages of the store's index.
     yield;
@@ -330,6 +336,7 @@ export class ActivityIndex {
     if (kind === 'edit' || kind === 'deletion') return this.#indexNames(state, this.#rowOf(messageId(about)));
     // A deleted reply stays in its thread, because others may have replied to it.
     if (!isText(kind) && kind !== 'deleted') return;
+
     const row = (this.#rowCount += 1);
     const room = this.#posters.add(conversation, ANY_SENDER);
     this.#ids.set(row, id);
@@ -337,6 +344,8 @@ export class ActivityIndex {
     this.#senders.set(row, sender);
     this.#previousInRoom.set(row, this.#lastPosts.get(room));
     this.#lastPosts.set(room, row);
+
+    // Only a text that is not a reply counts as its sender's last post.
     if (about === 0) this.#lastPosts.set(this.#posters.add(conversation, sender), row);
     else this.#indexReply(row, sender, about, state.messages.lineHead(about)?.sender);
     this.#indexNames(state, row);
@@ -346,9 +355,11 @@ export class ActivityIndex {
   #indexReply(row: number, sender: AccountIndex, parent: MessageId, parentAuthor?: AccountIndex): void {
     const thread = this.#threadOfRow.get(this.#rowOf(parent)) || this.#threads.add(parent);
     const previous = this.#lastReplies.get(thread);
+
     if (previous === 0 && parentAuthor !== undefined) this.#addWriter(thread, parentAuthor, 0);
     this.#addWriter(thread, sender, row);
     this.#writersUntil.set(this.#writers.find(thread, sender), row);
+
     this.#threadOfRow.set(row, thread);
     this.#previousReplies.set(row, previous);
     this.#parentAuthors.set(row, parentAuthor ?? 0);
@@ -365,6 +376,7 @@ export class ActivityIndex {
   #indexNames(state: ChatState, row: number): void {
     if (row === 0) return;
     const text = state.messages.line(messageId(this.#ids.get(row)))?.text ?? '';
+
     let low = 0;
     let high = 0;
     for (const name of mentionedNames(text)) {
@@ -374,6 +386,7 @@ export class ActivityIndex {
       low |= mentioned === 'all' ? -1 : bitsOf(mentioned);
       high |= mentioned === 'all' ? -1 : bitsOf(~mentioned);
     }
+
     this.#namesLow.set(row, low);
     this.#namesHigh.set(row, high);
     this.#scanFilter.set(row, low | this.#writerBits.get(this.#threadOfRow.get(row)));

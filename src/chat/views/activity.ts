@@ -70,16 +70,21 @@ export function* activityOf(
   const index = yield* indexer.current(reader.state, { isLate });
   // The index was not ready in time. Return an empty page, from whose cursor the client tries again.
   if (index === null) return { lines: [], below: Math.min(below, reader.state.nextMessage) };
+
   const checker = new CandidateChecker(reader, index);
   const lines: ActivityEntry[] = [];
+
   // 0 until the scan decides to stop early. Then it is the ID at which the scan stops. That is rounded,
   // because an exact cursor could reveal the ID of a message that is hidden from the account.
   let stopAt = 0;
   const rounded = (id: number): number => id - (id % budgets.cursorStep);
+
   const batches =
     of === 'entries' ? index.entriesFor(reader, below) : index.lastRepliesFor(reader.account, below);
+
   for (const { ids, downTo } of batches) {
     if (of === 'entries') yield* reader.load(ids);
+
     for (const id of ids) {
       if (id < stopAt) return { lines, below: stopAt };
       lines.push(...(of === 'entries' ? checker.entry(id) : yield* checker.threadEndingWith(id)));
@@ -87,11 +92,13 @@ export function* activityOf(
       if (checker.scannedLines >= budgets.scannedLines) stopAt = rounded(id);
       while (reader.turn.isOver()) yield;
     }
+
     if (downTo === 0) break;
     if (downTo <= stopAt) return { lines, below: stopAt };
     if (isLate?.() === true) stopAt = rounded(downTo);
     while (reader.turn.isOver()) yield;
   }
+
   return { lines, below: 0 };
 }
 
@@ -121,9 +128,11 @@ export function* activityMatchOf(
   const head = reader.head(id);
   if (head === undefined || reader.accessTo(head.conversation)?.conversation.kind !== 'room')
     return NO_ACTIVITY_MATCH;
+
   const upTo = isLate === undefined ? reader.state.lastMessage : id;
   const index = yield* indexer.current(reader.state, { upTo, isLate });
   if (index === null) return null;
+
   const isEntry = new CandidateChecker(reader, index).entry(id).length > 0;
   return {
     isEntry,
@@ -138,6 +147,7 @@ function isSettled(reader: MessageReader, index: ActivityIndex, id: MessageId): 
   const head = reader.head(id);
   const room = head && reader.accessTo(head.conversation)?.conversation;
   if (head === undefined || room?.kind !== 'room') return false;
+
   const lastPost = (head.flags & FLAG.thread) === 0 ? index.lastPostIn(room.index, reader.account) : 0;
   const joined = memberOf(room, reader.account)?.since ?? 0;
   return id <= Math.max(joined, lastPost) || index.isAnsweredBy(reader.account, id);

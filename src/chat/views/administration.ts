@@ -32,6 +32,7 @@ export function* administrationList(
 ): Generator<undefined, readonly string[] | Refusal> {
   const { people, accounts, conversations } = state;
   if (list !== 'administrators' && !people.personOf(account).isAdministrator) return 'not-an-administrator';
+
   switch (list) {
     case 'administrators':
       return yield* sorted(people.administrators.of(0), (it) => accounts.get(it.account)?.name ?? null);

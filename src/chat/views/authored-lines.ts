@@ -61,12 +61,14 @@ export function* writtenBy(
   query: WrittenQuery,
 ): Generator<Pause, readonly AuthoredLines[]> {
   const timeOf = (id: MessageId): number => state.messages.get(id)?.wallTimeMs ?? Infinity;
+
   if ('beforeMs' in query) {
     const isOld = (id: MessageId): boolean => timeOf(id) < query.beforeMs;
     // Times ascend within a conversation.
     const lines = yield* findLines(state, null, (id) => isOld(id) || 'stop');
     return [...lines, ...(yield* findMail(state, isOld))];
   }
+
   const { name, room, sinceMs } = query;
   const author = findAccount(state, name)?.index;
   const roomIndex = room === '' ? null : state.conversations.findRoom(room);
@@ -99,6 +101,7 @@ function* findLines(
         while (turn.isOver()) yield;
         const head = messages.lineHead(id);
         const match = head !== undefined && matches(id, head);
+
         if (match === 'stop') break scan;
         if (head === undefined || !match) continue;
         (messages.isWaiting(id) ? waiting : received).push(id);
@@ -111,6 +114,7 @@ function* findLines(
       }
       batch = linesAfter(state, index, batch.at(-1) ?? Infinity);
     }
+
     while (turn.isOver()) yield;
     if (waiting.length + received.length === 0) continue;
     written.push({
@@ -132,6 +136,7 @@ function* findMail(
   const mail: MailboxEntry[] = [];
   const kilobytes = new Map<MessageId, number>();
   const turn = new Turn();
+
   for (let account = accountIndex(1); account <= nameList.length; account++)
     for (let after = 0; ;) {
       while (turn.isOver()) yield;
@@ -143,6 +148,7 @@ function* findMail(
       mail.push({ account, message });
       recordSize(messages, message, kilobytes);
     }
+
   const counts = { ...noCounts(), texts: mail.length, undelivered: mail.length };
   return mail.length === 0
     ? []

@@ -178,6 +178,7 @@ export class ConversationViews {
     const reader = this.#reader(account);
     const lines: Line[] = [];
     let length = 0;
+
     for (const id of unreceivedBy(this.#state, account)) {
       if (id > upTo || lines.length >= max || length >= characters) break;
       const line = id > after ? pushedLine(reader, id) : null;

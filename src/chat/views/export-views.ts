@@ -238,6 +238,7 @@ export class ExportViews {
       if (head === undefined || !isText(head.kind) || head.about === 0) continue;
       const parent = messages.lineHead(head.about);
       if (parent === undefined || !isText(parent.kind)) continue;
+
       const first = threadStartOf.get(head.about) ?? head.about;
       threadStartOf.set(id, first);
       const replies = threads.get(first);
@@ -285,6 +286,7 @@ export class ExportViews {
     const { historyLines, historyDays, rooms, roomMembers } = conversations.limits;
     const { storedMessages, stateBytes, accounts } = limits;
     const { file, inAll: files, ofSender: filesOfSender } = fileLimits(this.#state);
+
     return {
       takes: this.supportsImports,
       ...(this.#state.rules >= VERSION_WITH_HISTORY_ON_DISK && { isTextExempt: true }),
@@ -334,16 +336,19 @@ export class ExportViews {
 
   #knownRoom(conversation: Readonly<Conversation>): KnownRoom {
     const isRoom = conversation.kind === 'room';
+
     const { importedMs, lastMs } =
       conversation.origin === ''
         ? { importedMs: 0, lastMs: this.#state.conversations.lines.latestMs(conversation.index) }
         : importedEnd(this.#state, conversation.index);
+
     const lateMs = Math.max(conversation.lateMs, importedMs);
     // `shownFrom` is 0 if no lines were imported. Otherwise, a time of 0 means that they are all gone.
     const hasLateMs =
       this.supportsImportUpdates &&
       conversation.origin !== '' &&
       (lateMs > 0 || conversation.shownFrom === 0);
+
     return {
       ...(hasLateMs && { lateMs }),
       ...(isRoom && conversation.displayName !== '' && { displayName: conversation.displayName }),
@@ -366,8 +371,10 @@ export class ExportViews {
     for (const [account, { kind }] of memberships)
       if (membershipIn(this.#state, room, account)?.kind === 'invited') invited.push(account);
       else if (kind === 'member' && !this.#state.hooks.has(account)) members.push(account);
+
     const access = { entry, writes, owner, members, invited };
     if (!this.supportsImportUpdates) return access;
+
     const invitedBy: [number, number][] = [];
     const operators: number[] = [];
     const speakers: number[] = [];
@@ -385,10 +392,12 @@ export class ExportViews {
     const { conversations, messages, hooks } = this.#state;
     const index = conversations.findByOrigin(origin);
     if (index === undefined) return { times: [], joined: [], next: null };
+
     // The lines below the ID `shownFrom` were imported.
     const { shownFrom = 0 } = conversations.table.get(index) ?? {};
     const ids = conversations.lines.of(index).after(after, LINES_PER_PAGE);
     const lines = ids.flatMap((id) => messages.line(id) ?? []);
+
     return {
       times: lines.filter(({ id }) => id < shownFrom).map(({ wallTimeMs }) => wallTimeMs),
       joined: lines

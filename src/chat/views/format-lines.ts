@@ -171,8 +171,10 @@ export const roomLine = (room: RoomSummary, reader: 'program' | 'person'): strin
   const { name, entry, members, shows, role, rank, topic, writes, topics, speaks } = room;
   const rankField = rank === null ? '' : `;rank=${rank}`;
   const permissionFields = `${writersField(room)}${topics === 'all' ? '' : `;topics=${topics}`}${speaks ? ';speaks=yes' : ''}${participantsField(room)}`;
+
   if (reader === 'program')
     return `${name}|entry=${entry};members=${members};role=${role};shows=${shows}${rankField}${permissionFields}${displayField(room)}${fieldIf('by', room.invitedBy)}|${encodeDeviceText(topic)}`;
+
   const ownRoleText = rank === null ? OWN_ROLE[role] : OWN_RANK[rank];
   const writers = writes === 'operators' && speaks ? `${WRITERS.operators}, and you` : WRITERS[writes];
   const entryText = entry === 'open' ? 'open' : 'by invitation';
@@ -189,6 +191,7 @@ export const memberLine = (member: MemberSummary, reader: 'program' | 'person'):
     else if (isOperator) title = ', operator';
     return `[${withDisplayName(name, displayName)}${title}${isOnline ? ', online' : ''}]`;
   }
+
   const details = `role=${role};online=${isOnline ? 'yes' : 'no'}${isOperator ? ';rank=operator' : ''}${speaks ? ';speaks=yes' : ''}`;
   return `${name}|${details}${fieldIf('picture', member.picture)}${displayName === '' ? '' : `|${singleLineText(displayName)}`}`;
 };
@@ -213,6 +216,7 @@ export const personLine = (
     loginsExpireMs = 0,
     password = 'own',
   } = own ?? {};
+
   if (reader === 'program') {
     const fields = [
       `online=${yesOrNo(isOnline)}`,
@@ -231,6 +235,7 @@ export const personLine = (
     ];
     return `${name}|${fields.join(';')}|${[displayName, status, away].map(singleLineText).join('|')}`;
   }
+
   const details = [
     isBot ? 'bot' : '',
     profile.isAdministrator === true ? 'administrator' : '',
@@ -243,6 +248,7 @@ export const personLine = (
     mail === '' ? '' : `mail goes to ${mail}`,
     loginsExpireMs === 0 ? '' : `logged in until ${isoTime(loginsExpireMs)}`,
   ];
+
   const words = [
     withDisplayName(name, displayName),
     ...details.filter((detail) => detail !== '').map(singleLineText),

@@ -52,6 +52,7 @@ export function historyStats(state: ChatState): HistoryStats {
   const { conversations, messages } = state;
   const { historyDays, historyLines } = conversations.limits;
   const nowHour = Math.floor(state.atMs / HOUR_MS);
+
   /** The first message that is younger than this many days. */
   const firstMessageWithin = (days: number): number =>
     conversations.hours.find(({ hour }) => hour > nowHour - days * HOURS_A_DAY)?.first ?? messages.length + 1;
@@ -60,6 +61,7 @@ export function historyStats(state: ChatState): HistoryStats {
   );
   const isOldEnough = (conversations.hours[0]?.hour ?? nowHour) <= nowHour - GROWTH_DAYS * HOURS_A_DAY;
   const firstOfLastDay = firstMessageWithin(1);
+
   let fullConversations = 0;
   // In a full conversation, each line added in the last day displaced an old one.
   let displaced = 0;
@@ -69,9 +71,11 @@ export function historyStats(state: ChatState): HistoryStats {
     fullConversations += 1;
     displaced += conversations.lines.of(index).after(firstOfLastDay - 1, MAX_COUNTED - displaced).length;
   }
+
   // The lines that reach the age limit within a day.
   const expiring = messages.countBetween(conversations.trimmedTo + 1, firstMessageWithin(historyDays - 1));
   const space = spaceLeft(state);
+
   return {
     lines: conversations.history.messages,
     ...space,
@@ -97,20 +101,25 @@ function spaceLeft(state: ChatState): Pick<HistoryStats, 'linesLeft' | 'limitedB
   const { messages: lines, bytes } = state.conversations.history;
   const isMeasurable = lines >= MIN_LINES_TO_MEASURE;
   const isExempt = state.rules >= VERSION_WITH_HISTORY_ON_DISK;
+
   // What one more line counts against the memory limit. Once history is on disk, its text is exempt.
   const assumed = isExempt ? { line: 0, index: USUAL_INDEX_BYTES } : { line: USUAL_LINE_BYTES, index: 0 };
   const lineBytes = isMeasurable ? (bytes - exemptBytes) / lines : assumed.line;
   const indexBytes = isMeasurable ? messages.chunkBytes / messages.live : assumed.index;
+
   const fitInMemory = Math.min(
     (limits.stateBytes * HISTORY_SHARE - (bytes - exemptBytes)) / lineBytes,
     (limits.stateBytes * NEARLY_FULL - state.limitedBytes) / (lineBytes + indexBytes),
   );
+
   const fitInCount = Math.min(
     limits.storedMessages * HISTORY_SHARE - lines,
     limits.storedMessages * NEARLY_FULL - messages.live,
   );
+
   const maxBytes = limits.stateBytes * (MAX_EXEMPT_FACTOR + HISTORY_SHARE);
   const fitInTextCap = (maxBytes - bytes) / (isMeasurable ? bytes / lines : USUAL_LINE_BYTES);
+
   const left = Math.floor(Math.min(fitInMemory, fitInTextCap, fitInCount));
   return {
     linesLeft: left <= lines / 1_000 ? 0 : left,

@@ -31,17 +31,20 @@ export function* pageOf(
     const access = accessByName(reader, name);
     if (typeof access === 'string') return access;
     if (scanned >= scanBudget) return { lines: [], more: true, hiddenTo: cursor };
+
     const { readsFrom, conversation } = access;
     const lines = reader.state.conversations.lines.of(conversation.index);
     const ids =
       direction === 'before'
         ? lines.before(cursor, max + 1)
         : lines.after(Math.max(cursor, readsFrom - 1), max + 1);
+
     const readable = ids.filter((id) => id >= readsFrom);
     const shown = yield* reader.lines(readable.slice(0, max));
     const more = readable.length > max;
     if (shown.length > 0 || !more)
       return { lines: direction === 'before' ? shown.toReversed() : shown, more };
+
     // The whole page is hidden. Look further, as the caller could not name a line from which to continue.
     cursor = readable[max - 1] ?? cursor;
   }
@@ -67,15 +70,19 @@ export function* summaryOf(
 ): Generator<Pause, ChatSummary | null> {
   // Finish a count that another caller began, before the marks are read.
   yield* unread.resume(reader, index);
+
   const access = reader.accessTo(index);
   const stored = marksIn(access?.conversation, reader.account);
   if (stored === null || access === null) return null;
+
   const marks: Marks =
     counts === 'unread' || stored.unreadFrom === 0
       ? stored
       : { readUpTo: messageId(Math.max(stored.readUpTo, stored.unreadFrom)), unreadFrom: 0 };
+
   // A count from adjusted marks is cached apart from the one for the stored marks.
   const counted = yield* unread.count(reader, access, marks, marks === stored ? index : ~index);
+
   const { conversation } = access;
   const received = conversation.kind === 'pair' ? yield* receivedUpTo(reader, conversation) : counted.last;
   if (counted.last !== 0) yield* reader.loadWithParents([counted.last]);
@@ -93,9 +100,11 @@ function summarize(
   // The account may have left during the count.
   const conversation = reader.accessTo(index)?.conversation;
   if (conversation === undefined) return null;
+
   // `metadataFrom` is 0 until the cluster supports notification levels.
   const hasLevels = state.conversations.metadataFrom !== 0;
   const notifications = hasLevels ? { notify: levelOf(state, conversation, account), mentions } : null;
+
   return {
     name: nameFor(state, account, conversation),
     displayName: (conversation.kind === 'room' && conversation.displayName) || undefined,
@@ -130,12 +139,14 @@ export function* marksOf(
   const conversation = reader.accessTo(index)?.conversation;
   const readUpTo = marksIn(conversation, account)?.readUpTo;
   if (conversation === undefined || readUpTo === undefined) return null;
+
   const newest = state.conversations.lines.of(index).before(Infinity, MAX_LINES_FOR_MARKS);
   if (conversation.kind === 'room') yield* reader.load(newest);
   const received =
     conversation.kind === 'pair'
       ? yield* receivedUpTo(reader, conversation)
       : (newest.find((id) => reader.head(id) !== undefined) ?? readUpTo);
+
   return { name: nameFor(state, account, conversation), readUpTo, receivedUpTo: received };
 }
 
@@ -147,14 +158,17 @@ function* receivedUpTo(reader: MessageReader, pair: Readonly<Pair>): Generator<P
   const { state, account } = reader;
   const { conversations, people } = state;
   const other = otherSide(pair, account).account;
+
   // Received messages stay received, so the next call continues from there.
   const key = account === pair.first.account ? pair.index : ~pair.index;
   let upTo = conversations.receipts.get(key) ?? 0;
+
   // The sender's quota counts what is undelivered, unless the conversation is older than quotas.
   const lines = conversations.lines.of(pair.index);
   const isCounted = people.countedFrom !== 0 && (lines.first ?? 0) >= people.countedFrom;
   if (isCounted && people.unreadBySender.messagesTo(account, other, pair.index) === 0)
     upTo = messageId(Math.max(upTo, lines.last ?? 0));
+
   for (;;) {
     while (reader.turn.isOver()) yield;
     const [id] = conversations.lines.of(pair.index).after(upTo, 1);
@@ -167,6 +181,7 @@ function* receivedUpTo(reader: MessageReader, pair: Readonly<Pair>): Generator<P
     }
     upTo = id;
   }
+
   // The conversation may have ended during a yield.
   if (conversations.lines.isOpen(pair.index)) conversations.receipts.set(key, upTo);
   return upTo;

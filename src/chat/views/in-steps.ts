@@ -26,9 +26,11 @@ export function* sortInSteps<Item>(
   turn = new Turn(),
 ): Generator<undefined, readonly Item[]> {
   if (items.length < 2) return items;
+
   countCopy(items.length);
   const left = yield* sortInSteps(items.slice(0, items.length >> 1), compare, turn);
   const right = yield* sortInSteps(items.slice(left.length), compare, turn);
+
   const merged: Item[] = [];
   for (let l = 0, r = 0; merged.length < items.length;) {
     while (turn.isOver()) yield;

@@ -145,18 +145,22 @@ function buildNotification(
   const conversation = head && reader.accessTo(head.conversation)?.conversation;
   const person = state.accounts.get(account);
   if (conversation === undefined || person === undefined) return null;
+
   const line = reader.line(id);
   if (line === null || !isText(line.kind)) return null;
+
   const level = levelForLine(reader, conversation, line);
   // `@here` alone puts a line in Activity, but is no reason for a push notification.
   const isEntry = activityMatch.isEntry && (activityMatch.isAnswer === true || !line.text.includes(HERE));
   const isWanted = level === 'all' || (level === 'mentions' && (isEntry || isMention(reader, line, true)));
   if (!isWanted) return null;
+
   const isSettled = activityMatch.isSettled ?? hasResponded(reader, conversation, line);
   // A message that was marked as unread again has been seen, so it causes no notification.
   const marks = { readUpTo: marksIn(conversation, account)?.readUpTo ?? 0, unreadFrom: 0 };
   const entries = activityMatch.isEntry ? readEntriesOf(reader) : null;
   if (!isUnread(asReceived(line, isSettled), marks, entries)) return null;
+
   const { from } = line;
   const text = plainText(safeLines(line.text));
   const displayName = conversation.kind === 'room' ? conversation.displayName : '';
@@ -181,6 +185,7 @@ function levelForLine(
   const { state, account } = reader;
   const level = levelOf(state, conversation, account);
   if (level === 'none' || (flags & FLAG.continued) !== 0) return 'none';
+
   const { muted } = activityMarksOf(state, account);
   for (let ancestor = about, depth = 0; ancestor !== 0 && muted.length > 0 && depth < MAX_DEPTH; depth += 1) {
     if (muted.includes(ancestor)) {
@@ -192,6 +197,7 @@ function levelForLine(
     }
     ancestor = reader.link(ancestor)?.about ?? 0;
   }
+
   return (flags & FLAG.thread) === 0 ? level : 'mentions';
 }
 

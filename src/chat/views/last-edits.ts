@@ -34,9 +34,11 @@ export class LastEdits {
   #scan(state: ChatState, conversation: ConversationIndex): CachedEdits {
     const lines = state.conversations.lines.of(conversation);
     const cached = this.#cache.get(conversation) ?? { upTo: 0, edits: new Map<MessageId, MessageId>() };
+
     const { metadataFrom } = state.conversations;
     const last = Math.min(lines.last ?? 0, metadataFrom === 0 ? Infinity : metadataFrom - 1);
     if (cached.upTo >= last) return cached;
+
     // A read from the disk can abort the scan, and the next attempt continues it.
     this.#cache.set(conversation, cached);
     while (cached.upTo < last) {
@@ -46,10 +48,12 @@ export class LastEdits {
         cached.upTo = id;
       }
     }
+
     // Drop the entries of removed messages once they outnumber the lines.
     if (cached.edits.size > lines.size)
       for (const message of cached.edits.keys())
         if (!state.messages.has(message)) cached.edits.delete(message);
+
     this.#cache.set(conversation, cached);
     return cached;
   }

@@ -31,9 +31,11 @@ export function* idsAfter(
   const { state, account } = reader;
   const { conversations, lastMessage } = state;
   const { firstLine } = conversations;
+
   // Messages from before conversations existed (IDs below `firstLine`) are included only until they are
   // received.
   const legacy = of === 'all' && after + 1 < firstLine ? unreceivedBy(state, account) : [];
+
   const start = Math.max(after, firstLine - 1);
   const indexes = conversations.of(account);
   const span = { first: start + 1, below: lastMessage + 1 };
@@ -41,8 +43,10 @@ export function* idsAfter(
     conversations.lines.lastId(index) <= start || (of === 'rooms' && conversations.isPair(index))
       ? null
       : span;
+
   const isFullScan = lastMessage - start <= FULL_SCAN_THRESHOLD * indexes.length;
   const ids = isFullScan ? allIdsIn(span) : yield* mergeConversationIds(reader, indexes, 'after', spanOf);
+
   return legacy.length === 0
     ? ids
     : chained(
@@ -83,6 +87,7 @@ export function* mergeConversationIds(
   spanOf: (index: ConversationIndex) => Span | null,
 ): Generator<undefined, Generator<MessageId>> {
   const sign = direction === 'after' ? 1 : -1;
+
   const sources: MergeSource[] = [];
   // The list may change during a yield, so it is copied.
   for (const index of indexes.slice()) {
@@ -94,12 +99,14 @@ export function* mergeConversationIds(
     const first = rest.next();
     if (first.done !== true) sources.push({ next: sign * first.value, rest });
   }
+
   // Build a min-heap of the sources. Each ID then takes few steps, however many conversations there are.
   for (let at = sources.length >> 1; at >= 0; at -= 1) {
     while (turn.isOver()) yield;
     const source = sources[at];
     if (source !== undefined) siftDown(sources, source, at);
   }
+
   return drain(sources, sign);
 }
 
@@ -107,12 +114,14 @@ export function* mergeConversationIds(
 function* drain(sources: MergeSource[], sign: number): Generator<MessageId> {
   for (let source = sources[0]; source !== undefined; source = sources[0]) {
     yield messageId(sign * source.next);
+
     const next = source.rest.next();
     if (next.done !== true) {
       source.next = sign * next.value;
       siftDown(sources, source);
       continue;
     }
+
     const last = sources.pop();
     if (last !== undefined && last !== source) siftDown(sources, last);
   }

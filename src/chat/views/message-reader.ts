@@ -249,11 +249,13 @@ export class MessageReader {
 function newcomerIn(state: ChatState, account: AccountIndex, index: ConversationIndex): Viewer | null {
   const room = state.conversations.table.get(index);
   if (room?.kind !== 'room' || room.entry !== 'open' || room.shows !== 'all') return null;
+
   const caller = state.accounts.get(account);
   if (caller === undefined || refuseIfNoSpaceForLine(state) !== null) return null;
   // A deleted room stays in the table until its lines are gone, and another room may have taken its name.
   const joined = roomToJoin(state, caller, room.name);
   if (isRefusal(joined) || joined.index !== index) return null;
+
   const { membership } = addMember(state, index, account);
   return {
     state,

@@ -39,16 +39,19 @@ export function* nextLines(
 ): Generator<Pause, NextLines> {
   const last = Math.max(after, reader.state.lastMessage);
   const ids = yield* idsAfter(reader, after, of);
+
   const lines: Line[] = [];
   let upTo = after;
   let scanned = 0;
   let textLength = 0;
   const isFull = (): boolean => lines.length === max || scanned === scanBudget || textLength >= characters;
+
   for (;;) {
     // After a batch with hidden lines, more of them are likely.
     const batch = takeIds(ids, Math.min(scanned > lines.length ? Infinity : max + 1, budgets.batchLines));
     if (batch.length === 0) return { lines, upTo: last };
     if (!isFull()) yield* reader.loadWithParents(batch);
+
     for (const id of batch) {
       if (isFull()) return { lines, upTo };
       while (reader.turn.isOver()) yield;
@@ -65,13 +68,16 @@ export function* nextLines(
 export function* isBehind(reader: MessageReader, after: number, max: number): Generator<Pause, boolean> {
   const { state, account, turn } = reader;
   if (state.lastMessage - after <= max) return false;
+
   const ids = takeIds(yield* idsAfter(reader, after, 'all'), SCANS_PER_VISIBLE_LINE * max + 1);
   // Too few lines to be behind, or too many to check.
   if (ids.length <= max || ids.length > SCANS_PER_VISIBLE_LINE * max) return ids.length > max;
+
   // The messages in the mailbox are visible, and need no read.
   const inMailbox = new Set(state.accounts.get(account)?.mailbox.after(after, max + 1));
   const others = ids.filter((id) => !inMailbox.has(id));
   let visibleCount = inMailbox.size;
+
   for (let at = 0; at < others.length && visibleCount <= max; at += budgets.batchLines) {
     while (turn.isOver()) yield;
     const batch = others.slice(at, at + budgets.batchLines);
@@ -84,6 +90,7 @@ export function* isBehind(reader: MessageReader, after: number, max: number): Ge
 /** Returns one line as the reader sees it, or null if it is not pushed to the reader. */
 export function pushedLine(reader: MessageReader, id: MessageId): Line | null {
   if (id >= reader.state.conversations.firstLine) return isPushed(reader, id) ? reader.line(id) : null;
+
   // A direct message from before conversations existed belongs to the conversation with its sender.
   const message = reader.legacyMessage(id);
   if (message === null) return null;

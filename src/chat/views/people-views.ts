@@ -178,14 +178,17 @@ export class PeopleViews {
       .flatMap((hook): WebhookSummary[] => {
         const room = conversations.table.get(hook.room);
         if (room?.kind !== 'room') return [];
+
         const { maker } = hook;
         const isCreatorPresent =
           maker !== 0 &&
           accounts.get(maker) !== undefined &&
           memberOf(room, maker) !== null &&
           people.personOf(maker).ban === null;
+
         const madeByIfUser = isCreatorPresent ? 'member' : 'nobody-there';
         const madeBy = maker === 0 ? 'operator' : madeByIfUser;
+
         const { ban } = people.personOf(hook.account);
         return [{ ...hookSummary(this.#state, hook), room: room.name, madeBy, ...(ban !== null && { ban }) }];
       })
@@ -306,8 +309,10 @@ export class PeopleViews {
     const { accounts, people, hooks } = this.#state;
     const names: string[] = [];
     let count = 0;
+
     const turn = new Turn();
     const end = isSsoRequired(this.#state) ? this.lastAccountIndex : 0;
+
     for (let index = 1; index <= end; index += 1) {
       while (turn.isOver()) yield;
       const account = accounts.get(accountIndex(index));
@@ -319,6 +324,7 @@ export class PeopleViews {
       count += 1;
       if (count <= MAX_NAMED) names.push(account.name);
     }
+
     return { count, names };
   }
 
@@ -333,6 +339,7 @@ export class PeopleViews {
     const person = people.personOf(index);
     const passwordIfSet = person.oneTimePasswordUntilMs === null ? 'own' : 'to-choose';
     const password = passwordHash === null ? 'none' : passwordIfSet;
+
     return {
       ...person,
       name,
@@ -429,6 +436,7 @@ export function* findPeople(
     const exactMatch = publicProfileByName(state, words.slice(1));
     return { people: exactMatch === null ? [] : [exactMatch], next: 0 };
   }
+
   const found: PublicProfile[] = [];
   const turn = new Turn();
   const end = Math.min(nameList.length, after + MAX_SCANNED);
@@ -436,11 +444,13 @@ export function* findPeople(
     while (turn.isOver()) yield;
     const account = accounts.get(accountIndex(index));
     if (account === undefined) continue;
+
     const profile = publicProfileOf(state, account);
     if (![profile.name, profile.displayName].some((name) => foldForSearch(name).includes(words))) continue;
     found.push(profile);
     if (found.length === MAX_FOUND) return { people: found, next: index < nameList.length ? index : 0 };
   }
+
   return { people: found, next: end < nameList.length ? end : 0 };
 }
 

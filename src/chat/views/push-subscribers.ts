@@ -18,6 +18,7 @@ export function pushCandidates(
   const head = subscriptionsOf.size === 0 ? undefined : messages.lineHead(id);
   const conversation = head === undefined ? undefined : conversations.table.get(head.conversation);
   if (head === undefined || conversation === undefined) return [];
+
   const isRecipient = (user: AccountIndex): boolean =>
     user !== head.sender && subscriptionsOf.count(user) > 0;
   if (conversation.kind === 'pair')
@@ -79,6 +80,7 @@ export class Subscribers {
       this.#cache.set(index, { version: subscriptionsOf.version, accounts, upTo: lines.last ?? 0 }, owner);
       return accounts;
     }
+
     for (const id of newerLines) {
       cached.upTo = id;
       const head = messages.lineHead(id);
@@ -89,6 +91,7 @@ export class Subscribers {
       )
         cached.accounts.push(head.sender);
     }
+
     this.#cache.set(index, cached, owner);
     return cached.accounts;
   }

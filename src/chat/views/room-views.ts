@@ -145,9 +145,11 @@ function summaryFor(state: ChatState, room: Readonly<Room>, account: AccountInde
   const { name, entry, shows, members, topic, writes, topics } = room;
   const role = roleIn(state, room, account);
   if (role === 'none' && entry === 'invited') return null;
+
   countEntries(SUMMARY_UNITS);
   const speaks = memberOf(room, account)?.speaks ?? false;
   const rank = rankIn(room, account);
+
   const summary = {
     name,
     displayName: room.displayName === '' ? undefined : room.displayName,
@@ -311,6 +313,7 @@ export function* outsidersOf(
   const room = conversationFor(state, account, name);
   if (typeof room === 'string') return room;
   if (room.kind !== 'room') return 'no-room';
+
   const isOperator = isOperatorOf(room, account);
   const outsiders = yield* mapInSteps(room.memberships.keys(), (index): OutsiderSummary | null => {
     const membership = membershipIn(state, room, index);
@@ -351,13 +354,16 @@ export function* reactionsIn(
 ): Generator<Pause, ReactionPage | Refusal> {
   const access = accessByName(reader, name);
   if (typeof access === 'string') return access;
+
   const lines = reader.state.conversations.lines.of(access.conversation.index);
   const ids =
     between === null
       ? lines.before(Infinity, NEWEST_LINES).toReversed()
       : lines.after(between.first - 1, budgets.reactionLines).filter((id) => id <= between.last);
+
   // All names are listed for a single message, and if there is no range.
   const maxNames = between?.first === between?.last ? Infinity : MAX_NAMES;
+
   const messages: MessageReactions[] = [];
   for (const id of ids) {
     while (reader.turn.isOver()) yield;
@@ -366,6 +372,7 @@ export function* reactionsIn(
     const found = reactionsTo(reader, id, maxNames);
     if (found !== null && found.reactions.length > 0) messages.push(found);
   }
+
   const next = ids.length === budgets.reactionLines ? (ids.at(-1) ?? 0) + 1 : 0;
   return { messages, next: next <= (between?.last ?? 0) ? next : 0 };
 }
@@ -384,6 +391,7 @@ export function reactionsTo(
   const head = reader.head(id);
   const conversation = head && reader.accessTo(head.conversation)?.conversation;
   if (stored === null || conversation === undefined) return null;
+
   const blocks = blocksOf(state, account);
   const isShown = (who: AccountIndex): boolean => lastBlock(blocks, who)?.upTo !== null;
   const summarize = ({ emoji, by }: Reaction): ReactionSummary[] => {
@@ -394,6 +402,7 @@ export function reactionsTo(
     const names = [...listed].slice(0, maxNames).map((who) => state.accounts.get(who)?.name ?? '');
     return shown.length === 0 ? [] : [{ emoji, count: shown.length, names }];
   };
+
   const reactions = withoutDeletedAccounts(state, stored, conversation.index);
   return { id, conversation: nameFor(state, account, conversation), reactions: reactions.flatMap(summarize) };
 }
@@ -413,6 +422,7 @@ function withoutDeletedAccounts(
   const deleted = nameList.length - accounts.size;
   const cached = reactionCache.get(stored, conversation);
   if (cached?.deleted === deleted) return cached.reactions;
+
   const reactions = mergeEncodings(stored).map(({ emoji, by }) => ({
     emoji,
     by: by.filter((who) => who === WITHOUT_ACCOUNT || accounts.get(who) !== undefined),

@@ -45,6 +45,7 @@ export function* searchPage(
   const access = conversation === null ? null : accessByName(reader, conversation);
   if (typeof access === 'string') return access;
   const indexes = access === null ? yield* reader.conversations() : [access.conversation.index];
+
   const spans = new Map<ConversationIndex, Span | null>();
   // The list may change during a yield, so it is copied.
   for (const index of indexes.slice()) {
@@ -55,10 +56,12 @@ export function* searchPage(
       yield* readWithoutBlocking(reader.state, () => spanToSearch(reader, index, terms, below)),
     );
   }
+
   const descending = yield* mergeConversationIds(reader, indexes, 'before', (it) => spans.get(it) ?? null);
   const matcher = new Matcher(reader, terms);
   const found: Line[] = [];
   const shouldStop = (): boolean => matcher.scannedLines >= budgets.scannedLines || isLate?.() === true;
+
   for (;;) {
     const { ids, downTo } = yield* nextCandidates(reader, descending, matcher.keyWord);
     const stepEnd = matcher.scannedLines + budgets.searchStep;
@@ -72,6 +75,7 @@ export function* searchPage(
       if (line !== null) found.push(line);
       if (matcher.scannedLines >= stepEnd && shouldStop()) return { found, below: id };
     }
+
     // A short list of candidates counts as a whole step, because many lines were skipped for it.
     matcher.scannedLines = Math.max(matcher.scannedLines, stepEnd);
     if (downTo === 0 || shouldStop()) return { found, below: downTo };
@@ -135,6 +139,7 @@ class Matcher {
     const stored = this.#reader.text(id);
     if (stored === null) return null;
     const text = searchableText(stored);
+
     const characters = Math.max(text.length, stored.length);
     this.scannedLines += Math.floor(characters / CHARACTERS_PER_LINE);
     countCopy(characters);
@@ -156,6 +161,7 @@ class Matcher {
       if (other < id && otherText.includes(this.keyWord)) return null;
       texts.push(otherText);
     }
+
     const whole = texts.join('\n');
     const has = (word: string): boolean => {
       this.scannedLines += whole.length / CHARACTERS_PER_LINE;
@@ -163,8 +169,10 @@ class Matcher {
       return whole.includes(word);
     };
     if (!this.#words.slice(1).every(has)) return null;
+
     const line = yield* readWithoutBlocking(this.#reader.state, () => this.#reader.line(id));
     if (line === null) return null;
+
     const names = line.isAuthorGone ? this.#unknownNames : this.#from;
     const isFromSender = this.#from.length === 0 || names.includes(line.from.toLowerCase());
     return isFromSender || this.#unknownNames.some((name) => has(`from:${name}`)) ? line : null;
@@ -175,11 +183,13 @@ class Matcher {
     const reader = this.#reader;
     // Only an edit can remove the file from such a line.
     if (!text.includes(HAS_FILE) && reader.head(id)?.kind !== 'edited') return [];
+
     const partAt = (at: number) => {
       const head = reader.head(messageId(at));
       const isContinued = ((head?.flags ?? 0) & FLAG.continued) !== 0;
       return head && { id: messageId(at), kind: head.kind, text: '', isContinued };
     };
+
     return yield* readWithoutBlocking(reader.state, () => {
       const part = partAt(id);
       return part ? partsOf(messageAround(part, partAt)).flatMap((it) => (it.id === id ? [] : it.id)) : [];

@@ -38,10 +38,12 @@ export function* threadOf(
   const [first] = yield* reader.lines([message]);
   const index = reader.head(message)?.conversation;
   if (index === undefined || first === undefined) return null;
+
   const lines: Line[] = after < message ? [first] : [];
   const page = (upTo: number): Thread | null => (reader.accessTo(index) === null ? null : { lines, upTo });
   const membership = new ThreadMembership(reader, message);
   const { batchLines } = budgets;
+
   let cursor = Math.max(after, message);
   for (let scanned = 0; scanned < budgets.scannedLines; scanned += batchLines) {
     const ids = reader.state.conversations.lines.of(index).after(cursor, batchLines);
@@ -52,9 +54,11 @@ export function* threadOf(
       cursor = id;
       if (lines.length >= budgets.threadLines) return page(cursor);
     }
+
     if (ids.length < batchLines) return page(0);
     if (isLate?.() === true) break;
   }
+
   return page(cursor);
 }
 
@@ -78,11 +82,13 @@ class ThreadMembership {
       while (turn.isOver()) yield;
       const parent = parentOf(this.#reader.link(path.at(-1) ?? id)) as MessageId;
       const isInThread = parent < this.#first ? false : this.#isMember.get(parent);
+
       if (isInThread === undefined) {
         path.push(parent);
         yield* this.#reader.load([parent]);
         continue;
       }
+
       // Cache the result for the whole chain. Skip a lone line outside the thread, because nearly all lines
       // are such.
       for (const message of isInThread || path.length > 1 ? path : []) {

@@ -117,6 +117,7 @@ export class UnreadTexts {
     const previous = entry.count && isReusable(entry.count, reader, access) ? entry.count : undefined;
     const inputs = inputsOf(reader, access, marks);
     if (previous !== undefined && isSameInputs(previous.inputs, inputs)) return previous.unread;
+
     const scan = countUnread(reader, access, inputs, previous);
     const bytes = 10_000 + 64 * access.blocks.length;
     return yield* this.#finish(reader, key, entry, { scan, bytes, step: scan.next() });
@@ -141,6 +142,7 @@ export class UnreadTexts {
     count: RunningCount,
   ): Generator<Pause, Unread> {
     this.#cache.set(key, Object.assign(entry, { running: count }), reader.account);
+
     for (;;) {
       const { step } = count;
       if (step.done === true) {
@@ -148,9 +150,11 @@ export class UnreadTexts {
         this.#cache.set(key, entry, reader.account);
         return step.value.unread;
       }
+
       entry.running = count;
       while (reader.turn.isOver()) yield;
       yield* reader.load(step.value);
+
       // Unset during the step, because a scan that has thrown cannot be resumed. Another query may have taken
       // the step while this one yielded.
       entry.running = undefined;
@@ -169,15 +173,18 @@ function* countUnread(
   const reusable = previous?.inputs.unreadFrom === inputs.unreadFrom ? previous : undefined;
   const { unread: texts, ...counted } = yield* scanUnread(reader, index, inputs, reusable);
   const last = yield* lastVisible(reader, index, inputs.lastLine, previous);
+
   // Load the texts and the messages that they reply to, which `isMention` reads.
   yield texts;
   yield texts.flatMap((id) => reader.head(id)?.about || []);
+
   let mentions = 0;
   for (const id of inputs.hasMentions ? texts : []) {
     const line = reader.line(id);
     if (line !== null && isMention(reader, line)) mentions += 1;
     yield [];
   }
+
   return { ...counted, inputs, blocks: new WeakRef(blocks), unread: { texts: texts.length, mentions, last } };
 }
 
@@ -284,6 +291,7 @@ function* lastVisible(
   const ranges = [linesBelow(reader, conversation, lastLine + 1, previous?.inputs.lastLine ?? 0)];
   // If no new line is visible, search down from the previous result, which may have been removed since.
   if (previous !== undefined) ranges.push(linesBelow(reader, conversation, previous.unread.last + 1, 0));
+
   for (const range of ranges)
     for (const ids of range) {
       yield ids;
@@ -325,12 +333,14 @@ export function isMention(
   const { accounts, people } = state;
   const name = accounts.get(account)?.name;
   if (name === undefined) return false;
+
   const { muted } = activityMarksOf(state, account);
   const parentLine = line.about === 0 ? undefined : reader.link(line.about);
   // A reply counts unless its thread is muted. Only the parent and grandparent are checked, because most
   // replies are that close to the start of their thread.
   if (parentLine?.sender === account && !muted.some((id) => id === line.about || id === parentLine.about))
     return true;
+
   return mentionMatcher(
     name,
     people.personOf(account).isBot,

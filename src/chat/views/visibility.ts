@@ -68,6 +68,7 @@ function viewerOf(
           shownFrom: conversation.shownFrom,
           blocks: NO_BLOCKS,
         };
+
   const membership = memberOf(conversation, account);
   if (membership === null) return null;
   const readsFrom = firstReadable(conversation, membership);
@@ -155,6 +156,7 @@ export function visibleLine(viewer: Viewer, id: MessageId): Line | null {
   const { state, account, conversation, blocks } = viewer;
   const line = state.messages.line(id);
   if (line === undefined || !sees(viewer, id, line)) return null;
+
   const { from, wallTimeMs, sender, about, flags } = line;
   const isAuthorGone = line.kind !== 'clearing' && state.accounts.get(sender) === undefined;
   const lineAs = (kind: Line['kind'], text: string): Line => {
@@ -170,6 +172,7 @@ export function visibleLine(viewer: Viewer, id: MessageId): Line | null {
     const flagged = flags === 0 ? result : { ...result, flags };
     return isAuthorGone ? { ...flagged, isAuthorGone } : flagged;
   };
+
   switch (line.kind) {
     case 'text':
     case 'edited':
