@@ -77,6 +77,7 @@ export class Arrival {
     try {
       for (let offset = 0; ;) {
         if (this.#state === 'aborted') throw new Error('the upload was interrupted');
+
         const file = this.#file;
         if (file !== null && offset < file.bytes) {
           handle ??= await this.#open(file);
@@ -119,10 +120,12 @@ export function admitUpload(
   for (const { account: owner } of arrivals.values()) counts.set(owner, (counts.get(owner) ?? 0) + 1);
   const ownCount = counts.get(account) ?? 0;
   if (arrivals.size < MAX_ARRIVALS) return ownCount < MAX_ARRIVALS_PER_ACCOUNT;
+
   const [busiestAccount, busiestCount] = [...counts].reduce((one, other) =>
     other[1] > one[1] ? other : one,
   );
   if (busiestCount <= ownCount + 1) return false;
+
   for (const [id, { arrival, account: owner }] of arrivals) {
     if (owner !== busiestAccount) continue;
     abort(id, arrival);

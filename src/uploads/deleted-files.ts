@@ -51,6 +51,7 @@ export class DeletedFiles {
   /** Records deletions. They reach the disk before any removal that is queued after this call. */
   async add(ids: readonly string[]): Promise<void> {
     if (ids.length === 0) return;
+
     const added = ids.map((id) => [id, Date.now()] as const);
     for (const [id, atMs] of added) {
       // Deleting first moves the ID to the end, which keeps the map sorted by time.
@@ -58,12 +59,15 @@ export class DeletedFiles {
       this.#deletedAtMs.set(id, atMs);
     }
     this.#prune();
+
     // Usually append. Rewrite the whole list if it is new, or if most of its lines are obsolete.
     const isCompacting = this.#linesOnDisk === 0 || this.#linesOnDisk > 2 * this.#deletedAtMs.size;
     const entries = isCompacting ? [...this.#deletedAtMs] : added;
     this.#linesOnDisk = (isCompacting ? 0 : this.#linesOnDisk) + entries.length;
+
     // The line break comes first, so that a torn line does not spoil the next one.
     const text = entries.map(([id, atMs]) => `\n${id} ${atMs}`).join('');
+
     await this.#folder.writeQueue
       .run(async () => {
         await this.#folder.make();

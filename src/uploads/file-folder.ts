@@ -231,6 +231,7 @@ export class IncomingFile {
         }
       })
       .catch(rethrowAsFolderError);
+
     if (this.#bytes - this.#syncedBytes < SYNC_EVERY_BYTES) return;
     this.#syncedBytes = this.#bytes;
     await writeQueue.run(() => this.#handle.datasync()).catch(rethrowAsFolderError);
@@ -252,6 +253,7 @@ export class IncomingFile {
     const checksum = this.checksum();
     if (checksum !== upload.checksum || this.#bytes !== upload.bytes)
       throw new FileFolderError('damaged', 'the file was corrupted in transit');
+
     const { writeQueue, path: folder } = this.#folder;
     const file = this.#folder.pathOf(this.id);
     await writeQueue
@@ -260,6 +262,7 @@ export class IncomingFile {
         const acceptedChecksum = expectedChecksum ?? (await this.#folder.storedChecksum(this.id)) ?? checksum;
         if (acceptedChecksum !== checksum)
           throw new FileFolderError('taken', 'a different file already has this name');
+
         await this.#handle.sync();
         await this.#handle.close();
         await writeAtomically(`${file}${METADATA_SUFFIX}`, JSON.stringify(upload));
@@ -267,6 +270,7 @@ export class IncomingFile {
         await syncFolder(folder);
       })
       .catch(rethrowAsFolderError);
+
     this.#folder.unfinished.delete(this.path);
   }
 

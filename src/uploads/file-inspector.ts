@@ -57,6 +57,7 @@ export class FileInspector {
 
   async #inspectInWorker(firstBytes: Uint8Array): Promise<FileInfo> {
     const worker = (this.#worker ??= this.#startWorker());
+
     // Null if the worker exits or times out.
     const info = await new Promise<FileInfo | null>((resolve) => {
       // Counts timer callbacks instead of elapsed time, so that a paused machine does not cause a timeout.
@@ -74,6 +75,7 @@ export class FileInspector {
       worker.once('message', finish).once('exit', onExit);
       worker.postMessage(firstBytes, []);
     });
+
     if (info === null) await this.#stopWorker();
     return info ?? UNKNOWN_FILE_INFO;
   }

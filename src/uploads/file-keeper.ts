@@ -164,6 +164,7 @@ export class FileKeeper {
   addHeld(id: string, arrivedAtMs: number, nowMs: number): void {
     this.#held.set(id, arrivedAtMs);
     this.#forgetMissing(id);
+
     const replication = this.#replications.get(id);
     if (replication === undefined) return;
     replication.dueAtMs ??= nowMs + REPLICATION_TIMEOUT_MS;
@@ -263,13 +264,16 @@ export class FileKeeper {
       this.#pausedUntilMs = nowMs + DISK_FULL_PAUSE_MS;
       return;
     }
+
     const missingFile = this.#missing.get(id);
     if (missingFile === undefined) return;
     missingFile.tries += 1;
     if (reason === 'absent') missingFile.absent += 1;
+
     const others = Math.max(1, this.#otherMembers.length);
     // Each round asks every other node. The pause between rounds doubles.
     const rounds = Math.floor(missingFile.tries / others);
+
     if (missingFile.tries % others === 0) {
       if (missingFile.absent >= others) this.#lost.add(id);
       else this.#lost.delete(id);
@@ -280,6 +284,7 @@ export class FileKeeper {
       this.#missing.delete(id);
       this.#missing.set(id, missingFile);
     }
+
     this.#startFetches(nowMs);
   }
 

@@ -47,12 +47,15 @@ const GIF = { extension: 0x21, control: 0xf9, controlBytes: 4, frame: 0x2c, trai
 function gifWithFrames(firstBytes: Uint8Array): ReturnType<typeof gif> {
   const header = gif(firstBytes);
   if (!header) return null;
+
   const size = { ...header };
   const byte = (at: number): number => firstBytes[at] ?? 0;
   const u16 = (at: number): number => byte(at) + 256 * byte(at + 1);
+
   // Returns the offset after an optional color table at `at`. Bit 7 of `flags` announces it, and bits 0 to 2
   // give n for its 2^(n+1) colors of 3 bytes.
   const skipColorTable = (flags: number, at: number): number => at + (flags & 0x80 ? 6 << (flags & 7) : 0);
+
   // The blocks follow the 13-byte header, whose flags are in byte 10.
   for (let at = skipColorTable(byte(10), 13); at < firstBytes.length && byte(at) !== GIF.trailer; at += 1) {
     if (byte(at) === GIF.frame) {
@@ -65,9 +68,11 @@ function gifWithFrames(firstBytes: Uint8Array): ReturnType<typeof gif> {
       if (byte(at + 1) === GIF.control && (firstBytes[at + 2] ?? Infinity) < GIF.controlBytes) return null;
       at += 2;
     } else continue;
+
     // Skips the data, which is a chain of blocks that each start with their length.
     while (byte(at) > 0) at += byte(at) + 1;
   }
+
   return size;
 }
 
@@ -83,6 +88,7 @@ function jpegWithGainMap(firstBytes: Uint8Array): ReturnType<typeof jpeg> {
   const bytes = Buffer.from(firstBytes);
   // `MPF` marks a multi-picture file. Each embedded picture begins with its own start marker.
   if (!size || !bytes.includes('MPF\0')) return size;
+
   for (let count = 0, at = 0; (at = bytes.indexOf(JPEG_START, at + 1)) > 0; count += 1) {
     const { width = 0, height = 0 } = jpeg(firstBytes.subarray(at)) ?? {};
     if (count === MAX_EMBEDDED_PICTURES || Math.max(width, height) > Math.max(size.width, size.height))

@@ -164,6 +164,7 @@ export class FileStore {
   async receive(incoming: IncomingUpload): Promise<Upload> {
     const { id, account } = incoming;
     this.#assertUnused(incoming);
+
     // A repeated upload replaces the first attempt.
     const earlierAttempt = this.#arrivals.get(id);
     if (earlierAttempt !== undefined)
@@ -172,15 +173,18 @@ export class FileStore {
         earlierAttempt.arrival,
         new UploadError('broken-off', 'the upload was restarted'),
       );
+
     if (!this.#unsent.accepts(account, 0)) throw new UploadError('too-many', TOO_MANY_UNSENT);
     const owner = this.#uploaders.ownerOf(account);
     const busyError = new UploadError('too-many', TOO_MANY_UPLOADS);
     if (!admitUpload(this.#arrivals, owner, (...other) => this.#abortUpload(...other, busyError)))
       throw busyError;
+
     const arrival = new Arrival(this.#options.folder.pathOf(id));
     this.#arrivals.set(id, { arrival, account: owner });
     // While it arrives, the upload counts against the account's limit under the key `arrival`.
     this.#unsent.add(arrival, account, 0);
+
     try {
       return await this.#track(this.#storeUpload(arrival, incoming));
     } catch (error) {
@@ -219,6 +223,7 @@ export class FileStore {
     const { id, account, clusterMs, name, body, expectedBytes, maxBytes } = incoming;
     const file = await this.#options.folder.begin(id, expectedBytes);
     this.#keeper.beginArrival(id);
+
     try {
       // `stopped` rejects, so this throws the reason for the abort.
       if (arrival.isAborted) await arrival.stopped;
@@ -226,6 +231,7 @@ export class FileStore {
       const replicated = this.#waitForReplication(id);
       this.#keeper.replicate(id, Date.now());
       await this.#writeBody(file, arrival, { account, body, maxBytes });
+
       const upload = {
         id,
         name,
@@ -235,16 +241,20 @@ export class FileStore {
         account,
         clusterMs,
       };
+
       // The ID may have been used while the bytes arrived.
       this.#assertUnused(incoming);
+
       const wasHeld = this.#keeper.has(id);
       arrival.complete(upload);
       await file.commit(upload);
       this.#recordUpload(upload);
+
       const outcome = await replicated;
       // A different upload with the same upload ticket may have been sent meanwhile, and replaced this one.
       this.#assertUnused(incoming);
       if (outcome === 'safe') return upload;
+
       // Remove the file, because it cannot be sent and must not count against the account's limit. An earlier
       // upload with this ID stays.
       if (!wasHeld) this.#keeper.removeReferenced(id);
@@ -297,11 +307,13 @@ export class FileStore {
     const { folder } = this.#options;
     const file = await folder.begin(id, metadata()?.bytes);
     this.#keeper.beginArrival(id);
+
     try {
       for await (const chunk of body) {
         await file.write(chunk);
         await this.#throttle.pace(chunk.byteLength, folder.writeQueue.takeBusyMs());
       }
+
       const upload = metadata();
       if (upload === null) throw new UploadError('broken-off', 'the copy was interrupted');
       if (this.wasDeleted(id)) throw new UploadError('sent-already', ALREADY_SENT);
@@ -331,8 +343,10 @@ export class FileStore {
     const upload = await folder.readMetadata(id);
     const held = upload === null ? null : await folder.statFile(id);
     if (upload === null || held === null) return isSearchComplete ? null : 'unavailable';
+
     if (upload.account !== account || this.#isSpent(upload)) return null;
     if (Date.now() - held.modifiedAtMs > SENDABLE_FOR_MS || this.wasDeleted(id)) return null;
+
     const replicated = this.#waitForReplication(id);
     this.#keeper.replicate(id, Date.now());
     return (await replicated) === 'safe' ? upload : 'unavailable';
@@ -353,6 +367,7 @@ export class FileStore {
     // Just after a start, the scan of the folder may not have reached this file.
     if (held !== null && !this.#keeper.has(id)) this.#recordHeld(id, held.modifiedAtMs);
     if (held !== null) return (await this.#track(this.#copier.repairIfDifferent(id))) ? path : null;
+
     if (this.#keeper.has(id)) this.#keeper.removeHeld(id);
     this.#readLogChanges();
     const arrived = this.#waiters.wait(id, withinMs);
@@ -366,11 +381,13 @@ export class FileStore {
     const { folder } = this.#options;
     const held = await folder.statFile(id);
     if (held === null) return null;
+
     // If the metadata file is lost, use the message's data. It lacks the dimensions and the uploader.
     const referenced = this.#findReferenced(id);
     const upload =
       (await folder.readMetadata(id)) ??
       (referenced && { ...referenced, width: null, height: null, account: 0 });
+
     if (upload === null || upload.bytes !== held.bytes) return null;
     return { upload, body: createReadStream(folder.pathOf(id)) };
   }
@@ -393,15 +410,18 @@ export class FileStore {
   #tick(): void {
     const nowMs = Date.now();
     this.#tickedAtMs = nowMs;
+
     this.#keeper.setMembers(this.#options.members());
     this.#readLogChanges();
     this.#reviewUploaders();
+
     const isCurrent = this.#options.isCurrent();
     this.#keeper.tick(nowMs, isCurrent);
     if (isCurrent && nowMs - this.#sweptAtMs >= SWEEP_EVERY_MS) {
       this.#sweptAtMs = nowMs;
       this.#keeper.sweep(nowMs);
     }
+
     if (nowMs - this.#listedAtMs >= LIST_EVERY_MS) this.#inBackground(this.#rescanFolder());
     if (nowMs - this.#polledAtMs >= POLL_EVERY_MS) {
       this.#polledAtMs = nowMs;
@@ -443,10 +463,12 @@ export class FileStore {
     const referenced = this.#options.referencedFiles();
     const changes = referenced?.takeChanges();
     if (referenced === null || changes === undefined) return;
+
     // Files sent before this node caught up never count as recent, because the node may lack them after
     // losing its disk.
     const wasCaughtUp = this.#isCaughtUp;
     this.#isCaughtUp = this.#options.isCurrent();
+
     if (changes.kind === 'everything') {
       // The whole set was replaced. `setReferenced` returns the IDs that dropped out, which count as deleted.
       const ids = Array.from(referenced.all(), ({ id }) => id);
@@ -478,9 +500,11 @@ export class FileStore {
     this.#folderIdentity = await folder.identity();
     const files = await folder.list(onError);
     const listedIds = new Set(files.map(({ id }) => id));
+
     // A file that arrived during the listing is not in it, so each is checked again.
     for (const id of this.#keeper.held)
       if (!listedIds.has(id) && (await folder.statFile(id)) === null) this.#keeper.removeHeld(id);
+
     for (const { id, bytes, modifiedAtMs } of files) {
       if ((this.#findReferenced(id)?.bytes ?? bytes) !== bytes) this.repair(id);
       if (!this.#keeper.has(id)) this.#recordHeld(id, modifiedAtMs);
@@ -501,6 +525,7 @@ export class FileStore {
     const { id } = task;
     // No new work starts after `close`.
     if (this.#state === 'closed' && task.kind !== 'settled') return;
+
     switch (task.kind) {
       case 'copy':
         this.#inBackground(this.#copier.sendTo(id, task.to));
@@ -530,6 +555,7 @@ export class FileStore {
     // An abort must also end an upload whose client has stalled.
     const unlessAborted = unlessStopped(arrival.stopped);
     const next = (): Promise<IteratorResult<Uint8Array>> => unlessAborted(pieces.next());
+
     try {
       for (let piece = await next(); piece.done !== true; piece = await next()) {
         const { byteLength } = piece.value;
@@ -546,6 +572,7 @@ export class FileStore {
       if (error instanceof UploadError || error instanceof FileFolderError) throw error;
       throw new UploadError('broken-off', 'the upload was interrupted', { cause: error });
     }
+
     if (arrival.isAborted) await arrival.stopped;
   }
 

@@ -53,11 +53,13 @@ export const isFileId = (id: unknown): id is string => typeof id === 'string' &&
 export function readUpload(json: string): Upload | null {
   const fields = parseObject(json);
   const { id, name, type, bytes, checksum, width, height, account, clusterMs } = fields;
+
   const isDimension = (size: unknown): size is number | null => size === null || Number.isSafeInteger(size);
   if (!isFileId(id) || typeof name !== 'string' || typeof type !== 'string') return null;
   if (!Number.isSafeInteger(bytes) || !Number.isSafeInteger(account)) return null;
   if (typeof checksum !== 'string' || !CHECKSUM.test(checksum) || !isDimension(width) || !isDimension(height))
     return null;
+
   const upload = { id, name, type, bytes: Number(bytes), checksum, width, height, account: Number(account) };
   return Number.isSafeInteger(clusterMs) && Number(clusterMs) >= 0
     ? { ...upload, clusterMs: Number(clusterMs) }
