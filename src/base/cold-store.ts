@@ -73,3 +73,6 @@ export class PendingReads {
  * A caller that resumes the query early gets the same result, but blocks on the disk.
  */
 export type Pause = PendingReads | undefined;
+
+/** Work that pauses with `yield`, so that other requests can run, and then returns its result. */
+export type Pausing<Result> = Generator<Pause, Result>;

@@ -15,6 +15,9 @@ declare const conversationIndexBrand: unique symbol;
 export type AccountIndex = number & { readonly [accountIndexBrand]: true };
 /** A message's number, in the order in which the cluster accepted messages, from 1. */
 export type MessageId = number & { readonly [messageIdBrand]: true };
+/** Stands where a message's ID is absent. It is stored as it is, and is below every real ID. */
+export const NO_MESSAGE = 0;
+export type MessageIdOrNone = MessageId | typeof NO_MESSAGE;
 /**
  * A connection's sequence number, from 1. Each node counts its own, and starts again with each incarnation
  * (run of the node).
