@@ -9,7 +9,7 @@ import { ByteWriter } from '../bytes/byte-writer.ts';
 import { inFlightEntry } from '../state/containers/message-lists.ts';
 import { Account, Client, Connection, limits } from '../state/records.ts';
 import { PeopleScalars } from '../state/people.ts';
-import type { MessageId } from '../ids.ts';
+import { NO_MESSAGE, type MessageId } from '../ids.ts';
 import type { FrozenState } from '../state/chat-state.ts';
 import type { FrozenMessages } from '../state/messages/message-store.ts';
 import { chatResult } from '../state/result.ts';
@@ -60,8 +60,8 @@ function* writeItems(state: FrozenState, writer: ByteWriter): Generator<void> {
   }
 
   // `firstLine` and `countedFrom` are 0 until the cluster's rules have conversations and `Person` records.
-  if (state.conversations.firstLine !== 0) yield* writeConversations(state.conversations, writer);
-  if (state.people.countedFrom !== 0) {
+  if (state.conversations.firstLine !== NO_MESSAGE) yield* writeConversations(state.conversations, writer);
+  if (state.people.countedFrom !== NO_MESSAGE) {
     begin(ITEM.people);
     PeopleScalars.write(writer, state.people);
     yield;
@@ -161,7 +161,8 @@ function beginItem(writer: ByteWriter, kind: number): void {
 
 /** The oldest snapshot format that can represent this state, so that older releases can still read it. */
 function oldestFormatFor({ rules, conversations, people }: FrozenState): number {
-  if (people.countedFrom === 0) return conversations.firstLine === 0 ? FORMAT : WITH_CONVERSATIONS;
+  if (people.countedFrom === NO_MESSAGE)
+    return conversations.firstLine === NO_MESSAGE ? FORMAT : WITH_CONVERSATIONS;
   if (rules < FIRST_WITH_METADATA) return WITH_PEOPLE;
   if (rules < FIRST_WITH_APPS) return WITH_METADATA;
   if (rules < VERSION_WITH_COMMENTS) return WITH_APPS;

@@ -27,7 +27,7 @@ import { nameKey } from '../state/people.ts';
 import type { ConversationBuilder, MessageBuilder } from './restored-conversations.ts';
 import { SnapshotError } from './snapshot-format.ts';
 import { chatResult, type ChatResult } from '../state/result.ts';
-import type { ClientKey, ConnectionNumber, MessageId, NodeId } from '../ids.ts';
+import { NO_MESSAGE, type ClientKey, type ConnectionNumber, type MessageId, type NodeId } from '../ids.ts';
 import { inFlightEntry } from '../state/containers/message-lists.ts';
 
 /**
@@ -70,7 +70,7 @@ export class AccountBuilder {
     if (this.#owner === null) throw new SnapshotError('a message is kept in no mailbox');
     const { index, mailbox } = this.#owner;
 
-    let last = mailbox.last ?? 0;
+    let last = mailbox.last ?? NO_MESSAGE;
     do {
       const id = message.read(reader);
       // Up to 0.4.1, a snapshot's mailbox could list messages that arrived after the state was frozen.

@@ -8,6 +8,7 @@
  * have none. A line is "waiting" until its recipient has received it.
  */
 
+import type { Pausing } from '../../base/cold-store.ts';
 import type { ByteReader } from '../bytes/byte-reader.ts';
 import { signed } from '../schema/field.ts';
 import {
@@ -25,7 +26,7 @@ import { RestoredMetadata } from '../state/message-metadata.ts';
 import { setBlocks } from '../state/changes/conversations.ts';
 import { ConversationScalars, Hour, clockFact } from '../state/conversation-tables.ts';
 import { deviceFact, type Account, type Client } from '../state/records.ts';
-import { accountIndex, messageId, type ConversationIndex, type MessageId } from '../ids.ts';
+import { NO_MESSAGE, accountIndex, messageId, type ConversationIndex, type MessageId } from '../ids.ts';
 import { nodeId } from '../../base/ordered-log.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { checkMessage, type CheckedLine } from '../state/messages/message-codec.ts';
@@ -55,7 +56,7 @@ export class ConversationBuilder {
 
   conversations(reader: ByteReader): void {
     const { conversations, messages } = this.#state;
-    if (conversations.firstLine !== 0) throw new SnapshotError('its conversations begin twice');
+    if (conversations.firstLine !== NO_MESSAGE) throw new SnapshotError('its conversations begin twice');
     Object.assign(conversations, ConversationScalars.read(reader));
     const { firstLine, trimmedTo } = conversations;
     if (firstLine < 1 || firstLine > messages.length + 1 || trimmedTo > messages.length)
@@ -126,7 +127,7 @@ export class ConversationBuilder {
   message(id: MessageId, line: CheckedLine | null): void {
     const { firstLine, lines } = this.#state.conversations;
     // Every message from `firstLine` on belongs to a conversation, and no earlier one does.
-    if ((line === null) !== (firstLine === 0 || id < firstLine))
+    if ((line === null) !== (firstLine === NO_MESSAGE || id < firstLine))
       throw new SnapshotError(`message ${id} is of a conversation, and cannot be, or is of none`);
     if (line === null) return;
 
@@ -144,10 +145,10 @@ export class ConversationBuilder {
   }
 
   /** Builds the derived data once all items have been read. Yields about every millisecond. */
-  *derive(): Generator<undefined, void> {
+  *derive(): Pausing<void> {
     const state = this.#state;
     const { conversations } = state;
-    if (conversations.firstLine === 0) return;
+    if (conversations.firstLine === NO_MESSAGE) return;
 
     for (const [index, ids] of this.#outOfOrderLines) {
       conversations.lines.addOlder(index, ids);
@@ -174,7 +175,7 @@ export class ConversationBuilder {
    * Checks that metadata (a "margin" in the error) and pins refer to stored messages. They precede the
    * messages in a snapshot, so this cannot be checked earlier.
    */
-  *#deriveMetadata(): Generator<undefined, void> {
+  *#deriveMetadata(): Pausing<void> {
     const state = this.#state;
     const missing = yield* this.metadata.finish();
     if (missing !== undefined) throw new SnapshotError(`message ${missing} has a margin, and is not in it`);
@@ -258,7 +259,7 @@ export class MessageBuilder {
   /** Records that a mailbox, a connection's in-flight queue, or a client's result refers to this message. */
   addReference(id: MessageId): void {
     const { firstLine } = this.#state.conversations;
-    if (firstLine !== 0 && id >= firstLine) {
+    if (firstLine !== NO_MESSAGE && id >= firstLine) {
       this.#markWaiting(id);
       return;
     }
@@ -281,7 +282,7 @@ export class MessageBuilder {
    * Moves the undelivered lines from the history's count to the unread count. Iterates by ID, because mailbox
    * order would read each page of the history file many times.
    */
-  *countUnread(): Generator<undefined, void> {
+  *countUnread(): Pausing<void> {
     const { messages, conversations } = this.#state;
     let work = 0;
     for (let next = this.#firstWaiting; next <= this.#lastWaiting; next += 1) {

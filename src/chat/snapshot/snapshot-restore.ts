@@ -4,6 +4,8 @@
  * for its kind. Indexes and counts are not in a snapshot, and are derived at the end.
  */
 
+import { NO_MESSAGE } from '../ids.ts';
+import type { Pausing } from '../../base/cold-store.ts';
 import { ByteReader, UnreadableBytesError } from '../bytes/byte-reader.ts';
 import { UnknownRulesError } from '../versions.ts';
 import { nodeId, type StateRestore } from '../../base/ordered-log.ts';
@@ -33,7 +35,7 @@ export class SnapshotRestore implements StateRestore {
   readonly #splitter: ItemSplitter;
   readonly #install: (state: ChatState) => void;
   #builder: StateBuilder | null;
-  #deriveSteps: Generator<undefined, void> | null = null;
+  #deriveSteps: Pausing<void> | null = null;
 
   /**
    * `checkRules` throws for a version of the rules that this release lacks. `install` replaces the live state
@@ -226,7 +228,7 @@ class StateBuilder {
    * Builds the derived data that depends on all items. Yields about every millisecond. Throws a
    * `SnapshotError` if items are missing.
    */
-  *derive(): Generator<undefined, void> {
+  *derive(): Pausing<void> {
     if (this.#section !== LAST_SECTION) throw new SnapshotError('its end is missing');
     this.#messages.checkReferences();
     yield* this.#messages.countUnread();
@@ -293,10 +295,10 @@ class StateBuilder {
  * read.
  */
 function readPeople({ people, messages, conversations }: ChatState, reader: ByteReader): void {
-  if (people.countedFrom !== 0) throw new SnapshotError('its people begin twice');
+  if (people.countedFrom !== NO_MESSAGE) throw new SnapshotError('its people begin twice');
   Object.assign(people, PeopleScalars.read(reader));
   const { countedFrom } = people;
-  if (countedFrom < 1 || countedFrom > messages.length + 1 || conversations.firstLine === 0)
+  if (countedFrom < 1 || countedFrom > messages.length + 1 || conversations.firstLine === NO_MESSAGE)
     throw new SnapshotError('its people begin at a message that cannot be');
 }
 

@@ -28,6 +28,7 @@ import {
   type NodeRecord,
 } from './records.ts';
 import {
+  NO_MESSAGE,
   accountIndex,
   messageId,
   type AccountIndex,
@@ -312,11 +313,11 @@ function withScalars(sum: StateHash, it: Scalars): string {
 
   // A feature's values enter the hash only once the rules have it, so that older states keep their hashes.
   const { conversations } = it;
-  if (conversations.firstLine !== 0) {
+  if (conversations.firstLine !== NO_MESSAGE) {
     hash.add(conversationLimitsFact(conversations.limits));
     hash.add(ConversationScalars.fact(conversations));
   }
-  if (it.people.countedFrom !== 0) hash.add(PeopleScalars.fact(it.people));
+  if (it.people.countedFrom !== NO_MESSAGE) hash.add(PeopleScalars.fact(it.people));
 
   return hash.toHex();
 }
@@ -362,7 +363,7 @@ export function recomputeHash(state: FrozenState): string {
 export function recomputeBytes(state: FrozenState): number {
   const { messages, conversations, rules } = state;
   const bytes = sumOfFacts(state).bytes + messages.chunkBytes + state.nameList.chunkBytes;
-  if (rules < VERSION_WITH_HISTORY_ON_DISK || conversations.firstLine === 0) return bytes;
+  if (rules < VERSION_WITH_HISTORY_ON_DISK || conversations.firstLine === NO_MESSAGE) return bytes;
 
   let historyBytes = 0;
   for (const { id, start, end } of messages.records())

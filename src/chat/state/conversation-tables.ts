@@ -11,11 +11,13 @@ import { account, list, message, messageOrNone, node, signed, whole, type ValueO
 import { added, addedWithDefault, group } from '../schema/group.ts';
 import { factOf, notInHash, record } from '../schema/record.ts';
 import {
+  NO_MESSAGE,
   conversationIndex,
   type AccountIndex,
   type ConversationIndex,
   type MessageId,
   type NodeId,
+  type MessageIdOrNone,
 } from '../ids.ts';
 import { CowMap, RecordTable, type FrozenMap } from './containers/copy-on-write.ts';
 import { findAccount, nameKey } from './people.ts';
@@ -107,12 +109,12 @@ export class ConversationTables implements ConversationScalars {
   readonly table = new RecordTable<ConversationIndex, Conversation>(copyConversation);
   readonly blocks = new CowMap<AccountIndex, Blocks>();
   limits = DEFAULT_CONVERSATION_LIMITS;
-  firstLine = 0;
+  firstLine = NO_MESSAGE;
   createdCount = 0;
   trimmedTo = 0;
   nextToShorten = 0;
   offsetMs = 0;
-  metadataFrom: MessageId | 0 = 0;
+  metadataFrom: MessageIdOrNone = NO_MESSAGE;
   floodMarks: readonly FloodMark[] | undefined = undefined;
   /** How far each node's wall clock is ahead of cluster time, as last reported. */
   clocks: ReadonlyMap<NodeId, number> = new Map();
@@ -169,7 +171,7 @@ export class ConversationTables implements ConversationScalars {
    * views; no decision depends on it. The key is the conversation's index, or `~index` for its second
    * account.
    */
-  readonly receipts = new Map<number, MessageId | 0>();
+  readonly receipts = new Map<number, MessageIdOrNone>();
 
   /**
    * How often texts of a conversation were changed or deleted. For caches of views; no decision depends on
@@ -184,7 +186,10 @@ export class ConversationTables implements ConversationScalars {
 
   /** The message up to which this sender's history is removed. Pinned and waiting lines go later. */
   trimmedToOf(sender: AccountIndex): number {
-    return Math.max(this.trimmedTo, this.floodMarks?.find((it) => it.account === sender)?.trimmedTo ?? 0);
+    return Math.max(
+      this.trimmedTo,
+      this.floodMarks?.find((it) => it.account === sender)?.trimmedTo ?? NO_MESSAGE,
+    );
   }
 
   /** The number of rooms, excluding group conversations. */

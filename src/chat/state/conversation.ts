@@ -28,7 +28,13 @@ import {
 } from '../schema/field.ts';
 import { added, group, addedWithDefault, oneOf } from '../schema/group.ts';
 import { derived, factOf, initially, record, type MutableRecord } from '../schema/record.ts';
-import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
+import {
+  NO_MESSAGE,
+  type AccountIndex,
+  type ConversationIndex,
+  type MessageId,
+  type MessageIdOrNone,
+} from '../ids.ts';
 import { VERSION_WITH_WITHDRAWALS } from '../newest-version.ts';
 import { version } from './records.ts';
 import type { Fact } from '../schema/state-hash.ts';
@@ -313,7 +319,7 @@ export const lacksActiveOwner = ({ accounts, people }: ChatState, room: Readonly
 export interface Marks {
   readonly readUpTo: MessageId;
   /** From this message on, other users' messages are marked unread again; 0: only `readUpTo` applies. */
-  readonly unreadFrom: MessageId | 0;
+  readonly unreadFrom: MessageIdOrNone;
 }
 
 /** The account's read marks; null if it is not a participant. */
@@ -336,8 +342,8 @@ export function marksIn(
 export function firstReadable(
   { shows, opensFrom }: Readonly<Room>,
   { since, readsFrom }: Member,
-): MessageId | 0 {
-  const memberBound = readsFrom === 0 ? since : readsFrom;
+): MessageIdOrNone {
+  const memberBound = readsFrom === NO_MESSAGE ? since : readsFrom;
   return shows === 'all' && opensFrom < memberBound ? opensFrom : memberBound;
 }
 

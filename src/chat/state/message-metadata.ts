@@ -4,6 +4,7 @@
  * type's codes in snapshots and in the state's hash, and `bytes` estimates its memory use.
  */
 
+import type { Pausing } from '../../base/cold-store.ts';
 import {
   account,
   conversation,
@@ -20,7 +21,7 @@ import {
 } from '../schema/field.ts';
 import { group } from '../schema/group.ts';
 import { initially, record } from '../schema/record.ts';
-import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
+import { NO_MESSAGE, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
 import { BoundedCache } from '../../base/caches.ts';
 import type { BytesInPlace } from '../bytes/byte-writer.ts';
 import { decodeLineHead } from './messages/message-codec.ts';
@@ -145,7 +146,7 @@ export function dropMetadata(state: ChatState, message: MessageId): void {
 }
 
 const isEmpty = ({ edit, reactions, file }: MessageMetadata): boolean =>
-  edit === 0 && reactions.length === 0 && file === null;
+  edit === NO_MESSAGE && reactions.length === 0 && file === null;
 
 /**
  * Rebuilds what is derived from restored metadata while the messages are loaded. Afterwards, each message
@@ -177,7 +178,7 @@ export class RestoredMetadata {
    * Yields after each file. Returns a message that has metadata but was not in the snapshot; undefined if
    * there is none.
    */
-  *finish(): Generator<undefined, MessageId | undefined> {
+  *finish(): Pausing<MessageId | undefined> {
     const { messageMetadata, messages, files } = this.#state;
     for (const file of this.#files.sort(([a], [b]) => a - b)) {
       files.add(...file);

@@ -23,7 +23,7 @@ import {
 } from '../schema/field.ts';
 import { FIRST_ADDED_CODE, added, group, addedWithDefault } from '../schema/group.ts';
 import { initially, record } from '../schema/record.ts';
-import type { AccountIndex, ConversationIndex } from '../ids.ts';
+import { NO_MESSAGE, type AccountIndex, type ConversationIndex } from '../ids.ts';
 import type { StoredTables } from './containers/stored-tables.ts';
 import { copyIntoLarger } from '../../base/memory.ts';
 import type { ChatState } from './chat-state.ts';
@@ -257,7 +257,7 @@ export const MAX_INVITATIONS = 1_000;
 
 /** The tables of users, invitations and the audit log, and the data derived from them. */
 export class PeopleTables implements PeopleScalars {
-  countedFrom = 0;
+  countedFrom = NO_MESSAGE;
   registration: Registration = 'open';
   invitationsEver = 0;
   auditEntryCount = 0;

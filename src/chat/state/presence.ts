@@ -8,7 +8,14 @@
  * in a conversation.
  */
 
-import type { AccountIndex, ClientKey, ConversationIndex, MessageId, NodeId } from '../ids.ts';
+import {
+  NO_MESSAGE,
+  type AccountIndex,
+  type ClientKey,
+  type ConversationIndex,
+  type MessageId,
+  type NodeId,
+} from '../ids.ts';
 import type { ChatState } from './chat-state.ts';
 import type { Account, Client, Connection } from './records.ts';
 import { memberOf } from './conversation.ts';
@@ -140,7 +147,8 @@ export class Presence {
   flush(state: ChatState): void {
     if (this.#dirty.size === 0) return;
     // Presence is tracked only once the cluster's rules have conversations, which sets `firstLine`.
-    if (state.conversations.firstLine !== 0) for (const account of this.#dirty) this.#refresh(state, account);
+    if (state.conversations.firstLine !== NO_MESSAGE)
+      for (const account of this.#dirty) this.#refresh(state, account);
     this.#dirty.clear();
   }
 

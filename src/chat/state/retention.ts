@@ -18,6 +18,7 @@ import { dropPin, hasTooManyFiles, evictFiles } from './message-metadata.ts';
 import { isProtected, linesPinnedWith } from './pinned-lines.ts';
 import { VERSION_WITH_FLOODERS, VERSION_WITH_WHOLE_PINS } from '../newest-version.ts';
 import {
+  NO_MESSAGE,
   conversationIndex,
   messageId,
   type AccountIndex,
@@ -66,7 +67,7 @@ type LimitKind = 'messages' | 'bytes';
 export const needsTrimming = (state: ChatState): boolean => {
   const { ended, nextToShorten, trimmedTo, firstLine } = state.conversations;
   // Before version 2 of the rules, there is no history.
-  if (firstLine === 0) return false;
+  if (firstLine === NO_MESSAGE) return false;
   return (
     ended.length > 0 ||
     nextToShorten !== 0 ||
@@ -178,7 +179,7 @@ function trimFloodedConversation(state: ChatState, exceeded: LimitKind, maxDrops
   const { people, conversations, messages } = state;
   const latest = messageId(messages.length);
   // This applies from version 3 of the rules on, which makes `people.countedFrom` nonzero.
-  const index = people.countedFrom === 0 ? undefined : messages.lineHead(latest)?.conversation;
+  const index = people.countedFrom === NO_MESSAGE ? undefined : messages.lineHead(latest)?.conversation;
   if (index === undefined || !conversations.history.isAboveAverage(index, exceeded)) return 0;
 
   let drops = 0;

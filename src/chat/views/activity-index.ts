@@ -7,9 +7,16 @@
  * The index is shared by all accounts, so it reads the store directly, and its scans apply a reader's rights.
  */
 
+import type { Pausing } from '../../base/cold-store.ts';
 import { meterFor } from '../../base/caches.ts';
-import type { Pause } from '../../base/cold-store.ts';
-import { messageId, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
+import {
+  NO_MESSAGE,
+  messageId,
+  type AccountIndex,
+  type ConversationIndex,
+  type MessageId,
+  type MessageIdOrNone,
+} from '../ids.ts';
 import { Turn, budgets } from '../state/budgets.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { Column, PairIndex, type MemoryMeter } from '../state/containers/columns.ts';
@@ -64,7 +71,7 @@ export class ActivityIndexer {
       upTo = Infinity,
       isLate,
     }: { readonly upTo?: number; readonly isLate?: (() => boolean) | undefined } = {},
-  ): Generator<Pause, ActivityIndex | null> {
+  ): Pausing<ActivityIndex | null> {
     const isBehind = (index: ActivityIndex): boolean => index.upTo < Math.min(upTo, state.messages.length);
     const turn = new Turn();
 
@@ -90,7 +97,7 @@ export class ActivityIndexer {
    * Returns the index. Replaces it with an empty one if it is too large, or most of its lines are gone or too
    * old.
    */
-  *#withinLimits(state: ChatState): Generator<undefined, ActivityIndex> {
+  *#withinLimits(state: ChatState): Pausing<ActivityIndex> {
     const index = this.#index;
     const maxIndexed = 2 * Math.min(state.messages.live, this.#maxLines) + MIN_LINES_FOR_REBUILD;
     if (index !== null && index.memory.bytes <= this.#maxBytes && index.indexedCount <= maxIndexed)
@@ -107,7 +114,7 @@ export class ActivityIndexer {
  * Returns the ID just before the newest `lines` stored lines, by binary search. Returns 0 if no more than
  * that many are stored.
  */
-function* idBeforeNewest({ messages }: ChatState, lines: number): Generator<undefined, number> {
+function* idBeforeNewest({ messages }: ChatState, lines: number): Pausing<number> {
   if (messages.live <= lines) return 0;
 
   const countAfter = (id: number): number => messages.countBetween(id + 1, messages.length + 1);
@@ -245,7 +252,7 @@ export class ActivityIndex {
   }
 
   /** The first message of a reply's thread; 0 for any other line. */
-  threadOf(id: MessageId): MessageId | 0 {
+  threadOf(id: MessageId): MessageIdOrNone {
     return messageId(this.#threads.keys.get(this.#threadOfRow.get(this.#rowOf(id))));
   }
 
@@ -346,7 +353,7 @@ export class ActivityIndex {
     this.#lastPosts.set(room, row);
 
     // Only a text that is not a reply counts as its sender's last post.
-    if (about === 0) this.#lastPosts.set(this.#posters.add(conversation, sender), row);
+    if (about === NO_MESSAGE) this.#lastPosts.set(this.#posters.add(conversation, sender), row);
     else this.#indexReply(row, sender, about, state.messages.lineHead(about)?.sender);
     this.#indexNames(state, row);
   }

@@ -7,8 +7,14 @@
  * yield so that the event loop can run.
  */
 
-import type { Pause } from '../../base/cold-store.ts';
-import { messageId, type ConversationIndex, type MessageId } from '../ids.ts';
+import type { Pausing } from '../../base/cold-store.ts';
+import {
+  NO_MESSAGE,
+  messageId,
+  type ConversationIndex,
+  type MessageId,
+  type MessageIdOrNone,
+} from '../ids.ts';
 import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
 import { activityMarksOf } from '../state/activity-marks-and-pictures.ts';
 import { budgets } from '../state/budgets.ts';
@@ -39,7 +45,7 @@ const COMMENT_REMINDER_MS = 7 * 24 * 3_600_000;
 
 export interface ActivityEntry extends Line {
   /** The first message of its thread, or 0 if it is not a reply. */
-  readonly thread: MessageId | 0;
+  readonly thread: MessageIdOrNone;
 }
 
 /** One page of an account's Activity, which is its feed of mentions and of replies in its threads. */
@@ -66,7 +72,7 @@ export function* activityOf(
   reader: MessageReader,
   indexer: ActivityIndexer,
   { of, below, isLate }: ActivityQuery,
-): Generator<Pause, Activity> {
+): Pausing<Activity> {
   const index = yield* indexer.current(reader.state, { isLate });
   // The index was not ready in time. Return an empty page, from whose cursor the client tries again.
   if (index === null) return { lines: [], below: Math.min(below, reader.state.nextMessage) };
@@ -107,7 +113,7 @@ export interface ActivityMatch {
   readonly isEntry: boolean;
   /** Whether the line is a reply in a thread that the account had written in. */
   readonly isAnswer?: boolean;
-  readonly thread: MessageId | 0;
+  readonly thread: MessageIdOrNone;
   /** As in `ReceivedMessage`. */
   readonly isSettled?: boolean;
 }
@@ -123,7 +129,7 @@ export function* activityMatchOf(
   indexer: ActivityIndexer,
   id: MessageId,
   isLate?: () => boolean,
-): Generator<Pause, ActivityMatch | null> {
+): Pausing<ActivityMatch | null> {
   yield* reader.loadWithParents([id]);
   const head = reader.head(id);
   if (head === undefined || reader.accessTo(head.conversation)?.conversation.kind !== 'room')
@@ -149,7 +155,7 @@ function isSettled(reader: MessageReader, index: ActivityIndex, id: MessageId): 
   if (head === undefined || room?.kind !== 'room') return false;
 
   const lastPost = (head.flags & FLAG.thread) === 0 ? index.lastPostIn(room.index, reader.account) : 0;
-  const joined = memberOf(room, reader.account)?.since ?? 0;
+  const joined = memberOf(room, reader.account)?.since ?? NO_MESSAGE;
   return id <= Math.max(joined, lastPost) || index.isAnsweredBy(reader.account, id);
 }
 
@@ -184,7 +190,7 @@ class CandidateChecker {
     );
   }
 
-  #isMuted(thread: MessageId | 0): boolean {
+  #isMuted(thread: MessageIdOrNone): boolean {
     return thread !== 0 && activityMarksOf(this.#reader.state, this.#reader.account).muted.includes(thread);
   }
 
@@ -205,7 +211,7 @@ class CandidateChecker {
   }
 
   /** Returns the first line and the last replies of the thread whose last reply is `id`, oldest first. */
-  *threadEndingWith(id: MessageId): Generator<Pause, readonly ActivityEntry[]> {
+  *threadEndingWith(id: MessageId): Pausing<readonly ActivityEntry[]> {
     const first = messageId(this.#index.threadOf(id));
     const ids = this.#index.repliesUpTo(id, REPLIES_CHECKED);
     yield* this.#reader.load([first, ...ids]);
@@ -217,7 +223,7 @@ class CandidateChecker {
    * Returns the line if it is a text that the account may see. Skips continuation lines, which carry a
    * message's additional files.
    */
-  #visibleText(id: MessageId, thread: MessageId | 0): readonly ActivityEntry[] {
+  #visibleText(id: MessageId, thread: MessageIdOrNone): readonly ActivityEntry[] {
     const line = visibleText(this.#reader, id);
     this.scannedLines += 1 + Math.floor((line?.text.length ?? 0) / CHARACTERS_PER_LINE);
     return line === null || ((line.flags ?? 0) & FLAG.continued) !== 0 ? [] : [{ ...line, thread }];
@@ -237,7 +243,7 @@ export function* withUnreadMentions(
   room: ConversationIndex,
   summary: ChatSummary,
   { counts, lastReply }: { readonly counts: 'unread' | 'unseen'; readonly lastReply: number },
-): Generator<Pause, ChatSummary> {
+): Pausing<ChatSummary> {
   const { state, account, turn } = reader;
   const { notifications, unread, unreadFrom, readUpTo, last } = summary;
   if (notifications === null || state.conversations.table.get(room)?.kind !== 'room') return summary;

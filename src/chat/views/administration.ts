@@ -3,6 +3,7 @@
  * credential. SECURITY.md lists their contents.
  */
 
+import type { Pausing } from '../../base/cold-store.ts';
 import type { AccountIndex } from '../ids.ts';
 import { findRoom, refuseAsOwner } from '../rules/rooms.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -29,7 +30,7 @@ export function* administrationList(
   state: ChatState,
   account: AccountIndex,
   { list, room }: AdministrationQuery,
-): Generator<undefined, readonly string[] | Refusal> {
+): Pausing<readonly string[] | Refusal> {
   const { people, accounts, conversations } = state;
   if (list !== 'administrators' && !people.personOf(account).isAdministrator) return 'not-an-administrator';
 
@@ -61,7 +62,7 @@ function* sorted<Item>(
   items: Iterable<Item>,
   lineOf: (item: Item) => string | null,
   compare = (a: string, b: string): number => (a < b ? -1 : 1),
-): Generator<undefined, readonly string[]> {
+): Pausing<readonly string[]> {
   return yield* sortInSteps(yield* mapInSteps(items, lineOf), compare);
 }
 
@@ -69,7 +70,7 @@ function* sorted<Item>(
 const newestFirst = (a: string, b: string): number => parseInt(b) - parseInt(a);
 
 /** The members of a room without an active owner whom an administrator can choose as its owner. */
-function* ownerCandidates(state: ChatState, name: string): Generator<undefined, readonly string[] | Refusal> {
+function* ownerCandidates(state: ChatState, name: string): Pausing<readonly string[] | Refusal> {
   const room = findRoom(state, name);
   if (room === null || !lacksActiveOwner(state, room)) return 'no-ownerless-room';
   return yield* sorted(room.memberships.keys(), (index) => {

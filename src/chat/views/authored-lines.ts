@@ -3,7 +3,7 @@
  * them. Operators are not bound by an account's rights, so this reads the store directly.
  */
 
-import type { Pause } from '../../base/cold-store.ts';
+import type { Pausing } from '../../base/cold-store.ts';
 import { accountIndex, conversationIndex, type ConversationIndex, type MessageId } from '../ids.ts';
 import { Turn, budgets } from '../state/budgets.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -56,10 +56,7 @@ export function totalOf(found: readonly AuthoredLines[]): Counts {
  * Finds the lines that an account wrote, even in rooms that it has left. There is no index for this, so it
  * scans all lines of the room or of the chat. With `beforeMs`, it finds everybody's older lines.
  */
-export function* writtenBy(
-  state: ChatState,
-  query: WrittenQuery,
-): Generator<Pause, readonly AuthoredLines[]> {
+export function* writtenBy(state: ChatState, query: WrittenQuery): Pausing<readonly AuthoredLines[]> {
   const timeOf = (id: MessageId): number => state.messages.get(id)?.wallTimeMs ?? Infinity;
 
   if ('beforeMs' in query) {
@@ -85,7 +82,7 @@ function* findLines(
   state: ChatState,
   roomIndex: ConversationIndex | null,
   matches: (id: MessageId, head: LineHead) => boolean | 'stop',
-): Generator<Pause, readonly AuthoredLines[]> {
+): Pausing<readonly AuthoredLines[]> {
   const { conversations, messages } = state;
   const written: AuthoredLines[] = [];
   const turn = new Turn();
@@ -132,7 +129,7 @@ function* findLines(
 function* findMail(
   { accounts, conversations, messages, nameList }: ChatState,
   matches: (id: MessageId) => boolean,
-): Generator<Pause, readonly AuthoredLines[]> {
+): Pausing<readonly AuthoredLines[]> {
   const mail: MailboxEntry[] = [];
   const kilobytes = new Map<MessageId, number>();
   const turn = new Turn();

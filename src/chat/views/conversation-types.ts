@@ -4,7 +4,7 @@
  * increasing IDs, so an ID also serves as a position in history.
  */
 
-import type { MessageId } from '../ids.ts';
+import type { MessageId, MessageIdOrNone } from '../ids.ts';
 import type {
   Level,
   RoomEntry,
@@ -26,7 +26,7 @@ export interface Line {
   readonly wallTimeMs: number;
   readonly kind: LineKind;
   /** The message that this line refers to, as a reply does; 0 if none. */
-  readonly about: MessageId | 0;
+  readonly about: MessageIdOrNone;
   readonly text: string;
   /** Bits of `FLAG`. Omitted if none is set. */
   readonly flags?: number;
@@ -62,16 +62,16 @@ export interface ChatSummary {
   /** Only for a room that has a display name. */
   readonly displayName?: string | undefined;
   /** The ID of the last line, or 0 if none is stored. */
-  readonly last: MessageId | 0;
+  readonly last: MessageIdOrNone;
   readonly lastMs: number;
   /** The read mark: the last line that the account has read. */
   readonly readUpTo: MessageId;
   /** The message from which the account marked the conversation as unread, or 0. */
-  readonly unreadFrom: MessageId | 0;
+  readonly unreadFrom: MessageIdOrNone;
   /** The number of messages from other users after the read mark, at most 100. */
   readonly unread: number;
   /** The account's own messages in this conversation have been received up to this ID. */
-  readonly receivedUpTo: MessageId | 0;
+  readonly receivedUpTo: MessageIdOrNone;
   /**
    * The notification level, and the number of unread mentions. Null if the cluster is too old to support them
    * (before version 4 of the rules).

@@ -1,3 +1,4 @@
+import type { Pausing } from '../../base/cold-store.ts';
 import type { AccountIndex, ConversationIndex, MessageId, NodeId } from '../ids.ts';
 import { blocksOf, marksIn, type ConversationLimits } from '../state/conversation.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -29,7 +30,6 @@ import {
 import { firstSince, marksOf, pageOf, summaryOf } from './history-views.ts';
 import { threadOf, type Thread, type ThreadQuery } from './thread-views.ts';
 import { searchPage, type SearchPage, type SearchQuery } from './search-views.ts';
-import type { Pause } from '../../base/cold-store.ts';
 import {
   accessByName,
   hooksIn,
@@ -139,7 +139,7 @@ export class ConversationViews {
    * Like `linesAfter`, but it yields, and scans at most `query.scanBudget` lines, including those that the
    * account may not see.
    */
-  loadLines(account: AccountIndex, after: number, query: LinesQuery): Generator<Pause, NextLines> {
+  loadLines(account: AccountIndex, after: number, query: LinesQuery): Pausing<NextLines> {
     return nextLines(this.#reader(account), after, query);
   }
 
@@ -147,7 +147,7 @@ export class ConversationViews {
    * Runs `view`, a function that calls this class's synchronous methods. If they need history that is on
    * disk, it yields while that loads, so `view` may run several times.
    */
-  read<Result>(view: () => Result): Generator<Pause, Result> {
+  read<Result>(view: () => Result): Pausing<Result> {
     return readWithoutBlocking(this.#state, view);
   }
 
@@ -155,7 +155,7 @@ export class ConversationViews {
    * Whether more than `max` visible lines follow `after`, or more than five times as many including hidden
    * ones.
    */
-  isBehind(account: AccountIndex, after: number, max: number): Generator<Pause, boolean> {
+  isBehind(account: AccountIndex, after: number, max: number): Pausing<boolean> {
     return isBehind(this.#reader(account), after, max);
   }
 
@@ -200,7 +200,7 @@ export class ConversationViews {
     query: PageQuery,
     scanBudget?: number,
     scope?: ReadScope,
-  ): Generator<Pause, Page | Refusal> {
+  ): Pausing<Page | Refusal> {
     return pageOf(this.#reader(account, scope), conversation, query, scanBudget);
   }
 
@@ -225,7 +225,7 @@ export class ConversationViews {
   }
 
   /** Like `chat`, but yields. */
-  loadChat(account: AccountIndex, conversation: ConversationIndex): Generator<Pause, ChatSummary | null> {
+  loadChat(account: AccountIndex, conversation: ConversationIndex): Pausing<ChatSummary | null> {
     return summaryOf(this.#reader(account), this.#unread, conversation);
   }
 
@@ -235,7 +235,7 @@ export class ConversationViews {
   }
 
   /** Like `marks`, but yields. */
-  loadMarks(account: AccountIndex, conversation: ConversationIndex): Generator<Pause, ChatMarks | null> {
+  loadMarks(account: AccountIndex, conversation: ConversationIndex): Pausing<ChatMarks | null> {
     return marksOf(this.#reader(account), conversation);
   }
 
@@ -249,7 +249,7 @@ export class ConversationViews {
     account: AccountIndex,
     conversation: ConversationIndex,
     counts: 'unread' | 'unseen' = 'unread',
-  ): Generator<Pause, ChatSummary | null> {
+  ): Pausing<ChatSummary | null> {
     const reader = this.#reader(account);
     const chat = yield* summaryOf(reader, this.#unread, conversation, counts);
     const lastReply = this.#unread.lastReplyIn(reader, conversation);
@@ -293,7 +293,7 @@ export class ConversationViews {
   }
 
   /** Like `rooms`, but yields. */
-  roomsInSteps(account: AccountIndex): Generator<undefined, readonly RoomSummary[]> {
+  roomsInSteps(account: AccountIndex): Pausing<readonly RoomSummary[]> {
     return roomsInSteps(this.#state, account);
   }
 
@@ -371,15 +371,12 @@ export class ConversationViews {
   }
 
   /** The lines of one of the lists for administrators. */
-  administration(
-    account: AccountIndex,
-    query: AdministrationQuery,
-  ): Generator<undefined, readonly string[] | Refusal> {
+  administration(account: AccountIndex, query: AdministrationQuery): Pausing<readonly string[] | Refusal> {
     return administrationList(this.#state, account, query);
   }
 
   /** Searches for people by a part of their name. */
-  findPeople(query: PeopleQuery): Generator<undefined, FoundPeople> {
+  findPeople(query: PeopleQuery): Pausing<FoundPeople> {
     return findPeople(this.#state, query);
   }
 
@@ -389,25 +386,21 @@ export class ConversationViews {
   }
 
   /** A message and its replies. Null if the account does not see it. */
-  *thread(account: AccountIndex, query: ThreadQuery, scope?: ReadScope): Generator<Pause, Thread | null> {
+  *thread(account: AccountIndex, query: ThreadQuery, scope?: ReadScope): Pausing<Thread | null> {
     const reader = this.#reader(account, scope);
     const page = yield* threadOf(reader, query);
     return page && { ...page, lines: yield* reader.refreshed(page.lines) };
   }
 
   /** Lists the account's Activity (mentions and thread replies) in all its rooms. */
-  *activity(account: AccountIndex, query: ActivityQuery): Generator<Pause, Activity> {
+  *activity(account: AccountIndex, query: ActivityQuery): Pausing<Activity> {
     const reader = this.#reader(account);
     const { lines, below } = yield* activityOf(reader, this.#activity, query);
     return { lines: (yield* reader.refreshed(lines)).filter(({ kind }) => isText(kind)), below };
   }
 
   /** Whether one line belongs to the account's Activity. Null if `isLate` ended the wait for the index. */
-  activityMatch(
-    account: AccountIndex,
-    id: MessageId,
-    isLate?: () => boolean,
-  ): Generator<Pause, ActivityMatch | null> {
+  activityMatch(account: AccountIndex, id: MessageId, isLate?: () => boolean): Pausing<ActivityMatch | null> {
     return activityMatchOf(this.#reader(account), this.#activity, id, isLate);
   }
 
@@ -417,11 +410,7 @@ export class ConversationViews {
   }
 
   /** Finds one page of messages, newest first. */
-  *search(
-    account: AccountIndex,
-    query: SearchQuery,
-    scope?: ReadScope,
-  ): Generator<Pause, SearchPage | Refusal> {
+  *search(account: AccountIndex, query: SearchQuery, scope?: ReadScope): Pausing<SearchPage | Refusal> {
     const reader = this.#reader(account, scope);
     const page = yield* searchPage(reader, query);
     if (typeof page === 'string') return page;
@@ -471,7 +460,7 @@ export class ConversationViews {
     conversation: string,
     between: { readonly first: number; readonly last: number } | null,
     scope?: ReadScope,
-  ): Generator<Pause, ReactionPage | Refusal> {
+  ): Pausing<ReactionPage | Refusal> {
     const reader = this.#reader(account, scope);
     const before = accessByName(reader, conversation);
     if (typeof before === 'string') return before;
@@ -479,11 +468,7 @@ export class ConversationViews {
     return typeof page === 'string' ? page : reader.refreshedReactions(before.conversation.index, page);
   }
 
-  pins(
-    account: AccountIndex,
-    conversation: string,
-    scope?: ReadScope,
-  ): Generator<Pause, readonly Line[] | Refusal> {
+  pins(account: AccountIndex, conversation: string, scope?: ReadScope): Pausing<readonly Line[] | Refusal> {
     return pinnedLines(this.#reader(account, scope), conversation);
   }
 
@@ -498,7 +483,7 @@ export class ConversationViews {
   }
 
   /** Like `blocked`, but yields. */
-  blockedInSteps(account: AccountIndex): Generator<undefined, readonly string[]> {
+  blockedInSteps(account: AccountIndex): Pausing<readonly string[]> {
     // A block that was lifted stays on record, with its end in `upTo`.
     return mapInSteps(blocksOf(this.#state, account), ({ blocked, upTo }) =>
       upTo === null ? this.accountName(blocked) : null,
@@ -514,7 +499,7 @@ export class ConversationViews {
   }
 
   /** Like `online`, but yields. */
-  *onlineInSteps(): Generator<undefined, readonly string[]> {
+  *onlineInSteps(): Pausing<readonly string[]> {
     const names = yield* mapInSteps(this.#state.presence.online, (account) => this.accountName(account));
     return yield* sortInSteps(names, (a, b) => (a < b ? -1 : 1));
   }

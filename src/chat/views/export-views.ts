@@ -8,6 +8,7 @@
  */
 
 import {
+  NO_MESSAGE,
   accountIndex,
   conversationIndex,
   type AccountIndex,
@@ -235,7 +236,7 @@ export class ExportViews {
     const threadStartOf = new Map<MessageId, MessageId>();
     for (const id of conversations.lines.of(conversation)) {
       const head = messages.lineHead(id);
-      if (head === undefined || !isText(head.kind) || head.about === 0) continue;
+      if (head === undefined || !isText(head.kind) || head.about === NO_MESSAGE) continue;
       const parent = messages.lineHead(head.about);
       if (parent === undefined || !isText(parent.kind)) continue;
 
@@ -347,7 +348,7 @@ export class ExportViews {
     const hasLateMs =
       this.supportsImportUpdates &&
       conversation.origin !== '' &&
-      (lateMs > 0 || conversation.shownFrom === 0);
+      (lateMs > 0 || conversation.shownFrom === NO_MESSAGE);
 
     return {
       ...(hasLateMs && { lateMs }),
@@ -394,7 +395,7 @@ export class ExportViews {
     if (index === undefined) return { times: [], joined: [], next: null };
 
     // The lines below the ID `shownFrom` were imported.
-    const { shownFrom = 0 } = conversations.table.get(index) ?? {};
+    const { shownFrom = NO_MESSAGE } = conversations.table.get(index) ?? {};
     const ids = conversations.lines.of(index).after(after, LINES_PER_PAGE);
     const lines = ids.flatMap((id) => messages.line(id) ?? []);
 

@@ -1,3 +1,4 @@
+import { NO_MESSAGE } from '../ids.ts';
 import type {
   ChatSummary,
   HookSummary,
@@ -140,7 +141,7 @@ export const displayField = ({ displayName }: Pick<ChatSummary, 'displayName'>):
 
 /** The message from which the account marked the conversation as unread, and its star. */
 const markFields = ({ unreadFrom, isStarred }: ChatSummary): string =>
-  `${unreadFrom === 0 ? '' : `;marked=${unreadFrom}`}${isStarred ? ';star=yes' : ''}`;
+  `${unreadFrom === NO_MESSAGE ? '' : `;marked=${unreadFrom}`}${isStarred ? ';star=yes' : ''}`;
 
 /** The `writes` field, which is omitted if it has the default. */
 const writersField = ({ writes }: Pick<RoomSummary, 'writes'>): string =>

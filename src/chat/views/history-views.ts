@@ -6,12 +6,12 @@
  * Generators yield so that the event loop can run.
  */
 
+import type { Pausing } from '../../base/cold-store.ts';
 import { isStarred, levelOf, marksIn, otherSide, type Marks, type Pair } from '../state/conversation.ts';
 import { nameFor } from '../state/conversation-tables.ts';
 import type { Refusal } from '../state/result.ts';
-import type { Pause } from '../../base/cold-store.ts';
 import type { ChatMarks, ChatSummary, Page, PageQuery } from './conversation-types.ts';
-import { messageId, type ConversationIndex, type MessageId } from '../ids.ts';
+import { NO_MESSAGE, messageId, type ConversationIndex, type MessageIdOrNone } from '../ids.ts';
 import type { MessageReader } from './message-reader.ts';
 import { accessByName, participantsIn } from './room-views.ts';
 import type { Unread, UnreadTexts } from './unread-texts.ts';
@@ -25,7 +25,7 @@ export function* pageOf(
   name: string,
   { direction, from, max }: PageQuery,
   scanBudget = Infinity,
-): Generator<Pause, Page | Refusal> {
+): Pausing<Page | Refusal> {
   let cursor = from;
   for (let scanned = 0; ; scanned += max) {
     const access = accessByName(reader, name);
@@ -67,7 +67,7 @@ export function* summaryOf(
   unread: UnreadTexts,
   index: ConversationIndex,
   counts: 'unread' | 'unseen' = 'unread',
-): Generator<Pause, ChatSummary | null> {
+): Pausing<ChatSummary | null> {
   // Finish a count that another caller began, before the marks are read.
   yield* unread.resume(reader, index);
 
@@ -76,16 +76,16 @@ export function* summaryOf(
   if (stored === null || access === null) return null;
 
   const marks: Marks =
-    counts === 'unread' || stored.unreadFrom === 0
+    counts === 'unread' || stored.unreadFrom === NO_MESSAGE
       ? stored
-      : { readUpTo: messageId(Math.max(stored.readUpTo, stored.unreadFrom)), unreadFrom: 0 };
+      : { readUpTo: messageId(Math.max(stored.readUpTo, stored.unreadFrom)), unreadFrom: NO_MESSAGE };
 
   // A count from adjusted marks is cached apart from the one for the stored marks.
   const counted = yield* unread.count(reader, access, marks, marks === stored ? index : ~index);
 
   const { conversation } = access;
   const received = conversation.kind === 'pair' ? yield* receivedUpTo(reader, conversation) : counted.last;
-  if (counted.last !== 0) yield* reader.loadWithParents([counted.last]);
+  if (counted.last !== NO_MESSAGE) yield* reader.loadWithParents([counted.last]);
   return summarize(reader, index, marks, counted, received);
 }
 
@@ -94,7 +94,7 @@ function summarize(
   index: ConversationIndex,
   marks: Marks,
   { texts, mentions, last }: Unread,
-  received: MessageId | 0,
+  received: MessageIdOrNone,
 ): ChatSummary | null {
   const { state, account } = reader;
   // The account may have left during the count.
@@ -102,7 +102,7 @@ function summarize(
   if (conversation === undefined) return null;
 
   // `metadataFrom` is 0 until the cluster supports notification levels.
-  const hasLevels = state.conversations.metadataFrom !== 0;
+  const hasLevels = state.conversations.metadataFrom !== NO_MESSAGE;
   const notifications = hasLevels ? { notify: levelOf(state, conversation, account), mentions } : null;
 
   return {
@@ -131,10 +131,7 @@ const MAX_LINES_FOR_MARKS = 32;
  * Returns how far the account has read a conversation and how far others have received it, without counting
  * unread messages. Null if the account does not take part.
  */
-export function* marksOf(
-  reader: MessageReader,
-  index: ConversationIndex,
-): Generator<Pause, ChatMarks | null> {
+export function* marksOf(reader: MessageReader, index: ConversationIndex): Pausing<ChatMarks | null> {
   const { state, account } = reader;
   const conversation = reader.accessTo(index)?.conversation;
   const readUpTo = marksIn(conversation, account)?.readUpTo;
@@ -154,7 +151,7 @@ export function* marksOf(
  * Returns the message up to which all of the account's direct messages in this conversation have been
  * received.
  */
-function* receivedUpTo(reader: MessageReader, pair: Readonly<Pair>): Generator<Pause, MessageId | 0> {
+function* receivedUpTo(reader: MessageReader, pair: Readonly<Pair>): Pausing<MessageIdOrNone> {
   const { state, account } = reader;
   const { conversations, people } = state;
   const other = otherSide(pair, account).account;
@@ -165,9 +162,9 @@ function* receivedUpTo(reader: MessageReader, pair: Readonly<Pair>): Generator<P
 
   // The sender's quota counts what is undelivered, unless the conversation is older than quotas.
   const lines = conversations.lines.of(pair.index);
-  const isCounted = people.countedFrom !== 0 && (lines.first ?? 0) >= people.countedFrom;
+  const isCounted = people.countedFrom !== NO_MESSAGE && (lines.first ?? NO_MESSAGE) >= people.countedFrom;
   if (isCounted && people.unreadBySender.messagesTo(account, other, pair.index) === 0)
-    upTo = messageId(Math.max(upTo, lines.last ?? 0));
+    upTo = messageId(Math.max(upTo, lines.last ?? NO_MESSAGE));
 
   for (;;) {
     while (reader.turn.isOver()) yield;

@@ -1,5 +1,6 @@
 /* Builds long lists without blocking the event loop. The state may change at each `yield`. */
 
+import type { Pausing } from '../../base/cold-store.ts';
 import { countCopy, countEntries } from '../../base/work.ts';
 import { Turn } from '../state/budgets.ts';
 
@@ -7,7 +8,7 @@ import { Turn } from '../state/budgets.ts';
 export function* mapInSteps<Key, Item>(
   keys: Iterable<Key>,
   itemOf: (key: Key) => Item | null,
-): Generator<undefined, Item[]> {
+): Pausing<Item[]> {
   const turn = new Turn();
   const items: Item[] = [];
   for (const key of Array.from(keys)) {
@@ -24,7 +25,7 @@ export function* sortInSteps<Item>(
   items: readonly Item[],
   compare: (a: Item, b: Item) => number,
   turn = new Turn(),
-): Generator<undefined, readonly Item[]> {
+): Pausing<readonly Item[]> {
   if (items.length < 2) return items;
 
   countCopy(items.length);

@@ -6,7 +6,7 @@
  * "Activity" is a user's feed of mentions and thread replies.
  */
 
-import type { AccountIndex, MessageId } from '../ids.ts';
+import { NO_MESSAGE, type AccountIndex, type MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import {
   PUSH,
@@ -157,7 +157,7 @@ function buildNotification(
 
   const isSettled = activityMatch.isSettled ?? hasResponded(reader, conversation, line);
   // A message that was marked as unread again has been seen, so it causes no notification.
-  const marks = { readUpTo: marksIn(conversation, account)?.readUpTo ?? 0, unreadFrom: 0 };
+  const marks = { readUpTo: marksIn(conversation, account)?.readUpTo ?? NO_MESSAGE, unreadFrom: NO_MESSAGE };
   const entries = activityMatch.isEntry ? readEntriesOf(reader) : null;
   if (!isUnread(asReceived(line, isSettled), marks, entries)) return null;
 
@@ -187,7 +187,11 @@ function levelForLine(
   if (level === 'none' || (flags & FLAG.continued) !== 0) return 'none';
 
   const { muted } = activityMarksOf(state, account);
-  for (let ancestor = about, depth = 0; ancestor !== 0 && muted.length > 0 && depth < MAX_DEPTH; depth += 1) {
+  for (
+    let ancestor = about, depth = 0;
+    ancestor !== NO_MESSAGE && muted.length > 0 && depth < MAX_DEPTH;
+    depth += 1
+  ) {
     if (muted.includes(ancestor)) {
       const isMentionedIn = mentionMatcher(
         state.accounts.get(account)?.name ?? '',
@@ -195,7 +199,7 @@ function levelForLine(
       );
       return isMentionedIn(withoutHere(text)) ? 'mentions' : 'none';
     }
-    ancestor = reader.link(ancestor)?.about ?? 0;
+    ancestor = reader.link(ancestor)?.about ?? NO_MESSAGE;
   }
 
   return (flags & FLAG.thread) === 0 ? level : 'mentions';
@@ -209,6 +213,8 @@ function hasResponded(reader: MessageReader, { index }: Readonly<Conversation>, 
   const newerLines = reader.state.conversations.lines.of(index).after(id, RESPONSE_WINDOW);
   return newerLines.some((newerId) => {
     const head = reader.head(newerId);
-    return head?.sender === reader.account && isText(head.kind) && (head.about === 0 || head.about === id);
+    return (
+      head?.sender === reader.account && isText(head.kind) && (head.about === NO_MESSAGE || head.about === id)
+    );
   });
 }

@@ -1,5 +1,5 @@
 import { BoundedCache } from '../../base/caches.ts';
-import type { ConversationIndex, MessageId } from '../ids.ts';
+import { NO_MESSAGE, type ConversationIndex, type MessageId, type MessageIdOrNone } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 
 /** Lines scanned in one batch. */
@@ -27,7 +27,7 @@ export class LastEdits {
   readonly #cache = new BoundedCache<ConversationIndex, CachedEdits>('old edits', MAX_BYTES, bytesOf);
 
   /** Returns the line of the message's last edit, or 0 if it is unedited. */
-  of(state: ChatState, conversation: ConversationIndex, message: MessageId): MessageId | 0 {
+  of(state: ChatState, conversation: ConversationIndex, message: MessageId): MessageIdOrNone {
     return this.#scan(state, conversation).edits.get(message) ?? 0;
   }
 
@@ -36,7 +36,10 @@ export class LastEdits {
     const cached = this.#cache.get(conversation) ?? { upTo: 0, edits: new Map<MessageId, MessageId>() };
 
     const { metadataFrom } = state.conversations;
-    const last = Math.min(lines.last ?? 0, metadataFrom === 0 ? Infinity : metadataFrom - 1);
+    const last = Math.min(
+      lines.last ?? NO_MESSAGE,
+      metadataFrom === NO_MESSAGE ? Infinity : metadataFrom - 1,
+    );
     if (cached.upTo >= last) return cached;
 
     // A read from the disk can abort the scan, and the next attempt continues it.
@@ -44,7 +47,7 @@ export class LastEdits {
     while (cached.upTo < last) {
       for (const id of lines.after(cached.upTo, LINES_PER_BATCH)) {
         const head = state.messages.lineHead(id);
-        if (head?.kind === 'edit' && head.about !== 0) cached.edits.set(head.about, id);
+        if (head?.kind === 'edit' && head.about !== NO_MESSAGE) cached.edits.set(head.about, id);
         cached.upTo = id;
       }
     }

@@ -4,6 +4,7 @@
  * merge is lazy, because callers usually need only the first few.
  */
 
+import type { Pausing } from '../../base/cold-store.ts';
 import { messageId, type ConversationIndex, type MessageId } from '../ids.ts';
 import type { IdList } from '../state/containers/message-lists.ts';
 import { unreceivedBy } from '../state/presence.ts';
@@ -27,7 +28,7 @@ export function* idsAfter(
   reader: MessageReader,
   after: number,
   of: 'all' | 'rooms',
-): Generator<undefined, Iterator<MessageId>> {
+): Pausing<Iterator<MessageId>> {
   const { state, account } = reader;
   const { conversations, lastMessage } = state;
   const { firstLine } = conversations;
@@ -85,7 +86,7 @@ export function* mergeConversationIds(
   indexes: readonly ConversationIndex[],
   direction: 'after' | 'before',
   spanOf: (index: ConversationIndex) => Span | null,
-): Generator<undefined, Generator<MessageId>> {
+): Pausing<Generator<MessageId>> {
   const sign = direction === 'after' ? 1 : -1;
 
   const sources: MergeSource[] = [];

@@ -7,7 +7,7 @@
  * conversation's lines are not secret, so views take them from `state.conversations.lines`.
  */
 
-import type { Pause } from '../../base/cold-store.ts';
+import type { Pausing } from '../../base/cold-store.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import { isRefusal } from '../rules/command.ts';
 import { refuseIfNoSpaceForLine } from '../rules/limits.ts';
@@ -69,7 +69,7 @@ export class MessageReader {
   }
 
   /** The conversations that the reader covers. Access to each must be checked again after a yield. */
-  *conversations(): Generator<undefined, readonly ConversationIndex[]> {
+  *conversations(): Pausing<readonly ConversationIndex[]> {
     const { conversations } = this.state;
     const own = conversations.of(this.account);
     if (this.#scope === 'own') return own;
@@ -98,7 +98,7 @@ export class MessageReader {
   }
 
   /** The visible lines among these. Yields while they load, and at the end of each turn. */
-  *lines(ids: readonly MessageId[]): Generator<Pause, readonly Line[]> {
+  *lines(ids: readonly MessageId[]): Pausing<readonly Line[]> {
     const lines: Line[] = [];
     for (const [at, id] of ids.entries()) {
       if (at % budgets.batchLines === 0) yield* this.loadWithParents(ids.slice(at, at + budgets.batchLines));
@@ -113,7 +113,7 @@ export class MessageReader {
    * Updates a page of lines that were read in earlier turns, and drops those that are hidden or gone now. A
    * query ends with this, because its client may have been pushed an edit or a deletion meanwhile.
    */
-  *refreshed<Read extends Line>(lines: readonly Read[]): Generator<Pause, readonly Read[]> {
+  *refreshed<Read extends Line>(lines: readonly Read[]): Pausing<readonly Read[]> {
     if (this.state.revision === this.#firstRevision) return lines;
     return yield* readWithoutBlocking(this.state, () =>
       lines.flatMap((line) => {
@@ -197,12 +197,12 @@ export class MessageReader {
   }
 
   /** Loads lines from the disk, so that reading them does not block. Does not yield if they are in memory. */
-  *load(ids: readonly MessageId[]): Generator<Pause, void> {
+  *load(ids: readonly MessageId[]): Pausing<void> {
     yield* this.state.messages.cold.load(ids);
   }
 
   /** Like `load`, and also loads the messages that the lines reply to or edit. */
-  loadWithParents(ids: readonly MessageId[]): Generator<Pause, void> {
+  loadWithParents(ids: readonly MessageId[]): Pausing<void> {
     return loadWithParents(this.state, ids);
   }
 
@@ -210,7 +210,7 @@ export class MessageReader {
    * Takes the next IDs from `descending`, and loads the readable texts among them that may contain the word.
    * Returns null if all messages are in memory.
    */
-  *shortlist(descending: Iterator<MessageId>, word: string): Generator<Pause, Shortlist | null> {
+  *shortlist(descending: Iterator<MessageId>, word: string): Pausing<Shortlist | null> {
     const { cold } = this.state.messages;
     if (cold.isEmpty) return null;
     return yield* cold.shortlist(descending, word, (id, origin) => this.mayRead(id, origin));
@@ -269,7 +269,7 @@ function newcomerIn(state: ChatState, account: AccountIndex, index: Conversation
 }
 
 /** Loads lines, and the messages that they reply to or edit, from the history file into the cache. */
-export function* loadWithParents({ messages }: ChatState, ids: readonly MessageId[]): Generator<Pause, void> {
+export function* loadWithParents({ messages }: ChatState, ids: readonly MessageId[]): Pausing<void> {
   if (messages.cold.isEmpty) return;
   yield* messages.cold.load(ids);
   yield* messages.cold.load(ids.flatMap((id) => messages.lineHead(id)?.about || []));
@@ -279,7 +279,7 @@ export function* loadWithParents({ messages }: ChatState, ids: readonly MessageI
  * Runs a synchronous view. If it needs messages from the disk, this yields while they load, and runs it
  * again.
  */
-export const readWithoutBlocking = <Result>(state: ChatState, view: () => Result): Generator<Pause, Result> =>
+export const readWithoutBlocking = <Result>(state: ChatState, view: () => Result): Pausing<Result> =>
   state.messages.cold.read(view);
 
 /** A message that is being delivered to a connection, and is not yet acknowledged. */

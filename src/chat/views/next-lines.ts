@@ -4,8 +4,8 @@
  * connection has got.
  */
 
-import type { Pause } from '../../base/cold-store.ts';
-import type { MessageId } from '../ids.ts';
+import type { Pausing } from '../../base/cold-store.ts';
+import { NO_MESSAGE, type MessageId } from '../ids.ts';
 import { budgets } from '../state/budgets.ts';
 import type { Line } from './conversation-types.ts';
 import { idsAfter, takeIds } from './merge-line-ids.ts';
@@ -36,7 +36,7 @@ export function* nextLines(
   reader: MessageReader,
   after: number,
   { max, of, scanBudget, characters = Infinity }: LinesQuery,
-): Generator<Pause, NextLines> {
+): Pausing<NextLines> {
   const last = Math.max(after, reader.state.lastMessage);
   const ids = yield* idsAfter(reader, after, of);
 
@@ -65,7 +65,7 @@ export function* nextLines(
 }
 
 /** Whether more than `max` lines that are pushed to the reader follow `after`. It decodes no texts. */
-export function* isBehind(reader: MessageReader, after: number, max: number): Generator<Pause, boolean> {
+export function* isBehind(reader: MessageReader, after: number, max: number): Pausing<boolean> {
   const { state, account, turn } = reader;
   if (state.lastMessage - after <= max) return false;
 
@@ -95,7 +95,7 @@ export function pushedLine(reader: MessageReader, id: MessageId): Line | null {
   const message = reader.legacyMessage(id);
   if (message === null) return null;
   const { from, wallTimeMs, text } = message;
-  return { id, conversation: from, from, wallTimeMs, kind: 'text', about: 0, text };
+  return { id, conversation: from, from, wallTimeMs, kind: 'text', about: NO_MESSAGE, text };
 }
 
 /** Whether `pushedLine` returns a line. History from before `shownFrom` must be requested. */

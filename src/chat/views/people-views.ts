@@ -4,10 +4,10 @@
  * Generators yield so that the event loop can run. The "rules" are the versioned code that decides commands.
  */
 
+import type { Pausing } from '../../base/cold-store.ts';
 import { VERSION_WITH_SHARED_SETTINGS } from '../newest-version.ts';
-import type { Pause } from '../../base/cold-store.ts';
 import { logOut } from '../rules/logins.ts';
-import { accountIndex, conversationIndex, type AccountIndex } from '../ids.ts';
+import { NO_MESSAGE, accountIndex, conversationIndex, type AccountIndex } from '../ids.ts';
 import { Turn } from '../state/budgets.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { memberOf, type RoomEntry } from '../state/conversation.ts';
@@ -202,7 +202,7 @@ export class PeopleViews {
   }
 
   /** The lines that an account wrote, by conversation. Yields about every millisecond. */
-  writtenBy(query: WrittenQuery): Generator<Pause, readonly AuthoredLines[]> {
+  writtenBy(query: WrittenQuery): Pausing<readonly AuthoredLines[]> {
     return writtenBy(this.#state, query);
   }
 
@@ -230,7 +230,7 @@ export class PeopleViews {
         (person) =>
           person.mail !== '' &&
           !person.isUnsubscribed &&
-          (person.mailedUpTo === 0 || person.mailedUpTo === pendingEmailOf(person.account)) &&
+          (person.mailedUpTo === NO_MESSAGE || person.mailedUpTo === pendingEmailOf(person.account)) &&
           person.ban === null &&
           person.quietUntilMs <= wallTimeMs &&
           endOfQuietHours(person.quietHours, wallTimeMs) === 0 &&
@@ -305,7 +305,7 @@ export class PeopleViews {
    * The accounts that required single sign-on does not cover, without banned accounts and the bots of
    * webhooks. Finds none unless it is required. Yields about every millisecond.
    */
-  *unlinkedAccounts(): Generator<undefined, UnlinkedAccounts> {
+  *unlinkedAccounts(): Pausing<UnlinkedAccounts> {
     const { accounts, people, hooks } = this.#state;
     const names: string[] = [];
     let count = 0;
@@ -427,10 +427,7 @@ const MAX_FOUND = 100;
 const MAX_SCANNED = 10_000;
 
 /** People with these words in one of their names, in the order in which their accounts were created. */
-export function* findPeople(
-  state: ChatState,
-  { words, after }: PeopleQuery,
-): Generator<undefined, FoundPeople> {
+export function* findPeople(state: ChatState, { words, after }: PeopleQuery): Pausing<FoundPeople> {
   const { accounts, nameList } = state;
   if (words.startsWith('@')) {
     const exactMatch = publicProfileByName(state, words.slice(1));

@@ -4,7 +4,7 @@
  */
 
 import { BoundedCache } from '../../base/caches.ts';
-import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
+import { NO_MESSAGE, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { Room } from '../state/conversation.ts';
 
@@ -77,7 +77,11 @@ export class Subscribers {
       cached?.version === subscriptionsOf.version ? lines.after(cached.upTo, MAX_LINES_FOR_JOINS) : null;
     if (cached === undefined || newerLines === null || newerLines.length === MAX_LINES_FOR_JOINS) {
       const accounts = subscriptionsOf.fields().filter((account) => memberships.has(account));
-      this.#cache.set(index, { version: subscriptionsOf.version, accounts, upTo: lines.last ?? 0 }, owner);
+      this.#cache.set(
+        index,
+        { version: subscriptionsOf.version, accounts, upTo: lines.last ?? NO_MESSAGE },
+        owner,
+      );
       return accounts;
     }
 

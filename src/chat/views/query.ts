@@ -4,7 +4,7 @@
  * output.
  */
 
-import type { Pause } from '../../base/cold-store.ts';
+import type { Pausing } from '../../base/cold-store.ts';
 import type { Help, SlashCommands } from '../rules/command.ts';
 import { lineReader, type LineReader } from '../schema/line.ts';
 import type { AccountIndex } from '../ids.ts';
@@ -49,7 +49,7 @@ export type Answer =
  * An answer that may take over a millisecond is a generator. It yields about that often, so that other work
  * can run.
  */
-export type AnswerOrGenerator = Answer | Generator<Pause, Answer>;
+export type AnswerOrGenerator = Answer | Pausing<Answer>;
 
 type QueryHandler<Args> = (context: QueryContext, args: Args) => AnswerOrGenerator;
 

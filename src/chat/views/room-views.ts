@@ -6,6 +6,7 @@
  * with `groupAccounts`.
  */
 
+import type { Pausing } from '../../base/cold-store.ts';
 import {
   lastBlock,
   blocksOf,
@@ -30,8 +31,7 @@ import type {
   ReactionSummary,
   RoomSummary,
 } from './conversation-types.ts';
-import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
-import type { Pause } from '../../base/cold-store.ts';
+import { NO_MESSAGE, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
 import { budgets } from '../state/budgets.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { pinsOf, type Reaction } from '../state/message-metadata.ts';
@@ -42,10 +42,7 @@ import { mapInSteps, sortInSteps } from './in-steps.ts';
 import type { Access, MessageReader } from './message-reader.ts';
 
 /** Open rooms, and rooms that the account is in or invited to. */
-export function* roomsInSteps(
-  state: ChatState,
-  account: AccountIndex,
-): Generator<undefined, readonly RoomSummary[]> {
+export function* roomsInSteps(state: ChatState, account: AccountIndex): Pausing<readonly RoomSummary[]> {
   const rooms = yield* mapInSteps(state.conversations.roomIndexes(), (index) => {
     const room = state.conversations.table.get(index);
     return room?.kind === 'room' ? summaryFor(state, room, account) : null;
@@ -241,7 +238,7 @@ export function* membersOf(
   state: ChatState,
   account: AccountIndex,
   name: string,
-): Generator<undefined, readonly MemberSummary[] | Refusal> {
+): Pausing<readonly MemberSummary[] | Refusal> {
   const room = conversationFor(state, account, name);
   if (typeof room === 'string') return room;
   if (room.kind !== 'room') return 'no-room';
@@ -309,7 +306,7 @@ export function* outsidersOf(
   state: ChatState,
   account: AccountIndex,
   name: string,
-): Generator<undefined, readonly OutsiderSummary[] | Refusal> {
+): Pausing<readonly OutsiderSummary[] | Refusal> {
   const room = conversationFor(state, account, name);
   if (typeof room === 'string') return room;
   if (room.kind !== 'room') return 'no-room';
@@ -351,7 +348,7 @@ export function* reactionsIn(
   reader: MessageReader,
   name: string,
   between: { readonly first: number; readonly last: number } | null,
-): Generator<Pause, ReactionPage | Refusal> {
+): Pausing<ReactionPage | Refusal> {
   const access = accessByName(reader, name);
   if (typeof access === 'string') return access;
 
@@ -374,7 +371,7 @@ export function* reactionsIn(
   }
 
   const next = ids.length === budgets.reactionLines ? (ids.at(-1) ?? 0) + 1 : 0;
-  return { messages, next: next <= (between?.last ?? 0) ? next : 0 };
+  return { messages, next: next <= (between?.last ?? NO_MESSAGE) ? next : 0 };
 }
 
 /**
@@ -455,10 +452,7 @@ export function storedEmoji(reader: MessageReader, message: MessageId, emoji: st
 }
 
 /** The pinned messages of a conversation that the account sees, in the order of pinning. */
-export function* pinnedLines(
-  reader: MessageReader,
-  name: string,
-): Generator<Pause, readonly Line[] | Refusal> {
+export function* pinnedLines(reader: MessageReader, name: string): Pausing<readonly Line[] | Refusal> {
   const access = accessByName(reader, name);
   return typeof access === 'string'
     ? access

@@ -3,7 +3,7 @@
  * history, and a `Refusal` is a string that names why the account gets no result.
  */
 
-import type { Pause } from '../../base/cold-store.ts';
+import type { Pausing } from '../../base/cold-store.ts';
 import { messageId, type ConversationIndex, type MessageId } from '../ids.ts';
 import { budgets } from '../state/budgets.ts';
 import type { Shortlist } from '../state/messages/cold-messages.ts';
@@ -41,7 +41,7 @@ const CHARACTERS_PER_LINE = 200;
 export function* searchPage(
   reader: MessageReader,
   { terms, conversation, below, isLate }: SearchQuery,
-): Generator<Pause, SearchPage | Refusal> {
+): Pausing<SearchPage | Refusal> {
   const access = conversation === null ? null : accessByName(reader, conversation);
   if (typeof access === 'string') return access;
   const indexes = access === null ? yield* reader.conversations() : [access.conversation.index];
@@ -103,7 +103,7 @@ function* nextCandidates(
   reader: MessageReader,
   descending: Iterator<MessageId>,
   word: string,
-): Generator<Pause, Shortlist> {
+): Pausing<Shortlist> {
   const shortlist = yield* reader.shortlist(descending, word);
   if (shortlist !== null) return shortlist;
   const ids = takeIds(descending, budgets.searchStep);
@@ -151,7 +151,7 @@ class Matcher {
    * and its words may be in different lines. The result is its first line with the key word, so no cursor
    * between its lines can repeat it.
    */
-  *match(id: MessageId, text: string): Generator<Pause, Line | null> {
+  *match(id: MessageId, text: string): Pausing<Line | null> {
     const texts = [text];
     const others = yield* this.#otherLines(id, text);
     yield* this.#reader.load(others);
@@ -179,7 +179,7 @@ class Matcher {
   }
 
   /** The IDs of the readable lines with the other files of this line's message. */
-  *#otherLines(id: MessageId, text: string): Generator<Pause, readonly MessageId[]> {
+  *#otherLines(id: MessageId, text: string): Pausing<readonly MessageId[]> {
     const reader = this.#reader;
     // Only an edit can remove the file from such a line.
     if (!text.includes(HAS_FILE) && reader.head(id)?.kind !== 'edited') return [];

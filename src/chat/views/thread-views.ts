@@ -4,9 +4,9 @@
  * The generator yields so that the event loop can run.
  */
 
-import type { Pause } from '../../base/cold-store.ts';
+import type { Pausing } from '../../base/cold-store.ts';
 import { countEntries } from '../../base/work.ts';
-import type { MessageId } from '../ids.ts';
+import type { MessageId, MessageIdOrNone } from '../ids.ts';
 import { budgets } from '../state/budgets.ts';
 import { isText } from '../state/messages/message-codec.ts';
 import type { Line } from './conversation-types.ts';
@@ -34,7 +34,7 @@ export interface Thread {
 export function* threadOf(
   reader: MessageReader,
   { message, after, isLate }: ThreadQuery,
-): Generator<Pause, Thread | null> {
+): Pausing<Thread | null> {
   const [first] = yield* reader.lines([message]);
   const index = reader.head(message)?.conversation;
   if (index === undefined || first === undefined) return null;
@@ -75,7 +75,7 @@ class ThreadMembership {
   }
 
   /** Follows a message's reply chain. A long one may take several turns. */
-  *has(id: MessageId): Generator<Pause, boolean> {
+  *has(id: MessageId): Pausing<boolean> {
     const { turn } = this.#reader;
     const path = [id];
     for (;;) {
@@ -105,5 +105,5 @@ class ThreadMembership {
  * The message that a line replies to, or 0. A deleted reply still counts, because others may have replied to
  * it.
  */
-const parentOf = (head: ReturnType<MessageReader['link']>): MessageId | 0 =>
+const parentOf = (head: ReturnType<MessageReader['link']>): MessageIdOrNone =>
   head !== undefined && (isText(head.kind) || head.kind === 'deleted') ? head.about : 0;

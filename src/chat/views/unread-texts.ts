@@ -8,11 +8,11 @@
  * too, so another query can continue it.
  */
 
+import type { Pausing } from '../../base/cold-store.ts';
 import { BoundedCache } from '../../base/caches.ts';
-import type { Pause } from '../../base/cold-store.ts';
 import type { Block, Marks } from '../state/conversation.ts';
 import { isText, type LineHead } from '../state/messages/message-codec.ts';
-import type { ConversationIndex, MessageId } from '../ids.ts';
+import { NO_MESSAGE, type ConversationIndex, type MessageId, type MessageIdOrNone } from '../ids.ts';
 import type { Access, MessageReader } from './message-reader.ts';
 import type { Line } from './conversation-types.ts';
 import { budgets } from '../state/budgets.ts';
@@ -28,7 +28,7 @@ export interface Unread {
   /** How many of them mention the account, or reply to it. */
   readonly mentions: number;
   /** The last line that the account can see, or 0. */
-  readonly last: MessageId | 0;
+  readonly last: MessageIdOrNone;
 }
 
 /** The inputs of an unread count. The cached count is valid while they are unchanged. */
@@ -74,7 +74,7 @@ interface CachedCount {
    * The account's own last text. While it exists, nothing below it is unread. 0 if the scan stopped at the
    * read mark or at `budgets.unreadTexts`.
    */
-  readonly ownLastText: MessageId | 0;
+  readonly ownLastText: MessageIdOrNone;
   /** The account's newest reply among the scanned lines, or 0. */
   readonly ownLastReply: number;
 }
@@ -112,7 +112,7 @@ export class UnreadTexts {
    * yields are left to the next call.
    * @param key identifies the count among those of the account.
    */
-  *count(reader: MessageReader, access: Access, marks: Marks, key: number): Generator<Pause, Unread> {
+  *count(reader: MessageReader, access: Access, marks: Marks, key: number): Pausing<Unread> {
     const entry = this.#cache.get(key, reader.account) ?? { count: undefined, running: undefined };
     const previous = entry.count && isReusable(entry.count, reader, access) ? entry.count : undefined;
     const inputs = inputsOf(reader, access, marks);
@@ -129,18 +129,13 @@ export class UnreadTexts {
   }
 
   /** Finishes any count that an earlier query has begun, so that a timeout loses no work. */
-  *resume(reader: MessageReader, conversation: ConversationIndex): Generator<Pause, void> {
+  *resume(reader: MessageReader, conversation: ConversationIndex): Pausing<void> {
     const entry = this.#cache.get(conversation, reader.account);
     if (entry?.running !== undefined) yield* this.#finish(reader, conversation, entry, entry.running);
   }
 
   /** Runs a count to its end, and caches the result. Several queries may drive the same count. */
-  *#finish(
-    reader: MessageReader,
-    key: number,
-    entry: CacheEntry,
-    count: RunningCount,
-  ): Generator<Pause, Unread> {
+  *#finish(reader: MessageReader, key: number, entry: CacheEntry, count: RunningCount): Pausing<Unread> {
     this.#cache.set(key, Object.assign(entry, { running: count }), reader.account);
 
     for (;;) {
@@ -201,7 +196,7 @@ const inputsOf = (
   readsFrom,
   name: state.accounts.get(account)?.name ?? '',
   isBot: state.people.personOf(account).isBot,
-  hasMentions: state.conversations.metadataFrom !== 0,
+  hasMentions: state.conversations.metadataFrom !== NO_MESSAGE,
   muted: activityMarksOf(state, account).muted,
 });
 
@@ -219,7 +214,7 @@ const isSameInputs = (one: CountInputs, other: CountInputs): boolean =>
 
 /** Whether a new scan can build on this cached count. */
 const isReusable = ({ blocks, ownLastText }: CachedCount, reader: MessageReader, access: Access): boolean =>
-  blocks.deref() === access.blocks && (ownLastText === 0 || reader.isStored(ownLastText));
+  blocks.deref() === access.blocks && (ownLastText === NO_MESSAGE || reader.isStored(ownLastText));
 
 /**
  * Scans from the newest line down to the first one that is read, or until `budgets.unreadTexts` is reached.
@@ -231,12 +226,12 @@ function* scanUnread(
   { readUpTo: readMark, unreadFrom, lastLine }: CountInputs,
   previous: CachedCount | undefined,
 ): Scan<Omit<CachedCount, 'inputs' | 'unread' | 'blocks'> & { readonly unread: readonly MessageId[] }> {
-  const readUpTo = unreadFrom === 0 ? readMark : unreadFrom - 1;
+  const readUpTo = unreadFrom === NO_MESSAGE ? readMark : unreadFrom - 1;
   // `texts` is cached for the next scan. `unread` is the part of it whose text the account can see now.
   const texts: MessageId[] = [];
   const unread: MessageId[] = [];
-  let ownLastText: MessageId | 0 = 0;
-  let ownLastReply = previous?.ownLastReply ?? 0;
+  let ownLastText: MessageIdOrNone = NO_MESSAGE;
+  let ownLastReply = previous?.ownLastReply ?? NO_MESSAGE;
   const addText = (id: MessageId): void => {
     texts.push(id);
     if (reader.seesText(id)) unread.push(id);
@@ -249,9 +244,9 @@ function* scanUnread(
         const head = reader.head(id);
         if (head === undefined || !isTextOrDeleted(head)) continue;
         if (head.sender === reader.account) {
-          if (head.about !== 0) ownLastReply = Math.max(ownLastReply, id);
+          if (head.about !== NO_MESSAGE) ownLastReply = Math.max(ownLastReply, id);
           // Writing counts as reading. Replying does not: the author may have seen only the thread.
-          if (unreadFrom !== 0 || head.about !== 0) continue;
+          if (unreadFrom !== NO_MESSAGE || head.about !== NO_MESSAGE) continue;
           ownLastText = id;
           return 'nothing';
         }
@@ -265,7 +260,7 @@ function* scanUnread(
   }
   // Scan the new lines first, then recheck the cached texts, and scan older lines only if the count is still
   // incomplete.
-  let below = yield* scan(lastLine + 1, previous?.inputs.lastLine ?? 0);
+  let below = yield* scan(lastLine + 1, previous?.inputs.lastLine ?? NO_MESSAGE);
   if (previous !== undefined && below === 'more' && unread.length < budgets.unreadTexts) {
     yield previous.texts;
     for (const id of previous.texts) {
@@ -287,8 +282,8 @@ function* lastVisible(
   conversation: ConversationIndex,
   lastLine: number,
   previous: CachedCount | undefined,
-): Scan<MessageId | 0> {
-  const ranges = [linesBelow(reader, conversation, lastLine + 1, previous?.inputs.lastLine ?? 0)];
+): Scan<MessageIdOrNone> {
+  const ranges = [linesBelow(reader, conversation, lastLine + 1, previous?.inputs.lastLine ?? NO_MESSAGE)];
   // If no new line is visible, search down from the previous result, which may have been removed since.
   if (previous !== undefined) ranges.push(linesBelow(reader, conversation, previous.unread.last + 1, 0));
 
@@ -335,7 +330,7 @@ export function isMention(
   if (name === undefined) return false;
 
   const { muted } = activityMarksOf(state, account);
-  const parentLine = line.about === 0 ? undefined : reader.link(line.about);
+  const parentLine = line.about === NO_MESSAGE ? undefined : reader.link(line.about);
   // A reply counts unless its thread is muted. Only the parent and grandparent are checked, because most
   // replies are that close to the start of their thread.
   if (parentLine?.sender === account && !muted.some((id) => id === line.about || id === parentLine.about))

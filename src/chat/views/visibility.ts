@@ -11,7 +11,13 @@ import {
 import { nameFor } from '../state/conversation-tables.ts';
 import { isText, type LineHead } from '../state/messages/message-codec.ts';
 import type { Line } from './conversation-types.ts';
-import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
+import {
+  NO_MESSAGE,
+  type AccountIndex,
+  type ConversationIndex,
+  type MessageId,
+  type MessageIdOrNone,
+} from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { parseFileText, withFileGone } from '../text/file-address.ts';
 import type { LastEdits } from './last-edits.ts';
@@ -99,17 +105,18 @@ function visibilityOf(viewer: Viewer, message: MessageId, sender: AccountIndex):
   // Without blocks, the time of an edit does not matter. That is the usual case.
   if (lastBlock(blocks, sender) === undefined) return 'whole';
   const lastEdit = lastEditOf(viewer, message);
-  return lastEdit !== 0 && isHidden(blocks, sender, lastEdit) ? 'hidden-by-edit' : 'whole';
+  return lastEdit !== NO_MESSAGE && isHidden(blocks, sender, lastEdit) ? 'hidden-by-edit' : 'whole';
 }
 
 /**
  * Returns the ID of a message's last edit, or 0 if it is unedited. Messages from the ID `metadataFrom` on
  * have it in their metadata. For older ones, and while `metadataFrom` is 0, the `edit` lines are scanned.
  */
-function lastEditOf({ state, edits, conversation }: Viewer, message: MessageId): MessageId | 0 {
+function lastEditOf({ state, edits, conversation }: Viewer, message: MessageId): MessageIdOrNone {
   const { metadataFrom } = state.conversations;
-  const edit = state.messageMetadata.get(message)?.edit ?? 0;
-  if (edit !== 0 || edits === null || (metadataFrom !== 0 && message >= metadataFrom)) return edit;
+  const edit = state.messageMetadata.get(message)?.edit ?? NO_MESSAGE;
+  if (edit !== NO_MESSAGE || edits === null || (metadataFrom !== NO_MESSAGE && message >= metadataFrom))
+    return edit;
   return edits.of(state, conversation.index, message);
 }
 
@@ -146,7 +153,7 @@ export const seesTextBy = (viewer: Viewer, id: MessageId, sender: AccountIndex):
 /** Whether the viewer can see any of the line. */
 export function sees(viewer: Viewer, id: MessageId, { kind, sender, about }: LineHead): boolean {
   // A reply has an `about` too, but is a message of its own.
-  if (about === 0 || isText(kind) || kind === 'deleted') return wasVisibleTo(viewer, id, sender);
+  if (about === NO_MESSAGE || isText(kind) || kind === 'deleted') return wasVisibleTo(viewer, id, sender);
   // An edit line shows the message's current text, and is hidden if the message was removed.
   return wasVisibleTo(viewer, about, sender) && (kind !== 'edit' || viewer.state.messages.has(about));
 }
@@ -181,7 +188,7 @@ export function visibleLine(viewer: Viewer, id: MessageId): Line | null {
         ? lineAs(line.kind, withFileStatus(state, line.text))
         : lineAs('deleted', '');
     case 'edit': {
-      if (about === 0) return null;
+      if (about === NO_MESSAGE) return null;
       if (isHidden(blocks, sender, id)) return lineAs('deletion', '');
       const currentText =
         visibilityOf(viewer, about, sender) === 'whole' ? state.messages.line(about)?.text : '';

@@ -23,12 +23,14 @@ import {
   type StoredResult,
 } from '../records.ts';
 import {
+  NO_MESSAGE,
   connectionNumber,
   messageId,
   type AccountIndex,
   type ConversationIndex,
   type ClientKey,
   type MessageId,
+  type MessageIdOrNone,
 } from '../../ids.ts';
 import { leavePairs, setBlocks, setMembership } from './conversations.ts';
 import {
@@ -415,7 +417,7 @@ function detachConnection(state: ChatState, at: ConnectionRef, status: 'replaced
  * its account's lines.
  */
 export function makeDevice(state: ChatState, { client }: { client: ClientKey }): void {
-  setReceived(state, client, messageId(0));
+  setReceived(state, client, messageId(NO_MESSAGE));
 }
 
 /**
@@ -425,7 +427,11 @@ export function makeDevice(state: ChatState, { client }: { client: ClientKey }):
  */
 export function beginDeviceLogin(
   state: ChatState,
-  { client, account: index, after = 0 }: { client: ClientKey; account: AccountIndex; after?: MessageId | 0 },
+  {
+    client,
+    account: index,
+    after = 0,
+  }: { client: ClientKey; account: AccountIndex; after?: MessageIdOrNone },
 ): void {
   const isReturning = state.clients.get(client)?.boundTo === index;
   bindClient(state, client, index);
@@ -475,7 +481,7 @@ export function receive(
 ): void {
   const client = state.clients.get(key);
   const account = client?.account ?? null;
-  if (account === null || upTo <= (client?.receivedUpTo ?? 0)) return;
+  if (account === null || upTo <= (client?.receivedUpTo ?? NO_MESSAGE)) return;
   setReceived(state, key, upTo);
   receiveMailboxUpTo(state, account, upTo);
 }

@@ -30,6 +30,7 @@ import {
   type Side,
 } from '../conversation.ts';
 import {
+  NO_MESSAGE,
   accountIndex,
   messageId,
   type AccountIndex,
@@ -99,7 +100,7 @@ export function openPair(
 const newSide = (state: ChatState, account: AccountIndex): Side => ({
   account,
   name: state.accounts.get(account)?.name ?? '',
-  readUpTo: messageId(0),
+  readUpTo: messageId(NO_MESSAGE),
 });
 
 /**
@@ -254,7 +255,13 @@ export function addClearingLine(
   )
     return;
 
-  const line = { kind: 'clearing', sender: accountIndex(0), from: OPERATOR_NAME, about: 0, text } as const;
+  const line = {
+    kind: 'clearing',
+    sender: accountIndex(0),
+    from: OPERATOR_NAME,
+    about: NO_MESSAGE,
+    text,
+  } as const;
   if (conversation.kind === 'room') addRoomLine(state, { room: index, line });
   else {
     addLine(state, index, line);

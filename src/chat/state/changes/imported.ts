@@ -6,7 +6,14 @@
  */
 
 import { textInPlace, type TextInPlace } from '../../bytes/byte-writer.ts';
-import { messageId, type AccountIndex, type ConversationIndex, type MessageId } from '../../ids.ts';
+import {
+  NO_MESSAGE,
+  messageId,
+  type AccountIndex,
+  type ConversationIndex,
+  type MessageId,
+  type MessageIdOrNone,
+} from '../../ids.ts';
 import type { ChatState } from '../chat-state.ts';
 import {
   addLine,
@@ -54,7 +61,9 @@ export interface ImportedLine {
  * support. `about` is the message that it replies to, or 0.
  */
 const flagsOf = (state: ChatState, index: ConversationIndex, about: number, isComment: boolean): number =>
-  isComment && about !== 0 && state.conversations.table.get(index)?.kind === 'room' ? FLAG.thread : 0;
+  isComment && about !== NO_MESSAGE && state.conversations.table.get(index)?.kind === 'room'
+    ? FLAG.thread
+    : 0;
 
 /**
  * Appends imported lines with their original times. Nobody is notified, and a read mark at the end of the
@@ -171,7 +180,7 @@ export interface ImportedEnd {
 
 /** Finds the last imported line of a conversation, and whether users have written since. */
 export function importedEnd({ conversations, messages }: ChatState, index: ConversationIndex): ImportedEnd {
-  const { shownFrom = 0 } = conversations.table.get(index) ?? {};
+  const { shownFrom = NO_MESSAGE } = conversations.table.get(index) ?? {};
   const lines = conversations.lines.of(index);
   const [last] = lines.before(shownFrom, 1);
   const importedMs = last === undefined ? 0 : (messages.line(last)?.wallTimeMs ?? 0);
@@ -209,7 +218,7 @@ export function removeImported(
 }
 
 /** The line that was written at this time; 0: there is none. */
-function lineAt(state: ChatState, index: ConversationIndex, wallTimeMs: number): MessageId | 0 {
+function lineAt(state: ChatState, index: ConversationIndex, wallTimeMs: number): MessageIdOrNone {
   const id = firstLineSince(state, index, wallTimeMs);
   return state.messages.line(messageId(id))?.wallTimeMs === wallTimeMs ? messageId(id) : 0;
 }

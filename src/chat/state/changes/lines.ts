@@ -15,12 +15,14 @@ import { textInPlace, type TextInPlace } from '../../bytes/byte-writer.ts';
 import { dropMetadata, dropPin, pinsOf } from '../message-metadata.ts';
 import { isProtected, linesPinnedWith, protectedLines } from '../pinned-lines.ts';
 import {
+  NO_MESSAGE,
   accountIndex,
   conversationIndex,
   messageId,
   type AccountIndex,
   type ConversationIndex,
   type MessageId,
+  type MessageIdOrNone,
 } from '../../ids.ts';
 import { indexAbove } from '../containers/message-lists.ts';
 import type { ChatState } from '../chat-state.ts';
@@ -36,7 +38,7 @@ const head: { -readonly [Key in keyof LineHead]: LineHead[Key] } = {
   kind: 'text',
   conversation: conversationIndex(0),
   sender: accountIndex(0),
-  about: 0,
+  about: NO_MESSAGE,
   flags: 0,
 };
 
@@ -47,7 +49,7 @@ export interface NewLine {
   /** The sender's name. */
   readonly from: string;
   /** The message that it replies to, edits or deletes; 0 if none. */
-  readonly about: MessageId | 0;
+  readonly about: MessageIdOrNone;
   readonly text: string | TextInPlace;
   /** Bits of `FLAG`. */
   readonly flags?: number;
@@ -291,7 +293,7 @@ export function countLatestAsUnread(
   recipient: AccountIndex,
   conversation: ConversationIndex,
 ): void {
-  if (people.countedFrom === 0) return;
+  if (people.countedFrom === NO_MESSAGE) return;
   people.unreadBySender.begin(sender, recipient, conversation, messages.latestBytes);
 }
 
@@ -303,7 +305,7 @@ export function uncountOnReceipt(
   { sender, conversation }: LineHead,
   bytes: number,
 ): void {
-  if (people.countedFrom === 0 || id < people.countedFrom) return;
+  if (people.countedFrom === NO_MESSAGE || id < people.countedFrom) return;
   people.unreadBySender.end(sender, recipient, conversation, bytes);
 }
 
@@ -317,7 +319,7 @@ function updateUnreadCount(
   id: MessageId,
   step: 'begin' | 'end',
 ): void {
-  if (people.countedFrom === 0 || id < people.countedFrom) return;
+  if (people.countedFrom === NO_MESSAGE || id < people.countedFrom) return;
 
   const head = messages.lineHead(id);
   const pair = head === undefined ? undefined : conversations.table.get(head.conversation);

@@ -11,7 +11,7 @@
  */
 
 import { textInPlace, type TextInPlace } from '../../bytes/byte-writer.ts';
-import { messageId, type AccountIndex, type ClientKey, type MessageId } from '../../ids.ts';
+import { NO_MESSAGE, messageId, type AccountIndex, type ClientKey, type MessageId } from '../../ids.ts';
 import type { ChatState } from '../chat-state.ts';
 import {
   heldFact,
@@ -193,7 +193,7 @@ function putBack(state: ChatState, index: AccountIndex, ids: readonly MessageId[
 
 /** The highest message ID that any of the account's devices has received. */
 const furthestDevicePosition = (state: ChatState, { devices }: Readonly<Account>): number =>
-  Math.max(...devices.map((key) => state.clients.get(key)?.receivedUpTo ?? 0));
+  Math.max(...devices.map((key) => state.clients.get(key)?.receivedUpTo ?? NO_MESSAGE));
 
 function takeMailbox(state: ChatState, account: AccountIndex): readonly MessageId[] {
   const ids = state.accounts.write(account)?.mailbox.takeAll() ?? [];
@@ -281,7 +281,7 @@ export function removeFromMailbox(
  */
 function onReceived(state: ChatState, recipient: AccountIndex, id: MessageId): void {
   const { firstLine } = state.conversations;
-  if (firstLine !== 0 && id >= firstLine) {
+  if (firstLine !== NO_MESSAGE && id >= firstLine) {
     onLineReceived(state, recipient, id);
     return;
   }

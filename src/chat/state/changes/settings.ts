@@ -3,6 +3,7 @@
  * subscriptions.
  */
 
+import { NO_MESSAGE } from '../../ids.ts';
 import { VERSION_WITH_COMMENTS } from '../../newest-version.ts';
 import type { ChatState } from '../chat-state.ts';
 import type { ConversationLimits } from '../conversation.ts';
@@ -24,10 +25,11 @@ export function setRules(
   // From version 6 on, clients are sent the version along with the history limits.
   if (change.version >= VERSION_WITH_COMMENTS) state.pendingChanges.historyLimits();
 
-  if (change.withMetadata && conversations.metadataFrom === 0) conversations.metadataFrom = state.nextMessage;
-  if (change.withPeople && people.countedFrom === 0) people.countedFrom = state.nextMessage;
+  if (change.withMetadata && conversations.metadataFrom === NO_MESSAGE)
+    conversations.metadataFrom = state.nextMessage;
+  if (change.withPeople && people.countedFrom === NO_MESSAGE) people.countedFrom = state.nextMessage;
 
-  if (!change.withConversations || conversations.firstLine !== 0) return;
+  if (!change.withConversations || conversations.firstLine !== NO_MESSAGE) return;
   conversations.firstLine = state.nextMessage;
   conversations.trimmedTo = state.messages.length;
   for (const { index } of state.accounts.values()) state.presence.markDirty(index);

@@ -4,7 +4,7 @@
  * were sent to one connection and are not acknowledged yet.
  */
 
-import type { AccountIndex, ConversationIndex, MessageId } from '../../ids.ts';
+import { NO_MESSAGE, type AccountIndex, type ConversationIndex, type MessageId } from '../../ids.ts';
 import { copyIntoLarger } from '../../../base/memory.ts';
 import { account, message, whole, word, type ValueOf } from '../../schema/field.ts';
 import { group } from '../../schema/group.ts';
@@ -333,7 +333,7 @@ export class LineIndex {
     const lines = this.of(conversation);
     lines.remove(id);
     this.#sizes[conversation] = lines.size;
-    this.#lastIds[conversation] = lines.last ?? 0;
+    this.#lastIds[conversation] = lines.last ?? NO_MESSAGE;
   }
 
   /** The current list of the conversation's lines. Read it immediately. */

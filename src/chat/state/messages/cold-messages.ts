@@ -7,7 +7,7 @@
  * concatenated for fast scanning. A "shortlist" is the messages of a range that may match a search.
  */
 
-import { PendingReads, type ColdStore, type Pause } from '../../../base/cold-store.ts';
+import { PendingReads, type ColdStore, type Pausing } from '../../../base/cold-store.ts';
 import { countCopy } from '../../../base/work.ts';
 import type { MessageId } from '../../ids.ts';
 import { budgets } from '../budgets.ts';
@@ -75,7 +75,7 @@ export class ColdMessages {
   }
 
   /** Loads up to a few hundred messages into the cache. Does not yield if they are in memory. */
-  *load(ids: readonly MessageId[]): Generator<Pause, void> {
+  *load(ids: readonly MessageId[]): Pausing<void> {
     if (this.isEmpty) return;
     // Two rounds, because a message's length is known only once its header has been read.
     for (let round = 0; round < 2; round++) {
@@ -93,7 +93,7 @@ export class ColdMessages {
    * Runs `view` and returns its result in the same event loop turn. On a cache miss, it yields until the read
    * is done and then runs `view` again, so `view` must have no side effects.
    */
-  *read<Result>(view: () => Result): Generator<Pause, Result> {
+  *read<Result>(view: () => Result): Pausing<Result> {
     for (let attempt = 0, previousHits = -1; !this.isEmpty && attempt < MAX_ATTEMPTS; attempt++) {
       const result = withoutBlocking(view);
       if (!(result instanceof CacheMiss)) return result;
@@ -112,7 +112,7 @@ export class ColdMessages {
    * nothing about such texts.
    * @param word normalized by `foldForSearch`; empty to keep all lines.
    */
-  *shortlist(descending: Iterator<MessageId>, word: string, mayRead: MayRead): Generator<Pause, Shortlist> {
+  *shortlist(descending: Iterator<MessageId>, word: string, mayRead: MayRead): Pausing<Shortlist> {
     const candidates: MessageId[] = [];
     const slabs = new Map<MessageSlab, SlabLines>();
     let pages = 0;

@@ -14,6 +14,7 @@ import {
   type AccountIndex,
   type ConversationIndex,
   type MessageId,
+  type MessageIdOrNone,
 } from '../../ids.ts';
 import { NO_MAIL, type Mail, type Message } from '../result.ts';
 import type { MessageStore } from './message-store.ts';
@@ -74,7 +75,7 @@ export interface LineHead {
   readonly conversation: ConversationIndex;
   readonly sender: AccountIndex;
   /** The message that this line refers to; 0: none. */
-  readonly about: MessageId | 0;
+  readonly about: MessageIdOrNone;
   /** Bits of `FLAG`. */
   readonly flags: number;
 }

@@ -4,7 +4,7 @@
  * is copied before it is changed.
  */
 
-import { messageId, type MessageId } from '../../ids.ts';
+import { messageId, type MessageId, type MessageIdOrNone } from '../../ids.ts';
 import { CowMap, type FrozenMap } from '../containers/copy-on-write.ts';
 
 /** Messages per page. Few, because one old message keeps its whole page in memory. */
@@ -156,7 +156,7 @@ export class MessageIndex {
   }
 
   /** The highest ID that is stored; 0 if there is none. */
-  get newest(): MessageId | 0 {
+  get newest(): MessageIdOrNone {
     let newest: IndexPage | null = null;
     for (const page of this.#pages.values())
       if (page.live > 0 && page.firstId > (newest?.firstId ?? 0)) newest = page;

@@ -6,7 +6,7 @@
  * collection.
  */
 
-import { messageId, type MessageId } from '../../ids.ts';
+import { NO_MESSAGE, messageId, type MessageId } from '../../ids.ts';
 import type { ColdBytes, ColdStore, PendingReads } from '../../../base/cold-store.ts';
 import { copyFromUncounted, copyToUncounted, allocateUncounted } from '../../../base/memory.ts';
 import { UnreadableBytesError } from '../../bytes/byte-reader.ts';
@@ -45,7 +45,12 @@ export interface SlabRecord {
   end: number;
 }
 
-export const newSlabRecord = (): SlabRecord => ({ id: messageId(0), view: EMPTY_VIEW, start: 0, end: 0 });
+export const newSlabRecord = (): SlabRecord => ({
+  id: messageId(NO_MESSAGE),
+  view: EMPTY_VIEW,
+  start: 0,
+  end: 0,
+});
 
 /** The size of the record for a message of this length, rounded up to a multiple of four. */
 export const recordBytes = (length: number): number => HEADER_BYTES + ((length + 3) & ~3);

@@ -17,7 +17,7 @@ import {
   type LineHead,
   type StoredLine,
 } from './message-codec.ts';
-import { messageId, type MessageId } from '../../ids.ts';
+import { messageId, type MessageId, type MessageIdOrNone } from '../../ids.ts';
 import type { ColdStore } from '../../../base/cold-store.ts';
 import { ColdMessages } from './cold-messages.ts';
 import { MessageHeap, type FrozenSlabs } from './message-heap.ts';
@@ -210,7 +210,7 @@ export class MessageStore {
   }
 
   /** The highest ID that is stored; 0 if there is none. */
-  get newest(): MessageId | 0 {
+  get newest(): MessageIdOrNone {
     return this.#index.newest;
   }
 

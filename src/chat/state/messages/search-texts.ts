@@ -5,7 +5,7 @@
  * and sender), then the texts in UTF-8.
  */
 
-import { accountIndex, conversationIndex } from '../../ids.ts';
+import { NO_MESSAGE, accountIndex, conversationIndex } from '../../ids.ts';
 import { searchableText } from '../../text/search-terms.ts';
 import { decodeLineHead, decodeText, isText, type TextOrigin } from './message-codec.ts';
 import { newSlabRecord, readRecord } from './message-slab.ts';
@@ -29,7 +29,7 @@ export function searchTextsOf(slab: Uint8Array): Uint8Array {
   for (let at = 0, next = 0; at < slab.length; at = next) {
     next = readRecord(view, at, slab.length, record);
     // Erased records have the ID 0.
-    const head = record.id === 0 ? null : decodeLineHead(record);
+    const head = record.id === NO_MESSAGE ? null : decodeLineHead(record);
     if (head === null || !isText(head.kind)) continue;
 
     // No word contains a line break, so a match never spans two texts.
