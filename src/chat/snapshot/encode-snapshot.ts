@@ -43,26 +43,25 @@ export function* snapshotPieces(state: FrozenState): Generator<Uint8Array, undef
   yield* filler.flush();
 }
 
-/**
- * Writes each item of the snapshot, in the order that `snapshot-format.ts` describes. `kept` items list the
- * messages in a mailbox, and `held` items those that a client's stored result carries.
- */
+/** Writes each item of the snapshot, in the order that `snapshot-format.ts` describes. */
 function* writeItems(state: FrozenState, writer: ByteWriter): Generator<void> {
-  const begin = (kind: number): void => beginItem(writer, kind);
-  begin(ITEM.head);
+  beginItem(writer, ITEM.head);
   writeHead(writer, state);
   yield;
 
   for (const account of state.accounts.values()) {
-    begin(ITEM.account);
+    beginItem(writer, ITEM.account);
     Account.write(writer, account);
     yield;
   }
 
-  // `firstLine` and `countedFrom` are 0 until the cluster's rules have conversations and `Person` records.
-  if (state.conversations.firstLine !== NO_MESSAGE) yield* writeConversations(state.conversations, writer);
-  if (state.people.countedFrom !== NO_MESSAGE) {
-    begin(ITEM.people);
+  // Each of these two features records its first message when the cluster's rules gain it. Until then, its
+  // items are left out, so that older releases can read the snapshot.
+  const hasConversations = state.conversations.firstLine !== NO_MESSAGE;
+  const hasPeople = state.people.countedFrom !== NO_MESSAGE;
+  if (hasConversations) yield* writeConversations(state.conversations, writer);
+  if (hasPeople) {
+    beginItem(writer, ITEM.people);
     PeopleScalars.write(writer, state.people);
     yield;
   }
@@ -70,55 +69,81 @@ function* writeItems(state: FrozenState, writer: ByteWriter): Generator<void> {
   for (const table of state.tables) yield* table.writeItems(writer);
   yield* writeMessages(state.messages, writer);
 
-  for (const { index, mailbox } of state.accounts.values()) {
+  // An undelivered message is in one of these three places. They follow the messages that they refer to.
+  yield* writeMailboxes(state, writer);
+  yield* writeClients(state, writer);
+  yield* writeNodes(state, writer);
+
+  beginItem(writer, ITEM.end);
+  yield;
+}
+
+/** Writes each mailbox that is not empty. The `kept` items after it list its messages. */
+function* writeMailboxes({ accounts }: FrozenState, writer: ByteWriter): Generator<void> {
+  for (const { index, mailbox } of accounts.values()) {
     if (mailbox.size === 0) continue;
-    begin(ITEM.mailbox);
+
+    beginItem(writer, ITEM.mailbox);
     writer.whole(index);
     yield;
+
     yield* writeIds(ITEM.kept, mailbox.lists, writer);
   }
+}
 
-  for (const client of state.clients.values()) {
-    begin(ITEM.client);
+/** In a `result` item, this stands for the mailbox's owner if the result holds no mail. */
+const NO_ACCOUNT = 0;
+
+/** Writes each client, followed by the stored results of its requests. */
+function* writeClients({ clients }: FrozenState, writer: ByteWriter): Generator<void> {
+  for (const client of clients.values()) {
+    beginItem(writer, ITEM.client);
     Client.write(writer, client);
     yield;
+
     // Only a device (a client that receives all its account's conversations) has `receivedUpTo`.
     if (client.receivedUpTo !== null) {
-      begin(ITEM.device);
+      beginItem(writer, ITEM.device);
       writer.whole(client.receivedUpTo);
       yield;
     }
+
     for (const [number, { fingerprint, result }] of client.results) {
-      begin(ITEM.result);
+      // A request that read a mailbox "holds" those messages until the client acknowledges the reply.
+      const held = client.held.get(number);
+
+      beginItem(writer, ITEM.result);
       writer.whole(number);
       writer.digest(fingerprint);
-      const held = client.held.get(number);
-      writer.whole(held?.account ?? 0);
+      writer.whole(held?.account ?? NO_ACCOUNT);
       chatResult.write(writer, result);
       yield;
+
       yield* writeIds(ITEM.held, [held?.messages ?? []], writer);
     }
   }
+}
 
-  for (const { node, incarnation, connections } of state.nodes) {
-    begin(ITEM.node);
+/** Writes each node, followed by its connections and the messages that are in flight to each. */
+function* writeNodes({ nodes }: FrozenState, writer: ByteWriter): Generator<void> {
+  for (const { node, incarnation, connections } of nodes) {
+    beginItem(writer, ITEM.node);
     writer.text(node);
     writer.whole(incarnation);
     yield;
+
     for (const connection of connections.values()) {
-      begin(ITEM.connection);
+      beginItem(writer, ITEM.connection);
       Connection.write(writer, connection);
       yield;
+
       for (const entry of connection.inFlight) {
-        begin(ITEM.inFlight);
+        beginItem(writer, ITEM.inFlight);
         inFlightEntry.write(writer, entry);
         yield;
       }
     }
   }
-
-  begin(ITEM.end);
-  yield;
 }
 
 /**

@@ -131,6 +131,8 @@ export class ClientBuilder {
     clients.add(client.key, client);
     this.#client = client;
 
+    // A client is "bound" to the account that it last logged in to. The item only says whether it is logged
+    // in, because that can be no other account.
     if (boundTo === null) {
       if (isLoggedIn) throw new SnapshotError('a client is logged in as nobody');
       unboundClients.add(client.key);
@@ -152,6 +154,7 @@ export class ClientBuilder {
     if (client === null || client.receivedUpTo !== null) throw new SnapshotError('a device is no client');
     conversations.device(reader, client);
 
+    // So its login, if it has one, is that of a device, and not the account's session.
     if (this.#pendingLogin === null) return;
     this.#pendingLogin.devices = [...this.#pendingLogin.devices, client.key];
     this.#state.deviceLogins += 1;

@@ -127,7 +127,8 @@ export class ConversationBuilder {
   message(id: MessageId, line: CheckedLine | null): void {
     const { firstLine, lines } = this.#state.conversations;
     // Every message from `firstLine` on belongs to a conversation, and no earlier one does.
-    if ((line === null) !== (firstLine === NO_MESSAGE || id < firstLine))
+    const isBeforeConversations = firstLine === NO_MESSAGE || id < firstLine;
+    if ((line === null) !== isBeforeConversations)
       throw new SnapshotError(`message ${id} is of a conversation, and cannot be, or is of none`);
     if (line === null) return;
 
@@ -139,6 +140,8 @@ export class ConversationBuilder {
       return;
     }
 
+    // Messages come in storage order, in which an edited or compacted one follows newer ones. Such lines are
+    // inserted together at the end.
     const outOfOrder = this.#outOfOrderLines.get(conversation);
     if (outOfOrder === undefined) this.#outOfOrderLines.set(conversation, [id]);
     else outOfOrder.push(id);
@@ -163,6 +166,7 @@ export class ConversationBuilder {
     yield* this.#deriveMetadata();
     conversations.ended = conversations.ended.toSorted((a, b) => a - b);
 
+    // Find out who is online.
     for (const { index, session, devices } of state.accounts.values()) {
       const isLoggedIn = session !== null || devices.length > 0;
       if (isLoggedIn) state.presence.markDirty(index);

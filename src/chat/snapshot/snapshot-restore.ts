@@ -64,11 +64,14 @@ export class SnapshotRestore implements StateRestore {
   /** Does one short step of building the derived data, after the last piece. */
   derive(): 'more' | 'done' {
     const builder = this.#activeBuilder();
-    // A step that throws ends the restore.
+
+    // A step that throws ends the restore. So the builder is taken away now, and put back after the step.
     this.#builder = null;
     if (!this.#splitter.isEmpty) throw new SnapshotError('it ends within an item');
 
-    const { done } = (this.#deriveSteps ??= builder.derive()).next();
+    this.#deriveSteps ??= builder.derive();
+    const { done } = this.#deriveSteps.next();
+
     this.#builder = builder;
     return done === true ? 'done' : 'more';
   }
@@ -112,7 +115,10 @@ const SECTION: Readonly<Record<number, number>> = {
 };
 /** The section with the records of `StoredTables`. */
 const TABLES = 3;
+const HEAD_SECTION = 0;
 const LAST_SECTION = 8;
+/** Before the head, and for an item of an unknown kind. */
+const NO_SECTION = -1;
 
 /**
  * Builds a state from the items of a snapshot, with everything that is derived from them. Throws if they are
@@ -127,8 +133,8 @@ class StateBuilder {
   readonly #accounts: AccountBuilder;
   readonly #clients: ClientBuilder;
   readonly #connections: ConnectionBuilder;
-  /** The section that is being read; -1 before the head. */
-  #section = -1;
+  /** The section that is being read. */
+  #section = NO_SECTION;
   /** The hash from the snapshot's head, which the restored state must match. */
   #expectedHash = '';
 
@@ -150,8 +156,7 @@ class StateBuilder {
     const reader = this.#reader;
     reader.open(bytes, start, end);
     const kind = reader.byte();
-    // An unknown kind gets the section -1, which is rejected as out of order.
-    this.#enterSection(SECTION[kind] ?? (this.#state.tables.withItem(kind) === undefined ? -1 : TABLES));
+    this.#enterSection(this.#sectionOf(kind));
 
     switch (kind) {
       case ITEM.head:
@@ -246,11 +251,19 @@ class StateBuilder {
     return this.#state;
   }
 
+  /** An unknown kind gets `NO_SECTION`, which `#enterSection` rejects as out of order. */
+  #sectionOf(kind: number): number {
+    const section = SECTION[kind];
+    if (section !== undefined) return section;
+    return this.#state.tables.withItem(kind) === undefined ? NO_SECTION : TABLES;
+  }
+
   #enterSection(section: number): void {
-    const isFirst = this.#section === -1;
-    const isOnlyOne = section === 0 || section === LAST_SECTION;
     // Sections ascend, the head comes first, and the head and the end occur only once.
-    if (section < this.#section || isFirst !== (section === 0) || (isOnlyOne && section === this.#section)) {
+    const isFirstItem = this.#section === NO_SECTION;
+    const isHead = section === HEAD_SECTION;
+    const isRepeated = (isHead || section === LAST_SECTION) && section === this.#section;
+    if (section < this.#section || isFirstItem !== isHead || isRepeated) {
       throw new SnapshotError('an item is of an unknown kind, or not in its place');
     }
 
