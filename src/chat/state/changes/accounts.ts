@@ -72,10 +72,8 @@ export function deleteAccount(
   deliverAllOf(state, index, by);
 
   // Log the account out everywhere.
-  endSession(state, {
-    account: index,
-    because: loginOf(state, state.connection(by)) === index ? null : 'deleted',
-  });
+  const isRequesterLoggedIn = loginOf(state, state.connection(by)) === index;
+  endSession(state, { account: index, because: isRequesterLoggedIn ? null : 'deleted' });
   const requester = currentClient(state, state.connection(by))?.key;
   for (const device of state.accounts.get(index)?.devices ?? [])
     endDeviceLogin(state, { client: device, because: device === requester ? null : 'deleted' });
@@ -423,14 +421,14 @@ export function makeDevice(state: ChatState, { client }: { client: ClientKey }):
 /**
  * Logs a device in, without ending any other login. The device starts before the account's oldest unreceived
  * message, or resumes from its position if it was last logged in to the same account.
- * @param after for a new device, how far another device of the same client has read; 0 if there is none.
+ * @param after for a new device, how far another device of the same client has read, if there is one.
  */
 export function beginDeviceLogin(
   state: ChatState,
   {
     client,
     account: index,
-    after = 0,
+    after = NO_MESSAGE,
   }: { client: ClientKey; account: AccountIndex; after?: MessageIdOrNone },
 ): void {
   const isReturning = state.clients.get(client)?.boundTo === index;
@@ -449,7 +447,12 @@ export function beginDeviceLogin(
   if (!isReturning) {
     // Start at `after` if it is given, but never past a message that is still unreceived.
     const [oldest = state.nextMessage] = unreceivedBy(state, index);
-    setReceived(state, client, after === 0 ? messageId(oldest - 1) : messageId(Math.min(after, oldest - 1)));
+    const beforeOldest = messageId(oldest - 1);
+    setReceived(
+      state,
+      client,
+      after === NO_MESSAGE ? beforeOldest : messageId(Math.min(after, beforeOldest)),
+    );
   }
 
   markDeviceDirty(state, client);

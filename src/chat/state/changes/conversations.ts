@@ -20,6 +20,7 @@ import {
   firstReadable,
   isBeingImported,
   marksIn,
+  memberOf,
   otherSide,
   membershipFact,
   type Block,
@@ -120,11 +121,13 @@ export function markRead(
   if (before === null) return;
 
   const isAdvancing = before.readUpTo < upTo;
-  const unreadFrom = isAdvancing || seen ? 0 : before.unreadFrom;
-  if (isAdvancing || unreadFrom !== before.unreadFrom)
-    setMarks(state, conversation, account, { readUpTo: isAdvancing ? upTo : before.readUpTo, unreadFrom });
+  const readUpTo = isAdvancing ? upTo : before.readUpTo;
+  const unreadFrom = isAdvancing || seen ? NO_MESSAGE : before.unreadFrom;
+  const clearsUnreadMark = unreadFrom !== before.unreadFrom;
+  if (isAdvancing || clearsUnreadMark) setMarks(state, conversation, account, { readUpTo, unreadFrom });
 
-  if (unreadFrom !== before.unreadFrom) state.pendingChanges.listChanged(account);
+  // Update the account's devices.
+  if (clearsUnreadMark) state.pendingChanges.listChanged(account);
   if (isAdvancing || state.conversations.table.get(conversation)?.kind === 'pair')
     state.pendingChanges.marks(account, conversation);
 }
@@ -147,8 +150,10 @@ export function markUnread(
 
 function setMarks(state: ChatState, index: ConversationIndex, account: AccountIndex, marks: Marks): void {
   const conversation = state.conversations.table.write(index);
+  if (conversation === undefined) return;
 
-  if (conversation?.kind === 'pair') {
+  // In notes to oneself, both sides are the account's.
+  if (conversation.kind === 'pair') {
     const { readUpTo, unreadFrom } = marks;
     alterConversation(state, index, (it) => {
       if (it.kind !== 'pair') return;
@@ -164,12 +169,30 @@ function setMarks(state: ChatState, index: ConversationIndex, account: AccountIn
     return;
   }
 
-  const membership = conversation?.memberships.get(account);
-  if (membership?.kind !== 'member') return;
-  const marked = { ...membership, ...marks };
-  state.hash.remove(membershipFact(index, account, membership));
-  conversation?.memberships.set(account, marked);
-  state.hash.add(membershipFact(index, account, marked));
+  const membership = memberOf(conversation, account);
+  if (membership !== null) storeMembership(state, conversation, account, { ...membership, ...marks });
+}
+
+/**
+ * Writes or removes an account's entry in a writable room, and updates the hash. It updates no index, so only
+ * `setMembership` may use it to change the kind of an entry.
+ */
+export function storeMembership(
+  { hash }: ChatState,
+  room: Room,
+  account: AccountIndex,
+  membership: RoomMembership | null,
+): void {
+  const before = room.memberships.get(account);
+  if (before !== undefined) hash.remove(membershipFact(room.index, account, before));
+
+  if (membership === null) {
+    room.memberships.delete(account);
+    return;
+  }
+
+  room.memberships.set(account, membership);
+  hash.add(membershipFact(room.index, account, membership));
 }
 
 /** Replaces the account's list of blocks against other accounts. */
@@ -186,9 +209,15 @@ export function setBlocks(
   for (const old of blocksOf(state, account)) {
     countEntries(1);
     const candidate = blocks[newIndex];
-    if (candidate !== old) hash.remove(blockFact(account, old));
-    if (candidate?.blocked !== old.blocked || candidate.after !== old.after) continue;
-    if (candidate !== old) hash.add(blockFact(account, candidate));
+    if (candidate === old) {
+      newIndex += 1;
+      continue;
+    }
+
+    hash.remove(blockFact(account, old));
+    const isUpdated = candidate?.blocked === old.blocked && candidate.after === old.after;
+    if (!isUpdated) continue;
+    hash.add(blockFact(account, candidate));
     newIndex += 1;
   }
 
@@ -246,14 +275,10 @@ export function addClearingLine(
 ): void {
   const { conversations, presence, pendingChanges } = state;
   const conversation = conversations.table.get(index);
+  if (conversation === undefined || conversations.ended.includes(index)) return;
 
   // Nobody reads a room that is still being imported, and the import resumes after its last line.
-  if (
-    conversation === undefined ||
-    conversations.ended.includes(index) ||
-    (conversation.kind === 'room' && isBeingImported(conversation))
-  )
-    return;
+  if (conversation.kind === 'room' && isBeingImported(conversation)) return;
 
   const line = {
     kind: 'clearing',
@@ -262,16 +287,16 @@ export function addClearingLine(
     about: NO_MESSAGE,
     text,
   } as const;
-  if (conversation.kind === 'room') addRoomLine(state, { room: index, line });
-  else {
-    addLine(state, index, line);
-    for (const { account } of [conversation.first, conversation.second]) markDevicesDirty(state, account);
+
+  if (conversation.kind === 'room') {
+    addRoomLine(state, { room: index, line });
+    for (const account of presence.inRoom(state, index)) pendingChanges.listChanged(account);
+    return;
   }
 
-  const accounts =
-    conversation.kind === 'room'
-      ? presence.inRoom(state, index)
-      : [conversation.first.account, conversation.second.account];
+  addLine(state, index, line);
+  const accounts = [conversation.first.account, conversation.second.account];
+  for (const account of accounts) markDevicesDirty(state, account);
   for (const account of accounts) pendingChanges.listChanged(account);
 }
 
@@ -289,24 +314,31 @@ export function setMembership(
 ): void {
   const room = state.conversations.table.write(index);
   if (room?.kind !== 'room') return;
+
   const before = room.memberships.get(account);
-  if (before !== undefined) state.hash.remove(membershipFact(room.index, account, before));
-  if (membership === null) room.memberships.delete(account);
-  else {
-    room.memberships.set(account, membership);
-    state.hash.add(membershipFact(room.index, account, membership));
-  }
+  storeMembership(state, room, account, membership);
+
+  // Only members are counted. An invitation or a ban is an entry, but no membership.
+  const wasMember = before?.kind === 'member';
   const isMember = membership?.kind === 'member';
-  if (isMember !== (before?.kind === 'member'))
-    state.conversations.countMember(room, account, isMember ? 1 : -1);
-  if (before === undefined && membership !== null) state.conversations.addForAccount(account, index);
-  if (before !== undefined && membership === null) state.conversations.removeForAccount(account, index);
+  if (isMember !== wasMember) state.conversations.countMember(room, account, isMember ? 1 : -1);
+
+  // The account's list of conversations has the room for any kind of entry.
+  const hadEntry = before !== undefined;
+  const hasEntry = membership !== null;
+  if (hasEntry && !hadEntry) state.conversations.addForAccount(account, index);
+  if (hadEntry && !hasEntry) state.conversations.removeForAccount(account, index);
+
   // Only members have a notification level.
-  if (membership?.kind !== 'member') dropNotificationLevel(state, index, account);
-  if (!isMember && before?.kind === 'member' && state.presence.online.has(account))
-    markReaderDirty(state, account);
+  if (!isMember) dropNotificationLevel(state, index, account);
+
+  // Update the account's connections. A new line wakes only the room's members, so those of a user who has
+  // just left are woken here.
+  const hasLeft = wasMember && !isMember;
+  if (hasLeft && state.presence.online.has(account)) markReaderDirty(state, account);
   state.presence.roomChanged(state, index, account);
   state.pendingChanges.marks(account, index);
+
   if (room.members === 0) closeRoom(state, index);
 }
 
@@ -352,15 +384,12 @@ export function preserveReadAccess(state: ChatState, { room: index }: { room: Co
   for (const [account, membership] of room.memberships) {
     if (membership.kind !== 'member') continue;
 
-    // Use 1 for "everything", because a `readsFrom` of 0 would mean that nothing from before joining may be
-    // read.
+    // `firstReadable` returns 0 for "everything". As a `readsFrom`, that would mean that nothing from before
+    // joining may be read, so the lowest real ID takes its place.
     const readsFrom = messageId(firstReadable(room, membership) || 1);
     if (readsFrom >= membership.since || readsFrom === membership.readsFrom) continue;
 
-    const updated = { ...membership, readsFrom };
-    state.hash.remove(membershipFact(index, account, membership));
-    room.memberships.set(account, updated);
-    state.hash.add(membershipFact(index, account, updated));
+    storeMembership(state, room, account, { ...membership, readsFrom });
   }
 }
 

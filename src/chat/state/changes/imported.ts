@@ -3,6 +3,9 @@
  * where an interrupted import resumes. A "line" is a message or event in a conversation. An import identifies
  * lines by their times, which strictly increase within a conversation. A conversation's `shownFrom` is the
  * first ID after its imported lines.
+ *
+ * An export knows no IDs of this chat, so a reply names its parent by the parent's time (`answersMs`). The
+ * stored line names it by its ID (`about`).
  */
 
 import { textInPlace, type TextInPlace } from '../../bytes/byte-writer.ts';
@@ -23,9 +26,9 @@ import {
   recordHour,
   trimToLineLimit,
 } from './lines.ts';
-import { setMembership } from './conversations.ts';
+import { setMembership, storeMembership } from './conversations.ts';
 import { countAsHistory } from '../conversation-tables.ts';
-import { memberOf, membershipFact, type Side } from '../conversation.ts';
+import { memberOf, type Side } from '../conversation.ts';
 import {
   MAX_PINS,
   MessageMetadata,
@@ -39,6 +42,9 @@ import { FLAG, type LineKind } from '../messages/message-codec.ts';
 import { markDevicesDirty } from '../presence.ts';
 import { unpin } from '../retention.ts';
 
+/** The `answersMs` of a line that has no parent. */
+const NOT_A_REPLY = 0;
+
 /** A line from an export, with its reactions, file and pin. */
 export interface ImportedLine {
   readonly kind: Extract<LineKind, 'text' | 'edited' | 'notice'>;
@@ -47,7 +53,7 @@ export interface ImportedLine {
   readonly from: string;
   /** Must be later than the time of the previous line. */
   readonly wallTimeMs: number;
-  /** The time of the line that this one replies to; 0: it is not a reply. */
+  /** The time of the line that this one replies to, or `NOT_A_REPLY`. */
   readonly answersMs: number;
   readonly text: string | TextInPlace;
   readonly reactions: readonly Reaction[];
@@ -57,13 +63,28 @@ export interface ImportedLine {
 }
 
 /**
- * The flags of an imported line. A comment is a reply that is shown only in its thread, which only rooms
- * support. `about` is the message that it replies to, or 0.
+ * The flags of an imported line. A comment is a reply that is shown only in its thread. That needs a stored
+ * parent, and only rooms support it.
  */
-const flagsOf = (state: ChatState, index: ConversationIndex, about: number, isComment: boolean): number =>
-  isComment && about !== NO_MESSAGE && state.conversations.table.get(index)?.kind === 'room'
-    ? FLAG.thread
-    : 0;
+function flagsOf(
+  state: ChatState,
+  index: ConversationIndex,
+  parent: MessageIdOrNone,
+  isComment: boolean,
+): number {
+  const staysInThread =
+    isComment && parent !== NO_MESSAGE && state.conversations.table.get(index)?.kind === 'room';
+  return staysInThread ? FLAG.thread : 0;
+}
+
+/** Stores the reactions and the file of an imported line, if it has any. */
+function importMetadata(state: ChatState, id: MessageId, line: ImportedLine): void {
+  const { file } = line;
+  const reactions = line.reactions.filter(({ by }) => by.length > 0);
+  if (reactions.length === 0 && file === null) return;
+
+  setMetadata(state, { metadata: { ...MessageMetadata.create({ message: id }), reactions, file } });
+}
 
 /**
  * Appends imported lines with their original times. Nobody is notified, and a read mark at the end of the
@@ -77,32 +98,38 @@ export function importLines(
   const { lines, limits } = conversations;
   if (!lines.isOpen(conversation) || imported.length === 0) return;
 
-  const first = state.nextMessage;
-  const lastBeforeImport = lines.lastId(conversation);
   /** Lines of this command, by their times. */
   const idsByTime = new Map<number, MessageId>();
+
+  /** Returns `NO_MESSAGE` also if the parent is not stored. */
+  const parentOf = ({ answersMs }: ImportedLine): MessageIdOrNone => {
+    if (answersMs === NOT_A_REPLY) return NO_MESSAGE;
+    // The parent is in this command, or an earlier command has stored it.
+    return idsByTime.get(answersMs) ?? lineAt(state, conversation, answersMs);
+  };
+
+  const first = state.nextMessage;
+  const lastBeforeImport = lines.lastId(conversation);
   const pinned = [...pinsOf(state, conversation)];
 
-  for (const { kind, sender, from, wallTimeMs, answersMs, text, file, isPinned, ...extras } of imported) {
+  for (const line of imported) {
+    const { kind, sender, from, wallTimeMs, text } = line;
     const id = state.nextMessage;
-    const about = answersMs === 0 ? 0 : (idsByTime.get(answersMs) ?? lineAt(state, conversation, answersMs));
-    const head = {
-      kind,
-      conversation,
-      sender,
-      about,
-      flags: flagsOf(state, conversation, about, extras.isComment),
-    };
+    const about = parentOf(line);
+    const flags = flagsOf(state, conversation, about, line.isComment);
+
+    // `addLine` would give the line the current time, so it is stored here.
+    const head = { kind, conversation, sender, about, flags };
     hash.add(messages.appendLine(head, from, wallTimeMs, textInPlace(text), 'received'));
     countAsHistory(state, conversation, sender, id);
     lines.add(conversation, id, wallTimeMs);
+
     idsByTime.set(wallTimeMs, id);
-    const reactions = extras.reactions.filter(({ by }) => by.length > 0);
-    if (reactions.length > 0 || file !== null)
-      setMetadata(state, { metadata: { ...MessageMetadata.create({ message: id }), reactions, file } });
-    if (isPinned) pinned.push(id);
+    importMetadata(state, id, line);
+    if (line.isPinned) pinned.push(id);
   }
 
+  // For retention, the lines' age counts from now, whatever their original times are.
   recordHour(state, first);
 
   if (pinned.length > 0) setPins(state, { conversation, messages: pinned });
@@ -110,7 +137,10 @@ export function importLines(
   // expire.
   for (const id of pinned.slice(0, -MAX_PINS)) unpin(state, { conversation, message: id });
 
+  // As for any new line, up to two old ones may go. One makes room for it, and the other lets a conversation
+  // shrink that was too long before.
   trimToLineLimit(state, conversation, limits.historyLines, 2 * imported.length);
+
   skipImportedLines(state, conversation, lastBeforeImport, messageId(state.messages.length));
 }
 
@@ -126,25 +156,30 @@ export function appendLateLines(
   /** Lines of this command, by their original times. */
   const idsByTime = new Map<number, MessageId>();
 
-  for (const { kind, sender, from, wallTimeMs, answersMs, text, reactions, file, isComment } of lines) {
+  // Only the lines up to `importedMs` have kept their original times, by which they can be found. A late
+  // line has lost its time, so only replies in the same command find it.
+  const parentOf = ({ answersMs }: ImportedLine): MessageIdOrNone => {
     const repliesToEarlierImport = answersMs > 0 && answersMs <= importedMs;
-    const about = repliesToEarlierImport ? lineAt(state, index, answersMs) : (idsByTime.get(answersMs) ?? 0);
-    const flags = flagsOf(state, index, about, isComment);
+    if (repliesToEarlierImport) return lineAt(state, index, answersMs);
+    return idsByTime.get(answersMs) ?? NO_MESSAGE;
+  };
+
+  for (const line of lines) {
+    const { kind, sender, from, text } = line;
+    const about = parentOf(line);
+    const flags = flagsOf(state, index, about, line.isComment);
     const id = addLine(state, index, { kind, sender, from, about, text, flags });
     if (id === null) return;
-    idsByTime.set(wallTimeMs, id);
 
-    const nonEmptyReactions = reactions.filter(({ by }) => by.length > 0);
-    if (nonEmptyReactions.length > 0 || file !== null)
-      setMetadata(state, {
-        metadata: { ...MessageMetadata.create({ message: id }), reactions: nonEmptyReactions, file },
-      });
+    idsByTime.set(line.wallTimeMs, id);
+    importMetadata(state, id, line);
   }
 
   alterConversation(state, index, (it) => {
     it.lateMs = lines.at(-1)?.wallTimeMs ?? it.lateMs;
   });
 
+  // Unlike other imported lines, these are pushed to the readers.
   const conversation = state.conversations.table.get(index);
   if (conversation?.kind === 'room') state.roomsWithNewLines.add(index);
   else if (conversation !== undefined)
@@ -212,15 +247,16 @@ export function removeImported(
     return;
   }
 
+  // A room ends when its last member leaves. One whose import is incomplete has none, and is ended here.
   const accounts = [...(conversation?.memberships.keys() ?? [])];
   for (const account of accounts) revokeMembership(state, { room: index, account });
   if (accounts.length === 0) endConversation(state, index);
 }
 
-/** The line that was written at this time; 0: there is none. */
+/** The line that was written at this time, if there is one. */
 function lineAt(state: ChatState, index: ConversationIndex, wallTimeMs: number): MessageIdOrNone {
   const id = firstLineSince(state, index, wallTimeMs);
-  return state.messages.line(messageId(id))?.wallTimeMs === wallTimeMs ? messageId(id) : 0;
+  return state.messages.line(messageId(id))?.wallTimeMs === wallTimeMs ? messageId(id) : NO_MESSAGE;
 }
 
 /**
@@ -229,15 +265,23 @@ function lineAt(state: ChatState, index: ConversationIndex, wallTimeMs: number):
  * the midpoint.
  */
 export function firstLineSince(state: ChatState, index: ConversationIndex, wallTimeMs: number): number {
-  let high = state.messages.length + 1;
+  const aboveAll = state.messages.length + 1;
   const lines = state.conversations.lines.of(index);
-  for (let low = lines.first ?? high; low < high;) {
-    const id = lines.after(Math.floor((low + high) / 2) - 1, 1)[0];
-    if (id !== undefined && id < high && (state.messages.line(id)?.wallTimeMs ?? 0) < wallTimeMs)
-      low = id + 1;
-    else high = Math.floor((low + high) / 2);
+  const firstFrom = (id: number): MessageId | undefined => lines.after(id - 1, 1)[0];
+
+  // The lines below `low` are earlier than the time, and those from `high` on are not.
+  let low = lines.first ?? aboveAll;
+  let high = aboveAll;
+  while (low < high) {
+    const middle = Math.floor((low + high) / 2);
+    const id = firstFrom(middle);
+    const isEarlier =
+      id !== undefined && id < high && (state.messages.line(id)?.wallTimeMs ?? 0) < wallTimeMs;
+    if (isEarlier) low = id + 1;
+    else high = middle;
   }
-  return lines.after(high - 1, 1)[0] ?? state.messages.length + 1;
+
+  return firstFrom(high) ?? aboveAll;
 }
 
 /** Makes devices start after the imported lines. Read marks that were at the old end move to the new end. */
@@ -255,14 +299,12 @@ function skipImportedLines(
     it.second = moved(it.second);
   });
 
+  // A room has its read marks in its memberships.
   const room = state.conversations.table.write(index);
   if (room?.kind !== 'room') return;
   for (const account of room.memberships.keys()) {
     const membership = memberOf(room, account);
     if (membership === null || membership.readUpTo < oldLast) continue;
-    const marked = { ...membership, readUpTo: newLast };
-    state.hash.remove(membershipFact(index, account, membership));
-    room.memberships.set(account, marked);
-    state.hash.add(membershipFact(index, account, marked));
+    storeMembership(state, room, account, { ...membership, readUpTo: newLast });
   }
 }

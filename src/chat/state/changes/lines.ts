@@ -48,7 +48,7 @@ export interface NewLine {
   readonly sender: AccountIndex;
   /** The sender's name. */
   readonly from: string;
-  /** The message that it replies to, edits or deletes; 0 if none. */
+  /** The message that it replies to, edits or deletes, if any. */
   readonly about: MessageIdOrNone;
   readonly text: string | TextInPlace;
   /** Bits of `FLAG`. */
@@ -116,6 +116,7 @@ export function trimToLineLimit(
   const pinned = protectedLines(state, index);
   for (let dropped = 0; lines.size(index) > limit + pinned.length; dropped++) {
     const ids = lines.of(index);
+    // Among the oldest `pinned.length + 1` lines, at least one is not pinned.
     const first =
       pinned.length === 0 ? ids.first : ids.after(0, pinned.length + 1).find((id) => !pinned.includes(id));
 
@@ -175,6 +176,7 @@ export function dropLine(state: ChatState, id: MessageId): void {
   const line = state.messages.lineHead(id);
   if (line === undefined || !isProtected(state, line.conversation, id)) return removeLine(state, id, line);
 
+  // The line is protected by a pin, so the cached list of protected lines becomes wrong.
   const parts = linesPinnedWith(state, id);
   state.conversations.protectedByPins.delete(pinsOf(state, line.conversation));
   removeLine(state, id, line);
@@ -249,7 +251,8 @@ export function endConversation(state: ChatState, index: ConversationIndex): voi
 
   conversations.unindex(conversation);
   const { ended } = conversations;
-  conversations.ended = ended.toSpliced(indexAbove(ended, 0, ended.length, index), 0, index);
+  const sortedPosition = indexAbove(ended, 0, ended.length, index);
+  conversations.ended = ended.toSpliced(sortedPosition, 0, index);
 
   // Clears the origin, or a restore would mistake the room for one that is still being imported.
   if (conversation.origin !== '')

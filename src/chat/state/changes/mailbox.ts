@@ -181,7 +181,7 @@ function putBack(state: ChatState, index: AccountIndex, ids: readonly MessageId[
   if (account === undefined) return;
   account.outstanding -= ids.length;
 
-  const receivedUpTo = account.devices.length === 0 ? 0 : furthestDevicePosition(state, account);
+  const receivedUpTo = account.devices.length === 0 ? NO_MESSAGE : furthestDevicePosition(state, account);
   const returning = ids.filter((id) => id > receivedUpTo);
   account.mailbox.insertAll(returning);
   for (const id of returning) state.hash.add(mailboxFact(index, id));

@@ -42,7 +42,8 @@ export function setPerson({ people, pendingChanges }: ChatState, { person }: { p
   const { ban = null, isAdministrator = false } = people.persons.get(person.account) ?? {};
   people.persons.set(person);
 
-  if ((ban === null) !== (person.ban === null) || isAdministrator !== person.isAdministrator)
+  const hasBanChanged = (ban === null) !== (person.ban === null);
+  if (hasBanChanged || isAdministrator !== person.isAdministrator)
     pendingChanges.profile(person.account, ['rights']);
 }
 
