@@ -37,6 +37,9 @@ export const budgets = {
   mentionCandidates: 2_000,
 };
 
+/** The cursor of a scan that has reached its end, so that there is no further page. */
+export const SCAN_COMPLETE = 0;
+
 /** Tells a generator when to yield to the event loop: `while (turn.isOver()) yield;` */
 export class Turn {
   /** Null between a turn's end and the next call, because others work meanwhile. */

@@ -10,7 +10,7 @@
 import { PendingReads, type ColdStore, type Pausing } from '../../../base/cold-store.ts';
 import { countCopy } from '../../../base/work.ts';
 import type { MessageId } from '../../ids.ts';
-import { budgets } from '../budgets.ts';
+import { SCAN_COMPLETE, budgets } from '../budgets.ts';
 import { CacheMiss, withoutBlocking } from './cold-reads.ts';
 import type { MayRead, TextOrigin } from './message-codec.ts';
 import type { MessageHeap } from './message-heap.ts';
@@ -29,7 +29,7 @@ const MAX_HITS = 10_000;
 export interface Shortlist {
   /** Descending. */
   readonly ids: readonly MessageId[];
-  /** The lowest ID of the range; 0 if there are no lines below it. */
+  /** The lowest ID of the range; `SCAN_COMPLETE` if there are no lines below it. */
   readonly downTo: number;
 }
 
@@ -46,8 +46,35 @@ interface SlabLines {
   matches: ReadonlyMap<number, TextOrigin> | null;
 }
 
+/** The range of lines from which a shortlist is chosen. */
+interface Range {
+  readonly candidates: readonly MessageId[];
+  readonly downTo: number;
+  /** The cold slabs that these lines are in. */
+  readonly slabs: ReadonlyMap<MessageSlab, SlabLines>;
+}
+
 const isUnprepared = (slab: MessageSlab | undefined): slab is MessageSlab =>
   slab !== undefined && slab.cold !== null && slab.searchTexts === undefined;
+
+/**
+ * Starts to scan the search texts of the slabs with many lines, which is cheaper than reading each line. Their
+ * `matches` are set once the returned reads are done.
+ */
+function findMatches(slabs: Range['slabs'], word: string): PendingReads {
+  const pending = new PendingReads();
+  for (const [{ searchTexts }, lines] of slabs) {
+    if (word === '' || lines.count < budgets.readsPerSearchTexts || !searchTexts) continue;
+
+    const finish = pending.add();
+    searchTexts.readAll((bytes) => {
+      countCopy(bytes.length);
+      lines.matches = messagesWith(word, bytes);
+      finish();
+    });
+  }
+  return pending;
+}
 
 /**
  * Reads messages from disk without blocking, and maintains cold slabs. Nothing here changes the replicated
@@ -94,15 +121,21 @@ export class ColdMessages {
    * is done and then runs `view` again, so `view` must have no side effects.
    */
   *read<Result>(view: () => Result): Pausing<Result> {
-    for (let attempt = 0, previousHits = -1; !this.isEmpty && attempt < MAX_ATTEMPTS; attempt++) {
+    let previousHits = -1;
+    for (let attempt = 0; !this.isEmpty && attempt < MAX_ATTEMPTS; attempt++) {
       const result = withoutBlocking(view);
       if (!(result instanceof CacheMiss)) return result;
+
       // If the view got no further than last time, the cache has evicted what it read before.
       if (result.hits <= previousHits || result.hits > MAX_HITS) break;
       previousHits = result.hits;
+
+      // A caller that resumes this before the read is done does not want to wait.
       yield result.reads;
       if (!result.reads.isDone) break;
     }
+
+    // Run the view once more, and let it block on the disk if it must.
     return view();
   }
 
@@ -113,52 +146,54 @@ export class ColdMessages {
    * @param word normalized by `foldForSearch`; empty to keep all lines.
    */
   *shortlist(descending: Iterator<MessageId>, word: string, mayRead: MayRead): Pausing<Shortlist> {
+    const { candidates, downTo, slabs } = this.#takeRange(descending);
+    yield findMatches(slabs, word);
+
+    const ids = candidates.filter((id) => this.#mayMatch(id, slabs, mayRead));
+    yield* this.load(ids);
+    return { ids, downTo };
+  }
+
+  /** Takes lines until the budget of lines or of pages is used up, and counts them per cold slab. */
+  #takeRange(descending: Iterator<MessageId>): Range {
     const candidates: MessageId[] = [];
     const slabs = new Map<MessageSlab, SlabLines>();
     let pages = 0;
-    let downTo = 0;
 
-    // Take lines until the budget of lines or pages is used up, and count them per cold slab.
     for (let next = descending.next(); next.done !== true; next = descending.next()) {
       const id = next.value;
       candidates.push(id);
+
       const slab = this.#heap.at(slabOf(this.#index.find(id)));
       if (slab !== undefined && slab.cold !== null) {
         let lines = slabs.get(slab);
         if (lines === undefined) slabs.set(slab, (lines = { count: 0, matches: null }));
         lines.count += 1;
+
+        // Each of a slab's first lines costs about one page. Further ones are free, because the slab's search
+        // texts are then read instead.
         if (lines.count <= budgets.readsPerSearchTexts) pages += 1;
       }
-      if (candidates.length < budgets.shortlistLines && pages <= budgets.shortlistPages) continue;
-      downTo = id;
-      break;
+
+      const isFull = candidates.length >= budgets.shortlistLines || pages > budgets.shortlistPages;
+      if (isFull) return { candidates, downTo: id, slabs };
     }
 
-    const pending = new PendingReads();
-    // Where a slab has many of these lines, scan its search texts instead of reading each line.
-    for (const [{ searchTexts }, lines] of slabs) {
-      if (word === '' || lines.count < budgets.readsPerSearchTexts || !searchTexts) continue;
-      const finish = pending.add();
-      searchTexts.readAll((bytes) => {
-        countCopy(bytes.length);
-        lines.matches = messagesWith(word, bytes);
-        finish();
-      });
-    }
-    yield pending;
+    return { candidates, downTo: SCAN_COMPLETE, slabs };
+  }
 
-    // A line that was edited or moved meanwhile is in another slab now, and stays on the list.
-    const ids = candidates.filter((id) => {
-      const location = this.#index.find(id);
-      const slab = this.#heap.at(slabOf(location));
-      const matches = slab && slabs.get(slab)?.matches;
-      if (!matches) return slab !== undefined;
-      const origin = matches.get(offsetOf(location));
-      return origin !== undefined && mayRead(id, origin);
-    });
+  /** False if the line is gone, or if its slab's search texts show that it lacks the word or is hidden. */
+  #mayMatch(id: MessageId, slabs: Range['slabs'], mayRead: MayRead): boolean {
+    const location = this.#index.find(id);
+    const slab = this.#heap.at(slabOf(location));
 
-    yield* this.load(ids);
-    return { ids, downTo };
+    // Nothing is known about a line whose slab was not scanned, so it stays. That includes a line that was
+    // edited or moved during the scan, because it is in another slab now.
+    const matches = slab && slabs.get(slab)?.matches;
+    if (!matches) return slab !== undefined;
+
+    const origin = matches.get(offsetOf(location));
+    return origin !== undefined && mayRead(id, origin);
   }
 
   /**
@@ -186,6 +221,7 @@ export class ColdMessages {
     const slab = this.#heap.at(number);
     if (slab === undefined) return false;
     slab.load((loaded) => {
+      // The slab may have been freed during the read, and its number given to another.
       if (this.#heap.at(number) === slab) this.#heap.store(number, loaded);
       done(number);
     });

@@ -4,7 +4,7 @@
  * is copied before it is changed.
  */
 
-import { messageId, type MessageId, type MessageIdOrNone } from '../../ids.ts';
+import { NO_MESSAGE, messageId, type MessageId, type MessageIdOrNone } from '../../ids.ts';
 import { CowMap, type FrozenMap } from '../containers/copy-on-write.ts';
 
 /** Messages per page. Few, because one old message keeps its whole page in memory. */
@@ -146,23 +146,26 @@ export class MessageIndex {
   countBetween(from: number, below: number): number {
     let count = 0;
     for (const { firstId, live, locations } of from < below ? this.#pages.values() : []) {
-      if (firstId + PAGE_SIZE <= from || firstId >= below) continue;
+      const isOutside = firstId + PAGE_SIZE <= from || firstId >= below;
+      if (isOutside) continue;
+
+      // Only in a page at either end of the range are the slots counted one by one.
       const isWithin = firstId >= from && firstId + PAGE_SIZE <= below;
-      count += isWithin
-        ? live
-        : locations.slice(Math.max(0, from - firstId), below - firstId).filter(Boolean).length;
+      if (isWithin) count += live;
+      else count += locations.slice(Math.max(0, from - firstId), below - firstId).filter(Boolean).length;
     }
     return count;
   }
 
-  /** The highest ID that is stored; 0 if there is none. */
+  /** The highest ID that is stored, if any. */
   get newest(): MessageIdOrNone {
     let newest: IndexPage | null = null;
     for (const page of this.#pages.values())
       if (page.live > 0 && page.firstId > (newest?.firstId ?? 0)) newest = page;
-    return newest === null
-      ? 0
-      : messageId(newest.firstId + newest.locations.findLastIndex((location) => location !== 0));
+    if (newest === null) return NO_MESSAGE;
+
+    const lastSlot = newest.locations.findLastIndex((location) => location !== 0);
+    return messageId(newest.firstId + lastSlot);
   }
 
   /**

@@ -209,7 +209,7 @@ export class MessageStore {
     return this.#index.countBetween(from, below);
   }
 
-  /** The highest ID that is stored; 0 if there is none. */
+  /** The highest ID that is stored, if any. */
   get newest(): MessageIdOrNone {
     return this.#index.newest;
   }

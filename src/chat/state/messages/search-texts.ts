@@ -28,7 +28,7 @@ export function searchTextsOf(slab: Uint8Array): Uint8Array {
 
   for (let at = 0, next = 0; at < slab.length; at = next) {
     next = readRecord(view, at, slab.length, record);
-    // Erased records have the ID 0.
+    // Erased records have no ID.
     const head = record.id === NO_MESSAGE ? null : decodeLineHead(record);
     if (head === null || !isText(head.kind)) continue;
 
