@@ -154,8 +154,8 @@ export class ConversationTables implements ConversationScalars {
   /** The lists that `of` returns. */
   readonly #conversationsByAccount = new Map<AccountIndex, ConversationIndex[]>();
   /**
-   * Each conversation's position in `#ofAccount`. Built for a long list after many removals, since leaving
-   * all would otherwise take quadratic time.
+   * Each conversation's position in an account's list. Built for a long list after many removals, since
+   * leaving all would otherwise take quadratic time.
    */
   readonly #positions = new Map<AccountIndex, Map<ConversationIndex, number>>();
   #longScans = 0;

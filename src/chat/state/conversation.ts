@@ -304,9 +304,8 @@ export function membershipIn(
   // the one in the invitation.
   const { ban, liftedBans } = people.personOf(membership.by);
   const isSenderActive = accounts.get(membership.by) !== undefined && ban === null;
-  return isSenderActive && liftedBans === (membership.inviterLiftedBans ?? 0)
-    ? membership
-    : withoutInvitation(membership);
+  const isValid = isSenderActive && liftedBans === (membership.inviterLiftedBans ?? 0);
+  return isValid ? membership : withoutInvitation(membership);
 }
 
 /** Whether the room's owner is banned or deleted. A group conversation needs no owner. */
@@ -318,7 +317,7 @@ export const lacksActiveOwner = ({ accounts, people }: ChatState, room: Readonly
 /** How far an account has read a conversation. */
 export interface Marks {
   readonly readUpTo: MessageId;
-  /** From this message on, other users' messages are marked unread again; 0: only `readUpTo` applies. */
+  /** From this message on, other users' messages are marked unread again. Without one, only `readUpTo` applies. */
   readonly unreadFrom: MessageIdOrNone;
 }
 
@@ -327,8 +326,8 @@ export function marksIn(
   conversation: Readonly<Conversation> | undefined,
   account: AccountIndex,
 ): Marks | null {
-  if (conversation?.kind !== 'pair')
-    return conversation === undefined ? null : memberOf(conversation, account);
+  if (conversation === undefined) return null;
+  if (conversation.kind === 'room') return memberOf(conversation, account);
 
   const { first, second, firstUnreadFrom, secondUnreadFrom } = conversation;
   if (first.account === account) return { readUpTo: first.readUpTo, unreadFrom: firstUnreadFrom };

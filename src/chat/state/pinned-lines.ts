@@ -13,8 +13,11 @@ import { FLAG } from './messages/message-codec.ts';
 /** The lines that a pin on this line would protect, ascending. A removed line splits its message. */
 export function linesPinnedWith({ rules, messages }: ChatState, id: MessageId): readonly MessageId[] {
   if (rules < VERSION_WITH_WHOLE_PINS) return [id];
-  const isContinued = (it: number): boolean =>
-    ((messages.lineHead(messageId(it))?.flags ?? 0) & FLAG.continued) !== 0;
+
+  const isContinued = (line: number): boolean => {
+    const flags = messages.lineHead(messageId(line))?.flags ?? 0;
+    return (flags & FLAG.continued) !== 0;
+  };
 
   // Go back to the first line of the message, and then collect its lines from there.
   let first: number = id;
@@ -38,6 +41,7 @@ export function protectedLines(state: ChatState, conversation: ConversationIndex
   const pinned = pinsOf(state, conversation);
   if (pinned.length === 0 || state.rules < VERSION_WITH_WHOLE_PINS) return pinned;
 
+  // The key is the list of pins itself. Each change of the pins replaces that list, and so misses the cache.
   const cache = state.conversations.protectedByPins;
   const lines = cache.get(pinned) ?? [...new Set(pinned.flatMap((id) => linesPinnedWith(state, id)))];
   cache.set(pinned, lines);

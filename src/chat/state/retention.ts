@@ -120,9 +120,10 @@ function exceededLimit(state: ChatState): LimitKind | null {
   const { messages, bytes } = conversations.history;
   if (messages === 0) return null;
   if (messages > limits.storedMessages * HISTORY_SHARE || isNearMessageLimit(state)) return 'messages';
-  return bytes - state.exemptBytes > limits.stateBytes * HISTORY_SHARE || isNearByteLimit(state)
-    ? 'bytes'
-    : null;
+
+  const limitedBytes = bytes - state.exemptBytes;
+  if (limitedBytes > limits.stateBytes * HISTORY_SHARE || isNearByteLimit(state)) return 'bytes';
+  return null;
 }
 
 const isNearlyFull = (state: ChatState): boolean => isNearMessageLimit(state) || isNearByteLimit(state);
@@ -150,9 +151,11 @@ function trimFlooder(state: ChatState, account: AccountIndex, usage: SenderUsage
   const { conversations, messages } = state;
   const upTo = messages.length - 1;
   let trimmedTo = conversations.trimmedToOf(account);
-  let [scanned, drops] = [0, 0];
+  let scanned = 0;
+  let drops = 0;
 
   while (trimmedTo < upTo && scanned < MAX_SCANNED && drops < maxDrops && usage.isFlooder(account)) {
+    // Advance to the next ID that may be stored. Only stored ones count as scanned.
     const id = messages.skipGap(messageId(trimmedTo + 1));
     trimmedTo = Math.min(id, upTo);
     if (id > upTo || !messages.has(id)) continue;
@@ -177,9 +180,12 @@ function trimFlooder(state: ChatState, account: AccountIndex, usage: SenderUsage
  */
 function trimFloodedConversation(state: ChatState, exceeded: LimitKind, maxDrops: number): number {
   const { people, conversations, messages } = state;
+
+  // This applies from version 3 of the rules on, which sets `people.countedFrom`.
+  if (people.countedFrom === NO_MESSAGE) return 0;
+
   const latest = messageId(messages.length);
-  // This applies from version 3 of the rules on, which makes `people.countedFrom` nonzero.
-  const index = people.countedFrom === NO_MESSAGE ? undefined : messages.lineHead(latest)?.conversation;
+  const index = messages.lineHead(latest)?.conversation;
   if (index === undefined || !conversations.history.isAboveAverage(index, exceeded)) return 0;
 
   let drops = 0;

@@ -10,15 +10,18 @@ const INITIAL_CAPACITY = 1_024;
 /**
  * One measure of history, lines or bytes, by the account that wrote it. The account may be deleted. Derived
  * from the messages.
+ *
+ * To find the flooders without a scan of all accounts, it keeps a short list of candidates. Suppose history
+ * has 800 lines, so that a flooder has more than 200. One scan finds the accounts with more than half of
+ * that, the "floor" of 100, and any account that passes 100 later is added. The list then has every flooder
+ * for as long as history has at least 400 lines.
  */
 export class SenderUsage {
   #total = 0;
   #amounts = new Float64Array(INITIAL_CAPACITY);
-  /**
-   * Includes every account with more than `#floor`, so that finding the flooders seldom needs a scan of all
-   * accounts. No result depends on its other members.
-   */
+  /** Includes every account with more than `#floor`. No result depends on its other members. */
   #candidates = new Set<AccountIndex>();
+  /** Infinity while there is no usable list of candidates. */
   #floor = Infinity;
 
   /** Counts a change. `amount` may be negative. */
@@ -32,9 +35,11 @@ export class SenderUsage {
       this.#amounts = copyIntoLarger(this.#amounts, new Float64Array(2 * sender));
     this.#amounts[sender] = this.#of(sender) + amount;
 
+    if (this.#of(sender) <= this.#floor) return;
+    this.#candidates.add(sender);
+
     // With too many candidates, stop collecting them. The next call of `flooders` then scans all accounts.
-    if (this.#of(sender) > this.#floor && this.#candidates.add(sender).size > MAX_CANDIDATES)
-      this.#floor = Infinity;
+    if (this.#candidates.size > MAX_CANDIDATES) this.#floor = Infinity;
   }
 
   isFlooder(sender: AccountIndex): boolean {
@@ -43,7 +48,9 @@ export class SenderUsage {
 
   /** The flooders, the largest first. */
   flooders(): readonly AccountIndex[] {
-    if (this.#floor > this.#total * FLOOD_SHARE) this.#findCandidates();
+    const mayMissFlooders = this.#floor > this.#total * FLOOD_SHARE;
+    if (mayMissFlooders) this.#findCandidates();
+
     return [...this.#candidates]
       .filter((it) => this.isFlooder(it))
       .sort((a, b) => this.#of(b) - this.#of(a) || a - b);

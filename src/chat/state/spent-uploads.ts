@@ -1,7 +1,10 @@
 /*
- * The uploads that each account has sent recently, from version 7 of the rules on. An upload ticket has the
- * cluster time of its issue, and is refused once the state may have dropped its file's ID. So an upload is
- * sent at most once, and no wall clock takes part.
+ * The uploads that each account has sent recently, from version 7 of the rules on. They ensure that an upload
+ * is sent at most once.
+ *
+ * The state remembers the ID of a sent file, and refuses it a second time. It cannot remember all IDs for
+ * good, so the upload's ticket (its signed permission) has the cluster time of its issue. A ticket is refused
+ * once it is so old that the state may have dropped its file's ID. No wall clock takes part.
  */
 
 import { account, digest, list, whole, withMemoryCost, type ValueOf } from '../schema/field.ts';
@@ -50,6 +53,8 @@ export class SpentUploads {
 
   /** Whether a file with a ticket from `clusterMs` may have been sent, and its ID dropped since. */
   isTooOld(sender: AccountIndex, clusterMs: number, atMs: number): boolean {
+    // An ID is dropped a day after it was sent, or when `MAX_SPENT` newer ones follow it. In the second case,
+    // it was sent no later than the oldest ID of the full list. Its ticket was issued before it was sent.
     const oldestOfFullList = this.#filesOf(sender).at(-MAX_SPENT);
     return clusterMs <= Math.max(atMs - SPENT_FOR_MS, oldestOfFullList?.sentMs ?? -1);
   }
@@ -60,19 +65,26 @@ export class SpentUploads {
     this.#table.set({ account: sender, files: files.slice(-MAX_SPENT) });
   }
 
+  /** Whether any record has expired. */
   hasExpired(atMs: number): boolean {
     if (this.#table.size === 0) return false;
 
+    // The earliest minute can change in two ways. The index gains a minute, which raises its version, or the
+    // earliest minute loses its last record.
     const { version } = this.#byExpiry;
-    if (this.#next.version !== version || this.#byExpiry.count(this.#next.minute) === 0)
-      this.#next = { version, minute: Math.min(...this.#byExpiry.fields()) };
+    const isStale = this.#next.version !== version || this.#byExpiry.count(this.#next.minute) === 0;
+    if (isStale) this.#next = { version, minute: Math.min(...this.#byExpiry.fields()) };
+
     return this.#next.minute * MINUTE_MS <= atMs;
   }
 
   /** Removes a bounded number of expired records. */
   expire(atMs: number): void {
     if (!this.hasExpired(atMs)) return;
-    for (const it of this.#byExpiry.of(this.#next.minute).slice(0, MAX_DROPS)) this.#table.delete(it.account);
+
+    // `hasExpired` has brought `#next` up to date.
+    const expired = this.#byExpiry.of(this.#next.minute);
+    for (const it of expired.slice(0, MAX_DROPS)) this.#table.delete(it.account);
   }
 
   #filesOf(sender: AccountIndex): SpentIds['files'] {
