@@ -317,7 +317,7 @@ export const lacksActiveOwner = ({ accounts, people }: ChatState, room: Readonly
 /** How far an account has read a conversation. */
 export interface Marks {
   readonly readUpTo: MessageId;
-  /** From this message on, other users' messages are marked unread again. Without one, only `readUpTo` applies. */
+  /** From this message on, other users' messages are marked unread again. `NO_MESSAGE` if none are. */
   readonly unreadFrom: MessageIdOrNone;
 }
 

@@ -332,8 +332,8 @@ export function setMembership(
   // Only members have a notification level.
   if (!isMember) dropNotificationLevel(state, index, account);
 
-  // Update the account's connections. A new line wakes only the room's members, so those of a user who has
-  // just left are woken here.
+  // Update the account's connections. The room's new lines mark only those of its members as dirty, which no
+  // longer covers a user who has just left.
   const hasLeft = wasMember && !isMember;
   if (hasLeft && state.presence.online.has(account)) markReaderDirty(state, account);
   state.presence.roomChanged(state, index, account);

@@ -47,7 +47,7 @@ interface SlabLines {
 }
 
 /** The range of lines from which a shortlist is chosen. */
-interface Range {
+interface LineRange {
   readonly candidates: readonly MessageId[];
   readonly downTo: number;
   /** The cold slabs that these lines are in. */
@@ -58,10 +58,10 @@ const isUnprepared = (slab: MessageSlab | undefined): slab is MessageSlab =>
   slab !== undefined && slab.cold !== null && slab.searchTexts === undefined;
 
 /**
- * Starts to scan the search texts of the slabs with many lines, which is cheaper than reading each line. Their
- * `matches` are set once the returned reads are done.
+ * Starts to scan the search texts of the slabs with many lines, which is cheaper than reading each line.
+ * Their `matches` are set once the returned reads are done.
  */
-function findMatches(slabs: Range['slabs'], word: string): PendingReads {
+function findMatches(slabs: LineRange['slabs'], word: string): PendingReads {
   const pending = new PendingReads();
   for (const [{ searchTexts }, lines] of slabs) {
     if (word === '' || lines.count < budgets.readsPerSearchTexts || !searchTexts) continue;
@@ -155,7 +155,7 @@ export class ColdMessages {
   }
 
   /** Takes lines until the budget of lines or of pages is used up, and counts them per cold slab. */
-  #takeRange(descending: Iterator<MessageId>): Range {
+  #takeRange(descending: Iterator<MessageId>): LineRange {
     const candidates: MessageId[] = [];
     const slabs = new Map<MessageSlab, SlabLines>();
     let pages = 0;
@@ -170,8 +170,8 @@ export class ColdMessages {
         if (lines === undefined) slabs.set(slab, (lines = { count: 0, matches: null }));
         lines.count += 1;
 
-        // Each of a slab's first lines costs about one page. Further ones are free, because the slab's search
-        // texts are then read instead.
+        // Each of a slab's first lines costs about one page. Further ones are not counted, because the
+        // slab's search texts are then usually read instead.
         if (lines.count <= budgets.readsPerSearchTexts) pages += 1;
       }
 
@@ -183,7 +183,7 @@ export class ColdMessages {
   }
 
   /** False if the line is gone, or if its slab's search texts show that it lacks the word or is hidden. */
-  #mayMatch(id: MessageId, slabs: Range['slabs'], mayRead: MayRead): boolean {
+  #mayMatch(id: MessageId, slabs: LineRange['slabs'], mayRead: MayRead): boolean {
     const location = this.#index.find(id);
     const slab = this.#heap.at(slabOf(location));
 
