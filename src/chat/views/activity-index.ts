@@ -17,7 +17,7 @@ import {
   type MessageId,
   type MessageIdOrNone,
 } from '../ids.ts';
-import { Turn, budgets } from '../state/budgets.ts';
+import { SCAN_COMPLETE, Turn, budgets } from '../state/budgets.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { Column, PairIndex, type MemoryMeter } from '../state/containers/columns.ts';
 import { isText, type LineHead } from '../state/messages/message-codec.ts';
@@ -42,7 +42,7 @@ const ANY_SENDER = -1;
 export interface Candidates {
   /** The messages that may match, newest first. */
   readonly ids: readonly MessageId[];
-  /** Everything from this ID up was scanned. 0 if the scan is complete. */
+  /** Everything from this ID up was scanned. `SCAN_COMPLETE` in the last step. */
   readonly downTo: number;
 }
 
@@ -111,11 +111,11 @@ export class ActivityIndexer {
 }
 
 /**
- * Returns the ID just before the newest `lines` stored lines, by binary search. Returns 0 if no more than
- * that many are stored.
+ * Returns the ID just before the newest `lines` stored lines, by binary search. Returns `NO_MESSAGE` if no
+ * more than that many are stored.
  */
 function* idBeforeNewest({ messages }: ChatState, lines: number): Pausing<number> {
-  if (messages.live <= lines) return 0;
+  if (messages.live <= lines) return NO_MESSAGE;
 
   const countAfter = (id: number): number => messages.countBetween(id + 1, messages.length + 1);
   let low = 0;
@@ -240,8 +240,10 @@ export class ActivityIndex {
 
   /** Whether the account has written a later reply in the thread that this message starts or belongs to. */
   isAnsweredBy(account: AccountIndex, id: MessageId): boolean {
+    // A reply has its thread in its row. The message that starts a thread is that thread's key instead.
     const thread = this.#threadOfRow.get(this.#rowOf(id)) || this.#threads.find(id);
-    return this.#ids.get(this.#writersUntil.get(this.#writers.find(thread, account))) > id;
+    const lastOwnReplyRow = this.#writersUntil.get(this.#writers.find(thread, account));
+    return this.#ids.get(lastOwnReplyRow) > id;
   }
 
   /** Returns `answer` for a reply in one of the account's threads, and `naming` for a likely mention. */
@@ -281,7 +283,7 @@ export class ActivityIndex {
         if (matches(row)) ids.push(messageId(this.#ids.get(row)));
         row = links === null ? row - 1 : links.get(row);
       }
-      yield { ids, downTo: row > above ? this.#ids.get(row) + 1 : 0 };
+      yield { ids, downTo: row > above ? this.#ids.get(row) + 1 : SCAN_COMPLETE };
     }
   }
 

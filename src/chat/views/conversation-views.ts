@@ -11,7 +11,6 @@ import { needsTrimming } from '../state/retention.ts';
 import {
   activityOf,
   activityMatchOf,
-  withUnreadMentions,
   type Activity,
   type ActivityQuery,
   type ActivityMatch,
@@ -54,6 +53,7 @@ import {
 import { ActivityIndexer } from './activity-index.ts';
 import { mapInSteps, sortInSteps } from './in-steps.ts';
 import { MessageReader, readWithoutBlocking, type ReadScope } from './message-reader.ts';
+import { withUnreadMentions } from './unread-mentions.ts';
 import { UnreadTexts } from './unread-texts.ts';
 import { withoutYielding } from '../../base/work.ts';
 import {
@@ -253,9 +253,9 @@ export class ConversationViews {
     const reader = this.#reader(account);
     const chat = yield* summaryOf(reader, this.#unread, conversation, counts);
     const lastReply = this.#unread.lastReplyIn(reader, conversation);
-    return (
-      chat && (yield* withUnreadMentions(reader, this.#activity, conversation, chat, { counts, lastReply }))
-    );
+    if (chat === null) return null;
+
+    return yield* withUnreadMentions(reader, this.#activity, conversation, chat, { counts, lastReply });
   }
 
   /** Like `chat`, by the account's name for the conversation. */
