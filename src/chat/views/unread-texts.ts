@@ -177,6 +177,7 @@ function* countUnread(
   for (const id of inputs.hasMentions ? texts : []) {
     const line = reader.line(id);
     if (line !== null && isMention(reader, line)) mentions += 1;
+    // Nothing needs loading, but `finish` may end the turn here.
     yield [];
   }
 
@@ -216,67 +217,121 @@ const isSameInputs = (one: CountInputs, other: CountInputs): boolean =>
 const isReusable = ({ blocks, ownLastText }: CachedCount, reader: MessageReader, access: Access): boolean =>
   blocks.deref() === access.blocks && (ownLastText === NO_MESSAGE || reader.isStored(ownLastText));
 
+/** What a scan has found. `unread` is the part of `texts` whose text the account can see now. */
+type ScannedTexts = Pick<CachedCount, 'texts' | 'below' | 'ownLastText' | 'ownLastReply'> & {
+  readonly unread: readonly MessageId[];
+};
+
 /**
  * Scans from the newest line down to the first one that is read, or until `budgets.unreadTexts` is reached.
- * Reuses the `previous` scan.
+ * It goes through up to three ranges, and skips the rest as soon as the count is complete:
+ *
+ *     newest | lines since the previous scan | texts that it cached | lines that it did not reach | oldest
  */
 function* scanUnread(
   reader: MessageReader,
   conversation: ConversationIndex,
-  { readUpTo: readMark, unreadFrom, lastLine }: CountInputs,
+  inputs: CountInputs,
   previous: CachedCount | undefined,
-): Scan<Omit<CachedCount, 'inputs' | 'unread' | 'blocks'> & { readonly unread: readonly MessageId[] }> {
-  const readUpTo = unreadFrom === NO_MESSAGE ? readMark : unreadFrom - 1;
-  // `texts` is cached for the next scan. `unread` is the part of it whose text the account can see now.
-  const texts: MessageId[] = [];
-  const unread: MessageId[] = [];
-  let ownLastText: MessageIdOrNone = NO_MESSAGE;
-  let ownLastReply = previous?.ownLastReply ?? NO_MESSAGE;
-  const addText = (id: MessageId): void => {
-    texts.push(id);
-    if (reader.seesText(id)) unread.push(id);
-  };
+): Scan<ScannedTexts> {
+  const collector = new TextCollector(reader, conversation, inputs);
+  collector.ownLastReply = previous?.ownLastReply ?? NO_MESSAGE;
+
+  // The new lines. Without a previous scan, all lines are new.
+  const below = yield* collector.scan(inputs.lastLine + 1, previous?.inputs.lastLine ?? NO_MESSAGE);
+  if (previous === undefined || below === 'nothing' || collector.isFull) return collector.result(below);
+
+  // The cached texts. Some may have been read or removed since.
+  yield previous.texts;
+  collector.addCached(previous.texts);
+  if (collector.isFull) return collector.result('more');
+
+  // The older lines, if the previous scan stopped before it reached a line that is read.
+  collector.ownLastText = previous.ownLastText;
+  if (previous.below === 'nothing') return collector.result('nothing');
+
+  const oldestCached = previous.texts.at(-1) ?? NO_MESSAGE;
+  const belowOlder = yield* collector.scan(oldestCached, NO_MESSAGE);
+  return collector.result(belowOlder);
+}
+
+/** Collects the unread texts of one conversation for `scanUnread`, newest first. */
+class TextCollector {
+  ownLastText: MessageIdOrNone = NO_MESSAGE;
+  ownLastReply = NO_MESSAGE;
+
+  readonly #reader: MessageReader;
+  readonly #conversation: ConversationIndex;
+  /** Whether the account has marked a message as unread again. That overrides its read mark. */
+  readonly #isMarkedUnread: boolean;
+  readonly #readUpTo: number;
+  readonly #texts: MessageId[] = [];
+  readonly #unread: MessageId[] = [];
+
+  constructor(reader: MessageReader, conversation: ConversationIndex, { readUpTo, unreadFrom }: CountInputs) {
+    this.#reader = reader;
+    this.#conversation = conversation;
+    this.#isMarkedUnread = unreadFrom !== NO_MESSAGE;
+    this.#readUpTo = this.#isMarkedUnread ? unreadFrom - 1 : readUpTo;
+  }
+
+  get isFull(): boolean {
+    return this.#unread.length >= budgets.unreadTexts;
+  }
+
   /** Collects the unread texts between two IDs, both exclusive. Returns whether older ones may exist. */
-  function* scan(from: number, downTo: number): Scan<CachedCount['below']> {
-    for (const ids of linesBelow(reader, conversation, from, Math.max(downTo, readUpTo))) {
+  *scan(from: number, downTo: number): Scan<CachedCount['below']> {
+    const reader = this.#reader;
+
+    for (const ids of linesBelow(reader, this.#conversation, from, Math.max(downTo, this.#readUpTo))) {
       yield ids;
+
       for (const id of ids) {
         const head = reader.head(id);
         if (head === undefined || !isTextOrDeleted(head)) continue;
+
         if (head.sender === reader.account) {
-          if (head.about !== NO_MESSAGE) ownLastReply = Math.max(ownLastReply, id);
+          const isReply = head.about !== NO_MESSAGE;
+          if (isReply) this.ownLastReply = Math.max(this.ownLastReply, id);
+
           // Writing counts as reading. Replying does not: the author may have seen only the thread.
-          if (unreadFrom !== NO_MESSAGE || head.about !== NO_MESSAGE) continue;
-          ownLastText = id;
+          if (this.#isMarkedUnread || isReply) continue;
+          this.ownLastText = id;
           return 'nothing';
         }
+
         // Thread-only replies do not count, and neither do the lines that carry a message's additional files.
         if (head.flags !== 0) continue;
-        if (head.kind !== 'deleted') addText(id);
-        if (unread.length === budgets.unreadTexts) return 'more';
+        if (head.kind !== 'deleted') this.#add(id);
+        if (this.isFull) return 'more';
       }
     }
-    return downTo > readUpTo ? 'more' : 'nothing';
+
+    const hasReachedReadMark = downTo <= this.#readUpTo;
+    return hasReachedReadMark ? 'nothing' : 'more';
   }
-  // Scan the new lines first, then recheck the cached texts, and scan older lines only if the count is still
-  // incomplete.
-  let below = yield* scan(lastLine + 1, previous?.inputs.lastLine ?? NO_MESSAGE);
-  if (previous !== undefined && below === 'more' && unread.length < budgets.unreadTexts) {
-    yield previous.texts;
-    for (const id of previous.texts) {
-      if (id > readUpTo && reader.isStored(id)) addText(id);
-      if (unread.length === budgets.unreadTexts) break;
-    }
-    const oldestCached = previous.texts.at(-1) ?? 0;
-    if (unread.length < budgets.unreadTexts) {
-      ownLastText = previous.ownLastText;
-      below = previous.below === 'more' ? yield* scan(oldestCached, 0) : 'nothing';
+
+  /** Adds those texts of an earlier scan that are still stored and unread. */
+  addCached(texts: readonly MessageId[]): void {
+    for (const id of texts) {
+      if (id > this.#readUpTo && this.#reader.isStored(id)) this.#add(id);
+      if (this.isFull) return;
     }
   }
-  return { texts, below, ownLastText, ownLastReply, unread };
+
+  result(below: CachedCount['below']): ScannedTexts {
+    const { ownLastText, ownLastReply } = this;
+    return { texts: this.#texts, below, ownLastText, ownLastReply, unread: this.#unread };
+  }
+
+  /** A text that an edit hides from the account is cached too, because a later edit may show it again. */
+  #add(id: MessageId): void {
+    this.#texts.push(id);
+    if (this.#reader.seesText(id)) this.#unread.push(id);
+  }
 }
 
-/** Returns the newest line that the account can see, or 0. */
+/** Returns the newest line that the account can see, if any. */
 function* lastVisible(
   reader: MessageReader,
   conversation: ConversationIndex,
@@ -285,7 +340,8 @@ function* lastVisible(
 ): Scan<MessageIdOrNone> {
   const ranges = [linesBelow(reader, conversation, lastLine + 1, previous?.inputs.lastLine ?? NO_MESSAGE)];
   // If no new line is visible, search down from the previous result, which may have been removed since.
-  if (previous !== undefined) ranges.push(linesBelow(reader, conversation, previous.unread.last + 1, 0));
+  if (previous !== undefined)
+    ranges.push(linesBelow(reader, conversation, previous.unread.last + 1, NO_MESSAGE));
 
   for (const range of ranges)
     for (const ids of range) {
@@ -293,7 +349,7 @@ function* lastVisible(
       const last = ids.find((id) => reader.head(id) !== undefined);
       if (last !== undefined) return last;
     }
-  return 0;
+  return NO_MESSAGE;
 }
 
 const isTextOrDeleted = ({ kind }: LineHead): boolean => isText(kind) || kind === 'deleted';
@@ -311,7 +367,7 @@ function* linesBelow(
     const ids = lines.before(cursor, batchSize).filter((id) => id > downTo);
     yield ids;
     if (ids.length < batchSize) return;
-    cursor = ids.at(-1) ?? 0;
+    cursor = ids.at(-1) ?? NO_MESSAGE;
   }
 }
 
@@ -336,8 +392,6 @@ export function isMention(
   if (parentLine?.sender === account && !muted.some((id) => id === line.about || id === parentLine.about))
     return true;
 
-  return mentionMatcher(
-    name,
-    people.personOf(account).isBot,
-  )(ignoresHere ? withoutHere(line.text) : line.text);
+  const mentionsAccount = mentionMatcher(name, people.personOf(account).isBot);
+  return mentionsAccount(ignoresHere ? withoutHere(line.text) : line.text);
 }
