@@ -2,6 +2,9 @@
  * Merges the IDs of lines (messages and events) from many conversations into one sorted sequence, for pushes
  * and for search. IDs increase across the whole chat, and each conversation has a sorted list of its own. The
  * merge is lazy, because callers usually need only the first few.
+ *
+ * There are two kinds of generators here. A `Pausing` one prepares a merge, and its bare `yield` lets other
+ * requests run. It returns an `IdSequence`, which never pauses, and whose `yield` gives the next ID.
  */
 
 import type { Pausing } from '../../base/cold-store.ts';
@@ -20,15 +23,27 @@ const FULL_SCAN_THRESHOLD = 2;
 const BATCH_GROWTH = 4;
 const MAX_BATCH = 32;
 
+/** IDs in order. Each is found only when it is requested. */
+type IdSequence = IterableIterator<MessageId>;
+
+/** A range of a conversation's lines. `first` is inclusive, and `below` exclusive. */
+export interface Span {
+  readonly first: number;
+  readonly below: number;
+}
+
+/** One input of the merge, which is one conversation. */
+interface MergeSource {
+  /** Its next ID. It is negated in a descending merge, so that the lowest value always comes first. */
+  next: number;
+  readonly rest: IdSequence;
+}
+
 /**
  * Returns the candidate IDs above `after` for the reader's conversations, in order, up to the newest message
  * at the time of the call. The reader must still check each.
  */
-export function* idsAfter(
-  reader: MessageReader,
-  after: number,
-  of: 'all' | 'rooms',
-): Pausing<Iterator<MessageId>> {
+export function* idsAfter(reader: MessageReader, after: number, of: 'all' | 'rooms'): Pausing<IdSequence> {
   const { state, account } = reader;
   const { conversations, lastMessage } = state;
   const { firstLine } = conversations;
@@ -40,28 +55,25 @@ export function* idsAfter(
   const start = Math.max(after, firstLine - 1);
   const indexes = conversations.of(account);
   const span = { first: start + 1, below: lastMessage + 1 };
-  const spanOf = (index: ConversationIndex): Span | null =>
-    conversations.lines.lastId(index) <= start || (of === 'rooms' && conversations.isPair(index))
-      ? null
-      : span;
+  const spanOf = (index: ConversationIndex): Span | null => {
+    if (conversations.lines.lastId(index) <= start) return null;
+    return of === 'rooms' && conversations.isPair(index) ? null : span;
+  };
 
   const isFullScan = lastMessage - start <= FULL_SCAN_THRESHOLD * indexes.length;
   const ids = isFullScan ? allIdsIn(span) : yield* mergeConversationIds(reader, indexes, 'after', spanOf);
+  if (legacy.length === 0) return ids;
 
-  return legacy.length === 0
-    ? ids
-    : chained(
-        legacy.filter((id) => id > after && id < firstLine),
-        ids,
-      );
+  const legacyAfter = legacy.filter((id) => id > after && id < firstLine);
+  return chained(legacyAfter, ids);
 }
 
-function* chained(first: Iterable<MessageId>, second: Iterable<MessageId>): Generator<MessageId> {
+function* chained(first: Iterable<MessageId>, second: Iterable<MessageId>): IdSequence {
   yield* first;
   yield* second;
 }
 
-function* allIdsIn({ first, below }: Span): Generator<MessageId> {
+function* allIdsIn({ first, below }: Span): IdSequence {
   for (let id = first; id < below; id++) yield messageId(id);
 }
 
@@ -78,7 +90,7 @@ export function takeIds(ids: Iterator<MessageId>, max: number): readonly Message
 
 /**
  * Returns the line IDs of these conversations as one sequence, ascending (`after`) or descending (`before`).
- * It yields while it prepares the merge, because an account may have thousands of conversations.
+ * It pauses while it prepares the merge, because an account may have thousands of conversations.
  * @param spanOf gives the range of each conversation. Null leaves it out.
  */
 export function* mergeConversationIds(
@@ -86,16 +98,17 @@ export function* mergeConversationIds(
   indexes: readonly ConversationIndex[],
   direction: 'after' | 'before',
   spanOf: (index: ConversationIndex) => Span | null,
-): Pausing<Generator<MessageId>> {
+): Pausing<IdSequence> {
   const sign = direction === 'after' ? 1 : -1;
 
+  // Find the first ID of each conversation. The list may change during a pause, so it is copied.
   const sources: MergeSource[] = [];
-  // The list may change during a yield, so it is copied.
   for (const index of indexes.slice()) {
     while (turn.isOver()) yield;
     countEntries(1);
     const span = spanOf(index);
     if (span === null) continue;
+
     const rest = idsWithin(state.conversations.lines.of(index), span, direction);
     const first = rest.next();
     if (first.done !== true) sources.push({ next: sign * first.value, rest });
@@ -112,10 +125,11 @@ export function* mergeConversationIds(
 }
 
 /** Yields the IDs of a heap of sources in order. */
-function* drain(sources: MergeSource[], sign: number): Generator<MessageId> {
+function* drain(sources: MergeSource[], sign: number): IdSequence {
   for (let source = sources[0]; source !== undefined; source = sources[0]) {
     yield messageId(sign * source.next);
 
+    // The source at the top advances to its next ID, and sinks to its new place.
     const next = source.rest.next();
     if (next.done !== true) {
       source.next = sign * next.value;
@@ -123,22 +137,10 @@ function* drain(sources: MergeSource[], sign: number): Generator<MessageId> {
       continue;
     }
 
+    // It has no more IDs, so the heap's last source replaces it.
     const last = sources.pop();
     if (last !== undefined && last !== source) siftDown(sources, last);
   }
-}
-
-/** A range of a conversation's lines. `first` is inclusive, and `below` exclusive. */
-export interface Span {
-  readonly first: number;
-  readonly below: number;
-}
-
-/** One input of the merge. */
-interface MergeSource {
-  /** Its next ID, negated if the order is descending. */
-  next: number;
-  readonly rest: Iterator<MessageId>;
 }
 
 /** Puts `source` at this position of the heap, and sifts it down. */
@@ -151,6 +153,7 @@ function siftDown(heap: MergeSource[], source: MergeSource, start = 0): void {
     const isRight = right !== undefined && left !== undefined && right.next < left.next;
     const child = isRight ? right : left;
     if (child === undefined || source.next <= child.next) break;
+
     heap[at] = child;
     at = 2 * at + (isRight ? 2 : 1);
   }
@@ -158,18 +161,18 @@ function siftDown(heap: MergeSource[], source: MergeSource, start = 0): void {
 }
 
 /** Yields a list's IDs within a span, read in growing batches, because callers usually need only a few. */
-function* idsWithin(
-  lines: IdList,
-  { first, below }: Span,
-  direction: 'after' | 'before',
-): Generator<MessageId, undefined> {
-  let last = direction === 'after' ? first - 1 : below;
+function* idsWithin(lines: IdList, { first, below }: Span, direction: 'after' | 'before'): IdSequence {
+  // Each batch begins just beyond this ID.
+  let cursor = direction === 'after' ? first - 1 : below;
+
   for (let batchSize = 1; ; batchSize = Math.min(BATCH_GROWTH * batchSize, MAX_BATCH)) {
-    const batch = lines[direction](last, batchSize);
-    for (last of batch) {
-      if (last < first || last >= below) return;
-      yield messageId(last);
+    const batch = lines[direction](cursor, batchSize);
+    for (const id of batch) {
+      if (id < first || id >= below) return;
+      yield id;
+      cursor = id;
     }
+
     if (batch.length < batchSize) return;
   }
 }

@@ -5,7 +5,7 @@
 
 import type { Pausing } from '../../base/cold-store.ts';
 import { messageId, type ConversationIndex, type MessageId } from '../ids.ts';
-import { budgets } from '../state/budgets.ts';
+import { SCAN_COMPLETE, budgets } from '../state/budgets.ts';
 import type { Shortlist } from '../state/messages/cold-messages.ts';
 import { FLAG } from '../state/messages/message-codec.ts';
 import { findAccount } from '../state/people.ts';
@@ -30,7 +30,7 @@ export interface SearchQuery {
 
 export interface SearchPage {
   readonly found: readonly Line[];
-  /** The cursor. Everything from this ID up was scanned. 0 if the search is complete. */
+  /** The cursor. Everything from this ID up was scanned. `SCAN_COMPLETE` after the last page. */
   readonly below: number;
 }
 
@@ -46,41 +46,54 @@ export function* searchPage(
   if (typeof access === 'string') return access;
   const indexes = access === null ? yield* reader.conversations() : [access.conversation.index];
 
-  const spans = new Map<ConversationIndex, Span | null>();
-  // The list may change during a yield, so it is copied.
-  for (const index of indexes.slice()) {
-    while (reader.turn.isOver()) yield;
-    countEntries(1);
-    spans.set(
-      index,
-      yield* readWithoutBlocking(reader.state, () => spanToSearch(reader, index, terms, below)),
-    );
-  }
-
-  const descending = yield* mergeConversationIds(reader, indexes, 'before', (it) => spans.get(it) ?? null);
+  const descending = yield* linesToSearch(reader, indexes, terms, below);
   const matcher = new Matcher(reader, terms);
   const found: Line[] = [];
   const shouldStop = (): boolean => matcher.scannedLines >= budgets.scannedLines || isLate?.() === true;
 
   for (;;) {
     const { ids, downTo } = yield* nextCandidates(reader, descending, matcher.keyWord);
+    // The search does at least one step of work before it may stop, so that each request makes progress.
     const stepEnd = matcher.scannedLines + budgets.searchStep;
+
     for (const id of ids) {
       while (reader.turn.isOver()) yield;
       const text = matcher.textOf(id);
       const line = text?.includes(matcher.keyWord) === true ? yield* matcher.match(id, text) : null;
+
       // One match more than a page holds shows that there is another page.
       if (line !== null && found.length === budgets.foundLines)
-        return { found, below: found.at(-1)?.id ?? 0 };
+        return { found, below: found.at(-1)?.id ?? SCAN_COMPLETE };
       if (line !== null) found.push(line);
+
       if (matcher.scannedLines >= stepEnd && shouldStop()) return { found, below: id };
     }
 
     // A short list of candidates counts as a whole step, because many lines were skipped for it.
     matcher.scannedLines = Math.max(matcher.scannedLines, stepEnd);
-    if (downTo === 0 || shouldStop()) return { found, below: downTo };
+    if (downTo === SCAN_COMPLETE || shouldStop()) return { found, below: downTo };
     while (reader.turn.isOver()) yield;
   }
+}
+
+/** Merges the IDs of the lines that the search covers in these conversations, newest first. */
+function* linesToSearch(
+  reader: MessageReader,
+  indexes: readonly ConversationIndex[],
+  terms: SearchTerms,
+  below: number,
+): Pausing<Iterator<MessageId>> {
+  // A span with dates may need the disk, so all spans are found before the merge. The list may change during
+  // a yield, so it is copied.
+  const spans = new Map<ConversationIndex, Span | null>();
+  for (const index of indexes.slice()) {
+    while (reader.turn.isOver()) yield;
+    countEntries(1);
+    const span = yield* readWithoutBlocking(reader.state, () => spanToSearch(reader, index, terms, below));
+    spans.set(index, span);
+  }
+
+  return yield* mergeConversationIds(reader, indexes, 'before', (it) => spans.get(it) ?? null);
 }
 
 /** The lines of a conversation that the reader may read and the query covers. Null if there are none. */
@@ -106,8 +119,11 @@ function* nextCandidates(
 ): Pausing<Shortlist> {
   const shortlist = yield* reader.shortlist(descending, word);
   if (shortlist !== null) return shortlist;
+
+  // All messages are in memory, so each is checked.
   const ids = takeIds(descending, budgets.searchStep);
-  return { ids, downTo: ids.length < budgets.searchStep ? 0 : (ids.at(-1) ?? 0) };
+  if (ids.length < budgets.searchStep) return { ids, downTo: SCAN_COMPLETE };
+  return { ids, downTo: ids.at(-1) ?? SCAN_COMPLETE };
 }
 
 /** Checks lines against the words and filters of a search. */
@@ -152,6 +168,7 @@ class Matcher {
    * between its lines can repeat it.
    */
   *match(id: MessageId, text: string): Pausing<Line | null> {
+    // Collect the texts of the whole message. If an earlier line has the key word, that line is the result.
     const texts = [text];
     const others = yield* this.#otherLines(id, text);
     yield* this.#reader.load(others);
@@ -162,6 +179,7 @@ class Matcher {
       texts.push(otherText);
     }
 
+    // Check the other words. The first one is the key word.
     const whole = texts.join('\n');
     const has = (word: string): boolean => {
       this.scannedLines += whole.length / CHARACTERS_PER_LINE;
@@ -173,6 +191,7 @@ class Matcher {
     const line = yield* readWithoutBlocking(this.#reader.state, () => this.#reader.line(id));
     if (line === null) return null;
 
+    // Check the filter `from:`.
     const names = line.isAuthorGone ? this.#unknownNames : this.#from;
     const isFromSender = this.#from.length === 0 || names.includes(line.from.toLowerCase());
     return isFromSender || this.#unknownNames.some((name) => has(`from:${name}`)) ? line : null;
@@ -192,7 +211,10 @@ class Matcher {
 
     return yield* readWithoutBlocking(reader.state, () => {
       const part = partAt(id);
-      return part ? partsOf(messageAround(part, partAt)).flatMap((it) => (it.id === id ? [] : it.id)) : [];
+      if (part === undefined) return [];
+
+      const parts = partsOf(messageAround(part, partAt));
+      return parts.flatMap((it) => (it.id === id ? [] : it.id));
     });
   }
 }

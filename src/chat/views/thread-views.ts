@@ -6,8 +6,8 @@
 
 import type { Pausing } from '../../base/cold-store.ts';
 import { countEntries } from '../../base/work.ts';
-import type { MessageId, MessageIdOrNone } from '../ids.ts';
-import { budgets } from '../state/budgets.ts';
+import { NO_MESSAGE, type MessageId, type MessageIdOrNone } from '../ids.ts';
+import { SCAN_COMPLETE, budgets } from '../state/budgets.ts';
 import { isText } from '../state/messages/message-codec.ts';
 import type { Line } from './conversation-types.ts';
 import type { MessageReader } from './message-reader.ts';
@@ -23,7 +23,7 @@ export interface ThreadQuery {
 export interface Thread {
   /** The message and all its direct and indirect replies that the account may see, oldest first. */
   readonly lines: readonly Line[];
-  /** The cursor. Everything up to this ID was scanned. 0 if the scan is complete. */
+  /** The cursor. Everything up to this ID was scanned. `SCAN_COMPLETE` after the last page. */
   readonly upTo: number;
 }
 
@@ -55,7 +55,7 @@ export function* threadOf(
       if (lines.length >= budgets.threadLines) return page(cursor);
     }
 
-    if (ids.length < batchLines) return page(0);
+    if (ids.length < batchLines) return page(SCAN_COMPLETE);
     if (isLate?.() === true) break;
   }
 
@@ -81,6 +81,9 @@ class ThreadMembership {
     for (;;) {
       while (turn.isOver()) yield;
       const parent = parentOf(this.#reader.link(path.at(-1) ?? id)) as MessageId;
+
+      // A chain that passes below the thread's first message, or ends in `NO_MESSAGE`, cannot reach it. A
+      // parent that is not cached yet is followed further.
       const isInThread = parent < this.#first ? false : this.#isMember.get(parent);
 
       if (isInThread === undefined) {
@@ -91,7 +94,8 @@ class ThreadMembership {
 
       // Cache the result for the whole chain. Skip a lone line outside the thread, because nearly all lines
       // are such.
-      for (const message of isInThread || path.length > 1 ? path : []) {
+      if (!isInThread && path.length === 1) return false;
+      for (const message of path) {
         while (turn.isOver()) yield;
         countEntries(1);
         this.#isMember.set(message, isInThread);
@@ -101,9 +105,6 @@ class ThreadMembership {
   }
 }
 
-/**
- * The message that a line replies to, or 0. A deleted reply still counts, because others may have replied to
- * it.
- */
+/** The message that a line replies to, if any. A deleted reply counts, as others may have replied to it. */
 const parentOf = (head: ReturnType<MessageReader['link']>): MessageIdOrNone =>
-  head !== undefined && (isText(head.kind) || head.kind === 'deleted') ? head.about : 0;
+  head !== undefined && (isText(head.kind) || head.kind === 'deleted') ? head.about : NO_MESSAGE;
