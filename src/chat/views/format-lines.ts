@@ -111,18 +111,32 @@ export const reactionFields = ({ reactions }: MessageReactions): string =>
   reactions.map(({ emoji, count, names }) => `${emoji} ${count} ${names.join(',')}`).join('|');
 
 /** Formats a message's reactions for a person. */
-export const reactionLine = ({ id, reactions }: MessageReactions): string =>
-  `[${id} ${reactions.map(({ emoji, count, names }) => `${emoji} ${count}${names.length === 0 ? '' : ': '}${names.join(', ')}`).join('; ')}]`;
+export function reactionLine({ id, reactions }: MessageReactions): string {
+  const parts = reactions.map(({ emoji, count, names }) =>
+    names.length === 0 ? `${emoji} ${count}` : `${emoji} ${count}: ${names.join(', ')}`,
+  );
+  return `[${id} ${parts.join('; ')}]`;
+}
 
 /**
  * Formats an entry of the list of conversations. For a program it is
  * `#tea|last=18;at=…;unread=2;read=15;received=18`, plus the optional fields below. For a person it is
  * `[#tea, 2 unread, 2026-01-31 12:00]`.
  */
-export const chatLine = (chat: ChatSummary, reader: 'program' | 'person'): string =>
-  reader === 'program'
-    ? `${chat.name}|last=${chat.last};at=${isoTime(chat.lastMs)};unread=${chat.unread};read=${chat.readUpTo};received=${chat.receivedUpTo}${notificationFields(chat)}${markFields(chat)}${writersField(chat)}${participantsField(chat)}${displayField(chat)}`
-    : `[${withDisplayName(chat.name, chat.displayName)}, ${statusText(chat)}, ${shortTime(chat.lastMs)}]`;
+export function chatLine(chat: ChatSummary, reader: 'program' | 'person'): string {
+  if (reader === 'person')
+    return `[${withDisplayName(chat.name, chat.displayName)}, ${statusText(chat)}, ${shortTime(chat.lastMs)}]`;
+
+  const newest = `last=${chat.last};at=${isoTime(chat.lastMs)}`;
+  const progress = `unread=${chat.unread};read=${chat.readUpTo};received=${chat.receivedUpTo}`;
+  const optional =
+    notificationFields(chat) +
+    markFields(chat) +
+    writersField(chat) +
+    participantsField(chat) +
+    displayField(chat);
+  return `${chat.name}|${newest};${progress}${optional}`;
+}
 
 const notificationFields = ({ notifications }: ChatSummary): string =>
   notifications === null ? '' : `;mentions=${notifications.mentions};notify=${notifications.notify}`;
@@ -130,6 +144,8 @@ const notificationFields = ({ notifications }: ChatSummary): string =>
 /** The other participants of a group conversation, which the protocol calls `talk`. */
 const participantsField = ({ talk }: Pick<ChatSummary, 'talk'>): string =>
   talk === null ? '' : `;talk=${talk.join(',')}`;
+
+const yesOrNo = (value: boolean): string => (value ? 'yes' : 'no');
 
 /** A field that is left out where it does not apply. */
 export const fieldIf = (name: string, value: string | undefined): string =>
@@ -168,20 +184,36 @@ const WRITERS = { all: '', operators: ', only operators write', nobody: ', archi
  * `#tea|entry=open;members=3;role=member;shows=…|topic`. For a person it is `[#tea open, 3 in it, you are in
  * it: topic]`.
  */
-export const roomLine = (room: RoomSummary, reader: 'program' | 'person'): string => {
-  const { name, entry, members, shows, role, rank, topic, writes, topics, speaks } = room;
-  const rankField = rank === null ? '' : `;rank=${rank}`;
-  const permissionFields = `${writersField(room)}${topics === 'all' ? '' : `;topics=${topics}`}${speaks ? ';speaks=yes' : ''}${participantsField(room)}`;
+export const roomLine = (room: RoomSummary, reader: 'program' | 'person'): string =>
+  reader === 'program' ? roomLineForProgram(room) : roomLineForPerson(room);
 
-  if (reader === 'program')
-    return `${name}|entry=${entry};members=${members};role=${role};shows=${shows}${rankField}${permissionFields}${displayField(room)}${fieldIf('by', room.invitedBy)}|${encodeDeviceText(topic)}`;
+function roomLineForProgram(room: RoomSummary): string {
+  const { name, entry, members, shows, role, rank, topic, topics, speaks } = room;
 
-  const ownRoleText = rank === null ? OWN_ROLE[role] : OWN_RANK[rank];
-  const writers = writes === 'operators' && speaks ? `${WRITERS.operators}, and you` : WRITERS[writes];
+  let fields = `entry=${entry};members=${members};role=${role};shows=${shows}`;
+  if (rank !== null) fields += `;rank=${rank}`;
+  fields += writersField(room);
+  if (topics !== 'all') fields += `;topics=${topics}`;
+  if (speaks) fields += ';speaks=yes';
+  fields += participantsField(room) + displayField(room) + fieldIf('by', room.invitedBy);
+
+  return `${name}|${fields}|${encodeDeviceText(topic)}`;
+}
+
+function roomLineForPerson(room: RoomSummary): string {
+  const { name, entry, members, role, rank, topic, writes, speaks, invitedBy } = room;
   const entryText = entry === 'open' ? 'open' : 'by invitation';
-  const words = `${room.talk === null ? entryText : 'a talk'}, ${members} in it${ownRoleText}${room.invitedBy === undefined ? '' : ` by ${room.invitedBy}`}${writers}`;
-  return `[${withDisplayName(name, room.displayName)} ${words}${topic === '' ? '' : `: ${singleLineText(topic)}`}]`;
-};
+  const kindText = room.talk === null ? entryText : 'a talk';
+
+  let words = `${kindText}, ${members} in it`;
+  words += rank === null ? OWN_ROLE[role] : OWN_RANK[rank];
+  if (invitedBy !== undefined) words += ` by ${invitedBy}`;
+  words += WRITERS[writes];
+  if (writes === 'operators' && speaks) words += ', and you';
+  if (topic !== '') words += `: ${singleLineText(topic)}`;
+
+  return `[${withDisplayName(name, room.displayName)} ${words}]`;
+}
 
 /** Formats an entry of a room's list of members, for a program or a person. */
 export const memberLine = (member: MemberSummary, reader: 'program' | 'person'): string => {
@@ -193,8 +225,12 @@ export const memberLine = (member: MemberSummary, reader: 'program' | 'person'):
     return `[${withDisplayName(name, displayName)}${title}${isOnline ? ', online' : ''}]`;
   }
 
-  const details = `role=${role};online=${isOnline ? 'yes' : 'no'}${isOperator ? ';rank=operator' : ''}${speaks ? ';speaks=yes' : ''}`;
-  return `${name}|${details}${fieldIf('picture', member.picture)}${displayName === '' ? '' : `|${singleLineText(displayName)}`}`;
+  let fields = `role=${role};online=${yesOrNo(isOnline)}`;
+  if (isOperator) fields += ';rank=operator';
+  if (speaks) fields += ';speaks=yes';
+  fields += fieldIf('picture', member.picture);
+
+  return displayName === '' ? `${name}|${fields}` : `${name}|${fields}|${singleLineText(displayName)}`;
 };
 
 /**
@@ -206,56 +242,62 @@ export const personLine = (
   profile: PublicProfile,
   reader: 'program' | 'person',
   own: PrivateProfile | null = null,
-): string => {
-  const { name, displayName, status, away, isBot, isOnline } = profile;
-  const yesOrNo = (value: boolean): string => (value ? 'yes' : 'no');
-  const {
-    quietUntilMs = 0,
-    quietHours = '',
-    mail = '',
-    ssoLoginMs = 0,
-    loginsExpireMs = 0,
-    password = 'own',
-  } = own ?? {};
+): string =>
+  reader === 'program'
+    ? profileForProgram(profile, own ?? NO_DETAILS)
+    : profileForPerson(profile, own ?? NO_DETAILS);
 
-  if (reader === 'program') {
-    const fields = [
-      `online=${yesOrNo(isOnline)}`,
-      `bot=${yesOrNo(isBot)}`,
-      ...(profile.isAdministrator === true ? ['admin=yes'] : []),
-      ...(profile.isDeactivated === true ? ['deactivated=yes'] : []),
-      ...(profile.statusUntilMs === undefined ? [] : [`until=${isoTime(profile.statusUntilMs)}`]),
-      ...(profile.picture === undefined ? [] : [`picture=${profile.picture}`]),
-      ...(quietHours === '' ? [] : [`hours=${quietHours}`]),
-      ...(quietUntilMs === 0 ? [] : [`quiet=${isoTime(quietUntilMs)}`]),
-      ...(mail === '' ? [] : [`mail=${mail}`]),
-      ...(loginsExpireMs === 0
-        ? []
-        : [`company=${isoTime(ssoLoginMs)}`, `lapses=${isoTime(loginsExpireMs)}`]),
-      ...(password === 'own' ? [] : ['password=none']),
-    ];
-    return `${name}|${fields.join(';')}|${[displayName, status, away].map(singleLineText).join('|')}`;
-  }
-
-  const details = [
-    isBot ? 'bot' : '',
-    profile.isAdministrator === true ? 'administrator' : '',
-    profile.isDeactivated === true ? 'deactivated' : '',
-    isOnline ? 'online' : '',
-    away === '' ? '' : `away: ${away}`,
-    profile.statusUntilMs === undefined ? status : `${status} until ${isoTime(profile.statusUntilMs)}`,
-    quietHours === '' ? '' : `quiet hours ${quietHours}`,
-    quietUntilMs === 0 ? '' : `notified of nothing until ${isoTime(quietUntilMs)}`,
-    mail === '' ? '' : `mail goes to ${mail}`,
-    loginsExpireMs === 0 ? '' : `logged in until ${isoTime(loginsExpireMs)}`,
-  ];
-
-  const words = [
-    withDisplayName(name, displayName),
-    ...details.filter((detail) => detail !== '').map(singleLineText),
-  ];
-  return `[${words.join(', ')}]`;
+/** The private details as other users get them. None of these values is shown. */
+const NO_DETAILS: PrivateProfile = {
+  quietUntilMs: 0,
+  quietHours: '',
+  mail: '',
+  ssoLoginMs: 0,
+  loginsExpireMs: 0,
+  password: 'own',
 };
+
+function profileForProgram(profile: PublicProfile, own: PrivateProfile): string {
+  const { name, displayName, status, away, statusUntilMs, picture } = profile;
+  const { quietUntilMs, quietHours, mail, ssoLoginMs, loginsExpireMs, password } = own;
+
+  const fields = [`online=${yesOrNo(profile.isOnline)}`, `bot=${yesOrNo(profile.isBot)}`];
+  if (profile.isAdministrator === true) fields.push('admin=yes');
+  if (profile.isDeactivated === true) fields.push('deactivated=yes');
+  if (statusUntilMs !== undefined) fields.push(`until=${isoTime(statusUntilMs)}`);
+  if (picture !== undefined) fields.push(`picture=${picture}`);
+
+  if (quietHours !== '') fields.push(`hours=${quietHours}`);
+  if (quietUntilMs !== 0) fields.push(`quiet=${isoTime(quietUntilMs)}`);
+  if (mail !== '') fields.push(`mail=${mail}`);
+  if (loginsExpireMs !== 0)
+    fields.push(`company=${isoTime(ssoLoginMs)}`, `lapses=${isoTime(loginsExpireMs)}`);
+  if (password !== 'own') fields.push('password=none');
+
+  return `${name}|${fields.join(';')}|${[displayName, status, away].map(singleLineText).join('|')}`;
+}
+
+function profileForPerson(profile: PublicProfile, own: PrivateProfile): string {
+  const { name, displayName, status, away, statusUntilMs } = profile;
+  const { quietUntilMs, quietHours, mail, loginsExpireMs } = own;
+
+  const details: string[] = [];
+  if (profile.isBot) details.push('bot');
+  if (profile.isAdministrator === true) details.push('administrator');
+  if (profile.isDeactivated === true) details.push('deactivated');
+  if (profile.isOnline) details.push('online');
+  if (away !== '') details.push(`away: ${away}`);
+  if (statusUntilMs !== undefined) details.push(`${status} until ${isoTime(statusUntilMs)}`);
+  else if (status !== '') details.push(status);
+
+  if (quietHours !== '') details.push(`quiet hours ${quietHours}`);
+  if (quietUntilMs !== 0) details.push(`notified of nothing until ${isoTime(quietUntilMs)}`);
+  if (mail !== '') details.push(`mail goes to ${mail}`);
+  if (loginsExpireMs !== 0) details.push(`logged in until ${isoTime(loginsExpireMs)}`);
+
+  const words = [withDisplayName(name, displayName), ...details.map(singleLineText)];
+  return `[${words.join(', ')}]`;
+}
 
 /** Formats a webhook in a list. */
 export const hookLine = ({ name, bot, by, createdMs, usedMs }: HookSummary, reader: 'program' | 'person') => {
