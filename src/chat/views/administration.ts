@@ -1,10 +1,11 @@
 /*
- * The lists of the query `administration`, as lines of the pipe protocol. They show no message, topic or
- * credential. SECURITY.md lists their contents.
+ * The lists of the query `administration`, as lines of the pipe protocol. They are for administrators, who
+ * are users that manage the team on the chat page. They show no message, topic or credential. SECURITY.md
+ * lists their contents.
  */
 
 import type { Pausing } from '../../base/cold-store.ts';
-import type { AccountIndex } from '../ids.ts';
+import type { AccountIndex, ConversationIndex } from '../ids.ts';
 import { findRoom, refuseAsOwner } from '../rules/rooms.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { lacksActiveOwner } from '../state/conversation.ts';
@@ -36,18 +37,14 @@ export function* administrationList(
 
   switch (list) {
     case 'administrators':
+      // The index has all administrators under the key 0.
       return yield* sorted(people.administrators.of(0), (it) => accounts.get(it.account)?.name ?? null);
     case 'invitations':
       return yield* sorted(people.invitations.values(), (it) => invitationLine(state, it), newestFirst);
     case 'webhooks':
       return yield* sorted(hooksByRoom(state), (it) => webhookLine(state, it));
     case 'rooms':
-      return yield* sorted(conversations.roomIndexes(), (index) => {
-        const it = conversations.table.get(index);
-        if (it?.kind !== 'room' || !lacksActiveOwner(state, it)) return null;
-        const display = it.displayName === '' ? '' : displayField(it);
-        return `${it.name}|members=${it.members}${fieldIf('owner', accounts.get(it.owner)?.name)}${display}`;
-      });
+      return yield* sorted(conversations.roomIndexes(), (index) => ownerlessRoomLine(state, index));
     case 'members':
       return yield* ownerCandidates(state, room);
     case 'audit':
@@ -57,7 +54,7 @@ export function* administrationList(
   }
 }
 
-/** Formats the items, and sorts the lines. */
+/** Formats the items, leaves out those whose line is null, and sorts the lines. */
 function* sorted<Item>(
   items: Iterable<Item>,
   lineOf: (item: Item) => string | null,
@@ -69,10 +66,21 @@ function* sorted<Item>(
 /** Compares lines that begin with a sequence number. */
 const newestFirst = (a: string, b: string): number => parseInt(b) - parseInt(a);
 
+/** `#tea|members=3;owner=ann`; null unless the room's owner is banned or deleted. */
+function ownerlessRoomLine(state: ChatState, index: ConversationIndex): string | null {
+  const room = state.conversations.table.get(index);
+  if (room?.kind !== 'room' || !lacksActiveOwner(state, room)) return null;
+
+  const owner = fieldIf('owner', state.accounts.get(room.owner)?.name);
+  const display = room.displayName === '' ? '' : displayField(room);
+  return `${room.name}|members=${room.members}${owner}${display}`;
+}
+
 /** The members of a room without an active owner whom an administrator can choose as its owner. */
 function* ownerCandidates(state: ChatState, name: string): Pausing<readonly string[] | Refusal> {
   const room = findRoom(state, name);
   if (room === null || !lacksActiveOwner(state, room)) return 'no-ownerless-room';
+
   return yield* sorted(room.memberships.keys(), (index) => {
     const member = state.accounts.get(index);
     if (member === undefined || state.people.personOf(index).isAdministrator) return null;
@@ -86,11 +94,15 @@ function invitationLine(
   { number, uses, untilMs, inviter, note }: Invitation,
 ): string | null {
   if (uses === 0 || untilMs < state.atMs) return null;
+
+  // `untilMs` is in cluster time, so the time that is left is added to the wall clock.
   const until = isoTime(wallTimeNow(state) + untilMs - state.atMs);
+  // An operator's invitation has the inviter 0.
   const by = inviter === 0 ? undefined : state.accounts.get(inviter)?.name;
   return `${number}|left=${uses};until=${until}${fieldIf('by', by)}|${singleLineText(note)}`;
 }
 
+/** Yields each webhook once for each of its rooms. */
 function* hooksByRoom(state: ChatState): Generator<Hook> {
   for (const hook of state.hooks.values()) yield* inEachRoom(state, hook);
 }
@@ -99,6 +111,8 @@ function* hooksByRoom(state: ChatState): Generator<Hook> {
 function webhookLine(state: ChatState, hook: Hook): string | null {
   const room = state.conversations.table.get(hook.room);
   if (room?.kind !== 'room') return null;
+
+  // A webhook is disabled by a ban of its bot.
   const disabled = state.people.personOf(hook.account).ban === null ? undefined : 'yes';
   return `${room.name}|${hookLine(hookSummary(state, hook), 'program')}${fieldIf('disabled', disabled)}`;
 }
@@ -110,6 +124,9 @@ const ACTIONS_WITH_SHOWN_NOTES: ReadonlySet<string> = new Set(['invite', 'ban', 
 function auditLine(entry: AuditEntry): string {
   const { number, atMs, by, what, subject, note, administrator } = shownAuditEntry(entry);
   const role = administrator === undefined ? 'operator' : 'administrator';
-  const fields = `at=${isoTime(atMs)};role=${role};by=${encodeURIComponent(by)};action=${what};subject=${encodeURIComponent(subject)}`;
-  return `${number}|${fields}|${ACTIONS_WITH_SHOWN_NOTES.has(what) ? singleLineText(note) : ''}`;
+
+  const actor = `role=${role};by=${encodeURIComponent(by)}`;
+  const action = `action=${what};subject=${encodeURIComponent(subject)}`;
+  const shownNote = ACTIONS_WITH_SHOWN_NOTES.has(what) ? singleLineText(note) : '';
+  return `${number}|at=${isoTime(atMs)};${actor};${action}|${shownNote}`;
 }

@@ -3,6 +3,9 @@
  * released behavior cannot change. So each is stored as an invitation with no uses, and the operator's name
  * gets the suffix `, backup` or `, limits`, which no real name can contain. Earlier releases show the entry
  * as an invitation.
+ *
+ *     stored:  by "ann, limits"   what "invite"   note "no invitation: CHANGES"
+ *     shown:   by "ann"           what "limits"   note "CHANGES"
  */
 
 import type { AuditEntry } from '../state/people.ts';
@@ -18,6 +21,7 @@ export function shownAuditEntry(
 ): Omit<AuditEntry, 'what'> & { readonly what: AuditEntry['what'] | EncodedAction } {
   const [, by, action] = SUFFIXED_OPERATOR.exec(entry.by) ?? [];
   if (entry.what !== 'invite' || by === undefined) return entry;
+
   const note = action === 'limits' ? entry.note.slice(NOTE_PREFIX.length) : '';
   return { ...entry, by, what: action as EncodedAction, subject: 'the whole chat', note };
 }

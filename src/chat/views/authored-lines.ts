@@ -4,7 +4,13 @@
  */
 
 import type { Pausing } from '../../base/cold-store.ts';
-import { accountIndex, conversationIndex, type ConversationIndex, type MessageId } from '../ids.ts';
+import {
+  NO_MESSAGE,
+  accountIndex,
+  conversationIndex,
+  type ConversationIndex,
+  type MessageId,
+} from '../ids.ts';
 import { Turn, budgets } from '../state/budgets.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { MailboxEntry } from '../state/changes/mailbox.ts';
@@ -14,8 +20,9 @@ import { findAccount } from '../state/people.ts';
 import { isAuthoredBy } from './visibility.ts';
 
 interface Counts {
-  /** How many of the lines are texts, rather than events or deleted messages. The others count such texts. */
+  /** How many of the lines are texts, rather than events or deleted messages. */
   texts: number;
+  /** How many of those texts have a file, are pinned, or are undelivered. */
   files: number;
   pinned: number;
   undelivered: number;
@@ -35,15 +42,20 @@ export interface AuthoredLines extends Readonly<Counts> {
   readonly kilobytes?: ReadonlyMap<MessageId, number>;
 }
 
+/** Selects the lines of one account, or everybody's lines from before a time. */
 export type WrittenQuery =
   | {
       /** The name or ID of an account. */
       readonly name: string;
       /** Limits the search to this room. Empty for all conversations. */
       readonly room: string;
+      /** Limits the search to the lines from this time on. 0 for all times. */
       readonly sinceMs: number;
     }
   | { readonly beforeMs: number };
+
+/** Whether a line is wanted. `stop` means that neither it nor a later line of its conversation is. */
+type LineFilter = (id: MessageId, head: LineHead) => boolean | 'stop';
 
 export function totalOf(found: readonly AuthoredLines[]): Counts {
   const total = noCounts();
@@ -61,15 +73,17 @@ export function* writtenBy(state: ChatState, query: WrittenQuery): Pausing<reado
 
   if ('beforeMs' in query) {
     const isOld = (id: MessageId): boolean => timeOf(id) < query.beforeMs;
-    // Times ascend within a conversation.
-    const lines = yield* findLines(state, null, (id) => isOld(id) || 'stop');
-    return [...lines, ...(yield* findMail(state, isOld))];
+    // Times ascend within a conversation, so its first line that is not old ends its scan.
+    const lines = yield* findLines(state, null, (id) => (isOld(id) ? true : 'stop'));
+    const mail = yield* findMail(state, isOld);
+    return [...lines, ...mail];
   }
 
   const { name, room, sinceMs } = query;
   const author = findAccount(state, name)?.index;
   const roomIndex = room === '' ? null : state.conversations.findRoom(room);
   if (author === undefined || roomIndex === undefined) return [];
+
   return yield* findLines(
     state,
     roomIndex,
@@ -77,52 +91,87 @@ export function* writtenBy(state: ChatState, query: WrittenQuery): Pausing<reado
   );
 }
 
-/** Scans one room, or all conversations. `stop` skips the rest of a conversation. */
+/** Scans one room, or all conversations if `roomIndex` is null. */
 function* findLines(
   state: ChatState,
   roomIndex: ConversationIndex | null,
-  matches: (id: MessageId, head: LineHead) => boolean | 'stop',
+  matches: LineFilter,
 ): Pausing<readonly AuthoredLines[]> {
-  const { conversations, messages } = state;
+  const first = roomIndex ?? 1;
+  const last = roomIndex ?? state.conversations.createdCount;
   const written: AuthoredLines[] = [];
   const turn = new Turn();
-  const last = roomIndex ?? conversationIndex(conversations.createdCount);
-  for (let index = roomIndex ?? conversationIndex(1); index <= last; index = conversationIndex(index + 1)) {
-    const waiting: MessageId[] = [];
-    const received: MessageId[] = [];
-    const kilobytes = new Map<MessageId, number>();
-    const counts = noCounts();
-    scan: for (let batch = linesAfter(state, index, 0); batch.length > 0;) {
-      yield* messages.cold.load(batch);
-      for (const id of batch) {
-        while (turn.isOver()) yield;
-        const head = messages.lineHead(id);
-        const match = head !== undefined && matches(id, head);
 
-        if (match === 'stop') break scan;
-        if (head === undefined || !match) continue;
-        (messages.isWaiting(id) ? waiting : received).push(id);
-        recordSize(messages, id, kilobytes);
-        if (!isText(head.kind)) continue;
-        counts.texts += 1;
-        if (state.messageMetadata.get(id)?.file) counts.files += 1;
-        if (isPinned(state, index, id)) counts.pinned += 1;
-        if (messages.isWaiting(id)) counts.undelivered += 1;
-      }
-      batch = linesAfter(state, index, batch.at(-1) ?? Infinity);
+  for (let index = first; index <= last; index += 1) {
+    const found = yield* scanConversation(state, conversationIndex(index), matches, turn);
+    while (turn.isOver()) yield;
+
+    const { conversation, waiting, received, counts, kilobytes } = found;
+    if (waiting.length + received.length === 0) continue;
+    written.push({ conversation, waiting, received, ...counts, ...(kilobytes.size > 0 && { kilobytes }) });
+  }
+
+  return written;
+}
+
+/** The `AuthoredLines` of a conversation while they are collected. */
+interface FoundLines {
+  readonly conversation: ConversationIndex;
+  readonly waiting: MessageId[];
+  readonly received: MessageId[];
+  readonly kilobytes: Map<MessageId, number>;
+  readonly counts: Counts;
+}
+
+/** Collects the matching lines of one conversation, oldest first. It loads them from the disk in batches. */
+function* scanConversation(
+  state: ChatState,
+  conversation: ConversationIndex,
+  matches: LineFilter,
+  turn: Turn,
+): Pausing<FoundLines> {
+  const { messages } = state;
+  const found: FoundLines = {
+    conversation,
+    waiting: [],
+    received: [],
+    kilobytes: new Map(),
+    counts: noCounts(),
+  };
+
+  let batch = linesAfter(state, conversation, NO_MESSAGE);
+  while (batch.length > 0) {
+    yield* messages.cold.load(batch);
+
+    for (const id of batch) {
+      while (turn.isOver()) yield;
+      const head = messages.lineHead(id);
+      if (head === undefined) continue;
+
+      const match = matches(id, head);
+      if (match === 'stop') return found;
+      if (match) addLine(state, found, id, head);
     }
 
-    while (turn.isOver()) yield;
-    if (waiting.length + received.length === 0) continue;
-    written.push({
-      conversation: index,
-      waiting,
-      received,
-      ...counts,
-      ...(kilobytes.size > 0 && { kilobytes }),
-    });
+    batch = linesAfter(state, conversation, batch.at(-1) ?? Infinity);
   }
-  return written;
+
+  return found;
+}
+
+function addLine(state: ChatState, found: FoundLines, id: MessageId, { kind }: LineHead): void {
+  const { messages, messageMetadata } = state;
+  const { conversation, counts } = found;
+
+  if (messages.isWaiting(id)) found.waiting.push(id);
+  else found.received.push(id);
+  recordSize(messages, id, found.kilobytes);
+
+  if (!isText(kind)) return;
+  counts.texts += 1;
+  if (messageMetadata.get(id)?.file) counts.files += 1;
+  if (isPinned(state, conversation, id)) counts.pinned += 1;
+  if (messages.isWaiting(id)) counts.undelivered += 1;
 }
 
 /** Finds the matching messages from before conversations existed, which are only in mailboxes. */
@@ -134,24 +183,30 @@ function* findMail(
   const kilobytes = new Map<MessageId, number>();
   const turn = new Turn();
 
-  for (let account = accountIndex(1); account <= nameList.length; account++)
-    for (let after = 0; ;) {
+  for (let account = accountIndex(1); account <= nameList.length; account++) {
+    // The mailbox may change during a yield, so each message is looked up after the previous one.
+    let after = NO_MESSAGE;
+    for (;;) {
       while (turn.isOver()) yield;
       const [message] = accounts.get(account)?.mailbox.after(after, 1) ?? [];
+
+      // From `firstLine` on, messages belong to conversations, where `findLines` finds them.
       if (message === undefined || message >= conversations.firstLine) break;
       yield* messages.cold.load([message]);
       after = message;
+
       if (!matches(message)) continue;
       mail.push({ account, message });
       recordSize(messages, message, kilobytes);
     }
+  }
+  if (mail.length === 0) return [];
 
   const counts = { ...noCounts(), texts: mail.length, undelivered: mail.length };
-  return mail.length === 0
-    ? []
-    : [{ conversation: conversationIndex(0), waiting: [], received: [], mail, kilobytes, ...counts }];
+  return [{ conversation: conversationIndex(0), waiting: [], received: [], mail, kilobytes, ...counts }];
 }
 
+/** Adds the message to `kilobytes` if it has more than one. */
 function recordSize(messages: ChatState['messages'], id: MessageId, kilobytes: Map<MessageId, number>): void {
   const { start = 0, end = 0 } = messages.bytesOf(id) ?? {};
   if (end - start > 1_000) kilobytes.set(id, Math.ceil((end - start) / 1_000));

@@ -87,7 +87,7 @@ export interface ImportFacts {
     readonly accounts: number;
     /** Group conversations have their own limit, which is ten times as high. */
     readonly rooms: number;
-    /** Nodes before 0.5.2 omit it. */
+    /** Nodes before 0.6.0 omit it. */
     readonly roomMembers?: number;
     /** Limits in bytes: for one file, for all files, and for one sender's files. */
     readonly file: number;
@@ -102,7 +102,7 @@ export interface KnownPerson {
   readonly name: string;
   /** The source chat and the ID there. Empty if the account was not imported. */
   readonly origin: string;
-  /** Nodes before 0.5.2 omit `mail` and `isBanned`. */
+  /** Nodes before 0.6.0 omit `mail` and `isBanned`. */
   readonly mail?: string;
   readonly isBanned?: boolean;
 }
@@ -155,7 +155,7 @@ export interface KnownRoom {
   readonly isComing: boolean;
   /** The source chat and the ID there. Empty if the conversation was not imported. */
   readonly origin: string;
-  /** Only for an imported room, and not for a group conversation. Nodes before 0.5.2 omit it. */
+  /** Only for an imported room, and not for a group conversation. Nodes before 0.6.0 omit it. */
   readonly access?: RoomAccess;
 }
 
@@ -336,32 +336,31 @@ export class ExportViews {
   }
 
   #knownRoom(conversation: Readonly<Conversation>): KnownRoom {
+    const { index, origin } = conversation;
     const isRoom = conversation.kind === 'room';
+    const isImported = origin !== '';
 
-    const { importedMs, lastMs } =
-      conversation.origin === ''
-        ? { importedMs: 0, lastMs: this.#state.conversations.lines.latestMs(conversation.index) }
-        : importedEnd(this.#state, conversation.index);
+    const { importedMs, lastMs } = isImported
+      ? importedEnd(this.#state, index)
+      : { importedMs: 0, lastMs: this.#state.conversations.lines.latestMs(index) };
 
+    // A repeated import continues after `lateMs`. If that is 0, either no lines were imported, and it may add
+    // all, or the imported lines are all gone, and nobody knows where to continue. `shownFrom` tells which.
     const lateMs = Math.max(conversation.lateMs, importedMs);
-    // `shownFrom` is 0 if no lines were imported. Otherwise, a time of 0 means that they are all gone.
-    const hasLateMs =
-      this.supportsImportUpdates &&
-      conversation.origin !== '' &&
-      (lateMs > 0 || conversation.shownFrom === NO_MESSAGE);
+    const isEndKnown = lateMs > 0 || conversation.shownFrom === NO_MESSAGE;
+    const hasLateMs = this.supportsImportUpdates && isImported && isEndKnown;
+    const hasAccess = isRoom && isImported && conversation.groupAccounts === null;
 
     return {
       ...(hasLateMs && { lateMs }),
       ...(isRoom && conversation.displayName !== '' && { displayName: conversation.displayName }),
       name: isRoom ? conversation.name : '',
-      lines: this.linesIn(conversation.index),
+      lines: this.linesIn(index),
       lastMs,
       broughtMs: importedMs,
       isComing: isRoom && isBeingImported(conversation),
-      origin: conversation.origin,
-      ...(isRoom &&
-        conversation.origin !== '' &&
-        conversation.groupAccounts === null && { access: this.#accessTo(conversation) }),
+      origin,
+      ...(hasAccess && { access: this.#accessTo(conversation) }),
     };
   }
 

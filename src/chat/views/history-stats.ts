@@ -59,11 +59,12 @@ export function historyStats(state: ChatState): HistoryStats {
   const addedByDay = Array.from({ length: GROWTH_DAYS }, (_, day) =>
     messages.countBetween(firstMessageWithin(day + 1), firstMessageWithin(day)),
   );
+  const medianAdded = addedByDay.toSorted((a, b) => a - b)[GROWTH_DAYS >> 1] ?? 0;
   const isOldEnough = (conversations.hours[0]?.hour ?? nowHour) <= nowHour - GROWTH_DAYS * HOURS_A_DAY;
-  const firstOfLastDay = firstMessageWithin(1);
 
-  let fullConversations = 0;
   // In a full conversation, each line added in the last day displaced an old one.
+  const firstOfLastDay = firstMessageWithin(1);
+  let fullConversations = 0;
   let displaced = 0;
   for (let at = 1; at <= conversations.createdCount; at++) {
     const index = conversationIndex(at);
@@ -74,7 +75,11 @@ export function historyStats(state: ChatState): HistoryStats {
 
   // The lines that reach the age limit within a day.
   const expiring = messages.countBetween(conversations.trimmedTo + 1, firstMessageWithin(historyDays - 1));
+
+  // Without space left, every new line displaces an old one.
   const space = spaceLeft(state);
+  const [addedInLastDay = 0] = addedByDay;
+  const displacedBySpace = space.linesLeft === 0 ? addedInLastDay : 0;
 
   return {
     lines: conversations.history.messages,
@@ -82,9 +87,8 @@ export function historyStats(state: ChatState): HistoryStats {
     historyDays,
     historyLines,
     fullConversations,
-    addedPerDay: isOldEnough ? (addedByDay.toSorted((a, b) => a - b)[GROWTH_DAYS >> 1] ?? 0) : null,
-    // Without space left, every new line displaces an old one.
-    deletedPerDay: Math.max(expiring + displaced, space.linesLeft === 0 ? (addedByDay[0] ?? 0) : 0),
+    addedPerDay: isOldEnough ? medianAdded : null,
+    deletedPerDay: Math.max(expiring + displaced, displacedBySpace),
   };
 }
 

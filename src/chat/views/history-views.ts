@@ -32,6 +32,7 @@ export function* pageOf(
     if (typeof access === 'string') return access;
     if (scanned >= scanBudget) return { lines: [], more: true, hiddenTo: cursor };
 
+    // Take one ID more than a page holds, which shows whether there is another page.
     const { readsFrom, conversation } = access;
     const lines = reader.state.conversations.lines.of(conversation.index);
     const ids =
@@ -75,13 +76,13 @@ export function* summaryOf(
   const stored = marksIn(access?.conversation, reader.account);
   if (stored === null || access === null) return null;
 
-  const marks: Marks =
-    counts === 'unread' || stored.unreadFrom === NO_MESSAGE
-      ? stored
-      : { readUpTo: messageId(Math.max(stored.readUpTo, stored.unreadFrom)), unreadFrom: NO_MESSAGE };
-
-  // A count from adjusted marks is cached apart from the one for the stored marks.
-  const counted = yield* unread.count(reader, access, marks, marks === stored ? index : ~index);
+  // For `unseen`, a message that was marked as unread again counts as read. A count from such adjusted marks
+  // is cached under the key `~index`, apart from the one for the stored marks.
+  const isAdjusted = counts === 'unseen' && stored.unreadFrom !== NO_MESSAGE;
+  const marks: Marks = isAdjusted
+    ? { readUpTo: messageId(Math.max(stored.readUpTo, stored.unreadFrom)), unreadFrom: NO_MESSAGE }
+    : stored;
+  const counted = yield* unread.count(reader, access, marks, isAdjusted ? ~index : index);
 
   const { conversation } = access;
   const received = conversation.kind === 'pair' ? yield* receivedUpTo(reader, conversation) : counted.last;
@@ -101,7 +102,7 @@ function summarize(
   const conversation = reader.accessTo(index)?.conversation;
   if (conversation === undefined) return null;
 
-  // `metadataFrom` is 0 until the cluster supports notification levels.
+  // `metadataFrom` is unset until the cluster supports notification levels.
   const hasLevels = state.conversations.metadataFrom !== NO_MESSAGE;
   const notifications = hasLevels ? { notify: levelOf(state, conversation, account), mentions } : null;
 
@@ -109,7 +110,7 @@ function summarize(
     name: nameFor(state, account, conversation),
     displayName: (conversation.kind === 'room' && conversation.displayName) || undefined,
     last,
-    lastMs: last === 0 ? 0 : (reader.line(last)?.wallTimeMs ?? 0),
+    lastMs: last === NO_MESSAGE ? 0 : (reader.line(last)?.wallTimeMs ?? 0),
     readUpTo: marks.readUpTo,
     unreadFrom: marks.unreadFrom,
     unread: texts,
@@ -156,23 +157,28 @@ function* receivedUpTo(reader: MessageReader, pair: Readonly<Pair>): Pausing<Mes
   const { conversations, people } = state;
   const other = otherSide(pair, account).account;
 
-  // Received messages stay received, so the next call continues from there.
+  // Received messages stay received, so the next call continues from there. Each side has its own key.
   const key = account === pair.first.account ? pair.index : ~pair.index;
-  let upTo = conversations.receipts.get(key) ?? 0;
+  let upTo = conversations.receipts.get(key) ?? NO_MESSAGE;
 
-  // The sender's quota counts what is undelivered, unless the conversation is older than quotas.
+  // The sender's quota counts what is undelivered, unless the conversation is older than quotas. If it counts
+  // nothing here, then everything was received, and no line needs to be checked.
   const lines = conversations.lines.of(pair.index);
   const isCounted = people.countedFrom !== NO_MESSAGE && (lines.first ?? NO_MESSAGE) >= people.countedFrom;
   if (isCounted && people.unreadBySender.messagesTo(account, other, pair.index) === 0)
     upTo = messageId(Math.max(upTo, lines.last ?? NO_MESSAGE));
 
+  // Advance to just before the account's first message that is still waiting.
   for (;;) {
     while (reader.turn.isOver()) yield;
     const [id] = conversations.lines.of(pair.index).after(upTo, 1);
     if (id === undefined) break;
+
     // A waiting message in the account's own mailbox is from the other side, so its sender need not be read
     // from the disk. That does not hold for notes to oneself.
-    if (reader.isWaiting(id) && (other === account || !state.accounts.get(account)?.mailbox.has(id))) {
+    const mayBeOwnAndWaiting =
+      reader.isWaiting(id) && (other === account || !state.accounts.get(account)?.mailbox.has(id));
+    if (mayBeOwnAndWaiting) {
       yield* reader.load([id]);
       if (reader.isWaiting(id) && reader.head(id)?.sender === account) break;
     }

@@ -1,4 +1,4 @@
-import { messageId, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
+import { NO_MESSAGE, messageId, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
 import { VERSION_WITH_RICH_POSTS } from '../newest-version.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { isText } from '../state/messages/message-codec.ts';
@@ -22,6 +22,7 @@ export interface HookView {
   findMessage(room: ConversationIndex, id: number): { id: MessageId; wallTimeMs: number } | undefined;
 }
 
+/** The user who made the webhook; null for an operator, who is stored as the maker 0. */
 export const creatorOf = ({ maker }: Hook): AccountIndex | null => (maker === 0 ? null : maker);
 
 export const hookView = (state: ChatState, hook: Hook): HookView => ({
@@ -31,15 +32,33 @@ export const hookView = (state: ChatState, hook: Hook): HookView => ({
   hasRichPosts: state.rules >= VERSION_WITH_RICH_POSTS,
   firstRoom: hook.room,
   hasSeveralRooms: state.hookRoomsOf.count(hook.account) > 0,
-  findRoom: (name, index) =>
-    [state.conversations.findRoom(name), index as ConversationIndex].find(
-      (room) => room !== undefined && servesRoom(state, hook, room),
-    ),
-  findMessage(room, id) {
-    const reader = new MessageReader(state, hook.account);
-    const line =
-      id > 0 && reader.head(messageId(id))?.conversation === room ? reader.line(messageId(id)) : null;
-    const isMessage = line !== null && (isText(line.kind) || line.kind === 'deleted');
-    return isMessage ? { id: line.id, wallTimeMs: line.wallTimeMs } : undefined;
-  },
+  findRoom: (name, index) => findServedRoom(state, hook, name, index as ConversationIndex),
+  findMessage: (room, id) => findMessage(state, hook, room, messageId(id)),
 });
+
+function findServedRoom(
+  state: ChatState,
+  hook: Hook,
+  name: string,
+  index: ConversationIndex,
+): ConversationIndex | undefined {
+  const candidates = [state.conversations.findRoom(name), index];
+  return candidates.find((room) => room !== undefined && servesRoom(state, hook, room));
+}
+
+/** Reads as the webhook's bot, so it finds only what the bot may see. */
+function findMessage(
+  state: ChatState,
+  hook: Hook,
+  room: ConversationIndex,
+  id: MessageId,
+): ReturnType<HookView['findMessage']> {
+  const reader = new MessageReader(state, hook.account);
+  const isInRoom = id > NO_MESSAGE && reader.head(id)?.conversation === room;
+  const line = isInRoom ? reader.line(id) : null;
+  if (line === null) return undefined;
+
+  // A deleted message still counts, but an event such as a join does not.
+  const isMessage = isText(line.kind) || line.kind === 'deleted';
+  return isMessage ? { id: line.id, wallTimeMs: line.wallTimeMs } : undefined;
+}

@@ -20,7 +20,7 @@ export function* mapInSteps<Key, Item>(
   return items;
 }
 
-/** A stable merge sort. */
+/** A stable merge sort. All levels of the recursion share one `turn`. */
 export function* sortInSteps<Item>(
   items: readonly Item[],
   compare: (a: Item, b: Item) => number,
@@ -36,6 +36,8 @@ export function* sortInSteps<Item>(
   for (let l = 0, r = 0; merged.length < items.length;) {
     while (turn.isOver()) yield;
     countEntries(1);
+
+    // The left item wins a tie, which keeps equal items in their order.
     const isLeft = r === right.length || (l < left.length && compare(left[l] as Item, right[r] as Item) <= 0);
     merged.push((isLeft ? left[l++] : right[r++]) as Item);
   }

@@ -6,7 +6,7 @@
  * "Activity" is a user's feed of mentions and thread replies.
  */
 
-import { NO_MESSAGE, type AccountIndex, type MessageId } from '../ids.ts';
+import { NO_MESSAGE, type AccountIndex, type MessageId, type MessageIdOrNone } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import {
   PUSH,
@@ -149,17 +149,8 @@ function buildNotification(
   const line = reader.line(id);
   if (line === null || !isText(line.kind)) return null;
 
-  const level = levelForLine(reader, conversation, line);
-  // `@here` alone puts a line in Activity, but is no reason for a push notification.
-  const isEntry = activityMatch.isEntry && (activityMatch.isAnswer === true || !line.text.includes(HERE));
-  const isWanted = level === 'all' || (level === 'mentions' && (isEntry || isMention(reader, line, true)));
-  if (!isWanted) return null;
-
-  const isSettled = activityMatch.isSettled ?? hasResponded(reader, conversation, line);
-  // A message that was marked as unread again has been seen, so it causes no notification.
-  const marks = { readUpTo: marksIn(conversation, account)?.readUpTo ?? NO_MESSAGE, unreadFrom: NO_MESSAGE };
-  const entries = activityMatch.isEntry ? readEntriesOf(reader) : null;
-  if (!isUnread(asReceived(line, isSettled), marks, entries)) return null;
+  if (!isWanted(reader, conversation, line, activityMatch)) return null;
+  if (!isUnseen(reader, conversation, line, activityMatch)) return null;
 
   const { from } = line;
   const text = plainText(safeLines(line.text));
@@ -167,6 +158,38 @@ function buildNotification(
   const name = nameFor(state, account, conversation);
   const room = displayName === '' ? {} : { room: `#${displayName}` };
   return { account: person.name, conversation: name, ...room, from, id, text };
+}
+
+/** Whether the account's notification level asks for a notification about this line. */
+function isWanted(
+  reader: MessageReader,
+  conversation: Readonly<Conversation>,
+  line: Line,
+  activityMatch: ActivityMatch,
+): boolean {
+  const level = levelForLine(reader, conversation, line);
+  if (level !== 'mentions') return level === 'all';
+
+  // `@here` alone puts a line in Activity, but is no reason for a push notification.
+  const isEntry = activityMatch.isEntry && (activityMatch.isAnswer === true || !line.text.includes(HERE));
+  return isEntry || isMention(reader, line, true);
+}
+
+/** Whether the account has neither read the line nor responded to it. */
+function isUnseen(
+  reader: MessageReader,
+  conversation: Readonly<Conversation>,
+  line: Line,
+  activityMatch: ActivityMatch,
+): boolean {
+  const isSettled = activityMatch.isSettled ?? hasResponded(reader, conversation, line);
+
+  // A message that was marked as unread again has been seen, so it causes no notification.
+  const readUpTo = marksIn(conversation, reader.account)?.readUpTo ?? NO_MESSAGE;
+  const marks = { readUpTo, unreadFrom: NO_MESSAGE };
+
+  const entries = activityMatch.isEntry ? readEntriesOf(reader) : null;
+  return isUnread(asReceived(line, isSettled), marks, entries);
 }
 
 /** How far up a chain of replies a muted thread is looked for. */
@@ -186,23 +209,30 @@ function levelForLine(
   const level = levelOf(state, conversation, account);
   if (level === 'none' || (flags & FLAG.continued) !== 0) return 'none';
 
-  const { muted } = activityMarksOf(state, account);
-  for (
-    let ancestor = about, depth = 0;
-    ancestor !== NO_MESSAGE && muted.length > 0 && depth < MAX_DEPTH;
-    depth += 1
-  ) {
-    if (muted.includes(ancestor)) {
-      const isMentionedIn = mentionMatcher(
-        state.accounts.get(account)?.name ?? '',
-        state.people.personOf(account).isBot,
-      );
-      return isMentionedIn(withoutHere(text)) ? 'mentions' : 'none';
-    }
-    ancestor = reader.link(ancestor)?.about ?? NO_MESSAGE;
+  // In a muted thread, only a mention in the text notifies. Being replied to does not.
+  if (isInMutedThread(reader, about)) {
+    const isMentionedIn = mentionMatcher(
+      state.accounts.get(account)?.name ?? '',
+      state.people.personOf(account).isBot,
+    );
+    return isMentionedIn(withoutHere(text)) ? 'mentions' : 'none';
   }
 
-  return (flags & FLAG.thread) === 0 ? level : 'mentions';
+  const isComment = (flags & FLAG.thread) !== 0;
+  return isComment ? 'mentions' : level;
+}
+
+/** Whether the account has muted the thread of this parent, or of a message further up its chain. */
+function isInMutedThread(reader: MessageReader, parent: MessageIdOrNone): boolean {
+  const { muted } = activityMarksOf(reader.state, reader.account);
+  if (muted.length === 0) return false;
+
+  let ancestor = parent;
+  for (let depth = 0; ancestor !== NO_MESSAGE && depth < MAX_DEPTH; depth += 1) {
+    if (muted.includes(ancestor)) return true;
+    ancestor = reader.link(ancestor)?.about ?? NO_MESSAGE;
+  }
+  return false;
 }
 
 /**

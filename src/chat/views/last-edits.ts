@@ -26,23 +26,26 @@ interface CachedEdits {
 export class LastEdits {
   readonly #cache = new BoundedCache<ConversationIndex, CachedEdits>('old edits', MAX_BYTES, bytesOf);
 
-  /** Returns the line of the message's last edit, or 0 if it is unedited. */
+  /** Returns the line of the message's last edit, if it was edited. */
   of(state: ChatState, conversation: ConversationIndex, message: MessageId): MessageIdOrNone {
-    return this.#scan(state, conversation).edits.get(message) ?? 0;
+    return this.#scan(state, conversation).edits.get(message) ?? NO_MESSAGE;
   }
 
+  /** Brings the conversation's entry up to date, and returns it. */
   #scan(state: ChatState, conversation: ConversationIndex): CachedEdits {
     const lines = state.conversations.lines.of(conversation);
-    const cached = this.#cache.get(conversation) ?? { upTo: 0, edits: new Map<MessageId, MessageId>() };
+    const cached = this.#cache.get(conversation) ?? {
+      upTo: NO_MESSAGE,
+      edits: new Map<MessageId, MessageId>(),
+    };
 
+    // From the line `metadataFrom` on, edits are in the metadata. Until the rules have that, all lines count.
     const { metadataFrom } = state.conversations;
-    const last = Math.min(
-      lines.last ?? NO_MESSAGE,
-      metadataFrom === NO_MESSAGE ? Infinity : metadataFrom - 1,
-    );
+    const lastWithoutMetadata = metadataFrom === NO_MESSAGE ? Infinity : metadataFrom - 1;
+    const last = Math.min(lines.last ?? NO_MESSAGE, lastWithoutMetadata);
     if (cached.upTo >= last) return cached;
 
-    // A read from the disk can abort the scan, and the next attempt continues it.
+    // A read from the disk can abort the scan, so the entry is cached first. The next attempt continues it.
     this.#cache.set(conversation, cached);
     while (cached.upTo < last) {
       for (const id of lines.after(cached.upTo, LINES_PER_BATCH)) {
@@ -57,6 +60,7 @@ export class LastEdits {
       for (const message of cached.edits.keys())
         if (!state.messages.has(message)) cached.edits.delete(message);
 
+    // Store the entry again, so that the cache measures its new size.
     this.#cache.set(conversation, cached);
     return cached;
   }

@@ -19,35 +19,70 @@ const MEGABYTE = 2 ** 20;
  * what is in use.
  */
 export function* deletionsByLimit(state: ChatState, name: string, limit: number): Generator<number> {
-  const { conversations, messages, files } = state;
-  const lines = conversations.history.messages;
-  if (name === 'historyDays') {
-    const oldestHour = Math.floor(state.atMs / HOUR_MS) - limit * 24;
-    const firstKept =
-      conversations.hours.find(({ hour }) => hour >= oldestHour)?.first ?? messages.length + 1;
-    yield messages.countBetween(Math.max(conversations.trimmedTo + 1, conversations.firstLine), firstKept);
-  } else if (name === 'historyLines') {
-    for (let number = 1; number <= conversations.createdCount; number++) {
-      const index = conversationIndex(number);
-      yield Math.max(0, conversations.lines.size(index) - pinsOf(state, index).length - limit);
-    }
-  } else if (name === 'storedMessages' && limit >= messages.live) {
-    const excess = Math.max(0, lines - limit * HISTORY_SHARE, messages.live - limit * NEARLY_FULL);
-    yield Math.min(lines, Math.ceil(excess));
-  } else if (name === 'memoryMB' && limit * MEGABYTE >= state.limitedBytes) {
-    yield Math.ceil(lines * (1 - shareThatFits(state, limit * MEGABYTE)));
-  } else if (name === 'filesMB') {
-    let excess = files.bytes - limit * MEGABYTE;
-    for (const [, message] of files.entries()) {
-      if (excess <= 0) return;
-      excess -= state.messageMetadata.get(message)?.file?.bytes ?? 0;
-      yield 1;
-    }
-  } else if (name === 'filesOfSenderMB') {
-    // This counts the accounts over the limit instead of their files, because finding a file's sender may
-    // need the disk.
-    for (const { index } of state.accounts.values()) yield Number(files.bytesOf(index) > limit * MEGABYTE);
+  switch (name) {
+    case 'historyDays':
+      yield linesOlderThan(state, limit);
+      return;
+    case 'historyLines':
+      yield* linesOverLength(state, limit);
+      return;
+    case 'storedMessages':
+      if (limit >= state.messages.live) yield linesOverCount(state, limit);
+      return;
+    case 'memoryMB':
+      if (limit * MEGABYTE >= state.limitedBytes) yield linesOverMemory(state, limit * MEGABYTE);
+      return;
+    case 'filesMB':
+      yield* filesOverTotal(state, limit * MEGABYTE);
+      return;
+    case 'filesOfSenderMB':
+      yield* sendersOverQuota(state, limit * MEGABYTE);
+      return;
+    default:
+    // No other limit deletes anything.
   }
+}
+
+/** Counts the stored lines from before the first hour that this many days would keep. */
+function linesOlderThan({ conversations, messages, atMs }: ChatState, days: number): number {
+  const oldestHour = Math.floor(atMs / HOUR_MS) - days * 24;
+  const firstKept = conversations.hours.find(({ hour }) => hour >= oldestHour)?.first ?? messages.length + 1;
+
+  const firstOfHistory = Math.max(conversations.trimmedTo + 1, conversations.firstLine);
+  return messages.countBetween(firstOfHistory, firstKept);
+}
+
+/** Yields for each conversation by how many lines it is too long. Pinned lines do not count. */
+function* linesOverLength(state: ChatState, maxLines: number): Generator<number> {
+  const { conversations } = state;
+  for (let number = 1; number <= conversations.createdCount; number++) {
+    const index = conversationIndex(number);
+    yield Math.max(0, conversations.lines.size(index) - pinsOf(state, index).length - maxLines);
+  }
+}
+
+function linesOverCount({ conversations, messages }: ChatState, maxMessages: number): number {
+  const lines = conversations.history.messages;
+  const excess = Math.max(0, lines - maxMessages * HISTORY_SHARE, messages.live - maxMessages * NEARLY_FULL);
+  return Math.min(lines, Math.ceil(excess));
+}
+
+const linesOverMemory = (state: ChatState, limitBytes: number): number =>
+  Math.ceil(state.conversations.history.messages * (1 - shareThatFits(state, limitBytes)));
+
+/** Yields 1 for each file that would be deleted, oldest first, until the others fit. */
+function* filesOverTotal({ files, messageMetadata }: ChatState, limitBytes: number): Generator<number> {
+  let excess = files.bytes - limitBytes;
+  for (const [, message] of files.entries()) {
+    if (excess <= 0) return;
+    excess -= messageMetadata.get(message)?.file?.bytes ?? 0;
+    yield 1;
+  }
+}
+
+/** Counts the accounts over the limit, not their files, because finding a file's sender may need the disk. */
+function* sendersOverQuota({ accounts, files }: ChatState, limitBytes: number): Generator<number> {
+  for (const { index } of accounts.values()) yield Number(files.bytesOf(index) > limitBytes);
 }
 
 /**
@@ -59,6 +94,9 @@ function shareThatFits(state: ChatState, limitBytes: number): number {
   const exemptBytes = state.rules >= VERSION_WITH_HISTORY_ON_DISK ? lineBytes : 0;
   const fittingShare = (total: number, space: number): number =>
     Math.min(space / (total - exemptBytes), (space + MAX_EXEMPT_FACTOR * limitBytes) / total);
+
+  // History must fit into its own share of the limit. With its index, it must also fit into what the rest of
+  // the state leaves free.
   const bytesWithIndex = bytes + state.messages.chunkBytes;
   const share = Math.min(
     fittingShare(bytes, limitBytes * HISTORY_SHARE),

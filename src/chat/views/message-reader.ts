@@ -4,7 +4,9 @@
  * for those named in docs/architecture.md.
  *
  * A "line" is one item of a conversation's history, and a "text" is a line that is a message. The IDs of a
- * conversation's lines are not secret, so views take them from `state.conversations.lines`.
+ * conversation's lines are not secret, so views take them from `state.conversations.lines`. A line's "head"
+ * is its kind, conversation, sender, flags and `about`, the message that it replies to or edits. A `Viewer`
+ * holds one account's rights in one conversation.
  */
 
 import type { Pausing } from '../../base/cold-store.ts';
@@ -59,6 +61,7 @@ export class MessageReader {
   /** The head that was read last, because a view asks several things about one line. */
   #last: { readonly id: MessageId; readonly head: LineHead | undefined } | null = null;
   #revision: number;
+  /** The state's revision when the reader was made. While it is the same, nothing that was read is stale. */
   readonly #firstRevision: number;
 
   constructor(state: ChatState, account: AccountIndex, scope: ReadScope = 'own') {
@@ -73,8 +76,12 @@ export class MessageReader {
     const { conversations } = this.state;
     const own = conversations.of(this.account);
     if (this.#scope === 'own') return own;
+
+    // The readable rooms include the account's own, so only its direct conversations are taken from `own`.
     const direct = yield* mapInSteps(own, (index) => (conversations.isPair(index) ? index : null));
-    const rooms = yield* mapInSteps(conversations.roomIndexes(), (index) => this.accessTo(index) && index);
+    const rooms = yield* mapInSteps(conversations.roomIndexes(), (index) =>
+      this.accessTo(index) === null ? null : index,
+    );
     return direct.concat(rooms);
   }
 
@@ -101,7 +108,9 @@ export class MessageReader {
   *lines(ids: readonly MessageId[]): Pausing<readonly Line[]> {
     const lines: Line[] = [];
     for (const [at, id] of ids.entries()) {
-      if (at % budgets.batchLines === 0) yield* this.loadWithParents(ids.slice(at, at + budgets.batchLines));
+      const beginsBatch = at % budgets.batchLines === 0;
+      if (beginsBatch) yield* this.loadWithParents(ids.slice(at, at + budgets.batchLines));
+
       while (this.turn.isOver()) yield;
       const line = this.line(id);
       if (line !== null) lines.push(line);
@@ -185,6 +194,7 @@ export class MessageReader {
   /** A message to the account from before conversations existed. Null once the account has received it. */
   legacyMessage(id: MessageId): Message | null {
     const { state, account } = this;
+    // The mailbox is checked first, because it nearly always has the message, and is quicker to search.
     const isOwn = state.accounts.get(account)?.mailbox.has(id) || unreceivedBy(state, account).includes(id);
     return isOwn ? (state.messages.get(id) ?? null) : null;
   }
@@ -233,10 +243,12 @@ export class MessageReader {
     this.#dropStaleCaches();
     const cached = this.#viewers.get(conversation);
     if (cached !== undefined) return cached;
+
     const { state, account } = this;
-    const viewer =
-      viewerIn(state, lastEditsOf(state), account, conversation) ??
-      (this.#scope === 'own' ? null : newcomerIn(state, account, conversation));
+    let viewer = viewerIn(state, lastEditsOf(state), account, conversation);
+    if (viewer === null && this.#scope === 'with-open-rooms')
+      viewer = newcomerIn(state, account, conversation);
+
     this.#viewers.set(conversation, viewer);
     return viewer;
   }
@@ -256,6 +268,7 @@ function newcomerIn(state: ChatState, account: AccountIndex, index: Conversation
   const joined = roomToJoin(state, caller, room.name);
   if (isRefusal(joined) || joined.index !== index) return null;
 
+  // `addMember` only describes the change. Nothing is applied.
   const { membership } = addMember(state, index, account);
   return {
     state,
@@ -272,7 +285,10 @@ function newcomerIn(state: ChatState, account: AccountIndex, index: Conversation
 export function* loadWithParents({ messages }: ChatState, ids: readonly MessageId[]): Pausing<void> {
   if (messages.cold.isEmpty) return;
   yield* messages.cold.load(ids);
-  yield* messages.cold.load(ids.flatMap((id) => messages.lineHead(id)?.about || []));
+
+  // A line that is gone, or whose `about` is `NO_MESSAGE`, adds nothing to the list.
+  const parents = ids.flatMap((id) => messages.lineHead(id)?.about || []);
+  yield* messages.cold.load(parents);
 }
 
 /**

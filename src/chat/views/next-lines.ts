@@ -47,8 +47,11 @@ export function* nextLines(
   const isFull = (): boolean => lines.length === max || scanned === scanBudget || textLength >= characters;
 
   for (;;) {
-    // After a batch with hidden lines, more of them are likely.
-    const batch = takeIds(ids, Math.min(scanned > lines.length ? Infinity : max + 1, budgets.batchLines));
+    // Usually every line is visible, so one more than `max` is enough. After a batch with hidden lines, more
+    // of them are likely, so a full batch is taken.
+    const hasSkippedLines = scanned > lines.length;
+    const batchSize = hasSkippedLines ? budgets.batchLines : Math.min(max + 1, budgets.batchLines);
+    const batch = takeIds(ids, batchSize);
     if (batch.length === 0) return { lines, upTo: last };
     if (!isFull()) yield* reader.loadWithParents(batch);
 

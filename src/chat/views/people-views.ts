@@ -1,16 +1,16 @@
 /*
- * Read-only access to accounts, in three parts: `PeopleViews` for the server's operators, users' profiles and
- * the search for people, and `writtenBy`, which finds all messages and events ("lines") of one account.
- * Generators yield so that the event loop can run. The "rules" are the versioned code that decides commands.
+ * Read-only access to accounts, in two parts: `PeopleViews` for the server's operators, and then users'
+ * profiles and the search for people. A "line" is a message or an event. Generators yield so that the event
+ * loop can run. The "rules" are the versioned code that decides commands.
  */
 
 import type { Pausing } from '../../base/cold-store.ts';
 import { VERSION_WITH_SHARED_SETTINGS } from '../newest-version.ts';
 import { logOut } from '../rules/logins.ts';
 import { NO_MESSAGE, accountIndex, conversationIndex, type AccountIndex } from '../ids.ts';
-import { Turn } from '../state/budgets.ts';
+import { SCAN_COMPLETE, Turn } from '../state/budgets.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { memberOf, type RoomEntry } from '../state/conversation.ts';
+import { memberOf, type Room, type RoomEntry } from '../state/conversation.ts';
 import {
   isSsoExpired,
   isSsoRequired,
@@ -172,23 +172,14 @@ export class PeopleViews {
   }
 
   #summaries(hooks: readonly Hook[]): readonly WebhookSummary[] {
-    const { conversations, people, accounts } = this.#state;
+    const { conversations, people } = this.#state;
     return hooks
       .flatMap((hook) => inEachRoom(this.#state, hook))
       .flatMap((hook): WebhookSummary[] => {
         const room = conversations.table.get(hook.room);
         if (room?.kind !== 'room') return [];
 
-        const { maker } = hook;
-        const isCreatorPresent =
-          maker !== 0 &&
-          accounts.get(maker) !== undefined &&
-          memberOf(room, maker) !== null &&
-          people.personOf(maker).ban === null;
-
-        const madeByIfUser = isCreatorPresent ? 'member' : 'nobody-there';
-        const madeBy = maker === 0 ? 'operator' : madeByIfUser;
-
+        const madeBy = makerStatus(this.#state, hook, room);
         const { ban } = people.personOf(hook.account);
         return [{ ...hookSummary(this.#state, hook), room: room.name, madeBy, ...(ban !== null && { ban }) }];
       })
@@ -357,6 +348,21 @@ export class PeopleViews {
   }
 }
 
+/** Who made a webhook, and whether they are still in this room of it. */
+function makerStatus(
+  { accounts, people }: ChatState,
+  { maker }: Hook,
+  room: Readonly<Room>,
+): WebhookSummary['madeBy'] {
+  if (maker === 0) return 'operator';
+
+  const isPresent =
+    accounts.get(maker) !== undefined &&
+    memberOf(room, maker) !== null &&
+    people.personOf(maker).ban === null;
+  return isPresent ? 'member' : 'nobody-there';
+}
+
 /** A person's public profile. */
 export interface PublicProfile {
   readonly name: string;
@@ -418,7 +424,7 @@ export interface PeopleQuery {
 
 export interface FoundPeople {
   readonly people: readonly PublicProfile[];
-  /** The account index to continue from, or 0 if there are no more. */
+  /** The account index to continue from, or `SCAN_COMPLETE`. */
   readonly next: number;
 }
 
@@ -431,10 +437,15 @@ export function* findPeople(state: ChatState, { words, after }: PeopleQuery): Pa
   const { accounts, nameList } = state;
   if (words.startsWith('@')) {
     const exactMatch = publicProfileByName(state, words.slice(1));
-    return { people: exactMatch === null ? [] : [exactMatch], next: 0 };
+    return { people: exactMatch === null ? [] : [exactMatch], next: SCAN_COMPLETE };
   }
 
   const found: PublicProfile[] = [];
+  const pageUpTo = (index: number): FoundPeople => ({
+    people: found,
+    next: index < nameList.length ? index : SCAN_COMPLETE,
+  });
+
   const turn = new Turn();
   const end = Math.min(nameList.length, after + MAX_SCANNED);
   for (let index = after + 1; index <= end; index += 1) {
@@ -445,10 +456,10 @@ export function* findPeople(state: ChatState, { words, after }: PeopleQuery): Pa
     const profile = publicProfileOf(state, account);
     if (![profile.name, profile.displayName].some((name) => foldForSearch(name).includes(words))) continue;
     found.push(profile);
-    if (found.length === MAX_FOUND) return { people: found, next: index < nameList.length ? index : 0 };
+    if (found.length === MAX_FOUND) return pageUpTo(index);
   }
 
-  return { people: found, next: end < nameList.length ? end : 0 };
+  return pageUpTo(end);
 }
 
 export function publicProfileByName(state: ChatState, name: string): PublicProfile | null {

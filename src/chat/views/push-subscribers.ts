@@ -15,7 +15,9 @@ export function pushCandidates(
   id: MessageId,
 ): readonly AccountIndex[] {
   const { messages, conversations, subscriptionsOf } = state;
-  const head = subscriptionsOf.size === 0 ? undefined : messages.lineHead(id);
+  if (subscriptionsOf.size === 0) return [];
+
+  const head = messages.lineHead(id);
   const conversation = head === undefined ? undefined : conversations.table.get(head.conversation);
   if (head === undefined || conversation === undefined) return [];
 
@@ -44,7 +46,7 @@ export function pushSource({ messages, hooks }: ChatState, id: MessageId): PushS
 
 /** The cached subscribers of a room. */
 interface CachedSubscribers {
-  /** The version of all subscriptions when these accounts were found. */
+  /** The version of the subscriptions' index. It rises when an account gets its first subscription. */
   readonly version: number;
   readonly accounts: AccountIndex[];
   /** Includes everyone who joined up to this line. */
@@ -65,38 +67,42 @@ export class Subscribers {
     ({ accounts }) => 400 + 12 * accounts.length,
   );
 
-  /**
-   * Returns a room's subscribers. The cached list is extended with new joins, and rebuilt if any subscription
-   * changed.
-   */
+  /** Returns a room's subscribers. The entry counts against the room owner's share of the cache. */
   in(state: ChatState, { index, memberships, owner }: Readonly<Room>): readonly AccountIndex[] {
-    const { subscriptionsOf, conversations, messages } = state;
+    const { subscriptionsOf, conversations } = state;
+    const { version } = subscriptionsOf;
     const cached = this.#cache.get(index, owner);
     const lines = conversations.lines.of(index);
-    const newerLines =
-      cached?.version === subscriptionsOf.version ? lines.after(cached.upTo, MAX_LINES_FOR_JOINS) : null;
-    if (cached === undefined || newerLines === null || newerLines.length === MAX_LINES_FOR_JOINS) {
-      const accounts = subscriptionsOf.fields().filter((account) => memberships.has(account));
-      this.#cache.set(
-        index,
-        { version: subscriptionsOf.version, accounts, upTo: lines.last ?? NO_MESSAGE },
-        owner,
-      );
-      return accounts;
+
+    // If there is no new subscriber in the chat, the list can only lack those who have joined the room since.
+    if (cached?.version === version) {
+      const newerLines = lines.after(cached.upTo, MAX_LINES_FOR_JOINS);
+      if (newerLines.length < MAX_LINES_FOR_JOINS) {
+        addJoinedSubscribers(state, cached, newerLines);
+        this.#cache.set(index, cached, owner);
+        return cached.accounts;
+      }
     }
 
-    for (const id of newerLines) {
-      cached.upTo = id;
-      const head = messages.lineHead(id);
-      if (
-        head?.kind === 'joined' &&
-        subscriptionsOf.count(head.sender) > 0 &&
-        !cached.accounts.includes(head.sender)
-      )
-        cached.accounts.push(head.sender);
-    }
+    // Otherwise, build the list from all accounts that have subscriptions.
+    const accounts = subscriptionsOf.fields().filter((account) => memberships.has(account));
+    this.#cache.set(index, { version, accounts, upTo: lines.last ?? NO_MESSAGE }, owner);
+    return accounts;
+  }
+}
 
-    this.#cache.set(index, cached, owner);
-    return cached.accounts;
+/** Extends a room's list with the subscribers whose joins are among these lines. */
+function addJoinedSubscribers(
+  { messages, subscriptionsOf }: ChatState,
+  cached: CachedSubscribers,
+  lines: readonly MessageId[],
+): void {
+  for (const id of lines) {
+    cached.upTo = id;
+    const head = messages.lineHead(id);
+    if (head?.kind !== 'joined') continue;
+
+    const isSubscriber = subscriptionsOf.count(head.sender) > 0;
+    if (isSubscriber && !cached.accounts.includes(head.sender)) cached.accounts.push(head.sender);
   }
 }

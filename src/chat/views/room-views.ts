@@ -32,7 +32,7 @@ import type {
   RoomSummary,
 } from './conversation-types.ts';
 import { NO_MESSAGE, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
-import { budgets } from '../state/budgets.ts';
+import { SCAN_COMPLETE, budgets } from '../state/budgets.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { pinsOf, type Reaction } from '../state/message-metadata.ts';
 import { countEntries } from '../../base/work.ts';
@@ -226,11 +226,12 @@ function conversationFor(
 /** Like `conversationFor`, but returns what the reader may read there. */
 export function accessByName(reader: MessageReader, name: string): Access | Refusal {
   const found = conversationFor(reader.state, reader.account, name);
-  // Some readers also cover open rooms that the account has not joined.
-  const conversation = (found === 'not-a-member' ? roomNamed(reader.state, name) : null) ?? found;
-  return typeof conversation === 'string'
-    ? conversation
-    : (reader.accessTo(conversation.index) ?? 'not-a-member');
+
+  // Some readers also cover open rooms that the account has not joined, so the reader decides about those.
+  const conversation = found === 'not-a-member' ? (roomNamed(reader.state, name) ?? found) : found;
+  if (typeof conversation === 'string') return conversation;
+
+  return reader.accessTo(conversation.index) ?? 'not-a-member';
 }
 
 /** The members of a room. Only a member may list them. */
@@ -370,8 +371,11 @@ export function* reactionsIn(
     if (found !== null && found.reactions.length > 0) messages.push(found);
   }
 
-  const next = ids.length === budgets.reactionLines ? (ids.at(-1) ?? 0) + 1 : 0;
-  return { messages, next: next <= (between?.last ?? NO_MESSAGE) ? next : 0 };
+  // A full batch has a next page, unless it ends with the range's last message.
+  const isFullBatch = ids.length === budgets.reactionLines;
+  const next = (ids.at(-1) ?? NO_MESSAGE) + 1;
+  const hasMore = isFullBatch && between !== null && next <= between.last;
+  return { messages, next: hasMore ? next : SCAN_COMPLETE };
 }
 
 /**
@@ -390,7 +394,9 @@ export function reactionsTo(
   if (stored === null || conversation === undefined) return null;
 
   const blocks = blocksOf(state, account);
+  // A block whose `upTo` is null has not ended.
   const isShown = (who: AccountIndex): boolean => lastBlock(blocks, who)?.upTo !== null;
+
   const summarize = ({ emoji, by }: Reaction): ReactionSummary[] => {
     const shown = blocks.length === 0 ? by : by.filter(isShown);
     // The account's own name comes first, so that its own reaction is never cut off.
@@ -416,6 +422,7 @@ function withoutDeletedAccounts(
   stored: readonly Reaction[],
   conversation: ConversationIndex,
 ): readonly Reaction[] {
+  // The result is valid until another account is deleted, which raises this count.
   const deleted = nameList.length - accounts.size;
   const cached = reactionCache.get(stored, conversation);
   if (cached?.deleted === deleted) return cached.reactions;

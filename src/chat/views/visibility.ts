@@ -62,21 +62,17 @@ function viewerOf(
   account: AccountIndex,
   conversation: Readonly<Conversation>,
 ): Viewer | null {
-  if (conversation.kind === 'pair')
-    return sideOf(conversation, account) === null
-      ? null
-      : {
-          state,
-          edits,
-          account,
-          conversation,
-          readsFrom: 0,
-          shownFrom: conversation.shownFrom,
-          blocks: NO_BLOCKS,
-        };
+  // Both sides of a direct conversation read all of it, and blocks hide nothing there.
+  if (conversation.kind === 'pair') {
+    if (sideOf(conversation, account) === null) return null;
+
+    const { shownFrom } = conversation;
+    return { state, edits, account, conversation, readsFrom: NO_MESSAGE, shownFrom, blocks: NO_BLOCKS };
+  }
 
   const membership = memberOf(conversation, account);
   if (membership === null) return null;
+
   const readsFrom = firstReadable(conversation, membership);
   const shownFrom = Math.max(membership.since, conversation.shownFrom);
   return { state, edits, account, conversation, readsFrom, shownFrom, blocks: blocksOf(state, account) };
@@ -109,14 +105,15 @@ function visibilityOf(viewer: Viewer, message: MessageId, sender: AccountIndex):
 }
 
 /**
- * Returns the ID of a message's last edit, or 0 if it is unedited. Messages from the ID `metadataFrom` on
- * have it in their metadata. For older ones, and while `metadataFrom` is 0, the `edit` lines are scanned.
+ * Returns the ID of a message's last edit, if it was edited. Messages from the ID `metadataFrom` on have it
+ * in their metadata. For older ones, and until the rules have metadata, the `edit` lines are scanned.
  */
 function lastEditOf({ state, edits, conversation }: Viewer, message: MessageId): MessageIdOrNone {
   const { metadataFrom } = state.conversations;
   const edit = state.messageMetadata.get(message)?.edit ?? NO_MESSAGE;
-  if (edit !== NO_MESSAGE || edits === null || (metadataFrom !== NO_MESSAGE && message >= metadataFrom))
-    return edit;
+  const isCoveredByMetadata = metadataFrom !== NO_MESSAGE && message >= metadataFrom;
+  if (edit !== NO_MESSAGE || isCoveredByMetadata || edits === null) return edit;
+
   return edits.of(state, conversation.index, message);
 }
 
@@ -189,6 +186,9 @@ export function visibleLine(viewer: Viewer, id: MessageId): Line | null {
         : lineAs('deleted', '');
     case 'edit': {
       if (about === NO_MESSAGE) return null;
+
+      // An edit during a block hides the message, so it looks like a deletion. Any other edit line shows the
+      // message's current text, unless a later edit has hidden that.
       if (isHidden(blocks, sender, id)) return lineAs('deletion', '');
       const currentText =
         visibilityOf(viewer, about, sender) === 'whole' ? state.messages.line(about)?.text : '';
