@@ -78,6 +78,7 @@ export class Arrival {
       for (let offset = 0; ;) {
         if (this.#state === 'aborted') throw new Error('the upload was interrupted');
 
+        // Pass on the bytes that are on the disk.
         const file = this.#file;
         if (file !== null && offset < file.bytes) {
           handle ??= await this.#open(file);
@@ -86,8 +87,12 @@ export class Arrival {
           if (bytesRead === 0) throw new Error('the upload is shorter than it was');
           offset += bytesRead;
           yield chunk.subarray(0, bytesRead);
-        } else if (this.#state === 'arriving') await new Promise<void>((wake) => this.#waiting.push(wake));
-        else return this.#state;
+          continue;
+        }
+
+        // This reader has caught up. Either the upload is complete, or it waits for more bytes.
+        if (this.#state !== 'arriving') return this.#state;
+        await new Promise<void>((wake) => this.#waiting.push(wake));
       }
     } finally {
       await handle?.close();
@@ -121,11 +126,13 @@ export function admitUpload(
   const ownCount = counts.get(account) ?? 0;
   if (arrivals.size < MAX_ARRIVALS) return ownCount < MAX_ARRIVALS_PER_ACCOUNT;
 
+  // The node is full. With a lead of only one upload, the two accounts would just swap places.
   const [busiestAccount, busiestCount] = [...counts].reduce((one, other) =>
     other[1] > one[1] ? other : one,
   );
   if (busiestCount <= ownCount + 1) return false;
 
+  // The map is in the order in which the uploads began.
   for (const [id, { arrival, account: owner }] of arrivals) {
     if (owner !== busiestAccount) continue;
     abort(id, arrival);

@@ -263,6 +263,7 @@ export class IncomingFile {
         if (acceptedChecksum !== checksum)
           throw new FileFolderError('taken', 'a different file already has this name');
 
+        // The bytes and the metadata are durable before the rename, so a file under its final name has both.
         await this.#handle.sync();
         await this.#handle.close();
         await writeAtomically(`${file}${METADATA_SUFFIX}`, JSON.stringify(upload));

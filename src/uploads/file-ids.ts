@@ -1,6 +1,7 @@
 /*
- * The IDs of new uploads. An upload ticket names only an account, and a webhook keeps its bot when its code
- * is replaced. So the ID in a webhook's ticket is bound to the code:
+ * The IDs of new uploads. When a webhook's secret code is replaced, the upload tickets (signed permissions to
+ * upload) from the old code must stop working. But a ticket names only an account, and the webhook keeps its
+ * bot's account. So the file's ID in a webhook's ticket is bound to the code, by two "tags":
  *
  *     16 random digits | 8 digits that mark the ID as bound | 8 digits that depend on the code
  *

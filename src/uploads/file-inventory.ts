@@ -45,7 +45,10 @@ export class FileInventory {
 
   /** Lists the folder. Calls that overlap share one listing. */
   list(): Promise<Inventory> {
-    return (this.#listing ??= this.#list().finally(() => (this.#listing = null)));
+    this.#listing ??= this.#list().finally(() => {
+      this.#listing = null;
+    });
+    return this.#listing;
   }
 
   /** Records why a missing file could not be fetched. */
@@ -74,6 +77,7 @@ export class FileInventory {
     return { upload: file.upload, body };
   }
 
+  /** Records whether the file with this modification time has passed its check. */
   #record(id: string, modifiedAtMs: number, isIntact: boolean): void {
     if (isIntact) return void this.#damaged.delete(id);
 
@@ -83,12 +87,14 @@ export class FileInventory {
   }
 
   async #list(): Promise<Inventory> {
+    // A temporary file's name is the ID, followed by a dot and a suffix.
     const arriving = new Map<string, number>();
     for (const path of Array.from(this.#folder.unfinished)) {
       const [id = ''] = basename(path).split('.');
       arriving.set(id, (await stat(path).catch(() => null))?.size ?? 0);
     }
 
+    // Damaged files do not count as held. The marks of those that were replaced or removed are dropped.
     const files = await this.#store.rescan();
     const damaged = files.filter(({ id, modifiedAtMs }) => this.#damaged.get(id) === modifiedAtMs);
     const held = new Map(files.map(({ id, bytes }) => [id, bytes]));
@@ -98,6 +104,7 @@ export class FileInventory {
       held.delete(id);
     }
 
+    // A recent fault of this node is reported in preference to one of another node.
     const problem = [this.#problems.get('local'), this.#problems.get('remote')].find(
       (failure) => failure !== undefined && performance.now() - failure.atMs < PROBLEM_LASTS_MS,
     );

@@ -270,22 +270,28 @@ export class FileKeeper {
     missingFile.tries += 1;
     if (reason === 'absent') missingFile.absent += 1;
 
-    const others = Math.max(1, this.#otherMembers.length);
-    // Each round asks every other node. The pause between rounds doubles.
-    const rounds = Math.floor(missingFile.tries / others);
-
-    if (missingFile.tries % others === 0) {
-      if (missingFile.absent >= others) this.#lost.add(id);
-      else this.#lost.delete(id);
-      missingFile.absent = 0;
-      missingFile.notBeforeMs = nowMs + Math.min(MAX_ROUND_PAUSE_MS, 250 * 2 ** Math.min(rounds, 10));
-      this.#urgent.delete(id);
-      // Moves the file to the end, so that those which can be fetched now come first.
-      this.#missing.delete(id);
-      this.#missing.set(id, missingFile);
-    }
+    // A round asks every other node once.
+    const nodesPerRound = Math.max(1, this.#otherMembers.length);
+    if (missingFile.tries % nodesPerRound === 0) this.#endRound(id, missingFile, nodesPerRound, nowMs);
 
     this.#startFetches(nowMs);
+  }
+
+  /** Ends a round in which no node provided the file, and schedules the next. */
+  #endRound(id: string, missingFile: MissingFile, nodesPerRound: number, nowMs: number): void {
+    // The file is lost only if every node said that it lacks it. One that failed to answer may have it.
+    if (missingFile.absent >= nodesPerRound) this.#lost.add(id);
+    else this.#lost.delete(id);
+    missingFile.absent = 0;
+
+    // The pause doubles with each round.
+    const rounds = missingFile.tries / nodesPerRound;
+    missingFile.notBeforeMs = nowMs + Math.min(MAX_ROUND_PAUSE_MS, 250 * 2 ** Math.min(rounds, 10));
+
+    // Move the file to the end, so that those which can be fetched now come first.
+    this.#urgent.delete(id);
+    this.#missing.delete(id);
+    this.#missing.set(id, missingFile);
   }
 
   /**

@@ -174,6 +174,7 @@ export class FileStore {
         new UploadError('broken-off', 'the upload was restarted'),
       );
 
+    // Check the limits on unsent bytes, and on uploads in progress. The second may abort another upload.
     if (!this.#unsent.accepts(account, 0)) throw new UploadError('too-many', TOO_MANY_UNSENT);
     const owner = this.#uploaders.ownerOf(account);
     const busyError = new UploadError('too-many', TOO_MANY_UPLOADS);
@@ -219,6 +220,7 @@ export class FileStore {
       throw new UploadError('sent-already', UPLOAD_TICKET_TOO_OLD);
   }
 
+  /** Writes the upload to the disk, and waits until a majority has it. */
   async #storeUpload(arrival: Arrival, incoming: IncomingUpload): Promise<Upload> {
     const { id, account, clusterMs, name, body, expectedBytes, maxBytes } = incoming;
     const file = await this.#options.folder.begin(id, expectedBytes);
@@ -227,6 +229,8 @@ export class FileStore {
     try {
       // `stopped` rejects, so this throws the reason for the abort.
       if (arrival.isAborted) await arrival.stopped;
+
+      // Copying to the other nodes begins now, and follows the bytes as they are written.
       arrival.begin(file);
       const replicated = this.#waitForReplication(id);
       this.#keeper.replicate(id, Date.now());
@@ -339,6 +343,9 @@ export class FileStore {
   /** Like `ensureReplicated`, but returns `unavailable` if a later attempt may succeed. */
   async replicateUnsent(id: string, account: number): Promise<Upload | 'unavailable' | null> {
     const { folder } = this.#options;
+
+    // Get the file from another node if it is not here. If that fails, it does not exist only if a majority
+    // is known to lack it.
     const isSearchComplete = this.#keeper.has(id) || (await this.#copier.fetchUnsent(id));
     const upload = await folder.readMetadata(id);
     const held = upload === null ? null : await folder.statFile(id);
@@ -368,6 +375,7 @@ export class FileStore {
     if (held !== null && !this.#keeper.has(id)) this.#recordHeld(id, held.modifiedAtMs);
     if (held !== null) return (await this.#track(this.#copier.repairIfDifferent(id))) ? path : null;
 
+    // The file is not on this disk. Fetch it before all other missing files, and wait for it.
     if (this.#keeper.has(id)) this.#keeper.removeHeld(id);
     this.#readLogChanges();
     const arrived = this.#waiters.wait(id, withinMs);
@@ -506,7 +514,8 @@ export class FileStore {
       if (!listedIds.has(id) && (await folder.statFile(id)) === null) this.#keeper.removeHeld(id);
 
     for (const { id, bytes, modifiedAtMs } of files) {
-      if ((this.#findReferenced(id)?.bytes ?? bytes) !== bytes) this.repair(id);
+      const referenced = this.#findReferenced(id);
+      if (referenced !== null && referenced.bytes !== bytes) this.repair(id);
       if (!this.#keeper.has(id)) this.#recordHeld(id, modifiedAtMs);
     }
     return files;

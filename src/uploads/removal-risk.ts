@@ -47,7 +47,9 @@ export function assessRemoval(
     }
 
     const lacking = voters.filter((voter) => !has(voter));
-    if (voters.length - lacking.length >= (earlier.has(id) ? majority : 1)) continue;
+    const copies = voters.length - lacking.length;
+    const neededCopies = earlier.has(id) ? majority : 1;
+    if (copies >= neededCopies) continue;
 
     risk.files += 1;
     for (const voter of lacking) {
