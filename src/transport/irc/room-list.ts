@@ -6,6 +6,7 @@
  * 731 report monitored users as online and offline.
  */
 
+import type { Pausing } from '../../base/cold-store.ts';
 import type { ConversationIndex } from '../../chat/ids.ts';
 import type { Line, MemberSummary, RoomSummary } from '../../chat/views/conversation-types.ts';
 import { mapInSteps } from '../../chat/views/in-steps.ts';
@@ -304,7 +305,7 @@ export class RoomList {
   }
 
   /** Returns the room's members; none if the view refuses (with a string) to show them. */
-  *members(name: string): Generator<undefined, readonly MemberSummary[]> {
+  *members(name: string): Pausing<readonly MemberSummary[]> {
     const members = yield* this.#session.views.membersInSteps(this.#session.account, name);
     if (typeof members === 'string') return [];
     this.#session.chargeWork(members.length);
