@@ -85,7 +85,7 @@ export const administratorBugs: readonly Mutant[] = [
     breaks: 'The list of rooms without an active owner shows their topics.',
     file: 'src/chat/views/administration.ts',
     find: '${display}`;',
-    replace: '${display}|${it.topic}`;',
+    replace: '${display}|${room.topic}`;',
     heldBy: 'test/chat/privacy/privacy.test.ts',
   },
   {

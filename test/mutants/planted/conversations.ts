@@ -74,8 +74,8 @@ export const conversationBugs: readonly Mutant[] = [
     breaks:
       'Trimming history does not start with a flooded conversation, so a flood evicts the history of all others.',
     file: 'src/chat/state/retention.ts',
-    find: 'people.countedFrom === 0 ? undefined : messages.lineHead(latest)?.conversation;',
-    replace: 'people.countedFrom >= 0 ? undefined : messages.lineHead(latest)?.conversation;',
+    find: 'if (people.countedFrom === NO_MESSAGE) return 0;',
+    replace: 'if (people.countedFrom >= NO_MESSAGE) return 0;',
     heldBy: HISTORY_AND_DEVICES_TEST,
   },
   {
@@ -93,8 +93,8 @@ export const conversationBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: "A new device's feed starts at its login, so it misses undelivered messages from before.",
     file: 'src/chat/state/changes/accounts.ts',
-    find: 'messageId(oldest - 1)',
-    replace: 'messageId(Math.max(oldest - 1, state.messages.length))',
+    find: 'after === NO_MESSAGE ? beforeOldest',
+    replace: 'after === NO_MESSAGE ? messageId(Math.max(beforeOldest, state.messages.length))',
     heldBy: HISTORY_AND_DEVICES_TEST,
   },
   {

@@ -20,9 +20,9 @@ export const fairnessBugs: readonly Mutant[] = [
     breaks:
       'The unread count passes over comments without yielding, so `chats` stalls behind a long run of them.',
     file: 'src/chat/views/unread-texts.ts',
-    find: 'Math.max(downTo, readUpTo))) {\n      yield ids;',
+    find: 'Math.max(downTo, this.#readUpTo))) {\n      yield ids;',
     replace:
-      'Math.max(downTo, readUpTo))) {\n      if (!ids.every((id) => reader.head(id)?.flags === 0x40)) yield ids;',
+      'Math.max(downTo, this.#readUpTo))) {\n      if (!ids.every((id) => reader.head(id)?.flags === 0x40)) yield ids;',
     heldBy,
   },
   {

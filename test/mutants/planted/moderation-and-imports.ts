@@ -47,8 +47,8 @@ export const moderationAndImportBugs: readonly Mutant[] = [
     breaks:
       "The unread count stops at the user's own message, so earlier messages that they marked as unread stay read.",
     file: 'src/chat/views/unread-texts.ts',
-    find: 'if (unreadFrom !== 0 || head.about !== 0) continue;',
-    replace: 'if (head.about !== 0) continue;',
+    find: 'if (this.#isMarkedUnread || isReply) continue;',
+    replace: 'if (isReply) continue;',
     heldBy: UNREAD_MARKS_TEST,
   },
   {

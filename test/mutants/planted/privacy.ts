@@ -222,9 +222,9 @@ export const privacyBugs: readonly Mutant[] = [
     name: 'leak-notification-for-hidden-parent',
     breaks: 'A reply causes a push notification if its parent mentions the user, even if that is hidden.',
     file: `${VIEWS}/integration-views.ts`,
-    find: '(isEntry || isMention(reader, line, true))',
+    find: 'isEntry || isMention(reader, line, true)',
     replace:
-      '(isEntry || isMention(reader, { ...line, text: `${line.text} ${state.messages.line(line.about as MessageId)?.text}` }, true))',
+      'isEntry || isMention(reader, { ...line, text: `${line.text} ${reader.state.messages.line(line.about as MessageId)?.text}` }, true)',
   }),
   leak({
     name: 'leak-notification-of-other-subscriber',
@@ -258,8 +258,8 @@ export const privacyBugs: readonly Mutant[] = [
     name: 'leak-direct-messages-to-successor',
     breaks: 'The successor of a name can read the direct messages of the deleted account by their IDs.',
     file: `${VIEWS}/visibility.ts`,
-    find: 'return sideOf(conversation, account) === null',
-    replace: `return sideOf(conversation, account) === null &&
+    find: 'if (sideOf(conversation, account) === null',
+    replace: `if (sideOf(conversation, account) === null &&
       (edits === null || ![conversation.first.name, conversation.second.name].includes(state.accounts.get(account)?.name ?? ''))`,
   }),
 ];

@@ -48,7 +48,7 @@ export const rankBugs: readonly Mutant[] = [
     breaks:
       'A notification level is kept after the user leaves the room. Snapshots omit it, so restored replicas diverge.',
     file: 'src/chat/state/changes/conversations.ts',
-    find: "  if (membership?.kind !== 'member') dropNotificationLevel(state, index, account);\n",
+    find: '  if (!isMember) dropNotificationLevel(state, index, account);\n',
     replace: '',
     heldBy: ROOMS_AND_PROFILES_TEST,
   },
