@@ -51,6 +51,7 @@ export const publicLookup: LookupFunction = (hostname, options, callback) => {
       callback(error, '', 0);
       return;
     }
+
     const nonPublic = addresses.find(({ address }) => !isPublic(address));
     const [first] = addresses;
     if (nonPublic !== undefined || first === undefined)

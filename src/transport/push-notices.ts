@@ -118,6 +118,7 @@ export class PushNotices {
     for (const deferrals of this.#deferrals.ended((account) => this.#isQuiet(account)))
       this.#endPause(deferrals, nowMs);
 
+    // Move what is due to its queue. The time that it may wait there for its turn counts from now.
     for (const item of this.#waiting) {
       if (item.dueMs > nowMs) continue;
       this.#waiting.delete(item);

@@ -22,6 +22,7 @@ export function* administer(
       ? { kind: typed.kind, key: invitationKeyOf(typed.code), uses: 0, forMs: 0, note: typed.note }
       : typed;
   const result = yield* runner.submitAndWait(pending, { kind: 'administer', action });
+
   const { accountMail, views, node } = context;
   const { addressKey, listener, number } = pending.connection;
   // A retry gets the stored result even after the role has ended.
@@ -29,6 +30,7 @@ export function* administer(
   const hasRole =
     account !== null && app === '' && views.people()?.at(account.index)?.isAdministrator === true;
   if (result.kind !== 'done' || !hasRole) return result;
+
   if (typed.kind === 'password-link') {
     const mail = views.people()?.byName(result.subject)?.mail ?? '';
     const outcome = accountMail?.requestPasswordReset(mail, addressKey, listener.languages) ?? 'off';
@@ -36,6 +38,7 @@ export function* administer(
     // Not `busy`, which clients would retry.
     if (outcome === 'too-many') return oneLine('full', `[${refusalText('too-many-links')}]`);
   }
+
   if (typed.kind === 'invite' && isMailAddress(asciiAddress(typed.note))) {
     const outcome = accountMail?.invite(asciiAddress(typed.note), typed.code, listener.languages);
     if (outcome === 'sent') return { ...result, action: 'admin-invite-emailed' };

@@ -91,12 +91,14 @@ export class ConnectionLimits {
     const { context, reports } = this.#service;
     const nowMs = context.clock.nowMs();
     const addressKey = rateLimitKey(address);
+
     const refusal = this.#state === 'open' ? this.#takeSlot(addressKey, nowMs) : SHUTTING_DOWN;
     if (refusal !== null) {
       if (refusal !== SHUTTING_DOWN) reports.connectionRefused(address, refusal, nowMs);
       this.#refuse(socket, refusal);
       return;
     }
+
     this.#lastNumber += 1;
     const number = connectionNumber(this.#lastNumber);
     const quota = this.#quotas.of(addressKey, nowMs);
@@ -110,9 +112,11 @@ export class ConnectionLimits {
   #takeSlot(address: string, nowMs: number): string | null {
     const refusal = this.#slots.enter(address);
     if (refusal === null) return null;
+
     this.#service.countRefusal();
     const idle = this.#idle.chooseVictim(address, refusal.where, this.#service.all, nowMs);
     if (idle === undefined) return refusal.why;
+
     this.#service.signOff.begin(idle, formatReply(null, nothingDone(EVICTED)));
     return this.#slots.enter(address)?.why ?? null;
   }
@@ -192,6 +196,7 @@ class ConnectionSlots {
   enter(address: string): Refusal | null {
     const { maxConnections, connectionsPerAddress, ownMachine } = this.#options;
     const fromAddress = this.countOf(address);
+
     const slots = fromAddress === 0 ? slotsFor(maxConnections) : maxConnections;
     if (this.#connections >= slots) {
       return {
@@ -199,6 +204,7 @@ class ConnectionSlots {
         why: `this node has ${maxConnections} connections already, try another node or later`,
       };
     }
+
     // `as-others` means that loopback is limited like any other address.
     const isAddressLimited = ownMachine === 'as-others' || !isOwnMachine(address);
     if (isAddressLimited && fromAddress >= connectionsPerAddress) {
@@ -207,6 +213,7 @@ class ConnectionSlots {
         why: `your address has ${connectionsPerAddress} connections to this node already`,
       };
     }
+
     this.count(address);
     return null;
   }
@@ -259,8 +266,11 @@ class IdleConnections {
     const isEvictable = (idle: Connection): boolean =>
       idle.addressKey === address ||
       (where === 'node' && this.#slots.countOf(idle.addressKey) > this.#slots.countOf(address));
+
+    // Try the result of the last search first. Its candidates may have logged in or left since.
     const cached = this.#candidates.find((idle) => isIdle(idle, nowMs) && isEvictable(idle));
     if (cached !== undefined || nowMs - this.#searchedAtMs < SEARCH_EVERY_MS) return cached;
+
     this.#searchedAtMs = nowMs;
     this.#candidates = [...connections]
       .filter((connection) => isIdle(connection, nowMs))

@@ -131,6 +131,7 @@ export class Answers {
     const isPreparingQuery =
       progress.kind === 'preparing' && request.kind === 'query' && request.query.kind !== 'upload';
     if (progress.kind !== 'listing' && !isPreparingQuery) return 'not-handled';
+
     pending.answer(
       busyReply(isPreparingQuery ? answerTookTooLong(commandTimeoutMs) : listTookTooLong(commandTimeoutMs)),
     );
@@ -149,12 +150,14 @@ export class Answers {
   work(turn: Turn): 'more' | 'idle' {
     this.#budget.begin(turn);
     if (turn === 'new') this.#compileOne();
+
     while (this.#budget.hasRemaining) {
       const job = this.#runnable.shift();
       if (job === undefined) break;
       this.#runSlice(job);
       if (job.pending.isSettled) this.#onAnswered(job.connection);
     }
+
     return this.areWaiting ? 'more' : 'idle';
   }
 
@@ -185,12 +188,14 @@ export class Answers {
       return 'done';
     }
     if (job.buffering !== undefined) return this.#buffer(job, job.buffering);
+
     const { value, done } = pieces.next();
     // The iterator returned a whole short reply, such as a refusal, instead of text.
     if (typeof value !== 'string') {
       pending.answer(value);
       return 'done';
     }
+
     if (value !== '') {
       pending.progress = { kind: 'streaming' };
       this.#service.writes.write(connection, value);
@@ -199,13 +204,17 @@ export class Answers {
       pending.progress = { kind: 'written' };
       return 'done';
     }
+
+    // The job has paused for the disk, and continues once those reads are done.
     if (this.#awaitedReads !== null) {
       this.#awaitedReads.whenDone(() => this.#enqueue(job));
       this.#awaitedReads = null;
       return 'suspended';
     }
+
     // A step without output needs no buffer space.
     if (value === '' || !this.#isFull(connection)) return 'more';
+
     // The socket is full. A query's remaining answer is buffered, once, because the state may change. Lists
     // and mailboxes read the rest from the state when they resume.
     const isBuffered = connection.answerCharacters !== 0;
@@ -219,6 +228,7 @@ export class Answers {
   #buffer({ connection, pending }: Job, buffering: Generator<undefined, Pieces>): 'more' | 'suspended' {
     const next = buffering.next();
     if (next.done !== true) return 'more';
+
     this.#paused.set(connection, { connection, pending, pieces: next.value });
     this.onDrain(connection);
     return 'suspended';
@@ -253,6 +263,7 @@ export class Answers {
       if (login === undefined || account === undefined || views.conversations() === null)
         return pending.answer(NOT_LOGGED_IN);
       if (query.kind === 'upload') return this.#answerUpload(connection, pending, account, query.bytes);
+
       // Later commands of the connection wait, so that they cannot change the answer.
       pending.progress = { kind: 'preparing' };
       this.#runOrEnqueue({
@@ -290,12 +301,14 @@ export class Answers {
       watchPeople: (wanted) => (connection.watchesPeople = wanted === 'on'),
       watchActivity: () => (connection.watchesActivity = true),
     };
+
     // Of the `by-node` queries, only the one for the Web Push key gets here. `upload` is handled before.
     const handler = HANDLERS.get(query.kind);
     const answering = typeof handler === 'function' ? handler(context, query) : this.#pushKey();
     // A handler returns either the finished answer, or a generator that pauses until it has the answer. Each
     // pause becomes an empty piece.
     const value = Symbol.iterator in answering ? yield* this.#pausesAsPieces(answering) : answering;
+
     if ('refused' in value) return conversationReply(refused(value.refused, value.subject));
     return yield* textOf(tag, linesOf(value, reader));
   }
@@ -327,6 +340,7 @@ export class Answers {
     if (bytes > limit)
       return pending.answer(conversationReply(refused('file-too-large', '', Math.ceil(limit / 2 ** 20))));
     if (files === undefined) return pending.answer(nothingDone('this node keeps no files'));
+
     pending.progress = { kind: 'preparing' };
     files.issueUploadTicket(account, bytes, (answer) => {
       if ('why' in answer)
@@ -340,6 +354,7 @@ export class Answers {
         const words = `[curl --data-binary @photo.jpg "${address}&name=photo.jpg"]`;
         pending.answer(oneLine('ok', pending.tag === null ? words : address));
       }
+
       this.#onAnswered(connection);
       this.#service.writes.wake();
     });
@@ -356,6 +371,7 @@ export class Answers {
       this.#readNames(connection, pending, null);
       return;
     }
+
     pending.progress = { kind: 'preparing' };
     this.#uncompiled.push({ connection, pending, pattern });
     this.#service.writes.wake();
@@ -364,6 +380,8 @@ export class Answers {
   /** Whether a pattern waits to be compiled, and fewer than the maximum are in memory. */
   #mayCompile(): boolean {
     if (this.#uncompiled.length === 0) return false;
+
+    // A request that is answered or abandoned no longer needs its pattern.
     for (const pending of this.#withPattern)
       if (isDropped(pending.connection, pending)) this.#withPattern.delete(pending);
     return this.#withPattern.size < this.#context.options.maxActivePatterns;
@@ -373,6 +391,7 @@ export class Answers {
     if (!this.#mayCompile()) return;
     const { connection, pending, pattern } = this.#takeUncompiled();
     if (isDropped(connection, pending)) return;
+
     connection.searchSteps += COMPILING_STEPS;
     const answer = compilePattern(pattern);
     if (answer.kind === 'refused') {
@@ -380,6 +399,7 @@ export class Answers {
       this.#onAnswered(connection);
       return;
     }
+
     this.#withPattern.add(pending);
     this.#readNames(connection, pending, { source: pattern, compiled: answer.pattern });
   }
@@ -446,6 +466,8 @@ function* nameListPieces(
 ): Generator<string, string | Reply> {
   const prefix = `${tag === null ? '' : `#${tag}|ok|`}${pattern === null ? LIST_ALL_PREFIX : LIST_MATCHED_PREFIX}`;
   const stepsPerName = pattern === null ? 1 : STEPS_PER_INSTRUCTION * (pattern.compiled.stepsPerName + 1);
+
+  // The prefix of a search waits for the first match, because without one the reply is a different line.
   let text = pattern === null ? prefix : '';
   let matchCount = 0;
   let steps = 0;
@@ -457,12 +479,15 @@ function* nameListPieces(
       text += matchCount === 0 ? name : `,${name}`;
       matchCount += 1;
     }
+
+    // A piece ends after enough work or text. It is empty if no name has matched meanwhile.
     if (steps < STEPS_PER_PIECE && text.length < PIECE_CHARACTERS) continue;
     connection.searchSteps += steps;
     yield text;
     text = '';
     steps = 0;
   }
+
   connection.searchSteps += steps;
   return pattern !== null && matchCount === 0 ? noMatchReply(pattern.source) : `${text}\n`;
 }

@@ -45,9 +45,12 @@ export class Arrivals {
   /** Calls `onArrived` once for this socket, unless it closes first. */
   checkArrival(id: SocketId, when: 'soon' | 'at-once'): void {
     this.#watched.add(id);
+
+    // A read that is scheduled early enough serves this socket too.
     const atMs = this.#lastRead.endedMs + PAUSE_AFTER_READ[when] * this.#lastRead.tookMs;
     if (this.#nextRead !== null && this.#nextRead.atMs <= atMs) return;
     clearTimeout(this.#nextRead?.timer);
+
     const inMs = atMs - performance.now();
     // Read before the next write. A closed client answers a write with a reset, which removes the table
     // entry.
@@ -64,18 +67,22 @@ export class Arrivals {
   #read(): void {
     const beganMs = performance.now();
     const usage = process.cpuUsage();
+
     const watched = [...this.#watched].flatMap((id) => {
       const found = this.#find(id);
       return found === undefined ? [] : [{ id, tcp: found.tcp, takenBytes: found.pipeSocket.takenBytes }];
     });
     this.#watched.clear();
     const table = unacknowledgedBy(watched.map(({ tcp }) => tcp));
+
+    // Measure this read, because its duration sets the pause before the next one.
     const endedMs = performance.now();
     const { user, system } = process.cpuUsage(usage);
     // Wall time includes other processes, and CPU time includes other threads, so take the smaller.
     const tookMs = Math.min(endedMs - beganMs, (user + system) / 1_000);
     this.#lastRead = { endedMs, tookMs: Math.max(SHORTEST_READ_MS, tookMs) };
     this.#nextRead = null;
+
     for (const { id, tcp, takenBytes } of watched) {
       const entry = table?.get(keyOf(tcp));
       if (entry !== undefined) {

@@ -30,16 +30,19 @@ export class ConfusableNames {
     const names = this.#views.freezeNames();
     const maxSize = 2 * this.#views.counts().accounts + NAMES_PER_TURN;
     this.#meter.limitBytes = NAME_BYTES * (maxSize + NAMES_PER_TURN);
+
     // The list is shorter if the state was replaced by an older one.
     if (names.length < this.#indexedCount || this.#indexBySkeleton.size > maxSize) {
       this.#indexBySkeleton.clear();
       this.#indexedCount = this.#meter.bytes = 0;
     }
+
     const end = this.#indexedCount + NAMES_PER_TURN;
     for (; this.#indexedCount < names.length; this.#indexedCount += 1) {
       if (this.#indexedCount === end) return 'more';
       const existing = names.at(this.#indexedCount);
       if (existing === undefined) continue;
+
       const nameSkeleton = skeleton(existing);
       const earlierIndex = this.#indexBySkeleton.get(nameSkeleton);
       // The oldest name with a skeleton stays in the index, unless its account was deleted.
@@ -47,6 +50,7 @@ export class ConfusableNames {
         this.#indexBySkeleton.set(nameSkeleton, this.#indexedCount);
       this.#meter.bytes = NAME_BYTES * this.#indexBySkeleton.size;
     }
+
     return 'ready';
   }
 

@@ -49,6 +49,7 @@ export class Deliveries {
   scheduleReport(connection: Connection): void {
     const upTo = connection.outbox.arrivedOrdinal;
     if (!hasUnreportedDelivery(connection, upTo)) return;
+
     const { clock, options } = this.#service.context;
     const nowMs = clock.nowMs();
     const dueAtMs = this.#pendingReports.get(connection)?.dueAtMs ?? nowMs + options.deliveredAfterMs;
@@ -67,11 +68,15 @@ export class Deliveries {
     const { connection } = pending;
     const previous = connection.isDevice ? null : views.plainLoginOf(account);
     if (previous === null || sameConnection(previous, { node, number: connection.number })) return;
+
+    // The previous connection has lost this account's login, or has no message in flight.
     const isConfirmed = (): boolean => {
       const view = views.connection(previous.node, previous.number);
       return view?.account?.index !== account || view.inFlightAfter(0, 1).length === 0;
     };
     if (isConfirmed()) return;
+
+    // The wait does not count towards the request's timeout.
     const dueAtMs = clock.nowMs() + TAKEOVER_WAIT_MS;
     pending.progress = { kind: 'preparing' };
     connection.queue.setDeadlineFrom(pending.dueAtMs + TAKEOVER_WAIT_MS, pending);
@@ -111,11 +116,13 @@ export class Deliveries {
       this.#pendingReports.delete(connection);
       return;
     }
+
     const answer = this.#service.submissions.submit(
       { connection: connection.number, request: null, body: { kind: 'delivered', upTo } },
       { kind: 'delivered', connection },
     );
     if (answer.kind === 'refused') return;
+
     this.#pendingReports.delete(connection);
     connection.deliveredOrdinal = upTo;
     this.scheduleReport(connection);

@@ -169,6 +169,7 @@ const TAGGED = /^#([A-Za-z0-9_-]{1,64})\|(.*)$/s;
 export function parseInternalLine(text: string, { role }: Connection): ParsedLine | null {
   const [, tag = null, command = text] = TAGGED.exec(text) ?? [];
   const [word, ...fields] = command.split('|');
+
   if (word === 'attach') {
     const [id = '', device = '', ...passwordParts] = fields;
     const password = passwordParts.join('|');
@@ -179,6 +180,7 @@ export function parseInternalLine(text: string, { role }: Connection): ParsedLin
       request: { kind: 'attach', id, device, password: password === '' ? null : password },
     };
   }
+
   // `settle` is a repeated `hello` with a higher floor.
   if (word === 'settle' && role.kind === 'client')
     return {
@@ -186,5 +188,6 @@ export function parseInternalLine(text: string, { role }: Connection): ParsedLin
       command,
       request: { kind: 'hello', clientId: role.clientId, floor: Number(fields[0]), as: 'device' },
     };
+
   return null;
 }

@@ -87,6 +87,7 @@ export class Feeds {
       if (views !== null && connection.readsRoomsFrom !== null) connection.readsRoomsFrom = views.last;
       return 'done';
     }
+
     // Only a device has a `receivedUpTo`.
     if (view.receivedUpTo !== null) return this.#sendToDevice(connection, view, view.receivedUpTo, views);
     const from = connection.readsRoomsFrom;
@@ -104,6 +105,7 @@ export class Feeds {
       const line = withFileUrl(stored, this.#service.context.files, 'program');
       return activityNotice(connection, line, match) + devicePushLine(line, connection.wantsFlags);
     };
+
     // Start a new feed after a login.
     let { feed } = connection;
     if (feed?.account !== account.index) {
@@ -114,6 +116,7 @@ export class Feeds {
         historyNotice(views.limits) + statusNotices(account.index, views),
       );
     }
+
     if (feed.mayHaveGap) {
       const { upTo } = feed;
       const { maxLinesBehind } = this.#service.context.options;
@@ -127,6 +130,7 @@ export class Feeds {
         this.#service.writes.write(connection, gapNotice(upTo, views.last));
       }
     }
+
     // From the gap, send only the messages that are still in the mailbox.
     const { gap } = feed;
     if (gap !== null) {
@@ -143,6 +147,7 @@ export class Feeds {
       feed.gap = null;
       feed.upTo = gap.end;
     }
+
     return this.#sendBatch(connection, feed, views, 'all', format);
   }
 
@@ -153,6 +158,7 @@ export class Feeds {
     views: ConversationViews,
   ): Outcome {
     if (account === null) return 'done';
+
     // After a change of account, the new feed begins at the newest line.
     const previous = connection.feed;
     const feed: Feed =
@@ -160,6 +166,7 @@ export class Feeds {
         ? previous
         : newFeed(account.index, previous === null ? from : views.last, false);
     connection.feed = feed;
+
     // Skip the user's own lines, and removals by the user (whose name is then in `text`). The reply has
     // reported them.
     return this.#sendBatch(connection, feed, views, 'rooms', (line) =>
@@ -180,6 +187,7 @@ export class Feeds {
     const account = feed.account as AccountIndex;
     if (feed.upTo >= views.last) return 'done';
     if (this.#isFull(connection)) return 'held';
+
     const query = { max: batchSizeFor(connection), of, scanBudget: 4 * BATCH, characters: BATCH_CHARACTERS };
     const next = this.#read(connection, feed, views, () =>
       readBatch(views, account, feed.upTo, query, of === 'all' && connection.watchesActivity),
@@ -187,6 +195,7 @@ export class Feeds {
     if (next === null) return 'loading';
     // The device may have set a credit limit while the read was suspended.
     if (next.lines.length > batchSizeFor(connection)) return 'more';
+
     this.#writeAll(connection, next.lines, (line) => format(line, next.matches?.get(line.id)));
     feed.upTo = next.upTo;
     return feed.upTo < views.last ? 'more' : 'done';
@@ -208,6 +217,7 @@ export class Feeds {
     if (loading?.reads?.isDone === false) return null;
     const reading = (loading?.reading as Generator<Pause, Result> | undefined) ?? begin();
     feed.loading = null;
+
     for (;;) {
       const { done, value } = reading.next();
       if (done === true) return value;

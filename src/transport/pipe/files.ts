@@ -82,6 +82,7 @@ export function* sendFile(service: PipeService, pending: PendingRequest, request
   const { connection } = pending;
   const account = views.connection(node, connection.number)?.account ?? null;
   if (account === null) return NOT_LOGGED_IN;
+
   // A retry gets its original result, whatever has become of its files.
   const refuse = (why: 'file-sent' | 'no-upload', subject: string): ChatResult | Reply =>
     service.runner.storedResult(connection, pending) ?? conversationReply(refused(why, subject));
@@ -99,6 +100,7 @@ export function* sendFile(service: PipeService, pending: PendingRequest, request
     if (uploaded === null) return refuse('no-upload', id);
     uploads.push(uploaded);
   }
+
   const ticket = views.files()?.ticketClusterMs === undefined ? undefined : ticketOf(account.index, uploads);
   if (request.kind === 'picture') {
     const [upload] = uploads;
@@ -115,6 +117,7 @@ export function* sendFile(service: PipeService, pending: PendingRequest, request
           : { ...toStoredFile(upload), ...(upload.width === null && { type: UNKNOWN_FILE_INFO.type }) },
     });
   }
+
   // Devices (clients that sync a whole account) escape newlines and tabs.
   const caption = connection.isDevice ? decodeDeviceText(request.caption) : request.caption;
   const parts = partsOf(caption, uploads);

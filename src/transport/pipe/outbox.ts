@@ -75,8 +75,12 @@ export class Outbox {
   /** Records that the text from `takeText` was written, and its size in bytes. */
   written(bytes: number, nowMs: number): void {
     if (this.#abandoned) return;
+
+    // A stall is measured from the moment at which the socket first has bytes pending.
     if (bytes > 0 && this.#writtenBytes === this.#acceptedBytes) this.#lastProgressAtMs = nowMs;
     this.#writtenBytes += bytes;
+
+    // If the text had new messages, remember the byte that the client must acknowledge for them.
     if (this.#addedOrdinal <= this.#checkpointOrdinal) return;
     this.#checkpointOrdinal = this.#addedOrdinal;
     this.#checkpoints.push({ atByte: this.#writtenBytes, ordinal: this.#addedOrdinal, atMs: nowMs });
@@ -153,6 +157,7 @@ export class Writes {
   flush(): void {
     this.#isFlushScheduled = false;
     if (this.#toFlush.length === 0) return;
+
     const connections = this.#toFlush;
     this.#toFlush = [];
     const nowMs = this.#service.context.clock.nowMs();
@@ -185,9 +190,11 @@ export class Writes {
   #flush(connection: Connection, nowMs: number): void {
     connection.waitsForFlush = false;
     const { outbox } = connection;
+
     // The original client, which sends no newlines (`unframed`), can only decode ASCII.
     const text = outbox.takeText(connection.framer.framing === 'unframed' ? 'ascii-only' : 'all');
     const bytes = text === '' ? 0 : Buffer.byteLength(text);
+
     outbox.written(bytes, nowMs);
     if (bytes > 0) this.#service.context.output.write(connection.socket, text, bytes);
     if (connection.hasUnconfirmedMessages) this.checkArrival(connection);

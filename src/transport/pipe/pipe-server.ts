@@ -118,10 +118,12 @@ export class PipeServer implements PipeOutput {
         remoteAddress: tcp.remoteAddress ?? 'unknown',
       }),
     );
+
     await new Promise<void>((resolve, reject) => {
       server.once('error', (cause) => reject(new ListenError(formatAddress({ host, port }), cause)));
       server.listen(port, host, resolve);
     });
+
     // A failed `accept` only affects that connection, and must not end the node.
     server.on('error', () => {});
     this.#servers.push(server);
@@ -148,10 +150,12 @@ export class PipeServer implements PipeOutput {
       clearImmediate(this.#scheduledFlush);
       this.#scheduledFlush = null;
     }
+
     this.#service?.flush(turn);
     const hasMoreWork = this.#service?.work(turn) === 'more';
     this.#hasBacklog = hasMoreWork && this.#service?.hasBacklog === true;
     if (hasMoreWork) this.wake();
+
     if (this.#service?.isIdle === true) this.#onIdle?.();
   }
 
@@ -160,6 +164,8 @@ export class PipeServer implements PipeOutput {
     const closed = this.#servers.map(
       (server) => new Promise<void>((resolve) => server.close(() => resolve())),
     );
+
+    // Let the service answer its pending commands and log its connections out, within the time limit.
     const service = this.#service;
     if (service !== null && this.#state === 'open') {
       this.#state = 'closed';
@@ -171,8 +177,11 @@ export class PipeServer implements PipeOutput {
       this.flush();
       await idle;
     }
+
     this.#stopTimer();
     this.#arrivals.stop();
+
+    // End the remaining sockets, and destroy those that do not close in time.
     for (const { pipeSocket } of this.#sockets.values()) pipeSocket.end();
     const destroyTimer = setTimeout(() => this.#destroyAll(), LINGER_MS);
     await Promise.all([...closed, this.#untilEmpty()]);
@@ -193,6 +202,7 @@ export class PipeServer implements PipeOutput {
   end(id: SocketId): void {
     const pipeSocket = this.#sockets.get(id)?.pipeSocket;
     if (pipeSocket === undefined) return;
+
     const { socket } = pipeSocket;
     pipeSocket.end();
     // Reads and discards further input. Closing a socket with unread bytes would lose the last reply.
@@ -244,6 +254,7 @@ export class PipeServer implements PipeOutput {
     const id = socketId(this.#lastSocketId);
     const pipeSocket = new PipeSocket(socket, (bytes) => this.#service?.taken(id, bytes));
     this.#sockets.set(id, { pipeSocket, tcp });
+
     socket.on('data', (bytes: Buffer) => {
       this.#tickFast();
       this.#service?.received(id, bytes);
@@ -260,6 +271,7 @@ export class PipeServer implements PipeOutput {
       this.#service?.closed(id);
       if (this.#sockets.size === 0) this.#onEmpty?.();
     });
+
     this.#service?.opened(id, listener, remoteAddress);
   }
 
@@ -281,11 +293,14 @@ export class PipeServer implements PipeOutput {
     if (this.#timer === null) return;
     this.#pace = this.#service?.tick() ?? 'quiet';
     this.#scheduleTick();
+
     const nowMs = performance.now();
     if (nowMs - this.#deadCheckAtMs >= DEAD_CHECK_EVERY_MS) {
       this.#deadCheckAtMs = nowMs;
       void closeDeadConnections([...this.#sockets.values()].map(({ tcp }) => tcp));
     }
+
+    // `close` waits for the service to become idle, which only `flush` reports.
     if (this.#onIdle !== null) this.wake();
     if (this.#service?.isIdle === true) this.#stopTimer();
   }
@@ -358,6 +373,7 @@ export class PipeSocket<Socket extends Writable> {
       this.socket.write(text, bytes === text.length ? 'latin1' : 'utf8', this.#onWritten);
       return;
     }
+
     this.#queuedText += text;
     if (this.#queuedText.length >= MAX_QUEUED_CHARACTERS) this.#encodeQueuedText();
     if (this.#writingBytes === 0) this.#writeNext();
@@ -382,9 +398,11 @@ export class PipeSocket<Socket extends Writable> {
     if (this.#queuedBuffers.length === 0 && this.#queuedText !== '') this.#encodeQueuedText();
     const [first] = this.#queuedBuffers;
     if (first === undefined) return;
+
     const piece = first.subarray(0, MAX_WRITE_BYTES);
     if (piece.length === first.length) this.#queuedBuffers.shift();
     else this.#queuedBuffers[0] = first.subarray(MAX_WRITE_BYTES);
+
     this.#writingBytes = piece.length;
     this.socket.write(piece, this.#onWritten);
     if (this.#state === 'ending' && this.#isQueueEmpty) this.socket.end();

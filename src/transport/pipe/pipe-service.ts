@@ -136,6 +136,7 @@ export class PipeService implements LogListener<ChatResult> {
     const connection = this.#bySocket.get(socket);
     if (connection?.phase.kind === 'open') this.flow.received(connection, bytes);
     if (connection !== undefined) return;
+
     // The socket is not admitted yet, because it comes from a proxy whose header is incomplete.
     const afterProxyHeader = this.#connectionLimits.received(socket, bytes);
     if (afterProxyHeader !== null && afterProxyHeader.length > 0) this.received(socket, afterProxyHeader);
@@ -147,16 +148,19 @@ export class PipeService implements LogListener<ChatResult> {
       this.context.output.end(socket);
       return;
     }
+
     const connection = this.#bySocket.get(socket);
     if (connection === undefined || connection.phase.kind !== 'open') return;
     connection.framer.end();
     connection.phase = { kind: 'finishing', by: 'client' };
+
     // Messages pushed since the socket was last read may have been written after the client left, so they do
     // not count as delivered. A mailbox that it requested still does.
     connection.outbox.ignoreDeliveriesSince(this.flow.readUpToMs);
     this.writes.markWrittenUpTo(connection, connection.collectedOrdinal);
     this.deliveries.submitNow(connection);
     if (connection.hasUnconfirmedMessages) this.writes.checkArrival(connection);
+
     this.flow.finish(connection);
   }
 
@@ -165,16 +169,20 @@ export class PipeService implements LogListener<ChatResult> {
     this.#connectionLimits.forget(socket);
     const connection = this.#bySocket.get(socket);
     if (connection === undefined) return;
+
     const { clock, options } = this.context;
     connection.outbox.abandon();
     connection.readsUntilMs = clock.nowMs() + options.commandTimeoutMs;
     this.passwords.closed(connection);
     this.#bySocket.delete(socket);
     if (connection.phase.kind === 'open') connection.phase = { kind: 'finishing', by: 'client' };
+
+    // Nobody can read a name list or the rest of a long reply now, so that work ends here.
     for (const pending of connection.queue.unsettled()) {
       if (pending.request.kind === 'list' || pending.progress.kind === 'streaming')
         pending.progress = { kind: 'written' };
     }
+
     this.flow.finish(connection);
     this.signOff.proceed(connection);
   }
@@ -198,6 +206,7 @@ export class PipeService implements LogListener<ChatResult> {
   arrived(socket: SocketId, bytes: number, input: 'open' | 'ended'): void {
     const connection = this.#bySocket.get(socket);
     if (connection === undefined) return;
+
     const { phase } = connection;
     // If the input has just ended, record nothing, because `ended` is about to be called and decides which
     // messages count.
@@ -205,6 +214,8 @@ export class PipeService implements LogListener<ChatResult> {
     if (phase.kind === 'open') this.deliveries.scheduleReport(connection);
     else this.deliveries.submitNow(connection);
     if (connection.hasUnconfirmedMessages) this.context.output.checkArrival(socket, 'soon');
+
+    // A request that ends the login, or the closing of the connection, may have waited for this arrival.
     if (connection.waitsForRoom) this.flow.advance(connection);
     this.signOff.proceed(connection);
   }
@@ -287,8 +298,10 @@ export class PipeService implements LogListener<ChatResult> {
     if (!RESULTS_WITHOUT_METRICS.has(result.kind)) this.counts.result(result.kind);
     const submission = this.submissions.settle(id);
     if (submission === undefined) return;
+
     const addedId = messageIdOf(result);
     if (addedId !== null) this.context.onMessage?.(addedId);
+
     switch (submission.kind) {
       case 'request':
         this.runner.applied(submission.connection, submission, result);
@@ -328,6 +341,7 @@ export class PipeService implements LogListener<ChatResult> {
   #failed(id: SubmissionId, how: 'voided' | 'lost'): void {
     const submission = this.submissions.settle(id);
     if (submission === undefined) return;
+
     switch (submission.kind) {
       case 'request':
         this.runner[how](submission.connection, submission);
@@ -367,6 +381,8 @@ export class PipeService implements LogListener<ChatResult> {
     this.redirect.incarnation('ended');
     this.pushes.incarnationEnded();
     this.logouts.incarnationEnded();
+
+    // The cluster has no record of these connections any more, so none waits for its logout to be applied.
     for (const connection of this.#byNumber.values()) {
       connection.isBound = false;
       this.#stopInput(connection);
@@ -388,10 +404,12 @@ export class PipeService implements LogListener<ChatResult> {
       connection.waitsForReplies = false;
       this.flow.advance(connection);
     }
+
     for (const number of this.context.views.takeChangedConnections(this.context.node)) {
       const connection = this.#byNumber.get(number);
       if (connection !== undefined) this.pushes.markStale(connection);
     }
+
     this.notices.queueChanges(this.#byNumber.values());
     this.deliveries.resumeTakeovers();
   }

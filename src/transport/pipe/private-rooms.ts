@@ -33,12 +33,15 @@ export function hidePrivateRooms(
 
   if (OUTSIDER_REFUSALS.has(result.why)) {
     if (account !== undefined && conversations.room(account, result.subject) !== null) return result;
+
     const room = roomIn(request);
     // A request that names no room refers to it through one of its messages.
     if (room === null) return refused('no-message', 'message' in request ? `${request.message}` : '');
     const mayKnowOfRoom = account === undefined || conversations.canSeeRoom(account, room);
     return refused(mayKnowOfRoom ? result.why : 'no-room', room);
   }
+
+  // This refusal would confirm that the message exists.
   if (result.why === 'not-your-message' && account !== undefined) {
     const id = messageId(Number(result.subject));
     return conversations.seesLine(account, id) ? result : refused('no-message', result.subject);

@@ -51,9 +51,11 @@ export class ProxyHandshakes {
   received(socket: SocketId, bytes: Uint8Array): ProxiedClient | 'none' | null {
     const waiting = this.#waiting.get(socket);
     if (waiting === undefined) return null;
+
     waiting.bytes = Buffer.concat([waiting.bytes, bytes]);
     const header = readProxyHeader(waiting.bytes);
     if (header.kind === 'unfinished') return null;
+
     this.#waiting.delete(socket);
     if (header.kind === 'none') return 'none';
     const { listener, address } = waiting;
@@ -97,6 +99,7 @@ function readTextHeader(bytes: Buffer): ProxyHeader {
     return bytes.length < MAX_TEXT_BYTES && 'PROXY '.startsWith(bytes.toString('latin1', 0, 6))
       ? { kind: 'unfinished' }
       : { kind: 'none' };
+
   const match = end < MAX_TEXT_BYTES ? TEXT_HEADER.exec(bytes.toString('latin1', 0, end)) : null;
   const address = match?.[1] ?? null;
   if (match === null || (address !== null && isIP(address) === 0)) return { kind: 'none' };
@@ -105,12 +108,16 @@ function readTextHeader(bytes: Buffer): ProxyHeader {
 
 function readBinaryHeader(bytes: Buffer): ProxyHeader {
   if (bytes.length < BINARY_HEAD_BYTES) return { kind: 'unfinished' };
+
+  // After the 12 bytes of the signature come four bits each for the version, the command, the address family
+  // and the transport, and then two bytes for the length of the body.
   const version = bytes.readUInt8(12) >> 4;
   const command = bytes.readUInt8(12) & 0x0f;
   const family = bytes.readUInt8(13) >> 4;
   const length = BINARY_HEAD_BYTES + bytes.readUInt16BE(14);
   if (version !== 2) return { kind: 'none' };
   if (bytes.length < length) return { kind: 'unfinished' };
+
   const body = bytes.subarray(BINARY_HEAD_BYTES, length);
   // Command 1 is a proxied connection. Family 1 is IPv4, and 2 is IPv6. The client's address comes first.
   if (command === 1 && family === 1 && body.length >= 12)

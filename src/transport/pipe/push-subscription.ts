@@ -18,6 +18,7 @@ export function* subscribe(
     const push = context.views.integrations();
     return push?.isPushEnabled === true && context.mayPushTo?.(request.address, push.services) === false;
   };
+
   // This replica may be behind, so check again after a linearizable read. A retry gets its stored result in
   // any case.
   if (isServiceForbidden()) yield* reads.untilReadable(pending);
@@ -25,5 +26,6 @@ export function* subscribe(
     return invalidReply(
       "this browser's push service is not allowed. An operator can add it with conclave push services",
     );
+
   return yield* runner.submitAndWait(pending, request);
 }

@@ -122,6 +122,7 @@ export class Pushes {
     for (const connection of this.#stale) {
       if (!this.#budget.hasRemaining) break;
       this.#stale.delete(connection);
+
       this.#budget.spend(() => {
         if (this.#closing.has(connection)) this.#service.flow.advance(connection);
         const status = this.#check(connection);
@@ -193,12 +194,15 @@ export class Pushes {
     if (outbox.isAbandoned || connection.isMidReply || this.#incarnation === 'none') return 'current';
     const view = this.#service.context.views.connection(this.#service.context.node, connection.number);
     if (view === undefined) return 'current';
+
     connection.isForgotten = view.isForgotten;
     // Answer its requests first, because the client cannot learn their outcome on another connection.
     if (view.isForgotten) return connection.queue.front === undefined ? 'forgotten' : 'current';
     if (view.client === 'replaced') return 'replaced';
+
     this.#sendLogoutNotice(connection, view);
     this.#push(connection, view);
+
     const outcome = this.#feeds.send(connection, view);
     if (outcome === 'held') this.#paused.add(connection);
     if (outcome === 'more') this.markStale(connection);
@@ -210,9 +214,11 @@ export class Pushes {
     // The notice names the app password of the login that has ended.
     const { app } = connection;
     connection.app = view.app;
+
     if (view.loggedOutBecause === connection.loggedOutBecause) return;
     connection.loggedOutBecause = view.loggedOutBecause;
     if (view.loggedOutBecause === null) return;
+
     const notice = view.client === 'current' ? clientLoggedOutNotice : loggedOutNotice;
     this.#service.writes.write(connection, notice(view.loggedOutBecause, app));
   }
@@ -224,9 +230,11 @@ export class Pushes {
       view.client === 'current'
         ? (message) => clientPushLine(withFileUrl(message, files, 'program'))
         : (message) => pushLine(withFileUrl(message, files, 'person'));
+
     const previousOrdinal = connection.pushedOrdinal;
     let outcome: 'more' | 'wait' | 'done' = 'more';
     while (outcome === 'more') outcome = this.#pushBatch(connection, view, format);
+
     // A client acknowledges messages itself. For other connections, the node tracks their arrival.
     if (connection.pushedOrdinal > previousOrdinal && view.client !== 'current')
       this.#service.writes.markWrittenUpTo(connection, connection.pushedOrdinal);
@@ -242,9 +250,11 @@ export class Pushes {
     if (size > 0)
       for (const entry of view.inFlightIdsAfter(connection.pushedOrdinal, size))
         if (!skipIfCarried(connection, entry, entry.message)) break;
+
     const items = view.inFlightAfter(connection.pushedOrdinal, MESSAGES_PER_BATCH);
     for (const item of items) {
       if (skipIfCarried(connection, item, item.message.id)) continue;
+
       // A connection that has ended its input may be gone. It only gets the messages that it collected, and
       // the pushes before them.
       if (mayBeGone(connection) && connection.carriedByReply.size === 0) return 'done';
@@ -254,10 +264,13 @@ export class Pushes {
         this.#paused.add(connection);
         return 'wait';
       }
+
       this.#service.writes.write(connection, format(item.message));
       connection.pushedOrdinal = item.ordinal;
     }
     if (items.length === MESSAGES_PER_BATCH) return 'more';
+
+    // No message is left to push. If no collect is pending either, none remains to be skipped.
     this.#paused.delete(connection);
     if (connection.openCollects === 0) connection.carriedByReply.clear();
     return 'done';
@@ -313,6 +326,7 @@ export class ChangeNotices {
     const { node, views } = this.#service.context;
     const changes = views.conversations()?.takeChanges(node) ?? null;
     if (changes === null) return;
+
     for (const connection of connections) {
       if (connection.phase.kind !== 'open' || !isListening(connection)) continue;
       this.#add(connection, changes);
@@ -345,6 +359,7 @@ export class ChangeNotices {
     if (pending === undefined || connection.phase.kind !== 'open' || connection.isMidReply) return;
     // `onDrain` resumes this once the buffer has space.
     if (connection.outbox.bufferedBytes >= this.#service.context.options.outputBytesPerConnection) return;
+
     let text = '';
     // Take notices from the current change set, and go on to the next set when it has no more.
     for (let sent = 0; sent < NOTICES_PER_STEP;) {
@@ -360,6 +375,7 @@ export class ChangeNotices {
       sent += notice.done === true ? 0 : 1;
     }
     if (text !== '') this.#service.writes.write(connection, text);
+
     if (!this.#pending.has(connection)) return;
     this.#ready.add(connection);
     this.#service.writes.wake();
@@ -407,6 +423,8 @@ export class ChangeNotices {
       const changedParts = connection.listener.by === 'irc' ? `|${[...parts].join(',')}` : '';
       if (name !== null) yield profileNotice(`${name}${changedParts}`);
     }
+
+    // The text is built once for each change set and format, and then shared by all connections.
     const format = isProgram ? presenceNotice : presenceLine;
     const textByFormat = this.#presenceTexts.get(changes) ?? new Map<typeof presenceLine, string>();
     this.#presenceTexts.set(changes, textByFormat);
@@ -419,6 +437,7 @@ export class ChangeNotices {
       text = names.map(({ name, isOnline }) => (name === null ? '' : format(name, isOnline))).join('');
       textByFormat.set(format, text);
     }
+
     if (text !== '') yield text;
   }
 }
@@ -439,6 +458,8 @@ function* noticesFor(account: AccountIndex, changes: ChangeSet, views: Conversat
   if (changes.history || changes.everything) yield statusNotices(account, views);
   else if (changes.activityMarks.has(account)) yield activityMarksNotice(views.activityMarks(account));
   if (changes.everything || changes.listChanged.has(account)) yield CHANGED_NOTICE;
+
+  // Loading read marks may pause. An empty notice then counts as one of the batch, so that the turn can end.
   const withNewMarks: Iterable<ConversationIndex> = changes.marks.get(account) ?? [];
   for (const conversation of withNewMarks) {
     const loading = views.loadMarks(account, conversation);
@@ -446,10 +467,12 @@ function* noticesFor(account: AccountIndex, changes: ChangeSet, views: Conversat
     for (; step.done !== true; step = loading.next()) yield '';
     yield step.value === null ? CHANGED_NOTICE : marksNotices(step.value);
   }
+
   for (const message of changes.reactions) {
     const reactions = views.reactionsTo(account, message);
     yield reactions === null ? '' : reactionsNotice(reactions);
   }
+
   for (const conversation of changes.pins) {
     const pins = views.pinnedIn(account, conversation);
     yield pins === null ? '' : pinsNotice(pins);

@@ -20,12 +20,15 @@ const IPV6_GROUPS = 8;
 export function rateLimitKey(address: string): string {
   const unmapped = address.replace(/^::ffff:(?=\d+\.)/i, '');
   if (!isIPv6(unmapped) || unmapped === '::1') return unmapped;
+
   // Drop the zone (`%eth0`), and expand `::` to groups of zeros.
   const [head = '', tail] = (unmapped.split('%')[0] ?? '').split('::');
   const before = head === '' ? [] : head.split(':');
   const after = tail === undefined || tail === '' ? [] : tail.split(':');
   const zeros =
     tail === undefined ? [] : Array.from({ length: IPV6_GROUPS - before.length - after.length }, () => '0');
+
+  // Write each group in its shortest form, so that `2001:0DB8::1` and `2001:db8::2` have the same key.
   const network = [...before, ...zeros, ...after].slice(0, GROUPS_OF_NETWORK);
   return `${network.map((group) => Number.parseInt(group, 16).toString(16)).join(':')}::/64`;
 }
@@ -150,6 +153,7 @@ export class LoginThrottle {
     const { freeGuesses } = this.#options;
     if (entry === undefined || entry.failures < freeGuesses || nowMs - entry.lastMs >= FORGOTTEN_AFTER_MS)
       return 0;
+
     const pauseMs = Math.min(
       LONGEST_WAIT_MS,
       FIRST_WAIT_MS * 2 ** Math.min(16, entry.failures - freeGuesses),
@@ -264,10 +268,12 @@ export class Reports {
     const second = Math.floor(nowMs / 1_000);
     if (second !== this.#second) this.#written = 0;
     this.#second = second;
+
     if (this.#written >= REPORTS_PER_SECOND) {
       this.#suppressed += 1;
       return;
     }
+
     this.#written += 1;
     this.#reporter(report, this.#suppressed);
     this.#suppressed = 0;

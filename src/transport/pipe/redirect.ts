@@ -48,11 +48,13 @@ export class Redirect {
   /** Why a client should go to another node; null if it may stay. */
   get reason(): string | null {
     if (!this.#isMember) return NOT_A_MEMBER;
+
     const leader = this.#log.leader();
     if (this.#isCaughtUp || leader === null || leader === this.#self) {
       this.#behindSinceMs = null;
       return null;
     }
+
     const nowMs = this.#clock.nowMs();
     this.#behindSinceMs ??= nowMs;
     return nowMs - this.#behindSinceMs < MAX_LAG_MS ? null : CATCHING_UP;

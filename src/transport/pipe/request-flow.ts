@@ -60,11 +60,14 @@ export class RequestFlow {
   tick(nowMs: number): void {
     this.#readUpToMs = this.#lastTickMs;
     this.#lastTickMs = nowMs;
+
     for (const connection of this.#rateLimited) {
       if (isActive(connection) && connection.isRateLimited(nowMs)) continue;
       this.#rateLimited.delete(connection);
       this.advance(connection, nowMs);
     }
+
+    // Continue the connections whose unfinished line has been followed by a long enough pause.
     if (this.#awaitingPause.size === 0) return;
     const connections = this.#awaitingPause;
     this.#awaitingPause = new Set();
@@ -109,6 +112,7 @@ export class RequestFlow {
    * the caller has it already.
    */
   advance(connection: Connection, knownNowMs: number | null = null): void {
+    // A written reply may let further lines be parsed and started, so repeat until no reply is ready.
     let outcome: 'again' | 'waits' = 'again';
     let share = this.#scheduler.shareOf(connection);
     while (outcome === 'again' && isActive(connection)) {
@@ -117,8 +121,11 @@ export class RequestFlow {
       this.#service.runner.startNext(connection);
       outcome = this.#writeReplies(connection);
     }
+
+    // Only the turn's budget holds back the remaining lines, so they continue in a later turn.
     if (share <= 0 && isActive(connection) && connection.framer.hasBacklog && this.#hasRoom(connection))
       this.#waitForTurn(connection);
+
     // Once the input has ended and all requests are answered, send the last pushes and start closing.
     if (
       connection.phase.kind === 'finishing' &&
@@ -129,6 +136,7 @@ export class RequestFlow {
       if (this.#service.pushes.mayClose(connection)) this.#service.signOff.begin(connection, '');
       this.#scheduler.spend(CLOSE_WEIGHT + (workDone() - workBefore) / CLOSING_UNITS_PER_LINE);
     }
+
     this.#applyBackpressure(connection);
     if (connection.phase.kind === 'open' && connection.framer.pauseEndsAtMs() !== null)
       this.#awaitingPause.add(connection);
@@ -150,12 +158,15 @@ export class RequestFlow {
       }
       const line = connection.framer.next(nowMs, this.#readUpToMs);
       if (line === null) break;
+
       connection.bucket.take();
       connection.quota?.commands.take();
+
       const pending = new PendingRequest(connection, this.#parse(line, connection), nowMs + commandTimeoutMs);
       connection.queue.push(pending);
       weight += pending.request.kind === 'help' ? HELP_WEIGHT : lineWeight(pending.command.length);
     }
+
     this.#scheduler.spend(weight);
     return weight;
   }
@@ -206,6 +217,7 @@ export class RequestFlow {
       if (pending.progress.kind === 'answered-at-length')
         this.#service.answers.begin(connection, pending, pending.progress.reply);
       if (!pending.isSettled) break;
+
       outcome = 'again';
       queue.shift();
       if (connection.blockingRequest === pending) connection.blockingRequest = null;
@@ -233,6 +245,7 @@ export class RequestFlow {
       // The reply was streamed, which held back pushes.
       pushes.markStale(connection);
     }
+
     // The rest concerns a request that reads the mailbox. The messages in its reply must not be pushed again.
     if (pending.carries === null) return;
     connection.openCollects -= 1;
@@ -250,6 +263,7 @@ export class RequestFlow {
       connection.outbox.isAbandoned
     )
       return;
+
     connection.socketReading = desired;
     if (desired === 'paused') this.#service.context.output.pauseReading(connection.socket);
     else this.#service.context.output.resumeReading(connection.socket);

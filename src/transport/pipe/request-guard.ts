@@ -57,6 +57,7 @@ export function guard(
       if (request.part !== 'name') return null;
       if (isOpenToNetwork(connection, options) && looksOfficial(request.words))
         return invalidReply(refusalText('name-reserved', { subject: request.words }));
+
       const ownName = views.connection(node, connection.number)?.account?.name ?? '';
       const resemblesOwnName = skeleton(ownName) === skeleton(request.words);
       // The rules only refuse an exact match with another account's name.
@@ -68,6 +69,7 @@ export function guard(
     case 'room': {
       const account = views.connection(node, connection.number)?.account?.index;
       if (account === undefined) return null;
+
       const own = request.kind === 'room' ? request.room : '';
       const [other] = newRoomNames(request).flatMap(
         (name) => views.conversations()?.lookAlikeRoom(account, name, own) ?? [],
@@ -128,6 +130,7 @@ export function withRoomAddress(
       if (rooms.length > 1) refusal = invalidReply(ambiguityText(ambiguousName(value, rooms)));
       return rooms.length === 1 ? rooms[0] : value;
     }
+
     if (typeof value !== 'object' || value === null) return value;
     // Only the first field counts, because `to` is the new name in a request that also has `room`.
     const field = ROOM_FIELDS.find((it) => it in value) ?? '';
@@ -135,6 +138,8 @@ export function withRoomAddress(
     const after = resolved(before);
     return after === before ? value : { ...value, [field]: after };
   };
+
+  // `found` creates a room, so its name refers to no existing one.
   return [request.kind === 'found' ? request : (resolved(request) as Request), refusal];
 }
 

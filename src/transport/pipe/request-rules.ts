@@ -62,13 +62,16 @@ export const validate = (
     const { why, newer } = request;
     return invalidReply(newer !== undefined && newer.sinceVersion > version ? newer.ifUnsupported : why);
   }
+
   if (!isSupported(version, request)) return unknownCommand(pending);
   const requestOrErrorText = downgradeOrRefuse(version, request);
   if (typeof requestOrErrorText === 'string') return invalidReply(requestOrErrorText);
+
   // These requests are allowed whatever the connection's role is.
   if (request.kind === 'hello' || request.kind === 'bye' || request.kind === 'irc') return null;
   if (request.kind === 'credit' || request.kind === 'flags') return null;
   if (request.kind === 'help') return helpFor(version);
+
   if (connection.role.kind === 'refused-client') return connection.role.reply;
   if (request.kind === 'queue')
     return connection.role.kind === 'client' ? null : invalidReply('queue is for clients, say hello first');
@@ -81,6 +84,7 @@ export const validate = (
   if (request.kind === 'acknowledge' && connection.role.kind === 'plain') {
     return invalidReply('6 is for the connection of a client, say hello first');
   }
+
   const hasNoPassword =
     (request.kind === 'create' || request.kind === 'register') && request.password === null;
   const allowsNoPassword =

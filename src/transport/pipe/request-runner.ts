@@ -99,6 +99,7 @@ export class RequestRunner {
     for (let pending = queue.nextToStart; pending !== undefined; pending = queue.nextToStart) {
       if (connection.blockingRequest !== null && !allowsPipelining(connection.blockingRequest)) return;
       connection.blockingRequest = null;
+
       if (!pending.isSettled) {
         if (waitsForEarlier(connection, pending.request) && queue.front !== pending) return;
         if (awaitsLookAlike(connection, pending)) return;
@@ -110,6 +111,7 @@ export class RequestRunner {
           return;
         }
       }
+
       queue.started();
       if (!pending.isSettled) this.#start(connection, pending);
       if (connection.phase.kind !== 'open' && connection.phase.kind !== 'finishing') return;
@@ -121,6 +123,7 @@ export class RequestRunner {
     const [request, ambiguity] = withRoomAddress(this.#service.context, connection, pending.request);
     const rulesVersion = rulesVersionOf(views);
     const reply = validate(connection, pending, options, rulesVersion);
+
     if (!isSupported(rulesVersion, request) && pending.progress.kind === 'waiting') {
       // This replica may be behind and miss an upgrade of the rules, so check again after a linearizable
       // read.
@@ -128,6 +131,7 @@ export class RequestRunner {
       this.#service.reads.start(connection, pending, () => this.#start(connection, pending));
       return;
     }
+
     if (
       reply === null &&
       comparesNames(connection, request, options) &&
@@ -139,11 +143,13 @@ export class RequestRunner {
       this.#service.writes.wake();
       return;
     }
+
     const refusal = reply ?? this.#guard(connection, pending, request, ambiguity);
     if (refusal !== null) {
       pending.answer(refusal);
       return;
     }
+
     connection.blockingRequest = pending;
     switch (request.kind) {
       case 'create':
@@ -286,6 +292,7 @@ export class RequestRunner {
   work(): 'more' | 'idle' {
     if (this.#awaitingNameIndex.length === 0) return 'idle';
     if (this.#confusableNames.indexMore() === 'more') return 'more';
+
     const waiting = this.#awaitingNameIndex;
     this.#awaitingNameIndex = [];
     for (const pending of waiting) {
@@ -336,6 +343,7 @@ export class RequestRunner {
   ): void {
     if (endsLogin(pending.request)) this.#service.deliveries.submitNow(connection);
     this.#service.nodeCommands.reportClock();
+
     const answer = this.#service.submissions.submit(
       { connection: connection.number, request, body },
       pending,
@@ -346,6 +354,8 @@ export class RequestRunner {
       this.#settle(connection, pending, refusalReply(refusedBecause(answer)));
       return;
     }
+
+    // Count the login or the collect as open until its outcome is known.
     pending.progress = { kind: 'submitted', id: answer.id };
     if (opensSession(pending.request)) connection.openBindings += 1;
     if (body.kind === 'collect') {
@@ -371,6 +381,7 @@ export class RequestRunner {
     this.#inDoubt.end(pending);
     if (opensSession(pending.request)) this.#bindingApplied(connection, result);
     if (pending.isSettled) return;
+
     const { onResult } = pending;
     pending.onResult = null;
     if (onResult === null) this.#answerWith(pending, result);
@@ -380,6 +391,7 @@ export class RequestRunner {
   #answerWith(pending: PendingRequest, result: ChatResult): void {
     const { connection } = pending;
     if (result.kind === 'not-recognized') this.#service.passwords.reportUnknownId(connection, result.id);
+
     if (result.kind === 'collected' && !mayShowMail(this.#service.context, pending, result)) {
       this.#settle(connection, pending, replyTo(pending.request, { kind: 'login-first' }));
     } else if (result.kind === 'collected') {
@@ -439,12 +451,14 @@ export class RequestRunner {
       this.refuseAsBusy(connection, pending, isRunning ? PASSWORD_SLOW : PASSWORDS_BUSY);
       return;
     }
+
     const why = reason ?? noAnswerIn(context.options.commandTimeoutMs, context.log);
     if (this.#withdraw(connection, pending) === 'in-doubt') {
       this.#inDoubt.begin(connection, pending);
       this.#settle(connection, pending, inDoubtReply(why));
       return;
     }
+
     this.#settle(connection, pending, nothingDone(why));
     if (connection.role.kind === 'client' && isDeduplicated(pending.request)) this.#refuseRest(connection);
   }
@@ -504,10 +518,12 @@ export class RequestRunner {
   /** Answers the request, unless it is answered already. */
   #settle(connection: Connection, pending: PendingRequest, reply: Reply): void {
     if (pending.isSettled) return;
+
     // A retry must not get the reply that nothing was done while its first attempt may still take effect.
     const isEarlierAttemptInDoubt =
       (reply.code === 'unavailable' || reply.code === 'busy') && this.#inDoubt.has(connection, pending);
     pending.answer(isEarlierAttemptInDoubt ? inDoubtReply(SENT_BEFORE) : reply);
+
     if (pending.request.kind === 'hello')
       connection.role = roleAfterHello(connection.role, pending.request, reply);
   }

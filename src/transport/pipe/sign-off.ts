@@ -40,10 +40,14 @@ export class SignOff {
         this.#finish(connection, phase.farewell);
         return;
       }
+
+      // The logout returns unreported messages to the mailbox, so the delivery report must precede it.
       this.#service.deliveries.submitNow(connection);
       this.#service.logouts.submit(connection.number);
       connection.phase = { kind: 'logging-out', farewell: phase.farewell, dueAtMs: this.#dueAtMs() };
     }
+
+    // Usually `loggedOut` ends this phase. It is cut short if the socket has closed, or the time is up.
     if (connection.phase.kind !== 'logging-out') return;
     if (outbox.isAbandoned || this.#isDue(connection.phase.dueAtMs))
       this.#finish(connection, connection.phase.farewell);
@@ -93,8 +97,10 @@ export class Deadlines {
     const nowMs = this.#service.context.clock.nowMs();
     this.#service.flow.tick(nowMs);
     this.#service.passwords.tick(nowMs);
+
     if (nowMs - this.#sweptAtMs < SWEEP_EVERY_MS) return 'usual';
     this.#sweptAtMs = nowMs;
+
     let pace: 'usual' | 'quiet' = 'quiet';
     let heldBytes = 0;
     const redirectReason = this.#service.redirect.reason;
@@ -104,6 +110,8 @@ export class Deadlines {
       if (!connection.outbox.isAbandoned) heldBytes += connection.heldBytes;
       if (!connection.isQuiet) pace = 'usual';
     }
+
+    // Above the memory limit, close the slowest readers.
     const { maxHeldBytes } = this.#service.context.options;
     if (heldBytes <= maxHeldBytes) return pace;
     for (const connection of slowestReaders(this.#service.all, heldBytes, maxHeldBytes, nowMs)) {
@@ -129,11 +137,14 @@ export class Deadlines {
       this.#service.dropSlowReader(connection);
       return;
     }
+
     // Drop the input that a closed connection left behind, once its time is up.
     if (connection.readsUntilMs <= nowMs && connection.framer.hasBacklog) {
       connection.framer.discard();
       flow.advance(connection);
     }
+
+    // The oldest request has the earliest deadline.
     const front = connection.queue.front;
     if (front !== undefined && front.dueAtMs <= nowMs) {
       if (connection.outbox.isAbandoned) {
@@ -145,6 +156,7 @@ export class Deadlines {
       this.#expireDue(connection, nowMs);
       flow.advance(connection);
     }
+
     signOff.proceed(connection);
   }
 
@@ -185,6 +197,7 @@ function slowestReaders(
     .filter(({ outbox, heldBytes: bytes }) => !outbox.isAbandoned && bytes > 0)
     .map((connection) => ({ connection, slowness: slownessOf(connection, nowMs) }))
     .toSorted((one, other) => other.slowness - one.slowness);
+
   const chosen: Connection[] = [];
   let remainingBytes = heldBytes;
   for (const { connection } of bySlowness) {

@@ -77,6 +77,8 @@ export class Submissions {
     const submission = pending.at(id - this.#oldestId);
     if (submission === undefined) return undefined;
     pending.set(id - this.#oldestId, undefined);
+
+    // Drop the gaps at the front.
     for (; pending.length > 0 && pending.at(0) === undefined; this.#oldestId += 1) pending.shift();
     return submission;
   }
@@ -262,6 +264,7 @@ export class NodeCommands {
     const { clock, views, log, node } = this.#service.context;
     if (views.conversations()?.hasDepartures !== true || log.leader() !== node) return;
     if (clock.nowMs() - this.#lastDepartMs < DEPART_EVERY_MS) return;
+
     this.#lastDepartMs = clock.nowMs();
     this.#submit({ kind: 'depart' });
   }
@@ -284,18 +287,23 @@ export class NodeCommands {
    */
   tick(activity: 'serving' | 'idle' = 'serving'): void {
     this.#continueDepartures();
+
     const { clock, views, log, node, files } = this.#service.context;
     const nowMs = clock.nowMs();
     if (nowMs < this.#nextPeriodicWorkMs) return;
     this.#nextPeriodicWorkMs = nowMs + PERIODIC_WORK_EVERY_MS;
     const conversations = views.conversations();
     if (conversations === null) return;
+
+    // If the wall clock has jumped since the last report, forget that report, so that a new one is made.
     const needsClock = activity === 'serving' || this.#reportedOffsetMs !== null;
     const clockDriftMs = Math.abs(clock.wallTimeMs() - nowMs - (this.#reportedOffsetMs ?? 0));
     if (clockDriftMs > CLOCK_JUMP_MS) this.#reportedOffsetMs = null;
     if (needsClock) this.reportClock();
+
     if (activity === 'serving' && files !== undefined && views.files()?.uploadKey === null)
       this.#submit({ kind: 'sign-uploads', key: files.makeKey() });
+
     if (log.leader() !== node) return;
     if (!conversations.needsTrimming && nowMs - (this.#lastTrimMs ?? -Infinity) < TRIM_EVERY_MS) return;
     if (this.#submit({ kind: 'trim' }) === 'accepted') this.#lastTrimMs = nowMs;

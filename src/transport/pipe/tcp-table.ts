@@ -38,6 +38,7 @@ export async function closeDeadConnections(sockets: Iterable<Socket>): Promise<v
       // The system is not Linux, or has no IPv6.
     }
   }
+
   if (vanished.size === 0) return;
   for (const socket of sockets) if (vanished.has(keyOf(socket))) socket.destroy();
 }

@@ -87,15 +87,18 @@ export class PasswordHasher {
       setImmediate(answer, { kind: 'checked', matches: true } satisfies PasswordAnswer);
       return;
     }
+
     const stored = parseStoredHash(passwordHash);
     if (stored === null) {
       setImmediate(answer, UNREADABLE);
       return;
     }
+
     // Only the first attempt at an account may run on another node, so that guessing gets no faster.
     const nowMs = this.#nowMs();
     const isFirstAttempt = nowMs - (this.#lastAttemptMs.get(passwordHash) ?? -Infinity) >= NO_DELEGATION_MS;
     this.#lastAttemptMs.set(passwordHash, nowMs);
+
     this.#checkForms(formsOf(password, stored), stored, isFirstAttempt, (result) => {
       if (result.kind === 'checked' && result.matches) {
         this.#lastAttemptMs.delete(passwordHash);

@@ -50,14 +50,18 @@ export class PasswordJobs {
     const job = passwordJobId(this.#lastJobId);
     task.pending.progress = { kind: 'hashing', job };
     this.#tasks.set(job, task);
+
     const passwordHash = task.credential?.passwordHash ?? null;
     if (passwordHash !== null && this.#service.context.output.isPasswordCached(task.password, passwordHash)) {
       // A cached password takes no time, so it skips the queue.
       this.#start(job, task);
       return;
     }
+
     this.#scheduler.add(task.pending.connection, job);
     this.#startNext();
+
+    // The position of the connection's previous job no longer counts. A new job is reported as the last.
     task.pending.connection.sentQueuePosition = Infinity;
     if (!this.#running.has(job))
       this.#sendPosition(task.pending.connection, this.#tasks.size - this.#running.size);
@@ -68,6 +72,7 @@ export class PasswordJobs {
     if (nowMs - this.#positionsSentAtMs < POSITION_EVERY_MS || this.#tasks.size === this.#running.size)
       return;
     this.#positionsSentAtMs = nowMs;
+
     let position = 0;
     for (const job of this.#scheduler.inOrder()) {
       position += 1;
@@ -91,9 +96,11 @@ export class PasswordJobs {
   take(job: PasswordJobId): PasswordTask | undefined {
     const task = this.#tasks.get(job);
     if (task === undefined) return undefined;
+
     const tookMs = this.#service.context.clock.nowMs() - (this.#running.get(job) ?? 0);
     // Cache hits are left out of the average.
     if (tookMs > 1) this.#averageMs += (tookMs - this.#averageMs) * MEASUREMENT_WEIGHT;
+
     this.#tasks.delete(job);
     this.#running.delete(job);
     this.#startNext();
@@ -193,6 +200,8 @@ class RoundRobin {
     if (first === undefined) return undefined;
     const [address, jobs] = first;
     const job = this.#order === 'oldest' ? jobs.shift() : jobs.pop();
+
+    // A map keeps the order of insertion, so this moves the address to the end.
     this.#byAddress.delete(address);
     if (jobs.length > 0) this.#byAddress.set(address, jobs);
     return job;
@@ -234,6 +243,8 @@ class PasswordScheduler {
     for (const queue of this.#classQueues) {
       const job = queue.next();
       if (job === undefined) continue;
+
+      // This class has had its turn, and goes to the end.
       this.#classQueues = [...this.#classQueues.filter((other) => other !== queue), queue];
       return job;
     }

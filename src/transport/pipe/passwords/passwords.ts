@@ -64,6 +64,7 @@ export class PasswordRequests {
   *create(pending: PendingRequest, { name, password, code }: NewAccount): Steps {
     const { context, reads, runner } = this.#service;
     const { quota } = pending.connection;
+
     if (this.#registrationRefusal(code) !== null) {
       // This replica may not have applied the invitation yet.
       yield* reads.untilReadable(pending);
@@ -71,11 +72,14 @@ export class PasswordRequests {
       if (why !== null && runner.storedResult(pending.connection, pending) === undefined)
         return conversationReply(refused(why, ''));
     }
+
     const weakness = password === null ? null : this.#refuseIfWeak(pending, name, password);
     if (weakness !== null) return weakness;
+
     if (quota?.accounts.isEmpty(context.clock.nowMs()) === true)
       return oneLine('full', tooManyAccounts(context.options.clientLimits.accountsPerHour));
     quota?.accounts.take();
+
     const passwordHash = password === null ? null : yield* this.#hash(pending, password);
     return yield* runner.submitAndWait(
       pending,
@@ -133,11 +137,13 @@ export class PasswordRequests {
   *#tryLogin(pending: PendingRequest, id: string, typed: string | null): Steps {
     const { context, deliveries, runner } = this.#service;
     const credential = context.views.credentialById(id);
+
     const key = this.appKeyFor(id, typed);
     if (key !== null && credential !== undefined) {
       yield* deliveries.beforeTakeover(pending, credential.account);
       return yield* runner.submitAndWait(pending, { kind: 'log-in-app', id, key, after: 0 });
     }
+
     // A password reset: `typed` is `ticket|new password`, where the ticket comes from an emailed link.
     const [resetTicket, newPassword] = splitAt(typed ?? '', '|');
     const reset = context.accountMail?.verifyResetTicket(resetTicket) ?? null;
@@ -149,12 +155,14 @@ export class PasswordRequests {
         return { kind: 'renew-password', account, credentialVersion, passwordHash };
       });
     }
+
     // With a one-time password from an operator (`once`), `typed` is `one-time password|new password`.
     const [currentPassword, chosenPassword] =
       typed !== null && credential?.serves === 'once' ? splitAt(typed, '|') : [typed, ''];
     const proof = yield* this.prove(pending, id, currentPassword);
     if (credential !== undefined && (proof.kind === 'none' || proof.passwordMatches))
       yield* deliveries.beforeTakeover(pending, credential.account);
+
     if (chosenPassword === '' || proof.kind === 'none' || !proof.passwordMatches)
       return yield* runner.submitAndWait(pending, { kind: 'login', id, proof });
     return yield* this.#submitNewPassword(pending, nameOfId(id), chosenPassword, (passwordHash) => {
@@ -216,6 +224,7 @@ export class PasswordRequests {
     const account = context.views.connection(context.node, pending.connection.number)?.account ?? null;
     const id = idOfName(account?.name ?? '');
     const credential = account === null ? undefined : context.views.credentialById(id);
+
     const separators = separatorOffsets(typed);
     let [separator = 0] = separators;
     let proof: LoginProof = { kind: 'none' };
@@ -232,6 +241,7 @@ export class PasswordRequests {
       if (verdict === 'wrong')
         return yield* runner.submitAndWait(pending, { kind: 'change-password', proof, passwordHash: '' });
     }
+
     return yield* this.#submitNewPassword(
       pending,
       account?.name ?? '',
@@ -250,11 +260,13 @@ export class PasswordRequests {
   answered(job: PasswordJobId, answer: PasswordAnswer): Connection | null {
     const task = this.#jobs.take(job);
     if (task === undefined) return null;
+
     const { pending } = task;
     const { connection } = pending;
     connection.lastPassword = answer.kind === 'checked' && !answer.matches ? 'wrong' : 'right';
     if (connection.lastPassword === 'wrong')
       this.#service.problems.note('wrong-password', this.#service.context.clock.nowMs());
+
     if (pending.isSettled) return null;
     this.resetDeadline(connection, pending);
     if (answer.kind === 'refused') pending.answer(busyReply(answer.why));
@@ -320,6 +332,7 @@ export class PasswordRequests {
       const throttleKey = this.#throttleKey(connection, credential);
       const waitMs = this.#throttle.waitMs(throttleKey, account, context.clock.nowMs());
       if (waitMs > 0) return runner.refuseAsBusy(connection, pending, guessedTooOften(waitMs));
+
       this.#enqueue({
         pending,
         password,
@@ -336,6 +349,7 @@ export class PasswordRequests {
               nowMs,
             );
           }
+
           done(answer.matches ? 'right' : 'wrong');
         },
       });
@@ -422,6 +436,7 @@ export function* ssoLogin(
 ): Steps {
   const user = context.sso?.verifyLoginTicket(request.ticket, request.code) ?? null;
   if (user !== null) return yield* runner.submitAndWait(pending, { kind: 'vouch', ...user });
+
   // This may be the retry of a command that succeeded while the login ticket was valid.
   const stored = runner.storedResult(pending.connection, pending);
   return stored === undefined
@@ -437,10 +452,12 @@ export function* handleMailRequest(
 ): Steps {
   const { typed } = request;
   if (typed === '') return yield* runner.submitAndWait(pending, { kind: 'mail' });
+
   const { number, addressKey, listener } = pending.connection;
   const { account = null, app = '' } = context.views.connection(context.node, number) ?? {};
   // An app password must not set the address, because the address can reset the password.
   if (app !== '') return conversationReply(refused('only-logs-in', app));
+
   const outcome =
     account === null
       ? context.accountMail?.requestPasswordReset(typed, addressKey, listener.languages)
