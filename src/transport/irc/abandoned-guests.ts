@@ -50,6 +50,8 @@ export class AbandonedGuests {
   /** Scans the next batch of accounts. @returns the names of those to delete. */
   scan(nowMs: number): readonly string[] {
     this.#scanNextBatch(nowMs);
+
+    // Forget a guest that has come back, got a password or been deleted. The others are due after a while.
     const due: string[] = [];
     for (const [name, { account, sinceMs }] of this.#offlineSince)
       if (this.#offlineAccountWithoutPassword(name) !== account) this.#offlineSince.delete(name);
@@ -61,6 +63,7 @@ export class AbandonedGuests {
     const names = this.#chat.freezeNames();
     const end = Math.min(names.length, this.#nextNameIndex + MAX_NAMES);
     let hashesLeft = MAX_WITHOUT_PASSWORD;
+
     for (; this.#nextNameIndex < end && hashesLeft > 0; this.#nextNameIndex += 1) {
       const name = names.at(this.#nextNameIndex);
       const account =
@@ -70,6 +73,7 @@ export class AbandonedGuests {
       if (guestClientKeyOf(this.#chat, name, account) !== null)
         this.#offlineSince.set(name, { account, sinceMs: nowMs });
     }
+
     if (this.#nextNameIndex >= names.length) this.#nextNameIndex = 0;
   }
 

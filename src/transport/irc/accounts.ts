@@ -52,6 +52,7 @@ export const loginErrorText = (reply: ChatReply): string =>
  */
 export function* logIn(session: IrcSession, login: Login, sendReply: (reason: string | null) => void): Flow {
   const { registration, person } = session;
+
   if (person === null) {
     yield* waitUntilCaughtUp(session);
     const reply = yield* registration.attach(login);
@@ -59,9 +60,11 @@ export function* logIn(session: IrcSession, login: Login, sendReply: (reason: st
     sendReply(null);
     return registration.proceed();
   }
+
   // A guest must not take over another guest's account.
   if (session.context.chat.credentialById(idOfName(login.account))?.passwordHash === null)
     return sendReply(`${login.account} is a guest. Enter the name and password of your account`);
+
   const { mask } = session;
   const reply = yield* replaceGuest(session, person, registration.attach(login));
   if (reply.code !== 'ok') return sendReply(loginErrorText(reply));
@@ -78,6 +81,7 @@ export function* changeNick(session: IrcSession, nick: string): Flow {
   if (profileOf(session, nick) !== null) return session.reply('433', nick, 'Nickname is already in use');
   if (!person.isGuest) return yield* refuseNick(session, person, nick);
   if (!NEW_NICK.test(nick)) return session.reply('432', nick, NEW_NICK_HINT);
+
   const reply = yield* replaceGuest(session, person, registration.createGuest(nick));
   return reply.code === 'ok' ? announceNick(session, mask) : session.reply('432', nick, errorText(reply));
 }
@@ -92,6 +96,7 @@ function* refuseNick(session: IrcSession, { name }: Person, nick: string): Flow 
   const [, awayWord] = AWAY_NICK.exec(suffix) ?? [];
   if (awayWord === undefined)
     return session.reply('447', 'Your nick is your account name. Use /setname to change your display name');
+
   const reply = yield* request(session, `profile|away|${awayWord.toLowerCase()}`);
   if (reply.code === 'ok') session.reply('306', 'You have been marked as being away, until you type /away');
   return session.reply('447', `Your nick stays ${name}, because it is your account name`);
@@ -108,6 +113,7 @@ function* replaceGuest(session: IrcSession, guest: Person, login: Flow<ChatReply
   feed.hold();
   links.add();
   session.formerGuest = guest;
+
   const reply = yield* login;
   if (reply.code !== 'ok') {
     session.formerGuest = null;
@@ -115,10 +121,12 @@ function* replaceGuest(session: IrcSession, guest: Person, login: Flow<ChatReply
     feed.release();
     return reply;
   }
+
   // A client cannot merge two members of a room, so it leaves the rooms that the account is already in.
   const joinedRooms = new Set(session.views.roomNamesOf(session.account).map((name) => name.toLowerCase()));
   for (const room of rooms.all) if (joinedRooms.has(room.toLowerCase())) rooms.forget(room, mask);
   for (const room of rooms.all) yield* request(session, `join|${room}`);
+
   yield* wait<void>((done) => session.endGuest(guest, `is ${session.nick} now`, done));
   return reply;
 }
@@ -148,6 +156,7 @@ export function recordQuit(
   const realName = profile === null ? name : realNameOf(session, profile);
   const departure = { name, account: index, user: session.userOf(name), realName, why: reason };
   const atMs = clock.wallTimeMs();
+
   if (isGuest) {
     guestList.leave({ ...departure, atMs });
     localClients.notifyGuestLeft(name);
@@ -162,10 +171,12 @@ export function* register(session: IrcSession, account: string, password: string
   const { person, registration } = session;
   const name = account === '*' ? (person?.name ?? registration.nick ?? '') : account;
   const refuse = (code: string, reason: string): void => session.fail('REGISTER', code, name, reason);
+
   if (person?.isGuest === false) return refuse('ALREADY_AUTHENTICATED', 'You are already logged in');
   if (registration.nick !== null && !isSameName(name, person?.name ?? registration.nick))
     return refuse('ACCOUNT_NAME_MUST_BE_NICK', 'The account name must be your nick');
   if (!NEW_NICK.test(name)) return refuse('BAD_ACCOUNT_NAME', NEW_NICK_HINT);
+
   return yield* createAccount(session, name, password, (reply) => {
     if (reply.code !== 'ok')
       return refuse(REGISTER_ERROR_CODES[reply.code] ?? 'TEMPORARILY_UNAVAILABLE', errorText(reply));
@@ -193,12 +204,15 @@ export function* createAccount(
 ): Flow {
   const { person, registration } = session;
   if (person !== null) return sendReply(yield* promoteGuest(session, person, password));
+
   yield* waitUntilCaughtUp(session);
   // Pipe command `1` creates an account.
   const created = yield* requestWithRetries(session, `1|${name}|${password}`);
   if (created.code !== 'ok') return sendReply(created);
+
   const attached = yield* registration.attach({ account: name, device: '', password });
   sendReply(created);
+
   // `attach` has logged the client in, and the pipe command `welcome` joins the default rooms. If the login
   // failed, the account still exists, and the usual login can try again with this password.
   if (attached.code === 'ok') yield* request(session, 'welcome');
@@ -212,6 +226,7 @@ function* promoteGuest(session: IrcSession, guest: Person, password: string): Fl
   // The empty field is the old password.
   const reply = yield* requestWithRetries(session, `password||${password}`);
   if (reply.code !== 'ok') return reply;
+
   // The connection keeps its guest client ID. That ID can be derived from the nick, so the account's next
   // client finds it and continues at the same read position.
   session.person = { ...guest, isGuest: false };

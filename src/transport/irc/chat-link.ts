@@ -99,10 +99,12 @@ export class ChatLink implements ChatListener {
       callback(CUT_OFF_REPLY);
       return;
     }
+
     const tag = String(this.#nextNumber);
     this.#nextNumber += 1;
     this.#pendingByTag.set(tag, { onReply: callback, lines: [] });
     this.#pipe.write(`#${tag}|${command}\n`);
+
     if (this.#role === 'client' && this.#nextNumber >= this.#acknowledgedBelow + ACKNOWLEDGE_EVERY)
       this.#acknowledgeResults();
   }
@@ -215,6 +217,7 @@ export class ChatLink implements ChatListener {
       const [code, text] = splitAtBar(answer);
       const pending = this.#pendingByTag.get(tag);
       if (pending === undefined) return;
+
       if (code === '+') {
         pending.lines.push(text);
         return;
@@ -313,6 +316,7 @@ export function handlePush(session: IrcSession, push: ChatPush): void {
     session.feed.onLine(push.text);
     return;
   }
+
   const notice = readNotice(push.word, push.rest);
   switch (notice?.kind) {
     case 'gap':

@@ -52,6 +52,7 @@ export function conversationLines(session: IrcSession, stored: Line): readonly S
   const eventLines = (command: string, ...params: readonly string[]): readonly ServerLine[] => [
     { tags: tagsOf(session, line), source: session.maskOf(from), command, params },
   ];
+
   switch (kind) {
     case 'text':
     case 'edited':
@@ -175,6 +176,7 @@ function textLines(
 ): readonly ServerLine[] {
   const source = session.maskOf(line.from);
   const target = targetOf(session, line);
+
   const body = `${replyPrefix(session, line)}${plainFileText(withAbsoluteFileAddress(text, session.context.site))}`;
   const isOld = session.context.clock.wallTimeMs() - line.wallTimeMs > OLD_AFTER_MS;
   // The slice is the HH:MM of an ISO timestamp.
@@ -182,9 +184,12 @@ function textLines(
     isOld && !session.capabilities.has('server-time')
       ? `[${timeTag(line.wallTimeMs).slice(11, 16)}] ${body}`
       : body;
+
   const capacity = textCapacity(command, target, source);
   const fitsOneLine = !datedBody.includes('\n') && Buffer.byteLength(datedBody) <= capacity.line;
   const bytesPerPiece = fitsOneLine ? capacity.line : capacity.piece;
+
+  // A client that supports it gets the pieces in one batch, which it shows as one message.
   const { capabilities, responses } = session;
   const multiline =
     capabilities.has(MULTILINE) && capabilities.has('batch') ? toMultiline(datedBody, bytesPerPiece) : null;
@@ -201,6 +206,7 @@ function textLines(
       { command: 'BATCH', params: [`-${batch}`] },
     ];
   }
+
   return toIrc(withoutFences(datedBody), bytesPerPiece).map((piece, index) => ({
     tags: tagsOf(session, line, index),
     source,
@@ -284,12 +290,14 @@ export class Reactions {
   changed(conversation: string, id: number): void {
     const session = this.#session;
     if (session.state !== 'open') return;
+
     // Only a client without tags needs the message itself, because it gets a NOTICE that quotes it. Null
     // selects `TAGMSG`.
     const lineForNotice = session.capabilities.has('message-tags')
       ? null
       : session.views.line(session.account, id as Line['id']);
     if (lineForNotice !== null && !session.isMe(nickOf(lineForNotice))) return;
+
     const page = withoutYielding(
       session.views.reactions(session.account, conversation, { first: id, last: id }),
     );
@@ -299,6 +307,7 @@ export class Reactions {
     );
     const previous = this.#cache.get(id) ?? this.#guessPrevious(current);
     this.#cache.set(id, current);
+
     if (lineForNotice !== null) {
       for (const reaction of current) if (!previous.has(reaction)) this.#sendNotice(reaction, lineForNotice);
       return;

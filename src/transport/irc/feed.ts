@@ -75,12 +75,14 @@ export class Feed {
   /** Starts the feed once the client has been sent its rooms. */
   open(): void {
     const { capabilities, registration, views } = this.#session;
+
     // A client with `chathistory` requests missed messages itself, and would otherwise get them twice.
     const fetchesMissed = capabilities.has('draft/chathistory');
     const after = fetchesMissed ? views.last : registration.receivedUpTo;
     this.#sentUpTo = after;
     this.receipts.begin(after);
     if (fetchesMissed) this.#awaitFetch(after);
+
     const upTo = this.#session.views.last;
     if (upTo > after) this.#session.startJob(this.#showMissed({ after, upTo }));
     this.release();
@@ -205,6 +207,8 @@ export class Feed {
       this.#show(text);
       yield;
     }
+
+    // Stop if the feed was paused again meanwhile. The next `release` continues.
     const overflow = this.#overflow;
     if (this.#holdCount > 0 || overflow === null) return;
     this.#overflow = null;
@@ -215,10 +219,12 @@ export class Feed {
     const pushed = parseConversationLine(text);
     if (pushed === undefined) return;
     const line = { ...pushed, id: messageId(pushed.id), wallTimeMs: Date.parse(pushed.time) } as Line;
+
     const isOwn = this.#ownIds.delete(line.id);
     if (line.id <= this.#sentUpTo) return;
     this.#sentUpTo = line.id;
     if (!isOwn) this.#write(line);
+
     // `Receipts` asks for proof of delivery soonest for direct messages.
     const senderKind = line.conversation.startsWith('#') ? 'others' : 'direct';
     this.receipts.recordSent(line.id, this.#session.isMe(line.from) ? 'own' : senderKind);
@@ -247,6 +253,7 @@ export class Feed {
     const { kind, conversation, from, text } = line;
     const lines = conversationLines(session, line);
     if (isMessage(kind)) this.receipts.recordShown(line);
+
     switch (kind) {
       case 'text':
       case 'edited':
@@ -315,6 +322,7 @@ export class Feed {
       ids.push(id);
       missedCount += 1;
     };
+
     // Collect mailbox messages from before the scanned range. The acknowledgment removes them from the
     // mailbox, so none may be left out.
     const unreceived = new Set(views.unreceived(account));
@@ -324,6 +332,7 @@ export class Feed {
       add(line.conversation, id);
       yield;
     }
+
     // Scan the range page by page.
     for (let from = scanStart; from < upTo;) {
       const { lines } = yield* views.loadLines(account, from, { max: PAGE, of: 'all', scanBudget: Infinity });
@@ -337,6 +346,7 @@ export class Feed {
       from = lines.length < PAGE ? upTo : (lines.at(-1)?.id ?? upTo);
       yield;
     }
+
     // Send one batch per conversation. If there are too many messages, send only the latest ones and those in
     // the mailbox.
     const maxPerConversation = Math.max(
@@ -359,10 +369,12 @@ export class Feed {
       }
       if (batch !== null) session.write({ command: 'BATCH', params: [`-${batch}`] });
     }
+
     for (const id of invitations) {
       const line = views.line(account, id);
       if (line !== null) this.#write(line);
     }
+
     this.#sentUpTo = Math.max(this.#sentUpTo, upTo);
     this.receipts.recordSent(this.#sentUpTo, 'direct');
     if (isComplete) return;

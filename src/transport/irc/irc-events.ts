@@ -36,6 +36,7 @@ export type IrcEvent = Readonly<z.infer<typeof IrcEventSchema>>;
 export function applyIrcEvents(context: IrcContext, body: string): void {
   const { guestList, localClients, clock } = context;
   const atMs = clock.wallTimeMs();
+
   for (const ircEvent of parseIrcEvents(body))
     switch (ircEvent.kind) {
       case 'why':

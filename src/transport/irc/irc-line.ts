@@ -45,6 +45,9 @@ export function parseIrcLine(text: string): IrcLine | null {
     rest = rest.slice(end).trimStart();
   }
   if (rest.startsWith(':')) rest = rest.slice(endOfWord(rest)).trimStart();
+
+  // Split the rest into words, the first of which is the command. A colon after it begins the last
+  // parameter, which may contain spaces.
   const params: string[] = [];
   while (rest !== '') {
     if (rest.startsWith(':') && params.length > 0) {
@@ -55,6 +58,7 @@ export function parseIrcLine(text: string): IrcLine | null {
     params.push(rest.slice(0, end));
     rest = rest.slice(end).replace(/^ +/, '');
   }
+
   const command = params.shift();
   return command === undefined ? null : { tags, command: command.toUpperCase(), params };
 }
@@ -111,6 +115,7 @@ export function formatIrcLine({ tags = {}, source, command, params }: ServerLine
     value === '' ? key : `${key}=${escapeTagValue(value)}`,
   );
   const tagPrefix = tagTexts.length === 0 ? '' : `@${tagTexts.join(';')} `;
+
   const last = params.at(-1)?.replace(/[\r\n\0]+/g, ' ');
   const middle = params.slice(0, -1).map((param) => ` ${middleParam(param)}`);
   const hasTrailingText = params.length > (PARAMS_BEFORE_TEXT.get(command) ?? Number.POSITIVE_INFINITY);
@@ -119,6 +124,7 @@ export function formatIrcLine({ tags = {}, source, command, params }: ServerLine
     const shown = escapeLastParam(command, last);
     trailing = hasTrailingText || needsColon(shown) ? ` :${shown}` : ` ${shown}`;
   }
+
   const sourcePrefix = COMMANDS_WITHOUT_SOURCE.has(command) ? '' : `:${source ?? server} `;
   const line = `${command}${middle.join('')}${trailing}`;
   // The 2 is for the CRLF.
@@ -356,6 +362,7 @@ export function firstCharacters(text: string, maxCharacters: number): string {
  */
 function splitLine(line: string, bytes: number): readonly string[] {
   if (Buffer.byteLength(line) <= bytes) return [line];
+
   const boundaries = new Graphemes(line);
   const pieces: string[] = [];
   for (let from = 0; from < line.length;) {

@@ -126,9 +126,12 @@ export class IrcServer {
         openAccounts === 'everywhere' || (openAccounts === 'loopback' && accepted.reach === 'loopback');
       return areAllowed ? 'welcome' : 'refused';
     };
+
     // Limnoria and others read 1,024 bytes and then wait on the socket, even if the rest of a larger TLS
     // record is buffered.
     if (stream instanceof TLSSocket) stream.setMaxSendFragment(1_024);
+
+    // The pipe service treats the session's connection to it as if it came from the client's own socket.
     const listener = {
       get reach() {
         return accepted.reach;
@@ -145,11 +148,14 @@ export class IrcServer {
       pipe.accept({ stream: serviceSide, tcp, listener, remoteAddress });
       return toChat;
     };
+
     const connection = new IrcConnection(context, stream, connectToChat, guestPolicy, () =>
       this.#wake(connection),
     );
     this.#connections.add(connection);
     this.#timer ??= setInterval(() => this.#tick(), TICK_EVERY_MS);
+
+    // The timer runs only while there are connections.
     stream.on('close', () => {
       this.#connections.delete(connection);
       this.#runQueue.delete(connection);
@@ -164,6 +170,7 @@ export class IrcServer {
     clearInterval(this.#guestCleanupTimer);
     for (const server of this.#servers) server.close();
     this.#parts.context.otherNodes.close();
+
     const sessions = Array.from(this.#connections, ({ session }) => session);
     for (const session of sessions.toSorted((one, other) => one.openedAtMs - other.openedAtMs)) {
       if (session.state === 'ended') continue;
@@ -173,6 +180,7 @@ export class IrcServer {
       await new Promise((resolve) => setTimeout(resolve, waitMs));
       session.closeGracefully('this node is restarting, please reconnect');
     }
+
     while (sessions.some(({ state }) => state !== 'ended'))
       await new Promise((resolve) => setTimeout(resolve, TICK_EVERY_MS));
   }
@@ -183,11 +191,13 @@ export class IrcServer {
     if (!isLeader() || !context.isCurrent()) return;
     const names = this.#abandonedGuests.scan(context.clock.nowMs());
     if (names.length === 0) return;
+
     const [toChat, serviceSide] = duplexPair();
     const listener = { reach: 'loopback', framing: 'lines', by: 'irc' } as const;
     // This connection has no real socket.
     pipe.accept({ stream: serviceSide, tcp: new Socket(), listener, remoteAddress: 'this node' });
     toChat.on('error', () => undefined).resume();
+
     // Pipe command `5` deletes the account, which requires that it has no undelivered messages. So command
     // `4` reads them first.
     for (const name of names) toChat.write(`4|${idOfName(name)}\n5|${idOfName(name)}\n`);
@@ -198,6 +208,7 @@ export class IrcServer {
     const { clock, counts, chat } = this.#parts.context;
     const nowMs = clock.nowMs();
     counts.recordOnline(chat.conversations()?.onlineCount ?? 0);
+
     let heldBytes = 0;
     let largest: IrcConnection | null = null;
     for (const connection of this.#connections) {
@@ -205,6 +216,7 @@ export class IrcServer {
       heldBytes += connection.heldBytes;
       if (largest === null || connection.heldBytes > largest.heldBytes) largest = connection;
     }
+
     // A limit per client is not enough, because thousands of clients may stop reading.
     if (heldBytes > MAX_TOTAL_BUFFERED_BYTES) largest?.destroy();
   }
@@ -226,12 +238,14 @@ export class IrcServer {
     let linesLeft = LINES_PER_TURN;
     const untilMs = performance.now() + TURN_MS;
     const hasTime = (): boolean => performance.now() < untilMs;
+
     // A connection with more work goes to the back of the queue.
     for (const connection of this.#runQueue) {
       if (linesLeft <= 0 || !hasTime()) break;
       this.#runQueue.delete(connection);
       linesLeft -= connection.work(LINES_AT_A_TIME, hasTime);
     }
+
     const [next] = this.#runQueue;
     if (next !== undefined) this.#wake(next);
   }
@@ -266,6 +280,7 @@ class IrcConnection implements SessionOutput {
     this.#onError = (error) => context.failed(error);
     this.#stalledSinceMs = context.clock.nowMs();
     this.session = new IrcSession(context, this);
+
     const { session } = this;
     stream.on('data', (bytes: Buffer) => {
       session.received(bytes);
@@ -304,6 +319,8 @@ class IrcConnection implements SessionOutput {
 
   tick(nowMs: number): void {
     this.#safely(() => this.session.tick());
+
+    // The client is reading if no output is pending, or less than at the last tick.
     const unsent = this.#stream.writableLength;
     if (unsent === 0 || unsent < this.#unsentBytes) this.#stalledSinceMs = nowMs;
     this.#unsentBytes = unsent;
@@ -354,6 +371,7 @@ class IrcConnection implements SessionOutput {
     };
     const toChat = this.#connectToChat(ended);
     this.#chatStreams.set(toChat, listener);
+
     toChat.setEncoding('utf8');
     toChat.on('error', () => undefined);
     toChat.on('data', (text: string) => {
@@ -361,6 +379,7 @@ class IrcConnection implements SessionOutput {
       this.#applyBackpressure();
     });
     toChat.on('end', ended);
+
     return {
       write: (text) => toChat.write(text),
       end: () => {

@@ -61,6 +61,7 @@ export class MultilineInput {
   #beginOrEnd({ params: [word = '', type, target], tags }: IrcLine): IrcLine | null {
     const batch = this.#batch;
     const reference = word.slice(1);
+
     if (word.startsWith('-') && batch?.reference === reference) {
       this.#batch = null;
       if (batch.state === 'refused') return null;
@@ -69,6 +70,7 @@ export class MultilineInput {
       this.#refuse('MULTILINE_INVALID', [], 'There is no text in the batch', batch);
       return null;
     }
+
     if (
       word.startsWith('+') &&
       reference !== '' &&
@@ -84,11 +86,13 @@ export class MultilineInput {
 
   #add(batch: OpenBatch, { command, params: [target = '', text = ''], tags }: IrcLine): void {
     if (batch.state === 'refused') return;
+
     const isFirst = batch.lines === 0;
     const isMessage = command === 'PRIVMSG' || command === 'NOTICE';
     batch.command ??= command;
     batch.lines += 1;
     batch.text += isFirst || tags.has(CONCATENATED) ? text : `\n${text}`;
+
     if (!isMessage || command !== batch.command)
       this.#refuse('MULTILINE_INVALID', [], 'A batch must contain only PRIVMSG or only NOTICE', batch);
     else if (!isSameName(target, batch.target))
@@ -259,6 +263,7 @@ export class Responses {
     const [first, ...others] = this.#buffered;
     this.#label = null;
     this.#buffered = [];
+
     if (this.#openBatch !== null) this.#write({ command: 'BATCH', params: [`-${this.#openBatch}`] });
     else if (first !== undefined && label !== null) {
       this.#write(labelled(first, label));

@@ -31,12 +31,14 @@ export class OtherNodes {
   broadcast(ircEvent: IrcEvent, callback: () => void = () => undefined): void {
     const others = this.#state === 'open' ? this.#parts.others() : [];
     for (const id of this.#queues.keys()) if (!others.includes(id)) this.#queues.delete(id);
+
     const queues = others.map((id) => this.#queueTo(id)).filter((queue) => queue.acceptsEvents);
     let pendingCount = queues.length;
     if (pendingCount === 0) {
       callback();
       return;
     }
+
     const finish = (): void => {
       clearTimeout(timer);
       // Later `onSent` calls then count below zero, and cannot call back again.
@@ -48,6 +50,7 @@ export class OtherNodes {
       pendingCount -= 1;
       if (pendingCount === 0) finish();
     };
+
     for (const queue of queues) queue.add(ircEvent, onSent);
   }
 

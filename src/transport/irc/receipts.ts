@@ -68,9 +68,11 @@ export class Receipts {
     const { views, account, nick } = session;
     if (about === 0 || !conversation.startsWith('#') || session.isMe(from)) return;
     if (views.rules < VERSION_WITH_COMMENTS) return;
+
     const { readUpTo: upTo, opened: also } = views.activityMarks(account);
     if (!isUnread({ id, isComment: true }, NOTHING_READ, { upTo, also })) return;
     if (!mentions(text, nick) && !session.isMe(views.line(account, about)?.from ?? '')) return;
+
     this.#mentionIds = [...this.#mentionIds.filter((it) => it !== id), id].slice(-MAX_READ_ENTRIES);
   }
 
@@ -158,6 +160,7 @@ export class Receipts {
   get #dueAtMs(): number {
     const [lastPingMs = Number.NEGATIVE_INFINITY] = this.#pingTimesMs;
     if (this.#othersUpTo <= this.#confirmedUpTo) return this.#allConfirmedAtMs + SLOW_PING_INTERVAL_MS;
+
     const burstStartMs = this.#pingTimesMs[PING_BURST - 1] ?? Number.NEGATIVE_INFINITY;
     const isThrottled = this.#clientThrottles && lastPingMs - burstStartMs < BURST_WINDOW_MS;
     return lastPingMs + (isThrottled ? SLOW_PING_INTERVAL_MS : PING_INTERVAL_MS);

@@ -122,6 +122,7 @@ export class Registration {
       if (session.person !== null) welcome(session);
       return;
     }
+
     // A logged-in client uses the account's name, even if its requested nick was refused.
     const hasNick = session.person === null ? this.nick !== null : this.#hasRequestedNick;
     if (session.state !== 'registering' || this.#isNegotiating || !hasNick || this.#user === null) return;
@@ -179,8 +180,10 @@ export class Registration {
       else session.reply('904', 'SASL authentication failed: the password is too long');
       return;
     }
+
     this.#sasl = text === '+' ? received : received + text;
     if (text.length === SASL_PIECE_LENGTH) return;
+
     const message = this.#sasl;
     this.#sasl = null;
     run(this.#checkSasl(message));
@@ -189,6 +192,7 @@ export class Registration {
   *#checkSasl(message: string): Flow {
     const session = this.#session;
     yield* waitUntilCaughtUp(session);
+
     // SASL PLAIN sends the identity to act as (usually empty), the login name, and the password.
     const [actAs = '', name = '', password = ''] = decodeBase64(message).split('\0');
     const namedLogin = loginOf(name, password);
@@ -202,6 +206,7 @@ export class Registration {
       session.reply('904', 'SASL authentication failed');
       return;
     }
+
     // Keep the current nick for these replies, because the client learns the account's name after them.
     const { nick, mask } = session;
     const sendNumeric = (numeric: string, ...params: readonly string[]): void =>
@@ -223,11 +228,13 @@ export class Registration {
     // A password may contain a colon, so the part before it only counts if it names an account.
     const login = namedLogin !== null && this.#exists(namedLogin.account) ? namedLogin : loginOf(nick, text);
     if (login === null) return;
+
     const reply = yield* this.attach(login);
     if (reply.code === 'ok') {
       this.proceed();
       return;
     }
+
     const isWrongPassword = reply.code === 'not-found';
     const advice = isWrongPassword ? `. Set the password of ${login.account} as the server password` : '';
     session.reply('464', `${loginErrorText(reply)}${advice}`);
@@ -241,15 +248,18 @@ export class Registration {
   *#enterAsGuest(nick: string): Flow {
     const session = this.#session;
     if (session.guests === 'refused') return this.#welcomeUnauthenticated(nick);
+
     const refuse = (numeric: '432' | '433', reason: string): void => {
       this.nick = null;
       session.reply(numeric, nick, reason);
     };
+
     const credential = session.context.chat.credentialById(idOfName(nick));
     if (credential === undefined && !NEW_NICK.test(nick)) return refuse('432', NEW_NICK_HINT);
     if (credential !== undefined && credential.passwordHash !== null)
       return refuse('433', `${IN_USE}. If it is yours, set its password as the server password or for SASL`);
     if (this.#isOnline(nick)) return refuse('433', IN_USE);
+
     const reply = yield* credential === undefined
       ? this.createGuest(nick)
       : this.attach({ account: nick, device: '', password: '' });
@@ -267,17 +277,22 @@ export class Registration {
     const session = this.#session;
     const { context } = session;
     yield* this.#requireRooms();
+
     const helloReply = yield* requestWithRetries(session, `hello|${guestId(context, nick)}|1|device`);
     if (helloReply.code !== 'ok') return helloReply;
     session.links.first.becomeClient(1);
+
     // Pipe command `1` creates an account.
     const created = yield* request(session, `1|${nick}`);
     context.counts.countLogin(created.code);
     if (created.code !== 'ok') return created;
+
     const index = context.chat.credentialById(idOfName(nick))?.account;
     if (index === undefined) return DELETED_DURING_LOGIN;
     session.person = { name: nick, index, isGuest: true };
     this.receivedUpTo = session.views.last;
+
+    // The chat does not store the names from `USER`, so every node is given them here.
     const { user = '', realName = '' } = this.#user ?? {};
     const guest = { name: nick, account: index, user: user || nick, realName: realName || nick };
     context.guestList.enter(guest);
@@ -295,10 +310,12 @@ export class Registration {
     const reply = yield* requestWithRetries(session, `attach|${idOfName(account)}|${device}|${password}`);
     session.context.counts.countLogin(reply.code);
     if (reply.code !== 'ok') return reply;
+
     const fields = parseFields(reply.lines[0] ?? '');
     const index = session.context.chat.credentialById(idOfName(account))?.account;
     const name = fields.get('name');
     if (index === undefined || name === undefined) return DELETED_DURING_LOGIN;
+
     session.person = { name, index, isGuest: false };
     session.links.first.becomeClient(Number(fields.get('next')));
     this.receivedUpTo = Number(fields.get('after'));

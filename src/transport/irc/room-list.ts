@@ -156,6 +156,7 @@ export class RoomList {
     const room = this.find(oldName);
     const known = this.#joined.get(oldName.toLowerCase());
     if (room === null || known === undefined || known.name === room.name) return;
+
     const why = reasonFor(session, by, actions.renamed(known.index));
     if (session.capabilities.has('draft/channel-rename')) {
       this.#joined.delete(oldName.toLowerCase());
@@ -191,9 +192,11 @@ export class RoomList {
     const reason = room === undefined ? '' : reasonFor(this.#session, actor, actions.leaves(from, room));
     const linesWithReason = reason === '' ? lines : lines.map((line) => withReason(line, reason));
     if (text !== '') return linesWithReason;
+
     if (this.#quitSentFor.has(key)) return [];
     const accountExists = profileOf(this.#session, from) !== null;
     if (accountExists) return linesWithReason;
+
     if (this.#quitSentFor.size >= MAX_QUIT_NAMES) this.#quitSentFor.clear();
     this.#quitSentFor.add(key);
     return [{ source: this.#session.maskOf(from), command: 'QUIT', params: [this.#quitMessageOf(left)] }];
@@ -236,8 +239,10 @@ export class RoomList {
       : [room.name];
     session.answer({ source: session.mask, command: 'JOIN', params });
     yield;
+
     if (room.topic !== '') yield* this.topic(room);
     yield;
+
     if (capabilities.has('draft/read-marker'))
       session.answer(yield* readView(session, () => this.#readMarkLine(room.name)));
     if (!capabilities.has('no-implicit-names') && !capabilities.has('draft/no-implicit-names'))
@@ -277,6 +282,7 @@ export class RoomList {
     const room = this.find(name);
     // IRC marks a secret room with `@`, and a public one with `=`.
     const kind = room?.entry === 'invited' ? '@' : '=';
+
     const members = yield* this.members(name);
     const shown = yield* mapInSteps(members, (member) => {
       const who = capabilities.has('userhost-in-names') ? session.maskOf(member.name) : member.name;

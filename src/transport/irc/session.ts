@@ -154,13 +154,16 @@ export class IrcSession {
   /** Runs the session's timers. */
   tick(): void {
     if (this.state === 'ended') return;
+
     const nowMs = this.context.clock.nowMs();
     if (this.state !== 'open' && this.#pendingOperations === 0 && nowMs > this.#loginDueAtMs) {
       this.close('login timed out');
       return;
     }
+
     if (this.#closing !== null && nowMs >= this.#closing.untilMs) this.#finishClosing();
     this.#runDelayed(nowMs);
+
     // A client whose lines are still queued does not count as silent.
     if (this.#reader.hasLine) this.#lastInputAtMs = nowMs;
     const silentMs = nowMs - this.#lastInputAtMs;
@@ -169,6 +172,7 @@ export class IrcSession {
       this.#isPinged = true;
       this.write({ command: 'PING', params: [this.context.server] });
     }
+
     // The feed is held while a guest switches accounts. These ticks must wait then, because their commands
     // would use up command numbers on the new chat connection.
     if (!this.feed.isHeld) {
@@ -387,6 +391,7 @@ export class IrcSession {
       this.close(why, quitMessage);
       return;
     }
+
     const nowMs = this.context.clock.nowMs();
     this.#closing = { why, quitMessage, untilMs: nowMs + CLOSE_TIMEOUT_MS };
     this.feed.receipts.sendPing(nowMs);
@@ -410,6 +415,7 @@ export class IrcSession {
     this.#jobs.drop();
     const { person, formerGuest, context } = this;
     context.localClients.close(this);
+
     // Deletes the guest accounts and closes the chat connections. With guests, this runs once the other nodes
     // have the quit message of the last one.
     const endLinks = (): void => {
@@ -417,11 +423,13 @@ export class IrcSession {
       if (person?.isGuest === true && person !== formerGuest) this.links.first.endGuest(person.name);
       this.links.end();
     };
+
     if (person?.isGuest === false) recordQuit(this, person, why);
     const guests = [...new Set([person, formerGuest])].filter((user) => user?.isGuest === true);
     if (guests.length === 0) endLinks();
     for (const guest of guests)
       if (guest !== null) recordQuit(this, guest, why, guest === guests.at(-1) ? endLinks : undefined);
+
     this.#output.end();
   }
 
@@ -503,6 +511,7 @@ export class IrcSession {
       this.fail(command, 'INVALID_UTF8', 'Your line was not sent, because it is not valid UTF-8');
       return;
     }
+
     const parsed = parseIrcLine(line.text);
     const combined = parsed === null ? null : this.#multiline.take(parsed);
     if (combined !== null) this.#execute(combined);

@@ -55,12 +55,16 @@ export function matcherOf(mask: string): (text: string) => boolean {
     const candidate = text.toLowerCase();
     let textIndex = 0;
     let maskIndex = 0;
+
     /**
      * Backtracking state: the mask position after the last `*` (-1 before the first), and the end of the text
      * that this `*` has matched. On a mismatch, that `*` takes one more character.
      */
     let afterStar = -1;
     let starMatchEnd = 0;
+
+    // Example: `a*c` against `abbc`. The `*` first matches nothing, and `c` fails at `b`. The `*` then
+    // takes one `b`, and then both, after which `c` matches.
     while (textIndex < candidate.length)
       if (pattern[maskIndex] === '*') {
         maskIndex += 1;
@@ -77,6 +81,7 @@ export function matcherOf(mask: string): (text: string) => boolean {
         textIndex = starMatchEnd;
         maskIndex = afterStar;
       } else return false;
+
     // The text is used up, so only stars may remain in the mask.
     return /^\**$/.test(pattern.slice(maskIndex));
   };

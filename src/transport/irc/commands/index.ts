@@ -30,6 +30,7 @@ export const COMMANDS: ReadonlyMap<string, IrcCommand> = new Map(
 export function dispatch(session: IrcSession, line: IrcLine): Steps | void {
   const { command: word, params, tags } = line;
   const command = COMMANDS.get(word);
+
   // A client that has yet to identify to NickServ may only address services. Its other commands that need a
   // login are postponed.
   if (session.state === 'unauthenticated' && command?.when === 'open' && !isForService(line)) {

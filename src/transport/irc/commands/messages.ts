@@ -69,6 +69,7 @@ function handleMessage(
     refuse('411', `No recipient given (${command})`);
     return;
   }
+
   const chatText = fromIrc(text);
   const recipients = splitList(targets);
   if (recipients.some((recipient) => isService(recipient.split('@', 1)[0] ?? ''))) {
@@ -81,13 +82,16 @@ function handleMessage(
     else sendToService(session, command, recipients[0] ?? '', chatText ?? '');
     return;
   }
+
   // Null means a CTCP request, which is no chat message.
   if (chatText === null && command === 'PRIVMSG') answerCtcp(session, targets, text);
   if (text === '' || chatText === '') refuse('412', 'No text to send');
   if (chatText === null || chatText === '') return;
+
   // Older rules have no notices. Sent as normal messages, they could make two bots reply to each other
   // forever.
   if (command === 'NOTICE' && session.context.chat.rulesVersion < NOTICES_SINCE_VERSION) return;
+
   for (const target of recipients.slice(0, MAX_TARGETS))
     sendTo(session, command, target, chatText, tags, refuse);
   for (const target of recipients.slice(MAX_TARGETS)) refuse('407', target, 'Too many targets');
@@ -117,6 +121,7 @@ function answerCtcp(session: IrcSession, targets: string, text: string): void {
     TIME: new Date(clock.wallTimeMs()).toUTCString(),
     VERSION: `Conclave ${version} (the server replies for all clients)`,
   };
+
   const request = word.toUpperCase();
   for (const target of splitList(targets).slice(0, MAX_TARGETS)) {
     const profile = target.startsWith('#') ? null : profileOf(session, target);
@@ -151,11 +156,13 @@ function sendTo(
     refuse('401', target, 'No such nick');
     return;
   }
+
   const escapedText = escapeText(text);
   const repliedTo = command === 'PRIVMSG' ? replyTargetOf(session, target, tags) : null;
   // Pipe command `3` sends an ordinary message.
   let chatCommand = repliedTo === null ? `3|${target}` : `reply|${repliedTo}`;
   if (command === 'NOTICE') chatCommand = `notice|${target}`;
+
   session.requestAndEcho(
     `${chatCommand}|${escapedText}`,
     (reply) => refuse(!isRoom && reply.code === 'not-found' ? '401' : '404', target, errorText(reply)),
@@ -174,6 +181,7 @@ function replyTargetOf(session: IrcSession, target: string, tags: Tags): number 
   const id = Number.parseInt(tags.get('+reply') ?? tags.get('+draft/reply') ?? '', 10);
   if (id > 0) session.hasReplied = true;
   if (!(id > 0) || session.context.chat.rulesVersion < NOTICES_SINCE_VERSION) return null;
+
   const line = session.views.line(session.account, id as Parameters<typeof session.views.line>[1]);
   const name = session.rooms.find(target)?.name ?? target;
   if (line === null || !['text', 'edited', 'notice'].includes(line.kind)) return null;
@@ -191,10 +199,12 @@ function react(session: IrcSession, [target = '']: readonly string[], tags: Tags
     else session.reply('401', target, 'No such nick');
     return;
   }
+
   const reactedTo = replyTargetOf(session, target, tags);
   const addedEmoji = tags.get('+draft/react');
   const removedEmoji = tags.get('+draft/unreact');
   if (reactedTo === null || (addedEmoji === undefined && removedEmoji === undefined)) return;
+
   const chatCommand =
     addedEmoji === undefined ? `unreact|${reactedTo}|${removedEmoji}` : `react|${reactedTo}|${addedEmoji}`;
   session.request(chatCommand, (reply) => {
@@ -263,6 +273,7 @@ class HistoryReader {
     const { account } = this.#session;
     const found: MessageId[] = [];
     let cursor = fromId;
+
     while (found.length < max) {
       const query = { direction, from: cursor, max: MAX_HISTORY };
       const page = yield* this.#session.views.loadPage(account, this.#name, query, MAX_HISTORY);
@@ -270,12 +281,14 @@ class HistoryReader {
       if (typeof page === 'string') break;
       // `hiddenTo` is set if the scan stopped among lines that this user may not see. It continues there.
       this.#session.chargeWork(page.hiddenTo === undefined ? WORK_PER_LINE * page.lines.length : MAX_HISTORY);
+
       const inOrder = direction === 'after' ? page.lines : page.lines.toReversed();
       for (const line of inOrder) {
         const isBeyond = direction === 'after' ? line.id >= upTo : line.id <= upTo;
         if (isBeyond || found.length === max) return oldestFirst(found, direction);
         if (isWanted(line)) found.push(line.id);
       }
+
       cursor = page.hiddenTo ?? inOrder.at(-1)?.id ?? cursor;
       if (!page.more) break;
       yield;
@@ -321,6 +334,7 @@ function* history(session: IrcSession, params: readonly string[]): Steps {
     yield* targets(session, [target, ...rest]);
     return;
   }
+
   const limit = parseLimit(rest.at(-1));
   if (!(limit >= 0)) {
     session.fail(
@@ -331,18 +345,21 @@ function* history(session: IrcSession, params: readonly string[]): Steps {
     );
     return;
   }
+
   const reader = new HistoryReader(session, target);
   // A direct conversation without messages has an empty history, which is not an error.
   if (!reader.exists && (target.startsWith('#') || profileOf(session, target) === null)) {
     session.fail('CHATHISTORY', 'INVALID_TARGET', verb, target, 'There is no such conversation');
     return;
   }
+
   const positions = yield* readView(session, () => rest.slice(0, -1).map((at) => parsePosition(reader, at)));
   const [first, second] = positions;
   if (first === undefined || positions.includes(null) || first === null) {
     session.fail('CHATHISTORY', 'INVALID_MSGREFTYPE', verb, target, 'Use msgid=NUMBER or timestamp=TIME');
     return;
   }
+
   const isWanted = historyFilter(session);
   const findIds = (
     pageDirection: PageQuery['direction'],
@@ -383,6 +400,7 @@ function* history(session: IrcSession, params: readonly string[]): Steps {
       );
       return;
   }
+
   yield* inBatch(session, ['chathistory', target], ids, (id) => {
     const line = session.views.line(session.account, id);
     return line === null ? [] : conversationLines(session, line);
@@ -437,6 +455,8 @@ function* lastMessageTime(
   session.chargeWork(1);
   yield;
   if (line !== null && isWanted(line)) return line.wallTimeMs;
+
+  // The last line is one that history leaves out, such as an edit, so search backwards from it.
   const [messageId] = yield* new HistoryReader(session, name).findIds('before', lastLineId, 0, 1, isWanted);
   return messageId === undefined ? 0 : (session.views.line(account, messageId)?.wallTimeMs ?? 0);
 }
@@ -450,6 +470,7 @@ function* targets(session: IrcSession, [from = '', to = '', count = '']: readonl
     session.fail('CHATHISTORY', 'INVALID_PARAMS', 'TARGETS', 'Expected two timestamps and a limit');
     return;
   }
+
   const found: { readonly name: string; readonly lastMs: number }[] = [];
   for (const conversation of session.views.conversationsOf(session.account)) {
     const summary = yield* session.views.loadChat(session.account, conversation);
@@ -459,9 +480,12 @@ function* targets(session: IrcSession, [from = '', to = '', count = '']: readonl
     const messageMs = last === 0 || lastMs <= low ? 0 : yield* lastMessageTime(session, name, last);
     if (messageMs > low && messageMs < high) found.push({ name, lastMs: messageMs });
   }
+
+  // If more are found than the limit, keep those nearest to the first of the two times.
   found.sort((one, other) => one.lastMs - other.lastMs);
   const isAscending = (times[0] ?? 0) <= (times[1] ?? 0);
   const shown = isAscending ? found.slice(0, limit) : found.slice(Math.max(0, found.length - limit));
+
   yield* inBatch(session, ['draft/chathistory-targets'], shown, ({ name, lastMs }) => [
     { command: 'CHATHISTORY', params: ['TARGETS', name, timeTag(lastMs)] },
   ]);
@@ -473,20 +497,25 @@ function markRead(session: IrcSession, [target, mark]: readonly string[]): void 
     session.fail('MARKREAD', 'NEED_MORE_PARAMS', 'Expected a conversation');
     return;
   }
+
+  // Without a time, the command only asks for the current mark.
   const reader = new HistoryReader(session, target);
   const exists = reader.exists || (!target.startsWith('#') && profileOf(session, target) !== null);
   if (mark === undefined || !exists) {
     session.rooms.replyReadMark(target);
     return;
   }
+
   const timeMs = Date.parse(mark.replace(/^timestamp=/, ''));
   if (Number.isNaN(timeMs)) {
     session.fail('MARKREAD', 'INVALID_PARAMS', target, 'Use timestamp=TIME');
     return;
   }
+
   const { context, views, account, nick } = session;
   const readMark = { account: nick, conversation: target, timeMs };
   raiseReadMark(context, nick, target, timeMs);
+
   const readUpTo = views.readUpTo(account, target);
   const after = readUpTo === null ? 0 : reader.positionAt(timeMs).after;
   if (readUpTo !== null && after > readUpTo) {
@@ -494,6 +523,7 @@ function markRead(session: IrcSession, [target, mark]: readonly string[]): void 
     session.request(`read|${target}|${after}`, () => session.rooms.replyReadMark(target));
     return;
   }
+
   // The chat's own read mark does not move, so the user's other IRC clients are notified from here.
   session.rooms.replyReadMark(target);
   context.localClients.notifyReadMark(session, target);

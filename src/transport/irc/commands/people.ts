@@ -88,6 +88,7 @@ function* who(session: IrcSession, [mask = '*', options = '']: readonly string[]
       session.reply('352', room, user, HOST, NO_SERVER, name, flagsOf(profile, rankPrefix), `0 ${realName}`);
       return;
     }
+
     // The WHOX fields: token, channel, user, IP, host, server, nick, flags, hops, idle time, account,
     // operator level and real name. They are always sent in this order.
     const fields: Readonly<Record<string, string>> = {
@@ -113,6 +114,7 @@ function* who(session: IrcSession, [mask = '*', options = '']: readonly string[]
         .map((letter) => fields[letter] ?? ''),
     );
   };
+
   if (mask.startsWith('#')) {
     const room = session.rooms.find(mask)?.name ?? mask;
     for (const member of yield* session.rooms.members(mask)) {
@@ -178,6 +180,8 @@ function* whois(session: IrcSession, params: readonly string[]): Steps {
 function* sendWhois(session: IrcSession, profile: PublicProfile): Steps {
   const { name } = profile;
   session.reply('311', name, session.userOf(name), HOST, '*', realNameOf(session, profile));
+
+  // Only the rooms that this client is in are listed.
   const rooms: string[] = [];
   for (const [index, room] of session.rooms.all.entries()) {
     const member = session.views.member(session.account, room, name);
@@ -185,6 +189,7 @@ function* sendWhois(session: IrcSession, profile: PublicProfile): Steps {
     if ((index + 1) % ROOMS_PER_STEP === 0) yield;
   }
   for (const line of wrapWords(rooms, ' ', LIST_CHARACTERS)) session.reply('319', name, line);
+
   const away = awayText(profile);
   if (away !== null) session.reply('301', name, away);
   if (profile.isBot) session.reply('335', name, 'is a bot');
@@ -198,9 +203,11 @@ function whowas(session: IrcSession, [name, count]: readonly string[]): void {
     session.reply('431', 'No nickname given');
     return;
   }
+
   const { guestList, server, chat } = session.context;
   const profile = accountOf(session, name) === null ? null : profileOf(session, name);
   const pastGuests = profile === null ? guestList.pastGuests(name) : [];
+
   if (profile !== null) {
     const account = accountNamed(chat, name);
     const quit = account === undefined ? undefined : guestList.lastQuit(account);
@@ -213,6 +220,7 @@ function whowas(session: IrcSession, [name, count]: readonly string[]): void {
       quit === undefined ? NETWORK : new Date(quit.atMs).toISOString(),
     );
   } else if (pastGuests.length === 0) session.reply('406', name, 'There was no such nickname');
+
   for (const guest of Number(count) > 0 ? pastGuests.slice(0, Number(count)) : pastGuests) {
     session.reply('314', guest.name, guest.user, HOST, '*', guest.realName);
     session.reply('312', guest.name, server, new Date(guest.atMs).toISOString());
@@ -264,6 +272,7 @@ function monitor(session: IrcSession, [subcommand = '', names = '']: readonly st
     for (const line of wrapWords(online, ',', LIST_CHARACTERS)) session.reply('730', line);
     for (const line of wrapWords(offline, ',', LIST_CHARACTERS)) session.reply('731', line);
   };
+
   switch (subcommand.toUpperCase()) {
     case '+': {
       const all = splitList(names);

@@ -65,6 +65,7 @@ function join(session: IrcSession, [names = '']: readonly string[]): void {
     for (const name of session.rooms.all) part(session, name);
     return;
   }
+
   for (const name of splitList(names)) {
     if (session.rooms.has(name)) continue;
     if (ROOM_NAME.test(name)) joinOrCreate(session, name);
@@ -220,6 +221,7 @@ function kickOne(session: IrcSession, room: string, name: string, reason: string
 function rename(session: IrcSession, [oldName = '', newName = '', reason = '']: readonly string[]): void {
   const index = requireMembership(session, oldName);
   if (index === null) return;
+
   const room = session.rooms.find(oldName);
   if (room === null || !isOperator(room)) session.reply('482', oldName, "You're not channel operator");
   else if (!ROOM_NAME.test(newName))
@@ -381,6 +383,7 @@ function ban(session: IrcSession, room: string, sign: ModeChange['sign'], mask: 
     session.reply('696', room, 'b', mask === '' ? '*' : mask, 'A ban must name one account, as in bob!*@*');
     return;
   }
+
   session.requestAndEcho(
     `rank|${room}|${profile.name}|${sign === '+' ? 'banned' : 'none'}`,
     (reply) => {
@@ -452,8 +455,10 @@ function* list(session: IrcSession, [text = '']: readonly string[]): Steps {
   const requested = splitList(text);
   const conditions = requested.flatMap((item) => conditionOf(item) ?? []);
   const masks = requested.filter((item) => conditionOf(item) === null).map((item) => matcherOf(item));
+
   session.reply('321', 'Channel', 'Users  Name');
   const rooms = yield* session.views.roomsInSteps(session.account);
+
   // The work per room grows with the query's length, because each room is compared with every mask.
   const workPerRoom = 1 + text.length / CHARACTERS_PER_WORK_UNIT;
   for (const { name, members, topic, entry, role } of rooms) {
@@ -464,6 +469,7 @@ function* list(session: IrcSession, [text = '']: readonly string[]): Steps {
     if (!conditions.every((holds) => holds({ name, members }))) continue;
     session.reply('322', name, `${members}`, topic.replace(/\s+/g, ' '));
   }
+
   session.reply('323', 'End of /LIST');
 }
 

@@ -90,6 +90,7 @@ function negotiate(session: IrcSession, [subcommand = '', ...rest]: readonly str
       if (index < lines.length - 1) sendCap(reply, '*', line);
       else sendCap(reply, line);
   };
+
   switch (subcommand.toUpperCase()) {
     case 'LS':
       registration.negotiate('open');
@@ -172,12 +173,16 @@ export function welcome(session: IrcSession): void {
   const wasGreetedBeforeLogin = session.state === 'unauthenticated';
   session.state = 'open';
   context.localClients.open(session);
+
+  // A client that was greeted before its login may have used another nick than its account's name.
   if (!wasGreetedBeforeLogin) greet(session);
   else if (registration.nick !== nick)
     session.answer({ source: session.maskOf(registration.nick ?? '*'), command: 'NICK', params: [nick] });
+
   const away = profileOf(session, nick)?.away ?? '';
   // The away message belongs to the account, and may have been set on another device or long ago.
   if (away !== '') session.reply('306', `You are still marked as being away: ${away}`);
+
   session.rooms.refresh();
   session.watch.subscribeIfNeeded();
   feed.open();
@@ -191,9 +196,11 @@ export function greet(session: IrcSession): void {
   session.reply('001', `Welcome to ${NETWORK}, ${nick}`);
   session.reply('002', `Your host is ${server}, running Conclave ${version}`);
   session.reply('003', `This server was started at ${new Date(context.startedAtMs).toISOString()}`);
+
   const { all, withParameter } = modesForVersion(context.chat.rulesVersion);
   // The server's name and version, and its user modes (`Bi`) and room modes.
   session.reply('004', server, `conclave-${version}`, 'Bi', all, withParameter);
+
   sendIsupport(session);
   if (session.person !== null) sendUserCounts(session);
   sendMotd(session);
@@ -215,10 +222,12 @@ function sendUserCounts(session: IrcSession): void {
   const { onlineCount: online } = views;
   const rooms = views.roomCount(account);
   session.chargeWork(rooms);
+
   session.reply('251', `There are ${online} users and 0 invisible on 1 servers`);
   session.reply('252', '0', 'operator(s) online');
   session.reply('254', `${rooms}`, 'channels formed');
   session.reply('255', `I have ${online} clients and 0 servers`);
+
   counts.recordOnline(online);
   const peak = `${counts.peakOnline}`;
   session.reply('265', `${online}`, peak, `Current local users ${online}, max ${peak}`);
@@ -384,6 +393,7 @@ function help(session: IrcSession, [topic = '']: readonly string[]): void {
     session.reply('524', subject, 'No help on this. Try HELP');
     return;
   }
+
   session.reply('704', subject, title);
   for (const line of ['', ...lines]) session.reply('705', subject, line);
   session.reply('706', subject, last);

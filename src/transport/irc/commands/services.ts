@@ -59,12 +59,15 @@ export function runService(session: IrcSession, service: Service, text: string):
   const [verb = '', ...words] = text.trim().split(' ');
   const rest = text.trim().slice(verb.length).trim();
   const command = SERVICE_COMMANDS[service].find((known) => known.words.includes(verb.toUpperCase()));
+
   // Keep the current nick for the replies. A login may change it, but the client gets the NICK line later.
   const { nick } = session;
   const say = (...lines: readonly string[]): void => {
     for (const line of lines)
       session.answer({ source: session.maskOf(service), command: 'NOTICE', params: [nick, line] });
   };
+
+  // An empty message asks for help too.
   if (/^(HELP|SHOWCOMMANDS)?$/i.test(verb)) help(session, service, say);
   else if (command === undefined) say(`Unknown command. Type /msg ${service} HELP`);
   else if (session.person === null && command.for === undefined)
@@ -150,6 +153,7 @@ function identify({ session, say, rest }: ServiceCall): void {
     say(`You are logged in as ${person.name}`);
     return;
   }
+
   const [first = ''] = rest.split(' ', 1);
   const afterFirst = rest.slice(first.length).trim();
   const accountLogin = afterFirst === '' ? null : loginOf(first, afterFirst);
@@ -160,6 +164,7 @@ function identify({ session, say, rest }: ServiceCall): void {
     say('The password is missing: IDENTIFY [account] password');
     return;
   }
+
   run(logIn(session, login, (failure) => say(failure ?? `You are logged in as ${session.nick}`)));
 }
 
@@ -304,6 +309,7 @@ function roomInfo({ session, say, words: [name = ''] }: ServiceCall): void {
     say(`There is no room ${name}`);
     return;
   }
+
   const { members, entry, writes, talk: participants, topic: topicText } = room;
   const owner = session.views.ownerOf(session.account, room.name);
   const ownership =
