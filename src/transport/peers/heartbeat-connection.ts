@@ -45,9 +45,12 @@ export class HeartbeatConnection {
     queuedBytes: number,
     mayOvertake: (frame: Uint8Array) => boolean,
   ): void {
+    // Each write that finds the queue this full begins a backlog, or prolongs the current one.
     if (queuedBytes >= BACKLOG_BYTES)
       this.#backlogTimer = this.#backlogTimer?.refresh() ?? setTimeout(() => this.close(), BACKLOG_MS);
     if (this.#backlogTimer === null) return;
+
+    // No copy is queued for later, because the main connection carries the frame anyway.
     if (this.#socket === null) return this.#dial();
     if (!this.#isOpen || this.#socket.writableNeedDrain) return;
     const copies = frames.filter(mayOvertake);
@@ -65,6 +68,7 @@ export class HeartbeatConnection {
     const { remoteAddress: host, remotePort: port } = this.#main;
     if (host === undefined || port === undefined || performance.now() - this.#dialledAtMs < REDIAL_MS) return;
     this.#dialledAtMs = performance.now();
+
     const credential = this.#credential;
     const socket = this.#adoptSocket(connect({ host, port, noDelay: true }));
     socket.once('connect', () => {

@@ -124,9 +124,12 @@ export class IncomingLinks {
     const remote = `${socket.remoteAddress ?? 'unknown'}:${socket.remotePort ?? 0}`;
     const reportClosed = (why: string): void =>
       this.#options.observe({ kind: 'closed-incoming', peer: null, remote, why });
+
     if (this.#ungreeted.size + this.#unauthenticated.size >= MAX_UNGREETED) this.#evictOldest();
     this.#lastSequence += 1;
     const sequence = this.#lastSequence;
+
+    // Until it has authenticated, the connection ends by a timeout, by eviction, or by its other end.
     const { openingMs } = this.#options.timeouts ?? PEER_TIMEOUTS;
     const drop = (why: string): void => {
       clearTimeout(authTimer);
@@ -137,6 +140,7 @@ export class IncomingLinks {
     const onClose = (): void => drop('disconnected before it authenticated');
     this.#unauthenticated.set(socket, drop);
     socket.once('close', onClose);
+
     const { secretAdvice } = this.#options;
     const needsSecret = `${NEEDS_SECRET}${secretAdvice === undefined ? `. ${COPY_SECRET}` : `: ${secretAdvice}`}`;
     secureConnection(socket, this.#credentials, needsSecret, (secured) => {
@@ -173,6 +177,7 @@ export class IncomingLinks {
         this.#events.onIncomingClosed(peer);
       },
     });
+
     this.#ungreeted.add(connection);
   }
 
@@ -304,11 +309,15 @@ class IncomingConnection {
     if (this.#state.kind === 'unidentified' && serveHttp !== undefined && beginsHttp(chunk))
       return this.#handOverToHttp(chunk, serveHttp);
     if (this.#state.kind === 'refused' || this.#state.kind === 'over') return;
+
     const parsed = this.#parser.push(chunk);
     if (parsed.kind === 'broken') return this.close(`sent ${parsed.why}`);
+
+    // The opening frame changes the state, which then decides where the other frames go.
     const frames = this.#state.kind === 'unidentified' ? this.#readOpening(parsed.frames) : parsed.frames;
     if (this.#state.kind === 'heartbeats') return this.#state.main.#receiveHeartbeatCopies(frames);
     if (this.#state.kind !== 'peer') return;
+
     this.#readAtMs = performance.now();
     this.#scheduleReceipt();
     const { id } = this.#state;
@@ -344,6 +353,7 @@ class IncomingConnection {
     clearTimeout(this.#timer);
     socket.off('data', this.#onData).off('end', this.#onClose).off('close', this.#onClose);
     this.#events.ended(null, null);
+
     socket.pause();
     socket.unshift(first);
     serve(socket);
@@ -353,6 +363,7 @@ class IncomingConnection {
   /** Processes the opening frame, if it has arrived. Returns the frames after it, for the listener. */
   #readOpening([first, ...rest]: readonly Uint8Array[]): readonly Uint8Array[] {
     if (first === undefined) return [];
+
     const opening = decodeOpening(first);
     if (opening?.kind === 'heartbeats') {
       this.#attachAsHeartbeats(opening);
@@ -362,6 +373,7 @@ class IncomingConnection {
       this.close('sent something other than a greeting');
       return [];
     }
+
     this.#handleGreeting(opening.greeting);
     if (this.#state.kind === 'peer' && opening.clockMs !== undefined)
       this.#options.clocks?.onPeerClock(this.#state.id, opening.clockMs, 'greeting');
@@ -373,12 +385,16 @@ class IncomingConnection {
     const { self, versions, listener } = this.#options;
     const outdatedReason = this.#events.outdatedReason(greeting.from);
     if (outdatedReason !== null) return this.close(outdatedReason);
+
     const greetingCheck = checkGreeting(greeting, { self, from: null, versions });
     const admission = greetingCheck.kind === 'admitted' ? listener.admit(greeting) : greetingCheck;
     if (admission.kind === 'refused') return this.#refuse(greeting.from, admission.why);
+
     clearTimeout(this.#timer);
     this.#timer = undefined;
     this.#state = { kind: 'peer', id: greeting.from };
+
+    // Answer with this node's greeting, and a token with which the peer may add a heartbeat connection.
     const answer = listener.greetingFor(greeting.from);
     const { clocks } = this.#options;
     this.#heartbeatToken = randomBytes(16).toString('hex');
@@ -389,6 +405,7 @@ class IncomingConnection {
       heartbeatToken: this.#heartbeatToken,
     });
     this.#socket.write(encodeFrames([opening]));
+
     if (clocks !== undefined)
       this.#clockTimer = setInterval(() => this.#writeReceipt(), this.#timeouts.clockMs ?? CLOCK_INTERVAL_MS);
     this.#events.admitted(greeting);
@@ -455,16 +472,20 @@ function secureConnection(
 ): void {
   if (credentials().every(({ kind }) => kind === 'plain'))
     return onSecured({ socket, credentialName: 'plain' });
+
+  // The first bytes show whether the other end uses TLS. They are put back for the next reader.
   socket.on('error', () => undefined);
   socket.once('data', (first: Buffer) => {
     socket.pause();
     socket.unshift(first);
+
     if (beginsTls(first))
       return acceptPsk(
         socket,
         (identity) => findKey(credentials(), identity),
         (proof) => onSecured({ socket: proof.socket, credentialName: proof.identity }),
       );
+
     if (credentials().some(({ kind }) => kind === 'plain')) onSecured({ socket, credentialName: 'plain' });
     else socket.end(encodeFrames([encodeOpening({ kind: 'refusal', why: needsSecret })]));
     socket.resume();

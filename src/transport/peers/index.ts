@@ -89,6 +89,7 @@ export function tcpNetwork(
   const { listenOn, observe = () => undefined } = options;
   const credentials = readCredentials(options);
   const listenAddress = listenOn === undefined ? undefined : readAddress('listenOn', listenOn);
+
   return async (listener) => {
     // Read this node's own name and protocol versions from a greeting (its handshake). Any recipient will do.
     const { from: self, versions } = listener.greetingFor(nodeId(''));
@@ -97,6 +98,7 @@ export function tcpNetwork(
       throw new ReplicaOptionsError(
         `tcpNetwork also needs the address of ${self} itself; it has those of ${[...configured.keys()].join(', ')}.`,
       );
+
     const links = new PeerLinks({
       self,
       listenOn: listenAddress ?? readAddress(self, ownAddress),
@@ -110,6 +112,7 @@ export function tcpNetwork(
       secretAdvice: 'give tcpNetwork the same secrets on all nodes',
     });
     await links.open();
+
     return {
       maxCommandBytes: MAX_COMMAND_BYTES,
       takesAddress: (id, address) => configured.has(id) || parseAddress(address) !== undefined,

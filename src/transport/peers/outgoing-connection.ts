@@ -109,16 +109,20 @@ export class OutgoingConnection {
   /** Sends frames in one write. Drops them if the connection is not open, or if its queue is full. */
   send(frames: readonly Uint8Array[]): void {
     if (this.#state !== 'open' || frames.length === 0) return;
+
     const bufferedBytes = this.#socket.writableLength;
     const queued = bufferedBytes + wireBytes(frames);
     this.#heartbeats?.copy(frames, queued, this.#mayOvertake);
     // An empty queue accepts frames of any size.
     if (bufferedBytes > 0 && queued > this.#options.maxQueueBytes) return this.#reportQueueFull();
+
     const pieces = wirePieces(frames);
     // Corking combines several pieces into one system call.
     if (pieces.length > 1) this.#socket.cork();
     for (const piece of pieces) this.#socket.write(piece);
     if (pieces.length > 1) this.#socket.uncork();
+
+    // The peer must send a receipt in time. Further frames do not extend a deadline that is running.
     if (this.#deadline === undefined) {
       const { unreadMs } = this.#timeouts;
       this.#setDeadline(unreadMs, `has not read from the connection for ${unreadMs} ms`);
@@ -143,6 +147,7 @@ export class OutgoingConnection {
 
   #dial(): Socket {
     this.#setDeadline(this.#timeouts.openingMs, 'does not answer');
+
     const { host, port } = parseAddress(this.#target.address) ?? { host: '', port: 0 };
     const lookup = lookupNth(this.#target.nth, (ip, addresses) => {
       this.#addressLabel = `${this.#target.address} (${ip})`;
@@ -156,6 +161,8 @@ export class OutgoingConnection {
       autoSelectFamily: false,
       lookup,
     });
+
+    // Without a key, the greeting follows the TCP handshake. With one, the TLS handshake comes between them.
     const credential = this.#credential;
     if (credential.kind === 'plain') return this.#attachHandlers(socket.on('connect', () => this.#greet()));
     return socket
@@ -203,6 +210,7 @@ export class OutgoingConnection {
    */
   #handshakeFailed(error: Error | undefined): void {
     if (this.#state === 'over') return;
+
     const [next, ...others] = this.#otherCredentials;
     if (next === undefined) {
       const { code = '' } = (error ?? {}) as NodeJS.ErrnoException;
@@ -210,6 +218,7 @@ export class OutgoingConnection {
       // Without a TLS error, the peer's process may simply have exited.
       return code.startsWith('ERR_SSL') ? this.#end(why, 'refused-by') : this.#closedByPeer(why);
     }
+
     this.#credential = next;
     this.#otherCredentials = others;
     this.#socket.destroy();
@@ -245,12 +254,14 @@ export class OutgoingConnection {
       return this.#end(`answered with ${parsed.why}, so it is not a Conclave node`, 'refused');
     const [frame] = parsed.frames;
     if (frame === undefined) return;
+
     const opening = decodeOpening(frame);
     if (opening === null || opening.kind === 'heartbeats')
       return this.#end(
         'answered with something other than a greeting, so it is not a Conclave node',
         'refused',
       );
+
     switch (opening.kind) {
       case 'refusal':
         return this.#end(opening.why, 'refused-by');
@@ -275,6 +286,7 @@ export class OutgoingConnection {
     const greetingCheck = checkGreeting(greeting, { self, from: this.#peer, versions });
     const admission = greetingCheck.kind === 'admitted' ? listener.admit(greeting) : greetingCheck;
     if (admission.kind === 'refused') return this.#end(admission.why, 'refused');
+
     this.#clearDeadline();
     this.#state = 'open';
     if (token !== undefined)
@@ -283,6 +295,7 @@ export class OutgoingConnection {
         from: self,
         token,
       });
+
     if (clockMs !== undefined) clocks?.onPeerClock(this.#peer, clockMs, 'greeting');
     this.#events.opened(greeting);
   }

@@ -78,14 +78,18 @@ export class PeerLinks implements PeerNetwork {
   setPeers(peers: readonly PeerAddress[]): void {
     if (this.#state === 'not-open') this.#initialPeers = peers;
     if (this.#state !== 'open') return;
+
     const listed = new Map(
       peers.filter(({ id }) => id !== this.#options.self).map((peer) => [peer.id, peer]),
     );
     this.#incoming.closeAllExcept(new Set(listed.keys()));
     for (const id of this.#members.keys()) if (!listed.has(id)) this.#hangUp(this.#members, id);
+
     // `places` is the public name of all the addresses at which a peer may be.
     for (const { id, address, places: addresses = [address] } of listed.values())
       this.#dial(this.#members, id, addresses);
+
+    // A node that has become a member no longer needs the link that was dialled back to it.
     for (const id of this.#unlisted.keys()) if (listed.has(id)) this.#hangUp(this.#unlisted, id);
   }
 
@@ -109,6 +113,7 @@ export class PeerLinks implements PeerNetwork {
   #onIncomingOpened(greeting: Greeting): void {
     const { from, address } = greeting;
     this.#options.listener.accepted(from, greeting);
+
     const member = this.#members.get(from);
     if (
       member === undefined &&
@@ -132,11 +137,13 @@ export class PeerLinks implements PeerNetwork {
     // Skips invalid addresses. A node without a known address is dialled once it has connected and sent one.
     const known = addresses.filter((target) => parseAddress(target) !== undefined);
     const [first] = known;
+
     const existing = links.get(peer);
     if (existing !== undefined && first !== undefined) {
       if (existing.known.join() === known.join()) return;
       if (existing.isConnectedTo(first)) return existing.setAddresses(known);
     }
+
     existing?.close();
     links.delete(peer);
     if (first !== undefined) links.set(peer, new OutgoingLink(peer, known, this.#options));
@@ -348,6 +355,7 @@ class OutgoingLink {
     this.#roundFailures = [];
     this.#reportedFailures = new Set();
     this.#exitDetector.clear();
+
     this.#options.observe({ kind: 'connected', peer: this.#peer });
     this.#options.listener.connected(this.#peer, greeting);
   }
@@ -380,14 +388,17 @@ class OutgoingLink {
         return 'at-once';
       }
     }
+
     if (this.#exitDetector.dialFailed(kind) === 'dial-at-once') {
       this.#dialOrder.retryNext(target);
       return 'at-once';
     }
+
     if (kind !== 'lost') {
       this.#dialOrder.failedAt(target, addresses);
       if (!this.#dialOrder.isRoundOver) return 'at-once';
     }
+
     this.#failedRounds += 1;
     return backoffMs(this.#failedRounds, Math.random());
   }
@@ -413,6 +424,7 @@ class OutgoingLink {
     const failed = new Map(this.#roundFailures.map((end) => [`${end.kind} ${end.at} ${end.why}`, end]));
     this.#roundFailures = [];
     this.#reportedFailures = new Set(failed.keys());
+
     for (const [key, { kind, why, at }] of failed) {
       if (alreadyReported.has(key)) continue;
       if (kind === 'refused' || kind === 'refused-by') this.#options.observe({ kind, peer, why });
@@ -472,10 +484,12 @@ export class ExitDetector {
    */
   dialFailed(end: ConnectionEnd['kind']): 'dial-at-once' | 'dial-later' {
     if (this.#state !== 'suspected' || end === 'lost') return 'dial-later';
+
     if (end === 'broken-off' && this.#resetRetries < MAX_RESET_RETRIES) {
       this.#resetRetries += 1;
       return 'dial-at-once';
     }
+
     if (end === 'not-listening') this.#confirm();
     else this.#state = 'none';
     return 'dial-later';

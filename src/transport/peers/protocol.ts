@@ -59,6 +59,7 @@ export class FrameParser {
         offset += 1;
         continue;
       }
+
       const part = chunk.subarray(offset, offset + this.#missingBytes);
       offset += part.length;
       const frame = this.#pushPart(part);
@@ -71,6 +72,7 @@ export class FrameParser {
     this.#header[this.#headerFilled] = byte;
     this.#headerFilled += 1;
     if (this.#headerFilled < HEADER_BYTES) return;
+
     this.#headerFilled = 0;
     const length = new DataView(this.#header.buffer).getUint32(0, true);
     if (length === 0) this.#broken = { kind: 'broken', why: 'an empty frame' };
@@ -86,6 +88,7 @@ export class FrameParser {
       this.#parts.push(part);
       return null;
     }
+
     const frame = this.#parts.length === 0 ? part : Buffer.concat([...this.#parts, part]);
     this.#parts = [];
     this.#maxBytes = this.#frameBytes;
@@ -225,10 +228,13 @@ function parseGreeting(fields: Fields): Greeting | null {
   const { from, to, folderId, clusterId, formerFolderIds, address } = fields;
   const versions = parseVersionRange(fields['versions']);
   const reads = parseVersionRange(fields['reads']);
+
   if (versions === null || reads === null || !isPeerName(from) || !isPeerName(to)) return null;
   if (!isHex32(folderId) || !(clusterId === null || isHex32(clusterId))) return null;
   if (!Array.isArray(formerFolderIds) || !formerFolderIds.every(isHex32)) return null;
   if (!(address === null || (typeof address === 'string' && ADDRESS.test(address)))) return null;
+
+  // Fields that came with later releases are optional, and an invalid one counts as absent.
   return {
     versions,
     reads,
@@ -306,12 +312,14 @@ export function checkGreeting(greeting: Greeting, { self, from, versions }: Expe
       `expected node "${from}" here, but found "${greeting.from}"; compare the peer addresses in the configurations`,
     );
   }
+
   const theirs = greeting.versions;
   if (theirs.lowest > versions.highest || theirs.highest < versions.lowest) {
     return refused(
       `"${greeting.from}" speaks peer protocol ${formatRange(theirs)} and "${self}" ${formatRange(versions)}; upgrade the older node`,
     );
   }
+
   return { kind: 'admitted' };
 }
 
