@@ -78,55 +78,84 @@ const NO_SIZE = { width: null, height: null };
  * command.
  */
 export function* sendFile(service: PipeService, pending: PendingRequest, request: SendFile): Steps {
-  const { views, files, node } = service.context;
+  const { views, node } = service.context;
   const { connection } = pending;
   const account = views.connection(node, connection.number)?.account ?? null;
   if (account === null) return NOT_LOGGED_IN;
 
-  // A retry gets its original result, whatever has become of its files.
-  const refuse = (why: 'file-sent' | 'no-upload', subject: string): ChatResult | Reply =>
-    service.runner.storedResult(connection, pending) ?? conversationReply(refused(why, subject));
-  const uploads: ReplicatedUpload[] = [];
-  for (const id of 'ids' in request ? request.ids : [request.id]) {
-    const alreadySent = views.files()?.find(id) ?? null;
-    // Refuse a file that was sent before. Before version 7, the rules do not know the uploader, and would
-    // accept it if its message were deleted first.
-    if (alreadySent !== null && request.kind !== 'picture') return refuse('file-sent', alreadySent.name);
-    if (alreadySent === null && files === undefined) return NO_FILES;
-    const uploaded =
-      alreadySent === null
-        ? yield* awaitReplication(service, pending, id, account.index)
-        : { ...alreadySent, ...NO_SIZE };
-    if (uploaded === null) return refuse('no-upload', id);
-    uploads.push(uploaded);
-  }
+  const uploads = yield* gatherUploads(service, pending, request, account.index);
+  if (!Array.isArray(uploads)) return uploads;
 
-  const ticket = views.files()?.ticketClusterMs === undefined ? undefined : ticketOf(account.index, uploads);
-  if (request.kind === 'picture') {
-    const [upload] = uploads;
-    if (Math.max(upload?.width ?? 0, upload?.height ?? 0) > MAX_PIXELS)
-      return invalidReply(refusalText('picture-too-wide', { limit: MAX_PIXELS }));
-    return yield* service.runner.submitAndWait(pending, {
-      kind: 'picture',
-      ticket,
-      // Without dimensions, the picture could be too large. Its type is then replaced by one that the rules
-      // refuse, unless the file is the account's picture already.
-      file:
-        upload === undefined
-          ? null
-          : { ...toStoredFile(upload), ...(upload.width === null && { type: UNKNOWN_FILE_INFO.type }) },
-    });
-  }
+  // Newer rules check who uploaded the files, and when. Older ones refuse a command that has this `ticket`.
+  const rulesCheckTickets = views.files()?.ticketClusterMs !== undefined;
+  const ticket = rulesCheckTickets ? ticketOf(account.index, uploads) : undefined;
+  if (request.kind === 'picture') return yield* setPicture(service, pending, uploads[0], ticket);
 
   // Devices (clients that sync a whole account) escape newlines and tabs.
   const caption = connection.isDevice ? decodeDeviceText(request.caption) : request.caption;
   const parts = partsOf(caption, uploads);
-  const [first] = parts;
   if (request.kind === 'files')
     return yield* service.runner.submitAndWait(pending, { ...request, parts, ticket });
-  return first === undefined
-    ? NO_FILES
-    : yield* service.runner.submitAndWait(pending, { ...request, ...first, ticket });
+
+  // `file` and `answer` send exactly one file.
+  const [part] = parts;
+  if (part === undefined) return NO_FILES;
+  return yield* service.runner.submitAndWait(pending, { ...request, ...part, ticket });
+}
+
+/**
+ * Waits until a majority of the nodes has each file of the request. Returns their metadata, or the answer to
+ * the request if one of them cannot be sent.
+ */
+function* gatherUploads(
+  service: PipeService,
+  pending: PendingRequest,
+  request: SendFile,
+  account: AccountIndex,
+): Steps<ReplicatedUpload[] | ChatResult | Reply> {
+  const { views, files } = service.context;
+  const ids = 'ids' in request ? request.ids : [request.id];
+  // A retry gets its original result, whatever has become of its files.
+  const refuse = (why: 'file-sent' | 'no-upload', subject: string): ChatResult | Reply =>
+    service.runner.storedResult(pending.connection, pending) ?? conversationReply(refused(why, subject));
+
+  const uploads: ReplicatedUpload[] = [];
+  for (const id of ids) {
+    // Refuse to send a file again. Before version 7, the rules do not know the uploader, and would accept
+    // it if its message were deleted first. Whether it may be a picture is left to the rules.
+    const alreadySent = views.files()?.find(id) ?? null;
+    if (alreadySent !== null) {
+      if (request.kind !== 'picture') return refuse('file-sent', alreadySent.name);
+      uploads.push({ ...alreadySent, ...NO_SIZE });
+      continue;
+    }
+
+    if (files === undefined) return NO_FILES;
+    const upload = yield* awaitReplication(service, pending, id, account);
+    if (upload === null) return refuse('no-upload', id);
+    uploads.push(upload);
+  }
+  return uploads;
+}
+
+/** Submits an account's new profile picture. Without an upload, the command removes the picture. */
+function* setPicture(
+  { runner }: PipeService,
+  pending: PendingRequest,
+  upload: ReplicatedUpload | undefined,
+  ticket: CommandTicket,
+): Steps {
+  if (upload === undefined)
+    return yield* runner.submitAndWait(pending, { kind: 'picture', ticket, file: null });
+
+  const longestSide = Math.max(upload.width ?? 0, upload.height ?? 0);
+  if (longestSide > MAX_PIXELS) return invalidReply(refusalText('picture-too-wide', { limit: MAX_PIXELS }));
+
+  // Without dimensions, the picture could be too large. Its type is then replaced by one that the rules
+  // refuse, unless the file is the account's picture already.
+  const type = upload.width === null ? UNKNOWN_FILE_INFO.type : upload.type;
+  const file = { ...toStoredFile(upload), type };
+  return yield* runner.submitAndWait(pending, { kind: 'picture', ticket, file });
 }
 
 /** Each file is one line. The first one carries the caption. */
@@ -141,6 +170,7 @@ export const partsOf = (
 
 /** The `ticket` of a command with these uploads of the account. Undefined if one has no cluster time. */
 export function ticketOf(account: AccountIndex, uploads: readonly ReplicatedUpload[]): CommandTicket {
+  // The oldest upload counts. The minimum is infinite if a time is missing, or if there is no upload.
   const clusterMs = Math.min(...uploads.map((it) => it.clusterMs ?? -Infinity));
   return Number.isFinite(clusterMs) ? { account, clusterMs } : undefined;
 }
@@ -153,6 +183,10 @@ const toStoredFile = ({ id, name, type, bytes, checksum }: ReplicatedUpload): St
   checksum,
 });
 
+/**
+ * Suspends the request until a majority of the nodes has the file. Gives null if the account uploaded no such
+ * file.
+ */
 const awaitReplication = (
   { context, flow, writes }: PipeService,
   pending: PendingRequest,

@@ -8,7 +8,7 @@
  */
 
 import { workDone } from '../../base/work.ts';
-import { formatAsNotice, formatReply } from '../../chat/protocol/replies.ts';
+import { formatAsNotice, formatReply, type Reply } from '../../chat/protocol/replies.ts';
 import type { FramedLine } from '../../chat/protocol/line-framer.ts';
 import { parseLine, unreadableLine, type ParsedLine } from '../../chat/protocol/requests.ts';
 import { parseInternalLine } from './device-logins.ts';
@@ -126,20 +126,18 @@ export class RequestFlow {
     if (share <= 0 && isActive(connection) && connection.framer.hasBacklog && this.#hasRoom(connection))
       this.#waitForTurn(connection);
 
-    // Once the input has ended and all requests are answered, send the last pushes and start closing.
-    if (
-      connection.phase.kind === 'finishing' &&
-      connection.queue.length === 0 &&
-      !connection.framer.hasBacklog
-    ) {
-      const workBefore = workDone();
-      if (this.#service.pushes.mayClose(connection)) this.#service.signOff.begin(connection, '');
-      this.#scheduler.spend(CLOSE_WEIGHT + (workDone() - workBefore) / CLOSING_UNITS_PER_LINE);
-    }
+    if (isFinished(connection)) this.#beginClosing(connection);
 
     this.#applyBackpressure(connection);
     if (connection.phase.kind === 'open' && connection.framer.pauseEndsAtMs() !== null)
       this.#awaitingPause.add(connection);
+  }
+
+  /** Sends the last pushes, and starts closing unless more follow. The work counts against the turn. */
+  #beginClosing(connection: Connection): void {
+    const workBefore = workDone();
+    if (this.#service.pushes.mayClose(connection)) this.#service.signOff.begin(connection, '');
+    this.#scheduler.spend(CLOSE_WEIGHT + (workDone() - workBefore) / CLOSING_UNITS_PER_LINE);
   }
 
   #waitForTurn(connection: Connection): void {
@@ -228,19 +226,9 @@ export class RequestFlow {
   }
 
   #writeReply(connection: Connection, pending: PendingRequest): void {
-    const { knownNodes, writes, pushes } = this.#service;
+    const { pushes } = this.#service;
     if (pending.progress.kind === 'answered') {
-      const { reply } = pending.progress;
-      const noticeName = noticeNameOf(connection, pending);
-      const text =
-        noticeName !== null && pending.tag === null
-          ? formatAsNotice(noticeName, reply)
-          : formatReply(pending.tag, reply);
-      const nodes = noticeName === 'hello' ? knownNodes.noticeFor(connection.listener, reply.code) : null;
-      // A refused client disconnects after this reply, so it needs the other nodes' addresses first.
-      if (nodes !== null && reply.code !== 'ok') writes.write(connection, nodes);
-      writes.write(connection, text);
-      if (nodes !== null && reply.code === 'ok') writes.write(connection, nodes);
+      this.#writeShortReply(connection, pending, pending.progress.reply);
     } else {
       // The reply was streamed, which held back pushes.
       pushes.markStale(connection);
@@ -254,15 +242,25 @@ export class RequestFlow {
     pushes.checkNow(connection);
   }
 
+  /** Writes a reply that is not streamed. The reply to a `hello` may come with the nodes' addresses. */
+  #writeShortReply(connection: Connection, pending: PendingRequest, reply: Reply): void {
+    const { knownNodes, writes } = this.#service;
+    const noticeName = noticeNameOf(connection, pending);
+    const isNotice = noticeName !== null && pending.tag === null;
+    const text = isNotice ? formatAsNotice(noticeName, reply) : formatReply(pending.tag, reply);
+
+    // A refused client disconnects after this reply, so it needs the other nodes' addresses first.
+    const nodes = noticeName === 'hello' ? knownNodes.noticeFor(connection.listener, reply.code) : null;
+    if (nodes !== null && reply.code !== 'ok') writes.write(connection, nodes);
+    writes.write(connection, text);
+    if (nodes !== null && reply.code === 'ok') writes.write(connection, nodes);
+  }
+
   /** Applies backpressure by pausing the socket while unprocessed lines are waiting. */
   #applyBackpressure(connection: Connection): void {
     const desired = isActive(connection) && connection.framer.hasBacklog ? 'paused' : 'on';
-    if (
-      desired === connection.socketReading ||
-      connection.phase.kind === 'gone' ||
-      connection.outbox.isAbandoned
-    )
-      return;
+    const isClosed = connection.phase.kind === 'gone' || connection.outbox.isAbandoned;
+    if (desired === connection.socketReading || isClosed) return;
 
     connection.socketReading = desired;
     if (desired === 'paused') this.#service.context.output.pauseReading(connection.socket);
@@ -281,6 +279,10 @@ function noticeNameOf({ role }: Connection, { request }: PendingRequest): 'hello
 
 const isActive = (connection: Connection): boolean =>
   connection.phase.kind === 'open' || connection.phase.kind === 'finishing';
+
+/** Whether the connection's input has ended, and all its requests are answered. */
+const isFinished = ({ phase, queue, framer }: Connection): boolean =>
+  phase.kind === 'finishing' && queue.length === 0 && !framer.hasBacklog;
 
 /** Whether the event loop has polled its sockets since the budgets were last reset. */
 export type Turn = 'new' | 'same';

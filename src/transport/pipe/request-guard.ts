@@ -27,58 +27,84 @@ import type { ConfusableNames } from './confusable-names.ts';
  * account's mailbox, and `hook` creates a webhook.
  */
 export function guard(
-  { node, views, options }: PipeContext,
+  context: PipeContext,
   confusableNames: ConfusableNames,
   connection: Connection,
   request: Request,
 ): Reply | null {
+  const { node, views, options } = context;
   switch (request.kind) {
     case 'list':
-      return isOpenToNetwork(connection, options) && !isLoggedIn(views, node, connection)
-        ? NOT_LOGGED_IN
-        : null;
+      if (!isOpenToNetwork(connection, options)) return null;
+      return isLoggedIn(views, node, connection) ? null : NOT_LOGGED_IN;
+
     case 'collect':
     case 'delete': {
       const ban = banOf(views, request.id);
       return ban === null ? null : conversationReply(refused('banned', ban));
     }
+
     case 'create':
     case 'register':
-      if (endsInServ(request.name))
-        return invalidReply(refusalText('name-reserved', { subject: request.name }));
-      return isOpenToNetwork(connection, options)
-        ? refuseMisleadingName(confusableNames, request.name)
-        : null;
+      if (endsInServ(request.name)) return reservedNameReply(request.name);
+      if (!isOpenToNetwork(connection, options)) return null;
+      return refuseMisleadingName(confusableNames, request.name);
+
     case 'hook':
-      return isOpenToNetwork(connection, options) && looksOfficial(request.name)
-        ? invalidReply(refusalText('name-reserved', { subject: request.name }))
-        : null;
-    case 'profile': {
+      if (!isOpenToNetwork(connection, options)) return null;
+      return looksOfficial(request.name) ? reservedNameReply(request.name) : null;
+
+    case 'profile':
       if (request.part !== 'name') return null;
-      if (isOpenToNetwork(connection, options) && looksOfficial(request.words))
-        return invalidReply(refusalText('name-reserved', { subject: request.words }));
+      return refuseMisleadingDisplayName(context, confusableNames, connection, request.words);
 
-      const ownName = views.connection(node, connection.number)?.account?.name ?? '';
-      const resemblesOwnName = skeleton(ownName) === skeleton(request.words);
-      // The rules only refuse an exact match with another account's name.
-      return resemblesOwnName || confusableNames.find(request.words) === undefined
-        ? null
-        : conversationReply(refused('name-of-another', request.words));
-    }
+    // `found` creates a room, and `room` changes a setting of one, which may be its name.
     case 'found':
-    case 'room': {
-      const account = views.connection(node, connection.number)?.account?.index;
-      if (account === undefined) return null;
+    case 'room':
+      return refuseLookAlikeRoom(context, connection, request);
 
-      const own = request.kind === 'room' ? request.room : '';
-      const [other] = newRoomNames(request).flatMap(
-        (name) => views.conversations()?.lookAlikeRoom(account, name, own) ?? [],
-      );
-      return other === undefined ? null : conversationReply(refused('room-taken', other));
-    }
     default:
       return null;
   }
+}
+
+const reservedNameReply = (name: string): Reply =>
+  invalidReply(refusalText('name-reserved', { subject: name }));
+
+/** Refuses a display name that looks official, or like the name of another account. */
+function refuseMisleadingDisplayName(
+  { node, views, options }: PipeContext,
+  confusableNames: ConfusableNames,
+  connection: Connection,
+  displayName: string,
+): Reply | null {
+  if (isOpenToNetwork(connection, options) && looksOfficial(displayName))
+    return reservedNameReply(displayName);
+
+  // Names that look alike have the same skeleton. A display name may look like the account's own name.
+  const ownName = views.connection(node, connection.number)?.account?.name ?? '';
+  if (skeleton(ownName) === skeleton(displayName)) return null;
+
+  // The rules only refuse an exact match with another account's name.
+  if (confusableNames.find(displayName) === undefined) return null;
+  return conversationReply(refused('name-of-another', displayName));
+}
+
+/** Refuses a room's new address or display name if it looks like that of another room. */
+function refuseLookAlikeRoom(
+  { node, views }: PipeContext,
+  connection: Connection,
+  request: Request,
+): Reply | null {
+  const account = views.connection(node, connection.number)?.account?.index;
+  if (account === undefined) return null;
+
+  // A room that is being renamed is not compared with itself.
+  const renamedRoom = request.kind === 'room' ? request.room : '';
+  const [lookAlike] = newRoomNames(request).flatMap(
+    (name) => views.conversations()?.lookAlikeRoom(account, name, renamedRoom) ?? [],
+  );
+  return lookAlike === undefined ? null : conversationReply(refused('room-taken', lookAlike));
 }
 
 /** The address and display name, each with `#`, that a request gives to a room. */
@@ -103,7 +129,10 @@ function lookKeysOf(request: Request): readonly string[] {
 /** Whether an earlier request of the connection is about to give a room a name that `guard` must compare. */
 export function awaitsLookAlike({ queue }: Connection, pending: PendingRequest): boolean {
   const keys = lookKeysOf(pending.request);
-  for (const earlier of keys.length === 0 ? [] : queue.unsettled()) {
+  if (keys.length === 0) return false;
+
+  // The state does not have the earlier room's name yet, so `guard` would let both look-alikes pass.
+  for (const earlier of queue.unsettled()) {
     if (earlier === pending) break;
     if (lookKeysOf(earlier.request).some((key) => keys.includes(key))) return true;
   }
@@ -115,7 +144,8 @@ const ROOM_FIELDS = ['room', 'conversation', 'to', 'args', 'query', 'target'];
 
 /**
  * Replaces the room in a request with its address, if it is spelled in a way that the rules do not know.
- * An ambiguous name stays, and comes with a refusal.
+ * An ambiguous name stays, and comes with a refusal. For example, a request may name a room by its display
+ * name, while the rules know only its address.
  */
 export function withRoomAddress(
   { node, views }: PipeContext,
@@ -126,7 +156,7 @@ export function withRoomAddress(
   const resolved = (value: unknown): unknown => {
     if (typeof value === 'string' && value.startsWith('#')) {
       const account = views.connection(node, connection.number)?.account?.index;
-      const rooms = (account && views.conversations()?.resolveRoom(account, value)) || [];
+      const rooms = account === undefined ? [] : (views.conversations()?.resolveRoom(account, value) ?? []);
       if (rooms.length > 1) refusal = invalidReply(ambiguityText(ambiguousName(value, rooms)));
       return rooms.length === 1 ? rooms[0] : value;
     }
@@ -148,8 +178,8 @@ export function withRoomAddress(
  * may assign any name.
  */
 function refuseMisleadingName(confusableNames: ConfusableNames, name: string): Reply | null {
-  if (looksOfficial(name) || isService(name))
-    return invalidReply(refusalText('name-reserved', { subject: name }));
+  if (looksOfficial(name) || isService(name)) return reservedNameReply(name);
+
   const lookAlike = confusableNames.find(name);
   // An exact match is left to the rules, which refuse it as taken.
   return lookAlike !== undefined && lookAlike.toLowerCase() !== name.toLowerCase()
@@ -178,7 +208,7 @@ function banOf(views: ChatViews, id: string): string | null {
 }
 
 /** Whether `guard` compares the request's name with all others. */
-export const comparesNames = (connection: Connection, request: Request, options: PipeOptions): boolean =>
-  request.kind === 'create' || request.kind === 'register'
-    ? isOpenToNetwork(connection, options)
-    : request.kind === 'profile' && request.part === 'name';
+export function comparesNames(connection: Connection, request: Request, options: PipeOptions): boolean {
+  if (request.kind === 'create' || request.kind === 'register') return isOpenToNetwork(connection, options);
+  return request.kind === 'profile' && request.part === 'name';
+}

@@ -33,10 +33,12 @@ function downgradeOrRefuse<Parsed extends Request>(version: number, request: Par
   const unsupported = EXTENSIONS_BY_KIND.get(request.kind)?.find(
     ({ sinceVersion, isUsedBy }) => sinceVersion > version && isUsedBy(request),
   );
-  // The fallback applies under older rules. It is the text of a refusal, or a function that rewrites the
-  // request.
+
+  // The command's declaration says what happens under older rules. It gives the text of a refusal, or a
+  // function that rewrites the request.
   const fallback = unsupported?.ifUnsupported;
-  return typeof fallback === 'function' ? (fallback(request) as Parsed | string) : (fallback ?? request);
+  if (typeof fallback === 'function') return fallback(request) as Parsed | string;
+  return fallback ?? request;
 }
 
 /** For each kind of command, the field that holds free text; null if it has none. */
@@ -54,15 +56,10 @@ export const validate = (
   options: PipeOptions,
   version: number,
 ): Reply | null => {
-  const { request, tag } = pending;
-  if (request.kind === 'invalid') {
-    if (needsNewerRules(version, pending.command))
-      return invalidReply(noCommand(commandWord(pending.command)).why);
-    // If the explanation describes syntax that the cluster's rules lack, use the text for older rules.
-    const { why, newer } = request;
-    return invalidReply(newer !== undefined && newer.sinceVersion > version ? newer.ifUnsupported : why);
-  }
+  const { request } = pending;
+  if (request.kind === 'invalid') return explainInvalid(version, pending.command, request);
 
+  // The cluster's rules must have the command, and each part of it that cannot be left out.
   if (!isSupported(version, request)) return unknownCommand(pending);
   const requestOrErrorText = downgradeOrRefuse(version, request);
   if (typeof requestOrErrorText === 'string') return invalidReply(requestOrErrorText);
@@ -72,29 +69,50 @@ export const validate = (
   if (request.kind === 'credit' || request.kind === 'flags') return null;
   if (request.kind === 'help') return helpFor(version);
 
-  if (connection.role.kind === 'refused-client') return connection.role.reply;
-  if (request.kind === 'queue')
-    return connection.role.kind === 'client' ? null : invalidReply('queue is for clients, say hello first');
-  if (connection.role.kind === 'client' && (tag === null || commandNumber(tag) === null)) {
-    return invalidReply(
-      "a client's command carries its number, a whole number from 1, as its tag, as in #1|2",
-    );
-  }
-  // `6` is the command word of `acknowledge`.
-  if (request.kind === 'acknowledge' && connection.role.kind === 'plain') {
-    return invalidReply('6 is for the connection of a client, say hello first');
+  return refuseForRole(connection, pending) ?? refuseOpenAccount(connection, request, options);
+};
+
+/** Returns the reply to a line that could not be parsed. It mentions no syntax that the rules lack. */
+function explainInvalid(
+  version: number,
+  command: string,
+  { why, newer }: Extract<Request, { readonly kind: 'invalid' }>,
+): Reply {
+  if (needsNewerRules(version, command)) return invalidReply(noCommand(commandWord(command)).why);
+
+  // `newer` is set if `why` describes syntax that came with a later version. It has a text for older ones.
+  if (newer !== undefined && newer.sinceVersion > version) return invalidReply(newer.ifUnsupported);
+  return invalidReply(why);
+}
+
+/** Refuses a request that this kind of connection may not send. */
+function refuseForRole({ role }: Connection, { request, tag }: PendingRequest): Reply | null {
+  // The last `hello` has failed, so nothing runs until another one succeeds.
+  if (role.kind === 'refused-client') return role.reply;
+
+  if (role.kind === 'plain') {
+    if (request.kind === 'queue') return invalidReply('queue is for clients, say hello first');
+    // `6` is the command word of `acknowledge`.
+    if (request.kind === 'acknowledge')
+      return invalidReply('6 is for the connection of a client, say hello first');
+    return null;
   }
 
-  const hasNoPassword =
-    (request.kind === 'create' || request.kind === 'register') && request.password === null;
-  const allowsNoPassword =
-    options.openAccounts === 'everywhere' ||
-    (options.openAccounts === 'loopback' && connection.listener.reach === 'loopback');
-  if (hasNoPassword && !allowsNoPassword) {
-    return invalidReply('this server makes no accounts without a password, use 1|name|password');
-  }
-  return null;
-};
+  // A client numbers its commands, so that a retry is recognized. `queue` is no command of the log.
+  if (request.kind === 'queue') return null;
+  if (tag !== null && commandNumber(tag) !== null) return null;
+  return invalidReply("a client's command carries its number, a whole number from 1, as its tag, as in #1|2");
+}
+
+/** Refuses a new account without a password, unless the settings allow those on the connection's listener. */
+function refuseOpenAccount({ listener }: Connection, request: Request, options: PipeOptions): Reply | null {
+  const createsAccount = request.kind === 'create' || request.kind === 'register';
+  if (!createsAccount || request.password !== null) return null;
+
+  if (options.openAccounts === 'everywhere') return null;
+  if (options.openAccounts === 'loopback' && listener.reach === 'loopback') return null;
+  return invalidReply('this server makes no accounts without a password, use 1|name|password');
+}
 
 /** Returns the request without the parts that the cluster's version of the rules lacks. */
 export const downgraded = <Parsed extends ParsedCommand>(version: number, request: Parsed): Parsed => {

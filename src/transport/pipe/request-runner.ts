@@ -1,7 +1,7 @@
 /*
- * Runs each request of a connection. `#start` validates it and dispatches on its kind. Most requests become a
- * command in the replicated log (`submit`), and are answered when the log reports `applied`, `voided` or
- * `lost`, or when they time out (`expire`).
+ * Runs each request of a connection. `#start` validates it, and `#dispatch` acts on its kind. Most requests
+ * become a command in the replicated log (`submit`), and are answered when the log reports `applied`,
+ * `voided` or `lost`, or when they time out (`expire`).
  *
  * A "client" is a connection that has sent `hello`. It numbers its commands, so that a retry is executed only
  * once and gets the stored result. Other connections are "plain". A command is "in doubt" if it may still
@@ -100,17 +100,7 @@ export class RequestRunner {
       if (connection.blockingRequest !== null && !allowsPipelining(connection.blockingRequest)) return;
       connection.blockingRequest = null;
 
-      if (!pending.isSettled) {
-        if (waitsForEarlier(connection, pending.request) && queue.front !== pending) return;
-        if (awaitsLookAlike(connection, pending)) return;
-        const closes = pending.request.kind === 'bye' || pending.request.kind === 'irc';
-        if (closes && !this.#service.pushes.mayClose(connection)) return;
-        // Unconfirmed messages would be delivered twice if the login ended now.
-        if (endsLogin(pending.request) && connection.hasUnconfirmedMessages) {
-          this.#service.context.output.checkArrival(connection.socket, 'at-once');
-          return;
-        }
-      }
+      if (!pending.isSettled && this.#mustWait(connection, pending)) return;
 
       queue.started();
       if (!pending.isSettled) this.#start(connection, pending);
@@ -118,25 +108,43 @@ export class RequestRunner {
     }
   }
 
+  /** Whether the request cannot start yet. `startNext` is called again when that may have changed. */
+  #mustWait(connection: Connection, pending: PendingRequest): boolean {
+    const { request } = pending;
+    if (waitsForEarlier(connection, request) && connection.queue.front !== pending) return true;
+    if (awaitsLookAlike(connection, pending)) return true;
+
+    // `irc` is the line of an IRC client at the wrong port. Like `bye`, it closes the connection, which must
+    // first get the lines that are still to be pushed.
+    const closes = request.kind === 'bye' || request.kind === 'irc';
+    if (closes && !this.#service.pushes.mayClose(connection)) return true;
+
+    // Unconfirmed messages would be delivered twice if the login ended now.
+    if (endsLogin(request) && connection.hasUnconfirmedMessages) {
+      this.#service.context.output.checkArrival(connection.socket, 'at-once');
+      return true;
+    }
+    return false;
+  }
+
+  /** Checks the request, and then refuses or dispatches it. Runs again from the top if a check must wait. */
   #start(connection: Connection, pending: PendingRequest): void {
     const { options, views } = this.#service.context;
     const [request, ambiguity] = withRoomAddress(this.#service.context, connection, pending.request);
     const rulesVersion = rulesVersionOf(views);
     const reply = validate(connection, pending, options, rulesVersion);
 
+    // This replica may be behind and miss an upgrade of the rules, so check again after a linearizable read.
+    // By then the request is no longer `waiting`, so this happens only once.
     if (!isSupported(rulesVersion, request) && pending.progress.kind === 'waiting') {
-      // This replica may be behind and miss an upgrade of the rules, so check again after a linearizable
-      // read.
       connection.blockingRequest = pending;
       this.#service.reads.start(connection, pending, () => this.#start(connection, pending));
       return;
     }
 
-    if (
-      reply === null &&
-      comparesNames(connection, request, options) &&
-      this.#confusableNames.indexMore() === 'more'
-    ) {
+    // A new name is compared with all others. While their index is incomplete, the request waits for `work`.
+    const needsNameIndex = reply === null && comparesNames(connection, request, options);
+    if (needsNameIndex && this.#confusableNames.indexMore() === 'more') {
       pending.progress = { kind: 'preparing' };
       connection.blockingRequest = pending;
       this.#awaitingNameIndex.push(pending);
@@ -151,6 +159,11 @@ export class RequestRunner {
     }
 
     connection.blockingRequest = pending;
+    this.#dispatch(connection, pending, request, rulesVersion);
+  }
+
+  /** Passes a request that has passed all checks to its handler, or submits it as a command. */
+  #dispatch(connection: Connection, pending: PendingRequest, request: Request, rulesVersion: number): void {
     switch (request.kind) {
       case 'create':
         this.#runHandler(pending, this.#service.passwords.create(pending, { ...request, code: null }));
@@ -167,6 +180,7 @@ export class RequestRunner {
       case 'change-password':
         this.#runHandler(pending, this.#service.passwords.change(pending, request.typed));
         return;
+
       // Creates a login code, which `enter` redeems.
       case 'make-pass':
         this.submit(connection, pending, { kind: 'make-pass', key: loginCodeKeyOf(request.code) });
@@ -186,6 +200,7 @@ export class RequestRunner {
         this.submit(connection, pending, { kind, room, name, key: hookKeyOf(code) });
         return;
       }
+
       // Logs in by single sign-on.
       case 'vouch':
         this.#runHandler(pending, ssoLogin(this.#service, pending, request));
@@ -203,9 +218,11 @@ export class RequestRunner {
           key: loginCodeKeyOf(request.code),
         });
         return;
+
       case 'list':
         this.#service.answers.list(connection, pending, request.pattern);
         return;
+
       case 'send': {
         const { to } = request;
         const wallTimeMs = this.#service.context.clock.wallTimeMs();
@@ -214,6 +231,7 @@ export class RequestRunner {
         this.submit(connection, pending, { kind: 'send', to, text, wallTimeMs });
         return;
       }
+
       // `answer` is a reply with a file.
       case 'file':
       case 'answer':
@@ -222,16 +240,19 @@ export class RequestRunner {
         if (request.kind !== 'file' || request.to.startsWith('#')) this.#startRoomFeed(connection);
         this.#runHandler(pending, sendFile(this.#service, pending, request));
         return;
+
       case 'query':
         this.#startRoomFeed(connection);
         this.#service.answers.answerQuery(connection, pending, request.query);
         return;
+
       case 'hello': {
         const client = clientKeyOf(request.clientId);
         const kind = request.as === 'device' ? 'hello-device' : 'hello';
         this.submit(connection, pending, { kind, client, floor: request.floor });
         return;
       }
+
       case 'react':
       case 'unreact': {
         const { node, views } = this.#service.context;
@@ -241,6 +262,7 @@ export class RequestRunner {
         this.submit(connection, pending, { ...request, emoji: emoji ?? request.emoji });
         return;
       }
+
       case 'bye':
       case 'irc':
         this.#bye(connection, pending);
@@ -254,6 +276,8 @@ export class RequestRunner {
       case 'help':
       case 'invalid':
         return;
+
+      // All other requests are commands that need no work of this node.
       default:
         if (isAboutConversations(request)) this.#startRoomFeed(connection);
         this.submit(
@@ -269,12 +293,16 @@ export class RequestRunner {
    * and is resumed with the outcome. It returns a reply (which has a `code`), or a result to make one from.
    */
   #runHandler(pending: PendingRequest, steps: Steps): void {
+    // The first call has no outcome, and starts the handler.
     const resume = (...outcome: [] | [never]): void => {
       if (pending.isSettled) return;
-      const { done, value } = steps.next(...outcome);
-      if (done !== true) value(resume);
-      else if ('code' in value) pending.answer(value);
-      else this.#answerWith(pending, value);
+
+      const step = steps.next(...outcome);
+      if (step.done !== true) {
+        const beginOperation = step.value;
+        beginOperation(resume);
+      } else if ('code' in step.value) pending.answer(step.value);
+      else this.#answerWith(pending, step.value);
     };
     resume();
   }
@@ -313,7 +341,10 @@ export class RequestRunner {
     ambiguity: Reply | null,
   ): Reply | null {
     const refusal = ambiguity ?? guard(this.#service.context, this.#confusableNames, connection, request);
-    return refusal === null || this.storedResult(connection, pending) !== undefined ? null : refusal;
+    if (refusal === null) return null;
+
+    const isRetry = this.storedResult(connection, pending) !== undefined;
+    return isRetry ? null : refusal;
   }
 
   /** Starts pushing room lines to a plain connection at its first command about rooms. */
@@ -341,6 +372,8 @@ export class RequestRunner {
     body: CommandBody,
     request: ClientRequest | null,
   ): void {
+    // Two reports must precede the command in the log. The end of a login returns unreported messages to the
+    // mailbox, and the command may need a timestamp.
     if (endsLogin(pending.request)) this.#service.deliveries.submitNow(connection);
     this.#service.nodeCommands.reportClock();
 
@@ -540,6 +573,9 @@ const roleAfterHello = (
 ): Role => {
   // Copy the ID, because a slice of the text would keep the whole input chunk in memory.
   if (reply.code === 'ok') return { kind: 'client', clientId: Buffer.from(clientId).toString(), as };
+
+  // The hello has failed. The role stays only if an earlier hello has set it, and this one either conflicts
+  // with it or has repeated the same client ID without finding it expired.
   if (reply.code === 'conflict' && previous.kind !== 'plain') return previous;
   if (reply.code === 'expired') return { kind: 'refused-client', reply };
   if (previous.kind === 'client' && previous.clientId === clientId) return previous;
