@@ -30,7 +30,7 @@ import type { Answer, AnswerOrGenerator, QueryContext } from '../../chat/views/q
 import type { Pause, PendingReads } from '../../base/cold-store.ts';
 import { publicKeyOf } from '../push/vapid.ts';
 import type { Connection, PendingRequest } from './connection.ts';
-import { withFileUrl } from './files.ts';
+import { withFileUrl, type UploadTicketAnswer } from './files.ts';
 import { isDropped } from './linearizable-reads.ts';
 import type { PipeContext } from './pipe-context.ts';
 import type { PipeService } from './pipe-service.ts';
@@ -337,23 +337,15 @@ export class Answers {
   #answerUpload(connection: Connection, pending: PendingRequest, account: AccountIndex, bytes: number): void {
     const { views, files } = this.#context;
     const limit = views.files()?.limits.file ?? 0;
-    if (bytes > limit)
-      return pending.answer(conversationReply(refused('file-too-large', '', Math.ceil(limit / 2 ** 20))));
+    if (bytes > limit) {
+      const limitMib = Math.ceil(limit / 2 ** 20);
+      return pending.answer(conversationReply(refused('file-too-large', '', limitMib)));
+    }
     if (files === undefined) return pending.answer(nothingDone('this node keeps no files'));
 
     pending.progress = { kind: 'preparing' };
     files.issueUploadTicket(account, bytes, (answer) => {
-      if ('why' in answer)
-        pending.answer(
-          answer.code === 'full'
-            ? oneLine('full', `[nothing can be uploaded: ${answer.why}]`)
-            : nothingDone(answer.why),
-        );
-      else {
-        const address = `${files.site ?? ''}/files?ticket=${answer.ticket}`;
-        const words = `[curl --data-binary @photo.jpg "${address}&name=photo.jpg"]`;
-        pending.answer(oneLine('ok', pending.tag === null ? words : address));
-      }
+      pending.answer(uploadReply(answer, files.site, pending.tag === null ? 'person' : 'program'));
 
       this.#onAnswered(connection);
       this.#service.writes.wake();
@@ -425,6 +417,18 @@ export class Answers {
   }
 }
 
+/** Returns the reply to an `upload` query. A program gets the URL, and a person a command that uses it. */
+function uploadReply(answer: UploadTicketAnswer, site: string | null, reader: QueryContext['reader']): Reply {
+  if ('why' in answer) {
+    if (answer.code === 'full') return oneLine('full', `[nothing can be uploaded: ${answer.why}]`);
+    return nothingDone(answer.why);
+  }
+
+  const address = `${site ?? ''}/files?ticket=${answer.ticket}`;
+  if (reader === 'program') return oneLine('ok', address);
+  return oneLine('ok', `[curl --data-binary @photo.jpg "${address}&name=photo.jpg"]`);
+}
+
 /**
  * Buffers the rest of an answer as text, which counts towards the connection's memory. Yields after each
  * piece.
@@ -443,6 +447,7 @@ function* bufferRest(connection: Connection, pieces: Pieces): Generator<undefine
   }
 }
 
+/** Yields the buffered pieces, and frees each one's memory. They come reversed, because `pop` is cheap. */
 function* bufferedPieces(connection: Connection, reversed: Buffer[]): Generator<string, string> {
   for (let piece = reversed.pop(); piece !== undefined; piece = reversed.pop()) {
     const text = piece.toString();
@@ -464,7 +469,8 @@ function* nameListPieces(
   { connection, tag }: PendingRequest,
   pattern: Pattern | null,
 ): Generator<string, string | Reply> {
-  const prefix = `${tag === null ? '' : `#${tag}|ok|`}${pattern === null ? LIST_ALL_PREFIX : LIST_MATCHED_PREFIX}`;
+  const tagPrefix = tag === null ? '' : `#${tag}|ok|`;
+  const prefix = tagPrefix + (pattern === null ? LIST_ALL_PREFIX : LIST_MATCHED_PREFIX);
   const stepsPerName = pattern === null ? 1 : STEPS_PER_INSTRUCTION * (pattern.compiled.stepsPerName + 1);
 
   // The prefix of a search waits for the first match, because without one the reply is a different line.
@@ -472,11 +478,13 @@ function* nameListPieces(
   let matchCount = 0;
   let steps = 0;
   for (let index = 0; index < names.length; index += 1) {
+    // A deleted account leaves a slot without a name.
     const name = names.at(index);
     steps += name === undefined ? 1 : stepsPerName;
-    if (name !== undefined && (pattern === null || pattern.compiled.matches(name))) {
-      if (matchCount === 0) text = prefix;
-      text += matchCount === 0 ? name : `,${name}`;
+    const isListed = name !== undefined && (pattern === null || pattern.compiled.matches(name));
+    if (isListed) {
+      if (matchCount === 0) text = prefix + name;
+      else text += `,${name}`;
       matchCount += 1;
     }
 

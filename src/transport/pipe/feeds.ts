@@ -5,6 +5,13 @@
  *
  * A device that is far behind gets a "gap" notice instead of the missed lines, and fetches what it needs
  * itself. A device may also limit how many lines it accepts, with its `lineCredit`.
+ *
+ * `Feeds.send` writes at most one batch, and is called again for the next. Old lines may be on disk, and the
+ * node must not wait for them. A read is therefore a generator, which can be suspended in the middle:
+ * 1. `send` starts to read the lines after 100. The read asks for a block of the history file.
+ * 2. The read is stored in the feed, and `send` returns `loading` without moving the feed.
+ * 3. When the block has arrived, `send` is called again. The feed is still at 100, so `send` takes the same
+ *    path to the same read. It finds the stored one, and continues it instead of starting another.
  */
 
 import type { Pause } from '../../base/cold-store.ts';
@@ -42,30 +49,41 @@ export interface Feed {
   readonly account: number;
   /** The ID of the last line that was sent or skipped. */
   upTo: number;
-  /**
-   * The range of IDs that is skipped after a long absence. Only its direct messages that no device has
-   * received are still sent. `from` advances as they are.
-   */
-  gap: { from: number; readonly end: number } | null;
+  /** Null unless the feed is skipping lines after a long absence. */
+  gap: Gap | null;
   /** True until the feed has checked whether the device is far enough behind for a gap. */
   mayHaveGap: boolean;
-  /**
-   * A read that is suspended until the next turn, or until `reads` from the disk are done. The other fields
-   * do not change until it has finished.
-   */
-  loading: {
-    readonly views: ConversationViews;
-    readonly reading: Generator<Pause, unknown>;
-    readonly reads: Pause;
-  } | null;
+  /** Null unless a read is suspended. The other fields do not change until that read has finished. */
+  suspendedRead: SuspendedRead | null;
 }
+
+/**
+ * The range of IDs that is skipped after a long absence. Only its direct messages that no device has received
+ * are still sent. `from` advances as they are.
+ */
+interface Gap {
+  from: number;
+  readonly end: number;
+}
+
+/** A read that has stopped in the middle. */
+interface SuspendedRead {
+  /** The state that it reads. */
+  readonly views: ConversationViews;
+  readonly reading: Generator<Pause, unknown>;
+  /** The reads from disk that it waits for. Undefined if it has only paused to let other work run. */
+  readonly diskReads: Pause;
+}
+
+/** Stands for the result of a read that has not finished yet. */
+const SUSPENDED = Symbol('suspended');
 
 const newFeed = (account: number, upTo: number, mayHaveGap: boolean): Feed => ({
   account,
   upTo,
   gap: null,
   mayHaveGap,
-  loading: null,
+  suspendedRead: null,
 });
 
 /**
@@ -82,6 +100,7 @@ export class Feeds {
   /** Writes one batch of the available lines. */
   send(connection: Connection, view: ConnectionView): Outcome {
     const views = this.#service.context.views.conversations();
+    // Without a login there is no feed. The room lines so far are not pushed after a later login either.
     if (views === null || view.account === null) {
       connection.feed = null;
       if (views !== null && connection.readsRoomsFrom !== null) connection.readsRoomsFrom = views.last;
@@ -90,10 +109,13 @@ export class Feeds {
 
     // Only a device has a `receivedUpTo`.
     if (view.receivedUpTo !== null) return this.#sendToDevice(connection, view, view.receivedUpTo, views);
+
+    // A plain connection gets room lines only after its first command about rooms.
     const from = connection.readsRoomsFrom;
     return from === null ? 'done' : this.#sendRoomLines(connection, view, from, views);
   }
 
+  /** Sends a device the lines after `receivedUpTo`, or skips most of them if they are too many. */
   #sendToDevice(
     connection: Connection,
     { account }: ConnectionView,
@@ -117,40 +139,62 @@ export class Feeds {
       );
     }
 
-    if (feed.mayHaveGap) {
-      const { upTo } = feed;
-      const { maxLinesBehind } = this.#service.context.options;
-      const isBehind = this.#read(connection, feed, views, () =>
-        views.isBehind(account.index, upTo, maxLinesBehind),
-      );
-      if (isBehind === null) return 'loading';
-      feed.mayHaveGap = false;
-      if (isBehind) {
-        feed.gap = { from: upTo, end: views.last };
-        this.#service.writes.write(connection, gapNotice(upTo, views.last));
-      }
-    }
-
-    // From the gap, send only the messages that are still in the mailbox.
-    const { gap } = feed;
-    if (gap !== null) {
-      if (this.#isFull(connection)) return 'held';
-      const lines = this.#read(connection, feed, views, () =>
-        views.read(() =>
-          views.unreceivedLines(account.index, gap.from, gap.end, batchSizeFor(connection), BATCH_CHARACTERS),
-        ),
-      );
-      if (lines === null) return 'loading';
-      this.#writeAll(connection, lines, format);
-      gap.from = lines.at(-1)?.id ?? gap.end;
-      if (lines.length > 0) return 'more';
-      feed.gap = null;
-      feed.upTo = gap.end;
+    // A new feed first decides whether it has a gap, and then passes that gap.
+    if (feed.mayHaveGap && this.#checkForGap(connection, feed, views) === 'loading') return 'loading';
+    if (feed.gap !== null) {
+      const outcome = this.#sendFromGap(connection, feed, feed.gap, views, format);
+      if (outcome !== 'done') return outcome;
     }
 
     return this.#sendBatch(connection, feed, views, 'all', format);
   }
 
+  /** Opens a gap up to the newest line if the device is too far behind, and sends it a notice of that. */
+  #checkForGap(connection: Connection, feed: Feed, views: ConversationViews): 'done' | 'loading' {
+    const { upTo } = feed;
+    const { maxLinesBehind } = this.#service.context.options;
+    const isBehind = this.#read(connection, feed, views, () =>
+      views.isBehind(feed.account as AccountIndex, upTo, maxLinesBehind),
+    );
+    if (isBehind === SUSPENDED) return 'loading';
+
+    feed.mayHaveGap = false;
+    if (isBehind) {
+      feed.gap = { from: upTo, end: views.last };
+      this.#service.writes.write(connection, gapNotice(upTo, views.last));
+    }
+    return 'done';
+  }
+
+  /** Sends one batch of the gap's messages that are still in the mailbox. Returns `done` if none is left. */
+  #sendFromGap(
+    connection: Connection,
+    feed: Feed,
+    gap: Gap,
+    views: ConversationViews,
+    format: Format,
+  ): Outcome {
+    if (this.#isFull(connection)) return 'held';
+
+    const account = feed.account as AccountIndex;
+    const lines = this.#read(connection, feed, views, () =>
+      views.read(() =>
+        views.unreceivedLines(account, gap.from, gap.end, batchSizeFor(connection), BATCH_CHARACTERS),
+      ),
+    );
+    if (lines === SUSPENDED) return 'loading';
+
+    this.#writeAll(connection, lines, format);
+    gap.from = lines.at(-1)?.id ?? gap.end;
+    if (lines.length > 0) return 'more';
+
+    // The batch was empty, so the feed continues after the gap.
+    feed.gap = null;
+    feed.upTo = gap.end;
+    return 'done';
+  }
+
+  /** Sends a plain connection the lines of its rooms. Its first feed begins after the line `from`. */
   #sendRoomLines(
     connection: Connection,
     { account }: ConnectionView,
@@ -160,20 +204,18 @@ export class Feeds {
     if (account === null) return 'done';
 
     // After a change of account, the new feed begins at the newest line.
-    const previous = connection.feed;
-    const feed: Feed =
-      previous?.account === account.index
-        ? previous
-        : newFeed(account.index, previous === null ? from : views.last, false);
+    let { feed } = connection;
+    if (feed === null) feed = newFeed(account.index, from, false);
+    else if (feed.account !== account.index) feed = newFeed(account.index, views.last, false);
     connection.feed = feed;
 
     // Skip the user's own lines, and removals by the user (whose name is then in `text`). The reply has
     // reported them.
-    return this.#sendBatch(connection, feed, views, 'rooms', (line) =>
-      line.from === account.name || (line.kind === 'left' && line.text === account.name)
-        ? ''
-        : roomPushLine(withFileUrl(line, this.#service.context.files, 'person')),
-    );
+    const format: Format = (line) => {
+      const isOwn = line.from === account.name || (line.kind === 'left' && line.text === account.name);
+      return isOwn ? '' : roomPushLine(withFileUrl(line, this.#service.context.files, 'person'));
+    };
+    return this.#sendBatch(connection, feed, views, 'rooms', format);
   }
 
   /** Writes the next batch of lines, unless the feed is up to date or has to wait. */
@@ -192,8 +234,8 @@ export class Feeds {
     const next = this.#read(connection, feed, views, () =>
       readBatch(views, account, feed.upTo, query, of === 'all' && connection.watchesActivity),
     );
-    if (next === null) return 'loading';
-    // The device may have set a credit limit while the read was suspended.
+    if (next === SUSPENDED) return 'loading';
+    // The device may have set a credit limit while the read was suspended. The batch is then read again.
     if (next.lines.length > batchSizeFor(connection)) return 'more';
 
     this.#writeAll(connection, next.lines, (line) => format(line, next.matches?.get(line.id)));
@@ -202,32 +244,34 @@ export class Feeds {
   }
 
   /**
-   * Starts a read with `begin`, or resumes the feed's suspended one. Returns null while it is suspended.
-   * `send` is then called again, and reaches the same call of this method, because the feed has not
-   * changed.
+   * Continues the feed's suspended read, or else starts one with `begin`. Returns its result, or `SUSPENDED`.
+   * The feed has not moved since a read was suspended, so that read is the one that `begin` would start.
    */
   #read<Result>(
     connection: Connection,
     feed: Feed,
     views: ConversationViews,
     begin: () => Generator<Pause, Result>,
-  ): Result | null {
-    // Discard the suspended read if a snapshot has replaced the state.
-    const loading = feed.loading?.views === views ? feed.loading : null;
-    if (loading?.reads?.isDone === false) return null;
-    const reading = (loading?.reading as Generator<Pause, Result> | undefined) ?? begin();
-    feed.loading = null;
+  ): Result | typeof SUSPENDED {
+    // A suspended read no longer counts if a snapshot has replaced the state that it was reading.
+    const suspended = feed.suspendedRead?.views === views ? feed.suspendedRead : null;
+    const isWaitingForDisk = suspended?.diskReads?.isDone === false;
+    if (isWaitingForDisk) return SUSPENDED;
 
-    for (;;) {
-      const { done, value } = reading.next();
-      if (done === true) return value;
-      if (value?.isDone === true) continue;
-      feed.loading = { views, reading, reads: value };
-      const resume = (): void => this.#service.pushes.markStale(connection);
-      if (value === undefined) resume();
-      else value.whenDone(resume);
-      return null;
-    }
+    // Run the read until it ends or has to wait. Disk reads that are done already are no reason to wait.
+    const reading = suspended === null ? begin() : (suspended.reading as Generator<Pause, Result>);
+    feed.suspendedRead = null;
+    let step = reading.next();
+    while (step.done !== true && step.value?.isDone === true) step = reading.next();
+    if (step.done === true) return step.value;
+
+    // Store the read, and have `send` called again, either after other work or once the disk has answered.
+    const diskReads = step.value;
+    feed.suspendedRead = { views, reading, diskReads };
+    const sendAgain = (): void => this.#service.pushes.markStale(connection);
+    if (diskReads === undefined) sendAgain();
+    else diskReads.whenDone(sendAgain);
+    return SUSPENDED;
   }
 
   #writeAll(connection: Connection, lines: readonly Line[], format: Format): void {

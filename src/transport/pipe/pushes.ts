@@ -180,6 +180,7 @@ export class Pushes {
    * advances the connection's requests again with its next check.
    */
   mayClose(connection: Connection): boolean {
+    // The connection waits only for the lines that existed when it first wanted to close.
     const last = this.#closing.get(connection) ?? this.#service.context.views.conversations()?.last ?? 0;
     const isBehind = this.checkNow(connection) === 'behind' && (connection.feed?.upTo ?? last) < last;
     if (isBehind) this.#closing.set(connection, last);
@@ -240,6 +241,10 @@ export class Pushes {
       this.#service.writes.markWrittenUpTo(connection, connection.pushedOrdinal);
   }
 
+  /**
+   * Writes the next batch of in-flight messages. `wait` means that the next one must wait for a reply, or for
+   * space in the output buffer.
+   */
   #pushBatch(
     connection: Connection,
     view: ConnectionView,
@@ -361,24 +366,34 @@ export class ChangeNotices {
     if (connection.outbox.bufferedBytes >= this.#service.context.options.outputBytesPerConnection) return;
 
     let text = '';
-    // Take notices from the current change set, and go on to the next set when it has no more.
-    for (let sent = 0; sent < NOTICES_PER_STEP;) {
-      const changes = pending.notices === null ? pending.changeSets.shift() : undefined;
-      if (changes !== undefined) pending.notices = this.#noticesOf(connection, changes);
-      const notice = pending.notices?.next();
-      if (notice === undefined) {
+    for (let count = 0; count < NOTICES_PER_STEP; count += 1) {
+      const notice = this.#nextNotice(connection, pending);
+      if (notice === null) {
         this.#pending.delete(connection);
         break;
       }
-      if (notice.done === true) pending.notices = null;
-      else text += notice.value;
-      sent += notice.done === true ? 0 : 1;
+      text += notice;
     }
     if (text !== '') this.#service.writes.write(connection, text);
 
     if (!this.#pending.has(connection)) return;
     this.#ready.add(connection);
     this.#service.writes.wake();
+  }
+
+  /** Takes the next notice of the current change set, or else of the next one. Null if none is left. */
+  #nextNotice(connection: Connection, pending: PendingNotices): string | null {
+    for (;;) {
+      if (pending.notices === null) {
+        const changes = pending.changeSets.shift();
+        if (changes === undefined) return null;
+        pending.notices = this.#noticesOf(connection, changes);
+      }
+
+      const notice = pending.notices.next();
+      if (notice.done !== true) return notice.value;
+      pending.notices = null;
+    }
   }
 
   /** Resumes pending notices after the socket has accepted bytes. */
