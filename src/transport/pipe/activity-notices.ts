@@ -25,8 +25,11 @@ export function* activityMatches(
 ): Generator<Pause, ReadonlyMap<MessageId, ActivityMatch | null>> {
   const matches = new Map<MessageId, ActivityMatch | null>();
   for (const { id, kind, about, text } of lines) {
-    // Most lines are neither replies nor mentions.
-    if (!isText(kind) || (about === 0 && !text.includes('@'))) continue;
+    // Most lines are neither replies nor mentions. A reply has its parent's ID in `about`.
+    const mayBeActivity = isText(kind) && (about !== 0 || text.includes('@'));
+    if (!mayBeActivity) continue;
+
+    // The subscription ends at the first line that the index has not reached, so the rest needs no lookup.
     const match = yield* views.activityMatch(account, id, () => true);
     matches.set(id, match);
     if (match === null) break;

@@ -54,9 +54,12 @@ export class Arrivals {
     const inMs = atMs - performance.now();
     // Read before the next write. A closed client answers a write with a reset, which removes the table
     // entry.
-    const isNow = when === 'at-once' && inMs <= 0;
-    if (isNow) queueMicrotask(() => this.#read());
-    this.#nextRead = { atMs, timer: isNow ? undefined : setTimeout(() => this.#read(), Math.max(0, inMs)) };
+    if (when === 'at-once' && inMs <= 0) {
+      queueMicrotask(() => this.#read());
+      this.#nextRead = { atMs, timer: undefined };
+    } else {
+      this.#nextRead = { atMs, timer: setTimeout(() => this.#read(), Math.max(0, inMs)) };
+    }
   }
 
   stop(): void {

@@ -28,13 +28,15 @@ export class ConfusableNames {
   /** Indexes the next batch of names. Returns `ready` once `find` may be called. */
   indexMore(): 'ready' | 'more' {
     const names = this.#views.freezeNames();
+    // Above twice the number of accounts, most indexed names belong to deleted ones.
     const maxSize = 2 * this.#views.counts().accounts + NAMES_PER_TURN;
     this.#meter.limitBytes = NAME_BYTES * (maxSize + NAMES_PER_TURN);
 
     // The list is shorter if the state was replaced by an older one.
     if (names.length < this.#indexedCount || this.#indexBySkeleton.size > maxSize) {
       this.#indexBySkeleton.clear();
-      this.#indexedCount = this.#meter.bytes = 0;
+      this.#indexedCount = 0;
+      this.#meter.bytes = 0;
     }
 
     const end = this.#indexedCount + NAMES_PER_TURN;

@@ -1,7 +1,7 @@
+/* Human-readable reasons why a command was not executed, or why its outcome is unknown. */
+
 import type { OrderedLog, SubmitAnswer } from '../../base/ordered-log.ts';
 import { refusalText } from '../../chat/text/refusals.ts';
-
-/** Human-readable reasons why a command was not executed, or why its outcome is unknown. */
 
 export const NODE_CUT_OFF = 'this node lost touch with the others, try again';
 export const CATCHING_UP = 'this node has just started and is still catching up, try another one';

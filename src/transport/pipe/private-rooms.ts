@@ -28,10 +28,11 @@ export function hidePrivateRooms(
 
   // A client can fetch a stored result after it was logged out. Newer rules have stored a refusal that hides
   // what the user could not see. For older rules, such a client counts as an outsider of every room.
-  const loggedOut = views.rulesVersion < VERSION_WITH_METADATA ? NO_ACCOUNT : undefined;
-  const account = views.connection(node, connection.number)?.account?.index ?? loggedOut;
+  const loggedOutAs = views.rulesVersion < VERSION_WITH_METADATA ? NO_ACCOUNT : undefined;
+  const account = views.connection(node, connection.number)?.account?.index ?? loggedOutAs;
 
   if (OUTSIDER_REFUSALS.has(result.why)) {
+    // A user who can see the room may learn its current name.
     if (account !== undefined && conversations.room(account, result.subject) !== null) return result;
 
     const room = roomIn(request);

@@ -74,6 +74,14 @@ const TEXT_HEADER = /^PROXY (?:UNKNOWN\b.*|TCP[46] (\S+) \S+ \d+ \d+)$/;
 const BINARY_SIGNATURE = Buffer.from('0d0a0d0a000d0a515549540a', 'hex');
 const BINARY_HEAD_BYTES = 16;
 
+/** The values in a version 2 header. The only other command marks a connection of the proxy itself. */
+const PROXIED_CONNECTION = 1;
+const IPV4_FAMILY = 1;
+const IPV6_FAMILY = 2;
+/** The body begins with the client's address, the address that it called, and their two ports. */
+const IPV4_BODY_BYTES = 12;
+const IPV6_BODY_BYTES = 36;
+
 type ProxyHeader =
   /** More bytes are to come. */
   | { readonly kind: 'unfinished' }
@@ -95,10 +103,11 @@ function readProxyHeader(bytes: Buffer): ProxyHeader {
 
 function readTextHeader(bytes: Buffer): ProxyHeader {
   const end = bytes.indexOf('\r\n');
-  if (end === -1)
-    return bytes.length < MAX_TEXT_BYTES && 'PROXY '.startsWith(bytes.toString('latin1', 0, 6))
-      ? { kind: 'unfinished' }
-      : { kind: 'none' };
+  if (end === -1) {
+    const mayBecomeHeader =
+      bytes.length < MAX_TEXT_BYTES && 'PROXY '.startsWith(bytes.toString('latin1', 0, 6));
+    return mayBecomeHeader ? { kind: 'unfinished' } : { kind: 'none' };
+  }
 
   const match = end < MAX_TEXT_BYTES ? TEXT_HEADER.exec(bytes.toString('latin1', 0, end)) : null;
   const address = match?.[1] ?? null;
@@ -119,10 +128,10 @@ function readBinaryHeader(bytes: Buffer): ProxyHeader {
   if (bytes.length < length) return { kind: 'unfinished' };
 
   const body = bytes.subarray(BINARY_HEAD_BYTES, length);
-  // Command 1 is a proxied connection. Family 1 is IPv4, and 2 is IPv6. The client's address comes first.
-  if (command === 1 && family === 1 && body.length >= 12)
+  const isProxied = command === PROXIED_CONNECTION;
+  if (isProxied && family === IPV4_FAMILY && body.length >= IPV4_BODY_BYTES)
     return { kind: 'header', address: [...body.subarray(0, 4)].join('.'), length };
-  if (command === 1 && family === 2 && body.length >= 36) {
+  if (isProxied && family === IPV6_FAMILY && body.length >= IPV6_BODY_BYTES) {
     const groups = Array.from({ length: 8 }, (_, at) => body.readUInt16BE(2 * at).toString(16));
     return { kind: 'header', address: groups.join(':'), length };
   }

@@ -151,9 +151,10 @@ export class LoginThrottle {
   waitMs(addressKey: string, account: number, nowMs: number): number {
     const entry = this.#guessers.get(keyOf(addressKey, account));
     const { freeGuesses } = this.#options;
-    if (entry === undefined || entry.failures < freeGuesses || nowMs - entry.lastMs >= FORGOTTEN_AFTER_MS)
-      return 0;
+    if (entry === undefined || entry.failures < freeGuesses) return 0;
+    if (nowMs - entry.lastMs >= FORGOTTEN_AFTER_MS) return 0;
 
+    // With 5 free guesses, the fifth failure is followed by 1 s, the sixth by 2 s, and so on.
     const pauseMs = Math.min(
       LONGEST_WAIT_MS,
       FIRST_WAIT_MS * 2 ** Math.min(16, entry.failures - freeGuesses),

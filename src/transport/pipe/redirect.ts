@@ -94,9 +94,10 @@ export class KnownNodes {
    */
   noticeFor({ by }: PipeListener, helloCode = 'ok'): string | null {
     if (by === 'tls') return this.#tlsNotice;
-    return helloCode === 'unavailable' && this.#configuredNotice !== EMPTY_NOTICE
-      ? (this.#notice ?? this.#configuredNotice)
-      : this.#notice;
+    if (this.#notice !== null) return this.#notice;
+
+    const isTurnedAway = helloCode === 'unavailable';
+    return isTurnedAway && this.#configuredNotice !== EMPTY_NOTICE ? this.#configuredNotice : null;
   }
 
   /** Sets the current nodes. Returns whether clients must be notified. */

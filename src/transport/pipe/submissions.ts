@@ -79,7 +79,10 @@ export class Submissions {
     pending.set(id - this.#oldestId, undefined);
 
     // Drop the gaps at the front.
-    for (; pending.length > 0 && pending.at(0) === undefined; this.#oldestId += 1) pending.shift();
+    while (pending.length > 0 && pending.at(0) === undefined) {
+      pending.shift();
+      this.#oldestId += 1;
+    }
     return submission;
   }
 

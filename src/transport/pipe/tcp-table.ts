@@ -58,13 +58,14 @@ async function* unansweredIn(table: string): AsyncGenerator<string> {
  * Parses whole lines of a TCP table, and returns the keys of connections that have long been unresponsive.
  */
 export function unanswered(lines: string): readonly string[] {
-  return [...lines.matchAll(RETRANSMITTING_LINE)]
-    .filter(([, , , , retransmissions = '', probes = '']) =>
-      [Number.parseInt(retransmissions, 16), Number(probes)].some((times) => times >= MAX_RETRANSMISSIONS),
-    )
-    .map(([, localPort = '', address = '', port = '']) =>
-      connectionKey(Number.parseInt(localPort, 16), parseHexAddress(address), Number.parseInt(port, 16)),
-    );
+  const keys: string[] = [];
+  for (const match of lines.matchAll(RETRANSMITTING_LINE)) {
+    const [, localPort = '', address = '', port = '', retransmissions = '', probes = ''] = match;
+    const isUnresponsive =
+      parseHex(retransmissions) >= MAX_RETRANSMISSIONS || Number(probes) >= MAX_RETRANSMISSIONS;
+    if (isUnresponsive) keys.push(keyOfColumns(localPort, address, port));
+  }
+  return keys;
 }
 
 /** The number of bytes that the peer has not acknowledged, and whether the peer has closed its side. */
@@ -95,18 +96,30 @@ export function unacknowledgedBy(sockets: readonly Socket[]): ReadonlyMap<string
  */
 const OPEN_LINE = /^ *\d+: \w+:(\w{4}) (\w+):(\w{4}) 0([18]) (\w{8}):/gm;
 
+/** The state of a connection whose peer has closed its side. */
+const CLOSE_WAIT = '8';
+
 /** Parses a TCP table, and returns the entries whose remote port is in `ports`. */
 export function unacknowledged(
   table: string,
   ports: ReadonlySet<number | undefined>,
 ): readonly (readonly [key: string, Unacknowledged])[] {
-  return [...table.matchAll(OPEN_LINE)]
-    .filter(([, , , port = '']) => ports.has(Number.parseInt(port, 16)))
-    .map(([, localPort = '', address = '', port = '', state, bytes = '']) => [
-      connectionKey(Number.parseInt(localPort, 16), parseHexAddress(address), Number.parseInt(port, 16)),
-      { bytes: Number.parseInt(bytes, 16), hasEnded: state === '8' },
-    ]);
+  const entries: [key: string, Unacknowledged][] = [];
+  for (const match of table.matchAll(OPEN_LINE)) {
+    const [, localPort = '', address = '', port = '', state, bytes = ''] = match;
+    if (!ports.has(parseHex(port))) continue;
+
+    const key = keyOfColumns(localPort, address, port);
+    entries.push([key, { bytes: parseHex(bytes), hasEnded: state === CLOSE_WAIT }]);
+  }
+  return entries;
 }
+
+const parseHex = (digits: string): number => Number.parseInt(digits, 16);
+
+/** A connection's key, from the hexadecimal columns of its line. */
+const keyOfColumns = (localPort: string, address: string, port: string): string =>
+  connectionKey(parseHex(localPort), parseHexAddress(address), parseHex(port));
 
 const connectionKey = (localPort = 0, address = '', port = 0): string => `${localPort} ${address} ${port}`;
 
@@ -116,8 +129,12 @@ export const keyOf = ({ localPort, remoteAddress, remotePort }: Socket): string 
 
 /** Parses an IPv4 or IPv6 address, which the table has in hexadecimal, as little-endian 32-bit words. */
 function parseHexAddress(hex: string): string {
+  // Each word has its four bytes in reverse, so `0100007F` is 127.0.0.1.
   const bytes = [...hex.matchAll(/(..)(..)(..)(..)/g)].flatMap(([, a, b, c, d]) => [d, c, b, a]);
-  if (bytes.length === 4) return bytes.map((byte) => Number.parseInt(byte ?? '', 16)).join('.');
+  if (bytes.length === 4) return bytes.map((byte) => parseHex(byte ?? '')).join('.');
+
+  // IPv6 has a colon after every second byte but the last. `SocketAddress` gives the short form, which is the
+  // one that sockets report.
   const address = bytes.map((byte, index) => `${byte}${index % 2 === 1 && index < 15 ? ':' : ''}`).join('');
   return new SocketAddress({ family: 'ipv6', address }).address;
 }

@@ -107,9 +107,10 @@ export class PasswordRequests {
     const { connection } = pending;
     if (!isOpenToNetwork(connection, this.#service.context.options)) return null;
     const why = passwordFault(password, name);
-    return why === null || this.#service.runner.storedResult(connection, pending) !== undefined
-      ? null
-      : invalidReply(why);
+    if (why === null) return null;
+
+    const isRetry = this.#service.runner.storedResult(connection, pending) !== undefined;
+    return isRetry ? null : invalidReply(why);
   }
 
   /**
@@ -134,6 +135,7 @@ export class PasswordRequests {
     }
   }
 
+  /** Tries `typed` as an app password, then as a password reset, and otherwise as the account's password. */
   *#tryLogin(pending: PendingRequest, id: string, typed: string | null): Steps {
     const { context, deliveries, runner } = this.#service;
     const credential = context.views.credentialById(id);
@@ -156,15 +158,31 @@ export class PasswordRequests {
       });
     }
 
+    return yield* this.#logInByPassword(pending, id, typed, credential);
+  }
+
+  /** Checks the account's own password, and submits the verdict. The cluster refuses a wrong one. */
+  *#logInByPassword(
+    pending: PendingRequest,
+    id: string,
+    typed: string | null,
+    credential: CredentialView | undefined,
+  ): Steps {
+    const { deliveries, runner } = this.#service;
+
     // With a one-time password from an operator (`once`), `typed` is `one-time password|new password`.
     const [currentPassword, chosenPassword] =
       typed !== null && credential?.serves === 'once' ? splitAt(typed, '|') : [typed, ''];
     const proof = yield* this.prove(pending, id, currentPassword);
-    if (credential !== undefined && (proof.kind === 'none' || proof.passwordMatches))
+
+    // A valid login replaces the account's previous one, whose deliveries must be reported first.
+    const needsNoPassword = proof.kind === 'none';
+    const isRightPassword = proof.kind === 'checked' && proof.passwordMatches;
+    if (credential !== undefined && (needsNoPassword || isRightPassword))
       yield* deliveries.beforeTakeover(pending, credential.account);
 
-    if (chosenPassword === '' || proof.kind === 'none' || !proof.passwordMatches)
-      return yield* runner.submitAndWait(pending, { kind: 'login', id, proof });
+    const choosesPassword = isRightPassword && chosenPassword !== '';
+    if (!choosesPassword) return yield* runner.submitAndWait(pending, { kind: 'login', id, proof });
     return yield* this.#submitNewPassword(pending, nameOfId(id), chosenPassword, (passwordHash) => {
       return { kind: 'choose-password', id, proof, passwordHash };
     });
@@ -188,9 +206,13 @@ export class PasswordRequests {
    */
   appKeyFor(id: string, password: string | null): string | null {
     const { views } = this.#service.context;
-    const account = password === null ? undefined : views.credentialById(id)?.account;
-    const apps = account === undefined ? [] : (views.conversations()?.apps(account) ?? []);
-    if (password === null || apps.length === 0) return null;
+    if (password === null) return null;
+    const account = views.credentialById(id)?.account;
+    if (account === undefined) return null;
+
+    const apps = views.conversations()?.apps(account) ?? [];
+    if (apps.length === 0) return null;
+
     const key = appKeyOf(password);
     return apps.some((app) => app.key === key) ? key : null;
   }
@@ -222,34 +244,46 @@ export class PasswordRequests {
   *#tryChange(pending: PendingRequest, typed: string): Steps {
     const { context, runner } = this.#service;
     const account = context.views.connection(context.node, pending.connection.number)?.account ?? null;
-    const id = idOfName(account?.name ?? '');
+    const name = account?.name ?? '';
+    const id = idOfName(name);
     const credential = account === null ? undefined : context.views.credentialById(id);
 
-    const separators = separatorOffsets(typed);
-    let [separator = 0] = separators;
+    // Without a current password there is nothing to check, and the new one follows the first separator.
+    let separator = separatorOffsets(typed)[0] ?? 0;
     let proof: LoginProof = { kind: 'none' };
     if (credential !== undefined && credential.passwordHash !== null) {
-      let verdict: 'right' | 'wrong' = 'wrong';
-      for (let attempt = 0; verdict === 'wrong' && attempt < Math.max(1, separators.length); attempt += 1) {
-        separator = separators[attempt] ?? 0;
-        const guess = { id, password: typed.slice(0, separator), credential };
-        const isLast = attempt + 1 >= separators.length;
-        verdict = yield* this.#check(pending, isLast ? guess : { ...guess, hasMoreAttempts: true });
-      }
-      proof = proofOf(credential, verdict);
+      const found = yield* this.#findEndOfPassword(pending, id, credential, typed);
+      proof = proofOf(credential, found === null ? 'wrong' : 'right');
       // The cluster still gets the command, and refuses it, so no new hash is needed.
-      if (verdict === 'wrong')
+      if (found === null)
         return yield* runner.submitAndWait(pending, { kind: 'change-password', proof, passwordHash: '' });
+      separator = found;
     }
 
-    return yield* this.#submitNewPassword(
-      pending,
-      account?.name ?? '',
-      typed.slice(separator + 1),
-      (passwordHash) => {
-        return { kind: 'change-password', proof, passwordHash };
-      },
-    );
+    return yield* this.#submitNewPassword(pending, name, typed.slice(separator + 1), (passwordHash) => {
+      return { kind: 'change-password', proof, passwordHash };
+    });
+  }
+
+  /**
+   * Returns the offset of the `|` that follows the current password in `typed`, or null if that is wrong. For
+   * `a|b|c`, it checks `a` and then `a|b`. Without any separator, it checks the empty password.
+   */
+  *#findEndOfPassword(
+    pending: PendingRequest,
+    id: string,
+    credential: CredentialView,
+    typed: string,
+  ): Steps<number | null> {
+    const separators = separatorOffsets(typed);
+    const candidates = separators.length === 0 ? [0] : separators;
+
+    for (const separator of candidates) {
+      const hasMoreAttempts = separator !== candidates.at(-1);
+      const guess = { id, password: typed.slice(0, separator), credential, hasMoreAttempts };
+      if ((yield* this.#check(pending, guess)) === 'right') return separator;
+    }
+    return null;
   }
 
   tick(nowMs: number): void {
@@ -342,12 +376,8 @@ export class PasswordRequests {
           if (answer.matches) this.#throttle.recordSuccess(throttleKey, account);
           else if (!hasMoreAttempts) {
             const nowMs = context.clock.nowMs();
-            reports.loginFailed(
-              connection,
-              id,
-              this.#throttle.recordFailure(throttleKey, account, nowMs),
-              nowMs,
-            );
+            const failures = this.#throttle.recordFailure(throttleKey, account, nowMs);
+            reports.loginFailed(connection, id, failures, nowMs);
           }
 
           done(answer.matches ? 'right' : 'wrong');
