@@ -12,7 +12,7 @@ import type { Line } from '../../chat/views/conversation-types.ts';
 import { parseConversationLine } from '../../client/server-line.ts';
 import { awayText, profileOf, conversationLines } from './conversation-lines.ts';
 import type { ServerLine } from './irc-line.ts';
-import { readView, type Steps } from './commands/command.ts';
+import { readView, type IrcJob } from './commands/command.ts';
 import { Receipts } from './receipts.ts';
 import type { IrcSession } from './session.ts';
 
@@ -119,7 +119,7 @@ export class Feed {
     this.receipts.tick(nowMs);
   }
 
-  *#showUnfetched(ids: readonly MessageId[]): Steps {
+  *#showUnfetched(ids: readonly MessageId[]): IrcJob {
     for (const id of ids) {
       const line = this.#find(id);
       if (line !== null) this.#write(line);
@@ -199,7 +199,7 @@ export class Feed {
     this.#session.rooms.pushReadMark(conversation);
   }
 
-  *#flushBuffer(): Steps {
+  *#flushBuffer(): IrcJob {
     while (this.#holdCount === 0) {
       const text = this.#buffered.shift();
       if (text === undefined) break;
@@ -307,7 +307,7 @@ export class Feed {
    * the mailbox and from the last `MAX_SCANNED_IDS` of the range. Then it sends them in `chathistory`
    * batches, which bots skip, so that they do not run old commands.
    */
-  *#showMissed({ after, upTo }: Range): Steps {
+  *#showMissed({ after, upTo }: Range): IrcJob {
     const session = this.#session;
     const { views, account, capabilities, responses } = session;
     // The range may begin before lines that the client has already been sent.

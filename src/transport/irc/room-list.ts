@@ -13,7 +13,7 @@ import { mapInSteps } from '../../chat/views/in-steps.ts';
 import { NO_REASON, accountOf, awayText, nickOf, profileOf, realNameOf } from './conversation-lines.ts';
 import { isSameName, timeTag } from './irc-context.ts';
 import { wrapWords, type ServerLine } from './irc-line.ts';
-import { readView, type Steps } from './commands/command.ts';
+import { readView, type IrcJob } from './commands/command.ts';
 import { findReadMark } from './read-marks.ts';
 import { actions, reasonFor, type Actor } from './reasons.ts';
 import type { IrcSession } from './session.ts';
@@ -77,7 +77,7 @@ export class RoomList {
     this.#session.startJob(this.#refreshLater());
   }
 
-  *#refreshLater(): Steps {
+  *#refreshLater(): IrcJob {
     yield;
     this.refresh();
   }
@@ -92,7 +92,7 @@ export class RoomList {
     this.#session.startJob(this.#joinAll(currentRooms.filter((name) => !this.has(name)).sort()));
   }
 
-  *#joinAll(names: readonly string[]): Steps {
+  *#joinAll(names: readonly string[]): IrcJob {
     for (const name of names) {
       this.joined(name);
       yield;
@@ -229,7 +229,7 @@ export class RoomList {
     this.#session.startJob(this.#showJoined(room));
   }
 
-  *#showJoined(room: RoomSummary): Steps {
+  *#showJoined(room: RoomSummary): IrcJob {
     const session = this.#session;
     const { capabilities, nick } = session;
     const profile = profileOf(session, nick);
@@ -259,7 +259,7 @@ export class RoomList {
   }
 
   /** Sends the room's topic, and who set it when. */
-  *topic({ name, topic }: RoomSummary): Steps {
+  *topic({ name, topic }: RoomSummary): IrcJob {
     const session = this.#session;
     if (topic === '') {
       session.reply('331', name, 'No topic is set');
@@ -270,13 +270,13 @@ export class RoomList {
     if (line !== null) session.reply('333', name, nickOf(line), `${Math.floor(line.wallTimeMs / 1_000)}`);
   }
 
-  *names(name: string): Steps {
+  *names(name: string): IrcJob {
     yield* this.membersIn(name);
     this.#session.reply('366', name, 'End of /NAMES list');
   }
 
   /** Sends the room's member list, which is empty for a room that the user may not see. */
-  *membersIn(name: string): Steps {
+  *membersIn(name: string): IrcJob {
     const session = this.#session;
     const { capabilities } = session;
     const room = this.find(name);

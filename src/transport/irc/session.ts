@@ -26,7 +26,7 @@ import {
   type ReadLine,
   type ServerLine,
 } from './irc-line.ts';
-import { Jobs, type Steps } from './commands/command.ts';
+import { Jobs, type IrcJob } from './commands/command.ts';
 import { Registration } from './registration.ts';
 import { RoomList, PresenceWatch } from './room-list.ts';
 import type { SessionOutput } from './session-output.ts';
@@ -244,8 +244,8 @@ export class IrcSession {
   }
 
   /** Starts a job, which runs before any further input is processed. */
-  startJob(steps: Steps): void {
-    this.#jobs.begin(steps);
+  startJob(job: IrcJob): void {
+    this.#jobs.begin(job);
   }
 
   /**
@@ -526,8 +526,8 @@ export class IrcSession {
     // While the session is closing, only the PONG that confirms the last lines is processed.
     if (line === undefined || (this.#closing !== null && line.command !== 'PONG')) return;
     this.responses.begin(this.labelOf(line.tags));
-    const remainingSteps = dispatch(this, line);
-    if (remainingSteps !== undefined) this.startJob(remainingSteps);
+    const job = dispatch(this, line);
+    if (job !== undefined) this.startJob(job);
   }
 
   /** Queues a command until after the login. @returns `full` if the queue has no room. */

@@ -15,7 +15,7 @@ export interface IrcCommand {
   /** The minimum number of parameters. */
   readonly minParams: number;
   /** Runs the command. A long reply is returned as a generator. */
-  run(session: IrcSession, params: readonly string[], tags: ReadonlyMap<string, string>): Steps | void;
+  run(session: IrcSession, params: readonly string[], tags: ReadonlyMap<string, string>): IrcJob | void;
 }
 
 export type Commands = Readonly<Record<string, IrcCommand>>;
@@ -87,8 +87,8 @@ export function matcherOf(mask: string): (text: string) => boolean {
   };
 }
 
-/** Long work as a generator. Each step does a small part, such as one line of a reply. */
-export type Steps = Generator<Pause, void, undefined>;
+/** Long work for one client, as a generator. Each step does a small part, such as one line of a reply. */
+export type IrcJob = Generator<Pause, void, undefined>;
 
 /**
  * Reads from the chat's state, and yields while history is loaded from disk. `view` may be called more than
@@ -104,13 +104,13 @@ export const readView = <Result>(
  * that it starts.
  */
 export class Jobs {
-  #stack: Steps[] = [];
+  #stack: IrcJob[] = [];
   /** Jobs started since the last step, in order. */
-  #newlyStarted: Steps[] = [];
+  #newlyStarted: IrcJob[] = [];
   #pendingReads: PendingReads | undefined;
 
-  begin(steps: Steps): void {
-    this.#newlyStarted.push(steps);
+  begin(job: IrcJob): void {
+    this.#newlyStarted.push(job);
   }
 
   get isIdle(): boolean {

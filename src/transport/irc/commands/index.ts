@@ -2,7 +2,7 @@ import { ambiguityText, ambiguousName } from '../../../chat/text/names.ts';
 import { isSameName } from '../irc-context.ts';
 import type { IrcLine } from '../irc-line.ts';
 import type { IrcSession } from '../session.ts';
-import { splitList, type IrcCommand, type Steps } from './command.ts';
+import { splitList, type IrcCommand, type IrcJob } from './command.ts';
 import { historyCommands, messageCommands } from './messages.ts';
 import { loginCommands, serverCommands } from './server.ts';
 import { peopleCommands } from './people.ts';
@@ -27,7 +27,7 @@ export const COMMANDS: ReadonlyMap<string, IrcCommand> = new Map(
  * done. Then it is `open` if it has logged in, and `unauthenticated` if not. A command with `when: 'open'`
  * needs a login. @returns the remaining steps of a long reply.
  */
-export function dispatch(session: IrcSession, line: IrcLine): Steps | void {
+export function dispatch(session: IrcSession, line: IrcLine): IrcJob | void {
   const { command: word, params, tags } = line;
   const command = COMMANDS.get(word);
 

@@ -19,7 +19,7 @@ import { actions, shareReason } from '../reasons.ts';
 import type { IrcSession } from '../session.ts';
 import { MAX_HISTORY, MAX_TARGETS } from './server.ts';
 import { serviceNamed, runService } from './services.ts';
-import { readView, splitList, type Commands, type Steps } from './command.ts';
+import { readView, splitList, type Commands, type IrcJob } from './command.ts';
 import type { Line, PageQuery } from '../../../chat/views/conversation-types.ts';
 import type { MessageId } from '../../../chat/ids.ts';
 
@@ -327,7 +327,7 @@ function parsePosition(reader: HistoryReader, text: string): HistoryPosition | n
 const parseLimit = (text: string | undefined): number => Math.min(Math.floor(Number(text)), MAX_HISTORY);
 
 /** Handles `CHATHISTORY` (IRCv3), which sends a page of a conversation's history. */
-function* history(session: IrcSession, params: readonly string[]): Steps {
+function* history(session: IrcSession, params: readonly string[]): IrcJob {
   const [verb = '', target = '', ...rest] = params;
   const direction = verb.toUpperCase();
   if (direction === 'TARGETS') {
@@ -431,7 +431,7 @@ function* inBatch<Item>(
   kind: readonly string[],
   items: readonly Item[],
   linesOf: (item: Item) => readonly ServerLine[],
-): Steps {
+): IrcJob {
   const { responses, capabilities } = session;
   const batch = capabilities.has('batch') ? responses.newBatch() : null;
   if (batch !== null) responses.beginBatch({ command: 'BATCH', params: [`+${batch}`, ...kind] });
@@ -462,7 +462,7 @@ function* lastMessageTime(
 }
 
 /** Handles `CHATHISTORY TARGETS`, which lists the conversations whose last message lies between two times. */
-function* targets(session: IrcSession, [from = '', to = '', count = '']: readonly string[]): Steps {
+function* targets(session: IrcSession, [from = '', to = '', count = '']: readonly string[]): IrcJob {
   const times = [from, to].map((timestamp) => Date.parse(timestamp.replace(/^timestamp=/, '')));
   const [low = 0, high = 0] = times.toSorted((one, other) => one - other);
   const limit = parseLimit(count);

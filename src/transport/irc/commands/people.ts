@@ -15,7 +15,7 @@ import { firstCharacters, fromIrc, wrapWords } from '../irc-line.ts';
 import { errorText } from '../chat-link.ts';
 import { MAX_WATCHED, prefixOf } from '../room-list.ts';
 import { serviceNamed } from './services.ts';
-import { isThisServer, splitList, matcherOf, refuse, type Steps, type Commands } from './command.ts';
+import { isThisServer, splitList, matcherOf, refuse, type IrcJob, type Commands } from './command.ts';
 import type { IrcSession } from '../session.ts';
 
 /**
@@ -78,7 +78,7 @@ const flagsOf = (profile: PublicProfile, rankPrefix: string): string =>
  * Handles `WHO`. Options such as `%tcn,7` (WHOX) select the fields of the reply by letter, and give a token
  * to echo.
  */
-function* who(session: IrcSession, [mask = '*', options = '']: readonly string[]): Steps {
+function* who(session: IrcSession, [mask = '*', options = '']: readonly string[]): IrcJob {
   const [, requestedFields = '', token = '0'] = /^[^%]*%([a-z]*)(?:,(\w+))?/i.exec(options) ?? [];
   const sendEntry = (profile: PublicProfile, room: string, rankPrefix: string): void => {
     const { name } = profile;
@@ -131,7 +131,11 @@ function* who(session: IrcSession, [mask = '*', options = '']: readonly string[]
  * matched against the nick and real name of online users who share a room with the client, because all users
  * are invisible (mode +i) to others. The mask `0` means everyone.
  */
-function* forMatchingUsers(session: IrcSession, mask: string, onMatch: (user: PublicProfile) => void): Steps {
+function* forMatchingUsers(
+  session: IrcSession,
+  mask: string,
+  onMatch: (user: PublicProfile) => void,
+): IrcJob {
   const exactMatch = /[*?]/.test(mask) ? null : profileOf(session, mask);
   if (exactMatch !== null) {
     onMatch(exactMatch);
@@ -159,7 +163,7 @@ function* forMatchingUsers(session: IrcSession, mask: string, onMatch: (user: Pu
   }
 }
 
-function* whois(session: IrcSession, params: readonly string[]): Steps {
+function* whois(session: IrcSession, params: readonly string[]): IrcJob {
   const query = params.at(-1) ?? '';
   const [name] = splitList(query);
   const [server = ''] = params.length > 1 ? params : [];
@@ -177,7 +181,7 @@ function* whois(session: IrcSession, params: readonly string[]): Steps {
   }
 }
 
-function* sendWhois(session: IrcSession, profile: PublicProfile): Steps {
+function* sendWhois(session: IrcSession, profile: PublicProfile): IrcJob {
   const { name } = profile;
   session.reply('311', name, session.userOf(name), HOST, '*', realNameOf(session, profile));
 

@@ -23,7 +23,7 @@ import { isSameName } from '../irc-context.ts';
 import { errorText } from '../chat-link.ts';
 import { actions, shareReason } from '../reasons.ts';
 import { isOperator } from '../room-list.ts';
-import { splitList, matcherOf, refuse, type Commands, type Steps } from './command.ts';
+import { splitList, matcherOf, refuse, type Commands, type IrcJob } from './command.ts';
 import type { IrcSession } from '../session.ts';
 import { MAX_MODES } from './server.ts';
 
@@ -54,7 +54,7 @@ export const roomCommands: Commands = {
   RENAME: { when: 'open', minParams: 2, run: rename },
 };
 
-function* names(session: IrcSession, [rooms = '']: readonly string[]): Steps {
+function* names(session: IrcSession, [rooms = '']: readonly string[]): IrcJob {
   for (const name of splitList(rooms)) yield* session.rooms.membersIn(name);
   session.reply('366', rooms === '' ? '*' : rooms, 'End of /NAMES list');
 }
@@ -144,7 +144,7 @@ export function topic(session: IrcSession, [name = '', text]: readonly string[])
     );
 }
 
-function* listInvitations(session: IrcSession): Steps {
+function* listInvitations(session: IrcSession): IrcJob {
   const rooms = yield* session.views.roomsInSteps(session.account);
   session.chargeWork(rooms.length);
   for (const room of rooms) if (room.role === 'invited') session.reply('336', room.name);
@@ -152,14 +152,14 @@ function* listInvitations(session: IrcSession): Steps {
 }
 
 /** Handles `INVITE`, which also takes a display name in place of a nick. */
-function inviteByAnyName(session: IrcSession, [name, ...rest]: readonly string[]): Steps | void {
+function inviteByAnyName(session: IrcSession, [name, ...rest]: readonly string[]): IrcJob | void {
   if (name === undefined) return listInvitations(session);
   return profileOf(session, name) === null
     ? inviteByDisplayName(session, name, rest)
     : invite(session, [name, ...rest]);
 }
 
-function* inviteByDisplayName(session: IrcSession, typed: string, rest: readonly string[]): Steps {
+function* inviteByDisplayName(session: IrcSession, typed: string, rest: readonly string[]): IrcJob {
   const { people, next } = yield* session.views.findPeople({ words: foldForSearch(typed), after: 0 });
   session.chargeWork(next || session.context.chat.counts().accounts);
   // An incomplete search may have missed another user with this display name.
@@ -273,7 +273,7 @@ const modesOf = ({ entry, writes, topics }: RoomSummary): string =>
   `+${entry === 'invited' ? 'i' : ''}${writes === 'all' ? '' : 'm'}n${topics === 'all' ? '' : 't'}`;
 
 /** Handles `MODE`, which shows or changes the modes of a room or a user. */
-export function* mode(session: IrcSession, [target = '', modes = '', ...values]: readonly string[]): Steps {
+export function* mode(session: IrcSession, [target = '', modes = '', ...values]: readonly string[]): IrcJob {
   const requested = parseModeChanges(modes, values);
   if (!target.startsWith('#')) {
     userMode(session, target, requested);
@@ -288,7 +288,7 @@ export function* mode(session: IrcSession, [target = '', modes = '', ...values]:
 /** Mode `b` without a mask asks for the ban list. */
 const asksForBans = ({ letter, value }: ModeChange): boolean => letter === 'b' && value === undefined;
 
-function* changeRoomModes(session: IrcSession, room: RoomSummary, changes: readonly ModeChange[]): Steps {
+function* changeRoomModes(session: IrcSession, room: RoomSummary, changes: readonly ModeChange[]): IrcJob {
   for (const change of changes)
     if (asksForBans(change)) {
       // The list is sent once, however often the command asks for it.
@@ -401,7 +401,7 @@ function ban(session: IrcSession, room: string, sign: ModeChange['sign'], mask: 
 
 const banMask = (name: string): string => `${name}!*@*`;
 
-function* listBans(session: IrcSession, room: RoomSummary): Steps {
+function* listBans(session: IrcSession, room: RoomSummary): IrcJob {
   // Outsiders are the invited and banned users. Only room operators see the bans, so nobody else causes a
   // search. A string means that the list was refused.
   const outsiders = isOperator(room)
@@ -451,7 +451,7 @@ const CHARACTERS_PER_WORK_UNIT = 10;
 type Filter = (room: { readonly name: string; readonly members: number }) => boolean;
 
 /** Handles `LIST`, `LIST #a,#b`, and lists with conditions such as `LIST *help*,!#test*,>3` (`ELIST=MNU`). */
-function* list(session: IrcSession, [text = '']: readonly string[]): Steps {
+function* list(session: IrcSession, [text = '']: readonly string[]): IrcJob {
   const requested = splitList(text);
   const conditions = requested.flatMap((item) => conditionOf(item) ?? []);
   const masks = requested.filter((item) => conditionOf(item) === null).map((item) => matcherOf(item));

@@ -6,7 +6,7 @@ import { run } from '../flow.ts';
 import { wrapWords, type IrcLine } from '../irc-line.ts';
 import { prefixOf } from '../room-list.ts';
 import type { IrcSession } from '../session.ts';
-import type { Commands, Steps } from './command.ts';
+import type { Commands, IrcJob } from './command.ts';
 import { invite, kick, mode, topic } from './rooms.ts';
 import { MAX_MODES } from './server.ts';
 import { idOfName } from '../../../chat/state/people.ts';
@@ -326,7 +326,7 @@ function roomInfo({ session, say, words: [name = ''] }: ServiceCall): void {
 
 const LIST_CHARACTERS = 400;
 
-function* listOperators({ session, say, words: [name = ''] }: ServiceCall): Steps {
+function* listOperators({ session, say, words: [name = ''] }: ServiceCall): IrcJob {
   const members = yield* session.rooms.members(name);
   const names = members.filter((member) => prefixOf(member) !== '').map((member) => member.name);
   if (names.length === 0) say(`You are not in ${name}`);
