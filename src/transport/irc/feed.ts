@@ -10,22 +10,15 @@ import { roomEventIn } from '../../chat/text/room-events.ts';
 import { messageId, type MessageId } from '../../chat/ids.ts';
 import type { Line } from '../../chat/views/conversation-types.ts';
 import { parseConversationLine } from '../../client/server-line.ts';
-import { awayText, profileOf, conversationLines } from './conversation-lines.ts';
+import { profileOf, conversationLines } from './conversation-lines.ts';
 import type { ServerLine } from './irc-line.ts';
 import { readView, type IrcJob } from './commands/command.ts';
+import { findLine, findMissedLines, isMessage, type Range } from './missed-lines.ts';
 import { Receipts } from './receipts.ts';
 import type { IrcSession } from './session.ts';
 
-/** The page size for loading missed messages. */
-const PAGE = 100;
-/** If more messages were missed, only the last ones of each conversation are shown. */
-const MAX_MISSED = 5_000;
-/** The minimum number of missed messages shown for each conversation. */
-const MIN_PER_CONVERSATION = 50;
-/** Missed messages are searched for only among this many of the chat's latest IDs. */
-const MAX_SCANNED_IDS = 100_000;
-/** The cost of examining one line against the client's rate limit. It includes reading the line's text. */
-const WORK_PER_LINE = 10;
+/** The scan budget of a search for the line at a read mark. */
+const READ_MARK_SCAN_BUDGET = 100;
 /** The limit of characters buffered while the feed is paused. */
 const MAX_BUFFERED_CHARACTERS = 64 * 1_024;
 
@@ -34,12 +27,6 @@ const MAX_BUFFERED_CHARACTERS = 64 * 1_024;
  * anyway.
  */
 const FETCH_WITHIN_MS = 10_000;
-
-/** A range of line IDs. `after` is exclusive, and `upTo` inclusive. */
-interface Range {
-  readonly after: number;
-  readonly upTo: number;
-}
 
 /**
  * Sends an IRC client its lines in ID order, beginning with those that it missed. `hold` pauses the feed, and
@@ -121,7 +108,7 @@ export class Feed {
 
   *#showUnfetched(ids: readonly MessageId[]): IrcJob {
     for (const id of ids) {
-      const line = this.#find(id);
+      const line = findLine(this.#session, id);
       if (line !== null) this.#write(line);
       yield;
     }
@@ -161,6 +148,7 @@ export class Feed {
       this.#buffered.push(text);
       this.#bufferedCharacters += text.length;
     } else {
+      // The buffer is full, so only the ID is noted, with which a pushed line begins.
       const id = Number.parseInt(text, 10);
       this.#overflow = { after: this.#overflow?.after ?? id - 1, upTo: id };
     }
@@ -185,12 +173,14 @@ export class Feed {
     const readUpTo = views.readUpTo(account, conversation) ?? 0;
     if (readUpTo === 0) return 0;
     const query = { direction: 'before', from: readUpTo + 1, max: 1 } as const;
-    const page = views.page(account, conversation, query, PAGE);
+    const page = views.page(account, conversation, query, READ_MARK_SCAN_BUDGET);
+    // A string is a refusal to read the conversation.
     const line = typeof page === 'string' ? undefined : page.lines.at(-1);
+    if (line === undefined) return 0;
+
     // Joining puts the read mark at the join line, although nothing has been read.
-    return line === undefined || (line.kind === 'joined' && this.#session.isMe(line.from))
-      ? 0
-      : line.wallTimeMs;
+    const isOwnJoin = line.kind === 'joined' && this.#session.isMe(line.from);
+    return isOwnJoin ? 0 : line.wallTimeMs;
   }
 
   /** Handles a read mark that another device of the account has moved. */
@@ -230,15 +220,6 @@ export class Feed {
     this.receipts.recordSent(line.id, this.#session.isMe(line.from) ? 'own' : senderKind);
   }
 
-  /**
-   * Looks up a line in history, then in the mailbox. A message from before the cluster stored history
-   * (version 2 of its rules) is only in the mailbox.
-   */
-  #find(id: MessageId): Line | null {
-    const { views, account } = this.#session;
-    return views.line(account, id) ?? views.unreceivedLines(account, id - 1, id, 1)[0] ?? null;
-  }
-
   #write(line: Line): void {
     for (const ircLine of this.#linesOf(line)) this.#session.write(ircLine);
   }
@@ -249,7 +230,7 @@ export class Feed {
    */
   #linesOf(line: Line): readonly ServerLine[] {
     const session = this.#session;
-    const { rooms, capabilities } = session;
+    const { rooms } = session;
     const { kind, conversation, from, text } = line;
     const lines = conversationLines(session, line);
     if (isMessage(kind)) this.receipts.recordShown(line);
@@ -259,133 +240,106 @@ export class Feed {
       case 'edited':
       case 'notice':
       case 'edit':
-        // The user's own direct messages from other devices are left out for clients that cannot show them.
-        return conversation.startsWith('#') ||
-          !session.isMe(from) ||
-          session.isMe(conversation) ||
-          capabilities.has('echo-message')
-          ? lines
-          : [];
+        return this.#canShowMessage(line) ? lines : [];
+
       case 'removal':
         // This user was removed from the room in `text`, by the room operator in `from`.
         if (conversation === from) rooms.left(text, { name: from, line: line.id });
         return lines;
-      case 'joined': {
+
+      case 'joined':
         if (session.isMe(from)) {
           rooms.joined(conversation);
           return [];
         }
         rooms.forgetQuit(from);
-        const profile = capabilities.has('away-notify') ? profileOf(session, from) : null;
-        const away = profile === null || profile.away === '' ? null : awayText(profile);
-        return away === null
-          ? lines
-          : [...lines, { source: session.maskOf(from), command: 'AWAY', params: [away] }];
-      }
+        return [...lines, ...this.#awayLines(from)];
+
       case 'left':
         return [...rooms.departureLines(line, lines), ...rooms.newOwnerLines(conversation)];
+
       case 'topic':
         session.context.topics.record(session, line.id);
         return lines;
+
       case 'owner':
         // Only records the new owner, because `lines` already has the `MODE +o`.
         rooms.newOwnerLines(conversation);
         return lines;
+
       case 'room': {
         const roomEvent = roomEventIn(text);
         if (roomEvent?.kind !== 'renamed') return lines;
+        // `renamed` sends its own lines.
         rooms.renamed(roomEvent.from, { name: from, line: line.id });
         return [];
       }
+
       default:
         return lines;
     }
   }
 
-  /**
-   * Sends the messages that this client missed, grouped by conversation. It first collects their IDs, from
-   * the mailbox and from the last `MAX_SCANNED_IDS` of the range. Then it sends them in `chathistory`
-   * batches, which bots skip, so that they do not run old commands.
-   */
+  /** The user's own direct messages from other devices are left out for clients that cannot show them. */
+  #canShowMessage({ conversation, from }: Line): boolean {
+    const session = this.#session;
+    const isToAnotherUser = !conversation.startsWith('#') && !session.isMe(conversation);
+    const isOwnDirectMessage = isToAnotherUser && session.isMe(from);
+    return !isOwnDirectMessage || session.capabilities.has('echo-message');
+  }
+
+  /** With `away-notify`, the JOIN of a user who has set an away message is followed by that message. */
+  #awayLines(name: string): readonly ServerLine[] {
+    const session = this.#session;
+    const profile = session.capabilities.has('away-notify') ? profileOf(session, name) : null;
+    if (profile === null || profile.away === '') return [];
+    return [{ source: session.maskOf(name), command: 'AWAY', params: [profile.away] }];
+  }
+
+  /** Sends the messages that this client missed, grouped by conversation, and then its invitations. */
   *#showMissed({ after, upTo }: Range): IrcJob {
     const session = this.#session;
-    const { views, account, capabilities, responses } = session;
+    const { views, account } = session;
+
     // The range may begin before lines that the client has already been sent.
     const sentUpTo = Math.max(after, this.#sentUpTo);
-    const scanStart = Math.max(sentUpTo, upTo - MAX_SCANNED_IDS);
-    const missed = new Map<string, MessageId[]>();
-    const invitations: MessageId[] = [];
-    let missedCount = 0;
-    const add = (conversation: string, id: MessageId): void => {
-      const ids = missed.get(conversation) ?? [];
-      missed.set(conversation, ids);
-      ids.push(id);
-      missedCount += 1;
-    };
+    const missed = yield* findMissedLines(session, { after: sentUpTo, upTo });
 
-    // Collect mailbox messages from before the scanned range. The acknowledgment removes them from the
-    // mailbox, so none may be left out.
-    const unreceived = new Set(views.unreceived(account));
-    for (const id of unreceived) {
-      const line = id > sentUpTo && id <= scanStart ? yield* readView(session, () => this.#find(id)) : null;
-      if (line === null) continue;
-      add(line.conversation, id);
-      yield;
-    }
-
-    // Scan the range page by page.
-    for (let from = scanStart; from < upTo;) {
-      const { lines } = yield* views.loadLines(account, from, { max: PAGE, of: 'all', scanBudget: Infinity });
-      session.chargeWork(WORK_PER_LINE * lines.length);
-      for (const { id, conversation, kind, about } of lines)
-        if (id <= upTo && kind === 'invitation') invitations.push(id);
-        // A message in the range already has its edited text, so only edits of older messages (`about`) are
-        // shown.
-        else if (id <= upTo && (isMessage(kind) || (kind === 'edit' && about <= scanStart)))
-          add(conversation, id);
-      from = lines.length < PAGE ? upTo : (lines.at(-1)?.id ?? upTo);
-      yield;
-    }
-
-    // Send one batch per conversation. If there are too many messages, send only the latest ones and those in
-    // the mailbox.
-    const maxPerConversation = Math.max(
-      MIN_PER_CONVERSATION,
-      Math.floor(MAX_MISSED / Math.max(1, missed.size)),
-    );
-    const isComplete = scanStart === sentUpTo && missedCount <= MAX_MISSED;
-    for (const [conversation, ids] of missed) {
-      const batch = capabilities.has('batch') ? responses.newBatch() : null;
-      const shown = ids.filter(
-        (id, index) => isComplete || index >= ids.length - maxPerConversation || unreceived.has(id),
-      );
-      if (batch !== null)
-        session.write({ command: 'BATCH', params: [`+${batch}`, 'chathistory', conversation] });
-      for (const id of shown) {
-        const line = this.#ownIds.delete(id) ? null : yield* readView(session, () => this.#find(id));
-        for (const ircLine of line === null ? [] : this.#linesOf(line))
-          session.write(batch === null ? ircLine : { ...ircLine, tags: { batch, ...ircLine.tags } });
-        yield;
-      }
-      if (batch !== null) session.write({ command: 'BATCH', params: [`-${batch}`] });
-    }
-
-    for (const id of invitations) {
+    for (const [conversation, ids] of missed.byConversation)
+      yield* this.#showAsHistory(conversation, missed.toShow(ids));
+    for (const id of missed.invitations) {
       const line = views.line(account, id);
       if (line !== null) this.#write(line);
     }
 
+    // The range may have had direct messages, so it needs the most urgent kind of receipt.
     this.#sentUpTo = Math.max(this.#sentUpTo, upTo);
     this.receipts.recordSent(this.#sentUpTo, 'direct');
-    if (isComplete) return;
-    session.write({
-      command: 'NOTICE',
-      params: [
-        session.nick,
-        'You missed too many messages to show them all. The rest is in the history of your rooms.',
-      ],
-    });
+    if (!missed.isComplete) session.write({ command: 'NOTICE', params: [session.nick, MISSED_TOO_MANY] });
+  }
+
+  /**
+   * Sends messages of one conversation in a `chathistory` batch, if the client supports batches. Bots skip
+   * such a batch, so that they do not run old commands.
+   */
+  *#showAsHistory(conversation: string, ids: readonly MessageId[]): IrcJob {
+    const session = this.#session;
+    const batch = session.capabilities.has('batch') ? session.responses.newBatch() : null;
+    if (batch !== null)
+      session.write({ command: 'BATCH', params: [`+${batch}`, 'chathistory', conversation] });
+
+    for (const id of ids) {
+      const isOwn = this.#ownIds.delete(id);
+      const line = isOwn ? null : yield* readView(session, () => findLine(session, id));
+      const ircLines = line === null ? [] : this.#linesOf(line);
+      for (const ircLine of ircLines)
+        session.write(batch === null ? ircLine : { ...ircLine, tags: { batch, ...ircLine.tags } });
+      yield;
+    }
+
+    if (batch !== null) session.write({ command: 'BATCH', params: [`-${batch}`] });
   }
 }
 
-const isMessage = (kind: Line['kind']): boolean => kind === 'text' || kind === 'edited' || kind === 'notice';
+const MISSED_TOO_MANY =
+  'You missed too many messages to show them all. The rest is in the history of your rooms.';
