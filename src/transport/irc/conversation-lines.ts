@@ -46,12 +46,7 @@ const MODES: Readonly<Partial<Record<RoomEvent['kind'], string>>> = {
  */
 export function conversationLines(session: IrcSession, stored: Line): readonly ServerLine[] {
   const line = { ...stored, from: nickOf(stored) };
-  const { capabilities } = session;
   const { from, conversation, kind, text, about } = line;
-  const target = targetOf(session, line);
-  const eventLines = (command: string, ...params: readonly string[]): readonly ServerLine[] => [
-    { tags: tagsOf(session, line), source: session.maskOf(from), command, params },
-  ];
 
   switch (kind) {
     case 'text':
@@ -59,67 +54,92 @@ export function conversationLines(session: IrcSession, stored: Line): readonly S
       return textLines(session, line, 'PRIVMSG', text);
     case 'notice':
       return textLines(session, line, 'NOTICE', text);
+    // IRC cannot change a message, so the new text is sent as another one of the same kind.
     case 'edit': {
       const wasNotice = session.views.line(session.account, about as Line['id'])?.kind === 'notice';
       return textLines(session, line, wasNotice ? 'NOTICE' : 'PRIVMSG', `(changed) ${text}`);
     }
-    case 'joined': {
-      const profile = capabilities.has('extended-join') ? profileOf(session, from) : null;
-      return capabilities.has('extended-join')
-        ? eventLines(
-            'JOIN',
-            conversation,
-            accountOf(session, from) ?? '*',
-            profile === null ? from : realNameOf(session, profile),
-          )
-        : eventLines('JOIN', conversation);
-    }
+
+    case 'joined':
+      return [joinLine(session, line)];
     case 'left':
-      // If the user was removed, `text` holds the name of the room operator who did it.
-      return text === ''
-        ? eventLines('PART', conversation)
-        : [
-            {
-              tags: tagsOf(session, { ...line, from: text }),
-              source: session.maskOf(text),
-              command: 'KICK',
-              params: [conversation, from, NO_REASON],
-            },
-          ];
+      return [partOrKickLine(session, line)];
     case 'topic':
-      return eventLines('TOPIC', conversation, text.replace(/\s+/g, ' '));
+      return [eventLine(session, line, 'TOPIC', [conversation, text.replace(/\s+/g, ' ')])];
     case 'owner':
-      return eventLines('MODE', conversation, '+o', text);
-    case 'room': {
-      const roomEvent = roomEventIn(text);
-      const mode = roomEvent === null ? undefined : MODES[roomEvent.kind];
-      if (roomEvent !== null && mode !== undefined)
-        return eventLines('MODE', conversation, mode, ...('name' in roomEvent ? [roomEvent.name] : []));
-      return [
-        // IRC has no archived rooms, so archiving is shown as mode +m.
-        ...(roomEvent?.kind === 'writes-nobody' ? eventLines('MODE', conversation, '+m') : []),
-        ...textLines(session, line, 'NOTICE', text),
-      ];
-    }
-    case 'clearing':
-      // An operator has purged messages. The notice comes from the server, because `from` is not a nick here.
-      return [{ tags: tagsOf(session, line), command: 'NOTICE', params: [target, `${from} ${text}`] }];
+      return [eventLine(session, line, 'MODE', [conversation, '+o', text])];
+    case 'room':
+      return roomEventLines(session, line);
     case 'invitation':
-      return session.isMe(from) ? [] : eventLines('INVITE', session.nick, text);
-    case 'deletion': {
-      if (!capabilities.has('draft/message-redaction')) return [];
-      // If a room operator deleted the message, `text` holds that operator's name.
-      const name = text === '' ? from : text;
-      const why = reasonFor(session, { name, line: line.id }, actions.deleted(about));
-      const params = why === '' ? [target, `${about}`] : [target, `${about}`, why];
-      return [{ tags: tagsOf(session, line), source: session.maskOf(name), command: 'REDACT', params }];
+      return session.isMe(from) ? [] : [eventLine(session, line, 'INVITE', [session.nick, text])];
+
+    // An operator has purged messages. The notice comes from the server, because `from` is not a nick here.
+    case 'clearing': {
+      const params = [targetOf(session, line), `${from} ${text}`];
+      return [{ tags: tagsOf(session, line), command: 'NOTICE', params }];
     }
+    case 'deletion':
+      return session.capabilities.has('draft/message-redaction') ? [redactLine(session, line)] : [];
     case 'deleted':
     case 'removal':
       return [];
     default:
       return kind satisfies never;
   }
+}
+
+/** An IRC message from the line's author, with the line's tags. */
+const eventLine = (
+  session: IrcSession,
+  line: Line,
+  command: string,
+  params: readonly string[],
+): ServerLine => ({ tags: tagsOf(session, line), source: session.maskOf(line.from), command, params });
+
+/** With `extended-join`, a JOIN also has the user's account (`*` for none) and real name. */
+function joinLine(session: IrcSession, line: Line): ServerLine {
+  const { conversation, from } = line;
+  if (!session.capabilities.has('extended-join')) return eventLine(session, line, 'JOIN', [conversation]);
+
+  const profile = profileOf(session, from);
+  const realName = profile === null ? from : realNameOf(session, profile);
+  return eventLine(session, line, 'JOIN', [conversation, accountOf(session, from) ?? '*', realName]);
+}
+
+/** Reports that `from` has left. If they were removed, `text` names the room operator who did it. */
+function partOrKickLine(session: IrcSession, line: Line): ServerLine {
+  const { conversation, from, text: removedBy } = line;
+  if (removedBy === '') return eventLine(session, line, 'PART', [conversation]);
+  return eventLine(session, { ...line, from: removedBy }, 'KICK', [conversation, from, NO_REASON]);
+}
+
+/** Shows a change of a room's settings or ranks as a MODE, or as a NOTICE if IRC has no such mode. */
+function roomEventLines(session: IrcSession, line: Line): readonly ServerLine[] {
+  const { conversation, text } = line;
+  const roomEvent = roomEventIn(text);
+  if (roomEvent === null) return textLines(session, line, 'NOTICE', text);
+
+  const mode = MODES[roomEvent.kind];
+  if (mode !== undefined) {
+    const params = 'name' in roomEvent ? [conversation, mode, roomEvent.name] : [conversation, mode];
+    return [eventLine(session, line, 'MODE', params)];
+  }
+
+  // IRC has no archived rooms, so archiving is also shown as mode +m.
+  const isArchived = roomEvent.kind === 'writes-nobody';
+  const modeLines = isArchived ? [eventLine(session, line, 'MODE', [conversation, '+m'])] : [];
+  return [...modeLines, ...textLines(session, line, 'NOTICE', text)];
+}
+
+/** Reports that the message `about` was deleted. If a room operator did that, `text` has their name. */
+function redactLine(session: IrcSession, line: Line): ServerLine {
+  const { id, from, text, about } = line;
+  const deletedBy = text === '' ? from : text;
+  const why = reasonFor(session, { name: deletedBy, line: id }, actions.deleted(about));
+
+  const params = [targetOf(session, line), `${about}`];
+  if (why !== '') params.push(why);
+  return { tags: tagsOf(session, line), source: session.maskOf(deletedBy), command: 'REDACT', params };
 }
 
 /**
@@ -141,10 +161,14 @@ const MAX_QUOTED = 40;
  * needed.
  */
 function replyPrefix(session: IrcSession, { about, kind, from, conversation, text }: Line): string {
+  // An edit also has an `about`, but is no reply.
+  const isReply = about !== 0 && kind !== 'edit';
+  if (!isReply || session.isMe(from) || text.startsWith('/me ')) return '';
+
   // Clients that support redaction, or have sent a reply, also display replies.
   const displaysReplies = session.hasReplied || session.capabilities.has('draft/message-redaction');
-  if (about === 0 || kind === 'edit' || displaysReplies || session.isMe(from) || text.startsWith('/me '))
-    return '';
+  if (displaysReplies) return '';
+
   const original = session.views.line(session.account, about);
   if (original === null || original.conversation !== conversation || original.text === '')
     return '(in reply) ';
@@ -176,23 +200,16 @@ function textLines(
 ): readonly ServerLine[] {
   const source = session.maskOf(line.from);
   const target = targetOf(session, line);
-
-  const body = `${replyPrefix(session, line)}${plainFileText(withAbsoluteFileAddress(text, session.context.site))}`;
-  const isOld = session.context.clock.wallTimeMs() - line.wallTimeMs > OLD_AFTER_MS;
-  // The slice is the HH:MM of an ISO timestamp.
-  const datedBody =
-    isOld && !session.capabilities.has('server-time')
-      ? `[${timeTag(line.wallTimeMs).slice(11, 16)}] ${body}`
-      : body;
+  const body = bodyOf(session, line, text);
 
   const capacity = textCapacity(command, target, source);
-  const fitsOneLine = !datedBody.includes('\n') && Buffer.byteLength(datedBody) <= capacity.line;
+  const fitsOneLine = !body.includes('\n') && Buffer.byteLength(body) <= capacity.line;
   const bytesPerPiece = fitsOneLine ? capacity.line : capacity.piece;
 
   // A client that supports it gets the pieces in one batch, which it shows as one message.
   const { capabilities, responses } = session;
-  const multiline =
-    capabilities.has(MULTILINE) && capabilities.has('batch') ? toMultiline(datedBody, bytesPerPiece) : null;
+  const supportsMultiline = capabilities.has(MULTILINE) && capabilities.has('batch');
+  const multiline = supportsMultiline ? toMultiline(body, bytesPerPiece) : null;
   if (multiline !== null) {
     const batch = responses.newBatch();
     return [
@@ -207,12 +224,24 @@ function textLines(
     ];
   }
 
-  return toIrc(withoutFences(datedBody), bytesPerPiece).map((piece, index) => ({
+  return toIrc(withoutFences(body), bytesPerPiece).map((piece, index) => ({
     tags: tagsOf(session, line, index),
     source,
     command,
     params: [target, piece],
   }));
+}
+
+/** A message's text as the client shows it. It spells out what the client cannot learn from tags. */
+function bodyOf(session: IrcSession, line: Line, text: string): string {
+  const { site, clock } = session.context;
+  const body = replyPrefix(session, line) + plainFileText(withAbsoluteFileAddress(text, site));
+
+  const isOld = clock.wallTimeMs() - line.wallTimeMs > OLD_AFTER_MS;
+  if (!isOld || session.capabilities.has('server-time')) return body;
+
+  const hoursAndMinutes = timeTag(line.wallTimeMs).slice(11, 16);
+  return `[${hoursAndMinutes}] ${body}`;
 }
 
 /**
@@ -221,18 +250,21 @@ function textLines(
  */
 function tagsOf(session: IrcSession, line: Line, index = 0): Readonly<Record<string, string>> {
   const { capabilities } = session;
+  const tags: Record<string, string> = {};
   const hasTags = capabilities.has('message-tags');
+  if (capabilities.has('server-time')) tags['time'] = timeTag(line.wallTimeMs);
+  if (hasTags && index === 0) tags['msgid'] = `${line.id}`;
+
   const account = capabilities.has('account-tag') ? accountOf(session, line.from) : null;
-  const isBot = hasTags && profileOf(session, line.from)?.isBot === true;
-  return {
-    ...(capabilities.has('server-time') ? { time: timeTag(line.wallTimeMs) } : {}),
-    ...(hasTags && index === 0 ? { msgid: `${line.id}` } : {}),
-    ...(account === null ? {} : { account }),
-    ...(isBot ? { bot: '' } : {}),
-    ...(hasTags && line.about !== 0 && line.kind !== 'deletion'
-      ? { '+draft/reply': `${line.about}`, '+reply': `${line.about}` }
-      : {}),
-  };
+  if (account !== null) tags['account'] = account;
+  if (hasTags && profileOf(session, line.from)?.isBot === true) tags['bot'] = '';
+
+  // A reply or an edit refers to its message, under both the draft name and the final name of the tag.
+  if (hasTags && line.about !== 0 && line.kind !== 'deletion') {
+    tags['+draft/reply'] = `${line.about}`;
+    tags['+reply'] = `${line.about}`;
+  }
+  return tags;
 }
 
 /**
@@ -263,8 +295,10 @@ export function awayText({ away, isOnline }: PublicProfile): string | null {
 export const realNameOf = ({ context }: IrcSession, { name, displayName }: PublicProfile): string =>
   displayName === '' ? (guestNamed(context, name)?.realName ?? name) : displayName;
 
-/** The number of messages whose reactions are cached, in order to detect which reaction has changed. */
-/** The bound for each connection. It fits one message with the most reactions, or hundreds of usual ones. */
+/**
+ * The bound of a connection's cached reactions, which show which reaction has changed. It fits one message
+ * with the most reactions, or hundreds of usual ones.
+ */
 const MAX_CACHED_BYTES = 256 * 1_024;
 
 /** A message's reactions, each in the form `👍 ann`. */
@@ -298,24 +332,30 @@ export class Reactions {
       : session.views.line(session.account, id as Line['id']);
     if (lineForNotice !== null && !session.isMe(nickOf(lineForNotice))) return;
 
-    const page = withoutYielding(
-      session.views.reactions(session.account, conversation, { first: id, last: id }),
-    );
-    if (typeof page === 'string') return;
-    const current = new Set(
-      (page.messages[0]?.reactions ?? []).flatMap(({ emoji, names }) => names.map((by) => `${emoji} ${by}`)),
-    );
+    const current = this.#read(conversation, id);
+    if (current === null) return;
     const previous = this.#cache.get(id) ?? this.#guessPrevious(current);
     this.#cache.set(id, current);
 
+    const added = [...current].filter((reaction) => !previous.has(reaction));
     if (lineForNotice !== null) {
-      for (const reaction of current) if (!previous.has(reaction)) this.#sendNotice(reaction, lineForNotice);
+      for (const reaction of added) this.#sendNotice(reaction, lineForNotice);
       return;
     }
-    for (const reaction of current)
-      if (!previous.has(reaction)) this.#sendTagmsg('+draft/react', reaction, conversation, id);
-    for (const reaction of previous)
-      if (!current.has(reaction)) this.#sendTagmsg('+draft/unreact', reaction, conversation, id);
+
+    const removed = [...previous].filter((reaction) => !current.has(reaction));
+    for (const reaction of added) this.#sendTagmsg('+draft/react', reaction, conversation, id);
+    for (const reaction of removed) this.#sendTagmsg('+draft/unreact', reaction, conversation, id);
+  }
+
+  /** Returns a message's current reactions; null if the view refuses (with a string) to show them. */
+  #read(conversation: string, id: number): ReactionSet | null {
+    const { views, account } = this.#session;
+    const page = withoutYielding(views.reactions(account, conversation, { first: id, last: id }));
+    if (typeof page === 'string') return null;
+
+    const reactions = page.messages[0]?.reactions ?? [];
+    return new Set(reactions.flatMap(({ emoji, names }) => names.map((by) => `${emoji} ${by}`)));
   }
 
   /**

@@ -136,15 +136,12 @@ export class RoomList {
 
     const { nick, mask } = this.#session;
     const why = reasonFor(this.#session, by ?? { name: nick }, actions.leaves(nick, room));
-    this.#session.answer(
-      by === null
-        ? { source: mask, command: 'PART', params: why === '' ? [name] : [name, why] }
-        : {
-            source: this.#session.maskOf(by.name),
-            command: 'KICK',
-            params: [name, nick, why === '' ? NO_REASON : why],
-          },
-    );
+    if (by === null) {
+      this.#session.answer({ source: mask, command: 'PART', params: why === '' ? [name] : [name, why] });
+    } else {
+      const params = [name, nick, why === '' ? NO_REASON : why];
+      this.#session.answer({ source: this.#session.maskOf(by.name), command: 'KICK', params });
+    }
   }
 
   /**
@@ -158,21 +155,23 @@ export class RoomList {
     if (room === null || known === undefined || known.name === room.name) return;
 
     const why = reasonFor(session, by, actions.renamed(known.index));
+    this.#joined.delete(oldName.toLowerCase());
     if (session.capabilities.has('draft/channel-rename')) {
-      this.#joined.delete(oldName.toLowerCase());
       this.#record(room);
       session.answer({
-        source: this.#session.maskOf(by.name),
+        source: session.maskOf(by.name),
         command: 'RENAME',
         params: [oldName, room.name, why],
       });
       return;
     }
-    this.#joined.delete(oldName.toLowerCase());
+
+    // Room names ignore case, so a client need not leave the room if only that has changed.
     if (isSameName(oldName, room.name)) {
       this.#record(room);
       return;
     }
+
     const partMessage = why === '' ? `renamed to ${room.name} by ${by.name}` : why;
     session.answer({ source: session.mask, command: 'PART', params: [oldName, partMessage] });
     this.#join(room);
@@ -193,6 +192,7 @@ export class RoomList {
     const linesWithReason = reason === '' ? lines : lines.map((line) => withReason(line, reason));
     if (text !== '') return linesWithReason;
 
+    // The user has left on their own. That is a PART, unless the account is gone.
     if (this.#quitSentFor.has(key)) return [];
     const accountExists = profileOf(this.#session, from) !== null;
     if (accountExists) return linesWithReason;

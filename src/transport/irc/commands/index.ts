@@ -30,23 +30,37 @@ export const COMMANDS: ReadonlyMap<string, IrcCommand> = new Map(
 export function dispatch(session: IrcSession, line: IrcLine): IrcJob | void {
   const { command: word, params, tags } = line;
   const command = COMMANDS.get(word);
+  if (command === undefined) {
+    if (session.state === 'registering') return session.reply('451', 'You have not registered');
+    return session.reply('421', word, 'Unknown command');
+  }
 
   // A client that has yet to identify to NickServ may only address services. Its other commands that need a
   // login are postponed.
-  if (session.state === 'unauthenticated' && command?.when === 'open' && !isForService(line)) {
+  const needsLogin = command.when === 'open';
+  if (needsLogin && session.state === 'unauthenticated' && !isForService(line)) {
     if (session.postpone({ ...line, tags: NO_TAGS }) === 'full') session.reply('451', 'Log in first');
-  } else if (command === undefined) {
-    if (session.state === 'registering') session.reply('451', 'You have not registered');
-    else session.reply('421', word, 'Unknown command');
-  } else if (session.state === 'registering' && command.when === 'open')
-    session.reply('451', 'You have not registered');
-  else if (params.length < command.minParams) session.reply('461', word, 'Not enough parameters');
-  else {
-    const at = command.when === 'open' && session.state === 'open' ? ROOMS_AT.get(word) : undefined;
-    if (at === undefined || params[at]?.includes('#') !== true) return command.run(session, params, tags);
-    const targets = splitList(params[at]).flatMap((typed) => channelFor(session, typed, word));
-    if (targets.length > 0) return command.run(session, params.with(at, targets.join(',')), tags);
+    return undefined;
   }
+  if (needsLogin && session.state === 'registering') return session.reply('451', 'You have not registered');
+  if (params.length < command.minParams) return session.reply('461', word, 'Not enough parameters');
+
+  const resolved = needsLogin && session.state === 'open' ? withChannels(session, line) : params;
+  return resolved === null ? undefined : command.run(session, resolved, tags);
+}
+
+/**
+ * Returns the command's parameters with each typed room name replaced by its channel. Returns null if all its
+ * targets were refused.
+ */
+function withChannels(session: IrcSession, { command, params }: IrcLine): readonly string[] | null {
+  const at = ROOMS_AT.get(command);
+  if (at === undefined || params[at]?.includes('#') !== true) return params;
+
+  const targets = splitList(params[at])
+    .map((typed) => channelFor(session, typed, command))
+    .filter((target) => target !== null);
+  return targets.length === 0 ? null : params.with(at, targets.join(','));
 }
 
 /** The index of the parameter that lists rooms, by command. */
@@ -60,18 +74,22 @@ const ROOMS_AT: ReadonlyMap<string, number> = new Map([
 
 /**
  * Returns the channel for a typed room name, such as a display name. A channel is always named by the room's
- * address. An ambiguous name is refused, and gives none.
+ * address. An ambiguous name is refused, and gives null.
  */
-function channelFor(session: IrcSession, typed: string, command: string): string | [] {
+function channelFor(session: IrcSession, typed: string, command: string): string | null {
   if (!typed.startsWith('#') || session.rooms.has(typed)) return typed;
+
   const names = session.views.resolveRoom(session.account, typed);
   if (names.length > 1) {
     // IRC forbids automatic replies to a NOTICE.
     if (command !== 'NOTICE') session.reply('403', typed, ambiguityText(ambiguousName(typed, names)));
-    return [];
+    return null;
   }
+
   // A client matches a batch of history to the name that it asked for.
   if (command === 'CHATHISTORY' && names.length === 0) return typed;
+
+  // Keep the typed spelling if it differs from the address only in case.
   const room = session.rooms.find(names[0] ?? typed);
   return room === null || isSameName(room.name, typed) ? typed : room.name;
 }

@@ -13,7 +13,8 @@ import { escapeText } from '../../../chat/text/visible-text.ts';
 import { awayText, profileOf, conversationLines } from '../conversation-lines.ts';
 import { timeTag } from '../irc-context.ts';
 import { fromIrc, type ServerLine } from '../irc-line.ts';
-import { errorText } from '../chat-link.ts';
+import { errorText, type ChatReply } from '../chat-link.ts';
+import { isMessage } from '../missed-lines.ts';
 import { raiseReadMark } from '../read-marks.ts';
 import { actions, shareReason } from '../reasons.ts';
 import type { IrcSession } from '../session.ts';
@@ -72,21 +73,22 @@ function handleMessage(
 
   const chatText = fromIrc(text);
   const recipients = splitList(targets);
-  if (recipients.some((recipient) => isService(recipient.split('@', 1)[0] ?? ''))) {
-    if (recipients.length > 1)
-      refuse(
-        '407',
-        targets,
-        'A message to a service cannot have other recipients, because it may contain a password',
-      );
+  const isForService = recipients.some((recipient) => isService(recipient.split('@', 1)[0] ?? ''));
+  if (isForService) {
+    if (recipients.length > 1) refuse('407', targets, ONLY_TO_SERVICE);
     else sendToService(session, command, recipients[0] ?? '', chatText ?? '');
     return;
   }
 
   // Null means a CTCP request, which is no chat message.
-  if (chatText === null && command === 'PRIVMSG') answerCtcp(session, targets, text);
-  if (text === '' || chatText === '') refuse('412', 'No text to send');
-  if (chatText === null || chatText === '') return;
+  if (chatText === null) {
+    if (command === 'PRIVMSG') answerCtcp(session, targets, text);
+    return;
+  }
+  if (chatText === '') {
+    refuse('412', 'No text to send');
+    return;
+  }
 
   // Older rules have no notices. Sent as normal messages, they could make two bots reply to each other
   // forever.
@@ -96,6 +98,9 @@ function handleMessage(
     sendTo(session, command, target, chatText, tags, refuse);
   for (const target of recipients.slice(MAX_TARGETS)) refuse('407', target, 'Too many targets');
 }
+
+const ONLY_TO_SERVICE =
+  'A message to a service cannot have other recipients, because it may contain a password';
 
 /**
  * Handles a message to a service name. It never reaches a user of that name, who could otherwise collect
@@ -157,20 +162,20 @@ function sendTo(
     return;
   }
 
-  const escapedText = escapeText(text);
+  // A notice cannot be a reply. Pipe command `3` sends an ordinary message.
   const repliedTo = command === 'PRIVMSG' ? replyTargetOf(session, target, tags) : null;
-  // Pipe command `3` sends an ordinary message.
-  let chatCommand = repliedTo === null ? `3|${target}` : `reply|${repliedTo}`;
+  let chatCommand = `3|${target}`;
   if (command === 'NOTICE') chatCommand = `notice|${target}`;
+  else if (repliedTo !== null) chatCommand = `reply|${repliedTo}`;
 
-  session.requestAndEcho(
-    `${chatCommand}|${escapedText}`,
-    (reply) => refuse(!isRoom && reply.code === 'not-found' ? '401' : '404', target, errorText(reply)),
-    () => {
-      const away = profile === null || command === 'NOTICE' ? null : awayText(profile);
-      if (profile !== null && away !== null) session.reply('301', profile.name, away);
-    },
-  );
+  const onRefused = (reply: ChatReply): void =>
+    refuse(!isRoom && reply.code === 'not-found' ? '401' : '404', target, errorText(reply));
+  const reportIfAway = (): void => {
+    if (profile === null || command === 'NOTICE') return;
+    const away = awayText(profile);
+    if (away !== null) session.reply('301', profile.name, away);
+  };
+  session.requestAndEcho(`${chatCommand}|${escapeText(text)}`, onRefused, reportIfAway);
 }
 
 /**
@@ -179,12 +184,13 @@ function sendTo(
  */
 function replyTargetOf(session: IrcSession, target: string, tags: Tags): number | null {
   const id = Number.parseInt(tags.get('+reply') ?? tags.get('+draft/reply') ?? '', 10);
-  if (id > 0) session.hasReplied = true;
-  if (!(id > 0) || session.context.chat.rulesVersion < NOTICES_SINCE_VERSION) return null;
+  if (Number.isNaN(id) || id <= 0) return null;
+  session.hasReplied = true;
+  if (session.context.chat.rulesVersion < NOTICES_SINCE_VERSION) return null;
 
-  const line = session.views.line(session.account, id as Parameters<typeof session.views.line>[1]);
+  const line = session.views.line(session.account, id as MessageId);
   const name = session.rooms.find(target)?.name ?? target;
-  if (line === null || !['text', 'edited', 'notice'].includes(line.kind)) return null;
+  if (line === null || !isMessage(line.kind)) return null;
   return line.conversation.toLowerCase() === name.toLowerCase() ? id : null;
 }
 
@@ -194,11 +200,8 @@ function replyTargetOf(session: IrcSession, target: string, tags: Tags): number 
  */
 function react(session: IrcSession, [target = '']: readonly string[], tags: Tags): void {
   const isRoom = target.startsWith('#');
-  if (isRoom ? session.rooms.find(target) === null : profileOf(session, target) === null) {
-    if (isRoom) session.reply('403', target, 'No such channel');
-    else session.reply('401', target, 'No such nick');
-    return;
-  }
+  if (isRoom && session.rooms.find(target) === null) return session.reply('403', target, 'No such channel');
+  if (!isRoom && profileOf(session, target) === null) return session.reply('401', target, 'No such nick');
 
   const reactedTo = replyTargetOf(session, target, tags);
   const addedEmoji = tags.get('+draft/react');
@@ -216,14 +219,14 @@ function react(session: IrcSession, [target = '']: readonly string[], tags: Tags
 function redact(session: IrcSession, [target = '', msgid = '', why = '']: readonly string[]): void {
   const id = Number.parseInt(msgid, 10);
   const refuse = (code: string, words: string): void => session.fail('REDACT', code, target, msgid, words);
-  if (!(id > 0)) refuse('UNKNOWN_MSGID', 'There is no such message');
-  else
-    shareReason(session, actions.deleted(id), why, () =>
-      session.requestAndEcho(`delete|${id}`, (reply) => {
-        if (reply.code === 'denied') refuse('REDACT_FORBIDDEN', errorText(reply));
-        else refuse('UNKNOWN_MSGID', errorText(reply));
-      }),
-    );
+  if (Number.isNaN(id) || id <= 0) return refuse('UNKNOWN_MSGID', 'There is no such message');
+
+  shareReason(session, actions.deleted(id), why, () =>
+    session.requestAndEcho(`delete|${id}`, (reply) => {
+      if (reply.code === 'denied') refuse('REDACT_FORBIDDEN', errorText(reply));
+      else refuse('UNKNOWN_MSGID', errorText(reply));
+    }),
+  );
 }
 
 /** Commands for history and read marks. */
@@ -237,7 +240,8 @@ const WORK_PER_LINE = 10;
 
 /**
  * A position in a conversation, as exclusive message ID bounds for paging backwards (`before`) and forwards
- * (`after`).
+ * (`after`). Both are 18 for `msgid=18`. For a time between the messages 17 and 18, `before` is 18 and
+ * `after` is 17.
  */
 type HistoryPosition = { readonly before: number; readonly after: number };
 
@@ -308,8 +312,12 @@ class HistoryReader {
 const oldestFirst = (ids: readonly MessageId[], direction: PageQuery['direction']): readonly MessageId[] =>
   direction === 'after' ? ids : ids.toReversed();
 
+/** Exclusive bounds that lie before and after all line IDs. */
+const START_OF_HISTORY = 0;
+const END_OF_HISTORY = Number.MAX_SAFE_INTEGER;
+
 /** The position `*`, which sets no bound in either direction. */
-const UNBOUNDED: HistoryPosition = { before: Number.MAX_SAFE_INTEGER, after: 0 };
+const UNBOUNDED: HistoryPosition = { before: END_OF_HISTORY, after: START_OF_HISTORY };
 
 /** Parses a CHATHISTORY reference: `msgid=18`, `timestamp=2026-…`, or `*`. */
 function parsePosition(reader: HistoryReader, text: string): HistoryPosition | null {
@@ -326,86 +334,88 @@ function parsePosition(reader: HistoryReader, text: string): HistoryPosition | n
 /** Returns NaN if the text is not a number. */
 const parseLimit = (text: string | undefined): number => Math.min(Math.floor(Number(text)), MAX_HISTORY);
 
-/** Handles `CHATHISTORY` (IRCv3), which sends a page of a conversation's history. */
+/** Sends a page of a conversation's history, as for `CHATHISTORY BEFORE #lobby msgid=18 50` (IRCv3). */
 function* history(session: IrcSession, params: readonly string[]): IrcJob {
   const [verb = '', target = '', ...rest] = params;
-  const direction = verb.toUpperCase();
-  if (direction === 'TARGETS') {
-    yield* targets(session, [target, ...rest]);
-    return;
-  }
+  if (verb.toUpperCase() === 'TARGETS') return yield* targets(session, [target, ...rest]);
+  const fail = (code: string, ...details: readonly string[]): void =>
+    session.fail('CHATHISTORY', code, ...details);
 
+  // The limit is the last parameter.
   const limit = parseLimit(rest.at(-1));
-  if (!(limit >= 0)) {
-    session.fail(
-      'CHATHISTORY',
-      'INVALID_PARAMS',
-      verb === '' ? '*' : verb,
-      'Expected a conversation, a message ID or timestamp, and a limit',
-    );
-    return;
+  if (Number.isNaN(limit) || limit < 0) {
+    const usage = 'Expected a conversation, a message ID or timestamp, and a limit';
+    return fail('INVALID_PARAMS', verb === '' ? '*' : verb, usage);
   }
 
-  const reader = new HistoryReader(session, target);
   // A direct conversation without messages has an empty history, which is not an error.
-  if (!reader.exists && (target.startsWith('#') || profileOf(session, target) === null)) {
-    session.fail('CHATHISTORY', 'INVALID_TARGET', verb, target, 'There is no such conversation');
-    return;
-  }
+  const reader = new HistoryReader(session, target);
+  if (!reader.exists && !isUser(session, target))
+    return fail('INVALID_TARGET', verb, target, 'There is no such conversation');
 
+  // The positions stand between the target and the limit. Only `BETWEEN` uses a second one.
   const positions = yield* readView(session, () => rest.slice(0, -1).map((at) => parsePosition(reader, at)));
-  const [first, second] = positions;
-  if (first === undefined || positions.includes(null) || first === null) {
-    session.fail('CHATHISTORY', 'INVALID_MSGREFTYPE', verb, target, 'Use msgid=NUMBER or timestamp=TIME');
-    return;
-  }
+  const [first = null, second] = positions;
+  if (first === null || positions.includes(null))
+    return fail('INVALID_MSGREFTYPE', verb, target, 'Use msgid=NUMBER or timestamp=TIME');
 
-  const isWanted = historyFilter(session);
-  const findIds = (
-    pageDirection: PageQuery['direction'],
-    fromId: number,
-    upTo: number,
-    max = limit,
-  ): IdSearch => reader.findIds(pageDirection, fromId, upTo, max, isWanted);
-  let ids: readonly MessageId[];
-  switch (direction) {
-    case 'LATEST':
-      ids = yield* findIds('before', Number.MAX_SAFE_INTEGER, first === UNBOUNDED ? 0 : first.after);
-      break;
-    case 'BEFORE':
-      ids = yield* findIds('before', first.before, 0);
-      break;
-    case 'AFTER':
-      ids = yield* findIds('after', first.after, Number.MAX_SAFE_INTEGER);
-      break;
-    case 'AROUND': {
-      const before = yield* findIds('before', first.before, 0, Math.floor(limit / 2));
-      const remaining = limit - before.length;
-      ids = [...before, ...(yield* findIds('after', first.before - 1, Number.MAX_SAFE_INTEGER, remaining))];
-      break;
-    }
-    case 'BETWEEN': {
-      const other = second ?? UNBOUNDED;
-      ids = yield* other.before >= first.before
-        ? findIds('after', first.after, other.before)
-        : findIds('before', first.before, other.after);
-      break;
-    }
-    default:
-      session.fail(
-        'CHATHISTORY',
-        'INVALID_PARAMS',
-        verb,
-        'Use LATEST, BEFORE, AFTER, AROUND, BETWEEN or TARGETS',
-      );
-      return;
-  }
+  const query = { verb: verb.toUpperCase(), first, second: second ?? UNBOUNDED, limit };
+  const ids = yield* findPage(reader, query, historyFilter(session));
+  if (ids === null)
+    return fail('INVALID_PARAMS', verb, 'Use LATEST, BEFORE, AFTER, AROUND, BETWEEN or TARGETS');
 
   yield* inBatch(session, ['chathistory', target], ids, (id) => {
     const line = session.views.line(session.account, id);
     return line === null ? [] : conversationLines(session, line);
   });
-  session.feed.fetched(ids);
+  return session.feed.fetched(ids);
+}
+
+const isUser = (session: IrcSession, target: string): boolean =>
+  !target.startsWith('#') && profileOf(session, target) !== null;
+
+/** What a `CHATHISTORY` command asks for. */
+interface HistoryQuery {
+  readonly verb: string;
+  readonly first: HistoryPosition;
+  readonly second: HistoryPosition;
+  readonly limit: number;
+}
+
+/** Returns the IDs of the lines that a query selects, oldest first. Returns null for an unknown verb. */
+function* findPage(
+  reader: HistoryReader,
+  { verb, first, second, limit }: HistoryQuery,
+  isWanted: (line: Line) => boolean,
+): Generator<Pause, readonly MessageId[] | null, undefined> {
+  const backwards = (from: number, to: number, max = limit): IdSearch =>
+    reader.findIds('before', from, to, max, isWanted);
+  const forwards = (from: number, to: number, max = limit): IdSearch =>
+    reader.findIds('after', from, to, max, isWanted);
+
+  switch (verb) {
+    case 'LATEST':
+      return yield* backwards(END_OF_HISTORY, first.after);
+    case 'BEFORE':
+      return yield* backwards(first.before, START_OF_HISTORY);
+    case 'AFTER':
+      return yield* forwards(first.after, END_OF_HISTORY);
+
+    // Up to half the lines precede the position. The rest begins with the line at the position itself.
+    case 'AROUND': {
+      const earlier = yield* backwards(first.before, START_OF_HISTORY, Math.floor(limit / 2));
+      const later = yield* forwards(first.before - 1, END_OF_HISTORY, limit - earlier.length);
+      return [...earlier, ...later];
+    }
+
+    // The positions may come in either order. The limit keeps the lines that are nearest to the first.
+    case 'BETWEEN':
+      if (second.before >= first.before) return yield* forwards(first.after, second.before);
+      return yield* backwards(first.before, second.after);
+
+    default:
+      return null;
+  }
 }
 
 /**
@@ -415,10 +425,7 @@ function* history(session: IrcSession, params: readonly string[]): IrcJob {
 const historyFilter =
   ({ capabilities }: IrcSession) =>
   ({ kind }: Line): boolean =>
-    kind === 'text' ||
-    kind === 'edited' ||
-    kind === 'notice' ||
-    (capabilities.has('draft/event-playback') && EVENTS.has(kind));
+    isMessage(kind) || (capabilities.has('draft/event-playback') && EVENTS.has(kind));
 
 const EVENTS: ReadonlySet<Line['kind']> = new Set(['joined', 'left', 'topic', 'owner', 'room']);
 
@@ -477,7 +484,8 @@ function* targets(session: IrcSession, [from = '', to = '', count = '']: readonl
     const { name = '', last = 0, lastMs = 0 } = summary ?? {};
     yield;
     // The last line's time is only an upper bound, because that line may be an event such as a join.
-    const messageMs = last === 0 || lastMs <= low ? 0 : yield* lastMessageTime(session, name, last);
+    const isEmptyOrTooOld = last === 0 || lastMs <= low;
+    const messageMs = isEmptyOrTooOld ? 0 : yield* lastMessageTime(session, name, last);
     if (messageMs > low && messageMs < high) found.push({ name, lastMs: messageMs });
   }
 
@@ -500,7 +508,7 @@ function markRead(session: IrcSession, [target, mark]: readonly string[]): void 
 
   // Without a time, the command only asks for the current mark.
   const reader = new HistoryReader(session, target);
-  const exists = reader.exists || (!target.startsWith('#') && profileOf(session, target) !== null);
+  const exists = reader.exists || isUser(session, target);
   if (mark === undefined || !exists) {
     session.rooms.replyReadMark(target);
     return;

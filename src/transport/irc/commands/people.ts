@@ -79,51 +79,62 @@ const flagsOf = (profile: PublicProfile, rankPrefix: string): string =>
  * to echo.
  */
 function* who(session: IrcSession, [mask = '*', options = '']: readonly string[]): IrcJob {
-  const [, requestedFields = '', token = '0'] = /^[^%]*%([a-z]*)(?:,(\w+))?/i.exec(options) ?? [];
-  const sendEntry = (profile: PublicProfile, room: string, rankPrefix: string): void => {
-    const { name } = profile;
-    const realName = realNameOf(session, profile);
-    const user = session.userOf(name);
-    if (requestedFields === '') {
-      session.reply('352', room, user, HOST, NO_SERVER, name, flagsOf(profile, rankPrefix), `0 ${realName}`);
-      return;
-    }
-
-    // The WHOX fields: token, channel, user, IP, host, server, nick, flags, hops, idle time, account,
-    // operator level and real name. They are always sent in this order.
-    const fields: Readonly<Record<string, string>> = {
-      t: token,
-      c: room,
-      u: user,
-      i: '255.255.255.255',
-      h: HOST,
-      s: NO_SERVER,
-      n: name,
-      f: flagsOf(profile, rankPrefix),
-      d: '0',
-      l: '0',
-      a: accountOf(session, name) ?? '0',
-      o: 'n/a',
-      r: realName,
-    };
-    session.reply(
-      '354',
-      ...'tcuihsnfdlaor'
-        .split('')
-        .filter((letter) => requestedFields.includes(letter))
-        .map((letter) => fields[letter] ?? ''),
-    );
-  };
+  const [, letters = '', token = '0'] = /^[^%]*%([a-z]*)(?:,(\w+))?/i.exec(options) ?? [];
+  const format = { letters, token };
 
   if (mask.startsWith('#')) {
     const room = session.rooms.find(mask)?.name ?? mask;
     for (const member of yield* session.rooms.members(mask)) {
       const profile = profileOf(session, member.name);
-      if (profile !== null) sendEntry(profile, room, prefixOf(member));
+      if (profile !== null) sendWhoEntry(session, format, profile, room, prefixOf(member));
       yield;
     }
-  } else yield* forMatchingUsers(session, mask, (profile) => sendEntry(profile, '*', ''));
+  } else {
+    // These entries belong to no room (`*`), so they have no rank either.
+    yield* forMatchingUsers(session, mask, (profile) => sendWhoEntry(session, format, profile, '*', ''));
+  }
+
   session.reply('315', mask, 'End of WHO list');
+}
+
+/** The WHOX fields that a client has asked for, and its token. Without letters, it gets the classic reply. */
+interface WhoFormat {
+  readonly letters: string;
+  readonly token: string;
+}
+
+/** Sends one user's line of the reply to `WHO`. */
+function sendWhoEntry(
+  session: IrcSession,
+  { letters, token }: WhoFormat,
+  profile: PublicProfile,
+  room: string,
+  rankPrefix: string,
+): void {
+  const { name } = profile;
+  const realName = realNameOf(session, profile);
+  const user = session.userOf(name);
+  const flags = flagsOf(profile, rankPrefix);
+  if (letters === '') return session.reply('352', room, user, HOST, NO_SERVER, name, flags, `0 ${realName}`);
+
+  // The fields are always sent in this order, whatever the order of the requested letters.
+  const fields: readonly (readonly [letter: string, value: string])[] = [
+    ['t', token],
+    ['c', room],
+    ['u', user],
+    ['i', '255.255.255.255'], // The IP address, which is hidden.
+    ['h', HOST],
+    ['s', NO_SERVER],
+    ['n', name],
+    ['f', flags],
+    ['d', '0'], // The number of hops.
+    ['l', '0'], // The idle time.
+    ['a', accountOf(session, name) ?? '0'],
+    ['o', 'n/a'], // The operator level.
+    ['r', realName],
+  ];
+  const requested = fields.filter(([letter]) => letters.includes(letter));
+  return session.reply('354', ...requested.map(([, value]) => value));
 }
 
 /**
@@ -163,22 +174,25 @@ function* forMatchingUsers(
   }
 }
 
+/** Handles `WHOIS nick`, and `WHOIS server nick`. Of a list of nicks, only the first is answered. */
 function* whois(session: IrcSession, params: readonly string[]): IrcJob {
   const query = params.at(-1) ?? '';
   const [name] = splitList(query);
   const [server = ''] = params.length > 1 ? params : [];
-  if (name === undefined) session.reply('431', 'No nickname given');
-  else if (server !== '' && !isThisServer(session, server)) session.reply('402', server, 'No such server');
-  else {
-    const service = serviceNamed(name);
-    const profile = service === null ? profileOf(session, name) : null;
-    if (service !== null) {
-      session.reply('311', service, service, HOST, '*', `Type /msg ${service} HELP`);
-      session.reply('312', service, session.context.server, NETWORK);
-    } else if (profile === null) session.reply('401', name, 'No such nick');
+  if (name === undefined) return session.reply('431', 'No nickname given');
+  if (server !== '' && !isThisServer(session, server)) return session.reply('402', server, 'No such server');
+
+  const service = serviceNamed(name);
+  if (service !== null) {
+    session.reply('311', service, service, HOST, '*', `Type /msg ${service} HELP`);
+    session.reply('312', service, session.context.server, NETWORK);
+  } else {
+    const profile = profileOf(session, name);
+    if (profile === null) session.reply('401', name, 'No such nick');
     else yield* sendWhois(session, profile);
-    session.reply('318', query, 'End of /WHOIS list');
   }
+
+  return session.reply('318', query, 'End of /WHOIS list');
 }
 
 function* sendWhois(session: IrcSession, profile: PublicProfile): IrcJob {
@@ -208,28 +222,36 @@ function whowas(session: IrcSession, [name, count]: readonly string[]): void {
     return;
   }
 
-  const { guestList, server, chat } = session.context;
-  const profile = accountOf(session, name) === null ? null : profileOf(session, name);
-  const pastGuests = profile === null ? guestList.pastGuests(name) : [];
+  const hasPassword = accountOf(session, name) !== null;
+  const profile = hasPassword ? profileOf(session, name) : null;
+  if (profile === null) sendPastGuests(session, name, Number(count));
+  else sendLastQuit(session, name, profile);
 
-  if (profile !== null) {
-    const account = accountNamed(chat, name);
-    const quit = account === undefined ? undefined : guestList.lastQuit(account);
-    session.reply('314', profile.name, profile.name, HOST, '*', realNameOf(session, profile));
-    session.reply('330', profile.name, profile.name, 'was logged in as');
-    session.reply(
-      '312',
-      profile.name,
-      server,
-      quit === undefined ? NETWORK : new Date(quit.atMs).toISOString(),
-    );
-  } else if (pastGuests.length === 0) session.reply('406', name, 'There was no such nickname');
+  session.reply('369', name, 'End of WHOWAS');
+}
 
-  for (const guest of Number(count) > 0 ? pastGuests.slice(0, Number(count)) : pastGuests) {
+/** Sends the latest `max` guests who had this nick, or all of them if `max` is no positive number. */
+function sendPastGuests(session: IrcSession, name: string, max: number): void {
+  const { guestList, server } = session.context;
+  const pastGuests = guestList.pastGuests(name);
+  if (pastGuests.length === 0) session.reply('406', name, 'There was no such nickname');
+
+  for (const guest of max > 0 ? pastGuests.slice(0, max) : pastGuests) {
     session.reply('314', guest.name, guest.user, HOST, '*', guest.realName);
     session.reply('312', guest.name, server, new Date(guest.atMs).toISOString());
   }
-  session.reply('369', name, 'End of WHOWAS');
+}
+
+/** Sends an account's names, and the time at which one of its clients last quit, if this node knows it. */
+function sendLastQuit(session: IrcSession, name: string, profile: PublicProfile): void {
+  const { guestList, server, chat } = session.context;
+  const account = accountNamed(chat, name);
+  const quit = account === undefined ? undefined : guestList.lastQuit(account);
+  const serverInfo = quit === undefined ? NETWORK : new Date(quit.atMs).toISOString();
+
+  session.reply('314', profile.name, profile.name, HOST, '*', realNameOf(session, profile));
+  session.reply('330', profile.name, profile.name, 'was logged in as');
+  session.reply('312', profile.name, server, serverInfo);
 }
 
 function away(session: IrcSession, [text = '']: readonly string[]): void {

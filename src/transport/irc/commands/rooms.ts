@@ -28,6 +28,7 @@ import type { IrcSession } from '../session.ts';
 import { MAX_MODES } from './server.ts';
 
 const ROOM_NAME = /^#[A-Za-z0-9_.-]{1,32}$/;
+const ROOM_NAME_HINT = 'A room name must be # and 1 to 32 characters of A-Z a-z 0-9 _ - .';
 /** The name of a group conversation, as in `#ann-ben-zoe~17`. */
 const GROUP_CONVERSATION = /^#[A-Za-z0-9_.-]+~\d+$/;
 
@@ -75,7 +76,7 @@ function join(session: IrcSession, [names = '']: readonly string[]): void {
         name,
         'Cannot join a group conversation by name. Type /msg ChanServ TALK nick nick',
       );
-    else session.reply('403', name, 'A room name must be # and 1 to 32 characters of A-Z a-z 0-9 _ - .');
+    else session.reply('403', name, ROOM_NAME_HINT);
   }
 }
 
@@ -84,22 +85,26 @@ function join(session: IrcSession, [names = '']: readonly string[]): void {
  * join once more, with `isRetry` set.
  */
 function joinOrCreate(session: IrcSession, name: string, isRetry = false): void {
-  session.request(`join|${name}`, (joinReply) => {
-    if (joinReply.code === 'ok') session.rooms.joined(name);
-    else if (joinReply.code === 'denied') refuseEntry(session, name);
-    else if (joinReply.code !== 'not-found') refuse(session, joinReply.code, name, errorText(joinReply));
-    // The room exists, but is hidden from this person.
-    else if (isRetry) refuseEntry(session, name);
-    else
-      // The new room is open to everyone, and shows new members all its history.
-      session.request(`create|${name}|open|all`, (createReply) => {
-        if (createReply.code === 'ok') session.rooms.joined(name);
-        else if (createReply.code === 'taken' && refusalIn(createReply.text)?.subject === name)
-          joinOrCreate(session, name, true);
-        // Another room looks like this one.
-        else if (createReply.code === 'taken') session.reply('403', name, errorText(createReply));
-        else refuse(session, createReply.code, name, errorText(createReply));
-      });
+  session.request(`join|${name}`, (reply) => {
+    if (reply.code === 'ok') return session.rooms.joined(name);
+    if (reply.code === 'denied') return refuseEntry(session, name);
+    if (reply.code !== 'not-found') return refuse(session, reply.code, name, errorText(reply));
+
+    // If the name is in use and the room is still not found, it is hidden from this person.
+    return isRetry ? refuseEntry(session, name) : createRoom(session, name);
+  });
+}
+
+/** Creates a room that is open to everyone, and shows new members all its history. */
+function createRoom(session: IrcSession, name: string): void {
+  session.request(`create|${name}|open|all`, (reply) => {
+    if (reply.code === 'ok') return session.rooms.joined(name);
+    if (reply.code !== 'taken') return refuse(session, reply.code, name, errorText(reply));
+
+    // The refusal names the room that is in the way. Either it has this very name, because it is hidden or
+    // has just been created, or it only looks like this one.
+    const hasSameName = refusalIn(reply.text)?.subject === name;
+    return hasSameName ? joinOrCreate(session, name, true) : session.reply('403', name, errorText(reply));
   });
 }
 
@@ -131,13 +136,15 @@ function part(session: IrcSession, name: string, reason = ''): void {
   );
 }
 
+/** Handles `TOPIC`, which shows the topic or, with a text, sets it. */
 export function topic(session: IrcSession, [name = '', text]: readonly string[]): void {
-  const room = session.rooms.find(name);
   // Anyone may read the topic of an open room. Everything else needs membership.
-  if (text === undefined && room !== null && room.entry === 'open')
-    session.startJob(session.rooms.topic(room));
-  else if (requireMembership(session, name) === null || room === null) return;
-  else if (text === undefined) session.startJob(session.rooms.topic(room));
+  const room = session.rooms.find(name);
+  const needsMembership = text !== undefined || room?.entry !== 'open';
+  if (needsMembership && requireMembership(session, name) === null) return;
+  if (room === null) return;
+
+  if (text === undefined) session.startJob(session.rooms.topic(room));
   else
     session.requestAndEcho(`topic|${name}|${text.replaceAll('\\', '\\\\')}`, (reply) =>
       refuse(session, reply.code, name, errorText(reply)),
@@ -161,29 +168,33 @@ function inviteByAnyName(session: IrcSession, [name, ...rest]: readonly string[]
 
 function* inviteByDisplayName(session: IrcSession, typed: string, rest: readonly string[]): IrcJob {
   const { people, next } = yield* session.views.findPeople({ words: foldForSearch(typed), after: 0 });
-  session.chargeWork(next || session.context.chat.counts().accounts);
+  // `next` is the account at which the search has stopped, or 0 if it has examined them all.
+  const isComplete = next === 0;
+  session.chargeWork(isComplete ? session.context.chat.counts().accounts : next);
+
   // An incomplete search may have missed another user with this display name.
-  const names = next === 0 ? nameResolver(people)(typed) : [];
+  const names = isComplete ? nameResolver(people)(typed) : [];
   if (names.length > 1) session.reply('401', typed, ambiguityText(ambiguousName(typed, names)));
   else invite(session, [names[0] ?? typed, ...rest]);
 }
 
 export function invite(session: IrcSession, [name = '', room]: readonly string[]): void {
-  if (room === undefined) session.reply('461', 'INVITE', 'Not enough parameters');
-  else if (requireMembership(session, room) === null) return;
-  else if (profileOf(session, name) === null) session.reply('401', name, 'No such nick');
-  else if (session.views.member(session.account, room, name) !== null)
-    session.reply('443', name, room, 'is already on channel');
-  else
-    session.request(`invite|${room}|${name}`, (reply) => {
-      if (reply.code === 'ok') {
-        session.reply('341', name, room);
-        const roomIndex = session.views.roomIndex(session.account, room) ?? undefined;
-        const invited = { by: session.nick, name, room, roomIndex };
-        session.context.localClients.notifyInvited(invited);
-        session.context.otherNodes.broadcast({ kind: 'invited', ...invited });
-      } else refuse(session, reply.code, room, errorText(reply));
-    });
+  if (room === undefined) return session.reply('461', 'INVITE', 'Not enough parameters');
+  if (requireMembership(session, room) === null) return;
+  if (profileOf(session, name) === null) return session.reply('401', name, 'No such nick');
+  if (session.views.member(session.account, room, name) !== null)
+    return session.reply('443', name, room, 'is already on channel');
+
+  session.request(`invite|${room}|${name}`, (reply) => {
+    if (reply.code !== 'ok') return refuse(session, reply.code, room, errorText(reply));
+    session.reply('341', name, room);
+
+    // The chat notifies only the invited user. The room's members learn of it from here (`invite-notify`).
+    const roomIndex = session.views.roomIndex(session.account, room) ?? undefined;
+    const invited = { by: session.nick, name, room, roomIndex };
+    session.context.localClients.notifyInvited(invited);
+    session.context.otherNodes.broadcast({ kind: 'invited', ...invited });
+  });
 }
 
 /** Handles `KICK #a ann,bob :why`. The command names either one room, or one room per nick. */
@@ -201,20 +212,22 @@ export function kick(session: IrcSession, [rooms = '', names = '', reason = '']:
 function kickOne(session: IrcSession, room: string, name: string, reason: string): void {
   const index = requireMembership(session, room);
   if (index === null) return;
+
   const ownRoom = session.rooms.find(room);
-  if (ownRoom === null || !isOperator(ownRoom)) session.reply('482', room, "You're not channel operator");
-  else if (profileOf(session, name) === null) session.reply('401', name, 'No such nick');
-  else if (session.views.member(session.account, room, name) === null)
-    session.reply('441', name, room, "They aren't on that channel");
-  else
-    shareReason(session, actions.leaves(name, index), reason, () => {
-      session.requestAndEcho(`remove|${room}|${name}`, (reply) =>
-        refuse(session, reply.code, room, errorText(reply)),
-      );
-      // Removal also blocks rejoining, but an IRC kick is not a ban. The rank is cleared without waiting for
-      // the reply, because many clients rejoin at once. If the user is still a member, this changes nothing.
-      session.request(`rank|${room}|${name}|none`, () => undefined);
-    });
+  if (ownRoom === null || !isOperator(ownRoom))
+    return session.reply('482', room, "You're not channel operator");
+  if (profileOf(session, name) === null) return session.reply('401', name, 'No such nick');
+  if (session.views.member(session.account, room, name) === null)
+    return session.reply('441', name, room, "They aren't on that channel");
+
+  shareReason(session, actions.leaves(name, index), reason, () => {
+    session.requestAndEcho(`remove|${room}|${name}`, (reply) =>
+      refuse(session, reply.code, room, errorText(reply)),
+    );
+    // Removal also blocks rejoining, but an IRC kick is not a ban. The rank is cleared without waiting for
+    // the reply, because many clients rejoin at once. If the user is still a member, this changes nothing.
+    session.request(`rank|${room}|${name}|none`, () => undefined);
+  });
 }
 
 /** Handles `RENAME`, which is part of `draft/channel-rename`. */
@@ -222,30 +235,17 @@ function rename(session: IrcSession, [oldName = '', newName = '', reason = '']: 
   const index = requireMembership(session, oldName);
   if (index === null) return;
 
+  const fail = (code: string, why: string): void => session.fail('RENAME', code, oldName, newName, why);
   const room = session.rooms.find(oldName);
-  if (room === null || !isOperator(room)) session.reply('482', oldName, "You're not channel operator");
-  else if (!ROOM_NAME.test(newName))
-    session.fail(
-      'RENAME',
-      'CANNOT_RENAME',
-      oldName,
-      newName,
-      'A room name must be # and 1 to 32 characters of A-Z a-z 0-9 _ - .',
-    );
-  else
-    shareReason(session, actions.renamed(index), reason, () =>
-      session.request(`room|${oldName}|name|${newName}`, (reply) => {
-        if (reply.code === 'ok') session.rooms.renamed(oldName, { name: session.nick });
-        else
-          session.fail(
-            'RENAME',
-            reply.code === 'taken' ? 'CHANNEL_NAME_IN_USE' : 'CANNOT_RENAME',
-            oldName,
-            newName,
-            errorText(reply),
-          );
-      }),
-    );
+  if (room === null || !isOperator(room)) return session.reply('482', oldName, "You're not channel operator");
+  if (!ROOM_NAME.test(newName)) return fail('CANNOT_RENAME', ROOM_NAME_HINT);
+
+  shareReason(session, actions.renamed(index), reason, () =>
+    session.request(`room|${oldName}|name|${newName}`, (reply) => {
+      if (reply.code === 'ok') session.rooms.renamed(oldName, { name: session.nick });
+      else fail(reply.code === 'taken' ? 'CHANNEL_NAME_IN_USE' : 'CANNOT_RENAME', errorText(reply));
+    }),
+  );
 }
 
 /** One change that a client asks for with `MODE`. */
@@ -289,21 +289,41 @@ export function* mode(session: IrcSession, [target = '', modes = '', ...values]:
 const asksForBans = ({ letter, value }: ModeChange): boolean => letter === 'b' && value === undefined;
 
 function* changeRoomModes(session: IrcSession, room: RoomSummary, changes: readonly ModeChange[]): IrcJob {
-  for (const change of changes)
+  for (const change of changes) {
+    // The list is sent once, however often the command asks for it.
     if (asksForBans(change)) {
-      // The list is sent once, however often the command asks for it.
       if (change === changes.find(asksForBans)) yield* listBans(session, room);
-    } else if (UNSUPPORTED_MODES[change.letter] !== undefined)
-      // The key is a password, so it is not echoed.
-      session.reply('696', room.name, change.letter, '*', UNSUPPORTED_MODES[change.letter] ?? '');
-    else if (!/[obinsmtv]/.test(change.letter))
-      session.reply('472', change.letter, 'is unknown mode char to me');
-    else if (VERSION_5_MODES.test(change.letter) && session.context.chat.rulesVersion < 5)
-      session.reply('696', room.name, change.letter, '*', 'This mode needs a cluster upgrade');
-    else if (!isOperator(room)) {
+      continue;
+    }
+
+    if (!requireSupportedMode(session, room.name, change.letter)) continue;
+    if (!isOperator(room)) {
       session.reply('482', room.name, "You're not channel operator");
       return;
-    } else setRoomMode(session, room.name, change);
+    }
+    setRoomMode(session, room.name, change);
+  }
+}
+
+/** Returns whether rooms have this mode. Otherwise sends an error reply. */
+function requireSupportedMode(session: IrcSession, room: string, letter: string): boolean {
+  // The `*` stands for the mode's parameter. A key is a password, so it is not echoed.
+  const advice = UNSUPPORTED_MODES[letter];
+  if (advice !== undefined) {
+    session.reply('696', room, letter, '*', advice);
+    return false;
+  }
+
+  if (!/[obinsmtv]/.test(letter)) {
+    session.reply('472', letter, 'is unknown mode char to me');
+    return false;
+  }
+
+  if (VERSION_5_MODES.test(letter) && session.context.chat.rulesVersion < 5) {
+    session.reply('696', room, letter, '*', 'This mode needs a cluster upgrade');
+    return false;
+  }
+  return true;
 }
 
 /** Parses mode changes such as `+o-b ann bob!*@*`. */
@@ -320,44 +340,46 @@ function parseModeChanges(modes: string, values: readonly string[]): readonly Mo
 
 function setRoomMode(session: IrcSession, room: string, { sign, letter, value }: ModeChange): void {
   const isOn = sign === '+';
+  const changeSetting = (setting: string, to: string): void =>
+    session.requestAndEcho(`room|${room}|${setting}|${to}`, (reply) =>
+      refuse(session, reply.code, room, errorText(reply)),
+    );
+
   switch (letter) {
     case 'o':
-      if (value === undefined) session.reply('461', 'MODE', 'Not enough parameters');
-      else if (profileOf(session, value) === null) session.reply('401', value, 'No such nick');
-      // The owner already counts as an operator.
-      else if (isOn && isSameName(session.views.ownerOf(session.account, room) ?? '', value)) return;
-      else
-        session.requestAndEcho(`rank|${room}|${value}|${isOn ? 'operator' : 'member'}`, (reply) => {
-          if (reply.code === 'not-found') session.reply('441', value, room, "They aren't on that channel");
-          else refuse(session, reply.code, room, errorText(reply));
-        });
-      return;
+      return setOperator(session, room, sign, value);
     case 'v':
-      setVoice(session, room, sign, value ?? '');
-      return;
-    case 'm':
-    case 't': {
-      const setting = letter === 'm' ? 'writes' : 'topics';
-      session.requestAndEcho(`room|${room}|${setting}|${isOn ? 'operators' : 'all'}`, (reply) =>
-        refuse(session, reply.code, room, errorText(reply)),
-      );
-      return;
-    }
+      return setVoice(session, room, sign, value ?? '');
     case 'b':
-      ban(session, room, sign, value ?? '');
-      return;
+      return ban(session, room, sign, value ?? '');
+
+    case 'm':
+      return changeSetting('writes', isOn ? 'operators' : 'all');
+    case 't':
+      return changeSetting('topics', isOn ? 'operators' : 'all');
     // One setting decides who may join and who sees the room.
     case 'i':
     case 's':
-      session.requestAndEcho(`room|${room}|entry|${isOn ? 'invited' : 'open'}`, (reply) =>
-        refuse(session, reply.code, room, errorText(reply)),
-      );
-      return;
+      return changeSetting('entry', isOn ? 'invited' : 'open');
     case 'n':
       if (!isOn) session.reply('472', 'n', 'cannot be unset: only members can post in a room');
       return;
     default:
   }
+}
+
+/** Sets mode `o`, which makes a member a room operator. */
+function setOperator(session: IrcSession, room: string, sign: ModeChange['sign'], name?: string): void {
+  if (name === undefined) return session.reply('461', 'MODE', 'Not enough parameters');
+  if (profileOf(session, name) === null) return session.reply('401', name, 'No such nick');
+
+  // The owner already counts as an operator.
+  if (sign === '+' && isSameName(session.views.ownerOf(session.account, room) ?? '', name)) return;
+
+  session.requestAndEcho(`rank|${room}|${name}|${sign === '+' ? 'operator' : 'member'}`, (reply) => {
+    if (reply.code === 'not-found') session.reply('441', name, room, "They aren't on that channel");
+    else refuse(session, reply.code, room, errorText(reply));
+  });
 }
 
 /**
@@ -424,22 +446,27 @@ function* listBans(session: IrcSession, room: RoomSummary): IrcJob {
  */
 function userMode(session: IrcSession, name: string, requested: readonly ModeChange[]): void {
   const profile = profileOf(session, name);
-  if (profile === null) session.reply('401', name, 'No such nick');
-  else if (!session.isMe(name)) session.reply('502', "Can't change mode for other users");
-  else if (requested.length === 0) session.reply('221', `+${profile.isBot ? 'B' : ''}i`);
-  else
-    for (const { sign, letter } of requested) {
-      const echoChange = (): void =>
-        session.answer({ source: session.mask, command: 'MODE', params: [session.nick, `${sign}${letter}`] });
-      if (letter === 'B')
-        session.request(`profile|bot|${sign === '+' ? 'yes' : 'no'}`, (reply) => {
-          if (reply.code === 'ok') echoChange();
-          else refuse(session, reply.code, session.nick, errorText(reply));
-        });
-      else if (letter === 'i') {
-        if (sign === '+') echoChange();
-      } else session.reply('501', 'Unknown MODE flag');
-    }
+  if (profile === null) return session.reply('401', name, 'No such nick');
+  if (!session.isMe(name)) return session.reply('502', "Can't change mode for other users");
+  if (requested.length === 0) return session.reply('221', `+${profile.isBot ? 'B' : ''}i`);
+
+  for (const change of requested) setUserMode(session, change);
+}
+
+function setUserMode(session: IrcSession, { sign, letter }: ModeChange): void {
+  const echoChange = (): void =>
+    session.answer({ source: session.mask, command: 'MODE', params: [session.nick, `${sign}${letter}`] });
+
+  if (letter === 'B') {
+    session.request(`profile|bot|${sign === '+' ? 'yes' : 'no'}`, (reply) => {
+      if (reply.code === 'ok') echoChange();
+      else refuse(session, reply.code, session.nick, errorText(reply));
+    });
+  } else if (letter === 'i') {
+    if (sign === '+') echoChange();
+  } else {
+    session.reply('501', 'Unknown MODE flag');
+  }
 }
 
 /**

@@ -386,8 +386,12 @@ const HELP = new Map<string, readonly string[]>([
 
 /** Handles `HELP`. The numerics 704, 705 and 706 mark the first, middle and last lines of a help text. */
 function help(session: IrcSession, [topic = '']: readonly string[]): void {
-  const subject = topic === '' || topic.includes(' ') ? '*' : topic;
-  const [title, ...lines] = (topic.includes(' ') ? undefined : HELP.get(subject.toLowerCase())) ?? [];
+  // The general help has the topic `*`. A topic with a space is unknown, and cannot be echoed as a parameter.
+  const hasSpace = topic.includes(' ');
+  const subject = topic === '' || hasSpace ? '*' : topic;
+  const helpText = hasSpace ? undefined : HELP.get(subject.toLowerCase());
+
+  const [title, ...lines] = helpText ?? [];
   const last = lines.pop();
   if (title === undefined || last === undefined) {
     session.reply('524', subject, 'No help on this. Try HELP');

@@ -312,16 +312,16 @@ function roomInfo({ session, say, words: [name = ''] }: ServiceCall): void {
 
   const { members, entry, writes, talk: participants, topic: topicText } = room;
   const owner = session.views.ownerOf(session.account, room.name);
-  const ownership =
-    participants === null
-      ? `belongs to ${owner ?? 'nobody'}`
-      : `is a group conversation with ${participants.join(', ')}`;
-  say(
-    `${room.name} ${ownership}, and has ${members} ${members === 1 ? 'member' : 'members'}`,
-    ...(participants === null ? [entry === 'open' ? 'Anyone can join' : 'Joining needs an invitation'] : []),
-    ...(writes === 'all' ? [] : [WRITE_RESTRICTIONS[writes]]),
-    topicText === '' ? 'It has no topic' : `Topic: ${topicText.replace(/\s+/g, ' ')}`,
-  );
+  const memberCount = `${members} ${members === 1 ? 'member' : 'members'}`;
+  if (participants === null) {
+    say(`${room.name} belongs to ${owner ?? 'nobody'}, and has ${memberCount}`);
+    say(entry === 'open' ? 'Anyone can join' : 'Joining needs an invitation');
+  } else {
+    say(`${room.name} is a group conversation with ${participants.join(', ')}, and has ${memberCount}`);
+  }
+
+  if (writes !== 'all') say(WRITE_RESTRICTIONS[writes]);
+  say(topicText === '' ? 'It has no topic' : `Topic: ${topicText.replace(/\s+/g, ' ')}`);
 }
 
 const LIST_CHARACTERS = 400;
