@@ -20,8 +20,11 @@ import { idOfName } from '../../chat/state/people.ts';
 export function guestId({ chat, newId }: Pick<IrcContext, 'chat' | 'newId'>, nick: string): string {
   const randomId = newId();
   const free = [...guestIdsOf(chat, nick)].filter((id) => chat.client(clientKeyOf(id)) === undefined);
+  if (free.length === 0) return randomId;
+
   // The first 32 bits of the random ID's hash serve as the random number.
-  return free[Number.parseInt(clientKeyOf(randomId).slice(0, 8), 16) % Math.max(1, free.length)] ?? randomId;
+  const randomNumber = Number.parseInt(clientKeyOf(randomId).slice(0, 8), 16);
+  return free[randomNumber % free.length] ?? randomId;
 }
 
 export const POLL_EVERY_MS = 1_000;
@@ -66,9 +69,10 @@ export class AbandonedGuests {
 
     for (; this.#nextNameIndex < end && hashesLeft > 0; this.#nextNameIndex += 1) {
       const name = names.at(this.#nextNameIndex);
-      const account =
-        name === undefined || this.#offlineSince.has(name) ? null : this.#offlineAccountWithoutPassword(name);
-      if (name === undefined || account === null) continue;
+      if (name === undefined || this.#offlineSince.has(name)) continue;
+      const account = this.#offlineAccountWithoutPassword(name);
+      if (account === null) continue;
+
       hashesLeft -= 1;
       if (guestClientKeyOf(this.#chat, name, account) !== null)
         this.#offlineSince.set(name, { account, sinceMs: nowMs });

@@ -296,7 +296,12 @@ export function fromIrc(text: string): string | null {
 export function toIrc(text: string, bytes: number): readonly string[] {
   const isAction = text.startsWith(ME);
   const textBytes = isAction ? bytes - ACTION.length - 1 : bytes;
-  const pieces = piecesOf(isAction ? text.slice(ME.length) : text, textBytes).flatMap((it) => it.text || []);
+  const body = isAction ? text.slice(ME.length) : text;
+
+  // IRC cannot send an empty message, so empty lines are dropped. Each piece of an action is an action.
+  const pieces = piecesOf(body, textBytes)
+    .map((piece) => piece.text)
+    .filter((piece) => piece !== '');
   return isAction ? pieces.map((piece) => `${ACTION}${piece}${CTCP}`) : pieces;
 }
 
@@ -367,10 +372,13 @@ function splitLine(line: string, bytes: number): readonly string[] {
   const pieces: string[] = [];
   for (let from = 0; from < line.length;) {
     const end = boundaries.endOf(from, bytes);
-    const piece = line.slice(from, end);
-    const space = end === line.length ? -1 : piece.lastIndexOf(' ');
-    pieces.push(space > piece.length / 2 ? piece.slice(0, space + 1) : piece);
-    from += pieces.at(-1)?.length ?? 0;
+    const fitting = line.slice(from, end);
+    const lastSpace = fitting.lastIndexOf(' ');
+    const breaksAtSpace = end < line.length && lastSpace > fitting.length / 2;
+    const piece = breaksAtSpace ? fitting.slice(0, lastSpace + 1) : fitting;
+
+    pieces.push(piece);
+    from += piece.length;
   }
   return pieces;
 }

@@ -11,6 +11,7 @@ import { TLSSocket } from 'node:tls';
 import { duplexPair, type Duplex } from 'node:stream';
 import { formatAddress, type Address } from '../../config/address.ts';
 import { ListenError } from '../listen-error.ts';
+import type { PipeListener } from '../pipe/pipe-context.ts';
 import type { PipeServer } from '../pipe/pipe-server.ts';
 import type { ChatListener, OpenChat } from './chat-link.ts';
 import type { IrcContext } from './irc-context.ts';
@@ -117,30 +118,17 @@ export class IrcServer {
     return { host: address.host, port };
   }
 
+  /** Serves a new connection, from a TCP or TLS port or a WebSocket. */
   accept(accepted: IrcAccepted): void {
     const { stream, tcp, remoteAddress } = accepted;
     const { context, pipe } = this.#parts;
-    const guestPolicy = (): 'welcome' | 'refused' => {
-      const { openAccounts } = this.#parts;
-      const areAllowed =
-        openAccounts === 'everywhere' || (openAccounts === 'loopback' && accepted.reach === 'loopback');
-      return areAllowed ? 'welcome' : 'refused';
-    };
 
     // Limnoria and others read 1,024 bytes and then wait on the socket, even if the rest of a larger TLS
     // record is buffered.
     if (stream instanceof TLSSocket) stream.setMaxSendFragment(1_024);
 
     // The pipe service treats the session's connection to it as if it came from the client's own socket.
-    const listener = {
-      get reach() {
-        return accepted.reach;
-      },
-      framing: 'lines',
-      by: 'irc',
-      passwordWithinMs: LOGIN_TIMEOUT_MS,
-      ...(accepted.from === undefined ? {} : { from: accepted.from }),
-    } as const;
+    const listener = pipeListenerOf(accepted);
     const connectToChat = (onClose: () => void): Duplex => {
       const [toChat, serviceSide] = duplexPair();
       // Destroying one side of a `duplexPair` does not notify the other.
@@ -149,20 +137,28 @@ export class IrcServer {
       return toChat;
     };
 
+    const guestPolicy = (): 'welcome' | 'refused' => (this.#allowsGuests(accepted) ? 'welcome' : 'refused');
     const connection = new IrcConnection(context, stream, connectToChat, guestPolicy, () =>
       this.#wake(connection),
     );
     this.#connections.add(connection);
     this.#timer ??= setInterval(() => this.#tick(), TICK_EVERY_MS);
+    stream.on('close', () => this.#forget(connection));
+  }
 
-    // The timer runs only while there are connections.
-    stream.on('close', () => {
-      this.#connections.delete(connection);
-      this.#runQueue.delete(connection);
-      if (this.#connections.size > 0 || this.#timer === null) return;
-      clearInterval(this.#timer);
-      this.#timer = null;
-    });
+  #allowsGuests(accepted: IrcAccepted): boolean {
+    const { openAccounts } = this.#parts;
+    return openAccounts === 'everywhere' || (openAccounts === 'loopback' && accepted.reach === 'loopback');
+  }
+
+  /** Removes a closed connection. The timer stops with the last one. */
+  #forget(connection: IrcConnection): void {
+    this.#connections.delete(connection);
+    this.#runQueue.delete(connection);
+    if (this.#connections.size > 0 || this.#timer === null) return;
+
+    clearInterval(this.#timer);
+    this.#timer = null;
   }
 
   /** Stops accepting connections, and closes the existing ones one by one, oldest first. */
@@ -250,6 +246,17 @@ export class IrcServer {
     if (next !== undefined) this.#wake(next);
   }
 }
+
+/** Describes an IRC connection to the pipe service. `reach` is a getter, because it may change. */
+const pipeListenerOf = (accepted: IrcAccepted): PipeListener => ({
+  get reach() {
+    return accepted.reach;
+  },
+  framing: 'lines',
+  by: 'irc',
+  passwordWithinMs: LOGIN_TIMEOUT_MS,
+  ...(accepted.from === undefined ? {} : { from: accepted.from }),
+});
 
 /** One client: its socket, its session, and the session's connections to the chat. */
 class IrcConnection implements SessionOutput {

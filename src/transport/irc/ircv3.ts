@@ -61,27 +61,27 @@ export class MultilineInput {
   #beginOrEnd({ params: [word = '', type, target], tags }: IrcLine): IrcLine | null {
     const batch = this.#batch;
     const reference = word.slice(1);
+    if (word.startsWith('-') && batch?.reference === reference) return this.#end(batch);
 
-    if (word.startsWith('-') && batch?.reference === reference) {
-      this.#batch = null;
-      if (batch.state === 'refused') return null;
-      if (batch.command !== null && /[^\n]/.test(batch.text))
-        return { tags: batch.tags, command: batch.command, params: [batch.target, batch.text] };
-      this.#refuse('MULTILINE_INVALID', [], 'There is no text in the batch', batch);
-      return null;
-    }
-
-    if (
-      word.startsWith('+') &&
-      reference !== '' &&
-      type === MULTILINE &&
-      target !== undefined &&
-      batch === null
-    )
+    const isOpening = word.startsWith('+') && reference !== '' && type === MULTILINE && target !== undefined;
+    if (isOpening && batch === null)
       this.#batch = { reference, target, tags, command: null, text: '', lines: 0, state: 'open' };
     else
       this.#refuse('MULTILINE_INVALID', [], `Use BATCH +NAME ${MULTILINE} TARGET, one at a time`, { tags });
     return null;
+  }
+
+  /** Closes the batch, and returns its message. Null if it was refused or is empty. */
+  #end(batch: OpenBatch): IrcLine | null {
+    this.#batch = null;
+    if (batch.state === 'refused') return null;
+
+    const hasText = /[^\n]/.test(batch.text);
+    if (batch.command === null || !hasText) {
+      this.#refuse('MULTILINE_INVALID', [], 'There is no text in the batch', batch);
+      return null;
+    }
+    return { tags: batch.tags, command: batch.command, params: [batch.target, batch.text] };
   }
 
   #add(batch: OpenBatch, { command, params: [target = '', text = ''], tags }: IrcLine): void {
@@ -184,7 +184,8 @@ export class Capabilities {
     if (version >= 302)
       return linesOf(all.map(([name, value]) => (value === '' ? name : `${name}=${value}`)));
     // Older clients read only a single line, and support no draft capabilities.
-    return [all.flatMap(([name]) => (name.startsWith('draft/') ? [] : name)).join(' ')];
+    const withoutDrafts = all.map(([name]) => name).filter((name) => !name.startsWith('draft/'));
+    return [withoutDrafts.join(' ')];
   }
 
   list(): readonly string[] {

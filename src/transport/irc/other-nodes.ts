@@ -33,24 +33,25 @@ export class OtherNodes {
     for (const id of this.#queues.keys()) if (!others.includes(id)) this.#queues.delete(id);
 
     const queues = others.map((id) => this.#queueTo(id)).filter((queue) => queue.acceptsEvents);
-    let pendingCount = queues.length;
-    if (pendingCount === 0) {
+    if (queues.length === 0) {
       callback();
       return;
     }
 
-    const finish = (): void => {
-      clearTimeout(timer);
-      // Later `onSent` calls then count below zero, and cannot call back again.
-      pendingCount = 0;
+    // The wait ends with the timeout or with the last node, whichever comes first.
+    let hasTimedOut = false;
+    const timer = setTimeout(() => {
+      hasTimedOut = true;
       callback();
-    };
-    const timer = setTimeout(finish, WAIT_MS);
+    }, WAIT_MS);
+
+    let pendingCount = queues.length;
     const onSent = (): void => {
       pendingCount -= 1;
-      if (pendingCount === 0) finish();
+      if (pendingCount > 0 || hasTimedOut) return;
+      clearTimeout(timer);
+      callback();
     };
-
     for (const queue of queues) queue.add(ircEvent, onSent);
   }
 

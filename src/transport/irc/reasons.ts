@@ -4,6 +4,11 @@
  *
  * At that point the command may still be refused, and another user may do the same thing. A reason therefore
  * belongs to the account that gave it, and is shown only for that account's own action.
+ *
+ * For example, Ann (account 3) sends `KICK #tea bob :spam`, and #tea is room 7:
+ * 1. `shareReason` stores `spam` on every node, under the key `by 3 leaves bob 7`.
+ * 2. The chat applies her command, and adds the line that Ann has removed Bob.
+ * 3. Each client that shows this line calls `reasonFor`, which builds the same key and finds `spam`.
  */
 
 import type { AccountIndex, ConversationIndex } from '../../chat/ids.ts';
@@ -33,10 +38,13 @@ export function shareReason(session: IrcSession, action: string, text: string, c
   const { guestList, clock } = session.context;
   const key = keyOf(session.account, action);
   const why = fromIrc(text) ?? '';
+  // The action's line does not exist yet, so the reason applies only to lines after the newest one.
   const after = session.views.last;
 
-  if (guestList.setReason(key, why, clock.wallTimeMs(), after))
-    session.notifyOtherNodes({ kind: 'why', deed: key, why, after }, callback);
+  // `guestList` holds all IRC data that the chat does not store. An empty reason clears an earlier one, and
+  // changes nothing if there is none. The event calls the key `deed`.
+  const hasChanged = guestList.setReason(key, why, clock.wallTimeMs(), after);
+  if (hasChanged) session.notifyOtherNodes({ kind: 'why', deed: key, why, after }, callback);
   else callback();
 }
 

@@ -66,20 +66,24 @@ export class Receipts {
   recordShown({ id, conversation, from, about, text }: Line): void {
     const session = this.#session;
     const { views, account, nick } = session;
-    if (about === 0 || !conversation.startsWith('#') || session.isMe(from)) return;
+    // A reply has the ID of the message that it answers in `about`.
+    const isReplyInRoom = about !== 0 && conversation.startsWith('#');
+    if (!isReplyInRoom || session.isMe(from)) return;
     if (views.rules < VERSION_WITH_COMMENTS) return;
 
     const { readUpTo: upTo, opened: also } = views.activityMarks(account);
     if (!isUnread({ id, isComment: true }, NOTHING_READ, { upTo, also })) return;
-    if (!mentions(text, nick) && !session.isMe(views.line(account, about)?.from ?? '')) return;
+    const concernsUser = mentions(text, nick) || session.isMe(views.line(account, about)?.from ?? '');
+    if (!concernsUser) return;
 
     this.#mentionIds = [...this.#mentionIds.filter((it) => it !== id), id].slice(-MAX_READ_ENTRIES);
   }
 
   /** Marks the next confirmed mention as read. One command at a time keeps the user's own from waiting. */
   #markMention(): void {
-    const [id = Infinity] = this.#mentionIds;
-    if (this.#isMarking || id > this.#confirmedUpTo) return;
+    const [id] = this.#mentionIds;
+    if (this.#isMarking || id === undefined || id > this.#confirmedUpTo) return;
+
     this.#mentionIds.shift();
     this.#isMarking = true;
     this.#session.requestInBackground(`activity-read|${id}|only`, () => {

@@ -82,22 +82,24 @@ export class Registration {
     this.#password = text;
   }
 
+  /** Handles `NICK`. Before a login it only records the nick, which the login may replace. */
   handleNick(nick: string): void {
     const session = this.#session;
-    this.#hasRequestedNick ||= nick !== '';
-    if (nick === '') session.reply('431', 'No nickname given');
-    else if (session.state === 'open') run(changeNick(session, nick));
+    if (nick === '') return session.reply('431', 'No nickname given');
+    this.#hasRequestedNick = true;
+    if (session.state === 'open') return run(changeNick(session, nick));
+
     // A client that logs in gets its nick from the welcome, so any requested nick is accepted.
-    else if (!NICK.test(nick) && !this.#mayLogIn)
-      session.reply('432', nick, 'A nick must have 1 to 32 characters of A-Z a-z 0-9 _ - .');
-    else {
-      const formerMask = session.mask;
-      this.nick = nick;
-      if (session.state === 'unauthenticated') {
-        session.answer({ source: formerMask, command: 'NICK', params: [nick] });
-        askForPassword(session, nick);
-      } else this.proceed();
-    }
+    if (!NICK.test(nick) && !this.#mayLogIn)
+      return session.reply('432', nick, 'A nick must have 1 to 32 characters of A-Z a-z 0-9 _ - .');
+
+    const formerMask = session.mask;
+    this.nick = nick;
+    if (session.state !== 'unauthenticated') return this.proceed();
+
+    // The client has been welcomed under its former nick, so it must learn of the change.
+    session.answer({ source: formerMask, command: 'NICK', params: [nick] });
+    askForPassword(session, nick);
   }
 
   /** Whether the client has logged in, sent a password, or may still use SASL. */
@@ -156,20 +158,27 @@ export class Registration {
    */
   authenticate(text: string): void {
     const session = this.#session;
-    if (session.person?.isGuest === false) session.reply('907', 'You have already authenticated');
-    else if (!session.capabilities.has('sasl')) session.reply('904', 'Request the capability sasl first');
-    else if (text === '*') {
+    if (session.person?.isGuest === false) return session.reply('907', 'You have already authenticated');
+    if (!session.capabilities.has('sasl')) return session.reply('904', 'Request the capability sasl first');
+
+    if (text === '*') {
       this.#sasl = null;
       session.reply('906', 'SASL authentication aborted');
-    } else if (this.#sasl === null) {
-      if (text.toUpperCase() === 'PLAIN') {
-        this.#sasl = '';
-        session.answer({ command: 'AUTHENTICATE', params: ['+'] });
-      } else {
-        session.reply('908', 'PLAIN', 'are available SASL mechanisms');
-        session.reply('904', 'SASL authentication failed');
-      }
-    } else this.#appendSasl(this.#sasl, text);
+    } else if (this.#sasl === null) this.#beginSasl(text);
+    else this.#appendSasl(this.#sasl, text);
+  }
+
+  /** Accepts the mechanism `PLAIN`, and asks for its data with a `+`. */
+  #beginSasl(mechanism: string): void {
+    const session = this.#session;
+    if (mechanism.toUpperCase() !== 'PLAIN') {
+      session.reply('908', 'PLAIN', 'are available SASL mechanisms');
+      session.reply('904', 'SASL authentication failed');
+      return;
+    }
+
+    this.#sasl = '';
+    session.answer({ command: 'AUTHENTICATE', params: ['+'] });
   }
 
   #appendSasl(received: string, text: string): void {
@@ -195,14 +204,10 @@ export class Registration {
 
     // SASL PLAIN sends the identity to act as (usually empty), the login name, and the password.
     const [actAs = '', name = '', password = ''] = decodeBase64(message).split('\0');
-    const namedLogin = loginOf(name, password);
-    // HexChat sends its "user name", which is often the computer's login name, so fall back to the nick.
-    const nickLogin = this.nick === null ? null : loginOf(this.nick, password);
-    const login =
-      namedLogin !== null && (this.#exists(namedLogin.account) || nickLogin === null)
-        ? namedLogin
-        : nickLogin;
-    if (login === null || (actAs !== '' && actAs !== name && !isSameName(actAs, login.account))) {
+    const login = this.#saslLogin(name, password);
+    const actsAsItself =
+      actAs === '' || actAs === name || (login !== null && isSameName(actAs, login.account));
+    if (login === null || !actsAsItself) {
       session.reply('904', 'SASL authentication failed');
       return;
     }
@@ -217,6 +222,18 @@ export class Registration {
         sendNumeric('903', 'SASL authentication successful');
       } else sendNumeric('904', `SASL authentication failed: ${reason}`);
     });
+  }
+
+  /**
+   * Chooses the account for a SASL login name. HexChat sends its "user name", which is often the computer's
+   * login name. So the nick is used if the name is no account.
+   */
+  #saslLogin(name: string, password: string): Login | null {
+    const namedLogin = loginOf(name, password);
+    if (namedLogin !== null && this.#exists(namedLogin.account)) return namedLogin;
+
+    const nickLogin = this.nick === null ? null : loginOf(this.nick, password);
+    return nickLogin ?? namedLogin;
   }
 
   // ---- PASS, and guests ----
@@ -260,12 +277,15 @@ export class Registration {
       return refuse('433', `${IN_USE}. If it is yours, set its password as the server password or for SASL`);
     if (this.#isOnline(nick)) return refuse('433', IN_USE);
 
-    const reply = yield* credential === undefined
-      ? this.createGuest(nick)
-      : this.attach({ account: nick, device: '', password: '' });
+    const login =
+      credential === undefined
+        ? this.createGuest(nick)
+        : this.attach({ account: nick, device: '', password: '' });
+    const reply = yield* login;
     if (reply.code === 'ok') return this.proceed();
     if (reply.code === 'taken') return refuse('433', IN_USE);
-    return reply.code === 'invalid' ? refuse('432', errorText(reply)) : session.close(errorText(reply));
+    if (reply.code === 'invalid') return refuse('432', errorText(reply));
+    return session.close(errorText(reply));
   }
 
   /**

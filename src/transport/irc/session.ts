@@ -156,22 +156,16 @@ export class IrcSession {
     if (this.state === 'ended') return;
 
     const nowMs = this.context.clock.nowMs();
-    if (this.state !== 'open' && this.#pendingOperations === 0 && nowMs > this.#loginDueAtMs) {
+    const isLoginOverdue =
+      this.state !== 'open' && this.#pendingOperations === 0 && nowMs > this.#loginDueAtMs;
+    if (isLoginOverdue) {
       this.close('login timed out');
       return;
     }
 
     if (this.#closing !== null && nowMs >= this.#closing.untilMs) this.#finishClosing();
     this.#runDelayed(nowMs);
-
-    // A client whose lines are still queued does not count as silent.
-    if (this.#reader.hasLine) this.#lastInputAtMs = nowMs;
-    const silentMs = nowMs - this.#lastInputAtMs;
-    if (silentMs > 2 * IDLE_PING_MS) this.close('ping timeout');
-    else if (silentMs > IDLE_PING_MS && !this.#isPinged) {
-      this.#isPinged = true;
-      this.write({ command: 'PING', params: [this.context.server] });
-    }
+    this.#checkSilence(nowMs);
 
     // The feed is held while a guest switches accounts. These ticks must wait then, because their commands
     // would use up command numbers on the new chat connection.
@@ -180,6 +174,19 @@ export class IrcSession {
       this.feed.tick(nowMs);
     }
     this.watch.tick();
+  }
+
+  /** Sends a `PING` to a client that has been silent for long, and closes the session if it stays silent. */
+  #checkSilence(nowMs: number): void {
+    // A client whose lines are still queued does not count as silent.
+    if (this.#reader.hasLine) this.#lastInputAtMs = nowMs;
+
+    const silentMs = nowMs - this.#lastInputAtMs;
+    if (silentMs > 2 * IDLE_PING_MS) this.close('ping timeout');
+    else if (silentMs > IDLE_PING_MS && !this.#isPinged) {
+      this.#isPinged = true;
+      this.write({ command: 'PING', params: [this.context.server] });
+    }
   }
 
   /** Whether so much input from `side` is buffered that reading should pause. */
@@ -233,9 +240,11 @@ export class IrcSession {
   work(lines: number): number {
     let linesDone = 0;
     while (linesDone < lines && this.hasWork) {
+      // A step counts as one line, plus those that it writes or examines.
       this.#linesInStep = 1;
       this.#step();
       this.#endReplyIfDone();
+      // A graceful close waits only for the PONG that confirms the last lines.
       if (!this.feed.receipts.isPingPending) this.#finishClosing();
       linesDone += this.#linesInStep;
     }
@@ -268,14 +277,18 @@ export class IrcSession {
     else if (this.links.hasLine) this.links.processLine();
     else if (this.links.hasEnded) this.#handleEndedLink();
     else if (this.state === 'open' && this.#postponed.length > 0) this.#execute(this.#postponed.shift());
-    else {
-      const line = this.#reader.next();
-      if (line === null) return;
-      this.context.counts.countLine('in');
-      this.#bucket.take();
-      this.#chatRequestCount = 0;
-      this.#handleLine(line);
-    }
+    else this.#readCommand();
+  }
+
+  /** Takes the client's next line, charges it to the rate limit, and handles it. */
+  #readCommand(): void {
+    const line = this.#reader.next();
+    if (line === null) return;
+
+    this.context.counts.countLine('in');
+    this.#bucket.take();
+    this.#chatRequestCount = 0;
+    this.#handleLine(line);
   }
 
   get #canRunCommand(): boolean {
@@ -386,8 +399,9 @@ export class IrcSession {
    * connection would get unconfirmed lines again.
    */
   closeGracefully(why: string, quitMessage = why): void {
-    const hasNoAccount = this.person?.isGuest !== false;
-    if (this.state !== 'open' || hasNoAccount || this.feed.receipts.isAllConfirmed || this.#output.isFull) {
+    // A guest has no next connection, and a client that reads nothing would not see the PING.
+    const hasAccount = this.state === 'open' && this.person?.isGuest === false;
+    if (!hasAccount || this.feed.receipts.isAllConfirmed || this.#output.isFull) {
       this.close(why, quitMessage);
       return;
     }
@@ -416,19 +430,21 @@ export class IrcSession {
     const { person, formerGuest, context } = this;
     context.localClients.close(this);
 
-    // Deletes the guest accounts and closes the chat connections. With guests, this runs once the other nodes
-    // have the quit message of the last one.
+    if (person?.isGuest === false) recordQuit(this, person, why);
+
+    // Until the login of a switch has succeeded, `person` and `formerGuest` are the same guest.
+    const guests: Person[] = [];
+    if (person?.isGuest === true) guests.push(person);
+    if (formerGuest?.isGuest === true && formerGuest !== person) guests.push(formerGuest);
+
+    // Deleting a guest's account shows as its QUIT, so the other nodes need the quit messages first.
     const endLinks = (): void => {
       if (this.formerGuest !== null) this.links.endGuest(this.formerGuest.name);
       if (person?.isGuest === true && person !== formerGuest) this.links.first.endGuest(person.name);
       this.links.end();
     };
-
-    if (person?.isGuest === false) recordQuit(this, person, why);
-    const guests = [...new Set([person, formerGuest])].filter((user) => user?.isGuest === true);
     if (guests.length === 0) endLinks();
-    for (const guest of guests)
-      if (guest !== null) recordQuit(this, guest, why, guest === guests.at(-1) ? endLinks : undefined);
+    for (const guest of guests) recordQuit(this, guest, why, guest === guests.at(-1) ? endLinks : undefined);
 
     this.#output.end();
   }
