@@ -46,8 +46,10 @@ export class HeartbeatConnection {
     mayOvertake: (frame: Uint8Array) => boolean,
   ): void {
     // Each write that finds the queue this full begins a backlog, or prolongs the current one.
-    if (queuedBytes >= BACKLOG_BYTES)
-      this.#backlogTimer = this.#backlogTimer?.refresh() ?? setTimeout(() => this.close(), BACKLOG_MS);
+    if (queuedBytes >= BACKLOG_BYTES) {
+      if (this.#backlogTimer === null) this.#backlogTimer = setTimeout(() => this.close(), BACKLOG_MS);
+      else this.#backlogTimer.refresh();
+    }
     if (this.#backlogTimer === null) return;
 
     // No copy is queued for later, because the main connection carries the frame anyway.

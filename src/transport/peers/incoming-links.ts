@@ -42,6 +42,14 @@ interface IncomingLinksEvents {
   onIncomingClosed(peer: NodeId): void;
 }
 
+/** A connection that has not authenticated yet. */
+interface Unauthenticated {
+  /** The other end's `address:port`, for the log. */
+  readonly remote: string;
+  /** Closes the connection if it takes too long. */
+  readonly timer: NodeJS.Timeout;
+}
+
 /** An admitted peer's incoming connection. */
 interface AdmittedPeer {
   readonly connection: IncomingConnection;
@@ -56,8 +64,8 @@ export class IncomingLinks {
   readonly #options: PeerLinksOptions;
   readonly #events: IncomingLinksEvents;
   readonly #servers: Server[] = [];
-  /** The unauthenticated connections, each with a function that closes it with a reason. */
-  readonly #unauthenticated = new Map<Socket, (why: string) => void>();
+  /** The unauthenticated connections, oldest first. */
+  readonly #unauthenticated = new Map<Socket, Unauthenticated>();
   /**
    * The authenticated connections that have not been admitted yet. A peer identifies itself with a greeting,
    * its first frame.
@@ -120,45 +128,50 @@ export class IncomingLinks {
     await Promise.all(closed);
   }
 
+  /** Authenticates a new connection, and then passes it to `#adopt`. */
   #accept(socket: Socket): void {
     const remote = `${socket.remoteAddress ?? 'unknown'}:${socket.remotePort ?? 0}`;
-    const reportClosed = (why: string): void =>
-      this.#options.observe({ kind: 'closed-incoming', peer: null, remote, why });
-
     if (this.#ungreeted.size + this.#unauthenticated.size >= MAX_UNGREETED) this.#evictOldest();
     this.#lastSequence += 1;
     const sequence = this.#lastSequence;
 
     // Until it has authenticated, the connection ends by a timeout, by eviction, or by its other end.
     const { openingMs } = this.#options.timeouts ?? PEER_TIMEOUTS;
-    const drop = (why: string): void => {
-      clearTimeout(authTimer);
-      if (this.#unauthenticated.delete(socket)) reportClosed(why);
-      socket.destroy();
-    };
-    const authTimer = setTimeout(() => drop(`did not authenticate within ${openingMs} ms`), openingMs);
-    const onClose = (): void => drop('disconnected before it authenticated');
-    this.#unauthenticated.set(socket, drop);
+    const onTimeout = (): void => this.#drop(socket, `did not authenticate within ${openingMs} ms`);
+    const onClose = (): void => this.#drop(socket, 'disconnected before it authenticated');
+    const timer = setTimeout(onTimeout, openingMs);
+    this.#unauthenticated.set(socket, { remote, timer });
     socket.once('close', onClose);
 
-    const { secretAdvice } = this.#options;
-    const needsSecret = `${NEEDS_SECRET}${secretAdvice === undefined ? `. ${COPY_SECRET}` : `: ${secretAdvice}`}`;
-    secureConnection(socket, this.#credentials, needsSecret, (secured) => {
-      clearTimeout(authTimer);
+    secureConnection(socket, this.#credentials, needsSecretText(this.#options.secretAdvice), (secured) => {
+      clearTimeout(timer);
       socket.off('close', onClose);
       this.#unauthenticated.delete(socket);
       this.#adopt(secured, sequence, remote);
     });
   }
 
+  /** Closes a connection that has not authenticated. Only the first reason is reported. */
+  #drop(socket: Socket, why: string): void {
+    const connection = this.#unauthenticated.get(socket);
+    if (connection !== undefined) {
+      clearTimeout(connection.timer);
+      this.#unauthenticated.delete(socket);
+      this.#options.observe({ kind: 'closed-incoming', peer: null, remote: connection.remote, why });
+    }
+    socket.destroy();
+  }
+
+  /** Closes the oldest unauthenticated connection or, if there is none, the oldest one without a greeting. */
   #evictOldest(): void {
     const why = 'too many unauthenticated connections';
-    const [closeUnauthenticated] = this.#unauthenticated.values();
+    const [unauthenticated] = this.#unauthenticated.keys();
     const [ungreeted] = this.#ungreeted;
-    if (closeUnauthenticated !== undefined) closeUnauthenticated(why);
+    if (unauthenticated !== undefined) this.#drop(unauthenticated, why);
     else ungreeted?.close(why);
   }
 
+  /** Begins to read an authenticated connection, which must now send its greeting. */
   #adopt({ socket, credentialName: credential }: SecuredConnection, sequence: number, remote: string): void {
     const connection: IncomingConnection = new IncomingConnection(socket, this.#options, {
       outdatedReason: (peer) =>
@@ -172,6 +185,7 @@ export class IncomingLinks {
       ended: (peer, why) => {
         this.#ungreeted.delete(connection);
         if (why !== null) this.#options.observe({ kind: 'closed-incoming', peer, remote, why });
+        // A connection that was never admitted, or was replaced, leaves the peer's current one in place.
         if (peer === null || this.#peers.get(peer)?.connection !== connection) return;
         this.#peers.delete(peer);
         this.#events.onIncomingClosed(peer);
@@ -449,6 +463,10 @@ const beginsHttp = (chunk: Uint8Array): boolean =>
 const NEEDS_SECRET = 'this cluster requires a secret';
 const COPY_SECRET =
   'Copy the file cluster.secret.json of another node to this machine, and name it in the configuration: "secretFile": "./cluster.secret.json"';
+
+/** The refusal for a node that connects without a secret. */
+const needsSecretText = (advice: string | undefined): string =>
+  advice === undefined ? `${NEEDS_SECRET}. ${COPY_SECRET}` : `${NEEDS_SECRET}: ${advice}`;
 
 /** A connection that may send its greeting now. */
 interface SecuredConnection {

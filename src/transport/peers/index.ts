@@ -12,7 +12,7 @@ import {
   type Credentials,
 } from '../../secrets/cluster-keys.ts';
 import { nodeId } from '../../base/ordered-log.ts';
-import type { PeerNetworkListener } from '../../raft/driver/peers.ts';
+import type { PeerAddress, PeerNetworkListener } from '../../raft/driver/peers.ts';
 import { ReplicaOptionsError, type ReplicaNetwork } from '../../raft/library/replica-options.ts';
 import { isPeerName } from './protocol.ts';
 import { PeerLinks, type PeerLinkEvent } from './peer-links.ts';
@@ -113,22 +113,26 @@ export function tcpNetwork(
     });
     await links.open();
 
-    return {
-      maxCommandBytes: MAX_COMMAND_BYTES,
-      takesAddress: (id, address) => configured.has(id) || parseAddress(address) !== undefined,
-      nameProblem,
-      addressOf: (id) => configured.get(id),
-      send: (to, frames) => links.send(to, frames),
-      // An address given to `tcpNetwork` overrides the one in the cluster's log.
-      setPeers: (peers) =>
-        links.setPeers(
-          peers.map((peer) => {
-            const address = configured.get(peer.id);
-            return address === undefined ? peer : { id: peer.id, address };
-          }),
-        ),
-      [Symbol.asyncDispose]: () => links.close(),
-    };
+    return replicaNetworkOf(links, configured);
+  };
+}
+
+/** Gives the links the interface that a replica needs. `configured` has the addresses of `tcpNetwork`. */
+function replicaNetworkOf(links: PeerLinks, configured: ReadonlyMap<string, string>): ReplicaNetwork {
+  // An address given to `tcpNetwork` overrides the one in the cluster's log.
+  const withConfiguredAddress = (peer: PeerAddress): PeerAddress => {
+    const address = configured.get(peer.id);
+    return address === undefined ? peer : { id: peer.id, address };
+  };
+
+  return {
+    maxCommandBytes: MAX_COMMAND_BYTES,
+    takesAddress: (id, address) => configured.has(id) || parseAddress(address) !== undefined,
+    nameProblem,
+    addressOf: (id) => configured.get(id),
+    send: (to, frames) => links.send(to, frames),
+    setPeers: (peers) => links.setPeers(peers.map(withConfiguredAddress)),
+    [Symbol.asyncDispose]: () => links.close(),
   };
 }
 

@@ -332,7 +332,11 @@ export class OutgoingConnection {
     clearTimeout(this.#deadline);
     const deadline = setTimeout(() => {
       // Timers run before sockets are read. After this process was blocked, the answer may already be there.
-      setImmediate(() => setImmediate(() => this.#deadline === deadline && this.#end(why)));
+      // Two `setImmediate` let the sockets be read first, which clears or replaces the deadline.
+      const endIfStillDue = (): void => {
+        if (this.#deadline === deadline) this.#end(why);
+      };
+      setImmediate(() => setImmediate(endIfStillDue));
     }, afterMs);
     this.#deadline = deadline;
   }

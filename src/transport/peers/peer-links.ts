@@ -114,15 +114,13 @@ export class PeerLinks implements PeerNetwork {
     const { from, address } = greeting;
     this.#options.listener.accepted(from, greeting);
 
+    // A node outside the peer list is dialled back at the address in its greeting.
     const member = this.#members.get(from);
-    if (
-      member === undefined &&
-      address !== null &&
-      this.#state === 'open' &&
-      this.#unlisted.size < MAX_UNLISTED
-    )
-      this.#dial(this.#unlisted, from, [address]);
-    (member ?? this.#unlisted.get(from))?.onIncomingOpened(address);
+    const mayDialBack = this.#state === 'open' && this.#unlisted.size < MAX_UNLISTED;
+    if (member === undefined && address !== null && mayDialBack) this.#dial(this.#unlisted, from, [address]);
+
+    const link = member ?? this.#unlisted.get(from);
+    link?.onIncomingOpened(address);
   }
 
   /** Called when a peer's incoming connection has ended. */
@@ -239,12 +237,22 @@ export type PeerLinkEvent =
 const STABLE_MS = 300;
 
 type LinkState =
-  /** `connecting` also covers an established connection. See `connection.isOpen`. */
-  | { readonly kind: 'connecting'; readonly connection: OutgoingConnection; readonly target: DialTarget }
+  /** It has a connection, which is either being opened or open (`connection.isOpen`). */
+  | { readonly kind: 'dialled'; readonly connection: OutgoingConnection; readonly target: DialTarget }
+  /** It has no connection, and the timer dials the next one. */
   | { readonly kind: 'waiting'; readonly timer: NodeJS.Timeout }
   | { readonly kind: 'closed' };
 
-/** Maintains the outgoing connection to one peer, and redials indefinitely when it breaks. */
+/**
+ * Maintains the outgoing connection to one peer, and redials indefinitely when it breaks.
+ *
+ * It dials in *rounds*. A round tries each of the peer's addresses, without a pause between them. If none
+ * works, the link reports the failures, and waits before the next round, longer each time. For example, when
+ * the process of a peer with two addresses exits:
+ * 1. The connection is lost. The link redials at once, at the address where the peer last answered.
+ * 2. Nothing listens there, from which `ExitDetector` concludes that the process has exited.
+ * 3. The second address fails too. That ends the round, and the next one begins after 50 to 100 ms.
+ */
 class OutgoingLink {
   readonly #peer: NodeId;
   readonly #options: PeerLinksOptions;
@@ -267,7 +275,7 @@ class OutgoingLink {
   }
 
   send(frames: readonly Uint8Array[]): void {
-    if (this.#state.kind === 'connecting') this.#state.connection.send(frames);
+    if (this.#state.kind === 'dialled') this.#state.connection.send(frames);
   }
 
   /** The peer's known addresses, the likeliest first. */
@@ -283,7 +291,7 @@ class OutgoingLink {
   /** Whether the connection is open, and was made to this address. */
   isConnectedTo(address: string): boolean {
     return (
-      this.#state.kind === 'connecting' &&
+      this.#state.kind === 'dialled' &&
       this.#state.connection.isOpen &&
       this.#state.target.address === address
     );
@@ -310,7 +318,7 @@ class OutgoingLink {
 
   /** Allows only the named credentials from now on. A connection that used others is replaced. */
   credentialsChanged(names: ReadonlySet<string>): void {
-    if (this.#state.kind !== 'connecting') return;
+    if (this.#state.kind !== 'dialled') return;
     const { connection } = this.#state;
     if (!names.has(connection.credentialName)) connection.breakOff('the keys of the cluster have changed');
   }
@@ -318,7 +326,7 @@ class OutgoingLink {
   /** Closes the link without notifying the listener. */
   close(): void {
     switch (this.#state.kind) {
-      case 'connecting':
+      case 'dialled':
         this.#state.connection.close();
         break;
       case 'waiting':
@@ -346,7 +354,7 @@ class OutgoingLink {
       ended: (end) => this.#ended(end, target),
       queueFull: () => this.#options.observe({ kind: 'queue-full', peer: this.#peer }),
     });
-    return { kind: 'connecting', connection, target };
+    return { kind: 'dialled', connection, target };
   }
 
   #opened(greeting: Greeting, target: DialTarget): void {
@@ -360,12 +368,18 @@ class OutgoingLink {
     this.#options.listener.connected(this.#peer, greeting);
   }
 
+  /** Called when the connection was lost, or could not be opened. */
   #ended(end: ConnectionEnd, target: DialTarget): void {
-    const delay = this.#redialDelay(end, target);
+    // Set the next state before any report, because the listener may call back into this link.
+    const delay = end.kind === 'lost' ? this.#delayAfterLoss() : this.#delayAfterFailedDial(end, target);
     this.#state = delay === 'at-once' ? this.#dial() : this.#waitToDial(delay);
+
     if (end.kind === 'lost') this.#reportLost(end.why);
     else this.#roundFailures.push(end);
-    if (delay !== 'at-once') this.#reportFailed();
+
+    // The link waits only between two rounds.
+    const isRoundOver = delay !== 'at-once';
+    if (isRoundOver) this.#reportFailed();
   }
 
   #waitToDial(ms: number): LinkState {
@@ -376,29 +390,38 @@ class OutgoingLink {
   }
 
   /**
-   * Returns the delay in milliseconds before the next dial. A stable connection is redialled at once, to
-   * distinguish a reset from an exited process.
+   * Begins a new round after an open connection was lost. Returns the delay in milliseconds before its first
+   * dial.
    */
-  #redialDelay({ kind, addresses }: ConnectionEnd, target: DialTarget): number | 'at-once' {
-    if (kind === 'lost') {
-      this.#exitDetector.begin();
-      this.#dialOrder.restartRound();
-      if (performance.now() - this.#openedAtMs >= STABLE_MS) {
-        this.#failedRounds = 0;
-        return 'at-once';
-      }
-    }
+  #delayAfterLoss(): number | 'at-once' {
+    this.#exitDetector.begin();
+    this.#dialOrder.restartRound();
 
+    // A connection that broke right after it opened counts as a failed round.
+    const wasStable = performance.now() - this.#openedAtMs >= STABLE_MS;
+    if (!wasStable) return this.#backOff();
+
+    // Only a new dial can distinguish a reset from an exited process, and a failover waits for that answer.
+    this.#failedRounds = 0;
+    return 'at-once';
+  }
+
+  /** Chooses the next target after a failed dial. Returns the delay in milliseconds before it is dialled. */
+  #delayAfterFailedDial({ kind, addresses }: ConnectionEnd, target: DialTarget): number | 'at-once' {
+    // A reset just after a loss may come from a process that is still exiting. The same target is tried
+    // again, to see whether it has stopped listening by now.
     if (this.#exitDetector.dialFailed(kind) === 'dial-at-once') {
       this.#dialOrder.retryNext(target);
       return 'at-once';
     }
 
-    if (kind !== 'lost') {
-      this.#dialOrder.failedAt(target, addresses);
-      if (!this.#dialOrder.isRoundOver) return 'at-once';
-    }
+    // Otherwise the round goes on with its next address, if one is left.
+    this.#dialOrder.failedAt(target, addresses);
+    return this.#dialOrder.isRoundOver ? this.#backOff() : 'at-once';
+  }
 
+  /** Counts a failed round, and returns the delay in milliseconds before the next one. */
+  #backOff(): number {
     this.#failedRounds += 1;
     return backoffMs(this.#failedRounds, Math.random());
   }

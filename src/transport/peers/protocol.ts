@@ -198,26 +198,29 @@ export function decodeOpening(frame: Uint8Array): Opening | null {
   switch (fields['conclave']) {
     case 'greeting': {
       const greeting = parseGreeting(fields);
-      const { clockMs, heartbeatToken } = fields;
+      if (greeting === null) return null;
+
       // Nothing depends on the clock, so an invalid value is treated as absent.
-      return greeting === null
-        ? null
-        : {
-            kind: 'greeting',
-            greeting,
-            clockMs: isClock(clockMs) ? clockMs : undefined,
-            heartbeatToken: isHex32(heartbeatToken) ? heartbeatToken : undefined,
-          };
+      const { clockMs, heartbeatToken } = fields;
+      return {
+        kind: 'greeting',
+        greeting,
+        clockMs: isClock(clockMs) ? clockMs : undefined,
+        heartbeatToken: isHex32(heartbeatToken) ? heartbeatToken : undefined,
+      };
     }
+
     case 'heartbeats': {
       const { from, token } = fields;
       return isPeerName(from) && isHex32(token) ? { kind: 'heartbeats', from: nodeId(from), token } : null;
     }
+
     case 'refusal': {
       const { why } = fields;
       if (typeof why !== 'string' || why.length > MAX_REFUSAL_CHARACTERS) return null;
       return { kind: 'refusal', why: printable(why) };
     }
+
     default:
       return null;
   }
@@ -314,7 +317,8 @@ export function checkGreeting(greeting: Greeting, { self, from, versions }: Expe
   }
 
   const theirs = greeting.versions;
-  if (theirs.lowest > versions.highest || theirs.highest < versions.lowest) {
+  const sharesNoVersion = theirs.lowest > versions.highest || theirs.highest < versions.lowest;
+  if (sharesNoVersion) {
     return refused(
       `"${greeting.from}" speaks peer protocol ${formatRange(theirs)} and "${self}" ${formatRange(versions)}; upgrade the older node`,
     );
