@@ -42,11 +42,13 @@ export class ByteBudget {
   /** Creates an empty claim. @param onEvicted must drop the bytes. The claim is already released. */
   claim(owner: string, onEvicted: () => void): Claim {
     const share = this.#shares.get(owner) ?? { entries: new Set(), bytes: 0 };
+
     const setBytes = (bytes: number): void => {
       share.bytes += bytes - entry.bytes;
       this.#bytes += bytes - entry.bytes;
       entry.bytes = bytes;
     };
+
     const entry: Entry = {
       bytes: 0,
       isPinned: false,
@@ -76,6 +78,7 @@ export class ByteBudget {
       const evictable = ({ entries }: Share): Entry[] =>
         [...entries].filter((entry) => !entry.isPinned || entry === grown);
       const share = largestOf(shares.filter((it) => evictable(it).length > 0));
+
       const victim = largestOf(evictable(share));
       victim.release();
       victim.onEvicted();

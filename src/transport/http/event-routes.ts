@@ -41,9 +41,11 @@ export function addEventsRoute(
     // occupy a slot.
     if (request.headers.origin !== undefined && !reply.hasHeader('access-control-allow-origin'))
       return refuse(reply, 403, 'not-allowed', 'Only pages of the nodes of this cluster may read this.');
+
     const releaseSlot = takeSlot(stream, addresses.of(request.raw), () => reply.raw.destroy());
     if (releaseSlot === null)
       return refuse(reply, 503, 'too-many', `${MAX_READERS} others read this already.`);
+
     serve(reply, stream, releaseSlot);
     return reply;
   });
@@ -58,8 +60,10 @@ function serve(reply: FastifyReply, stream: EventStream, onClose: () => void): v
   const { raw } = reply;
   raw.writeHead(200, reply.getHeaders() as Record<string, string>);
   raw.write(`retry: ${RETRY_MS}\n\n`);
+
   const reader = new StreamReader(raw);
   const unsubscribe = stream.subscribe((json, priority) => reader.take(json, priority));
+
   raw.on('error', () => {});
   raw.once('close', () => {
     unsubscribe();
@@ -87,6 +91,7 @@ export class EventSockets {
   readonly open: SocketHandler = (socket, _tcp, request) => {
     const releaseSlot = takeSlot(this.#stream, this.#addresses.of(request), () => socket.terminate());
     if (releaseSlot === null) return socket.close(TRY_AGAIN_LATER);
+
     const output = {
       get writableLength() {
         return socket.bufferedAmount;
@@ -96,6 +101,7 @@ export class EventSockets {
     };
     const reader = new StreamReader(output, (json) => json);
     const unsubscribe = this.#stream.subscribe((json, priority) => reader.take(json, priority));
+
     this.#sockets.add(socket);
     socket.once('close', () => {
       this.#sockets.delete(socket);
@@ -122,14 +128,15 @@ const RESERVED_LOCAL_SLOTS = 8;
 const slotsByStream = new WeakMap<EventStream, FairSlots<() => void>>();
 
 /**
- * Takes a reader slot. When all are in use, it evicts a reader from an address that has more of them. @param
- * disconnect is called if this reader is evicted later. @returns a function that frees the slot; null if this
- * address gets none.
+ * Takes a reader slot. When all are in use, it evicts a reader from an address that has more of them.
+ * @param disconnect is called if this reader is evicted later.
+ * @returns a function that frees the slot; null if this address gets none.
  */
 export function takeSlot(stream: EventStream, address: string, disconnect: () => void): (() => void) | null {
   const slots = slotsByStream.get(stream) ?? new FairSlots(MAX_READERS);
   slotsByStream.set(stream, slots);
   const owner = rateLimitKey(address);
+
   if (slots.isFull) {
     const evictable = slots.nextToEvict();
     const slotsHeld = slots.countOf(owner);
@@ -138,9 +145,11 @@ export function takeSlot(stream: EventStream, address: string, disconnect: () =>
     const hasReservedSlot =
       isOwnMachine(owner) && slotsHeld < RESERVED_LOCAL_SLOTS && evictable?.owner !== owner;
     if (evictable === undefined || (evictable.count <= slotsHeld + 1 && !hasReservedSlot)) return null;
+
     slots.release(evictable.owner, evictable.holder);
     evictable.holder();
   }
+
   slots.take(owner, disconnect);
   return () => slots.release(owner, disconnect);
 }

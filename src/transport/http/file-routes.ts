@@ -110,10 +110,12 @@ const MAX_FORM_BYTES = 16 * 1_024;
 /** `POST /files?ticket=…&name=photo.jpg` uploads a file, and `GET /files/ID/photo.jpg` downloads it. */
 export function addFileRoutes(app: FastifyInstance, source: FileRouteSource): void {
   const untilCurrent = coalesced(source.untilCurrent ?? (() => Promise.resolve()));
+
   void app.register((uploads, _options, done) => {
     uploads.removeAllContentTypeParsers();
     // The body is streamed, and never held in memory.
     uploads.addContentTypeParser('*', (_request, _body, parsed) => parsed(null));
+
     uploads.options('/files', admits('anyone'), async (request, reply) => {
       setUploadCors(request, reply, source);
       return reply.code(204).send();
@@ -124,8 +126,10 @@ export function addFileRoutes(app: FastifyInstance, source: FileRouteSource): vo
     });
     done();
   });
+
   // Lists all files, for backups.
   app.get('/files', admits('operators'), () => [...(source.views()?.all() ?? [])]);
+
   app.get<{ Params: { id: string; name: string } }>(
     '/files/:id/:name',
     admits('anyone'),
@@ -135,6 +139,7 @@ export function addFileRoutes(app: FastifyInstance, source: FileRouteSource): vo
       // The name must match, so that a link cannot rename the file.
       if (file === null || file.name !== name)
         return refuse(reply, 404, 'not-found', 'There is no such file, or not any more.');
+
       const etag = `"${file.checksum}"`;
       const inlineType = INLINE_TYPES.has(file.type) ? file.type : undefined;
       reply.headers({
@@ -143,10 +148,12 @@ export function addFileRoutes(app: FastifyInstance, source: FileRouteSource): vo
         'referrer-policy': 'no-referrer',
         etag,
       });
+
       const status = statusByEtag(request.headers, etag);
       if (status === 412)
         return refuse(reply, 412, 'changed', 'This is not the file of which you have a part: begin again.');
       if (status === 304) return reply.code(304).send();
+
       request.raw.socket.setTimeout(IDLE_TIMEOUT_MS);
       // A backup asks each node in turn, and so need not wait for this one to fetch the file.
       const { wait } = request.query as Readonly<Record<string, unknown>>;
@@ -165,6 +172,7 @@ export function addFileRoutes(app: FastifyInstance, source: FileRouteSource): vo
           'unavailable',
           'No node that can be reached has this file just now: try again later.',
         );
+
       reply.headers({
         'content-type': inlineType ?? 'application/octet-stream',
         // The browser takes the file name from the URL.
@@ -186,6 +194,7 @@ async function findFile(
 ): Promise<StoredFile | null> {
   const file = views()?.find(id) ?? null;
   if (file !== null || !isFileId(id)) return file;
+
   await untilCurrent();
   return views()?.find(id) ?? null;
 }
@@ -198,9 +207,11 @@ function coalesced(run: () => Promise<unknown>): () => Promise<unknown> {
   let running: Promise<unknown> = Promise.resolve();
   let next: Promise<unknown> | null = null;
   let waitingCount = 0;
+
   return () => {
     if (waitingCount >= MAX_WAITING_LOOKUPS) return Promise.resolve();
     waitingCount += 1;
+
     return (next ??= running.then(() => {
       next = null;
       waitingCount = 0;
@@ -215,6 +226,7 @@ function statusByEtag(headers: IncomingHttpHeaders, etag: string): 200 | 304 | 4
   const matchesEtag = (header = '*'): boolean =>
     header.split(',').some((tag) => ['*', etag].includes(tag.trim()));
   if (!matchesEtag(headers['if-match'])) return 412;
+
   const { 'if-none-match': cachedTags } = headers;
   return cachedTags !== undefined && matchesEtag(cachedTags.replaceAll('W/', '')) ? 304 : 200;
 }
@@ -232,6 +244,7 @@ async function sendBytes(
   // Our ETag is the same on all nodes. `fastifySend` would derive its own from the local modification time,
   // so it gets no conditional headers, only the range.
   raw.headers = ifRange === etag && range !== undefined ? { range } : {};
+
   const { statusCode, headers, stream } = await fastifySend(raw, `/${id}`, {
     root: store.path,
     cacheControl: false,
@@ -273,6 +286,7 @@ async function receiveUpload(
   const maxBytes = source.views()?.limits.file ?? 0;
   let hasBegun = false;
   let hasFile = false;
+
   try {
     const upload = await storeUpload(request, source, {
       ticket: String(ticket),
@@ -288,6 +302,7 @@ async function receiveUpload(
         return { name: String(name) || file.name, body: file.body };
       },
     });
+
     const { id, type, bytes, checksum, width, height } = upload;
     return {
       ok: true,
@@ -337,6 +352,7 @@ export async function storeUpload(
     );
   if (source.mayUpload?.(permit.account) === false)
     throw new UploadRefusal(403, 'not-allowed', 'This account was closed, so it cannot upload anything.');
+
   const { file: maxBytes } = views.limits;
   if (expectedBytes > maxBytes + MAX_FORM_BYTES) throw UploadRefusal.tooLarge(maxBytes);
 
@@ -507,8 +523,10 @@ function verifyUploadTicket(key: string, ticket: string, nowMs: number): UploadT
   const [, payload = '', id, account, until, issued, signature = ''] =
     UPLOAD_TICKET_PATTERN.exec(ticket) ?? [];
   if (!isFileId(id)) return null;
+
   const expected = signatureOf(key, payload);
   if (!timingSafeEqual(Buffer.from(signature), Buffer.from(expected))) return null;
+
   const untilMs = Number(until);
   const clusterMs = issued === undefined ? undefined : Number(issued);
   return nowMs < untilMs ? { id, account: Number(account), untilMs, clusterMs } : null;

@@ -80,12 +80,15 @@ export function parseForm(
         done();
       }
     };
+
+    // Each piece waits for its share of the event loop, and until the parser has taken the one before it.
     const feed = async (): Promise<void> => {
       for await (const chunk of chunks)
         for (const piece of piecesOf(chunk)) {
           await new Promise<void>((done) => withinBudget(() => write(piece, done)));
           if (hasFailed) return;
         }
+
       parser.end();
       await finished;
     };

@@ -24,8 +24,8 @@ export class HttpGate {
   readonly #origins: () => readonly string[];
 
   /**
-   * @param ownHosts the host that the node is configured to listen on, unless it is a wildcard. @param
-   * origins additional origins of the nodes' own pages.
+   * @param ownHosts the host that the node is configured to listen on, unless it is a wildcard.
+   * @param origins additional origins of the nodes' own pages.
    */
   constructor(
     ownHosts: readonly string[],
@@ -53,6 +53,7 @@ export class HttpGate {
   hasAllowedOrigin({ headers }: IncomingMessage): boolean {
     const { origin, host } = headers;
     if (origin === undefined) return true;
+
     // The page came from this very server.
     if (host !== undefined && /^https?:\/\/(.*)$/.exec(origin)?.[1] === host.toLowerCase()) return true;
     return isOriginOf([...this.#nodes(), ...this.#origins().map((url) => ({ id: '', url }))], origin);
@@ -241,6 +242,7 @@ export class ClientAddresses {
   /** Like `of`, for a `Sender` that was saved from an earlier request. */
   find(sender: Sender): string {
     const { direct, isOwnMachine, forwarded } = sender;
+
     // The peer is not a trusted proxy, so it counts as the client.
     if (!isOwnMachine && !this.#trustedProxies.has(direct)) {
       if (forwarded !== '' && (this.#rules.publicUrls ?? NONE).length > 0)
@@ -252,15 +254,18 @@ export class ClientAddresses {
         );
       return direct;
     }
+
     // Walk `X-Forwarded-For` from the right, up to the first address that is not a trusted proxy.
     const headers = { 'x-forwarded-for': forwarded.split(',').map(normalizeAddress).join(', ') };
     const trusts = (address: string, hop: number): boolean =>
       hop === 0 || isLoopback(address) || this.#trustedProxies.has(address);
     const clientAddress = proxyAddr({ headers, socket: { remoteAddress: direct } } as never, trusts);
+
     // Use the result, except in two cases: it is no IP address, or a local proxy did not forward the client's
     // address.
     if (isIP(clientAddress) !== 0 && !(forwarded === '' && isOwnMachine && this.#isProxied(sender)))
       return clientAddress;
+
     this.#rules.onTrouble?.(
       direct,
       forwarded === ''

@@ -40,22 +40,28 @@ export function pauseBodyTimeout(request: IncomingMessage): () => void {
 export function boundBodies(app: FastifyInstance, timeoutMs: number): void {
   app.addHook('onRequest', async ({ raw }) => {
     if (!hasBody(raw)) return;
+
     const timeout = {
       timer: setTimeout(() => timeout.isPaused || raw.destroy(), timeoutMs),
       isPaused: false,
     };
     bodyTimeouts.set(raw, timeout);
+
     const stopWaiting = (): void => {
       bodyTimeouts.delete(raw);
       clearTimeout(timeout.timer);
     };
     raw.once('end', stopWaiting).once('close', stopWaiting);
   });
+
   // Otherwise Node reads the whole body of a refused request.
   app.addHook('onSend', ({ raw }, reply, payload, done) => {
     const isRead = !hasBody(raw) || raw.complete || raw.readableEnded || handledBodies.has(raw);
     if (!isRead) reply.header('connection', 'close');
     if (isRead || (typeof payload !== 'string' && !Buffer.isBuffer(payload))) return done(null, payload);
+
+    // The response is sent as a stream that ends a little later. Its length tells the client that it is
+    // complete before that.
     reply.header('content-length', Buffer.byteLength(payload));
     return done(null, Readable.from(sendThenLinger(payload, raw), { objectMode: false }));
   });
@@ -128,6 +134,7 @@ async function* sendThenLinger(
   raw: IncomingMessage,
 ): AsyncGenerator<string | Buffer> {
   yield payload;
+
   await new Promise<void>((resolve) => {
     let bytes = 0;
     const stopWaiting = (): void => {
@@ -136,6 +143,8 @@ async function* sendThenLinger(
     };
     const timer = setTimeout(stopWaiting, GRACE_MS);
     raw.once('end', stopWaiting).once('close', stopWaiting).once('error', stopWaiting);
+
+    // Drop what still arrives, up to a limit.
     raw.on('data', (chunk: Buffer) => {
       bytes += chunk.byteLength;
       if (bytes > GRACE_BYTES) raw.pause();
@@ -192,6 +201,8 @@ export class FairSlots<Holder> {
         owner = candidate;
         largest = holders;
       }
+
+    // A set keeps the order of insertion, so its first holder is the oldest.
     const [holder] = largest;
     return holder === undefined ? undefined : { holder, owner, count: largest.size };
   }

@@ -133,6 +133,7 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
   const { findOperator } = options;
   const closePendingHandshakes = findOperator && enableKeyAuth(app.server, findOperator, REQUEST_TIMEOUT_MS);
   boundConnections(app.server, options.maxConnections);
+
   const { pipe, irc, events, proxies, extraHosts = [] } = options;
   const isLoopbackOnly = [...listenHosts, ...extraHosts].every(isLoopback);
   const reach = () => (isLoopbackOnly && !hasProxy(proxies) ? 'loopback' : 'network');
@@ -144,6 +145,7 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
   if (eventSockets !== undefined) socketHandlers.set('/events', eventSockets.open);
   const gate = createGate(options);
   openWebSockets(app.server, (request) => gate.webSocketRefusal(request), socketHandlers);
+
   const accept = (socket: Socket): void => void app.server.emit('connection', socket);
   const listeners: Server[] = [];
   const close = async (): Promise<void> => {
@@ -152,6 +154,8 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
     for (const listener of listeners) listener.close();
     await app.close();
   };
+
+  // The first host decides the port, which matters if the system picks it. The others then use the same.
   try {
     await app.listen({ host, port: address.port });
     const bound = app.server.address();

@@ -55,6 +55,7 @@ export function addLoginRoutes(app: FastifyInstance, logins: SingleSignOn, addre
         'Too many sign-in attempts from this address. Try again in a minute.',
       );
     attemptLimiter.consume(limitKey, nowMs);
+
     try {
       const url = await step();
       // A whole office may share one address, so only failed attempts count.
@@ -75,18 +76,23 @@ export function addLoginRoutes(app: FastifyInstance, logins: SingleSignOn, addre
     (request, reply) => {
       const { for: hash = '', ask } = request.query;
       if (!HASH_PATTERN.test(hash)) return sendNotice(reply, 400, 'Start the sign-in from the chat page.');
+
       const prompt = ask === 'who' ? 'select_account' : null;
       return attempt(request, reply, async () =>
         redirectToProvider(reply, await logins.begin(hash, prompt, cookieIn(request))),
       );
     },
   );
+
   app.get('/login/done', admits('anyone'), (request, reply) =>
     attempt(request, reply, async () => {
       const [, query = ''] = /\?(.*)$/s.exec(request.url) ?? [];
       const cookie = cookieIn(request);
+
+      // If the provider rejected an optional part of the request, the browser goes there again without it.
       const retryRedirect = await logins.retry(query, cookie);
       if (retryRedirect !== null) return redirectToProvider(reply, retryRedirect);
+
       const loginTicket = await logins.finish(query, cookie);
       setCookie(reply, logins.cookieWithout(query, cookie));
       return `/#entry=${loginTicket}`;
@@ -149,6 +155,7 @@ export function addMailRoutes(app: FastifyInstance, source: MailSource): void {
     // The body is ignored, because a mail program's one-click request carries no information.
     routes.removeAllContentTypeParsers();
     routes.addContentTypeParser('*', { parseAs: 'string' }, (_request, _body, done) => done(null, ''));
+
     for (const purpose of ['confirm', 'end'] as const) {
       routes.get<TicketInQuery>(`/mail/${purpose}`, admits('anyone'), (request, reply) => {
         const pages = pagesFor(request);
@@ -157,15 +164,18 @@ export function addMailRoutes(app: FastifyInstance, source: MailSource): void {
           ? pages.sendUnknownLink(reply)
           : pages.send(reply, 200, action.confirmText, action);
       });
+
       routes.post<TicketInQuery>(`/mail/${purpose}`, admits('anyone'), async (request, reply) => {
         const { ticket = '' } = request.query;
         const pages = pagesFor(request);
         const action = source.resolveLink(purpose, ticket, pages.words);
         if (action === null) return pages.sendUnknownLink(reply);
+
         const nowMs = performance.now();
         if (confirmLimiter.isLimited(ticket, nowMs))
           return pages.send(reply.header('retry-after', '60'), 429, pages.words.tooOften);
         confirmLimiter.consume(ticket, nowMs);
+
         const [outcome, result] = await withCallbackTimeout<Parameters<TaskDone>>(
           CONFIRM_TIMEOUT_MS,
           ['in-doubt'],

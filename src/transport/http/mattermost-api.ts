@@ -20,6 +20,7 @@ export function addMattermostRoutes(routes: FastifyInstance, poster: HookPoster)
   onHookError(routes, ({ apiStatus, mattermostId, message }, reply) =>
     send(reply, apiStatus, { id: mattermostId, message, detailed_error: '', status_code: apiStatus }),
   );
+
   const handler =
     (status: number, handle: (poster: HookPoster, sender: Sender) => Promise<object>) =>
     async (request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> =>
@@ -27,6 +28,7 @@ export function addMattermostRoutes(routes: FastifyInstance, poster: HookPoster)
   routes.get('/api/v4/users/me', admits('anyone'), handler(200, describeBot));
   routes.post('/api/v4/posts', admits('anyone'), handler(201, createPost));
   routes.post('/api/v4/files', admits('anyone'), handler(201, uploadFiles));
+
   routes.route({
     ...admits('anyone'),
     method: ['GET', 'POST', 'PUT', 'PATCH', 'DELETE'],
@@ -76,6 +78,7 @@ const FILE_NAME = z.object({ filename: z.string({ error: 'name the file in the q
 async function describeBot(_poster: HookPoster, sender: Sender): Promise<object> {
   const { index, name } = sender.bot;
   const profile = { first_name: '', last_name: '', nickname: '', email: '' };
+
   return {
     id: idOf('u', index),
     username: name,
@@ -103,6 +106,7 @@ async function createPost(poster: HookPoster, sender: Sender): Promise<object> {
     thread: body.root_id === '' ? undefined : { id: rootId, isBroadcast: false, isRequired: true },
     files: await poster.findUploads(sender, fileIds),
   });
+
   return {
     id: idOf('p', posted.id),
     create_at: posted.wallTimeMs,
@@ -124,9 +128,11 @@ async function uploadFiles(poster: HookPoster, sender: Sender): Promise<object> 
   const { body, uploads } = await poster.receiveFiles(sender, async (receiver) => {
     if (isForm(request)) return readWithFiles(request, receiver);
     const { filename: name } = validated(FILE_NAME, request.query);
+
     return { body: null, uploads: [await receiver.store({ name, body: chunksOf(request) })] };
   });
   if (uploads.length === 0) throw new HookError('invalid', 'Nothing was uploaded: the form has no file.');
+
   return {
     file_infos: uploads.map(({ id, name, type, bytes }) => ({
       id,

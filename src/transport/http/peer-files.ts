@@ -104,6 +104,7 @@ export class PeerFilesServer {
     const id = FILE_PATH.exec(request.url ?? '')?.[1];
     const clusterId = this.#clusterId();
     if (clusterId === null || request.headers[CLUSTER_HEADER] !== clusterId) return respond(response, 403);
+
     if (request.url === HEAP_PATH) {
       response.setHeader(HEAP_HEADER, getHeapStatistics().heap_size_limit);
       return respond(response, 204);
@@ -112,6 +113,7 @@ export class PeerFilesServer {
       const { held, arriving, problem } = await this.#inventory.list();
       return void response.end(JSON.stringify({ held: [...held], arriving: [...arriving], problem }));
     }
+
     const messageHandler = request.method === 'PUT' ? this.messageHandlers.get(request.url ?? '') : undefined;
     if (messageHandler !== undefined) {
       const body = await readText(request);
@@ -119,12 +121,14 @@ export class PeerFilesServer {
       messageHandler(body);
       return respond(response, 204);
     }
+
     const handler = request.method === 'PUT' ? this.confidentialHandlers.get(request.url ?? '') : undefined;
     if (handler !== undefined) {
       if (!(request.socket instanceof TLSSocket)) return respond(response, 403);
       const body = await readText(request);
       return body === null ? respond(response, 413) : void response.end(await handler(body));
     }
+
     if (!isFileId(id)) return respond(response, 404);
     switch (request.method) {
       case 'HEAD': {
@@ -221,17 +225,21 @@ export class HttpPeers implements FilePeers {
     const request = await this.#beginRequest(to, 'PUT', id);
     try {
       request.setHeader('trailer', UPLOAD_HEADER);
+
       const responsePromise = responseOf(request);
       // A response that arrives before the body has ended is a refusal. Then nothing more is sent.
       const refused = responsePromise.then((response) => {
         throw new Error(`answered ${response.statusCode}`);
       });
       const unlessRefused = unlessStopped(refused);
+
       let next = await source.next();
       while (next.done !== true) {
         if (!request.write(next.value)) await unlessRefused(once(request, 'drain'));
         next = await unlessRefused(source.next());
       }
+
+      // The generator has returned, so `next.value` is now the metadata.
       request.addTrailers({ [UPLOAD_HEADER]: encodeURIComponent(JSON.stringify(next.value)) });
       request.end();
       const { statusCode } = (await responsePromise).resume();
@@ -261,8 +269,10 @@ export class HttpPeers implements FilePeers {
     const request = await this.#beginRequest(from, 'GET', id);
     request.end();
     const response = await responseOf(request);
+
     const upload = parseUploadHeader(response.headers[UPLOAD_HEADER]);
     if (response.statusCode === 200 && upload !== null) return { upload, body: response };
+
     response.destroy();
     if (response.statusCode === 404) return null;
     throw new Error(`answered ${response.statusCode}`);
@@ -303,6 +313,7 @@ export class HttpPeers implements FilePeers {
   async requestConfidential(to: NodeId, path: string, text: string): Promise<string> {
     const credentials = this.#options.credentials().filter(({ kind }) => kind !== 'plain');
     if (credentials.length === 0) throw new Error('the cluster has no secret');
+
     const request = await this.#beginRequest(to, 'PUT', path.slice(1), credentials);
     const deadline = setTimeout(() => request.destroy(new Error('timed out')), CONFIDENTIAL_TIMEOUT_MS);
     try {
@@ -329,6 +340,7 @@ export class HttpPeers implements FilePeers {
       headers: { [CLUSTER_HEADER]: this.#options.clusterId() ?? '', connection: 'close' },
       createConnection: () => socket,
     });
+
     // Errors are handled where the response is awaited.
     request.on('error', () => undefined);
     return request.setTimeout(PEER_IDLE_TIMEOUT_MS, () => request.destroy(new Error('fell silent')));
@@ -338,11 +350,14 @@ export class HttpPeers implements FilePeers {
     const address = parseAddress(this.#options.addressOf(node) ?? '');
     if (address === undefined) throw new Error(`the address of ${node} is not known`);
     if (this.#state === 'closed') throw new Error('this node stops');
+
+    // A failed handshake spoils its connection, so each credential gets a new one.
     let lastError: unknown;
     for (const credential of credentials) {
       const tcp = connect({ ...address, noDelay: true });
       this.#sockets.add(tcp);
       tcp.once('close', () => this.#sockets.delete(tcp));
+
       try {
         await untilOpen(tcp, 'connect');
         return credential.kind === 'plain'

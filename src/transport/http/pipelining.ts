@@ -34,6 +34,7 @@ export function boundPipelining(app: FastifyInstance): void {
 
   const addToBacklog = (socket: Socket, bytes: number): void => {
     if (socket.destroyed) return;
+
     let backlog = backlogs.get(socket);
     if (backlog === undefined) {
       const claim = budget.claim(rateLimitKey(socket.remoteAddress ?? ''), () => socket.destroy());
@@ -44,9 +45,11 @@ export function boundPipelining(app: FastifyInstance): void {
       backlog = { claim, bytes: 0 };
       backlogs.set(socket, backlog);
     }
+
     backlog.bytes += bytes;
     backlog.claim.resize(backlog.bytes);
   };
+
   const track = (request: IncomingMessage, response?: ServerResponse): void => {
     const { socket } = request;
     if (response !== undefined && !isWaiting(response)) return void currentResponses.set(socket, response);

@@ -37,6 +37,7 @@ export function addSlackRoute(routes: FastifyInstance, poster: HookPoster): void
       .code(isTemporary ? apiStatus : 200)
       .send({ ok: false, error: slackError, response_metadata: { messages: [`[ERROR] ${message}`] } }),
   );
+
   routes.route<{ Params: { method: string } }>({
     ...admits('anyone'),
     method: ['GET', 'POST'],
@@ -49,10 +50,13 @@ export function addSlackRoute(routes: FastifyInstance, poster: HookPoster): void
           'unsupported',
           `This method is not supported. Use ${[...METHODS.keys()].join(', ')}.`,
         );
+
+      // A token in the head is checked before the body is read. Without one, the body must have it.
       const token = tokenInHead(request);
       const bearer = token === '' ? null : await poster.authorize(request, token);
       const args = withApiKeys({ ...Object(request.query), ...(await argumentsIn(request)) });
       const sender = bearer ?? (await poster.authorize(request, validated(TOKEN, args).token));
+
       return { ok: true, ...(await method(poster, sender, args)) };
     },
   });
@@ -68,17 +72,20 @@ export function tokenInHead(request: FastifyRequest): string {
 async function argumentsIn(request: FastifyRequest): Promise<Fields> {
   const bytes = await readText(request);
   const type = request.headers['content-type'] ?? '';
+
   if (isForm(request)) {
     const body = await multipartForm(bytes, declaredBoundary(type));
     if (body.kind !== 'form') throw badForm();
     return Object.fromEntries(body.form);
   }
+
   const text = decode(bytes, type).trimStart();
   if (!text.startsWith('{')) {
     const form = formFields(text, type);
     if (form.length > MAX_FIELDS) throw badForm();
     return Object.fromEntries(form);
   }
+
   const json = parseLenientJson(text);
   if (!isObject(json)) throw new HookError('invalid', 'Nothing was done: the body is not valid JSON.');
   return json;
@@ -132,6 +139,7 @@ async function postMessage(poster: HookPoster, sender: Sender, args: Fields): Pr
   const thread = threadOfTs(args);
   const namedChannels = channelsIn(args);
   const posted = await poster.post(sender, { text, channel, namedChannels, thread });
+
   const ts = `${Math.floor(posted.wallTimeMs / 1_000)}.${String(posted.id).padStart(6, '0')}`;
   const { index, name } = sender.bot;
   const author = { user: slackId('U', index), bot_id: slackId('B', index), username: hookOf(name) };
@@ -162,6 +170,7 @@ async function completeUpload(poster: HookPoster, sender: Sender, args: Fields):
     const permalink = `${poster.siteFor(sender)}${fileUrlPath(file)}`;
     return { id: file.id, name: file.name, title, mimetype: file.type, size: file.bytes, permalink };
   });
+
   // A file has only a name here, so a title that differs from it goes into the text.
   const titles = described.flatMap(({ name, title }) => (sanitizeFileName(title) === name ? [] : title));
   await poster.post(sender, {
@@ -173,5 +182,6 @@ async function completeUpload(poster: HookPoster, sender: Sender, args: Fields):
     thread: threadOfTs(args),
     files: uploads,
   });
+
   return { files: described };
 }

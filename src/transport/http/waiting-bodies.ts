@@ -240,6 +240,7 @@ export function boundWaitingBodies(routes: FastifyInstance, owners: BodyOwners):
     const [lane, unread] = code === '' ? [withoutCode, 0] : [withUnknownCode, unreadBytes(request.raw)];
     waitingBodies.set(request, new WaitingBody(lane, owners.addressOf(request), request, unread));
   });
+
   // This runs even if the client has gone, and only then has the route let go of the body.
   routes.addHook('onSend', (request, _reply, payload, done) => {
     waitingBodies.get(request)?.release();

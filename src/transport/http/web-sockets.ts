@@ -29,8 +29,9 @@ export type SocketHandler = (socket: WebSocket, tcp: Socket, request: IncomingMe
 export type Refusal = readonly [status: number, message: string];
 
 /**
- * Accepts WebSockets on an HTTP server. @param refusalFor returns null to accept a request. @param handlers
- * by path.
+ * Accepts WebSockets on an HTTP server.
+ * @param refusalFor returns null to accept a request.
+ * @param handlers by path.
  */
 export function openWebSockets(
   server: Server,
@@ -43,18 +44,22 @@ export function openWebSockets(
     perMessageDeflate: false,
     clientTracking: false,
   });
+
   server.on('upgrade', (request: IncomingMessage, tcp: Socket, head: Buffer) => {
     tcp.on('error', () => {});
+
     const refusal = refusalFor(request);
     if (refusal !== null) return refuse(tcp, refusal);
     const handler = handlers.get(request.url?.split('?')[0] ?? '');
     if (handler === undefined)
       return refuse(tcp, [404, `There is no WebSocket here, only at ${[...handlers.keys()].join(' and ')}.`]);
+
     sockets.handleUpgrade(request, tcp, head, (socket) => {
       // Errors need no handling, because `close` follows.
       socket.on('error', () => {});
       keepAlive(socket, tcp);
       handler(socket, tcp, request);
+
       // A handler refuses a client by closing its socket.
       if (socket.readyState === socket.OPEN) server.emit(WEB_SOCKET_ACCEPTED, tcp);
     });
@@ -124,6 +129,9 @@ export class LivenessCheck {
   check({ bytesRead, bytesWritten }: Counters): 'there' | 'gone' {
     this.#silentIntervals = bytesRead === this.#bytesRead ? this.#silentIntervals + 1 : 0;
     this.#bytesRead = bytesRead;
+
+    // The client may be silent for as long as the slowest reader needs for the bytes in flight. With 50,000
+    // such bytes, that is 50 s.
     const deliveryMs = ((bytesWritten - this.#acknowledgedBytes) * 1_000) / MIN_BYTES_PER_SECOND;
     return this.#silentIntervals * this.#intervalMs > deliveryMs ? 'gone' : 'there';
   }

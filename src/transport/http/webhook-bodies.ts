@@ -55,8 +55,11 @@ export async function readWithFiles(
   const beginning = await readBeginning(request);
   const type = request.headers['content-type'] ?? '';
   const body = beginning.length > MAX_BODY_BYTES ? null : await decodeBody(beginning, type);
+
+  // A body that is too large for text, or in which a file was found, is parsed again as a stream.
   const mayHaveFiles = body === null || (body.kind === 'refused' && body.why === 'file');
   if (mayHaveFiles && isForm(request)) return streamForm(request, beginning, receiver);
+
   if (body === null) throw tooLarge();
   return { body, uploads: [] };
 }
@@ -124,6 +127,7 @@ async function streamForm(
 export function validated<Value>(schema: z.ZodType<Value>, input: unknown): Value {
   const parsed = schema.safeParse(input);
   if (parsed.success) return parsed.data;
+
   const [issue] = parsed.error.issues;
   throw new HookError('invalid', `Nothing was done. ${issue?.path.join('.') || 'Body'}: ${issue?.message}.`);
 }

@@ -70,14 +70,17 @@ const FAULT_BY_REFUSAL: Readonly<Record<string, HookFault>> = {
 /** The error for a post that the chat refused. */
 export function refusalError(result: ChatResult): HookError {
   const why = result.kind === 'refused' ? result.why : '';
+
   // Ask for a retry, so that the message is not lost if an operator turns webhooks back on.
   if (result.kind === 'refused' && why === 'banned' && result.subject === RESTORED)
     return new HookError(
       'unavailable',
       'Nothing was posted: the chat was restored from a backup, and its webhooks are still off.',
     );
+
   // The usual text would reveal the room's current name to a caller who may have left it.
   if (why === 'nobody-writes') return new HookError('archived', 'Nothing was posted: the room is archived.');
+
   // `replyTo` needs a request, but the text of a refusal does not depend on it, so `help` is a placeholder.
   // `replyTo` has no text for a `collected` result (the contents of a mailbox).
   const { text } = result.kind === 'collected' ? { text: '' } : replyTo({ kind: 'help' }, result);

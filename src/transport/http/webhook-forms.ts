@@ -39,6 +39,7 @@ export const MAX_FIELDS = 100;
  */
 export async function decodeBody(bytes: Buffer, contentType: string): Promise<Body> {
   const text = decode(bytes, contentType);
+
   // A multipart body has a `--boundary` line, followed by a `Content-…` header.
   const firstPart = /^--(.{1,100})\r?\ncontent-[\w-]{1,30}:/im.exec(text);
   const hasField = /^content-disposition: *form-data/im.test(text);
@@ -48,6 +49,7 @@ export async function decodeBody(bytes: Buffer, contentType: string): Promise<Bo
     const isUsed = declared !== null && `\n${text}`.includes(`\n--${declared}\r\n`);
     return multipartForm(bytes, isUsed ? declared : (firstPart[1] ?? null));
   }
+
   if (text.includes('\0') && !isUtf8(bytes)) return { kind: 'refused', why: 'file' };
   return urlEncodedForm(text, contentType) ?? plainText(text);
 }
@@ -59,8 +61,10 @@ export async function decodeBody(bytes: Buffer, contentType: string): Promise<Bo
 export function decode(bytes: Buffer, contentType: string): string {
   const unicode = decodeText(bytes);
   if (isUtf8(bytes) && !/utf-16/i.test(contentType)) return unicode;
+
   // oxlint-disable-next-line no-control-regex -- These are the high bytes of UTF-16.
   if (!/[\0-\x06\ufffd]/.test(unicode)) return unicode;
+
   // At least one multi-byte character was valid.
   const isMostlyUtf8 = /[\x80-\ufffc]/.test(unicode);
   const [, charset = isMostlyUtf8 ? 'utf-8' : 'latin1'] = /charset="?([\w-]+)/i.exec(contentType) ?? [];
@@ -101,6 +105,7 @@ export function formFields(text: string, contentType: string): Form {
 function urlEncodedForm(text: string, contentType: string): Body | null {
   if (!FIELD.test(text)) return null;
   const form = formFields(text, contentType);
+
   // A properly encoded form has no whitespace, and no `&` except between fields.
   const isEncoded = !/\s|&(?![^&=]{1,64}=|$)/.test(text.trim());
   // Detects a log line that contains a URL. In `level=error url=https://example.com/?a=1&text=b`, the fields
@@ -111,6 +116,7 @@ function urlEncodedForm(text: string, contentType: string): Body | null {
       (hookKey(name) === 'payload' || (hookKey(name) === 'text' && !/^text\/plain/i.test(contentType)))) ||
     (isEncoded && isCredential(name));
   if (!form.some(provesForm)) return null;
+
   return form.length > MAX_FIELDS ? { kind: 'refused', why: 'bad-form' } : { kind: 'form', form };
 }
 

@@ -207,22 +207,27 @@ export class HookPoster {
     const content = this.#contentOf(sender, post);
     if (content.text === '' && content.parts === undefined)
       throw new HookError('no-text', 'There is no text in it. Send {"text": "…"}, or the text alone.');
+
     await this.#checkNotForPerson(sender, post);
     const room = await this.#roomOf(sender, post);
     const { hasRichPosts } = this.#current(sender);
     const thread = hasRichPosts ? await this.#threadOf(sender, room, post) : undefined;
+
     const command = {
       kind: 'post',
       key: sender.key,
       ...content,
       ...(hasRichPosts && { roomIndex: room, thread }),
     } as const;
+
     const refund = this.#creators.charge(sender, sizeOf(content));
     const [outcome, result] = await withCallbackTimeout<Parameters<TaskDone>>(
       POST_TIMEOUT_MS,
       ['in-doubt'],
       (callback) => this.#source.nodeCommands.submit(command, (...answer) => callback(answer)),
     );
+
+    // A post whose outcome is unknown may have been stored, so it stays charged.
     if (outcome === 'refused' || (result !== undefined && result.kind !== 'done')) refund();
     if (outcome === 'refused') throw unreachable();
     if (outcome === 'in-doubt')
@@ -289,10 +294,12 @@ export class HookPoster {
     { thread }: Post,
   ): Promise<{ message: MessageId; isBroadcast: boolean } | undefined> {
     if (thread === undefined) return undefined;
+
     const { id, seconds, isBroadcast, isRequired } = thread;
     const parent = await this.#lookUp(sender.request, () => this.#current(sender).findMessage(room, id));
     if (parent !== undefined && (seconds === undefined || seconds === Math.floor(parent.wallTimeMs / 1_000)))
       return { message: parent.id, isBroadcast };
+
     if (isRequired) throw new HookError('no-thread', 'Nothing was posted: that message is not in this room.');
     return undefined;
   }
@@ -304,6 +311,9 @@ export class HookPoster {
       const { views, store } = await this.#filesOf(sender);
       const bot = sender.bot.index;
       sender.request.raw.socket.setTimeout(IDLE_TIMEOUT_MS);
+
+      // The file is either sent already, or still an upload. If it is neither, another node may have sent it
+      // a moment ago.
       const findSent = () => views()?.sentBy(bot, id) ?? undefined;
       const file =
         findSent() ??
@@ -325,6 +335,7 @@ export class HookPoster {
       isUnsent(file) ? [] : `${this.siteFor(sender)}${fileUrlPath(file)}`,
     );
     const caption = [text, ...links].join('\n').trimStart();
+
     const uploads = files.filter(isUnsent);
     if (uploads.length === 0) return { text: caption };
     return { text: '', parts: partsOf(caption, uploads), ticket: ticketOf(sender.bot.index, uploads) };
@@ -335,6 +346,7 @@ export class HookPoster {
       sender.request,
       () => this.#current(sender).hasRichPosts || undefined,
     );
+
     const { files } = this.#source;
     if (hasRichPosts && files !== undefined) return files;
     throw new HookError(
@@ -347,14 +359,17 @@ export class HookPoster {
   async uploadTicket(sender: Sender, bytes: number): Promise<string> {
     const { views, service } = await this.#filesOf(sender);
     await this.#checkActive(sender);
+
     const maxBytes = views()?.limits.file ?? 0;
     if (bytes > maxBytes) throw new HookError('file-too-large', UploadRefusal.tooLarge(maxBytes).message);
     this.#creators.checkUpload(sender, bytes);
+
     // A cluster to which no client has connected has no key for tickets yet.
     if (views()?.uploadKey === null)
       await new Promise((done) => {
         this.#source.nodeCommands.submit({ kind: 'sign-uploads', key: service.makeKey() }, done);
       });
+
     const answer = await new Promise<UploadTicketAnswer>((done) =>
       service.issueUploadTicket(sender.bot.index, bytes, done),
     );
@@ -362,6 +377,7 @@ export class HookPoster {
       const fault = answer.why === TOO_MANY_UNSENT ? 'rate-limited' : 'unavailable';
       throw new HookError(fault, `Nothing was uploaded: ${answer.why}.`);
     }
+
     // The ticket is for the present code, and the sender's may have been replaced during the request.
     if (this.#source.views()?.hook(sender.key) === null) throw refusalError(refused('no-hook', ''));
     return answer.ticket;
@@ -373,6 +389,7 @@ export class HookPoster {
     const { files } = this.#source;
     const maxBytes = files?.views()?.limits.file ?? 0;
     let hasFiles = false;
+
     try {
       return await read({
         maxBytes,
@@ -392,6 +409,7 @@ export class HookPoster {
       });
     } catch (error) {
       if (hasFiles && files !== undefined) discardBody(request, files.store, maxBytes);
+
       if (!(error instanceof UploadRefusal)) throw error;
       if (error.status === 413) throw new HookError('file-too-large', error.message);
       if (error.code === 'too-many') throw new HookError('rate-limited', error.message);

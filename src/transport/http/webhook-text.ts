@@ -164,14 +164,20 @@ function repairJsonEscapes(json: string): string {
   const out = Buffer.allocUnsafe(6 * bytes.length);
   let length = 0;
   let isInString = false;
+
   for (let index = 0; index < bytes.length; index += 1) {
     const byte = bytes[index] ?? 0;
+
+    // A control character, such as a raw line break, becomes `\u00XX`.
     if (isInString && byte < SPACE) {
       length = out.writeUInt32BE(0x5c753030, length); // The four bytes of `\u00`.
       out[length++] = HEX.charCodeAt(byte >> 4);
       out[length++] = HEX.charCodeAt(byte & 0xf);
       continue;
     }
+
+    // Any other byte is copied. A backslash takes the next byte along if the two begin a valid escape, so
+    // that `\"` does not end the string. Otherwise it is doubled, as in `C:\Users`.
     out[length++] = byte;
     if (byte === QUOTE) isInString = !isInString;
     else if (byte === BACKSLASH && isInString)
@@ -191,6 +197,7 @@ function beginsEscape(bytes: Buffer, at: number): boolean {
 function truncate(text: string): string {
   const bytes = Buffer.from(text);
   if (bytes.length <= MAX_TEXT_BYTES) return text;
+
   let end = MAX_TEXT_BYTES - Buffer.byteLength(ELLIPSIS);
   // Don't cut inside a UTF-8 character, whose continuation bytes are `10xxxxxx`.
   while (((bytes[end] ?? 0) & 0xc0) === 0x80) end -= 1;

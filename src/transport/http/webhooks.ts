@@ -42,6 +42,7 @@ export function addHookRoutes(app: FastifyInstance, source: HookSource, addresse
     // The routes read the body themselves, because scripts send malformed JSON and wrong content types.
     hooks.removeAllContentTypeParsers();
     hooks.addContentTypeParser('*', (_request, _body, parsed) => parsed(null));
+
     boundWaitingBodies(hooks, {
       codeOf: (request) => (request.params as { readonly code?: string }).code ?? tokenInHead(request),
       ownerOf(code) {
@@ -66,13 +67,16 @@ function addHookRoute(routes: FastifyInstance, poster: HookPoster): void {
   onHookError(routes, ({ hookStatus, message }, reply) =>
     reply.code(hookStatus).type('text/plain; charset=utf-8').send(message),
   );
+
   routes.post<{ Params: { code: string } }>(HOOK_PATH, admits('anyone'), async (request, reply) => {
     const sender = await poster.authorize(request, request.params.code);
     const { body, uploads } = await poster.receiveFiles(sender, (receiver) =>
       readWithFiles(request, receiver),
     );
+
     const posted = postedText(body, request.headers['content-type'] ?? '', poster.isAccount);
     if (posted.kind === 'refused') throw BODY_ERRORS[posted.why]();
+
     const { text, settings = {}, channels = [] } = posted;
     await poster.post(sender, {
       text,
