@@ -90,11 +90,14 @@ export class AdminGuard {
 
   #authorize(request: FastifyRequest, who: Exclude<Admits, 'anyone'>): Caller {
     if (isFromBrowser(request)) return refused(WEB_PAGE_REFUSED);
+
     const { find, keySource } = this.#rules;
     const identity = identities.get(request.socket);
     // Checked for each request, as a key may be revoked while its connection is open.
     const operator = identity === undefined ? null : (find?.(identity) ?? null);
     if (operator !== null) return { kind: 'operator', name: operator.name };
+
+    // The caller has no valid key. Only a cluster without a secret admits such callers, and only to some routes.
     if (keySource === 'secret') return refused(NEEDS_KEY);
     return who === 'operators' ? refused(NEEDS_FOLDER_ACCESS) : this.#authorizeLocal(request);
   }
@@ -190,6 +193,7 @@ const TLS_HANDSHAKE_BYTE = 0x16;
  */
 export function enableKeyAuth(server: Server, find: FindOperator, timeoutMs: number): () => void {
   const waiting = new Set<Socket>();
+
   // Take over the HTTP server's connection listeners, and call them once the first byte has shown whether
   // this is TLS.
   const httpListeners = server.listeners('connection') as ConnectionListener[];
@@ -197,6 +201,8 @@ export function enableKeyAuth(server: Server, find: FindOperator, timeoutMs: num
     for (const listener of httpListeners) listener.call(server, socket);
   };
   server.removeAllListeners('connection');
+
+  // A connection has a deadline until the HTTP server takes it over.
   server.on('connection', (socket: Socket) => {
     const timer = setTimeout(() => socket.destroy(), timeoutMs);
     const stopWaiting = (): void => {
@@ -205,7 +211,9 @@ export function enableKeyAuth(server: Server, find: FindOperator, timeoutMs: num
     };
     waiting.add(socket);
     socket.on('error', () => undefined).once('close', stopWaiting);
+
     socket.once('data', (firstBytes: Buffer) => {
+      // Put the bytes back, so that HTTP or TLS reads the connection from its start.
       socket.pause().unshift(firstBytes);
       if (firstBytes[0] !== TLS_HANDSHAKE_BYTE) {
         stopWaiting();
@@ -213,6 +221,7 @@ export function enableKeyAuth(server: Server, find: FindOperator, timeoutMs: num
         socket.resume();
         return;
       }
+
       const keyOf = (identity: string): Buffer | null => find(identity)?.key ?? null;
       acceptPsk(socket, keyOf, (proof) => {
         stopWaiting();
@@ -221,6 +230,7 @@ export function enableKeyAuth(server: Server, find: FindOperator, timeoutMs: num
       });
     });
   });
+
   return () => {
     for (const socket of waiting) socket.destroy();
   };

@@ -42,11 +42,13 @@ import type { ChatLimitChanges, TaskDone } from '../../pipe/submissions.ts';
  */
 export function addAdminRoutes(app: FastifyInstance, source: AdminSource): void {
   const requests = new AdminRequests(source);
+
   app.get('/settings', admits('anyone'), () => source.settings());
   app.get('/recording', admits('operators'), (_request, reply) =>
     reply.type('application/json').send(source.recording() ?? 'null'),
   );
   app.get('/log', admits('operators'), () => ({ lines: source.recentLog?.() ?? [] }));
+
   app.post('/members', admits('own-machine'), (request, reply) =>
     requests.handle(request, reply, NewMemberBody, (member) => ({ kind: 'add-member', member })),
   );
@@ -66,6 +68,7 @@ export function addAdminRoutes(app: FastifyInstance, source: AdminSource): void 
   app.post('/upgrade', admits('own-machine'), (request, reply) =>
     requests.handle(request, reply, EmptyBody, () => ({ kind: 'raise-version' })),
   );
+
   app.get<{ Querystring: { readonly mailTo?: unknown } }>(
     '/checks',
     admits('operators'),
@@ -76,6 +79,7 @@ export function addAdminRoutes(app: FastifyInstance, source: AdminSource): void 
       notes: source.signInProblems?.() ?? [],
     }),
   );
+
   addLimitsRoutes(app, source);
   if (source.sharedSettings !== undefined) addSettingsRoute(app, source);
   addBackupRoute(app, source);
@@ -83,6 +87,7 @@ export function addAdminRoutes(app: FastifyInstance, source: AdminSource): void 
   addPeopleRoutes(app, source.people, source);
   addMessageRoutes(app, source);
   addImportRoutes(app, source.imports, source);
+
   app.post('/snapshot', admits('own-machine'), (request, reply) =>
     requests.handle(request, reply, EmptyBody, () => ({ kind: 'take-snapshot' })),
   );
@@ -107,6 +112,7 @@ class AdminRequests {
   ): Promise<void> {
     const body = schema.safeParse(request.body ?? {});
     if (!body.success) return send(reply, badRequest(body.error));
+
     this.#source.logRequest(request.operator, `${request.method} ${request.url}`);
     const answer = await withCallbackTimeout<AdminAnswer | null>(ADMIN_TIMEOUT_MS, null, (callback) =>
       this.#source.administer(buildRequest(body.data), callback),
@@ -145,9 +151,11 @@ class AdminRequests {
       const message = 'Nothing was done: there is no leader at the moment. Try again shortly.';
       return { code: 'no-leader', message };
     }
+
     const http = this.#source.httpAddressOf(leader);
     if (http === null) {
       const message = `Nothing was done: only the leader, ${leader}, can do this, and its HTTP address is unknown here. Send the request to it directly.`;
+
       return { code: 'no-leader', message };
     }
     return {
@@ -241,6 +249,7 @@ function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
   app.get('/limits', admits('anyone'), async (_request, reply) => {
     const limits = source.conversationLimits();
     if (limits === null) return send(reply, RULES_TOO_OLD);
+
     const chatLimits = source.chatLimits();
     return {
       ...limits,
@@ -248,6 +257,7 @@ function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
       ...(chatLimits === null ? {} : shownChatLimits(chatLimits)),
     };
   });
+
   app.post('/limits', admits('own-machine'), async (request, reply) => {
     const body = LimitsRequest.safeParse(request.body ?? {});
     if (!body.success) {
@@ -258,16 +268,19 @@ function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
         message: hasUnknownLimit ? `${message} The limits are ${LIMIT_NAMES}.` : message,
       });
     }
+
     const { dryRun, ...limits } = body.data;
     const changes = Object.entries(limits).filter((pair): pair is [string, number] => pair[1] !== undefined);
     const refusal = await validateChanges(source, changes);
     if (refusal !== null) return send(reply, refusal);
+
     if (dryRun === true)
       return {
         code: 'done',
         message: 'Nothing was changed.',
         deletes: await countDeletions(source, changes),
       };
+
     source.logRequest(request.operator, `${request.method} ${request.url}`);
     const outcome = await applyChanges(source, changes);
     if (outcome.code === 'done' && changes.length > 0) {
@@ -302,6 +315,7 @@ async function countDeletions(
 async function validateChanges(source: AdminSource, changes: readonly Change[]): Promise<AdminReply | null> {
   if (source.conversationLimits() === null) return RULES_TOO_OLD;
   if (changes.some(([name]) => isFileLimit(name)) && source.fileLimits() === null) return RULES_TOO_OLD;
+
   const chatChange = changes.find(([name]) => isChatLimit(name));
   if (chatChange === undefined) return null;
   const current = source.chatLimits();
@@ -309,6 +323,8 @@ async function validateChanges(source: AdminSource, changes: readonly Change[]):
     return refused(
       `${chatChange[0]} cannot be changed until the cluster uses version ${limitChat.sinceVersion} of the chat rules. Once all nodes run this release, run npx --no conclave upgrade`,
     );
+
+  // A higher memory limit must fit into every node. A lower one needs no such check.
   const memoryMB = changes.find(([name]) => name === 'memoryMB')?.[1] ?? 0;
   if (memoryMB * MEGABYTE <= current.stateBytes) return null;
   const refusal = await source.checkMemory(memoryMB * MEGABYTE);

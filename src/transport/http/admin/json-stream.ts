@@ -16,16 +16,19 @@ export async function* streamJsonList(
   let chunk = `,"${name}":[`;
   let visited = 0;
   let comma = '';
+
   for (const item of items) {
     visited += 1;
     if (item !== undefined) {
       chunk += comma + JSON.stringify(item);
       comma = ',';
     }
+
     if (visited % ITEMS_PER_CHUNK !== 0 && chunk.length < MAX_CHUNK_CHARACTERS) continue;
     yield chunk;
     chunk = '';
     await setImmediate();
   }
+
   yield `${chunk}]`;
 }

@@ -34,6 +34,7 @@ export function addMessageRoutes(app: FastifyInstance, source: AdminSource): voi
       if (!body.success) return send(reply, badRequest(body.error));
       const { before: beforeMs } = body.data;
       if (beforeMs > Date.now()) return send(reply, refusalOf(refuse('future-day', dayOf(beforeMs)).result));
+
       const found = await withKeepAlive(reply, () => runView(views.writtenBy({ beforeMs })));
       const { texts: count, files, pinned, undelivered } = totalOf(found);
       const message =

@@ -73,6 +73,7 @@ export function addPeopleRoutes(
         send(reply, badRequest(query.error));
         return reply;
       }
+
       const nameFilter = query.data.name.toLowerCase();
       const { found, next } = scanPage(query.data, views.lastAccountIndex, (at) => views.at(at, nameFilter));
       return { people: found.map(toApiUser), next };
@@ -85,6 +86,7 @@ export function addPeopleRoutes(
         send(reply, badRequest(query.error));
         return reply;
       }
+
       const { found, next } = scanPage(query.data, views.lastConversationIndex, (at) => views.roomAt(at));
       return { rooms: found, next };
     }),
@@ -113,9 +115,11 @@ export function addPeopleRoutes(
       exportProgress.recordPage(operator, name, page.next);
       return page;
     };
+
     const body = ExportBody.safeParse(request.body ?? {});
     if (body.success && exportProgress.isNextPage(operator, name, body.data.after))
       return requests.handleRead(reply, () => servePage(name, body.data.after));
+
     return requests.handleCommand(
       request,
       reply,
@@ -381,25 +385,31 @@ export class PeopleRequests {
   ): Promise<FastifyReply> {
     const views = this.#views(reply);
     if (views === null) return reply;
+
     const body = schema.safeParse(request.body ?? {});
     if (!body.success) {
       send(reply, badRequest(body.error));
       return reply;
     }
+
     const { operator } = request;
     this.#admin.logRequest(operator, `${request.method} ${request.url}`);
     const command = await buildCommand(body.data);
+
     const { validate: validateCommand, sinceVersion }: DeclaredOperatorCommand =
       OPERATOR_COMMANDS[command.kind];
     if (sinceVersion > views.rules) {
       send(reply, RULES_TOO_OLD);
       return reply;
     }
+
     const problem = validateCommand?.(command as never, views) ?? null;
     const result: CommandResult | AdminReply =
       problem === null
         ? await withKeepAlive(reply, () => this.submit(operator, command))
         : { code: 'refused', message: `Nothing was done: ${problem}.` };
+
+    // A result with a `code` is an error reply.
     if ('code' in result) send(reply, result);
     else void reply.code(200).send(await respondWith(result, body.data));
     return reply;
@@ -441,6 +451,7 @@ export class PeopleRequests {
       ['in-doubt'],
       (callback) => this.#source.operate(operator, command, (...answer) => callback(answer)),
     );
+
     if (outcome === 'refused') return NO_MAJORITY;
     if (outcome === 'in-doubt' || result === undefined) return OUTCOME_UNKNOWN;
     return result.kind === 'ordered' ? result : refusalOf(result);

@@ -58,8 +58,8 @@ export interface ExportPage {
 /**
  * Builds one page of everything that the cluster stores about a user. The first page has the account, its
  * blocks, rooms, browsers and webhooks. Then follows every message that the account may read. Each bare
- * `yield` lets the event loop run. @param after the ID of the last message of the previous page; 0 for the
- * first page.
+ * `yield` lets the event loop run.
+ * @param after the ID of the last message of the previous page; 0 for the first page.
  */
 export function* exportPage(
   person: PersonSummary,
@@ -73,6 +73,7 @@ export function* exportPage(
       ? []
       : [...(yield* accountRecords(person, conversations)), ...browserAndWebhookRecords(person, webhooks)];
   yield;
+
   const { lines } = yield* conversations.loadLines(account, after, {
     max: LINES_PER_PAGE,
     of: 'all',
@@ -84,6 +85,8 @@ export function* exportPage(
     type,
     at: new Date(wallTimeMs).toISOString(),
   }));
+
+  // Only a full page can have another after it.
   const lastOfFullPage = lines.length < LINES_PER_PAGE ? undefined : lines.at(-1);
   yield;
   return { records: [...accountData, ...messages], next: lastOfFullPage?.id ?? null };
@@ -129,6 +132,7 @@ function* accountRecords(
     if (room?.role === 'owner' || room?.role === 'member') rooms.push({ kind: 'room', ...room });
   }
   yield;
+
   return [
     { kind: 'account', ...toApiUser(person), ...ownSettings(person) },
     { kind: 'blocked', names: yield* conversations.blockedInSteps(person.account) },

@@ -44,8 +44,11 @@ export function addReplayRoutes(app: FastifyInstance, source: AdminSource, nowMs
     const body = LinkBody.safeParse(request.body ?? {});
     if (!body.success) return send(reply, badRequest(body.error));
     source.logRequest(request.operator, 'POST /replay/links');
+
+    // Add the token, and forget all but the newest ones.
     expiryByHash.set(hashOf(body.data.token), nowMs() + VALID_MS);
     for (const hash of [...expiryByHash.keys()].slice(0, -MAX_TOKENS)) expiryByHash.delete(hash);
+
     const site = source.people.page?.() ?? `http://${request.host}`;
     return send(reply, { code: 'done', message: new URL(`/replay?token=${body.data.token}`, site).href });
   });
@@ -61,8 +64,10 @@ export function addReplayRoutes(app: FastifyInstance, source: AdminSource, nowMs
         const cookie = `${COOKIE}=${token}; Path=/replay; Max-Age=${VALID_MS / 1_000}; HttpOnly; SameSite=Lax${secure}`;
         return reply.header('set-cookie', cookie).redirect('/replay', 303);
       }
+
       if (!isValid(TOKEN_IN_COOKIE.exec(request.headers.cookie ?? '')?.[1]))
         return sendText(reply, 401, NEEDS_LINK);
+
       // Disable the idle timeout, because rendering has its own time limit.
       request.raw.socket.setTimeout?.(0);
       try {

@@ -28,19 +28,24 @@ export function addRestartRoutes(
   admin: Pick<AdminSource, 'logRequest'>,
 ): void {
   let permit: Permit | null = null;
+
   const acquire = (node: string): AdminReply => {
     const { role, term } = source.status();
     if (role !== 'leader') return { code: 'refused', message: 'Only the leader permits restarts.' };
+
     const now = performance.now();
     if (permit !== null && permit.node !== node && permit.term === term && now < permit.endsAtMs)
       return { code: 'refused', message: `${permit.node} is restarting.` };
+
     permit = { node, term, endsAtMs: now + PERMIT_MS };
     return { code: 'done', message: `${node} may restart.` };
   };
+
   const release = (node: string): AdminReply => {
     if (permit?.node === node) permit = null;
     return { code: 'done', message: `${node} holds no restart permit.` };
   };
+
   for (const [method, handle] of [
     ['post', acquire],
     ['delete', release],

@@ -32,9 +32,11 @@ export function addSettingsRoute(app: FastifyInstance, source: AdminSource): voi
   app.post('/settings', admits('operators'), async (request, reply) => {
     const { stored = null, nodes = [] } = source.sharedSettings?.() ?? {};
     if (stored === null) return send(reply, UPGRADE_NEEDED);
+
     const changes = Object.entries(SettingsBody.safeParse(request.body).data ?? {});
     const error = errorIn(changes, nodes);
     if (error !== null) return send(reply, { code: 'bad-request', message: visibleText(error) });
+
     source.logRequest(request.operator, `${request.method} ${request.url}`);
     const values = changes.map(([name, value]) => ({
       name,
@@ -58,6 +60,7 @@ type Changes = readonly (readonly [name: string, value: unknown])[];
 function errorIn(changes: Changes, nodes: readonly string[]): string | null {
   if (changes.length === 0 || changes.length > MAX_SHARED)
     return 'The body must be an object with settings and their values, such as {"openAccounts": "nowhere"}.';
+
   for (const [name, value] of changes) {
     const node = nodeInSettingName(name);
     // The URL of a removed node can still be reset.
@@ -77,6 +80,7 @@ function confirmation(changes: Changes, before: SharedValues): string {
     (name) => nodeInSettingName(name) !== null && !changed.has(name),
   );
   const undo = settingsArguments(changes.map(([name]) => [name, valueText(before[name])]));
+
   return [
     ...changes.map(([name, value]) =>
       value === null
