@@ -133,8 +133,8 @@ export class AccountMail {
   }
 
   /**
-   * Sends a logged-in user a link that confirms their new address. @param languages the browser's
-   * `accept-language`.
+   * Sends a logged-in user a link that confirms their new address.
+   * @param languages the browser's `accept-language`.
    */
   confirm(
     account: { readonly index: AccountIndex; readonly name: string },
@@ -144,11 +144,14 @@ export class AccountMail {
     const keyOrRefusal = this.#checkAndCharge(mail, this.#emailLimits, `account ${account.index}`);
     if (typeof keyOrRefusal === 'string') return keyOrRefusal;
     const { key, site } = keyOrRefusal;
+
     const owner = this.#parts.views.people()?.withMail(mail) ?? null;
     const untilMs = this.#parts.nowMs() + ADDRESS_LINK_TTL_MS;
     const credentialVersion = this.#credentialVersionOf(account.index);
     const payload: AddressConfirmationTicket = { account: account.index, mail, credentialVersion, untilMs };
     const ticket = sign(key, ADDRESS_PURPOSE, payload);
+
+    // If another account has the address, the email says so instead of offering the link.
     const texts = mailTextsFor(languages);
     const isAddressFree = owner === null || owner.account === account.index;
     const text = fillPlaceholders(isAddressFree ? texts.addressText : texts.addressTaken, {
@@ -165,6 +168,7 @@ export class AccountMail {
   invite(mail: string, code: string, languages?: string): Sent {
     const keyOrRefusal = this.#checkAndCharge(mail, this.#emailLimits, `invitation ${code}`);
     if (typeof keyOrRefusal === 'string') return keyOrRefusal;
+
     const texts = mailTextsFor(languages);
     const link = `${keyOrRefusal.site}/#invitation=${code}`;
     const text = fillPlaceholders(texts.invitationText, { link });
@@ -180,9 +184,11 @@ export class AccountMail {
     const keyOrRefusal = this.#checkAndCharge(mail, this.#resetLimits, addressKey);
     if (typeof keyOrRefusal === 'string') return keyOrRefusal;
     const { site } = keyOrRefusal;
+
     const owner = this.#parts.views.people()?.withMail(mail) ?? null;
     const providerName = this.#parts.views.people()?.provider?.name;
     const texts = mailTextsFor(languages);
+
     if (owner !== null && owner.ban === null && owner.ssoIdentity !== '' && providerName !== undefined)
       this.send({
         to: owner.mail,
@@ -193,6 +199,8 @@ export class AccountMail {
           company: providerName,
         }),
       });
+
+    // The answer is `sent` in every case, so that it does not reveal whether an account has the address.
     if (owner === null || !mayHavePassword(owner)) return 'sent';
     const version = this.#credentialVersionOf(owner.account) ?? undefined;
     this.#sendPasswordLink(this.resets.begin(mail, languages, version));
@@ -219,11 +227,13 @@ export class AccountMail {
       !mayHavePassword(owner)
     )
       return this.resets.forget(id);
+
     const texts = mailTextsFor(languages);
     const { account, credentialVersion } = credential;
     const untilMs = this.#parts.nowMs() + PASSWORD_LINK_TTL_MS;
     const payload: PasswordResetTicket = { account, credentialVersion, untilMs };
     const ticket = sign(key, PASSWORD_PURPOSE, payload);
+
     // Mail programs on Android end a link at an unescaped bar.
     const link = `${site}/#password=${owner.name}%7C${ticket}`;
     const text = fillPlaceholders(texts.passwordText, { name: preventAutolink(owner.name), link });
@@ -273,6 +283,7 @@ export class AccountMail {
       this.#parts.warn(`an email was dropped: ${MAX_UNSENT} others are waiting for the mail server`, 'lost');
       return false;
     }
+
     this.#unsent += 1;
     this.#enqueueAttempt({ ...queued, email: { id: randomUUID(), ...queued.email } });
     return true;
@@ -285,6 +296,7 @@ export class AccountMail {
   async sendOnce(email: Email, claim?: SendOptions['claim']): Promise<Outcome> {
     const server = this.#parts.server();
     if (server === null) return 'not-now';
+
     try {
       await this.#parts.mailer.send(server, { id: randomUUID(), ...email }, { ...(claim && { claim }) });
       return 'taken';
@@ -306,6 +318,7 @@ export class AccountMail {
   #sendNext(): void {
     const next = this.#inFlight < MAX_CONCURRENT ? this.#waiting.shift() : undefined;
     if (next === undefined) return;
+
     this.#inFlight += 1;
     void this.#attempt(next).then((retryDelayMs) => {
       this.#inFlight -= 1;
@@ -326,13 +339,16 @@ export class AccountMail {
     const server = this.#parts.server();
     const isSentElsewhere = reset !== undefined && !this.resets.has(reset);
     if (server === null || isSentElsewhere) return null;
+
     try {
       await this.#parts.mailer.send(server, email);
       if (reset !== undefined) this.resets.finish(reset);
       return null;
     } catch (error) {
+      // No other node would succeed after a final failure, so the request ends on all of them.
       const isFinal = failureOf(error as Error) === 'final';
       if (isFinal && reset !== undefined) this.resets.finish(reset);
+
       const retryDelayMs = isFinal ? null : (retryAfterMs[0] ?? null);
       const what = retryDelayMs === null ? 'was not sent' : `will be retried in ${retryDelayMs / 60_000} min`;
       this.#parts.warn(
@@ -356,9 +372,11 @@ export class AccountMail {
     const key = this.#parts.key();
     const site = this.#parts.site();
     if (this.#parts.server() === null || key === null || site === null) return 'off';
+
     const nowMs = performance.now();
     const to = mail.toLowerCase();
     if (this.#emailLimits.isLimited(to, nowMs) || limiter.isLimited(requester, nowMs)) return 'too-many';
+
     this.#emailLimits.consume(to, nowMs);
     limiter.consume(requester, nowMs);
     return { key, site };

@@ -89,6 +89,7 @@ export class Mailer {
   ): Promise<void> {
     // Loaded on demand, because most nodes never need it.
     const { default: Connection } = await import('nodemailer/lib/smtp-connection');
+
     const { protocol, hostname, port } = new URL(server);
     const host = hostname.replace(/^\[|\]$/g, '');
     const secure = protocol === 'smtps:';
@@ -99,6 +100,7 @@ export class Mailer {
       autoSelectFamily: true,
       autoSelectFamilyAttemptTimeout: CONNECT_ATTEMPT_MS,
     });
+
     let timer: NodeJS.Timeout | undefined;
     let smtp: SMTPConnection | undefined;
     try {
@@ -138,6 +140,7 @@ export class Mailer {
           });
         });
       });
+
       // Servers log a connection that ends without QUIT as lost.
       smtp?.quit();
       await once(socket, 'close', { signal: AbortSignal.timeout(QUIT_MS) }).catch(() => undefined);
@@ -168,6 +171,7 @@ function greetingName(site: string | null, from: string): string {
 
 async function compose(from: string, { to, subject, text, id, unsubscribeUrl }: Email): Promise<Buffer> {
   const { default: Composer } = await import('nodemailer/lib/mail-composer');
+
   const headers = {
     // Suppresses out-of-office replies.
     'Auto-Submitted': 'auto-generated',
@@ -177,6 +181,7 @@ async function compose(from: string, { to, subject, text, id, unsubscribeUrl }: 
       'List-Unsubscribe-Post': 'List-Unsubscribe=One-Click',
     }),
   };
+
   return new Composer({
     from: { name: 'Conclave', address: from },
     to: { name: '', address: to },
@@ -230,13 +235,18 @@ const POLICY_PROBLEM = /relay|auth|helo|ehlo|encrypt|tls|limit|too many|block|li
  */
 export function failureOf(error: Error): Failure {
   const { responseCode = 0, response = error.message, command, code, isTransmitted }: SmtpError = error;
+
   // The server sent no reply. `EENVELOPE` from `API` means that the library itself rejected an address.
   if (responseCode === 0) {
     if (isTransmitted === true) return 'in-doubt';
     return code === 'EENVELOPE' && command === 'API' ? 'final' : 'temporary';
   }
+
+  // A 4xx reply asks for a retry. A failure of the greeting, login or sender is not about this email.
   const isAboutSession = command !== undefined && command !== 'RCPT TO' && command !== 'DATA';
   if (responseCode < 500 || isAboutSession) return 'temporary';
+
+  // A 5xx reply to the recipient or the text. Its enhanced code decides, or without one its wording.
   const reply = response.slice(0, 1_000);
   // Ignore addresses and URLs, because they may contain any of the keywords.
   const words = reply

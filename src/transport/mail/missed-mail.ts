@@ -107,9 +107,11 @@ export class MissedMail {
     // After a long freeze, this node may still act as leader although its successor has sent the emails.
     if (nowMs() - this.#polledAtMs >= ABSENCE_MS) this.reset();
     this.#polledAtMs = nowMs();
+
     const people = views.people();
     const conversations = views.conversations();
     if (people === null || conversations === null) return;
+
     if (this.#accountsToCheck.length === 0 && this.#currentCheck === null) {
       if (nowMs() < this.#nextScanAtMs) return;
       this.#nextScanAtMs = nowMs() + SCAN_INTERVAL_MS;
@@ -125,6 +127,7 @@ export class MissedMail {
         if (!candidates.has(account) && !(claimedUpTo !== null && isPaused)) this.#absent.delete(account);
       }
     }
+
     let checkedCount = 0;
     const endsAt = workDone() + UNITS_PER_TURN;
     for (let step = 0; step < STEPS_PER_TURN; step += 1) {
@@ -168,12 +171,14 @@ export class MissedMail {
   ): Generator<Pause, void> {
     const { unsubscribeUrlOf, site, nowMs } = this.#parts;
     if (people.at(account)?.isOnline !== false) return;
+
     const chats: ChatSummary[] = [];
     for (const [index, conversation] of conversations.conversationsOf(account).entries()) {
       const chat = yield* conversations.fullChat(account, conversation, 'unseen');
       if (chat !== null && chat.unread > 0) chats.push(chat);
       if ((index + 1) % CONVERSATIONS_PER_STEP === 0) yield;
     }
+
     // The user may have returned meanwhile.
     const person = people.at(account);
     if (person === null || person.isOnline) return;
@@ -182,6 +187,7 @@ export class MissedMail {
       this.#absent.delete(account);
       return;
     }
+
     const absent = this.#absent.get(account) ?? {
       mailAtMs: nowMs() + ABSENCE_MS,
       id: randomUUID(),
@@ -194,6 +200,7 @@ export class MissedMail {
       this.#recordMailed(absent, account, absent.mailedUpTo);
       return;
     }
+
     const siteUrl = site();
     const unsubscribeUrl = unsubscribeUrlOf(account);
     // Use the shortest queue.
@@ -214,6 +221,7 @@ export class MissedMail {
   async #send(absent: AbsentUser, account: AccountIndex, upTo: MessageId, email: Email): Promise<void> {
     const { send, nowMs } = this.#parts;
     if (this.#absent.get(account) !== absent) return;
+
     const outcome = await send(email, () => this.#claim(absent, account, upTo));
     if (outcome === 'not-now') {
       absent.failures += 1;
@@ -289,6 +297,7 @@ function summarizeMissed(
   let count = 0;
   let unnamedCount = 0;
   let upTo = 0 as MessageId | 0;
+
   for (const { name, displayName, unread, notifications, last, talk: participants } of chats) {
     if (notifications === null || notifications.notify === 'none' || unread === 0) continue;
     const isRoom = name.startsWith('#') && participants === null;
@@ -307,6 +316,7 @@ function summarizeMissed(
         `${formatNames(participants.map(nameOfUser))} wrote ${formatTimes(missed)} in your group conversation`,
       );
   }
+
   if (upTo === 0) return null;
   if (unnamedCount > 0)
     lines.push(`${lines.length === 0 ? '' : 'and '}${unnamedCount} more in other conversations`);

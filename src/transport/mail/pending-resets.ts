@@ -66,6 +66,7 @@ export class PendingResets {
   begin(mail: string, languages?: string, credentialVersion?: number): ResetRequest {
     const request = { id: randomUUID(), mail, languages, credentialVersion };
     this.#pending.set(request.id, undefined);
+
     const announcements = (this.#peers?.others() ?? []).map((to, peerIndex) =>
       this.#notify(to, { kind: 'requested', request, afterMs: (peerIndex + 1) * TAKE_OVER_AFTER_MS }),
     );
@@ -94,6 +95,7 @@ export class PendingResets {
     if (message?.kind === 'finished') this.forget(message.id);
     if (message?.kind !== 'requested' || this.has(message.request.id) || this.#pending.size >= MAX_PENDING)
       return;
+
     const timer = setTimeout(() => this.#takeOver(message.request), message.afterMs).unref();
     this.#pending.set(message.request.id, timer);
   }

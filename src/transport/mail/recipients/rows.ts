@@ -29,6 +29,7 @@ export function rowsOf(text: string, delimiters: readonly string[]): readonly Ro
         [],
     );
 
+  // A record takes one line, and one more for each line break in its cells.
   let start = 0;
   const rows = records.map((record): Row => {
     const first = start;
