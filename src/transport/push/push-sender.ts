@@ -51,10 +51,12 @@ export class PushSender {
   async send(to: Subscription, notice: PushNotice, rules: PushRules): Promise<SendOutcome> {
     const target = pushTarget(to.address, rules.services);
     if (target === null) return { kind: 'lost', why: 'nodes may not call the address of this browser' };
+
     const { origin } = target.url;
     const pauseMs = this.#backoffs.remainingMs(origin, to);
     if (pauseMs > 0) return { kind: 'later', afterMs: pauseMs };
 
+    // If the service finds the notification too large, one without the message's text may still fit.
     let reply = await this.#attempt(target, to, notice, rules);
     if (reply === 'too-large') reply = await this.#attempt(target, to, { ...notice, text: '' }, rules);
     return reply === 'too-large' ? { kind: 'lost', why: `${origin} takes no notice, however short` } : reply;

@@ -19,12 +19,13 @@ export interface PushTarget {
 }
 
 /**
- * Checks a client's push address against the allowed services; null if nodes may not call it. @param
- * extraServices the services that an operator has added, as `host:port`.
+ * Checks a client's push address against the allowed services; null if nodes may not call it.
+ * @param extraServices the services that an operator has added, as `host:port`.
  */
 export function pushTarget(address: string, extraServices: readonly string[]): PushTarget | null {
   const url = URL.canParse(address) ? new URL(address) : null;
   if (url?.protocol !== 'https:' || url.username !== '' || url.password !== '') return null;
+
   const port = url.port === '' ? '443' : url.port;
   if (extraServices.includes(`${url.hostname}:${port}`)) return { url, reach: 'any' };
   return port === '443' && SERVICES.some((service) => service.test(url.hostname))

@@ -26,6 +26,7 @@ export class PushTokens {
     const cacheKey = [origin, key, contact].join(' ');
     const cached = this.#cache.get(cacheKey);
     if (cached !== undefined && Math.abs(nowMs - cached.madeMs) < TOKEN_RENEWAL_MS) return cached.header;
+
     const header = await headerOf(origin, key, contact);
     if (this.#cache.size >= MAX_TOKENS) this.#cache.clear();
     this.#cache.set(cacheKey, { header, madeMs: nowMs });
@@ -35,10 +36,12 @@ export class PushTokens {
 
 async function headerOf(origin: string, key: string, contact: string | null): Promise<string> {
   const publicKey = publicKeyOf(key);
-  // Skip the byte that gives the point's format.
+  // A JSON Web Key also needs the two coordinates of the public key. They follow one byte that gives the
+  // format of the point.
   const point = Buffer.from(publicKey, 'base64url').subarray(1);
   const [x, y] = [point.subarray(0, 32), point.subarray(32)].map((half) => half.toString('base64url'));
   const signingKey = await importJWK({ kty: 'EC', crv: 'P-256', d: key, x: x ?? '', y: y ?? '' }, 'ES256');
+
   const token = new SignJWT(contact === null ? {} : { sub: contact })
     .setProtectedHeader({ typ: 'JWT', alg: 'ES256' })
     .setAudience(origin)

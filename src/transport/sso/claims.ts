@@ -90,6 +90,7 @@ export const userLabel = (claims: Claims): string =>
  */
 export function ssoUserFrom(provider: Provider, claims: Claims): SsoUser {
   const email = asciiAddress(textIn(claims, 'email'));
+
   const fullName = firstNonEmpty(
     DIFFERENCES.fullName.variants.map((parts) =>
       parts
@@ -101,6 +102,7 @@ export function ssoUserFrom(provider: Provider, claims: Claims): SsoUser {
   const displayName = Array.from(normalText(fullName.replaceAll('|', ' ')))
     .slice(0, MAX_NAME_CHARACTERS)
     .join('');
+
   const subject = `${String(claims['iss'])} ${String(claims['sub'])}`;
   return {
     company: createHash('sha256').update(subject).digest('hex').slice(0, 32),
@@ -122,6 +124,7 @@ function chooseAccountName(candidates: readonly string[]): string {
 /** Whether the claims satisfy `only`, such as `groups=chat`. The claim may be one value or a list. */
 export function isAdmitted(only: string, claims: Claims): boolean {
   if (only === '') return true;
+
   const [name = '', ...rest] = only.split('=');
   const prefixes = name === 'groups' ? DIFFERENCES.groupPrefix.variants : [''];
   const accepted = new Set(prefixes.map((prefix) => prefix + rest.join('=')));

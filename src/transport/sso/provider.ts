@@ -109,6 +109,7 @@ export class ProviderClient {
       nonce: oidc.randomNonce(),
       verifier: oidc.randomPKCECodeVerifier(),
     };
+
     const url = oidc.buildAuthorizationUrl(config, {
       redirect_uri: redirectUri,
       scope: scopes === 'all' ? scopesFor(provider, config.serverMetadata()) : BASIC_SCOPES,
@@ -123,8 +124,8 @@ export class ProviderClient {
   }
 
   /**
-   * Exchanges the code in the callback URL `callbackUrl` for the user. Throws a `ProviderError`. @param warn
-   * receives warnings about a successful sign-in.
+   * Exchanges the code in the callback URL `callbackUrl` for the user. Throws a `ProviderError`.
+   * @param warn receives warnings about a successful sign-in.
    */
   async finish(
     provider: Provider,
@@ -135,11 +136,13 @@ export class ProviderClient {
     const claims = await this.#claimsFor(provider, callbackUrl, authorization).catch((error: unknown) => {
       throw asProviderError(error);
     });
+
     if (!isAdmitted(provider.only, claims))
       throw new ProviderError(
         'refused',
         `this chat only admits users with ${provider.only}, and for ${userLabel(claims)} the provider sent ${describeClaim(requiredClaim(provider), claims)}`,
       );
+
     const warning = addressWarning(provider, claims);
     if (warning !== null) warn(warning);
     return ssoUserFrom(provider, claims);
@@ -154,11 +157,16 @@ export class ProviderClient {
     const tokens = await this.#redeem(provider, callbackUrl, authorization);
     const idToken = tokens.claims();
     if (idToken === undefined) throw new ProviderError('refused', 'the provider sent no ID token');
+
+    // UserInfo is not called if the ID token has the address, the names and the required claim, and if it is
+    // also known whether the address can be trusted.
     const [oidc, config] = await Promise.all([loadOidc(), this.#configOf(provider)]);
     const isUserInfoOptional = isSufficient(idToken, provider);
     const isComplete =
       isUserInfoOptional && (provider.mail === 'trusted' || verifiedClaim(idToken) !== undefined);
     if (isComplete || config.serverMetadata().userinfo_endpoint === undefined) return idToken;
+
+    // If only the address's verification was missing, the sign-in can go on without UserInfo.
     try {
       return mergeClaims(idToken, await oidc.fetchUserInfo(config, tokens.access_token, idToken.sub));
     } catch (error) {
@@ -178,12 +186,14 @@ export class ProviderClient {
   ): ReturnType<typeof Oidc.authorizationCodeGrant> {
     const [oidc, server] = await Promise.all([loadOidc(), this.#metadataOf(provider)]);
     const { token_endpoint_auth_methods_supported: offered = ['client_secret_basic'] } = server;
+
     // The method that worked last goes first, then those that the provider offers, then the rest.
     const priority = (method: ClientAuth): number => {
       if (method === this.#clientAuth) return 0;
       return offered.includes(method) ? 1 : 2;
     };
     const methods = DIFFERENCES.clientAuth.variants.toSorted((a, b) => priority(a) - priority(b));
+
     const checks = { expectedState: state, expectedNonce: nonce, pkceCodeVerifier: verifier };
     let rejection: unknown;
     // Without a secret, all methods send the same request, so one attempt is enough.
@@ -201,6 +211,8 @@ export class ProviderClient {
         rejection ??= error;
       }
     }
+
+    // Every method was rejected. Report the first, which was the likeliest.
     throw rejection;
   }
 
@@ -208,18 +220,23 @@ export class ProviderClient {
    * Tests the configuration by running every step of a sign-in that needs no user. Throws a `ProviderError`.
    */
   async check(provider: Provider, redirectUri: string): Promise<void> {
+    // The discovery document, fetched anew.
     this.#discovered = null;
     const server = await this.#metadataOf(provider);
     if (server.issuer.includes('{tenantid}'))
       throw new ProviderError('refused', 'the issuer URL needs the ID of your tenant');
     if (server.response_types_supported?.includes('code') === false)
       throw new ProviderError('refused', 'the provider does not offer the authorization code flow');
+
     const authorization = await this.#checkAuthorization(provider, redirectUri, 'all');
+
     // The provider authenticates the client before it rejects this made-up code.
     const query = new URLSearchParams({ code: 'none', state: authorization.state, iss: server.issuer });
     const error = await this.#redeem(provider, new URL(`${redirectUri}?${query}`), authorization).catch(
       (thrown: unknown) => thrown,
     );
+
+    // The call is bound to fail. It shows a problem only if it fails for another reason than the code.
     if (isClientRejected(error))
       throw new ProviderError('refused', 'the provider rejected the client secret');
     const failure = asProviderError(error);
@@ -246,6 +263,7 @@ export class ProviderClient {
       redirect: 'manual',
       signal: AbortSignal.timeout(TIMEOUT_S * 1_000),
     });
+
     if (status >= 500)
       throw new ProviderError('unreachable', `its sign-in page responded with status ${status}`);
     // Some providers report a wrong client ID or redirect URI only in the text of a page.
@@ -254,6 +272,8 @@ export class ProviderClient {
         'refused',
         `the provider rejected the client ID or the redirect URI ${redirectUri}`,
       );
+
+    // Other errors come in the query of a redirect. A sign-in falls back to the basic scopes, and so does this.
     const redirectParams = new URLSearchParams(/\?([^#]*)/.exec(headers.get('location') ?? '')?.[1]);
     const error = redirectParams.get('error');
     if (error === 'invalid_scope' && scopes === 'all')
@@ -263,6 +283,8 @@ export class ProviderClient {
         'refused',
         `the provider reported: ${redirectParams.get('error_description') ?? error}`,
       );
+
+    // The response may have taken up to the timeout, so its `Date` gets that much more tolerance.
     const skewS = Math.round(Math.abs(Date.parse(headers.get('date') ?? '') - this.#wallTimeMs()) / 1_000);
     if (skewS > CLOCK_TOLERANCE_S + TIMEOUT_S)
       throw new ProviderError('refused', `the provider's clock differs from the cluster's by ${skewS} s`);
@@ -276,6 +298,7 @@ export class ProviderClient {
       [oidc.clockTolerance]: CLOCK_TOLERANCE_S,
       [oidc.clockSkew]: Math.round((this.#wallTimeMs() - Date.now()) / 1_000),
     };
+
     const config = new oidc.Configuration(server, client, clocks, clientAuthFor(oidc, method, provider));
     config.timeout = TIMEOUT_S;
     config[oidc.customFetch] = providerFetch(this.#ca);
@@ -289,6 +312,7 @@ export class ProviderClient {
   async #metadataOf({ issuer, client }: Provider): Promise<Oidc.ServerMetadata> {
     const cached = this.#discovered?.issuer === issuer ? this.#discovered : null;
     if (cached !== null && this.#nowMs() - cached.sinceMs < DISCOVERY_TTL_MS) return cached.server;
+
     try {
       const server = await this.#discover(issuer, client);
       this.#discovered = { issuer, sinceMs: this.#nowMs(), server };
@@ -315,6 +339,7 @@ export class ProviderClient {
         if (DIFFERENCES.issuerSuffix.variants.some((suffix) => body.issuer === issuer + suffix)) return body;
         throw new ProviderError('refused', `the provider's issuer is ${body.issuer}, not ${issuer}`);
       }
+
       const status = statusOf(error);
       if (status === 0) throw error;
       const why = `${issuer} has no OpenID Connect discovery document (status ${status})`;
@@ -383,6 +408,7 @@ function asProviderError(error: unknown): ProviderError {
     if (cause instanceof ProviderError) return cause;
     detail = cause.message;
   }
+
   const { error: code, error_description: reported = code } = error as OAuthError;
   const status = statusOf(error);
   const why = status === 0 ? detail : `the provider responded with status ${status} (${detail})`;

@@ -122,6 +122,8 @@ export class SingleSignOn {
     const { provider, key, site } = this.#requireSettings();
     const redirectUri = `${site}${CALLBACK_PATH}`;
     const { url, authorization } = await this.#parts.client.begin(provider, redirectUri, prompt, scopes);
+
+    // The new sign-in goes first in the cookie, so that a full one drops the older sign-ins of other tabs.
     const signIn: PendingSignIn = {
       ...authorization,
       for: hash,
@@ -144,6 +146,7 @@ export class SingleSignOn {
     const error = params.get('error');
     const signIn = this.#signInsIn(cookie).find((it) => it.signIn.state === params.get('state'))?.signIn;
     if (signIn === undefined || error === null || error === 'access_denied') return null;
+
     const others = this.cookieWithout(query, cookie).cookie;
     if (error === 'invalid_scope' && signIn.scopes === 'all')
       return this.begin(signIn.for, signIn.prompt, others, 'basic');
@@ -157,12 +160,14 @@ export class SingleSignOn {
   async finish(query: string, cookie: string): Promise<string> {
     const { provider, key } = this.#requireSettings();
     const { nowMs, client } = this.#parts;
+
     const state = new URLSearchParams(query).get('state');
     // An error response may lack `state`. Then the newest sign-in is used.
     const signIn = this.#signInsIn(cookie).find((it) => state === null || it.signIn.state === state)?.signIn;
     if (signIn === undefined)
       throw new ProviderError('refused', 'it was started in another browser, or more than ten minutes ago');
     if (signIn.issuer !== provider.issuer) throw new ProviderError('refused', 'the provider has changed');
+
     try {
       const user = await client.finish(provider, new URL(`${signIn.back}?${query}`), signIn, (warning) =>
         this.#recordProblem(warning),
@@ -216,6 +221,7 @@ export class SingleSignOn {
     for (const signIn of sealed.slice(0, MAX_TABS))
       if (cookie === '') cookie = signIn;
       else if (cookie.length + signIn.length < MAX_COOKIE_CHARACTERS) cookie += `.${signIn}`;
+
     const scheme = this.#requireSettings().site.startsWith('https:') ? 'https' : 'http';
     return { cookie, ageMs: cookie === '' ? 0 : SIGN_IN_TIMEOUT_MS, scheme };
   }
@@ -231,6 +237,7 @@ export class SingleSignOn {
         ? null
         : (verifySigned(key, LOGIN_TICKET_PURPOSE, ticket, this.#parts.nowMs()) as LoginTicket | null);
     if (payload === null || payload.for !== hashOf(code)) return null;
+
     const { company, mail, name, displayName } = payload;
     return { company, mail, name, displayName };
   }
@@ -284,6 +291,7 @@ export function seal(key: string, purpose: string, value: Expiring): string {
 export function unseal(key: string, purpose: string, text: string, nowMs: number): unknown {
   const bytes = Buffer.from(text.slice(0, MAX_TOKEN_CHARACTERS), 'base64url');
   if (bytes.length <= IV_BYTES + TAG_BYTES) return null;
+
   const decipher = createDecipheriv('aes-256-gcm', keyFor(key, purpose), bytes.subarray(0, IV_BYTES));
   decipher.setAuthTag(bytes.subarray(-TAG_BYTES));
   try {
