@@ -23,7 +23,7 @@ import { profileFault, safeLine, visibleText } from '../../chat/text/visible-tex
 import type { ImportFacts, ImportedLines } from '../../chat/views/export-views.ts';
 import type { Credentials } from '../../secrets/cluster-keys.ts';
 import type { ImportAnswer } from '../../transport/http/admin/import-routes.ts';
-import { oneTimeSecret } from '../../transport/http/admin/people-routes.ts';
+import { oneTimeSecret } from '../../transport/http/admin/operator-command-routes.ts';
 import { hashPassword } from '../../transport/pipe/passwords/password-hasher.ts';
 import type { ClusterOptions } from '../api/query-cluster.ts';
 import { operatorCredentials } from '../api/credentials.ts';

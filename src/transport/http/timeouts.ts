@@ -1,6 +1,7 @@
 /* Time limits for HTTP routes that wait for the cluster. */
 
 import type { FastifyReply } from 'fastify';
+import type { TaskDone } from '../pipe/submissions.ts';
 
 /**
  * The timeout for admin requests, shorter than a connection's idle timeout. A change that is not committed by
@@ -26,6 +27,15 @@ export const withCallbackTimeout = <Answer>(
       resolve(answer);
     });
   });
+
+/**
+ * Submits a command to the cluster through `submit`, and resolves with its outcome and result. After `ms` the
+ * outcome is `in-doubt`, because the command may still take effect.
+ */
+export const outcomeWithin = (ms: number, submit: (done: TaskDone) => void): Promise<Parameters<TaskDone>> =>
+  withCallbackTimeout<Parameters<TaskDone>>(ms, ['in-doubt'], (callback) =>
+    submit((...answer) => callback(answer)),
+  );
 
 /** Shorter than the idle timeouts of nodes and their clients. */
 const KEEP_ALIVE_MS = 3_000;

@@ -97,7 +97,7 @@ export class AdminGuard {
     const operator = identity === undefined ? null : (find?.(identity) ?? null);
     if (operator !== null) return { kind: 'operator', name: operator.name };
 
-    // The caller has no valid key. Only a cluster without a secret admits such callers, and only to some routes.
+    // The caller has no valid key. Only a cluster without a secret admits such callers, to some routes.
     if (keySource === 'secret') return refused(NEEDS_KEY);
     return who === 'operators' ? refused(NEEDS_FOLDER_ACCESS) : this.#authorizeLocal(request);
   }

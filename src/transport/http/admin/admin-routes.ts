@@ -16,7 +16,7 @@ import type { AdminAnswer, AdminRequest } from '../../../raft/driver/membership-
 import type { AdminSource } from './admin-source.ts';
 import { NewMemberBody, NodeName, EmptyBody, TransferBody, explainBody, badRequest } from './admin-bodies.ts';
 import { NO_MAJORITY, OUTCOME_UNKNOWN, refusalOf, send, type AdminReply } from './admin-replies.ts';
-import { ADMIN_TIMEOUT_MS, withCallbackTimeout, withKeepAlive } from '../timeouts.ts';
+import { ADMIN_TIMEOUT_MS, outcomeWithin, withCallbackTimeout, withKeepAlive } from '../timeouts.ts';
 import { admits } from './admin-guard.ts';
 import { limitsAuditEntry } from './audit-notes.ts';
 import { addBackupRoute } from './backup-routes.ts';
@@ -155,9 +155,9 @@ class AdminRequests {
     const http = this.#source.httpAddressOf(leader);
     if (http === null) {
       const message = `Nothing was done: only the leader, ${leader}, can do this, and its HTTP address is unknown here. Send the request to it directly.`;
-
       return { code: 'no-leader', message };
     }
+
     return {
       code: 'not-leader',
       message: `Only the leader can do this: ${leader}, at ${http}.`,
@@ -260,14 +260,7 @@ function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
 
   app.post('/limits', admits('own-machine'), async (request, reply) => {
     const body = LimitsRequest.safeParse(request.body ?? {});
-    if (!body.success) {
-      const { message } = badRequest(body.error);
-      const hasUnknownLimit = body.error.issues.some(({ code }) => code === 'unrecognized_keys');
-      return send(reply, {
-        code: 'bad-request',
-        message: hasUnknownLimit ? `${message} The limits are ${LIMIT_NAMES}.` : message,
-      });
-    }
+    if (!body.success) return send(reply, badLimitsRequest(body.error));
 
     const { dryRun, ...limits } = body.data;
     const changes = Object.entries(limits).filter((pair): pair is [string, number] => pair[1] !== undefined);
@@ -289,6 +282,16 @@ function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
     }
     return send(reply, outcome);
   });
+}
+
+/** The reply to an invalid body. If the body names an unknown limit, the reply lists the known ones. */
+function badLimitsRequest(error: z.ZodError): AdminReply {
+  const { message } = badRequest(error);
+  const hasUnknownLimit = error.issues.some(({ code }) => code === 'unrecognized_keys');
+  return {
+    code: 'bad-request',
+    message: hasUnknownLimit ? `${message} The limits are ${LIMIT_NAMES}.` : message,
+  };
 }
 
 /** The counting steps between two yields to the event loop. */
@@ -331,11 +334,14 @@ async function validateChanges(source: AdminSource, changes: readonly Change[]):
   return refusal === null ? null : refused(refusal);
 }
 
+/** Submits the command that changes one group of limits. */
+type LimitCommand = (done: TaskDone) => void;
+
 /**
- * Applies the changes. The chat limits go first because they can be refused, so a refusal changes nothing.
+ * Returns a command for each group of limits that changes: those of the whole chat, of conversations, and of
+ * files. The chat's limits go first because they can be refused, so a refusal changes nothing.
  */
-async function applyChanges(source: AdminSource, changes: readonly Change[]): Promise<AdminReply> {
-  const deadlineMs = performance.now() + ADMIN_TIMEOUT_MS;
+function commandsFor(source: AdminSource, changes: readonly Change[]): readonly LimitCommand[] {
   const selectChanges = (matches: (name: string) => boolean): Readonly<Record<string, number>> | null => {
     const selected = changes.filter(([name]) => matches(name));
     return selected.length === 0 ? null : Object.fromEntries(selected);
@@ -344,30 +350,36 @@ async function applyChanges(source: AdminSource, changes: readonly Change[]): Pr
   const fileValues = selectChanges(isFileLimit);
   const conversationValues = selectChanges((name) => !isChatLimit(name) && !isFileLimit(name));
   const before = { conversations: source.conversationLimits(), files: source.fileLimits() };
-  // Each group of limits is changed by its own command. The commands run in sequence, and share one deadline.
-  const steps: ((done: TaskDone) => void)[] = [];
-  if (chatValues !== null) steps.push((done) => source.limitChat(chatChanges(chatValues), done));
+
+  const commands: LimitCommand[] = [];
+  if (chatValues !== null) commands.push((done) => source.limitChat(chatChanges(chatValues), done));
+
+  // The other two commands set all limits of their group, so the unchanged ones are filled in. A request
+  // without any change sets the limits of conversations to what they are.
   if (before.conversations !== null && (conversationValues !== null || changes.length === 0)) {
     const limits = { ...before.conversations, ...conversationValues };
-    steps.push((done) => source.limitConversations(limits, done));
+    commands.push((done) => source.limitConversations(limits, done));
   }
   if (before.files !== null && fileValues !== null) {
     const limits = { ...before.files };
     for (const [name, limit] of FILE_LIMIT_NAMES)
       if (fileValues[name] !== undefined) limits[limit] = fileValues[name] * MEGABYTE;
-    steps.push((done) => source.limitFiles(limits, done));
+    commands.push((done) => source.limitFiles(limits, done));
   }
-  for (const step of steps) {
-    const [outcome, result] = await withCallbackTimeout<Parameters<TaskDone>>(
-      deadlineMs - performance.now(),
-      ['in-doubt'],
-      (callback) => step((...answer) => callback(answer)),
-    );
+  return commands;
+}
+
+/** Applies the changes. Their commands run in sequence, and share one deadline. */
+async function applyChanges(source: AdminSource, changes: readonly Change[]): Promise<AdminReply> {
+  const deadlineMs = performance.now() + ADMIN_TIMEOUT_MS;
+  for (const submit of commandsFor(source, changes)) {
+    const [outcome, result] = await outcomeWithin(deadlineMs - performance.now(), submit);
     if (outcome === 'in-doubt') return OUTCOME_UNKNOWN;
     if (outcome === 'refused') return NO_MAJORITY;
     // `noted` is the result of an accepted change.
     if (result !== undefined && result.kind !== 'noted') return refusalOf(result);
   }
+
   const summary = changes.map(([name, value]) => `${name} to ${value}`).join(', ');
   return { code: 'done', message: `Set ${summary}.` };
 }

@@ -8,7 +8,7 @@ import { withKeepAlive } from '../timeouts.ts';
 import { admits } from './admin-guard.ts';
 import { send } from './admin-replies.ts';
 import type { AdminSource } from './admin-source.ts';
-import { backupAuditEntry } from './people-routes.ts';
+import { backupAuditEntry } from './audit-notes.ts';
 import { writeAuditEntry } from './write-audit-entry.ts';
 
 const CHUNK_BYTES = 256 * 1_024;
@@ -29,17 +29,19 @@ export function addBackupRoute(app: FastifyInstance, source: AdminSource): void 
   // A HEAD request would cause the whole snapshot to be written.
   app.get('/backup', { ...admits('operators'), exposeHeadRoute: false }, async (request, reply) => {
     source.logRequest(request.operator, 'GET /backup');
+
     const confirmsLater = (request.query as Readonly<Record<string, unknown>>)['confirm'] === 'later';
     const onRead = (): void => {
       if (!confirmsLater) source.recordBackup();
     };
 
+    // Writing the snapshot and the audit entry may take longer than the connection's idle timeout.
     const file = await withKeepAlive(reply, async () => {
       const opened = await source.openBackup(onRead);
-      if (typeof opened === 'object') await writeAuditEntry(source, backupAuditEntry(request.operator));
+      if (typeof opened !== 'string') await writeAuditEntry(source, backupAuditEntry(request.operator));
       return opened;
     });
-    if (typeof file !== 'object') return send(reply, { code: 'refused', message: file });
+    if (typeof file === 'string') return send(reply, { code: 'refused', message: file });
 
     request.raw.socket.setTimeout(BACKUP_IDLE_TIMEOUT_MS);
     if (confirmsLater) reply.header('conclave-confirm', 'later');

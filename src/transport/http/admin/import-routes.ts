@@ -21,7 +21,7 @@ import type { TaskDone } from '../../pipe/submissions.ts';
 import type { AdminSource } from './admin-source.ts';
 import { badRequest } from './admin-bodies.ts';
 import { NO_MAJORITY, OUTCOME_UNKNOWN, send } from './admin-replies.ts';
-import { ADMIN_TIMEOUT_MS, CATCH_UP_TIMEOUT_MS, withCallbackTimeout } from '../timeouts.ts';
+import { ADMIN_TIMEOUT_MS, CATCH_UP_TIMEOUT_MS, outcomeWithin } from '../timeouts.ts';
 import { streamJsonList } from './json-stream.ts';
 import { admits } from './admin-guard.ts';
 
@@ -208,114 +208,156 @@ const UPDATES_UNSUPPORTED = {
 
 /**
  * Adds the import routes. `GET /import` returns what an import needs before it begins, and the `POST` routes
- * at and below that path import lines, users and files. A result of kind `ordered` means that an operator's
- * command succeeded.
+ * at and below that path import lines, users and files.
  */
 export function addImportRoutes(
   app: FastifyInstance,
   source: ImportSource,
   { logRequest }: Pick<AdminSource, 'logRequest'>,
 ): void {
-  app.get('/import', admits('operators'), async (_, reply) => {
+  const requests = new ImportRequests(source, logRequest);
+
+  app.get('/import', admits('operators'), (_request, reply) => requests.sendContext(reply));
+  app.get('/import/lines', admits('operators'), (request, reply) => requests.sendLines(request, reply));
+
+  const options = { ...admits('operators'), bodyLimit: MAX_BODY_BYTES };
+  app.post('/import', options, (request, reply) => requests.importLines(request, reply));
+  app.post('/import/people', options, (request, reply) => requests.importPeople(request, reply));
+  app.post('/import/undo', options, (request, reply) => requests.undo(request, reply));
+  app.post('/import/revoke', options, (request, reply) => requests.revoke(request, reply));
+  app.post('/import/ticket', options, async (request, reply) => requests.issueTicket(request, reply));
+}
+
+/** The handlers of the import routes. Each of them sends its own response. */
+class ImportRequests {
+  readonly #source: ImportSource;
+  readonly #logRequest: AdminSource['logRequest'];
+
+  constructor(source: ImportSource, logRequest: AdminSource['logRequest']) {
+    this.#source = source;
+    this.#logRequest = logRequest;
+  }
+
+  /** Sends the chat's limits, users and rooms. */
+  async sendContext(reply: FastifyReply): Promise<unknown> {
     // Another node may have imported users a moment ago.
-    if (!(await source.isCurrentWithin(CATCH_UP_TIMEOUT_MS))) return send(reply, NODE_BEHIND);
+    if (!(await this.#source.isCurrentWithin(CATCH_UP_TIMEOUT_MS))) return send(reply, NODE_BEHIND);
+
     return reply
       .type('application/json; charset=utf-8')
-      .send(Readable.from(streamImportContext(source.exportViews(), source.page())));
-  });
-  app.get('/import/lines', admits('operators'), async (request, reply) => {
+      .send(Readable.from(streamImportContext(this.#source.exportViews(), this.#source.page())));
+  }
+
+  /** Sends a page of the lines that a conversation has from earlier imports. */
+  async sendLines(request: FastifyRequest, reply: FastifyReply): Promise<unknown> {
     const query = LinesQuery.safeParse(request.query);
     if (!query.success) return send(reply, badRequest(query.error));
-    if (!(await source.isCurrentWithin(CATCH_UP_TIMEOUT_MS))) return send(reply, NODE_BEHIND);
-    return reply.send(source.exportViews().importedLines(query.data.origin, query.data.after));
-  });
-  const options = { ...admits('operators'), bodyLimit: MAX_BODY_BYTES };
+    if (!(await this.#source.isCurrentWithin(CATCH_UP_TIMEOUT_MS))) return send(reply, NODE_BEHIND);
 
-  /** Returns the parsed body, or sends an error response and returns null. */
-  const parseBody = <Body>(
-    request: FastifyRequest,
-    reply: FastifyReply,
-    schema: z.ZodType<Body>,
-  ): Body | null => {
-    const body = schema.safeParse(request.body);
-    if (!source.exportViews().supportsImports) send(reply, IMPORTS_UNSUPPORTED);
-    else if (!body.success) send(reply, badRequest(body.error));
-    else return body.data;
-    return null;
-  };
-  /** Submits a command and returns its result, or sends an error response and returns null. */
-  const submit = async (reply: FastifyReply, command: ImportCommand): Promise<ChatResult | null> => {
-    const [outcome, result] = await withCallbackTimeout<Parameters<TaskDone>>(
-      ADMIN_TIMEOUT_MS,
-      ['in-doubt'],
-      (callback) => source.importBatch(command, (...answer) => callback(answer)),
-    );
-    if (outcome === 'done' && result !== undefined) return result;
-    // Both cases are safe to retry, because import commands are idempotent.
-    send(reply, outcome === 'refused' ? { ...NO_MAJORITY, code: 'no-leader' } : OUTCOME_UNKNOWN);
-    return null;
-  };
+    return reply.send(this.#source.exportViews().importedLines(query.data.origin, query.data.after));
+  }
 
-  app.post('/import', options, async (request, reply) => {
+  async importLines(request: FastifyRequest, reply: FastifyReply): Promise<unknown> {
     // Parsing, validating and applying a batch each take up to 10 ms, so they run in separate turns of the
     // event loop. It takes two immediates, because the first still runs in the turn that parsed the body.
     await setImmediate();
     await setImmediate();
-    const body = parseBody(request, reply, BatchBody);
+    const body = this.#parseBody(request, reply, BatchBody);
     if (body === null) return reply;
+
+    // An extension is an optional field of the command, which only newer versions of the rules know.
     const command = { kind: 'bring', ...body } as const;
-    if (
-      !source.exportViews().supportsImportUpdates &&
-      importBatch.extensions.some(({ isUsedBy }) => isUsedBy(command))
-    )
+    const usesExtension = (): boolean => importBatch.extensions.some(({ isUsedBy }) => isUsedBy(command));
+    if (!this.#source.exportViews().supportsImportUpdates && usesExtension())
       return send(reply, UPDATES_UNSUPPORTED);
-    const result = await submit(reply, command);
+
+    const result = await this.#submit(reply, command);
     if (result === null) return reply;
+
     const answer = answerOf(result);
     return reply.code(answer.code === 'done' ? 200 : 409).send(answer);
-  });
-  app.post('/import/people', options, async (request, reply) => {
-    const body = parseBody(request, reply, PeopleBody);
+  }
+
+  async importPeople(request: FastifyRequest, reply: FastifyReply): Promise<unknown> {
+    const body = this.#parseBody(request, reply, PeopleBody);
     if (body === null) return reply;
-    const operator = request.operator;
-    logRequest(operator, `${request.method} ${request.url}`);
-    const result = await submit(reply, { kind: 'bring-people', operator, ...body });
+
+    this.#log(request);
+    const result = await this.#submit(reply, { kind: 'bring-people', operator: request.operator, ...body });
     if (result === null) return reply;
-    const count = result.kind === 'ordered' ? result.count : 0;
+
+    const count = isSuccess(result) ? result.count : 0;
     return reply.send({ code: 'done', message: `Imported ${count}.`, count });
-  });
-  app.post('/import/undo', options, async (request, reply) => {
-    const body = parseBody(request, reply, UndoBody);
+  }
+
+  async undo(request: FastifyRequest, reply: FastifyReply): Promise<unknown> {
+    const body = this.#parseBody(request, reply, UndoBody);
     if (body === null) return reply;
-    const operator = request.operator;
-    logRequest(operator, `${request.method} ${request.url}`);
-    const result = await submit(reply, { kind: 'unbring', operator, ...body });
+
+    this.#log(request);
+    const result = await this.#submit(reply, { kind: 'unbring', operator: request.operator, ...body });
     if (result === null) return reply;
-    const count = result.kind === 'ordered' ? result.count : 0;
+
+    const count = isSuccess(result) ? result.count : 0;
     return reply.send({ code: 'done', message: `Removed ${count}.`, count });
-  });
-  app.post('/import/revoke', options, async (request, reply) => {
-    const body = parseBody(request, reply, RevokeBody);
+  }
+
+  async revoke(request: FastifyRequest, reply: FastifyReply): Promise<unknown> {
+    const body = this.#parseBody(request, reply, RevokeBody);
     if (body === null) return reply;
-    if (!source.exportViews().supportsImportUpdates) return send(reply, UPDATES_UNSUPPORTED);
-    const operator = request.operator;
-    logRequest(operator, `${request.method} ${request.url}`);
-    const result = await submit(reply, { kind: 'revoke-imported', operator, ...body });
+    if (!this.#source.exportViews().supportsImportUpdates) return send(reply, UPDATES_UNSUPPORTED);
+
+    this.#log(request);
+    const result = await this.#submit(reply, {
+      kind: 'revoke-imported',
+      operator: request.operator,
+      ...body,
+    });
     if (result === null) return reply;
-    return send(
-      reply,
-      result.kind === 'ordered' ? { code: 'done', message: `Changed ${result.count}.` } : UPDATES_UNSUPPORTED,
-    );
-  });
-  app.post('/import/ticket', options, async (request, reply) => {
-    const body = parseBody(request, reply, UploadTicketBody);
+
+    if (!isSuccess(result)) return send(reply, UPDATES_UNSUPPORTED);
+    return send(reply, { code: 'done', message: `Changed ${result.count}.` });
+  }
+
+  /** Sends the upload ticket for one file of the export. */
+  issueTicket(request: FastifyRequest, reply: FastifyReply): unknown {
+    const body = this.#parseBody(request, reply, UploadTicketBody);
     if (body === null) return reply;
-    const ticket = source.uploadTicket(body.id, body.account);
-    return ticket === null
-      ? send(reply, NO_SIGNING_KEY)
-      : reply.send({ code: 'done', message: 'Upload it.', ticket });
-  });
+
+    const ticket = this.#source.uploadTicket(body.id, body.account);
+    if (ticket === null) return send(reply, NO_SIGNING_KEY);
+    return reply.send({ code: 'done', message: 'Upload it.', ticket });
+  }
+
+  #log({ operator, method, url }: FastifyRequest): void {
+    this.#logRequest(operator, `${method} ${url}`);
+  }
+
+  /** Returns the parsed body, or sends an error response and returns null. */
+  #parseBody<Body>(request: FastifyRequest, reply: FastifyReply, schema: z.ZodType<Body>): Body | null {
+    const body = schema.safeParse(request.body);
+    if (!this.#source.exportViews().supportsImports) send(reply, IMPORTS_UNSUPPORTED);
+    else if (!body.success) send(reply, badRequest(body.error));
+    else return body.data;
+    return null;
+  }
+
+  /** Submits a command and returns its result, or sends an error response and returns null. */
+  async #submit(reply: FastifyReply, command: ImportCommand): Promise<ChatResult | null> {
+    const [outcome, result] = await outcomeWithin(ADMIN_TIMEOUT_MS, (done) =>
+      this.#source.importBatch(command, done),
+    );
+    if (outcome === 'done' && result !== undefined) return result;
+
+    // Both cases are safe to retry, because import commands are idempotent.
+    send(reply, outcome === 'refused' ? { ...NO_MAJORITY, code: 'no-leader' } : OUTCOME_UNKNOWN);
+    return null;
+  }
 }
+
+/** Whether an operator's command succeeded. `ordered` is the stored name of that result. */
+const isSuccess = (result: ChatResult): result is Extract<ChatResult, { readonly kind: 'ordered' }> =>
+  result.kind === 'ordered';
 
 /**
  * Streams the JSON response of `GET /import`, which holds the chat's limits, its page URL, and the existing

@@ -13,9 +13,10 @@ import { badRequest } from './admin-bodies.ts';
 import { admits } from './admin-guard.ts';
 import { refusalOf, send } from './admin-replies.ts';
 import type { AdminSource } from './admin-source.ts';
-import { PeopleRequests } from './people-routes.ts';
+import { PeopleRequests } from './people-requests.ts';
 
 const error = 'must be a day, such as 2025-01-01';
+/** Turns the day `before` into its start in milliseconds since 1970. */
 const BeforeBody = z.strictObject({
   before: z
     .string({ error })
@@ -23,7 +24,10 @@ const BeforeBody = z.strictObject({
     .transform((text) => Math.max(0, parseUtcTime(text) ?? 0)),
 });
 
-/** Adds the routes, if this release has the rules for them. */
+/**
+ * Adds `POST /messages/count`, which previews a deletion, and the route of the operator command
+ * `deleteMessages`. A node whose chat rules are too old for that command gets neither.
+ */
 export function addMessageRoutes(app: FastifyInstance, source: AdminSource): void {
   if ((source.people.newestRules ?? NEWEST) < deleteMessages.sinceVersion) return;
   const requests = new PeopleRequests(source.people, source);
@@ -44,12 +48,14 @@ export function addMessageRoutes(app: FastifyInstance, source: AdminSource): voi
     }),
   );
 
+  // A declared command's argument types are erased, hence `never`. This command has no secret to hash.
+  const secretHash = '';
   app.post(deleteMessages.path, admits('operators'), (request, reply) =>
     requests.handleCommand(
       request,
       reply,
       BeforeBody,
-      (body) => ({ kind: deleteMessages.kind, ...deleteMessages.toFields(body as never, '') }),
+      (body) => ({ kind: deleteMessages.kind, ...deleteMessages.toFields(body as never, secretHash) }),
       (result, body) => ({
         code: 'done',
         message: deleteMessages.formatReply(result as never, body as never),

@@ -71,7 +71,8 @@ export function addReplayRoutes(app: FastifyInstance, source: AdminSource, nowMs
       // Disable the idle timeout, because rendering has its own time limit.
       request.raw.socket.setTimeout?.(0);
       try {
-        const page = await (rendering ??= source.replayPage().finally(() => (rendering = null)));
+        rendering ??= source.replayPage().finally(() => (rendering = null));
+        const page = await rendering;
         // The rest of the Content Security Policy is in the page itself.
         return await reply
           .header('content-security-policy', "frame-ancestors 'none'")

@@ -34,8 +34,8 @@ export function addRestartRoutes(
     if (role !== 'leader') return { code: 'refused', message: 'Only the leader permits restarts.' };
 
     const now = performance.now();
-    if (permit !== null && permit.node !== node && permit.term === term && now < permit.endsAtMs)
-      return { code: 'refused', message: `${permit.node} is restarting.` };
+    const holder = permit !== null && permit.term === term && now < permit.endsAtMs ? permit.node : null;
+    if (holder !== null && holder !== node) return { code: 'refused', message: `${holder} is restarting.` };
 
     permit = { node, term, endsAtMs: now + PERMIT_MS };
     return { code: 'done', message: `${node} may restart.` };

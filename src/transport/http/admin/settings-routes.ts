@@ -14,7 +14,7 @@ import {
 import type { AdminSource } from './admin-source.ts';
 import { send, type AdminReply } from './admin-replies.ts';
 import { admits } from './admin-guard.ts';
-import { PeopleRequests } from './people-routes.ts';
+import { PeopleRequests } from './people-requests.ts';
 
 const SettingsBody = z.record(z.string().max(100), z.unknown());
 
@@ -75,22 +75,22 @@ function errorIn(changes: Changes, nodes: readonly string[]): string | null {
 /** Returns the confirmation for the operator, with the command that undoes the changes. */
 function confirmation(changes: Changes, before: SharedValues): string {
   const defaults = withDefaults({});
+  const results = changes.map(([name, value]) =>
+    value === null
+      ? `Reset ${name} to its default (${valueText(defaults[name]) || 'not set'}).`
+      : `Set ${name} to ${valueText(value) || 'none'}.`,
+  );
+
+  // A node's own URL takes precedence over `publicUrl`, so a change of that one does not reach such a node.
   const changed = new Map(changes);
   const nodeUrlSettings = Object.keys(before).filter(
     (name) => nodeInSettingName(name) !== null && !changed.has(name),
   );
-  const undo = settingsArguments(changes.map(([name]) => [name, valueText(before[name])]));
+  const reminders = (changed.has('publicUrl') ? nodeUrlSettings : []).map(
+    (name) =>
+      `${nodeInSettingName(name)} keeps its own URL. To remove it: npx --no conclave settings ${name}=`,
+  );
 
-  return [
-    ...changes.map(([name, value]) =>
-      value === null
-        ? `Reset ${name} to its default (${valueText(defaults[name]) || 'not set'}).`
-        : `Set ${name} to ${valueText(value) || 'none'}.`,
-    ),
-    ...(changed.has('publicUrl') ? nodeUrlSettings : []).map(
-      (name) =>
-        `${nodeInSettingName(name)} keeps its own URL. To remove it: npx --no conclave settings ${name}=`,
-    ),
-    `To undo: npx --no conclave ${undo}`,
-  ].join('\n');
+  const undo = settingsArguments(changes.map(([name]) => [name, valueText(before[name])]));
+  return [...results, ...reminders, `To undo: npx --no conclave ${undo}`].join('\n');
 }

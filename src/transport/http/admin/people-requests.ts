@@ -1,0 +1,150 @@
+/*
+ * What the operators' routes for accounts, rooms and settings have in common. A read is answered from this
+ * node's view of the state. A change is an operator command, which goes through the Raft log.
+ * "The rules" are the versioned code that decides commands. A command is refused until the cluster runs its
+ * `sinceVersion` of them.
+ */
+
+import type { Readable } from 'node:stream';
+import type { FastifyReply, FastifyRequest } from 'fastify';
+import type { z } from 'zod';
+import { OPERATOR_COMMANDS, type OperatorCommand } from '../../../chat/operator/index.ts';
+import type { DeclaredOperatorCommand } from '../../../chat/operator/operator-command.ts';
+import { addressesIn } from '../../../chat/state/login-and-mail.ts';
+import type { ChatResult } from '../../../chat/state/result.ts';
+import type { PeopleViews, WebhookSummary } from '../../../chat/views/people-views.ts';
+import { ADMIN_TIMEOUT_MS, outcomeWithin, withKeepAlive } from '../timeouts.ts';
+import { badRequest } from './admin-bodies.ts';
+import { NO_MAJORITY, OUTCOME_UNKNOWN, refusalOf, send, type AdminReply } from './admin-replies.ts';
+import type { AdminSource, PeopleSource } from './admin-source.ts';
+
+/** A success response, with a message for people and details for programs. */
+export interface PeopleDone {
+  readonly code: 'done';
+  readonly message: string;
+  /** A new password or code, which is shown only once. */
+  readonly secret?: string;
+  readonly count?: number;
+}
+
+export const done = (message: string, more: Omit<PeopleDone, 'code' | 'message'> = {}): PeopleDone => ({
+  code: 'done',
+  message,
+  ...more,
+});
+
+/** The result of a successful operator command. `ordered` is its stored kind. */
+export type CommandResult = Extract<ChatResult, { readonly kind: 'ordered' }>;
+
+const RULES_TOO_OLD: AdminReply = {
+  code: 'refused',
+  message:
+    'The cluster cannot do this yet. If it has just started, try again in a moment. After an update, run npx --no conclave upgrade once all nodes run this version.',
+};
+
+/** Validates operators' requests about users, and submits them as operator commands. */
+export class PeopleRequests {
+  readonly #source: PeopleSource;
+  readonly #admin: Pick<AdminSource, 'logRequest'>;
+
+  constructor(source: PeopleSource, admin: Pick<AdminSource, 'logRequest'>) {
+    this.#source = source;
+    this.#admin = admin;
+  }
+
+  /** Responds with the result of `read`, which may also send its own response, such as a refusal. */
+  handleRead(reply: FastifyReply, read: (views: PeopleViews) => unknown): unknown {
+    const views = this.#views(reply);
+    return views === null ? reply : read(views);
+  }
+
+  /**
+   * Validates the body, submits the operator command that `buildCommand` returns, and responds with the
+   * result of `respondWith` or with a refusal.
+   */
+  async handleCommand<Body>(
+    request: FastifyRequest,
+    reply: FastifyReply,
+    schema: z.ZodType<Body>,
+    buildCommand: (body: Body) => OperatorCommand | Promise<OperatorCommand>,
+    respondWith: (result: CommandResult, body: Body) => PeopleDone | Promise<PeopleDone | Readable>,
+  ): Promise<FastifyReply> {
+    const views = this.#views(reply);
+    if (views === null) return reply;
+
+    const body = schema.safeParse(request.body ?? {});
+    if (!body.success) {
+      send(reply, badRequest(body.error));
+      return reply;
+    }
+
+    const { operator } = request;
+    this.#admin.logRequest(operator, `${request.method} ${request.url}`);
+    const command = await buildCommand(body.data);
+
+    const { validate: validateCommand, sinceVersion }: DeclaredOperatorCommand =
+      OPERATOR_COMMANDS[command.kind];
+    if (sinceVersion > views.rules) {
+      send(reply, RULES_TOO_OLD);
+      return reply;
+    }
+
+    const problem = validateCommand?.(command as never, views) ?? null;
+    const result: CommandResult | AdminReply =
+      problem === null
+        ? await withKeepAlive(reply, () => this.submit(operator, command))
+        : { code: 'refused', message: `Nothing was done: ${problem}.` };
+
+    // A result with a `code` is an error reply.
+    if ('code' in result) send(reply, result);
+    else void reply.code(200).send(await respondWith(result, body.data));
+    return reply;
+  }
+
+  /**
+   * Returns the webhooks that an account created. Its user knows their secret codes, which matters when the
+   * account is closed.
+   */
+  webhooksOf(name: string): readonly WebhookSummary[] {
+    return this.#source.views()?.webhooksBy(name) ?? [];
+  }
+
+  /** Emails an invitation to the addresses in `to`. @returns text to append to the operator's message. */
+  emailInvitation({ to = '' }: { readonly to?: string }, invitation: string): string {
+    const addresses = addressesIn(to);
+    if (addresses.length === 0) return '';
+
+    const outcomes = addresses.map(
+      (address) => this.#source.mail?.(address, 'An invitation to the chat', invitation) ?? 'off',
+    );
+    if (outcomes.includes('off'))
+      return '\nIt was not emailed, because no mail server is configured. Set one with npx --no conclave email setup.';
+
+    const queued = addresses.filter((_, i) => outcomes[i] === 'sent').join(', ');
+    const dropped = addresses.filter((_, i) => outcomes[i] !== 'sent').join(', ');
+    return (
+      (queued && `\nIt is on its way to ${queued}. If it does not arrive, send it yourself.`) +
+      (dropped &&
+        `\nIt was not emailed to ${dropped}, because too many emails are waiting. Send it yourself.`)
+    );
+  }
+
+  /** Submits an operator command, and returns its result or an error reply. */
+  async submit(operator: string, command: OperatorCommand): Promise<CommandResult | AdminReply> {
+    const { timeoutMs = ADMIN_TIMEOUT_MS }: DeclaredOperatorCommand = OPERATOR_COMMANDS[command.kind];
+    const [outcome, result] = await outcomeWithin(timeoutMs, (onDone) =>
+      this.#source.operate(operator, command, onDone),
+    );
+
+    if (outcome === 'refused') return NO_MAJORITY;
+    if (outcome === 'in-doubt' || result === undefined) return OUTCOME_UNKNOWN;
+    return result.kind === 'ordered' ? result : refusalOf(result);
+  }
+
+  /** Returns the views. Before version 3 of the rules, it sends a refusal and returns null. */
+  #views(reply: FastifyReply): PeopleViews | null {
+    const views = this.#source.views();
+    if (views === null) send(reply, RULES_TOO_OLD);
+    return views;
+  }
+}
