@@ -39,28 +39,26 @@ export class ByteBudget {
     this.#limits = limits;
   }
 
-  /** Creates an empty claim. @param onEvicted must drop the bytes. The claim is already released. */
+  /**
+   * Creates an empty claim.
+   * @param onEvicted must drop the bytes. The claim is already released.
+   */
   claim(owner: string, onEvicted: () => void): Claim {
     const share = this.#shares.get(owner) ?? { entries: new Set(), bytes: 0 };
 
-    const setBytes = (bytes: number): void => {
-      share.bytes += bytes - entry.bytes;
-      this.#bytes += bytes - entry.bytes;
-      entry.bytes = bytes;
-    };
-
+    // A claim that has left its share is released, and further calls do nothing.
     const entry: Entry = {
       bytes: 0,
       isPinned: false,
       onEvicted,
       resize: (bytes) => {
         if (!share.entries.has(entry)) return;
-        setBytes(bytes);
+        this.#setBytes(share, entry, bytes);
         this.#makeRoom(share, entry);
       },
       release: () => {
         if (!share.entries.delete(entry)) return;
-        setBytes(0);
+        this.#setBytes(share, entry, 0);
         if (share.entries.size === 0) this.#shares.delete(owner);
       },
     };
@@ -70,15 +68,26 @@ export class ByteBudget {
     return entry;
   }
 
-  /** The limits held before `grown` grew, so this ends at the latest when it has evicted that claim. */
+  #setBytes(share: Share, entry: Entry, bytes: number): void {
+    const growth = bytes - entry.bytes;
+    share.bytes += growth;
+    this.#bytes += growth;
+    entry.bytes = bytes;
+  }
+
+  /**
+   * Evicts claims until both limits hold again, after the claim `grown` of the share `own` was resized. The
+   * limits held before that, so this ends at the latest when it has evicted `grown` itself.
+   */
   #makeRoom(own: Share, grown: Entry): void {
     const { perOwner, total } = this.#limits;
     while (own.bytes > perOwner || this.#bytes > total) {
+      // An owner over its own limit must make room itself. Over the total, any owner may have to.
       const shares = own.bytes > perOwner ? [own] : [...this.#shares.values()];
       const evictable = ({ entries }: Share): Entry[] =>
         [...entries].filter((entry) => !entry.isPinned || entry === grown);
-      const share = largestOf(shares.filter((it) => evictable(it).length > 0));
 
+      const share = largestOf(shares.filter((it) => evictable(it).length > 0));
       const victim = largestOf(evictable(share));
       victim.release();
       victim.onEvicted();

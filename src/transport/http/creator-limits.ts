@@ -26,6 +26,7 @@ const MAX_BOTS = 1_000;
 /** It fits about 5,000 creators. The least recently active one is dropped. */
 const MAX_CACHE_BYTES = 4 * 2 ** 20;
 
+/** Each webhook posts as an account of its own, its `bot`. `creator` is null if an operator created it. */
 type Webhook = Pick<HookView, 'bot' | 'creator'>;
 
 /** The size of a post. */
@@ -51,7 +52,7 @@ export class CreatorLimits {
     ({ files }) => 800 + 80 * (files?.bytesByBot.size ?? 0),
   );
 
-  /** @param fileQuota returns `filesOfSenderMB`, in bytes. */
+  /** @param fileQuota returns how many bytes of files one account can keep (the limit `filesOfSenderMB`). */
   constructor(fileQuota: () => number, nowMs: () => number = () => performance.now()) {
     this.#fileQuota = fileQuota;
     this.#nowMs = nowMs;
@@ -59,7 +60,9 @@ export class CreatorLimits {
 
   /**
    * Refuses an upload that could not be posted now, and would only take space.
-   * @param bytes 0 if the size is unknown. @throws {HookError}
+   * @param bytes 0 if the size is unknown. It then counts as one byte, so that the limit for files is
+   * checked.
+   * @throws {HookError}
    */
   checkUpload({ bot, creator }: Webhook, bytes: number): void {
     if (creator !== null) this.#check(this.#usageOf(creator), bot.index, Math.max(bytes, 1));
@@ -67,20 +70,27 @@ export class CreatorLimits {
 
   /**
    * Counts a post before it is submitted, so that concurrent posts cannot pass the limits together. Returns a
-   * function that takes it back, for a post that the chat refuses. @throws {HookError}
+   * function that takes it back, for a post that the chat refuses.
+   * @throws {HookError}
    */
   charge({ bot, creator }: Webhook, { textBytes, fileBytes }: PostSize): () => void {
     if (creator === null) return () => undefined;
     const usage = this.#usageOf(creator);
     this.#check(usage, bot.index, fileBytes);
 
+    // The first file begins a period. A refund goes to this period, even if another has begun by then.
     if (fileBytes > 0) usage.files ??= { untilMs: this.#nowMs() + FILE_PERIOD_MS, bytesByBot: new Map() };
     const bytesByBot = usage.files?.bytesByBot;
-    // The addresses of files can make a post longer than its text. One webhook still keeps its rate.
+
+    // The URLs of files can make a post longer than the longest text. It counts for no more than one second
+    // refills, so that one webhook still keeps its rate.
     const countedTextBytes = Math.min(textBytes, TEXT_BYTES.perSecond);
+
+    /** Charges the post with 1, and refunds it with -1. */
     const count = (sign: 1 | -1): void => {
       usage.posts.take(sign);
       usage.textBytes.take(sign * countedTextBytes);
+
       const botBytes = (bytesByBot?.get(bot.index) ?? 0) + sign * fileBytes;
       if (botBytes > 0) bytesByBot?.set(bot.index, botBytes);
       else bytesByBot?.delete(bot.index);
@@ -91,6 +101,7 @@ export class CreatorLimits {
     return () => count(-1);
   }
 
+  /** The creator's usage so far. Files are forgotten when their period has ended. */
   #usageOf(creator: AccountIndex): Usage {
     const nowMs = this.#nowMs();
     const usage = this.#usage.get(creator) ?? {
@@ -117,10 +128,15 @@ export class CreatorLimits {
       );
   }
 
+  /**
+   * Whether the files of all the creator's bots, with `fileBytes` more for `bot`, fit one account's quota.
+   */
   #hasSpaceForFiles({ files }: Usage, bot: AccountIndex, fileBytes: number): boolean {
     const quota = this.#fileQuota();
-    // Above the quota, a bot displaces only its own files. So no bot counts for more, and one alone always
-    // has space.
+
+    // A bot counts for the quota at most, because beyond that it displaces only its own files. So one bot
+    // alone always has space. It counts for a thousandth of the quota at least, so that no more than
+    // `MAX_BOTS` fit.
     const counted = (bytes: number): number => Math.min(Math.max(bytes, quota / MAX_BOTS), quota);
 
     let total = counted((files?.bytesByBot.get(bot) ?? 0) + fileBytes);

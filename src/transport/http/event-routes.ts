@@ -140,11 +140,14 @@ export function takeSlot(stream: EventStream, address: string, disconnect: () =>
   if (slots.isFull) {
     const evictable = slots.nextToEvict();
     const slotsHeld = slots.countOf(owner);
-    // Evict only if the other address holds at least two more slots than this one, or if a reserved slot is
-    // due to the node's own machine.
+    if (evictable === undefined) return null;
+
+    // Evict only if the other address holds at least two more slots than this one, because with one more the
+    // two would only swap places. The node's own machine may also evict for its reserved slots.
+    const isFairer = evictable.count > slotsHeld + 1;
     const hasReservedSlot =
-      isOwnMachine(owner) && slotsHeld < RESERVED_LOCAL_SLOTS && evictable?.owner !== owner;
-    if (evictable === undefined || (evictable.count <= slotsHeld + 1 && !hasReservedSlot)) return null;
+      isOwnMachine(owner) && slotsHeld < RESERVED_LOCAL_SLOTS && evictable.owner !== owner;
+    if (!isFairer && !hasReservedSlot) return null;
 
     slots.release(evictable.owner, evictable.holder);
     evictable.holder();

@@ -130,57 +130,65 @@ export function addFileRoutes(app: FastifyInstance, source: FileRouteSource): vo
   // Lists all files, for backups.
   app.get('/files', admits('operators'), () => [...(source.views()?.all() ?? [])]);
 
-  app.get<{ Params: { id: string; name: string } }>(
-    '/files/:id/:name',
-    admits('anyone'),
-    async (request, reply) => {
-      const { id, name } = request.params;
-      const file = await findFile(source.views, untilCurrent, id);
-      // The name must match, so that a link cannot rename the file.
-      if (file === null || file.name !== name)
-        return refuse(reply, 404, 'not-found', 'There is no such file, or not any more.');
-
-      const etag = `"${file.checksum}"`;
-      const inlineType = INLINE_TYPES.has(file.type) ? file.type : undefined;
-      reply.headers({
-        'cache-control': 'private, no-cache',
-        'content-security-policy': policyFor(inlineType ?? ''),
-        'referrer-policy': 'no-referrer',
-        etag,
-      });
-
-      const status = statusByEtag(request.headers, etag);
-      if (status === 412)
-        return refuse(reply, 412, 'changed', 'This is not the file of which you have a part: begin again.');
-      if (status === 304) return reply.code(304).send();
-
-      request.raw.socket.setTimeout(IDLE_TIMEOUT_MS);
-      // A backup asks each node in turn, and so need not wait for this one to fetch the file.
-      const { wait } = request.query as Readonly<Record<string, unknown>>;
-      const path = await source.store.find(id, wait === '0' ? 0 : FETCH_TIMEOUT_MS);
-      if (path === null && (await source.store.isUnreadable(id)))
-        return refuse(
-          reply,
-          503,
-          'unreadable',
-          'This node cannot read its copy of the file: try another node.',
-        );
-      if (path === null)
-        return refuse(
-          reply.header('retry-after', '5'),
-          503,
-          'unavailable',
-          'No node that can be reached has this file just now: try again later.',
-        );
-
-      reply.headers({
-        'content-type': inlineType ?? 'application/octet-stream',
-        // The browser takes the file name from the URL.
-        'content-disposition': inlineType === undefined ? 'attachment' : 'inline',
-      });
-      return sendBytes(request, reply, source.store, id, etag);
-    },
+  app.get<FileInPath>('/files/:id/:name', admits('anyone'), (request, reply) =>
+    serveDownload(request, reply, source, untilCurrent),
   );
+}
+
+/** A path that names a file. */
+interface FileInPath {
+  readonly Params: { readonly id: string; readonly name: string };
+}
+
+/** Handles `GET /files/ID/NAME`. */
+async function serveDownload(
+  request: FastifyRequest<FileInPath>,
+  reply: FastifyReply,
+  source: FileRouteSource,
+  untilCurrent: () => Promise<unknown>,
+): Promise<FastifyReply> {
+  // The name must match, so that a link cannot rename the file.
+  const { id, name } = request.params;
+  const file = await findFile(source.views, untilCurrent, id);
+  if (file === null || file.name !== name)
+    return refuse(reply, 404, 'not-found', 'There is no such file, or not any more.');
+
+  const etag = `"${file.checksum}"`;
+  const isInline = INLINE_TYPES.has(file.type);
+  reply.headers({
+    'cache-control': 'private, no-cache',
+    'content-security-policy': policyFor(isInline ? file.type : ''),
+    'referrer-policy': 'no-referrer',
+    etag,
+  });
+
+  // A conditional request may be answered without the file's bytes.
+  const status = statusByEtag(request.headers, etag);
+  if (status === 412)
+    return refuse(reply, 412, 'changed', 'This is not the file of which you have a part: begin again.');
+  if (status === 304) return reply.code(304).send();
+
+  // If this node lacks the bytes, the store fetches them from the others. A backup asks each node in turn,
+  // and so sends `wait=0`.
+  request.raw.socket.setTimeout(IDLE_TIMEOUT_MS);
+  const { wait } = request.query as Readonly<Record<string, unknown>>;
+  const path = await source.store.find(id, wait === '0' ? 0 : FETCH_TIMEOUT_MS);
+  if (path === null && (await source.store.isUnreadable(id)))
+    return refuse(reply, 503, 'unreadable', 'This node cannot read its copy of the file: try another node.');
+  if (path === null)
+    return refuse(
+      reply.header('retry-after', '5'),
+      503,
+      'unavailable',
+      'No node that can be reached has this file just now: try again later.',
+    );
+
+  reply.headers({
+    'content-type': isInline ? file.type : 'application/octet-stream',
+    // The browser takes the file name from the URL.
+    'content-disposition': isInline ? 'inline' : 'attachment',
+  });
+  return sendBytes(request, reply, source.store, id, etag);
 }
 
 /**
@@ -212,12 +220,14 @@ function coalesced(run: () => Promise<unknown>): () => Promise<unknown> {
     if (waitingCount >= MAX_WAITING_LOOKUPS) return Promise.resolve();
     waitingCount += 1;
 
-    return (next ??= running.then(() => {
+    // A run that has begun may miss what was acknowledged since, so the caller waits for the one after it.
+    next ??= running.then(() => {
       next = null;
       waitingCount = 0;
       running = run().catch(() => undefined);
       return running;
-    }));
+    });
+    return next;
   };
 }
 
@@ -365,7 +375,8 @@ export async function storeUpload(
     socket.setTimeout(IDLE_TIMEOUT_MS);
     resumeBodyTimeout = pauseBodyTimeout(request.raw);
 
-    // The store reads only an upload that it has counted against its limit.
+    // The store reads only an upload that it has counted against its limit. So from its first read on, the
+    // connection need not count against the limit for connections too.
     const body = {
       [Symbol.asyncIterator]() {
         server.emit(TRANSFER_STARTED, socket);
@@ -383,17 +394,22 @@ export async function storeUpload(
       maxBytes,
     });
   } catch (error) {
-    if (error instanceof UploadError && error.code === 'too-large') throw UploadRefusal.tooLarge(maxBytes);
-    if (!(error instanceof UploadError || error instanceof FileFolderError)) throw error;
-    throw new UploadRefusal(
-      STATUS_BY_FAULT[error.code],
-      error.code,
-      `Nothing was uploaded: ${error.message}.`,
-    );
+    throw asUploadRefusal(error, maxBytes);
   } finally {
     resumeBodyTimeout?.();
     server.emit(TRANSFER_ENDED, socket);
   }
+}
+
+/** Converts an error of the file store. Any other error is returned unchanged. */
+function asUploadRefusal(error: unknown, maxBytes: number): unknown {
+  if (!(error instanceof UploadError || error instanceof FileFolderError)) return error;
+  if (error instanceof UploadError && error.code === 'too-large') return UploadRefusal.tooLarge(maxBytes);
+  return new UploadRefusal(
+    STATUS_BY_FAULT[error.code],
+    error.code,
+    `Nothing was uploaded: ${error.message}.`,
+  );
 }
 
 /** Reads and drops the rest of a refused upload, so that the client receives the refusal. */
@@ -458,9 +474,13 @@ export function fileInForm(request: IncomingMessage, maxBytes = Infinity): Promi
     const formParsed = parseForm(parser, chunks()).catch((error: unknown) => {
       if (!(error instanceof TooManyPartsError)) throw error;
     });
+
+    // Rejects if the parsing fails, and stays pending otherwise.
     const formFailed = formParsed.then(() => new Promise<never>(() => undefined));
-    formFailed.catch(() => resolve(null));
+
+    // Only the first `resolve` counts, so the result is null if the parsing ends, either way, before a file.
     // Busboy announces a file during the write that contains its header, so none can follow.
+    formFailed.catch(() => resolve(null));
     formParsed.then(
       () => resolve(null),
       () => undefined,

@@ -23,6 +23,7 @@ export class TooManyPartsError extends Error {
 
 /** The boundary that a `Content-Type` declares, or null. */
 export function declaredBoundary(contentType = ''): string | null {
+  // Matches `boundary=abc`, or `boundary="a\"bc"`, in which a backslash escapes a quote or a backslash.
   const [, quoted, bare] = /\bboundary ?= ?(?:"((?:[^"\\]|\\.){1,256})"|([^\s";]+))/i.exec(contentType) ?? [];
   return quoted?.replace(/\\(["\\])/g, '$1') ?? bare ?? null;
 }
@@ -60,6 +61,7 @@ export function parseForm(
   stopped?: Promise<never>,
 ): Promise<void> {
   return new Promise((resolve, reject) => {
+    // The first failure rejects the promise, wherever it comes from. The parser gets nothing after that.
     let hasFailed = false;
     const fail = (error: unknown): void => {
       hasFailed = true;
@@ -71,6 +73,7 @@ export function parseForm(
       .on('partsLimit', () => fail(new TooManyPartsError('the form has too many parts')));
     const finished = new Promise<void>((done) => void parser.once('finish', () => done()));
 
+    /** Calls `done` even after a failure, so that `feed` can end. */
     const write = (piece: Buffer, done: () => void): void => {
       try {
         if (hasFailed) done();
@@ -96,7 +99,10 @@ export function parseForm(
   });
 }
 
-/** Cuts a chunk into pieces with few parts each. Most chunks of a file have no delimiter, and stay whole. */
+/**
+ * Cuts a chunk into pieces with few parts each. A piece ends before the first delimiter that follows its
+ * first `PIECE_BYTES`. Most chunks of a file have no delimiter, and stay whole.
+ */
 function* piecesOf(chunk: Buffer): Generator<Buffer> {
   for (let start = 0; start < chunk.length;) {
     const delimiter = chunk.indexOf(DELIMITER_START, start + PIECE_BYTES);

@@ -56,15 +56,15 @@ export class HttpGate {
 
     // The page came from this very server.
     if (host !== undefined && /^https?:\/\/(.*)$/.exec(origin)?.[1] === host.toLowerCase()) return true;
+
     return isOriginOf([...this.#nodes(), ...this.#origins().map((url) => ({ id: '', url }))], origin);
   }
 
   /** Returns the status and message for refusing a WebSocket; null if it is accepted. */
   webSocketRefusal(request: IncomingMessage): readonly [number, string] | null {
     if (!this.hasAllowedHost(request)) return [421, 'This server does not answer under that host name.'];
-    return this.hasAllowedOrigin(request)
-      ? null
-      : [403, 'Only pages of the nodes of this cluster may connect.'];
+    if (!this.hasAllowedOrigin(request)) return [403, 'Only pages of the nodes of this cluster may connect.'];
+    return null;
   }
 
   #publicHosts(): readonly string[] {
@@ -245,34 +245,41 @@ export class ClientAddresses {
 
     // The peer is not a trusted proxy, so it counts as the client.
     if (!isOwnMachine && !this.#trustedProxies.has(direct)) {
-      if (forwarded !== '' && (this.#rules.publicUrls ?? NONE).length > 0)
-        this.#rules.onTrouble?.(
-          direct,
-          this.#rules.isShared?.() === true
-            ? `is not named in strangers.httpProxies. If it is yours, run npx --no conclave settings strangers.httpProxies=${[...(this.#rules.httpProxies ?? NONE), direct].join(',')}`
-            : 'is not named in strangers.httpProxies of the configuration. If it is yours, add it there',
-        );
+      const looksLikeOurProxy = forwarded !== '' && (this.#rules.publicUrls ?? NONE).length > 0;
+      if (looksLikeOurProxy) this.#rules.onTrouble?.(direct, this.#adviceToTrust(direct));
       return direct;
     }
 
-    // Walk `X-Forwarded-For` from the right, up to the first address that is not a trusted proxy.
+    // The peer is trusted to name its client. A local proxy that names none would make remote clients look
+    // local.
+    const clientAddress = this.#firstUntrustedHop(sender);
+    const hidesRemoteClient = forwarded === '' && isOwnMachine && this.#isProxied(sender);
+    if (isIP(clientAddress) !== 0 && !hidesRemoteClient) return clientAddress;
+
+    // The proxy's clients cannot be told apart, so they share one address.
+    this.#rules.onTrouble?.(direct, adviceToForward(forwarded));
+    return isOwnMachine ? UNKNOWN_ADDRESS : direct;
+  }
+
+  /**
+   * Walks `X-Forwarded-For` from the right, up to the first address that is not a trusted proxy. In
+   * `192.0.2.1, 192.0.2.2, 127.0.0.1`, that is 192.0.2.2, which may have made up what stands before it.
+   */
+  #firstUntrustedHop({ direct, forwarded }: Sender): string {
     const headers = { 'x-forwarded-for': forwarded.split(',').map(normalizeAddress).join(', ') };
+    // Hop 0 is the peer, which the caller has checked.
     const trusts = (address: string, hop: number): boolean =>
       hop === 0 || isLoopback(address) || this.#trustedProxies.has(address);
-    const clientAddress = proxyAddr({ headers, socket: { remoteAddress: direct } } as never, trusts);
+    return proxyAddr({ headers, socket: { remoteAddress: direct } } as never, trusts);
+  }
 
-    // Use the result, except in two cases: it is no IP address, or a local proxy did not forward the client's
-    // address.
-    if (isIP(clientAddress) !== 0 && !(forwarded === '' && isOwnMachine && this.#isProxied(sender)))
-      return clientAddress;
+  /** Tells the operator how to add a proxy to the trusted ones. */
+  #adviceToTrust(proxy: string): string {
+    if (this.#rules.isShared?.() !== true)
+      return 'is not named in strangers.httpProxies of the configuration. If it is yours, add it there';
 
-    this.#rules.onTrouble?.(
-      direct,
-      forwarded === ''
-        ? 'does not name its clients. Have it send X-Forwarded-For'
-        : `sends an X-Forwarded-For in which no address can be read: ${JSON.stringify(forwarded.slice(0, 60))}. Have it send the address of its client`,
-    );
-    return isOwnMachine ? UNKNOWN_ADDRESS : direct;
+    const proxies = [...(this.#rules.httpProxies ?? NONE), proxy].join(',');
+    return `is not named in strangers.httpProxies. If it is yours, run npx --no conclave settings strangers.httpProxies=${proxies}`;
   }
 
   /** Whether a client that seems to be on this machine really comes from outside. */
@@ -281,6 +288,12 @@ export class ClientAddresses {
     return sender.isThroughProxy || sender.names.some((name) => publicNames.includes(name));
   }
 }
+
+/** Tells the operator what is wrong with a proxy's `X-Forwarded-For`. */
+const adviceToForward = (forwarded: string): string =>
+  forwarded === ''
+    ? 'does not name its clients. Have it send X-Forwarded-For'
+    : `sends an X-Forwarded-For in which no address can be read: ${JSON.stringify(forwarded.slice(0, 60))}. Have it send the address of its client`;
 
 const hostnameOf = (url: string): string => (URL.canParse(url) ? new URL(url).hostname : '');
 

@@ -42,7 +42,9 @@ export function boundBodies(app: FastifyInstance, timeoutMs: number): void {
     if (!hasBody(raw)) return;
 
     const timeout = {
-      timer: setTimeout(() => timeout.isPaused || raw.destroy(), timeoutMs),
+      timer: setTimeout(() => {
+        if (!timeout.isPaused) raw.destroy();
+      }, timeoutMs),
       isPaused: false,
     };
     bodyTimeouts.set(raw, timeout);
@@ -54,11 +56,15 @@ export function boundBodies(app: FastifyInstance, timeoutMs: number): void {
     raw.once('end', stopWaiting).once('close', stopWaiting);
   });
 
-  // Otherwise Node reads the whole body of a refused request.
+  // A response before the end of the body closes the connection. Otherwise Node would read the whole body of
+  // a refused request.
   app.addHook('onSend', ({ raw }, reply, payload, done) => {
     const isRead = !hasBody(raw) || raw.complete || raw.readableEnded || handledBodies.has(raw);
-    if (!isRead) reply.header('connection', 'close');
-    if (isRead || (typeof payload !== 'string' && !Buffer.isBuffer(payload))) return done(null, payload);
+    if (isRead) return done(null, payload);
+
+    reply.header('connection', 'close');
+    const hasKnownLength = typeof payload === 'string' || Buffer.isBuffer(payload);
+    if (!hasKnownLength) return done(null, payload);
 
     // The response is sent as a stream that ends a little later. Its length tells the client that it is
     // complete before that.

@@ -127,24 +127,11 @@ const HEALTH_PATHS = new Set(['/healthz', '/readyz']);
  * @throws {ListenError} if the address cannot be listened on.
  */
 export async function startHttpServer(options: HttpServerOptions): Promise<HttpServer> {
+  const { address, findOperator, listenHosts = [address.host] } = options;
   const app = buildHttpApp(options);
-  const { address, listenHosts = [address.host] } = options;
-  const [host = address.host, ...others] = listenHosts;
-  const { findOperator } = options;
   const closePendingHandshakes = findOperator && enableKeyAuth(app.server, findOperator, REQUEST_TIMEOUT_MS);
   boundConnections(app.server, options.maxConnections);
-
-  const { pipe, irc, events, proxies, extraHosts = [] } = options;
-  const isLoopbackOnly = [...listenHosts, ...extraHosts].every(isLoopback);
-  const reach = () => (isLoopbackOnly && !hasProxy(proxies) ? 'loopback' : 'network');
-  const addresses = new ClientAddresses(proxies);
-  const socketHandlers = new Map<string, SocketHandler>();
-  if (pipe !== undefined) socketHandlers.set('/pipe', pipeSocketHandler({ pipe, reach, addresses }));
-  if (irc !== undefined) socketHandlers.set('/irc', ircSocketHandler({ irc, reach, addresses }));
-  const eventSockets = events && new EventSockets(events, addresses);
-  if (eventSockets !== undefined) socketHandlers.set('/events', eventSockets.open);
-  const gate = createGate(options);
-  openWebSockets(app.server, (request) => gate.webSocketRefusal(request), socketHandlers);
+  const eventSockets = addWebSockets(app.server, options, listenHosts);
 
   const accept = (socket: Socket): void => void app.server.emit('connection', socket);
   const listeners: Server[] = [];
@@ -156,6 +143,7 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
   };
 
   // The first host decides the port, which matters if the system picks it. The others then use the same.
+  const [host = address.host, ...others] = listenHosts;
   try {
     await app.listen({ host, port: address.port });
     const bound = app.server.address();
@@ -166,6 +154,31 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
     await close();
     throw new ListenError(formatAddress(address), cause);
   }
+}
+
+/**
+ * Serves `/pipe`, `/irc` and `/events` over WebSocket, as far as the options have these services.
+ * @returns the sockets of `/events`, which the caller must close.
+ */
+function addWebSockets(
+  server: FastifyInstance['server'],
+  options: HttpServerOptions,
+  listenHosts: readonly string[],
+): EventSockets | undefined {
+  const { pipe, irc, events, proxies, extraHosts = [] } = options;
+  const isLoopbackOnly = [...listenHosts, ...extraHosts].every(isLoopback);
+  const reach = () => (isLoopbackOnly && !hasProxy(proxies) ? 'loopback' : 'network');
+  const addresses = new ClientAddresses(proxies);
+
+  const handlers = new Map<string, SocketHandler>();
+  if (pipe !== undefined) handlers.set('/pipe', pipeSocketHandler({ pipe, reach, addresses }));
+  if (irc !== undefined) handlers.set('/irc', ircSocketHandler({ irc, reach, addresses }));
+  const eventSockets = events && new EventSockets(events, addresses);
+  if (eventSockets !== undefined) handlers.set('/events', eventSockets.open);
+
+  const gate = createGate(options);
+  openWebSockets(server, (request) => gate.webSocketRefusal(request), handlers);
+  return eventSockets;
 }
 
 /** Listens on an additional address, and passes its connections to `server`. */
@@ -185,22 +198,34 @@ export const routesOf = (app: FastifyInstance): readonly Route[] => routesByApp.
 
 const routesByApp = new WeakMap<FastifyInstance, readonly Route[]>();
 
+type HttpAppOptions = Omit<HttpServerOptions, 'maxConnections'>;
+
 /** Builds the Fastify application without listening, so that tests can call `inject`. */
-export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>): FastifyInstance {
-  const {
-    source,
-    admin,
-    metrics,
-    events,
-    hooks,
-    logins,
-    mail,
-    files,
-    proxies,
-    onProxied,
-    nodes = () => [],
-  } = options;
-  const app = fastify({
+export function buildHttpApp(options: HttpAppOptions): FastifyInstance {
+  const app = createFastify();
+  const gate = createGate(options);
+  const guard = createGuard(options);
+  routesByApp.set(app, watchRoutes(app));
+  app.decorateRequest('operator', '');
+
+  // Fastify runs hooks in the order in which they were added. The limits come first, so that they also cover
+  // the requests that the checks refuse.
+  boundPipelining(app);
+  boundBodies(app, REQUEST_TIMEOUT_MS);
+  limitHandlerTime(app);
+  addRequestChecks(app, options, gate, guard);
+  addErrorHandlers(app);
+
+  addMonitoringRoutes(app, options, guard);
+  addAdminRoutes(app, options.admin);
+  addRestartRoutes(app, options.source, options.admin);
+  addServiceRoutes(app, options, gate);
+  addPageRoutes(app, options);
+  return app;
+}
+
+function createFastify(): FastifyInstance {
+  return fastify({
     logger: false,
     bodyLimit: MAX_BODY_BYTES,
     // Uploads may take long; `boundBodies` ends other slow requests.
@@ -219,37 +244,59 @@ export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>)
     maxRequestsPerSocket: MAX_REQUESTS_PER_SOCKET,
     http: { maxHeaderSize: MAX_HEADER_BYTES, headersTimeout: REQUEST_TIMEOUT_MS, requireHostHeader: false },
   });
-  const gate = createGate(options);
-  const { findOperator, operatorKeySource = findOperator === undefined ? 'folder' : 'secret' } = options;
-  const guard = new AdminGuard({
+}
+
+function createGate({ address, nodes = () => [], origins }: HttpAppOptions): HttpGate {
+  return new HttpGate(isWildcardHost(address.host) ? [] : [address.host], nodes, origins);
+}
+
+function createGuard(options: HttpAppOptions): AdminGuard {
+  const { findOperator, proxies } = options;
+  return new AdminGuard({
     find: findOperator,
-    keySource: operatorKeySource,
+    keySource: keySourceOf(options),
     get proxied() {
       return hasProxy(proxies) ? 'by a proxy' : 'directly';
     },
   });
-  const requestCounts = new WeakMap<Socket, number>();
-  routesByApp.set(app, watchRoutes(app));
-  app.decorateRequest('operator', '');
+}
 
-  boundPipelining(app);
-  boundBodies(app, REQUEST_TIMEOUT_MS);
-  limitHandlerTime(app);
+function keySourceOf({ findOperator, operatorKeySource }: HttpAppOptions): OperatorRules['keySource'] {
+  if (operatorKeySource !== undefined) return operatorKeySource;
+  return findOperator === undefined ? 'folder' : 'secret';
+}
+
+/**
+ * Adds the hook that every request passes before its route. The `gate` checks the headers `Host` and
+ * `Origin`, and the `guard` checks that the caller may use the route.
+ */
+function addRequestChecks(
+  app: FastifyInstance,
+  options: HttpAppOptions,
+  gate: HttpGate,
+  guard: AdminGuard,
+): void {
+  const { onProxied } = options;
+  const lacksSecret = keySourceOf(options) === 'folder';
+  const requestCounts = new WeakMap<Socket, number>();
+
   app.addHook('onRequest', async (request, reply) => {
     setSafetyHeaders(reply);
+
+    // Node's own limit only sets the header, and leaves the connection open.
     const count = (requestCounts.get(request.socket) ?? 0) + 1;
     requestCounts.set(request.socket, count);
-    // Node's own limit only sets the header, and leaves the connection open.
     if (count === MAX_REQUESTS_PER_SOCKET) reply.header('connection', 'close');
-    const { origin } = request.headers;
+
     // A page served by one node may read the responses of the others.
+    const { origin } = request.headers;
     if (origin !== undefined && request.method === 'GET' && gate.hasAllowedOrigin(request.raw))
       reply.headers({ 'access-control-allow-origin': origin, vary: 'origin' });
-    if (operatorKeySource === 'folder' && !isLegacyHealthCheck(request) && isThroughProxy(request.raw))
-      onProxied?.();
-    // Check `Host` against DNS rebinding, except for requests with a key, legacy health checks and webhooks.
-    const skipsHostCheck = isAuthenticated(request) || isLegacyHealthCheck(request) || isHookRequest(request);
-    if (!skipsHostCheck && !gate.hasAllowedHost(request.raw))
+
+    // HTTP/1.0 is a sign of a proxy, except in a health check.
+    if (lacksSecret && !isLegacyHealthCheck(request) && isThroughProxy(request.raw)) onProxied?.();
+
+    if (needsHostCheck(request) && !gate.hasAllowedHost(request.raw))
       return reply.code(421).send({
         code: 'wrong-host',
         message: 'This server does not answer under that host name; use localhost or its configured address.',
@@ -259,18 +306,31 @@ export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>)
         code: 'not-allowed',
         message: 'Pages of other sites may link to this one, and show no part of it.',
       });
-    // An unknown path needs no authorization.
+
+    // An unknown path needs no authorization. The guard sends its refusal itself.
     if (!request.is404 && !guard.allows(request, reply, request.routeOptions.config.admits ?? 'operators'))
       return reply;
+
     request.operator = guard.operatorName(request);
     return undefined;
   });
+}
+
+/**
+ * Whether `Host` must be checked against DNS rebinding. That attack needs a web page, and a page has no
+ * operator key or webhook code, and sends no legacy health check.
+ */
+const needsHostCheck = (request: FastifyRequest): boolean =>
+  !(isAuthenticated(request) || isLegacyHealthCheck(request) || isHookRequest(request));
+
+function addErrorHandlers(app: FastifyInstance): void {
   app.setNotFoundHandler(async (request, reply) => {
     await reply.code(404).send({
       code: 'not-found',
       message: `There is no ${request.method} ${request.url.slice(0, 200)}; there are the pages / and /cluster, and GET /status, /metrics, /healthz and /readyz.`,
     });
   });
+
   app.setErrorHandler(async (error, _request, reply) => {
     const status = clientErrorOr500(error);
     await reply.code(status).send({
@@ -279,28 +339,44 @@ export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>)
         status < 500 && error instanceof Error ? error.message : 'The request failed inside this node.',
     });
   });
+}
 
+/** Adds `/status`, the health checks, and the routes for Prometheus. */
+function addMonitoringRoutes(
+  app: FastifyInstance,
+  { source, metrics }: HttpAppOptions,
+  guard: AdminGuard,
+): void {
   app.get('/status', admits('anyone'), (request) => {
     const status = source.status();
     // `stateHash` covers all messages. By comparing it before and after a message, an untrusted caller could
     // test guesses of its text.
     return guard.isTrusted(request) ? status : { ...status, stateHash: '', nodeJs: undefined };
   });
+
   app.get('/healthz', admits('anyone'), () => ({ alive: true }));
   app.get('/readyz', admits('anyone'), async (_request, reply) => {
     const readiness = source.ready();
     await reply.code(readiness.ready ? 200 : 503).send(readiness);
   });
+
   if (metrics !== undefined) addMetricsRoute(app, metrics);
   addTargetsRoute(app, source);
-  addAdminRoutes(app, admin);
-  addRestartRoutes(app, source, admin);
+}
+
+/** Adds the routes of each optional service that the options have. */
+function addServiceRoutes(app: FastifyInstance, options: HttpAppOptions, gate: HttpGate): void {
+  const { events, hooks, logins, mail, files, proxies } = options;
   if (events !== undefined) addEventsRoute(app, events, new ClientAddresses(proxies));
   if (hooks !== undefined) addHookRoutes(app, hooks, new ClientAddresses(proxies));
   if (logins !== undefined) addLoginRoutes(app, logins, new ClientAddresses(proxies));
   if (mail !== undefined) addMailRoutes(app, mail);
   if (files !== undefined)
     addFileRoutes(app, { ...files, isFromUs: (request) => gate.hasAllowedOrigin(request.raw) });
+}
+
+/** Adds the web pages. What a page is told about the cluster is read anew for each request. */
+function addPageRoutes(app: FastifyInstance, { admin, nodes = () => [] }: HttpAppOptions): void {
   addWebRoutes(app, createSiteLoader(), () => {
     const people = admin.people?.views();
     return {
@@ -311,15 +387,6 @@ export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>)
       mail: (people?.mailServer ?? null) === null ? 'none' : 'sent',
     };
   });
-  return app;
-}
-
-function createGate({
-  address,
-  nodes = () => [],
-  origins,
-}: Pick<HttpServerOptions, 'address' | 'nodes' | 'origins'>): HttpGate {
-  return new HttpGate(isWildcardHost(address.host) ? [] : [address.host], nodes, origins);
 }
 
 /**
@@ -331,18 +398,23 @@ function boundConnections(server: Server, maxConnections: number): void {
   const owners = new WeakMap<Socket, string>();
   const uploading = new Set<Socket>();
   const addressOf = (socket: Socket): string => rateLimitKey(socket.remoteAddress ?? '');
+
   const releaseSlot = (socket: Socket): void => slots.release(owners.get(socket) ?? '', socket);
   const takeSlot = (socket: Socket, owner: string): void => {
     if (socket.destroyed) return;
+
+    // The socket may already have a slot under another owner.
     releaseSlot(socket);
-    const isFull = slots.isFull;
+    const wasFull = slots.isFull;
     owners.set(socket, owner);
     slots.take(owner, socket);
 
-    // `close` comes later, and the next connection must not evict the same one.
-    const evicted = isFull ? slots.nextToEvict()?.holder : undefined;
+    // Free the evicted socket's slot now. Its `close` comes later, and the next connection must not evict the
+    // same one.
+    const evicted = wasFull ? slots.nextToEvict()?.holder : undefined;
     if (evicted !== undefined) releaseSlot(evicted.destroy());
   };
+
   server.on('connection', (socket: Socket) => {
     takeSlot(socket, addressOf(socket));
     socket.once('close', () => releaseSlot(socket));
@@ -431,7 +503,8 @@ function addMetricsRoute(app: FastifyInstance, metrics: MetricsSource): void {
   // they would block the event loop.
   let scraping: ReturnType<MetricsSource['scrape']> | null = null;
   app.get('/metrics', admits('anyone'), async (_request, reply) => {
-    const { type, text } = await (scraping ??= metrics.scrape().finally(() => (scraping = null)));
+    scraping ??= metrics.scrape().finally(() => (scraping = null));
+    const { type, text } = await scraping;
     return reply.header('content-type', type).send(text);
   });
 }

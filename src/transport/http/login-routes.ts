@@ -14,7 +14,7 @@ import { admits } from './admin/admin-guard.ts';
 import type { ClientAddresses } from './http-gate.ts';
 import { KeyedRateLimiter } from './http-limits.ts';
 import type { ExternalCommand, TaskDone } from '../pipe/submissions.ts';
-import { withCallbackTimeout } from './timeouts.ts';
+import { outcomeWithin } from './timeouts.ts';
 
 const COOKIE = 'conclave-login';
 /** The format of `for=HASH`, which is the hash of a code that the chat page generates for one sign-in. */
@@ -123,13 +123,15 @@ interface LinkAction {
   readonly body: ExternalCommand;
 }
 
+/** `confirm` confirms an email address, and `end` unsubscribes. */
+type LinkPurpose = 'confirm' | 'end';
+
 /** What the routes for links in emails need from the node. */
 export interface MailSource {
   /**
    * Returns the action of a link, or null if its ticket (the signed token in the link) is invalid or expired.
-   * `end` means unsubscribe.
    */
-  readonly resolveLink: (purpose: 'confirm' | 'end', ticket: string, words: MailTexts) => LinkAction | null;
+  readonly resolveLink: (purpose: LinkPurpose, ticket: string, words: MailTexts) => LinkAction | null;
   /** Submits a command to the cluster. */
   readonly submitLinkCommand: (body: ExternalCommand, done: TaskDone) => void;
 }
@@ -150,45 +152,71 @@ interface TicketInQuery {
  * (RFC 8058).
  */
 export function addMailRoutes(app: FastifyInstance, source: MailSource): void {
-  const confirmLimiter = new KeyedRateLimiter(CONFIRM_BURST, CONFIRMS_PER_SECOND);
+  const links = new MailLinks(source);
   void app.register((routes, _options, registered) => {
     // The body is ignored, because a mail program's one-click request carries no information.
     routes.removeAllContentTypeParsers();
     routes.addContentTypeParser('*', { parseAs: 'string' }, (_request, _body, done) => done(null, ''));
 
     for (const purpose of ['confirm', 'end'] as const) {
-      routes.get<TicketInQuery>(`/mail/${purpose}`, admits('anyone'), (request, reply) => {
-        const pages = pagesFor(request);
-        const action = source.resolveLink(purpose, request.query.ticket ?? '', pages.words);
-        return action === null
-          ? pages.sendUnknownLink(reply)
-          : pages.send(reply, 200, action.confirmText, action);
-      });
-
-      routes.post<TicketInQuery>(`/mail/${purpose}`, admits('anyone'), async (request, reply) => {
-        const { ticket = '' } = request.query;
-        const pages = pagesFor(request);
-        const action = source.resolveLink(purpose, ticket, pages.words);
-        if (action === null) return pages.sendUnknownLink(reply);
-
-        const nowMs = performance.now();
-        if (confirmLimiter.isLimited(ticket, nowMs))
-          return pages.send(reply.header('retry-after', '60'), 429, pages.words.tooOften);
-        confirmLimiter.consume(ticket, nowMs);
-
-        const [outcome, result] = await withCallbackTimeout<Parameters<TaskDone>>(
-          CONFIRM_TIMEOUT_MS,
-          ['in-doubt'],
-          (callback) => source.submitLinkCommand(action.body, (...answer) => callback(answer)),
-        );
-        if (result?.kind === 'refused') return pages.sendUnknownLink(reply);
-        return outcome === 'done'
-          ? pages.send(reply, 200, action.doneText)
-          : pages.send(reply.header('retry-after', '10'), 503, pages.words.noAnswer);
-      });
+      routes.get<TicketInQuery>(`/mail/${purpose}`, admits('anyone'), (request, reply) =>
+        links.askToConfirm(purpose, request, reply),
+      );
+      routes.post<TicketInQuery>(`/mail/${purpose}`, admits('anyone'), (request, reply) =>
+        links.carryOut(purpose, request, reply),
+      );
     }
     registered();
   });
+}
+
+/** The two steps of following a link in an email. */
+class MailLinks {
+  readonly #source: MailSource;
+  readonly #limiter = new KeyedRateLimiter(CONFIRM_BURST, CONFIRMS_PER_SECOND);
+
+  constructor(source: MailSource) {
+    this.#source = source;
+  }
+
+  /** Shows what the link would do, with a button that posts to the same URL. */
+  askToConfirm(
+    purpose: LinkPurpose,
+    request: FastifyRequest<TicketInQuery>,
+    reply: FastifyReply,
+  ): FastifyReply {
+    const pages = pagesFor(request);
+    const action = this.#source.resolveLink(purpose, request.query.ticket ?? '', pages.words);
+    return action === null
+      ? pages.sendUnknownLink(reply)
+      : pages.send(reply, 200, action.confirmText, action);
+  }
+
+  /** Submits the link's command, and shows how that went. */
+  async carryOut(
+    purpose: LinkPurpose,
+    request: FastifyRequest<TicketInQuery>,
+    reply: FastifyReply,
+  ): Promise<FastifyReply> {
+    const { ticket = '' } = request.query;
+    const pages = pagesFor(request);
+    const action = this.#source.resolveLink(purpose, ticket, pages.words);
+    if (action === null) return pages.sendUnknownLink(reply);
+
+    const nowMs = performance.now();
+    if (this.#limiter.isLimited(ticket, nowMs))
+      return pages.send(reply.header('retry-after', '60'), 429, pages.words.tooOften);
+    this.#limiter.consume(ticket, nowMs);
+
+    const [outcome, result] = await outcomeWithin(CONFIRM_TIMEOUT_MS, (done) =>
+      this.#source.submitLinkCommand(action.body, done),
+    );
+
+    // The outcome says whether the cluster ran the command, and the result whether the chat accepted it.
+    if (result?.kind === 'refused') return pages.sendUnknownLink(reply);
+    if (outcome !== 'done') return pages.send(reply.header('retry-after', '10'), 503, pages.words.noAnswer);
+    return pages.send(reply, 200, action.doneText);
+  }
 }
 
 /** Returns the texts (`words`) in the request's language, and helpers that respond with pages in it. */

@@ -21,10 +21,13 @@ export function addMattermostRoutes(routes: FastifyInstance, poster: HookPoster)
     send(reply, apiStatus, { id: mattermostId, message, detailed_error: '', status_code: apiStatus }),
   );
 
+  /** Creates a handler that checks the token, and responds with `status` and the result of `handle`. */
   const handler =
     (status: number, handle: (poster: HookPoster, sender: Sender) => Promise<object>) =>
-    async (request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> =>
-      send(reply, status, await handle(poster, await poster.authorize(request, bearerToken(request))));
+    async (request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> => {
+      const sender = await poster.authorize(request, bearerToken(request));
+      return send(reply, status, await handle(poster, sender));
+    };
   routes.get('/api/v4/users/me', admits('anyone'), handler(200, describeBot));
   routes.post('/api/v4/posts', admits('anyone'), handler(201, createPost));
   routes.post('/api/v4/files', admits('anyone'), handler(201, uploadFiles));
@@ -51,6 +54,9 @@ const send = (reply: FastifyReply, status: number, body: object): FastifyReply =
 
 /** Mattermost's IDs have 26 characters. Ours are a letter for the kind, and a number. */
 const idOf = (prefix: string, index: number): string => `${prefix}${String(index).padStart(25, '0')}`;
+
+/** The number in a post's ID, as `idOf` writes it. Any other ID gives 0, which no message has. */
+const messageIdIn = (postId: string): number => Number(/^p(\d{25})$/.exec(postId)?.[1] ?? 0);
 
 const TEXT = z
   .string()
@@ -98,7 +104,9 @@ async function createPost(poster: HookPoster, sender: Sender): Promise<object> {
   const { attachments } = withApiKeys(body.props ?? {});
   const message = messageText(body.message, { attachments }, poster.isAccount);
   const fileIds = body.file_ids ?? [];
-  const rootId = Number(/^p(\d{25})$/.exec(body.root_id)?.[1] ?? 0);
+
+  // `root_id` names the post to reply to.
+  const rootId = messageIdIn(body.root_id);
   const posted = await poster.post(sender, {
     text: message,
     channel: body.channel_id,
@@ -127,12 +135,15 @@ async function uploadFiles(poster: HookPoster, sender: Sender): Promise<object> 
   const { request } = sender;
   const { body, uploads } = await poster.receiveFiles(sender, async (receiver) => {
     if (isForm(request)) return readWithFiles(request, receiver);
-    const { filename: name } = validated(FILE_NAME, request.query);
 
+    const { filename: name } = validated(FILE_NAME, request.query);
     return { body: null, uploads: [await receiver.store({ name, body: chunksOf(request) })] };
   });
   if (uploads.length === 0) throw new HookError('invalid', 'Nothing was uploaded: the form has no file.');
 
+  // A client may label its files with `client_ids`, and expects these labels back.
+  const fields = body?.kind === 'form' ? body.form : [];
+  const clientIds = fields.filter(([name]) => name === 'client_ids').map(([, id]) => id);
   return {
     file_infos: uploads.map(({ id, name, type, bytes }) => ({
       id,
@@ -142,7 +153,6 @@ async function uploadFiles(poster: HookPoster, sender: Sender): Promise<object> 
       size: bytes,
       mime_type: type,
     })),
-    client_ids:
-      body?.kind === 'form' ? body.form.flatMap(([name, id]) => (name === 'client_ids' ? id : [])) : [],
+    client_ids: clientIds,
   };
 }

@@ -101,34 +101,30 @@ export class PeerFilesServer {
   }
 
   async #handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const id = FILE_PATH.exec(request.url ?? '')?.[1];
     const clusterId = this.#clusterId();
     if (clusterId === null || request.headers[CLUSTER_HEADER] !== clusterId) return respond(response, 403);
 
-    if (request.url === HEAP_PATH) {
+    const path = request.url ?? '';
+    if (path === HEAP_PATH) {
       response.setHeader(HEAP_HEADER, getHeapStatistics().heap_size_limit);
       return respond(response, 204);
     }
-    if (request.url === INVENTORY_PATH && this.#inventory !== undefined) {
+    if (path === INVENTORY_PATH && this.#inventory !== undefined) {
       const { held, arriving, problem } = await this.#inventory.list();
       return void response.end(JSON.stringify({ held: [...held], arriving: [...arriving], problem }));
     }
 
-    const messageHandler = request.method === 'PUT' ? this.messageHandlers.get(request.url ?? '') : undefined;
-    if (messageHandler !== undefined) {
-      const body = await readText(request);
-      if (body === null) return respond(response, 413);
-      messageHandler(body);
-      return respond(response, 204);
+    if (request.method === 'PUT') {
+      const messageHandler = this.messageHandlers.get(path);
+      if (messageHandler !== undefined) return receiveMessage(request, response, messageHandler);
+
+      const confidentialHandler = this.confidentialHandlers.get(path);
+      if (confidentialHandler !== undefined)
+        return answerConfidential(request, response, confidentialHandler);
     }
 
-    const handler = request.method === 'PUT' ? this.confidentialHandlers.get(request.url ?? '') : undefined;
-    if (handler !== undefined) {
-      if (!(request.socket instanceof TLSSocket)) return respond(response, 403);
-      const body = await readText(request);
-      return body === null ? respond(response, 413) : void response.end(await handler(body));
-    }
-
+    // Any other path must be a file's ID.
+    const id = FILE_PATH.exec(path)?.[1];
     if (!isFileId(id)) return respond(response, 404);
     switch (request.method) {
       case 'HEAD': {
@@ -139,16 +135,47 @@ export class PeerFilesServer {
       case 'PUT':
         await this.#store.receiveCopy(id, request, () => parseUploadHeader(request.trailers[UPLOAD_HEADER]));
         return respond(response, 204);
-      default: {
-        const file = await (this.#inventory ?? this.#store).open(id);
-        if (file === null) return respond(response, 404);
-        response.setHeader(UPLOAD_HEADER, encodeURIComponent(JSON.stringify(file.upload)));
-        response.setHeader('content-length', file.upload.bytes);
-        // From Node 24 on, `pipeline` leaves its source open if the peer has already disconnected.
-        await pipeline(file.body, response).finally(() => file.body.destroy());
-      }
+      default:
+        return this.#sendFile(id, response);
     }
   }
+
+  async #sendFile(id: string, response: ServerResponse): Promise<void> {
+    const file = await (this.#inventory ?? this.#store).open(id);
+    if (file === null) return respond(response, 404);
+
+    response.setHeader(UPLOAD_HEADER, encodeURIComponent(JSON.stringify(file.upload)));
+    response.setHeader('content-length', file.upload.bytes);
+    // From Node 24 on, `pipeline` leaves its source open if the peer has already disconnected.
+    await pipeline(file.body, response).finally(() => file.body.destroy());
+  }
+}
+
+/** Passes a one-way message to its handler. */
+async function receiveMessage(
+  request: IncomingMessage,
+  response: ServerResponse,
+  handle: (body: string) => void,
+): Promise<void> {
+  const body = await readText(request);
+  if (body === null) return respond(response, 413);
+
+  handle(body);
+  respond(response, 204);
+}
+
+/** Responds with the handler's answer, but only over an encrypted connection. */
+async function answerConfidential(
+  request: IncomingMessage,
+  response: ServerResponse,
+  handle: (body: string) => Promise<string>,
+): Promise<void> {
+  if (!(request.socket instanceof TLSSocket)) return respond(response, 403);
+
+  const body = await readText(request);
+  if (body === null) return respond(response, 413);
+
+  response.end(await handle(body));
 }
 
 const MAX_TEXT_BYTES = 1_024 * 1_024;
@@ -179,13 +206,10 @@ function respond(response: ServerResponse, status: number): void {
 }
 
 function fail(response: ServerResponse, error: unknown): void {
-  if (response.headersSent) response.destroy();
-  else
-    response
-      .writeHead(error instanceof FileFolderError && error.code === 'full' ? 507 : 500, {
-        connection: 'close',
-      })
-      .end();
+  if (response.headersSent) return void response.destroy();
+
+  const isDiskFull = error instanceof FileFolderError && error.code === 'full';
+  response.writeHead(isDiskFull ? 507 : 500, { connection: 'close' }).end();
 }
 
 interface HttpPeersOptions {

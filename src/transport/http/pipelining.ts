@@ -26,54 +26,73 @@ function dropBacklog(socket: Socket, current: ServerResponse | undefined): void 
   if (current !== undefined) Object.assign(current.removeAllListeners('finish'), { _onPendingData() {} });
 }
 
-/** Call this before other hooks are added. Over the bound, the connection with the most bytes is closed. */
-export function boundPipelining(app: FastifyInstance): void {
-  const budget = new ByteBudget(WAITING_BYTES);
-  const backlogs = new WeakMap<Socket, { readonly claim: Claim; bytes: number }>();
-  const currentResponses = new WeakMap<Socket, ServerResponse>();
+/** The requests of one connection that wait behind its current one. */
+interface Backlog {
+  readonly claim: Claim;
+  bytes: number;
+}
 
-  const addToBacklog = (socket: Socket, bytes: number): void => {
-    if (socket.destroyed) return;
+/** Counts the bytes of waiting requests. Over the bound, the connection with the most bytes is closed. */
+class Backlogs {
+  readonly #budget = new ByteBudget(WAITING_BYTES);
+  readonly #bySocket = new WeakMap<Socket, Backlog>();
+  readonly #currentResponses = new WeakMap<Socket, ServerResponse>();
 
-    let backlog = backlogs.get(socket);
-    if (backlog === undefined) {
-      const claim = budget.claim(rateLimitKey(socket.remoteAddress ?? ''), () => socket.destroy());
-      socket.once('close', () => {
-        claim.release();
-        dropBacklog(socket, currentResponses.get(socket));
-      });
-      backlog = { claim, bytes: 0 };
-      backlogs.set(socket, backlog);
+  /** Counts a request until its turn comes. Without a `response`, it counts until its connection closes. */
+  track(request: IncomingMessage, response?: ServerResponse): void {
+    const { socket } = request;
+    if (response !== undefined && !isWaiting(response)) {
+      this.#currentResponses.set(socket, response);
+      return;
     }
 
+    const bytes = headBytes(request) + unreadBytes(request);
+    this.#add(socket, bytes);
+    response?.once('socket', () => {
+      this.#currentResponses.set(socket, response);
+      this.#add(socket, -bytes);
+    });
+  }
+
+  #add(socket: Socket, bytes: number): void {
+    if (socket.destroyed) return;
+
+    const backlog = this.#bySocket.get(socket) ?? this.#begin(socket);
     backlog.bytes += bytes;
     backlog.claim.resize(backlog.bytes);
-  };
+  }
 
-  const track = (request: IncomingMessage, response?: ServerResponse): void => {
-    const { socket } = request;
-    if (response !== undefined && !isWaiting(response)) return void currentResponses.set(socket, response);
-
-    const bytes = headBytes(request) + unreadBytes(request);
-    addToBacklog(socket, bytes);
-    response?.once('socket', () => {
-      currentResponses.set(socket, response);
-      addToBacklog(socket, -bytes);
+  /** Creates the empty backlog of a connection, which lasts until the connection closes. */
+  #begin(socket: Socket): Backlog {
+    const claim = this.#budget.claim(rateLimitKey(socket.remoteAddress ?? ''), () => socket.destroy());
+    socket.once('close', () => {
+      claim.release();
+      dropBacklog(socket, this.#currentResponses.get(socket));
     });
-  };
+
+    const backlog = { claim, bytes: 0 };
+    this.#bySocket.set(socket, backlog);
+    return backlog;
+  }
+}
+
+/** Makes each request wait for those before it on its connection. Call this before other hooks are added. */
+export function boundPipelining(app: FastifyInstance): void {
+  const backlogs = new Backlogs();
 
   // Requests that Node refuses by itself wait too: those over the limit per connection, and those with an
   // unknown `Expect`.
   app.server
-    .prependListener('request', track)
-    .on('dropRequest', (request) => track(request))
+    .prependListener('request', (request, response) => backlogs.track(request, response))
+    .on('dropRequest', (request) => backlogs.track(request))
     .on('checkExpectation', (request, response) => {
-      track(request, response);
+      backlogs.track(request, response);
       response.writeHead(417).end();
     });
 
   app.addHook('onRequest', (_request, { raw }, done) => {
-    // Node is still assigning the socket during the event, and would finish an immediate response twice.
+    // A waiting request goes on one tick after its response gets the socket. During that event, Node is still
+    // assigning the socket, and would finish an immediate response twice.
     if (isWaiting(raw)) raw.once('socket', () => process.nextTick(done));
     else done();
   });

@@ -96,8 +96,11 @@ const TEXT = z
   .nullish()
   .transform((value) => String(value ?? ''));
 /** In a form, a list is a JSON text. */
-const fromJson = (value: unknown): unknown =>
-  typeof value === 'string' ? (value === '' ? null : (parseLenientJson(value) ?? value)) : value;
+function fromJson(value: unknown): unknown {
+  if (typeof value !== 'string') return value;
+  if (value === '') return null;
+  return parseLenientJson(value) ?? value;
+}
 const LIST = z
   .preprocess(fromJson, z.custom<unknown[]>(Array.isArray, 'must be a list').nullish())
   .optional();
@@ -117,14 +120,22 @@ const COMPLETION = z.object({
   blocks: LIST,
 });
 
+/** An ID in Slack's form: a letter for the kind (team, user, bot or channel), and a number. */
 const slackId = (prefix: string, index: number): string => `${prefix}${String(index).padStart(10, '0')}`;
 
-/** Reads `thread_ts`. The `ts` of a post is its time in seconds, a period, and its ID. */
+/** The `ts` of a post is its time in seconds, a period, and its ID, as in `1700000000.000042`. */
+const TS = /^(\d{1,12})\.(\d{6,15})$/;
+
+/** Reads the message to reply to from `thread_ts`. Returns undefined if that is missing or malformed. */
 export function threadOfTs({ thread_ts: ts, reply_broadcast: broadcast }: Fields): Thread | undefined {
+  // As a JSON number, a `ts` has lost its trailing zeros.
   const text = typeof ts === 'number' ? ts.toFixed(6) : ts;
-  const [, seconds, id] = (typeof text === 'string' && /^(\d{1,12})\.(\d{6,15})$/.exec(text)) || [];
+  const match = typeof text === 'string' ? TS.exec(text) : null;
+  if (match === null) return undefined;
+
+  const [, seconds, id] = match;
   const isBroadcast = [true, 1, 'true', 'True', '1'].includes(broadcast as string);
-  return id === undefined ? undefined : { id: Number(id), seconds: Number(seconds), isBroadcast };
+  return { id: Number(id), seconds: Number(seconds), isBroadcast };
 }
 
 async function testAuth(poster: HookPoster, sender: Sender): Promise<object> {
@@ -151,6 +162,9 @@ async function postMessage(poster: HookPoster, sender: Sender, args: Fields): Pr
   };
 }
 
+/**
+ * The first of an upload's three steps. The client then sends the file to the URL, and completes the upload.
+ */
 async function getUploadUrl(poster: HookPoster, sender: Sender, args: Fields): Promise<object> {
   const { filename, length } = validated(UPLOAD, args);
   const ticket = await poster.uploadTicket(sender, length);
@@ -159,6 +173,7 @@ async function getUploadUrl(poster: HookPoster, sender: Sender, args: Fields): P
   return { upload_url: `${poster.siteFor(sender)}/files?${query.toString()}`, file_id: ticket.split('.')[0] };
 }
 
+/** Posts files that have been uploaded, with an optional comment. */
 async function completeUpload(poster: HookPoster, sender: Sender, args: Fields): Promise<object> {
   const { files, channel_id: id, channels, initial_comment: text, blocks } = validated(COMPLETION, args);
   const uploads = await poster.findUploads(

@@ -48,8 +48,9 @@ class Lane {
   readonly budget: ByteBudget;
   readonly #unqueuedBytes: number;
   readonly #throttle: Throttle | null;
-  /** The first queue is next. */
+  /** The bodies that wait to be parsed, by the key of their queue. The first queue is next. */
   readonly #queues = new Map<string, Set<Queued>>();
+  /** The bodies that had their turn, and whose requests are not yet answered. */
   readonly #parsed = new Set<Queued>();
   #parsedBytes = 0;
   #isRunning = false;
@@ -63,7 +64,9 @@ class Lane {
   /** Starts a body in its turn. Call `remove` when it is evicted, or no longer in use. */
   add(body: Queued): void {
     if (body.bytes <= this.#unqueuedBytes) return body.start();
-    this.#queues.set(body.queue, (this.#queues.get(body.queue) ?? new Set<Queued>()).add(body));
+
+    const queue = this.#queues.get(body.queue) ?? new Set<Queued>();
+    this.#queues.set(body.queue, queue.add(body));
     void this.#run();
   }
 
@@ -76,18 +79,24 @@ class Lane {
     void this.#run();
   }
 
+  /** Starts the queued bodies one by one, until none is left or too many are parsed. `remove` resumes it. */
   async #run(): Promise<void> {
     if (this.#isRunning) return;
     this.#isRunning = true;
+
     while (this.#queues.size > 0 && this.#parsedBytes < MAX_PARSED_BYTES) {
-      await (lastTurn = lastTurn.then(() => setImmediate()));
+      lastTurn = lastTurn.then(() => setImmediate());
+      await lastTurn;
+
+      // The waiting bodies may have been evicted meanwhile.
       const body = this.#takeNext();
       if (body === undefined) break;
 
       this.#parsed.add(body);
       this.#parsedBytes += body.bytes;
 
-      // The route parses the body in microtasks, which all run before the next tick.
+      // The throttle needs to know how long the parsing took. The route parses the body in microtasks, which
+      // all run before the next tick.
       const startMs = performance.now();
       body.start();
       await new Promise((resolve) => process.nextTick(resolve));
@@ -114,7 +123,8 @@ const tooManyWaiting = (): HookError =>
 
 /**
  * The memory of one request, from its arrival to its response. It can be evicted while its body is read,
- * queued or streamed. At other times it waits for the cluster, which an eviction would not end.
+ * queued or streamed. At other times it waits for the cluster, which an eviction would not end. Its claim on
+ * the lane's budget is then "pinned", so that other requests cannot evict it.
  */
 export class WaitingBody {
   /** Rejects with a `HookError` if the request has to make room for others. */
@@ -134,6 +144,7 @@ export class WaitingBody {
     let reject: (error: HookError) => void;
     this.evicted = new Promise((_, rejectEvicted) => (reject = rejectEvicted));
     this.evicted.catch(() => undefined);
+
     this.#lane = lane;
     this.#owner = owner;
     this.#claim = lane.budget.claim(owner, () => {
@@ -142,6 +153,7 @@ export class WaitingBody {
       reject(tooManyWaiting());
     });
 
+    // If there is no room, `resize` evicts this very claim, and so runs the callback above.
     this.#bytes = headBytes(raw);
     this.#claim.isPinned = true;
     this.#claim.resize(this.#bytes + unread);
@@ -150,6 +162,7 @@ export class WaitingBody {
 
   /** Reads chunks until they end or exceed `maxBytes`, and resolves when it is their turn to be parsed. */
   async read(source: AsyncIterable<Buffer>, maxBytes: number): Promise<Buffer> {
+    // From here on, the chunks count instead of the estimate of what Node has buffered.
     this.#claim.isPinned = false;
     this.#claim.resize(this.#bytes);
 
@@ -171,6 +184,7 @@ export class WaitingBody {
     }
     if (this.#isEvicted) throw tooManyWaiting();
 
+    // Wait in the lane, which calls `start` when it is this body's turn.
     const queue = `${bytes > ORDINARY_BODY_BYTES ? 'large' : 'ordinary'} ${this.#owner}`;
     await unlessEvicted(
       new Promise<void>((start) => {
@@ -178,6 +192,7 @@ export class WaitingBody {
         this.#lane.add(this.#queued);
       }),
     );
+
     this.#claim.isPinned = true;
     return Buffer.concat(chunks);
   }

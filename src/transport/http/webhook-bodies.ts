@@ -3,6 +3,7 @@
  * form are streamed.
  */
 
+import type { Readable } from 'node:stream';
 import type { FastifyRequest } from 'fastify';
 import type { z } from 'zod';
 import { MAX_FILES } from '../../chat/commands/files.ts';
@@ -74,53 +75,82 @@ async function streamForm(
   const parser = createFormParser(declaredBoundary(request.headers['content-type']), limits, isFilePart);
   if (parser === null) throw badForm();
 
-  const form: Form[number][] = [];
-  const uploads: Upload[] = [];
-  let textBytes = 0;
-  // Bounds the bytes that are neither a field nor a file, too. Each file raises it.
-  let bytesLeft = 2 * MAX_BODY_BYTES;
-  let stored: Promise<unknown> = Promise.resolve();
-  let fail: (error: unknown) => void;
-  const failed = new Promise<never>((_, reject) => (fail = reject));
-  failed.catch(() => undefined);
+  const form = new StreamedForm(receiver);
+  const { failed, fail } = form;
 
+  // Text may follow the beginning, and is kept in memory, so the request claims the most that it can be.
   const waiting = waitingBodyOf(request);
   waiting.beginStreaming();
-  waiting.evicted.catch((error: unknown) => fail(error));
-  // The text that may follow the beginning.
+  waiting.evicted.catch(fail);
   if (!request.raw.readableEnded) waiting.add(MAX_BODY_BYTES);
 
   parser
-    .on('field', (name, value, _isNameCut, isValueCut) => {
-      textBytes += Buffer.byteLength(name + value);
-      if (isValueCut || textBytes > MAX_BODY_BYTES) fail(tooLarge());
-      else form.push([name, value]);
-    })
-    .on('file', (_field, stream, name) => {
-      bytesLeft += receiver.maxBytes;
-      stream.on('error', () => fail(badForm()));
-      const body = bodyOf(stream, Promise.resolve(), failed);
-      stored = stored.then(async () => uploads.push(await receiver.store({ name, body })));
-      stored.catch(fail);
-    })
+    .on('field', (name, value, _isNameCut, isValueCut) => form.addField(name, value, isValueCut))
+    .on('file', (_field, stream, name) => form.addFile(name, stream))
     .on('filesLimit', () =>
       fail(new HookError('invalid', `Nothing was posted: send ${MAX_FILES} files at most.`)),
     )
     .on('fieldsLimit', () => fail(badForm()));
 
-  async function* chunks(): AsyncGenerator<Buffer> {
-    yield beginning;
-    for await (const chunk of request.raw.readableEnded ? [] : chunksOf(request)) {
-      bytesLeft -= chunk.length;
-      if (bytesLeft < 0) break;
-      yield chunk;
-    }
-    if (bytesLeft < 0) fail(tooLarge());
+  // The last file is still being stored when the parsing ends.
+  const parsed = parseForm(parser, form.chunks(request, beginning), failed).catch(() => fail(badForm()));
+  await Promise.race([failed, parsed]);
+  await Promise.race([failed, form.stored]);
+  return { body: { kind: 'form', form: form.fields }, uploads: form.uploads };
+}
+
+/** Collects the fields of a form while it is parsed, and stores its files. */
+class StreamedForm {
+  readonly fields: Form[number][] = [];
+  readonly uploads: Upload[] = [];
+  /** Resolves when the files that have begun so far are stored. */
+  stored: Promise<unknown> = Promise.resolve();
+  /** Rejects with the first error that `fail` gets, and never resolves. */
+  readonly failed: Promise<never>;
+  readonly fail: (error: unknown) => void;
+
+  readonly #receiver: FileReceiver;
+  #textBytes = 0;
+  /** How many more bytes may be read, including those in neither a field nor a file. Each file raises it. */
+  #bytesLeft = 2 * MAX_BODY_BYTES;
+
+  constructor(receiver: FileReceiver) {
+    this.#receiver = receiver;
+
+    let reject: (error: unknown) => void;
+    this.failed = new Promise((_, rejectFailed) => (reject = rejectFailed));
+    this.failed.catch(() => undefined);
+    this.fail = (error) => reject(error);
   }
 
-  await Promise.race([failed, parseForm(parser, chunks(), failed).catch(() => fail(badForm()))]);
-  await Promise.race([failed, stored]);
-  return { body: { kind: 'form', form }, uploads };
+  addField(name: string, value: string, isValueCut: boolean): void {
+    this.#textBytes += Buffer.byteLength(name + value);
+    if (isValueCut || this.#textBytes > MAX_BODY_BYTES) this.fail(tooLarge());
+    else this.fields.push([name, value]);
+  }
+
+  /** Stores a file, after those before it. */
+  addFile(name: string, stream: Readable): void {
+    this.#bytesLeft += this.#receiver.maxBytes;
+    stream.on('error', () => this.fail(badForm()));
+
+    // The file does not wait for the end of the form, because the next file could not be read until then.
+    const body = bodyOf(stream, Promise.resolve(), this.failed);
+    this.stored = this.stored.then(async () => this.uploads.push(await this.#receiver.store({ name, body })));
+    this.stored.catch(this.fail);
+  }
+
+  /** Yields `beginning`, and then the rest of the request's body for as long as it is within the limit. */
+  async *chunks(request: FastifyRequest, beginning: Buffer): AsyncGenerator<Buffer> {
+    yield beginning;
+
+    for await (const chunk of request.raw.readableEnded ? [] : chunksOf(request)) {
+      this.#bytesLeft -= chunk.length;
+      if (this.#bytesLeft < 0) break;
+      yield chunk;
+    }
+    if (this.#bytesLeft < 0) this.fail(tooLarge());
+  }
 }
 
 /** Validates the arguments of a request. The error names a field, and never shows a value. */

@@ -33,8 +33,8 @@ export const channelsInForm = (
 export const isMention = (channel: string): boolean => MENTION.test(channel);
 
 /**
- * Whether a channel has the form of a person's ID, or begins a list with one. So has a room's name in capital
- * letters, such as `DEPLOYMENT`.
+ * Whether a channel has the form of a person's ID, or begins a list with one. A room's name in capital
+ * letters, such as `DEPLOYMENT`, has that form too, so the caller must check for such a room.
  */
 export function looksLikePerson(channel: string): boolean {
   const [first = ''] = channel.split(/[,;]/, 1);

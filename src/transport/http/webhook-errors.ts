@@ -71,7 +71,8 @@ const FAULT_BY_REFUSAL: Readonly<Record<string, HookFault>> = {
 export function refusalError(result: ChatResult): HookError {
   const why = result.kind === 'refused' ? result.why : '';
 
-  // Ask for a retry, so that the message is not lost if an operator turns webhooks back on.
+  // A restore turns webhooks off by banning their bots. Ask for a retry, so that the message is not lost if
+  // an operator turns them back on.
   if (result.kind === 'refused' && why === 'banned' && result.subject === RESTORED)
     return new HookError(
       'unavailable',

@@ -43,14 +43,16 @@ export async function decodeBody(bytes: Buffer, contentType: string): Promise<Bo
   // A multipart body has a `--boundary` line, followed by a `Content-…` header.
   const firstPart = /^--(.{1,100})\r?\ncontent-[\w-]{1,30}:/im.exec(text);
   const hasField = /^content-disposition: *form-data/im.test(text);
-  if (firstPart !== null && hasField && (firstPart.index === 0 || /^multipart\//i.test(contentType))) {
+  const isDeclaredMultipart = /^multipart\//i.test(contentType);
+  if (firstPart !== null && hasField && (firstPart.index === 0 || isDeclaredMultipart)) {
     // A script may declare no boundary, or another one than it uses.
     const declared = declaredBoundary(contentType);
     const isUsed = declared !== null && `\n${text}`.includes(`\n--${declared}\r\n`);
     return multipartForm(bytes, isUsed ? declared : (firstPart[1] ?? null));
   }
 
-  if (text.includes('\0') && !isUtf8(bytes)) return { kind: 'refused', why: 'file' };
+  const isBinary = text.includes('\0') && !isUtf8(bytes);
+  if (isBinary) return { kind: 'refused', why: 'file' };
   return urlEncodedForm(text, contentType) ?? plainText(text);
 }
 
@@ -62,6 +64,7 @@ export function decode(bytes: Buffer, contentType: string): string {
   const unicode = decodeText(bytes);
   if (isUtf8(bytes) && !/utf-16/i.test(contentType)) return unicode;
 
+  // Garbage is a replacement character, or a control character that UTF-16 leaves when it is read as UTF-8.
   // oxlint-disable-next-line no-control-regex -- These are the high bytes of UTF-16.
   if (!/[\0-\x06\ufffd]/.test(unicode)) return unicode;
 
@@ -73,6 +76,7 @@ export function decode(bytes: Buffer, contentType: string): string {
     // Unless it streams, Node 20 decodes Windows-1252 without the euro sign and typographic quotes.
     return decoder.decode(bytes, { stream: true }) + decoder.decode();
   } catch {
+    // The declared charset is unknown.
     return decode(bytes, '');
   }
 }
@@ -111,10 +115,12 @@ function urlEncodedForm(text: string, contentType: string): Body | null {
   // Detects a log line that contains a URL. In `level=error url=https://example.com/?a=1&text=b`, the fields
   // belong to the URL.
   const isLogLine = /^(?!text=|payload=)[^\s&]*\s[^&?]*\?[^\s&?]+&/i.test(text);
-  const provesForm = ([name]: Form[number]): boolean =>
-    (!isLogLine &&
-      (hookKey(name) === 'payload' || (hookKey(name) === 'text' && !/^text\/plain/i.test(contentType)))) ||
-    (isEncoded && isCredential(name));
+
+  const provesForm = ([name]: Form[number]): boolean => {
+    const key = hookKey(name);
+    const isSlackField = key === 'payload' || (key === 'text' && !/^text\/plain/i.test(contentType));
+    return (isSlackField && !isLogLine) || (isEncoded && isCredential(name));
+  };
   if (!form.some(provesForm)) return null;
 
   return form.length > MAX_FIELDS ? { kind: 'refused', why: 'bad-form' } : { kind: 'form', form };
@@ -164,11 +170,14 @@ function percentDecoded(encoded: string, contentType: string): string {
   let length = 0;
   for (let index = 0; index < bytes.length; index += 1) {
     const byte = bytes[index] ?? 0;
+    // NaN unless two hex digits follow a percent sign.
     const unescaped = byte === PERCENT ? 16 * hexDigit(bytes[index + 1]) + hexDigit(bytes[index + 2]) : NaN;
-    const isEscape = unescaped >= 0;
-    if (isEscape) index += 2;
-    const literal = byte === PLUS ? SPACE : byte;
-    bytes[length++] = isEscape ? unescaped : literal;
+    if (Number.isNaN(unescaped)) {
+      bytes[length++] = byte === PLUS ? SPACE : byte;
+    } else {
+      bytes[length++] = unescaped;
+      index += 2;
+    }
   }
   return decode(bytes.subarray(0, length), contentType);
 }
@@ -184,6 +193,8 @@ export async function multipartForm(bytes: Buffer, boundary: string | null): Pro
   const form: Form[number][] = [];
   let why: BodyFault = 'bad-form';
   parser.on('field', (name, value) => form.push([name, value]));
+
+  // The parser allows no file, so the first one exceeds its limit, and ends the parsing.
   const fileFound = new Promise<never>((_, reject) => {
     parser.on('filesLimit', () => {
       why = 'file';

@@ -1,6 +1,10 @@
 /*
  * What the holder of a webhook's code can do, whichever API it uses: upload files, and post. The code is the
  * only credential. The cluster stores its hash, the `key`. Failures are thrown as `HookError`.
+ *
+ * This node's state may lag behind the cluster's. So before it refuses a request for something that it cannot
+ * find, such as a code or a room, it "catches up": it waits until it has applied everything acknowledged so
+ * far, and looks again.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -17,7 +21,7 @@ import type { Upload } from '../../uploads/upload.ts';
 import { partsOf, ticketOf, type FileService, type UploadTicketAnswer } from '../pipe/files.ts';
 import { rateLimitKey } from '../pipe/rate-limits.ts';
 import { hookKeyOf } from '../pipe/secret-hashes.ts';
-import type { NodeCommands, TaskDone } from '../pipe/submissions.ts';
+import type { NodeCommands } from '../pipe/submissions.ts';
 import { isThroughProxy } from './admin/admin-guard.ts';
 import { CreatorLimits, type PostSize } from './creator-limits.ts';
 import {
@@ -29,7 +33,7 @@ import {
 } from './file-routes.ts';
 import type { ClientAddresses } from './http-gate.ts';
 import { KeyedRateLimiter } from './http-limits.ts';
-import { CATCH_UP_TIMEOUT_MS, withCallbackTimeout } from './timeouts.ts';
+import { CATCH_UP_TIMEOUT_MS, outcomeWithin } from './timeouts.ts';
 import type { FileReceiver } from './webhook-bodies.ts';
 import { isMention, looksLikePerson } from './webhook-channels.ts';
 import { HookError, refusalError } from './webhook-errors.ts';
@@ -119,6 +123,7 @@ export class HookPoster {
   /** Per webhook, twice the chat's own limit. The chat refuses excess posts, but parsing them takes time. */
   readonly #requests = new KeyedRateLimiter(2 * MAX_BURST, 2);
   readonly #creators = new CreatorLimits(() => this.#source.files?.views()?.limits.ofSender ?? 0);
+  /** Each request's one catch-up. */
   readonly #catchUps = new WeakMap<FastifyRequest, Promise<boolean>>();
   /** The next shared catch-up, until it starts. */
   #nextSharedCatchUp: Promise<boolean> | null = null;
@@ -179,11 +184,14 @@ export class HookPoster {
   /** Refuses a request of a banned bot. */
   async #checkActive(sender: Sender): Promise<void> {
     const ban = (): string | null => this.#current(sender).ban;
-    if (await this.#lookUp(sender.request, () => (ban() === null ? true : undefined))) return;
-    throw refusalError(refused('banned', ban() ?? ''));
+    const isActive = await this.#lookUp(sender.request, () => (ban() === null ? true : undefined));
+    if (!isActive) throw refusalError(refused('banned', ban() ?? ''));
   }
 
-  /** Looks again after catching up, because another node may have made the change a moment ago. */
+  /**
+   * Returns what `find` finds. If that is undefined, looks again after catching up, because another node may
+   * have made the change a moment ago.
+   */
   async #lookUp<Found>(request: FastifyRequest, find: () => Found | undefined): Promise<Found | undefined> {
     const found = find();
     if (found !== undefined) return found;
@@ -198,6 +206,7 @@ export class HookPoster {
     return isCurrent;
   }
 
+  /** The sender's webhook as it is now, or as it was if its code is no longer valid. */
   #current(sender: Sender): HookView {
     return this.#source.views()?.hook(sender.key) ?? sender;
   }
@@ -210,9 +219,10 @@ export class HookPoster {
 
     await this.#checkNotForPerson(sender, post);
     const room = await this.#roomOf(sender, post);
+
+    // Older versions of the chat rules know neither threads nor a choice of room for a webhook.
     const { hasRichPosts } = this.#current(sender);
     const thread = hasRichPosts ? await this.#threadOf(sender, room, post) : undefined;
-
     const command = {
       kind: 'post',
       key: sender.key,
@@ -221,18 +231,19 @@ export class HookPoster {
     } as const;
 
     const refund = this.#creators.charge(sender, sizeOf(content));
-    const [outcome, result] = await withCallbackTimeout<Parameters<TaskDone>>(
-      POST_TIMEOUT_MS,
-      ['in-doubt'],
-      (callback) => this.#source.nodeCommands.submit(command, (...answer) => callback(answer)),
+    const [outcome, result] = await outcomeWithin(POST_TIMEOUT_MS, (done) =>
+      this.#source.nodeCommands.submit(command, done),
     );
 
-    // A post whose outcome is unknown may have been stored, so it stays charged.
-    if (outcome === 'refused' || (result !== undefined && result.kind !== 'done')) refund();
+    // The outcome says whether the cluster ran the command, and the result whether the chat accepted it. A
+    // post that is in doubt may have been stored, so it stays charged.
+    const isNotPosted = outcome === 'refused' || (result !== undefined && result.kind !== 'done');
+    if (isNotPosted) refund();
     if (outcome === 'refused') throw unreachable();
     if (outcome === 'in-doubt')
       throw new HookError('unavailable', 'It is not known whether this was posted.');
     if (result !== undefined && result.kind !== 'done') throw refusalError(result);
+
     return { room, id: result?.id ?? 0, wallTimeMs: result?.wallTimeMs ?? 0, isReply: thread !== undefined };
   }
 
@@ -247,6 +258,7 @@ export class HookPoster {
     }
   }
 
+  /** Finds one of the webhook's rooms by its name, with or without `#`, or by an ID from a response. */
   #findRoom(sender: Sender, name: string): ConversationIndex | undefined {
     const index = Number(ROOM_ID.exec(name)?.[1] ?? 0);
     return this.#current(sender).findRoom(name.startsWith('#') ? name : `#${name}`, index);
@@ -277,8 +289,9 @@ export class HookPoster {
     const room = find();
     if (room !== undefined) return room;
 
+    // The room is unknown. Many senders name any room and never retry, so with only one room, their post must
+    // not fail during an election. Any other fallback needs a current list of rooms.
     const { firstRoom, hasSeveralRooms } = this.#current(sender);
-    // Many senders name any room, and never retry. Their post must not fail during an election.
     if (isLenient && !hasSeveralRooms) return firstRoom;
     if (!isCurrent) throw unreachable();
     if (isLenient || !hasSeveralRooms) return firstRoom;
@@ -297,8 +310,10 @@ export class HookPoster {
 
     const { id, seconds, isBroadcast, isRequired } = thread;
     const parent = await this.#lookUp(sender.request, () => this.#current(sender).findMessage(room, id));
-    if (parent !== undefined && (seconds === undefined || seconds === Math.floor(parent.wallTimeMs / 1_000)))
-      return { message: parent.id, isBroadcast };
+    if (parent !== undefined) {
+      const hasExpectedTime = seconds === undefined || seconds === Math.floor(parent.wallTimeMs / 1_000);
+      if (hasExpectedTime) return { message: parent.id, isBroadcast };
+    }
 
     if (isRequired) throw new HookError('no-thread', 'Nothing was posted: that message is not in this room.');
     return undefined;
@@ -341,6 +356,7 @@ export class HookPoster {
     return { text: '', parts: partsOf(caption, uploads), ticket: ticketOf(sender.bot.index, uploads) };
   }
 
+  /** Returns the node's file services. Throws if the cluster's webhooks cannot post files yet. */
   async #filesOf(sender: Sender): Promise<NonNullable<HookSource['files']>> {
     const hasRichPosts = await this.#lookUp(
       sender.request,
@@ -411,10 +427,7 @@ export class HookPoster {
       if (hasFiles && files !== undefined) discardBody(request, files.store, maxBytes);
 
       if (!(error instanceof UploadRefusal)) throw error;
-      if (error.status === 413) throw new HookError('file-too-large', error.message);
-      if (error.code === 'too-many') throw new HookError('rate-limited', error.message);
-      if (error.code === 'revoked') throw new HookError('unknown-code', error.message);
-      throw new HookError(error.status === 400 ? 'invalid' : 'unavailable', error.message);
+      throw hookErrorOf(error);
     }
   }
 
@@ -426,6 +439,14 @@ export class HookPoster {
   }
 }
 
+function hookErrorOf({ status, code, message }: UploadRefusal): HookError {
+  if (status === 413) return new HookError('file-too-large', message);
+  if (code === 'too-many') return new HookError('rate-limited', message);
+  if (code === 'revoked') return new HookError('unknown-code', message);
+  return new HookError(status === 400 ? 'invalid' : 'unavailable', message);
+}
+
+/** Either a `text` alone, or the `parts` of a post with files, which then carry the text. */
 interface PostContent {
   readonly text: string;
   readonly parts?: ReturnType<typeof partsOf>;

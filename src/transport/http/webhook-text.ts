@@ -180,8 +180,11 @@ function repairJsonEscapes(json: string): string {
     // that `\"` does not end the string. Otherwise it is doubled, as in `C:\Users`.
     out[length++] = byte;
     if (byte === QUOTE) isInString = !isInString;
-    else if (byte === BACKSLASH && isInString)
-      out[length++] = beginsEscape(bytes, index) ? (bytes[++index] ?? 0) : BACKSLASH;
+    else if (byte === BACKSLASH && isInString) {
+      if (beginsEscape(bytes, index)) index += 1;
+      // This is the escaped character, or else the backslash again.
+      out[length++] = bytes[index] ?? 0;
+    }
   }
   return out.toString('utf8', 0, length);
 }

@@ -47,7 +47,10 @@ export function addHookRoutes(app: FastifyInstance, source: HookSource, addresse
       codeOf: (request) => (request.params as { readonly code?: string }).code ?? tokenInHead(request),
       ownerOf(code) {
         const hook = source.views()?.hook(hookKeyOf(code)) ?? null;
-        return hook && (hook.creator === null ? `code ${code}` : `user ${hook.creator}`);
+        if (hook === null) return null;
+
+        // A webhook that an operator created has no creator, and gets a share of its own.
+        return hook.creator === null ? `code ${code}` : `user ${hook.creator}`;
       },
       addressOf: ({ raw }) => rateLimitKey(addresses.of(raw)),
     });
