@@ -189,7 +189,8 @@ export class AccountMail {
     const providerName = this.#parts.views.people()?.provider?.name;
     const texts = mailTextsFor(languages);
 
-    if (owner !== null && owner.ban === null && owner.ssoIdentity !== '' && providerName !== undefined)
+    const usesSingleSignOn = owner !== null && owner.ban === null && owner.ssoIdentity !== '';
+    if (usesSingleSignOn && providerName !== undefined)
       this.send({
         to: owner.mail,
         subject: texts.ssoSubject,
@@ -207,6 +208,7 @@ export class AccountMail {
     return 'sent';
   }
 
+  /** Queues the link for a request that this node received or took over, unless it cannot or need not. */
   #sendPasswordLink({
     id,
     mail,
@@ -216,16 +218,13 @@ export class AccountMail {
     const key = this.#parts.key();
     const site = this.#parts.site();
     const owner = this.#parts.views.people()?.withMail(mail) ?? null;
-    const credential = owner === null ? undefined : this.#parts.views.credentialById(idOfName(owner.name));
-    if (
-      key === null ||
-      site === null ||
-      owner === null ||
-      credential === undefined ||
-      // Another node has sent the link, and the user has already used it.
-      credential.credentialVersion > versionAtRequest ||
-      !mayHavePassword(owner)
-    )
+    if (key === null || site === null || owner === null || !mayHavePassword(owner))
+      return this.resets.forget(id);
+
+    // If the password has changed since the request, another node has sent the link, and the user has used
+    // it.
+    const credential = this.#parts.views.credentialById(idOfName(owner.name));
+    if (credential === undefined || credential.credentialVersion > versionAtRequest)
       return this.resets.forget(id);
 
     const texts = mailTextsFor(languages);
@@ -244,7 +243,10 @@ export class AccountMail {
   /** Returns the account and address of a confirmation link; null if the link is invalid or expired. */
   verifyAddressTicket(ticket: string): { readonly account: AccountIndex; readonly mail: string } | null {
     const payload = this.#verify(ADDRESS_PURPOSE, ticket) as AddressConfirmationTicket | null;
-    return payload?.credentialVersion === this.#credentialVersionOf(payload?.account) ? payload : null;
+    if (payload === null) return null;
+
+    const isPasswordUnchanged = payload.credentialVersion === this.#credentialVersionOf(payload.account);
+    return isPasswordUnchanged ? payload : null;
   }
 
   /**
@@ -291,7 +293,8 @@ export class AccountMail {
 
   /**
    * Makes one attempt to send a reminder of missed messages. It bypasses the queue, so that a slow server
-   * never delays a link behind it. @param claim runs just before the text is sent, and can cancel the email.
+   * never delays a link behind it.
+   * @param claim runs just before the text is sent, and can cancel the email.
    */
   async sendOnce(email: Email, claim?: SendOptions['claim']): Promise<Outcome> {
     const server = this.#parts.server();
@@ -316,22 +319,28 @@ export class AccountMail {
   }
 
   #sendNext(): void {
-    const next = this.#inFlight < MAX_CONCURRENT ? this.#waiting.shift() : undefined;
+    if (this.#inFlight >= MAX_CONCURRENT) return;
+    const next = this.#waiting.shift();
     if (next === undefined) return;
 
     this.#inFlight += 1;
     void this.#attempt(next).then((retryDelayMs) => {
       this.#inFlight -= 1;
-      if (retryDelayMs === null) {
-        this.#unsent -= 1;
-        if (next.reset !== undefined) this.resets.forget(next.reset);
-      } else
-        setTimeout(
-          () => this.#enqueueAttempt({ ...next, retryAfterMs: next.retryAfterMs.slice(1) }),
-          retryDelayMs,
-        ).unref();
+      if (retryDelayMs === null) this.#remove(next);
+      else this.#scheduleRetry(next, retryDelayMs);
       this.#sendNext();
     });
+  }
+
+  /** Ends an email that was sent or given up. */
+  #remove({ reset }: QueuedEmail): void {
+    this.#unsent -= 1;
+    if (reset !== undefined) this.resets.forget(reset);
+  }
+
+  #scheduleRetry(queued: QueuedEmail, delayMs: number): void {
+    const retry = { ...queued, retryAfterMs: queued.retryAfterMs.slice(1) };
+    setTimeout(() => this.#enqueueAttempt(retry), delayMs).unref();
   }
 
   /** Makes one delivery attempt. @returns the delay before a retry; null if there will be none. */

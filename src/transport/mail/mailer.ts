@@ -4,7 +4,7 @@
  */
 
 import { once } from 'node:events';
-import { connect, isIP } from 'node:net';
+import { connect, isIP, type Socket } from 'node:net';
 import { Readable } from 'node:stream';
 import type SMTPConnection from 'nodemailer/lib/smtp-connection';
 import type { MailServer } from '../../chat/state/login-and-mail.ts';
@@ -57,6 +57,8 @@ export class Mailer {
   /** Resolves when the server has accepted the email. `failureOf` classifies the error. */
   async send(server: MailServer, email: Email, { claim, withinMs }: SendOptions = {}): Promise<void> {
     const message = await compose(server.from, email);
+
+    // `failureOf` needs to know whether an error came after the text had left.
     let isTransmitted = false;
     await this.#withSmtpSession(server, withinMs ?? ENVELOPE_TIMEOUT_MS, (smtp, done, setDeadline) => {
       // The library starts to read this stream when the server has accepted DATA.
@@ -78,25 +80,15 @@ export class Mailer {
   }
 
   /** Connects, logs in, and runs `action`, which may replace the deadline. */
-  async #withSmtpSession(
-    { server, from, user, password }: MailServer,
-    withinMs: number,
-    action: (
-      smtp: SMTPConnection,
-      done: (error?: Error | null) => void,
-      setDeadline: (ms: number) => void,
-    ) => void,
-  ): Promise<void> {
+  async #withSmtpSession(server: MailServer, withinMs: number, action: SmtpAction): Promise<void> {
     // Loaded on demand, because most nodes never need it.
     const { default: Connection } = await import('nodemailer/lib/smtp-connection');
 
-    const { protocol, hostname, port } = new URL(server);
-    const host = hostname.replace(/^\[|\]$/g, '');
-    const secure = protocol === 'smtps:';
     // Unlike the library, Node resolves names as other programs on the machine do.
+    const { host, port, secure } = endpointOf(server);
     const socket = connect({
       host,
-      port: Number(port) || (secure ? 465 : 587),
+      port,
       autoSelectFamily: true,
       autoSelectFamilyAttemptTimeout: CONNECT_ATTEMPT_MS,
     });
@@ -104,40 +96,23 @@ export class Mailer {
     let timer: NodeJS.Timeout | undefined;
     let smtp: SMTPConnection | undefined;
     try {
+      // The first call of `done` ends the exchange, whether it comes from `action`, an error or the deadline.
       await new Promise<void>((resolve, reject) => {
-        const done = (error?: Error | null): void => (error ? reject(firstCause(error)) : resolve());
+        const done: Done = (error) => (error ? reject(firstCause(error)) : resolve());
         const setDeadline = (ms: number): void => {
           clearTimeout(timer);
           if (!socket.destroyed)
             timer = setTimeout(() => done(new Error(`no response for ${ms / 1_000} s`)), ms).unref();
         };
+
         setDeadline(withinMs);
         socket.on('error', done).once('connect', () => {
-          const isLocal = isLoopback(socket.remoteAddress ?? '');
-          const session = new Connection({
-            connection: socket,
-            host,
-            secure,
-            name: greetingName(this.#site(), from),
-            // Passwords and emails never cross a network unencrypted.
-            requireTLS: !isLocal,
-            greetingTimeout: ENVELOPE_TIMEOUT_MS,
-            socketTimeout: 2 * DATA_REPLY_TIMEOUT_MS,
-            tls: {
-              // A local server without a login may have any certificate, because Debian installs Postfix with
-              // a self-signed one.
-              rejectUnauthorized: !isLocal || user !== '',
-              ...(isIP(host) === 0 && { servername: host }),
-              ...(this.#ca !== undefined && { ca: this.#ca }),
-            },
-          });
+          const session = new Connection(this.#sessionOptions(server, socket, host, secure));
           smtp = session;
-          const afterLogin = (error?: Error | null): void =>
-            error ? done(error) : action(session, done, setDeadline);
-          session.on('error', done).connect((error) => {
-            if (error || user === '' || !session.allowsAuth) afterLogin(error);
-            else session.login({ user, pass: password }, afterLogin);
-          });
+          session.on('error', done);
+          greetAndLogIn(session, server, (error) =>
+            error ? done(error) : action(session, done, setDeadline),
+          );
         });
       });
 
@@ -150,6 +125,57 @@ export class Mailer {
       socket.destroy();
     }
   }
+
+  /** The library's options for a session over a connected socket. */
+  #sessionOptions(
+    { from, user }: MailServer,
+    socket: Socket,
+    host: string,
+    secure: boolean,
+  ): SMTPConnection.Options {
+    const isLocal = isLoopback(socket.remoteAddress ?? '');
+    return {
+      connection: socket,
+      host,
+      secure,
+      name: greetingName(this.#site(), from),
+      // Passwords and emails never cross a network unencrypted.
+      requireTLS: !isLocal,
+      greetingTimeout: ENVELOPE_TIMEOUT_MS,
+      socketTimeout: 2 * DATA_REPLY_TIMEOUT_MS,
+      tls: {
+        // A local server without a login may have any certificate, because Debian installs Postfix with a
+        // self-signed one.
+        rejectUnauthorized: !isLocal || user !== '',
+        ...(isIP(host) === 0 && { servername: host }),
+        ...(this.#ca !== undefined && { ca: this.#ca }),
+      },
+    };
+  }
+}
+
+/** Ends a step, with an error if it failed. */
+type Done = (error?: Error | null) => void;
+
+/** What to do in a session once it is logged in. */
+type SmtpAction = (smtp: SMTPConnection, done: Done, setDeadline: (ms: number) => void) => void;
+
+/**
+ * Parses the server's URL. With `smtps:`, the connection is `secure`, which means TLS from its first byte.
+ */
+function endpointOf({ server }: MailServer): { host: string; port: number; secure: boolean } {
+  const { protocol, hostname, port } = new URL(server);
+  const secure = protocol === 'smtps:';
+  const defaultPort = secure ? 465 : 587;
+  return { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port) || defaultPort, secure };
+}
+
+/** Begins a session. It logs in only if a user is configured, and the server offers that. */
+function greetAndLogIn(session: SMTPConnection, { user, password }: MailServer, done: Done): void {
+  session.connect((error) => {
+    if (error || user === '' || !session.allowsAuth) done(error);
+    else session.login({ user, pass: password }, done);
+  });
 }
 
 const QUIT_MS = 1_000;

@@ -103,7 +103,8 @@ export class MissedMail {
    * periodically.
    */
   poll(): void {
-    const { views, nowMs, wallTimeMs } = this.#parts;
+    const { views, nowMs } = this.#parts;
+
     // After a long freeze, this node may still act as leader although its successor has sent the emails.
     if (nowMs() - this.#polledAtMs >= ABSENCE_MS) this.reset();
     this.#polledAtMs = nowMs();
@@ -112,22 +113,38 @@ export class MissedMail {
     const conversations = views.conversations();
     if (people === null || conversations === null) return;
 
-    if (this.#accountsToCheck.length === 0 && this.#currentCheck === null) {
+    if (!this.#isScanning) {
       if (nowMs() < this.#nextScanAtMs) return;
-      this.#nextScanAtMs = nowMs() + SCAN_INTERVAL_MS;
-      this.#accountsToCheck = people.emailCandidates(
-        wallTimeMs(),
-        (account) => this.#absent.get(account)?.claimedUpTo ?? null,
-      );
-      const candidates = new Set(this.#accountsToCheck);
-      for (const [account, { claimedUpTo }] of this.#absent) {
-        // Forget users who are no longer candidates. But only this node can retry a reminder that it has
-        // claimed, so a claim must survive while the user has paused notifications.
-        const isPaused = (views.integrations()?.quietUntilMs(account, wallTimeMs()) ?? 0) > wallTimeMs();
-        if (!candidates.has(account) && !(claimedUpTo !== null && isPaused)) this.#absent.delete(account);
-      }
+      this.#beginScan(people);
     }
+    this.#continueScan(conversations, people);
+  }
 
+  get #isScanning(): boolean {
+    return this.#accountsToCheck.length > 0 || this.#currentCheck !== null;
+  }
+
+  /** Lists the accounts that may need a reminder, and forgets the users who are no longer among them. */
+  #beginScan(people: PeopleViews): void {
+    const { views, nowMs, wallTimeMs } = this.#parts;
+    this.#nextScanAtMs = nowMs() + SCAN_INTERVAL_MS;
+    this.#accountsToCheck = people.emailCandidates(
+      wallTimeMs(),
+      (account) => this.#absent.get(account)?.claimedUpTo ?? null,
+    );
+
+    // Only this node can retry a reminder that it has claimed, so a claim must survive while the user has
+    // paused notifications.
+    const candidates = new Set(this.#accountsToCheck);
+    for (const [account, { claimedUpTo }] of this.#absent) {
+      const isPaused = (views.integrations()?.quietUntilMs(account, wallTimeMs()) ?? 0) > wallTimeMs();
+      const keepsClaim = claimedUpTo !== null && isPaused;
+      if (!candidates.has(account) && !keepsClaim) this.#absent.delete(account);
+    }
+  }
+
+  /** Checks accounts until this turn of the event loop has had its share, or a check has to wait. */
+  #continueScan(conversations: ConversationViews, people: PeopleViews): void {
     let checkedCount = 0;
     const endsAt = workDone() + UNITS_PER_TURN;
     for (let step = 0; step < STEPS_PER_TURN; step += 1) {
@@ -135,12 +152,14 @@ export class MissedMail {
         this.#resumeInNextTurn();
         break;
       }
+
       if (this.#currentCheck === null) {
         const account = this.#accountsToCheck[checkedCount];
         if (account === undefined) break;
         checkedCount += 1;
         this.#currentCheck = this.#checkAccount(account, conversations, people);
       }
+
       const check = this.#currentCheck;
       const { done, value: reads } = check.next();
       if (done === true) this.#currentCheck = null;
@@ -150,6 +169,7 @@ export class MissedMail {
         break;
       }
     }
+
     this.#accountsToCheck = this.#accountsToCheck.slice(checkedCount);
   }
 
@@ -159,7 +179,7 @@ export class MissedMail {
     setImmediate(() => {
       this.#isResumeScheduled = false;
       // The scan may have ended or been reset meanwhile.
-      if (this.#currentCheck !== null || this.#accountsToCheck.length > 0) this.poll();
+      if (this.#isScanning) this.poll();
     });
   }
 
@@ -169,7 +189,7 @@ export class MissedMail {
     conversations: ConversationViews,
     people: PeopleViews,
   ): Generator<Pause, void> {
-    const { unsubscribeUrlOf, site, nowMs } = this.#parts;
+    const { nowMs } = this.#parts;
     if (people.at(account)?.isOnline !== false) return;
 
     const chats: ChatSummary[] = [];
@@ -188,6 +208,7 @@ export class MissedMail {
       return;
     }
 
+    // The hour of absence begins when a scan first finds missed messages.
     const absent = this.#absent.get(account) ?? {
       mailAtMs: nowMs() + ABSENCE_MS,
       id: randomUUID(),
@@ -196,17 +217,21 @@ export class MissedMail {
       failures: 0,
     };
     this.#absent.set(account, absent);
-    if (absent.mailedUpTo !== null) {
-      this.#recordMailed(absent, account, absent.mailedUpTo);
-      return;
-    }
 
+    // A finished email that the log still lacks is recorded again, and not sent again.
+    if (absent.mailedUpTo === null) this.#queueIfDue(absent, account, person, missed);
+    else this.#recordMailed(absent, account, absent.mailedUpTo);
+  }
+
+  /** Puts the reminder into the shortest queue. If it cannot be sent now, a later scan tries again. */
+  #queueIfDue(absent: AbsentUser, account: AccountIndex, person: PersonSummary, missed: Missed): void {
+    const { unsubscribeUrlOf, site, nowMs } = this.#parts;
     const siteUrl = site();
     const unsubscribeUrl = unsubscribeUrlOf(account);
-    // Use the shortest queue.
     const lane = this.#lanes.reduce((a, b) => (b.length < a.length ? b : a));
     const isFull = lane.length * MAX_CONCURRENT >= MAX_QUEUED;
     if (nowMs() < absent.mailAtMs || isFull || siteUrl === null || unsubscribeUrl === null) return;
+
     absent.mailAtMs = Number.POSITIVE_INFINITY;
     const email = { ...reminderFor(person, missed, siteUrl, unsubscribeUrl), id: absent.id };
     const wasIdle = lane.length === 0;
@@ -226,7 +251,11 @@ export class MissedMail {
     if (outcome === 'not-now') {
       absent.failures += 1;
       absent.mailAtMs = nowMs() + (absent.failures > QUICK_RETRIES ? ABSENCE_MS : RETRY_AFTER_MS);
-    } else if (absent.claimedUpTo === null) {
+      return;
+    }
+
+    // The email is finished. A claim has recorded that in the log already.
+    if (absent.claimedUpTo === null) {
       absent.mailedUpTo = upTo;
       this.#recordMailed(absent, account, upTo);
     } else if (this.#absent.get(account) === absent) this.#absent.delete(account);
@@ -292,35 +321,51 @@ function summarizeMissed(
   conversations: ConversationViews,
   people: PeopleViews,
 ): Missed | null {
-  const nameOfUser = (name: string): string => shownName(people.byName(name), name);
   const lines: string[] = [];
   let count = 0;
   let unnamedCount = 0;
   let upTo = 0 as MessageId | 0;
 
-  for (const { name, displayName, unread, notifications, last, talk: participants } of chats) {
-    if (notifications === null || notifications.notify === 'none' || unread === 0) continue;
-    const isRoom = name.startsWith('#') && participants === null;
-    const missed = isRoom || notifications.notify === 'mentions' ? notifications.mentions : unread;
+  for (const chat of chats) {
+    const missed = missedIn(chat);
     if (missed === 0) continue;
     count += missed;
-    if (last > upTo) upTo = last;
-    const room = displayName ? shownName({ displayName: `#${displayName}` }, name) : preventAutolink(name);
-    // Rooms that are not open, and conversations beyond the limit, are counted but not named.
-    if (isRoom && conversations.room(account, name)?.entry !== 'open') unnamedCount += missed;
-    else if (lines.length >= MAX_LISTED_CONVERSATIONS) unnamedCount += missed;
-    else if (isRoom) lines.push(`You were mentioned ${formatTimes(missed)} in ${room}`);
-    else if (participants === null) lines.push(`${nameOfUser(name)} wrote to you ${formatTimes(missed)}`);
-    else
-      lines.push(
-        `${formatNames(participants.map(nameOfUser))} wrote ${formatTimes(missed)} in your group conversation`,
-      );
-  }
+    if (chat.last > upTo) upTo = chat.last;
 
+    // Rooms that are not open, and conversations beyond the limit, are counted but not named.
+    const isPrivateRoom = isRoom(chat) && conversations.room(account, chat.name)?.entry !== 'open';
+    if (isPrivateRoom || lines.length >= MAX_LISTED_CONVERSATIONS) unnamedCount += missed;
+    else lines.push(describeMissed(chat, missed, people));
+  }
   if (upTo === 0) return null;
+
   if (unnamedCount > 0)
     lines.push(`${lines.length === 0 ? '' : 'and '}${unnamedCount} more in other conversations`);
   return { lines, count, upTo };
+}
+
+/** `talk` lists the participants of a group conversation, whose name begins with `#` too. */
+const isRoom = ({ name, talk }: ChatSummary): boolean => name.startsWith('#') && talk === null;
+
+/** How many unread messages of a conversation deserve a reminder. In a room, only mentions do. */
+function missedIn(chat: ChatSummary): number {
+  const { notifications, unread } = chat;
+  if (notifications === null || notifications.notify === 'none' || unread === 0) return 0;
+  return isRoom(chat) || notifications.notify === 'mentions' ? notifications.mentions : unread;
+}
+
+/** The email's line about one conversation. */
+function describeMissed(chat: ChatSummary, missed: number, people: PeopleViews): string {
+  const { name, displayName, talk: participants } = chat;
+  const times = formatTimes(missed);
+  if (isRoom(chat)) {
+    const room = displayName ? shownName({ displayName: `#${displayName}` }, name) : preventAutolink(name);
+    return `You were mentioned ${times} in ${room}`;
+  }
+
+  const nameOfUser = (user: string): string => shownName(people.byName(user), user);
+  if (participants === null) return `${nameOfUser(name)} wrote to you ${times}`;
+  return `${formatNames(participants.map(nameOfUser))} wrote ${times} in your group conversation`;
 }
 
 const MAX_LISTED_NAMES = 4;

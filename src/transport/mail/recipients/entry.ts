@@ -38,8 +38,10 @@ export function readCell(text: string): Entry {
   const entry = readEntry(text);
   if (entry.kind !== 'address') return entry;
 
+  // `Ann ann@example.com` passes, but `Ask ben@example.com` may name somebody else.
   const { words, at } = fieldOfAddress(text);
-  return at <= 0 || namesOwnerOf(entry.address, words[0] ?? '') ? entry : { kind: 'none', text };
+  const hasWordBefore = at > 0;
+  return !hasWordBefore || namesOwnerOf(entry.address, words[0] ?? '') ? entry : { kind: 'none', text };
 }
 
 /** The longest valid part before the `@`. */
@@ -82,23 +84,38 @@ function isBrokenUp(text: string): boolean {
   return lostItsStart(address, words.slice(0, at)) || lostItsEnd(address, words[at + 1] ?? '');
 }
 
+/** Whether the words `before` the address end with a piece of it. */
 function lostItsStart(address: string, before: readonly string[]): boolean {
   const last = before.at(-1);
   if (last === undefined) return false;
+
+  // As in `ann .lee@example.com`.
   if (/^[._+-]/.test(address)) return true;
 
   // A list's bullet or number, as in `1. ann@example.com`, has no letter.
   if (!/\p{L}/u.test(last)) return false;
+
+  // As in `ann. lee@example.com`, but not in `Ann Lee Jr. ann@example.com`.
   if (/[._+-]$/.test(last)) return before.length === 1 || !ABBREVIATION.test(last);
 
-  // The words are a name if the address repeats them, or if only they have capitals.
+  // The words are a name if the address repeats them, as in `ann lee ann@example.com`.
   if (namesOwnerOf(address, `${before[0]} ${last}`)) return false;
-  return /^\p{Ll}/u.test(last) || (before.length === 1 && /^\p{Lu}/u.test(address));
+
+  // Otherwise capitals decide. `Ann Lee sales@example.com` has a name, but `ann lee@example.com` and
+  // `Ann Lee@example.com` are cut.
+  const isLowerCaseWord = /^\p{Ll}/u.test(last);
+  const continuesOneWord = before.length === 1 && /^\p{Lu}/u.test(address);
+  return isLowerCaseWord || continuesOneWord;
 }
 
+/** Whether the `next` word after the address is a piece of it. */
 function lostItsEnd(address: string, next: string): boolean {
   if (next === '' || next.includes('@')) return false;
 
+  // After `ann@example` or `ann@example.`, anything that can continue a domain does.
   const hasWholeDomain = address.includes('.', address.indexOf('@')) && !address.endsWith('.');
-  return hasWholeDomain ? /^(?:\.[\w-]|[a-z]$|[a-z\d-]+\.[a-z]{2})/.test(next) : /^[.a-z\d-]/.test(next);
+  if (!hasWholeDomain) return /^[.a-z\d-]/.test(next);
+
+  // As in `ann@example.co .uk`, `ann@example.co m` and `ann@mail.exam ple.com`.
+  return /^(?:\.[\w-]|[a-z]$|[a-z\d-]+\.[a-z]{2})/.test(next);
 }

@@ -4,7 +4,10 @@
  * be left out.
  */
 
-/** What a column holds. A table's addresses are taken from the first kind in this order that it has. */
+/**
+ * The kinds of column that can hold email addresses. A table's addresses are taken from the first kind in
+ * this order that it has. `address` is a vague heading, such as "Address" or "Contact".
+ */
 export const EMAIL_HEADINGS = ['email', 'work-email', 'address'] as const;
 
 export type Heading = (typeof EMAIL_HEADINGS)[number] | 'name' | 'unknown';
@@ -33,15 +36,23 @@ const FILLER = anyOf(
 
 const MAX_HEADING_LENGTH = 60;
 
+const KNOWN_WORDS = [EMAIL, ADDRESS, WORK, NAME];
+
+/** The meaningful words of a cell, in lower case. `PrimarySmtpAddress2` has `smtp` and `address`. */
+function wordsOf(cell: string): readonly string[] {
+  const spaced = cell.normalize().replaceAll(/(?<=\p{Ll})(?=[\p{Lu}\d])/gu, ' ');
+  const words = spaced.toLowerCase().match(/[\p{L}\d\ufffd]+/gu) ?? [];
+  return words.filter((word) => !FILLER.test(word));
+}
+
+/** What the column below this cell holds, if the cell is a heading. */
 export function headingOf(cell: string): Heading {
   if (cell.length > MAX_HEADING_LENGTH || cell.includes('@')) return 'unknown';
 
-  // `PrimarySmtpAddress` and `Email2` have several words.
-  const spaced = cell.normalize().replaceAll(/(?<=\p{Ll})(?=[\p{Lu}\d])/gu, ' ');
-  const words = (spaced.toLowerCase().match(/[\p{L}\d\ufffd]+/gu) ?? []).filter((word) => !FILLER.test(word));
+  const words = wordsOf(cell);
   const has = (pattern: RegExp): boolean => words.some((word) => pattern.test(word));
-  if (!words.every((word) => [EMAIL, ADDRESS, WORK, NAME].some((pattern) => pattern.test(word))))
-    return 'unknown';
+  const isKnown = (word: string): boolean => KNOWN_WORDS.some((pattern) => pattern.test(word));
+  if (!words.every(isKnown)) return 'unknown';
 
   // Microsoft 365 lists people by their "user principal name". Outlook's "E-mail Display Name" is a name.
   if (has(/^(?:upn|principal)$/) && !has(EMAIL)) return 'work-email';

@@ -14,6 +14,7 @@ import {
 } from './entry.ts';
 import { rowsOf, type Row } from './rows.ts';
 
+/** Returns the entries of all lines. @param delimiters those that may separate the cells of a row. */
 export function readLines(text: string, delimiters: readonly string[]): readonly NumberedEntry[] {
   const rows = rowsOf(text, delimiters);
 
@@ -45,10 +46,13 @@ function canBeRow({ text, cells }: Row): boolean {
 
 /** Whether a line that is not part of a table is a row all the same. */
 function isAboutOnePerson({ text, cells }: Row): boolean {
+  // `; ` between entries, a second address, and `Ann <ann@example.com>` are all signs of a series.
   const [address, ...others] = candidatesIn(text);
   if (address === undefined) return !/; /.test(text);
   if (others.length > 0 || text.includes('<')) return false;
 
+  // The other cells are details of this person, unless one is a mistyped address. Tabs come from a
+  // spreadsheet.
   const details = cells.filter((cell) => !cell.includes('@'));
   if (details.some(resemblesAddress)) return false;
   if (text.includes('\t') || namesOwnerOf(address, details.join(' '))) return true;
@@ -56,14 +60,14 @@ function isAboutOnePerson({ text, cells }: Row): boolean {
   // A name usually comes before its address, and has a capital, unlike the start of `ann,lee@example.com`.
   // Semicolons usually separate recipients.
   const [first = ''] = cells;
-  return !text.includes(';') && !first.includes('@') && !/^\p{Ll}+$/u.test(first);
+  const startsWithName = !first.includes('@') && !/^\p{Ll}+$/u.test(first);
+  return startsWithName && !text.includes(';');
 }
 
 /** Reads a series of entries. */
 export function readLine(line: string): readonly Entry[] {
   // A separator within a name's quotes or a comment's parentheses separates nothing.
   const text = withoutQuotedNames(line).replaceAll(/\([^()@]{0,200}\)/g, '()');
-  const parts = text.split(';').filter(hasContent);
 
   // A row with names and several addresses is one entry, because only a header could choose among them.
   const cells = text.split(/[,;\t]/).filter(hasContent);
@@ -71,6 +75,8 @@ export function readLine(line: string): readonly Entry[] {
   if (isWideRow && candidatesIn(text).length > 1 && !cells.some(isMistyped))
     return [{ kind: 'several', text: line }];
 
+  // Split at semicolons first, then at commas, and last at spaces.
+  const parts = text.split(';').filter(hasContent);
   return parts.flatMap((part) => splitAtCommas(part, parts.length > 1)).flatMap(readNeighbors);
 }
 
@@ -78,7 +84,10 @@ const hasContent = (text: string): boolean => /[^\s"'(),.]/.test(text);
 
 const isMistyped = (field: string): boolean => !field.includes('@') && resemblesAddress(field);
 
-/** Splits at commas and tabs, but keeps `Lee, Ann <ann@example.com>` together. */
+/**
+ * Splits at commas and tabs. `Lee, Ann <ann@example.com>` gives one entry, because `Lee` is the start of a
+ * name, and so is dropped.
+ */
 function splitAtCommas(text: string, isBetweenSemicolons: boolean): readonly string[] {
   const fields = text.split(/[,\t]/).filter(hasContent);
   const addressCount = fields.filter((field) => field.includes('@')).length;
@@ -93,14 +102,7 @@ function splitAtCommas(text: string, isBetweenSemicolons: boolean): readonly str
     }
 
     // The fields since the last address are either the start of this name, or entries without an address.
-    const [address = ''] = candidatesIn(field);
-    const hasName = /^[^<@\p{L}]*\p{L}[^<@]*</u.test(field.slice(0, MAX_NAME_LENGTH));
-    const hasFullName = /^\s*\p{L}{2,}\s+\p{L}{2,}/u.test(field.slice(0, MAX_NAME_LENGTH));
-    const isStartOfName = (other: string): boolean => {
-      if (resemblesAddress(other)) return false;
-      if (addressCount === 1 && (hasName || isBetweenSemicolons)) return true;
-      return namesOwnerOf(address, other) || (hasName && !hasFullName && !/\S\s+\S/.test(other));
-    };
+    const isStartOfName = startOfNameTest(field, addressCount === 1, isBetweenSemicolons);
     for (const other of waiting) if (!isStartOfName(other)) entries.push(other);
     entries.push(field);
     waiting = [];
@@ -110,6 +112,27 @@ function splitAtCommas(text: string, isBetweenSemicolons: boolean): readonly str
 
 const MAX_NAME_LENGTH = 200;
 
+/** Returns a test for whether an earlier field begins the name that belongs to the address in `field`. */
+function startOfNameTest(
+  field: string,
+  isOnlyAddress: boolean,
+  isBetweenSemicolons: boolean,
+): (earlier: string) => boolean {
+  const [address = ''] = candidatesIn(field);
+  // `Ann <ann@example.com>` has a name, and `Ann Lee <ann@example.com>` a full one.
+  const hasName = /^[^<@\p{L}]*\p{L}[^<@]*</u.test(field.slice(0, MAX_NAME_LENGTH));
+  const hasFullName = /^\s*\p{L}{2,}\s+\p{L}{2,}/u.test(field.slice(0, MAX_NAME_LENGTH));
+
+  return (earlier) => {
+    if (resemblesAddress(earlier)) return false;
+    if (isOnlyAddress && (hasName || isBetweenSemicolons)) return true;
+
+    // Otherwise the address must repeat the field, or the field must be the one word that the name lacks.
+    const isOneWord = !/\S\s+\S/.test(earlier);
+    return namesOwnerOf(address, earlier) || (hasName && !hasFullName && isOneWord);
+  };
+}
+
 /** The words that join addresses in a sentence. */
 const CONJUNCTION = /(?<=^|\s)(?:and|und|et|y|&)\s/g;
 
@@ -118,21 +141,27 @@ function readNeighbors(text: string): readonly Entry[] {
   const joined = text.replaceAll(CONJUNCTION, ' ');
   if (candidatesIn(joined).length <= 1) return [readEntry(text.includes('@') ? joined : text)];
 
-  // Each entry ends with its address. Only a name in front of brackets is certain to be no entry itself.
+  // Each entry ends with its address. The words before that must belong to it, or they may be a person
+  // without an address.
   const entries: Entry[] = [];
   let words: string[] = [];
   for (const word of joined.split(/\s+|(?<=>)/).filter(hasContent)) {
     words.push(word);
     if (!word.includes('@')) continue;
 
-    const name = words.slice(0, -1).join(' ');
-    const entry = readEntry(words.join(' '));
-    const isName =
-      name === '' ||
-      name.endsWith(':') ||
-      (!resemblesAddress(name) && (/^[<([]/.test(word) || namesOwnerOf(word, name)));
-    entries.push(isName ? entry : { kind: 'none', text: words.join(' ') });
+    const entry = words.join(' ');
+    const isOneEntry = belongsTo(words.slice(0, -1).join(' '), word);
+    entries.push(isOneEntry ? readEntry(entry) : { kind: 'none', text: entry });
     words = [];
   }
   return words.length === 0 ? entries : [...entries, { kind: 'none', text: words.join(' ') }];
+}
+
+/** Whether the text `before` an address is empty, a label such as `To:`, or the name of its owner. */
+function belongsTo(before: string, address: string): boolean {
+  if (before === '' || before.endsWith(':')) return true;
+  if (resemblesAddress(before)) return false;
+
+  const isInBrackets = /^[<([]/.test(address);
+  return isInBrackets || namesOwnerOf(address, before);
 }

@@ -47,11 +47,13 @@ export function withoutDuplicates(all: readonly string[]): RecipientList {
 
 const invalid = (problem: string): RecipientList => ({ kind: 'invalid', problem });
 
+/** Reads the text as a table if it has a header row, and otherwise line by line. */
 function entriesOf(text: string): readonly NumberedEntry[] {
   const declared = DELIMITER_LINE.exec(text);
-  if (declared?.index !== 0) return readTable(text, DELIMITERS) ?? readLines(text, DELIMITERS);
+  const declaresDelimiter = declared?.index === 0;
+  if (!declaresDelimiter) return readTable(text, DELIMITERS) ?? readLines(text, DELIMITERS);
 
-  // The line's break stays, so that the other lines keep their numbers.
+  // Remove the declaration. Its line break stays, so that the other lines keep their numbers.
   const rest = text.slice(declared[0].length);
   const delimiter = declared[1] ?? ',';
   return readTable(rest, [delimiter]) ?? readLines(rest.replaceAll(delimiter, '\t'), DELIMITERS);

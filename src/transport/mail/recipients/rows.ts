@@ -20,14 +20,7 @@ export function rowsOf(text: string, delimiters: readonly string[]): readonly Ro
 
   // Typed lists are often not valid CSV. Each line is then read alone, so that a stray quote cannot hide the
   // lines below it.
-  const records =
-    parseOrNull(text, options) ??
-    lines.map(
-      (line) =>
-        parseOrNull(line, { ...options, relax_quotes: true })?.[0] ??
-        parseOrNull(line, { ...options, quote: false })?.[0] ??
-        [],
-    );
+  const records = parseOrNull(text, options) ?? lines.map((line) => parseLineLeniently(line, options));
 
   // A record takes one line, and one more for each line break in its cells.
   let start = 0;
@@ -39,6 +32,12 @@ export function rowsOf(text: string, delimiters: readonly string[]): readonly Ro
   });
   return rows.filter(({ cells }) => cells.some((cell) => !BLANK.test(cell)));
 }
+
+/** Parses one line. It tolerates quotes inside a cell, and if that fails, treats quotes as ordinary text. */
+const parseLineLeniently = (line: string, options: Options): readonly string[] =>
+  parseOrNull(line, { ...options, relax_quotes: true })?.[0] ??
+  parseOrNull(line, { ...options, quote: false })?.[0] ??
+  [];
 
 function parseOrNull(text: string, options: Options): readonly (readonly string[])[] | null {
   try {

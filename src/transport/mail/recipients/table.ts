@@ -20,6 +20,7 @@ interface Table {
   readonly columns: readonly number[];
   /** Whether the first column has something other than addresses. */
   readonly startsWithText: boolean;
+  /** Whether a row can be about two people, because there is a column such as "Name 2". */
   readonly hasSecondPerson: boolean;
 }
 
@@ -95,15 +96,23 @@ function emailColumns(header: Row, body: readonly Row[]): readonly number[] {
     if (columns.length > 0) return columns.slice(0, MAX_EMAIL_COLUMNS);
   }
 
+  // No heading tells, but perhaps only one column has addresses.
   return withAddresses.size === 1 ? [...withAddresses] : [];
 }
 
 /** Whether a row reaches beyond the header, as when `Lee, Ann` lacks its quotes. */
 const isShifted = (row: Row, header: Row): boolean => row.cells.length > header.cells.length;
 
-function readRow(row: Row, { header, columns, startsWithText, hasSecondPerson }: Table): readonly Entry[] {
+/** The entry for a row that lacks its address. */
+const withoutAddress = ({ cells }: Row): Entry => ({
+  kind: 'none',
+  text: cells.filter((cell) => cell !== '').join(', '),
+});
+
+/** Reads a row below the header. `readLine` takes a line that is a series of entries instead of a row. */
+function readRow(row: Row, table: Table): readonly Entry[] {
+  const { header, columns, startsWithText } = table;
   const { cells, text } = row;
-  const withoutAddress: Entry = { kind: 'none', text: cells.filter((cell) => cell !== '').join(', ') };
 
   // Addresses may have been added below the table, or several typed on one line of a single column.
   const isOneColumn = header.cells.length === 1;
@@ -111,26 +120,45 @@ function readRow(row: Row, { header, columns, startsWithText, hasSecondPerson }:
   if (isOneColumn && candidatesIn(text).length > 1) return readLine(text);
 
   // Such a line can have commas too. It then has an address where other rows have a name or other text.
-  const filledCount = cells.filter((cell) => cell !== '').length;
-  const hasOnlyAddresses = cells.every((cell) => cell === '' || cell.includes('@'));
-  if (hasOnlyAddresses && filledCount > 1 && candidatesIn(text).length === filledCount) {
+  if (hasOnlyAddresses(row)) {
     const others = [...cells.keys()].filter((column) => cells[column] !== '' && !columns.includes(column));
     if (others.some((column) => headingOf(header.cells[column] ?? '') === 'name')) return readLine(text);
     if (others.includes(0) && startsWithText) return [{ kind: 'several', text }];
   }
 
-  // The header does not apply to a shifted row, which must therefore have only one address. If its own cell
-  // may be an empty one, that address may be another person's.
-  if (isShifted(row, header)) {
-    const [column = 0] = columns;
-    if (cells[column]?.includes('@') === true) return [readEntry(text)];
-
-    const possibleCells = cells.slice(column, column + cells.length - header.cells.length + 1);
-    return [possibleCells.includes('') ? withoutAddress : readEntry(cells.join(' '))];
-  }
+  if (isShifted(row, header)) return [readShiftedRow(row, table)];
 
   // Several columns hold addresses, and any of them could be a manager's.
-  if (columns.length === 0) return [text.includes('@') ? { kind: 'several', text } : withoutAddress];
+  if (columns.length === 0) return [text.includes('@') ? { kind: 'several', text } : withoutAddress(row)];
+
+  return [readEmailCells(row, table)];
+}
+
+/** Whether a row has several different addresses, one in each cell that is not empty. */
+function hasOnlyAddresses({ cells, text }: Row): boolean {
+  const filled = cells.filter((cell) => cell !== '');
+  if (filled.length <= 1 || !filled.every((cell) => cell.includes('@'))) return false;
+  return candidatesIn(text).length === filled.length;
+}
+
+/**
+ * Reads a row with more cells than the header. The headings do not apply, so it must have only one address.
+ */
+function readShiftedRow(row: Row, { header, columns }: Table): Entry {
+  const { cells, text } = row;
+  const [column = 0] = columns;
+  if (cells[column]?.includes('@') === true) return readEntry(text);
+
+  // The email cell has moved to the right, by at most the number of extra cells. If it may be an empty one,
+  // an address elsewhere in the row may be another person's.
+  const extraCells = cells.length - header.cells.length;
+  const possibleCells = cells.slice(column, column + extraCells + 1);
+  return possibleCells.includes('') ? withoutAddress(row) : readEntry(cells.join(' '));
+}
+
+/** Reads the cells of a regular row that are in the email columns. */
+function readEmailCells(row: Row, { header, columns, hasSecondPerson }: Table): Entry {
+  const { cells } = row;
 
   // Outlook's "E-mail 2 Address" is the same person's, and counts only if the first one is empty. Beside
   // "Name 2", it is another person's.
@@ -138,6 +166,8 @@ function readRow(row: Row, { header, columns, startsWithText, hasSecondPerson }:
   const chosen = filled.filter(
     (column, i) => i === 0 || hasSecondPerson || !/\d/.test(header.cells[column] ?? ''),
   );
+
+  // Two different addresses in the joined cells make the entry fail, as they would in one cell.
   const cell = chosen.map((column) => cells[column]).join(', ');
-  return [cell.includes('@') ? readCell(cell) : withoutAddress];
+  return cell.includes('@') ? readCell(cell) : withoutAddress(row);
 }
