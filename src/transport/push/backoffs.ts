@@ -47,6 +47,7 @@ export class Backoffs {
   onNoAnswer(origin: string, subscription: Subscription, ms: number): void {
     this.pauseSubscription(subscription, ms);
 
+    // Accounts are counted instead of requests, so that one user's subscriptions cannot pause a service.
     const others = (this.#unanswered.get(origin) ?? []).filter((it) => it !== subscription.account);
     const accounts = [...others, subscription.account].slice(-SILENT_ACCOUNTS);
     this.#unanswered.set(origin, accounts);

@@ -35,11 +35,15 @@ export class PushBudget {
   readonly #meter: Meter = meterFor(this, 'push notifications', LIMIT_BYTES);
   readonly #flows = new Map<string, Flow>();
 
-  /** Counts an item. Returns the items that no longer fit, largest holder first. It may be among them. */
+  /**
+   * Counts an item. Returns the items that no longer fit, those of the largest holder first. The new item may
+   * be among them.
+   */
   add(item: Pending): readonly Pending[] {
     const key = keyOf(item.source);
     const flow = this.#flows.get(key) ?? { source: item.source, items: new Set(), bytes: 0 };
-    this.#charge(flow, bytesOf(item) + (flow.items.size === 0 ? FLOW_BYTES : 0));
+    const isNewFlow = flow.items.size === 0;
+    this.#charge(flow, bytesOf(item) + (isNewFlow ? FLOW_BYTES : 0));
     flow.items.add(item);
     this.#flows.set(key, flow);
 
@@ -51,8 +55,9 @@ export class PushBudget {
     const flow = this.#flows.get(key);
     if (flow?.items.delete(item) !== true) return;
 
-    this.#charge(flow, -bytesOf(item) - (flow.items.size === 0 ? FLOW_BYTES : 0));
-    if (flow.items.size === 0) this.#flows.delete(key);
+    const isFlowEmpty = flow.items.size === 0;
+    this.#charge(flow, -bytesOf(item) - (isFlowEmpty ? FLOW_BYTES : 0));
+    if (isFlowEmpty) this.#flows.delete(key);
   }
 
   /** All items that are counted. */
@@ -65,6 +70,7 @@ export class PushBudget {
     this.#meter.bytes += bytes;
   }
 
+  /** Drops items, and returns them. Each flow is in two groups: its sender's and its conversation's. */
   #makeSpace(): readonly Pending[] {
     const targetBytes = this.#meter.limitBytes * (1 - FREED_PART);
     const groups = [...this.#groupedBy('sender'), ...this.#groupedBy('conversation')];
@@ -113,6 +119,7 @@ export class PushBudget {
 function levelThatFrees(flows: readonly Flow[], bytes: number): number {
   let sum = 0;
   for (const [index, flow] of flows.entries()) {
+    // Try to cut only the flows so far. That works if the next flow is not above the resulting level.
     sum += flow.bytes;
     const level = (sum - bytes) / (index + 1);
     if (level >= (flows[index + 1]?.bytes ?? 0)) return level;

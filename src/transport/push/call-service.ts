@@ -1,5 +1,6 @@
 /* One HTTPS request to a push service. */
 
+import type { IncomingMessage } from 'node:http';
 import { request } from 'node:https';
 import { publicLookup } from '../public-addresses.ts';
 import type { PushTarget } from './services.ts';
@@ -37,12 +38,7 @@ export function callPushService(
         ...(ca !== undefined && { ca }),
       },
       (response) => {
-        let bytes = 0;
-        response.on('data', (piece: Buffer) => {
-          bytes += piece.length;
-          if (bytes > MAX_ANSWER_BYTES) response.destroy();
-        });
-        response.on('error', () => undefined);
+        discardBody(response);
         resolve({
           kind: 'answered',
           status: response.statusCode ?? 0,
@@ -51,6 +47,7 @@ export function callPushService(
       },
     );
 
+    // The kind of an error depends on whether there was a connection. A reused socket has one from the start.
     let isConnected = false;
     call.on('socket', (socket) => {
       if (call.reusedSocket) isConnected = true;
@@ -61,6 +58,16 @@ export function callPushService(
     );
     call.end(body);
   });
+}
+
+/** Reads and drops the body of a response. A large one closes the connection instead. */
+function discardBody(response: IncomingMessage): void {
+  let bytes = 0;
+  response.on('data', (piece: Buffer) => {
+    bytes += piece.length;
+    if (bytes > MAX_ANSWER_BYTES) response.destroy();
+  });
+  response.on('error', () => undefined);
 }
 
 /** Parses `Retry-After`, which holds seconds or a date. */

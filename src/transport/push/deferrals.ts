@@ -18,8 +18,9 @@ export class Deferrals {
   readonly #lists = new Map<string, readonly Deferral[]>();
 
   /**
-   * Adds a message. Returns the one that has become superfluous, if any. In a full list that is the second
-   * oldest, so that the first and the newest ones remain.
+   * Adds a message. Returns the one that has become superfluous, if any, which the caller must `delete`. That
+   * is the message itself if it is known already. In a full list it is the second oldest, so that the first
+   * and the newest ones remain.
    */
   add(deferral: Deferral): Deferral | undefined {
     const others = this.#lists.get(keyOf(deferral)) ?? [];
@@ -45,10 +46,15 @@ export class Deferrals {
     const ended: (readonly Deferral[])[] = [];
     let checksLeft = Math.min(this.#lists.size, CHECKS_PER_CALL);
     for (const [key, list] of this.#lists) {
-      if (checksLeft-- === 0) break;
+      if (checksLeft === 0) break;
+      checksLeft -= 1;
+
+      // Move the list to the end of the map, so that the next call begins with those that were not checked.
       this.#lists.delete(key);
       this.#lists.set(key, list);
-      if (list[0] !== undefined && !isQuiet(list[0].account)) ended.push(list);
+
+      const [oldest] = list;
+      if (oldest !== undefined && !isQuiet(oldest.account)) ended.push(list);
     }
     return ended;
   }

@@ -12,7 +12,10 @@ const MAX_RUNNING_PER_CONVERSATION = 16;
 const MAX_RUNNING_PER_SENDER = 8;
 
 interface FairQueueParts<Item> {
-  /** Runs one job for the item. The item gets further turns until it is deleted. */
+  /**
+   * Runs one job for the item. Starting a job does not remove the item, which gets further turns until `work`
+   * or another caller deletes it.
+   */
   readonly work: (item: Item) => Promise<void>;
   /** Whether the items of this source must wait. Call `resume` when that may have changed. */
   readonly isHeld?: (source: PushSource) => boolean;
@@ -22,7 +25,7 @@ interface FairQueueParts<Item> {
 
 export class FairQueue<Item extends { readonly source: PushSource }> {
   readonly #parts: FairQueueParts<Item>;
-  /** Each level is in the order of its turns. */
+  /** The items by sender, then by conversation. Each of the three levels is in the order of its turns. */
   readonly #waiting = new Map<AccountIndex, Map<ConversationIndex, Set<Item>>>();
   /** The source of each job that occupies a slot. */
   readonly #running: PushSource[] = [];
@@ -39,7 +42,8 @@ export class FairQueue<Item extends { readonly source: PushSource }> {
     const items = conversations.get(conversation) ?? new Set();
     this.#waiting.set(sender, conversations.set(conversation, items.add(item)));
 
-    // Everything else that waits is blocked, so this overtakes nothing that could run.
+    // Starting at once is fair. Whatever else could run has been started, so this overtakes only blocked
+    // items.
     while (items.size > 0 && this.#mayStart(item.source)) this.#startFirst(items);
   }
 
@@ -64,6 +68,7 @@ export class FairQueue<Item extends { readonly source: PushSource }> {
       if (this.#running.length >= MAX_RUNNING) return;
       if (this.#runningWith('sender', sender) >= MAX_RUNNING_PER_SENDER) continue;
 
+      // A turn is one job, for the sender's first conversation that may start one.
       for (const [conversation, items] of conversations) {
         if (!this.#mayStart({ sender, conversation })) continue;
         moveToEnd(this.#waiting, sender, conversations);
@@ -93,9 +98,12 @@ export class FairQueue<Item extends { readonly source: PushSource }> {
     if (item === undefined) throw new Error('a queue of push notifications kept an empty entry');
     this.#running.push(item.source);
 
-    // The slot is freed in the next turn. Most jobs end immediately, so thousands could otherwise run in one.
+    // The slot is freed in the next turn of the event loop. Most jobs end immediately, so thousands could
+    // otherwise run in one.
     void this.#parts.work(item).finally(() => {
-      if (this.#ended.push(item.source) === 1) setImmediate(() => this.#freeSlots());
+      const isFirstInThisTurn = this.#ended.length === 0;
+      this.#ended.push(item.source);
+      if (isFirstInThisTurn) setImmediate(() => this.#freeSlots());
     });
   }
 

@@ -15,10 +15,12 @@ const MAX_PAYLOAD_BYTES = 3_993;
  */
 export function payloadOf(notice: PushNotice): string {
   const beginning = firstGraphemes(notice.text, MAX_CHARACTERS);
-  let bytesLeft = MAX_PAYLOAD_BYTES - jsonBytes({ ...notice, text: beginning });
-  const graphemes =
-    bytesLeft < 0 ? Array.from(new Intl.Segmenter().segment(beginning), (part) => part.segment) : [beginning];
-  while (bytesLeft < 0 && graphemes.length > 0) bytesLeft += jsonBytes(graphemes.pop()) - '""'.length;
+  let excessBytes = jsonBytes({ ...notice, text: beginning }) - MAX_PAYLOAD_BYTES;
+  if (excessBytes <= 0) return JSON.stringify({ ...notice, text: beginning });
+
+  // A grapheme takes as many bytes as its own JSON, without the two quotes.
+  const graphemes = Array.from(new Intl.Segmenter().segment(beginning), (part) => part.segment);
+  while (excessBytes > 0 && graphemes.length > 0) excessBytes -= jsonBytes(graphemes.pop()) - '""'.length;
   return JSON.stringify({ ...notice, text: graphemes.join('') });
 }
 

@@ -89,8 +89,9 @@ export class PushSender {
       const call = await callPushService(target, headers, body, this.#ca);
       if (call.kind === 'answered') return this.#afterAnswer(target.url, to, call.status, call.retryAfterMs);
 
-      // Retrying is safe. If the service did get the first one, the browser shows only one, because both have
-      // the same tag.
+      // Without a connection, the whole service is paused. Without a response, at first only this
+      // subscription is. Retrying is safe. If the service did get the first one, the browser shows only one,
+      // because both have the same tag.
       if (call.kind === 'unreachable') this.#backoffs.pauseService(origin, DEFAULT_BACKOFF_MS);
       else this.#backoffs.onNoAnswer(origin, to, DEFAULT_BACKOFF_MS);
       return {
@@ -103,6 +104,7 @@ export class PushSender {
     }
   }
 
+  /** Interprets the status of a response. */
   #afterAnswer(
     url: URL,
     to: Subscription,

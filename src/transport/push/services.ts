@@ -28,9 +28,9 @@ export function pushTarget(address: string, extraServices: readonly string[]): P
 
   const port = url.port === '' ? '443' : url.port;
   if (extraServices.includes(`${url.hostname}:${port}`)) return { url, reach: 'any' };
-  return port === '443' && SERVICES.some((service) => service.test(url.hostname))
-    ? { url, reach: 'public' }
-    : null;
+
+  const isKnownService = port === '443' && SERVICES.some((service) => service.test(url.hostname));
+  return isKnownService ? { url, reach: 'public' } : null;
 }
 
 export const mayPushTo = (address: string, extraServices: readonly string[]): boolean =>

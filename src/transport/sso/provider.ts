@@ -6,6 +6,7 @@
  * only users with that claim. `DIFFERENCES` lists the variants in which providers differ.
  */
 
+import type { IncomingMessage } from 'node:http';
 import { request } from 'node:https';
 import type * as Oidc from 'openid-client';
 import type { Provider } from '../../chat/state/login-and-mail.ts';
@@ -273,7 +274,8 @@ export class ProviderClient {
         `the provider rejected the client ID or the redirect URI ${redirectUri}`,
       );
 
-    // Other errors come in the query of a redirect. A sign-in falls back to the basic scopes, and so does this.
+    // Other errors come in the query of a redirect. A sign-in falls back to the basic scopes, and so does
+    // this.
     const redirectParams = new URLSearchParams(/\?([^#]*)/.exec(headers.get('location') ?? '')?.[1]);
     const error = redirectParams.get('error');
     if (error === 'invalid_scope' && scopes === 'all')
@@ -428,43 +430,55 @@ const providerFetch =
   (ca: string | undefined, reads: 'headers' | 'body' = 'body'): Oidc.CustomFetch =>
   (url, { method, headers, body, signal }) =>
     new Promise((resolve, reject) => {
-      const fail = (why: string, cause?: Error): void =>
+      const fail: Fail = (why, cause) =>
         reject(new ProviderError('unreachable', `${new URL(url).host} ${why}`, { cause }));
-      const call = request(
-        url,
-        { method, headers, ...(signal !== undefined && { signal }), ...(ca !== undefined && { ca }) },
-        (response) => {
-          const chunks: Buffer[] = [];
-          const respond = (): void => {
-            const { statusCode: status = 0, headers: reported } = response;
-            const headerList = Object.entries(reported).map(([name, value]): [string, string] => [
-              name,
-              String(value),
-            ]);
-            try {
-              resolve(
-                new Response(status === 204 ? null : Buffer.concat(chunks), { status, headers: headerList }),
-              );
-            } catch (error) {
-              // The status is invalid, or allows no body.
-              fail(`responded with status ${status}`, error as Error);
-            }
-          };
-          let bytes = 0;
-          response.on('data', (chunk: Buffer) => {
-            bytes += chunk.length;
-            chunks.push(chunk);
-            if (bytes <= MAX_RESPONSE_BYTES) return;
-            fail('sent a response that is too large');
-            response.destroy();
-          });
-          response.on('error', (error) => fail(`cannot be read: ${error.message}`, error));
-          response.on('end', respond);
-          if (reads === 'body') return;
-          respond();
-          response.destroy();
-        },
-      );
+
+      const options = {
+        method,
+        headers,
+        ...(signal !== undefined && { signal }),
+        ...(ca !== undefined && { ca }),
+      };
+      const call = request(url, options, (response) => readResponse(response, reads, resolve, fail));
       call.on('error', (error) => fail(`cannot be reached: ${error.message}`, error));
       call.end(body === undefined || body === null ? undefined : String(body as URLSearchParams));
     });
+
+/** Reports that a request failed. `why` continues a sentence that begins with the provider's host. */
+type Fail = (why: string, cause?: Error) => void;
+
+/** Converts Node's response to that of `fetch`. Only the first call of `resolve` or `fail` counts. */
+function readResponse(
+  response: IncomingMessage,
+  reads: 'headers' | 'body',
+  resolve: (response: Response) => void,
+  fail: Fail,
+): void {
+  const chunks: Buffer[] = [];
+  const respond = (): void => {
+    const { statusCode: status = 0, headers: reported } = response;
+    const headers = Object.entries(reported).map(([name, value]): [string, string] => [name, String(value)]);
+    try {
+      resolve(new Response(status === 204 ? null : Buffer.concat(chunks), { status, headers }));
+    } catch (error) {
+      // The status is invalid, or allows no body.
+      fail(`responded with status ${status}`, error as Error);
+    }
+  };
+
+  let bytes = 0;
+  response.on('data', (chunk: Buffer) => {
+    bytes += chunk.length;
+    chunks.push(chunk);
+    if (bytes <= MAX_RESPONSE_BYTES) return;
+    fail('sent a response that is too large');
+    response.destroy();
+  });
+  response.on('error', (error) => fail(`cannot be read: ${error.message}`, error));
+  response.on('end', respond);
+
+  if (reads === 'headers') {
+    respond();
+    response.destroy();
+  }
+}

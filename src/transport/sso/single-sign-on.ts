@@ -232,10 +232,14 @@ export class SingleSignOn {
    */
   verifyLoginTicket(ticket: string, code: string): SsoUser | null {
     const key = this.#parts.key();
-    const payload =
-      key === null
-        ? null
-        : (verifySigned(key, LOGIN_TICKET_PURPOSE, ticket, this.#parts.nowMs()) as LoginTicket | null);
+    if (key === null) return null;
+
+    const payload = verifySigned(
+      key,
+      LOGIN_TICKET_PURPOSE,
+      ticket,
+      this.#parts.nowMs(),
+    ) as LoginTicket | null;
     if (payload === null || payload.for !== hashOf(code)) return null;
 
     const { company, mail, name, displayName } = payload;
