@@ -67,6 +67,7 @@ function peopleWithoutAccount({ people }: Archive, plan: Plan): readonly string[
     // The operator chooses among them, so the list is complete.
     return names.length === 0 ? [] : [`${title}: ${visibleText(names.join(', '))}`];
   };
+
   const lines = [
     ...listPeople('guest', 'Guests get no account'),
     ...listPeople('external', 'People from outside the workspace get no account'),
@@ -83,6 +84,7 @@ function roomAccess(plan: Plan): readonly string[] {
   const rooms = plan.rooms.filter(({ form, status }) => form === 'room' && status === 'new');
   const open = rooms.filter(({ entry }) => entry === 'open');
   const importedRooms = rooms.filter(({ entry, members }) => entry === 'open' || members.length > 0);
+
   const listLine = (title: string, names: readonly string[]): readonly string[] =>
     names.length === 0 ? [] : [`${title}: ${truncatedList(names)}`];
   return [

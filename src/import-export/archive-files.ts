@@ -34,8 +34,8 @@ const MAX_FILES = 5_000_000;
 const MAX_DEPTH = 12;
 
 /**
- * Opens an export as a folder, a single file or a zip, depending on the path. @throws {ArchiveError} if there
- * is nothing to read.
+ * Opens an export as a folder, a single file or a zip, depending on the path.
+ * @throws {ArchiveError} if there is nothing to read.
  */
 export async function openFiles(path: string): Promise<ArchiveFiles> {
   const stats = await stat(path).catch((error: NodeJS.ErrnoException) => {
@@ -44,6 +44,7 @@ export async function openFiles(path: string): Promise<ArchiveFiles> {
     );
   });
   if (stats.isDirectory()) return folderFiles(path);
+
   // The parts of a split zip end in `.z01` or `.001`.
   if (/\.(?:z\d\d|zip\.\d{3}|\d{3})$/i.test(path)) throw splitZipError(path);
   if (/\.(?:jsonl?|txt)$/i.test(path)) return singleFile(path, stats.size);
@@ -94,6 +95,7 @@ async function folderFiles(folder: string): Promise<ArchiveFiles> {
     for await (const entry of directory) {
       const name = `${subfolder}${entry.name}`;
       if (SYSTEM_FILES.test(name) || SYSTEM_FILES.test(`${name}/`)) continue;
+
       if (entry.isDirectory() && name.split('/').length < MAX_DEPTH) pendingFolders.push(`${name}/`);
       if (entry.isFile()) {
         const { size } = await stat(join(folder, name)).catch((error: Error) => throwUnreadable(error));
@@ -102,6 +104,8 @@ async function folderFiles(folder: string): Promise<ArchiveFiles> {
       if (sizes.size > MAX_FILES) throw tooManyFilesError(folder);
     }
   }
+
+  // Callers look files up by their composed names (NFC), but macOS stores umlauts decomposed.
   const byName = new Map([...sizes.keys()].map((name) => [name.normalize('NFC'), name]));
   return {
     get names() {
@@ -155,6 +159,7 @@ const METHODS: Readonly<Record<number, string>> = {
 async function zipFiles(path: string): Promise<ArchiveFiles> {
   const zip = await openZip(path);
   const locations = new Map<string, EntryLocation>();
+
   try {
     for await (const entry of zip.eachEntry()) {
       const name = entryName(entry);
@@ -172,6 +177,7 @@ async function zipFiles(path: string): Promise<ArchiveFiles> {
     zip.close();
     throw error instanceof ArchiveError ? error : damagedZipError(path, error);
   }
+
   return {
     get names() {
       return locations.keys();
@@ -257,6 +263,7 @@ export function otherSpellings(name: string): readonly string[] {
 export async function readText(files: ArchiveFiles, name: string, maxBytes: number): Promise<string> {
   const size = files.sizeOf(name) ?? 0;
   if (size > maxBytes) throw new TooLargeError(size, maxBytes);
+
   const parts: Uint8Array[] = [];
   let bytes = 0;
   for await (const part of utf8Chunks(await files.open(name), name)) {
@@ -315,6 +322,7 @@ export async function* linesOf(
   let parts: Uint8Array[] = [];
   let bytes = 0;
   let lineNumber = 0;
+
   const finishLine = (): string | TooLargeError => {
     lineNumber += 1;
     const line =
@@ -325,11 +333,14 @@ export async function* linesOf(
     bytes = 0;
     return line;
   };
+
+  // The bytes of a line that is too long are only counted.
   const append = (part: Uint8Array): void => {
     bytes += part.length;
     if (bytes > maxBytes) parts = [];
     else if (part.length > 0) parts.push(part);
   };
+
   for await (const piece of utf8Chunks(await files.open(name), name)) {
     let from = 0;
     for (let end = piece.indexOf(NEWLINE); end !== -1; end = piece.indexOf(NEWLINE, from)) {
@@ -339,5 +350,7 @@ export async function* linesOf(
     }
     append(piece.subarray(from));
   }
+
+  // The last line may lack its line break.
   if (bytes > 0) yield finishLine();
 }

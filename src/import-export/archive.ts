@@ -174,6 +174,7 @@ export function linesOfMessage({
   const hasCaption =
     files.length === 1 && texts.length === 1 && Buffer.byteLength(texts[0] ?? '') <= MAX_CAPTION_BYTES;
   const caption = hasCaption ? (texts[0] ?? '') : '';
+
   const lines: readonly ArchiveLine[] = [
     ...(hasCaption ? [] : texts).map((text) => ({ ...message, text, file: null })),
     ...files.map((file) => ({ ...message, kind: fileKind, text: caption, file })),
@@ -193,6 +194,7 @@ export function addMessage(
 ): number {
   const [first, ...others] = lines;
   if (first === undefined) return -1;
+
   const number = sink.add(room, first, replyTo);
   for (const line of others) sink.add(room, line, replyTo);
   return number;
@@ -211,8 +213,9 @@ export class ArchiveNotes {
   readonly #unsupported = new Map<string, number>();
 
   /**
-   * Records a malformed record. @param where the file and the position in it. @param what the rest of the
-   * sentence, such as `has no time`.
+   * Records a malformed record.
+   * @param where the file and the position in it.
+   * @param what the rest of the sentence, such as `has no time`.
    */
   addMalformed(where: string, what: string): void {
     this.#malformedCount += 1;
@@ -278,6 +281,8 @@ export function* splitText(text: string): Generator<string> {
     const end = boundaries.find((boundary) => boundary > (maxLength * 3) / 4) ?? maxLength;
     const part = rest.slice(0, end);
     rest = rest.slice(/[ \n]/.test(rest.charAt(end)) ? end + 1 : end);
+
+    // An odd number of fences, which gives an even number of pieces, leaves a code block open.
     const isInCode = part.split(FENCE).length % 2 === 0 && rest.includes(FENCE);
     yield isInCode ? `${part}\n${FENCE}` : part;
     if (isInCode) rest = `${FENCE}\n${rest}`;

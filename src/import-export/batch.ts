@@ -131,11 +131,13 @@ export class BatchBuilder {
     const key = `${author.account} ${author.name}`;
     const authorIndex = this.#authorIndexByKey.get(key) ?? this.#authors.push({ ...author }) - 1;
     this.#authorIndexByKey.set(key, authorIndex);
+
     const uploaded = file !== null && 'checksum' in file ? file : null;
     const text =
       uploaded !== null
         ? textWithFile(line.text, { ...uploaded, isGone: false })
         : withMissingFile(line.text, file);
+
     if (line.isComment === true && this.#destination.hasComments === true) this.#comments.push(this.size);
     this.#lines.push({
       by: authorIndex,
@@ -147,6 +149,7 @@ export class BatchBuilder {
       file: uploaded && storedFileOf(uploaded),
       isPinned: line.isPinned,
     });
+
     this.#lastMs = line.atMs;
     this.#characters += text.length;
   }

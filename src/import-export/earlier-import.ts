@@ -39,6 +39,7 @@ export function withEarlierOrigin(archive: Archive, facts: Pick<ImportFacts, 'pe
   const knownOrigins = new Set([...facts.rooms, ...facts.people].map(({ origin }) => origin));
   const workspaces = new Set(Array.from(knownOrigins, workspaceOf));
   if (workspaces.has(archive.origin)) return archive;
+
   const exportRooms = archive.rooms.filter(({ name }) => name !== '');
   // More than half of the rooms must match, because two organizations can share a few channels.
   const hasSameRooms = (workspace: string): boolean => {
@@ -48,6 +49,7 @@ export function withEarlierOrigin(archive: Archive, facts: Pick<ImportFacts, 'pe
     const common = exportRooms.filter((room) => knownOrigins.has(originOf({ origin: workspace }, room)));
     return common.length > Math.min(clusterRooms.length, exportRooms.length) / 2;
   };
+
   const origin = [...workspaces].find((id) => archive.couldHaveOrigin(id) && hasSameRooms(id));
   return origin === undefined ? archive : { ...archive, origin };
 }
@@ -64,13 +66,17 @@ export function withReusedNames(
   samePersonNames: readonly string[],
 ): Archive {
   if (archive.format === 'Slack') return archive;
+
   const accountsByOrigin = new Map(facts.people.map((person) => [person.origin, person]));
   const confirmedNames = new Set(samePersonNames.map((name) => name.toLowerCase()));
   const replacementIds = new Map<string, string>();
+
   for (const { id, mail } of archive.people) {
     const { name = '', mail: earlierMail = '' } = accountsByOrigin.get(originOf(archive, { id })) ?? {};
     const hasOtherMail = mail !== '' && earlierMail !== '' && mailKey(mail) !== mailKey(earlierMail);
     const isOtherPerson = hasOtherMail && !confirmedNames.has(name.toLowerCase());
+
+    // The new ID is derived from the address, so a later import gives the same person the same one.
     const replacementId = `${id}@${createHash('sha256').update(mailKey(mail)).digest('hex').slice(0, 12)}`;
     const wasReplacedBefore = accountsByOrigin.has(originOf(archive, { id: replacementId }));
     if (isOtherPerson || wasReplacedBefore) replacementIds.set(id, replacementId);

@@ -283,6 +283,7 @@ export class ImportRun {
     const withoutAccount = room.members
       .filter((id) => !withAccount.has(id))
       .map((id) => `${participantName(id)}~`);
+
     const { format } = this.#archive;
     const topic = `from ${format}${withoutAccount.length === 0 ? '' : `, with ${withoutAccount.join(', ')}`}`;
     return {
@@ -299,12 +300,14 @@ export class ImportRun {
     const joiners = new Map(
       found.filter((it) => it.isAdded).map(({ room, people }) => [room.origin, people]),
     );
+
     for (const progress of this.#rooms) {
       const joined = new Set(joiners.get(progress.origin)?.map(({ account }) => account));
       const added = [...progress.members].filter(
         ([account, id]) => newcomerIds.has(id) || joined.has(account),
       );
       if (progress.finishedRoom === null || added.length === 0) continue;
+
       progress.addedAccounts = added.map(([account]) => account);
       await addMembers(
         this.#target,
@@ -323,9 +326,11 @@ export class ImportRun {
     const running = new Set<Promise<void>>();
     const lastWorkByRoom = new Map<number, Promise<void>>();
     let failure: unknown = null;
+
     for (const range of this.#survey.lines.ranges()) {
       while (running.size >= CONCURRENCY) await Promise.race(running);
       if (failure !== null) break;
+
       const previousWork = lastWorkByRoom.get(range.room) ?? Promise.resolve();
       const work: Promise<void> = previousWork
         .then(() => (failure === null ? this.#importRange(range, firstFitting) : undefined))
@@ -334,6 +339,7 @@ export class ImportRun {
       running.add(work);
       lastWorkByRoom.set(range.room, work);
     }
+
     await Promise.all(running);
     if (failure !== null) throw failure;
   }
@@ -342,6 +348,7 @@ export class ImportRun {
   async #importRange({ room, start, end }: LineRange, firstFitting: number): Promise<void> {
     const progress = this.#rooms[room];
     if (progress === undefined || progress.state === 'deserted') return;
+
     const { lines } = this.#survey;
     let batch = new BatchBuilder(progress);
     const send = async (): Promise<void> => {
@@ -350,6 +357,7 @@ export class ImportRun {
       this.#onProgress({ lines: this.#importedLines + this.#alreadyImported + this.#skippedForSpace });
       batch = new BatchBuilder(progress);
     };
+
     for (let at = start; at < end; at += 1) {
       const atMs = lines.timeAt(at);
       progress.linesOverRoomLimit -= 1;
@@ -374,6 +382,7 @@ export class ImportRun {
   async #linkToEarlierThread(line: SortedLine, progress: RoomProgress): Promise<SortedLine> {
     const { missingRootMs: rootMs = Infinity } = line;
     if (rootMs > progress.lastMs) return line;
+
     progress.earlierTimes ??= new Set((await this.#target.linesOf(progress.origin))?.times);
     return progress.earlierTimes.has(rootMs) ? { ...line, replyToMs: rootMs } : line;
   }
@@ -417,6 +426,7 @@ export class ImportRun {
     const accounts = new Set([...members.keys(), ...(isListed && members.size > 0 ? [] : authors)]);
     if (accounts.size === 0)
       accounts.add([...this.#plan.admitted].flatMap((id) => this.#accountsByPersonId.get(id) ?? [])[0] ?? 0);
+
     const { shows, writes, topics } = source;
     return {
       members: [...accounts].slice(0, MAX_MEMBERS).map((account) => withRank(progress, account)),
@@ -454,6 +464,8 @@ export class ImportRun {
     { id }: ArchiveRoom,
   ): Promise<UploadedFile | ArchiveFile | null> {
     if (file === null) return null;
+
+    // The upload needs an account, so any will do for an author who has none.
     const [anyAccount = 0] = this.#accountsByPersonId.values();
     const perMessageFile = { ...file, id: `${id} ${atMs} ${file.id}` };
     const uploaded = await this.#target.upload(
@@ -495,6 +507,7 @@ export async function addMembers(
     beginning: { kind: 'talk', people: [] as number[], names: [] as string[], topic: '' },
     opening: { members, entry: 'invited', shows: 'all', writes: 'all', topics: 'all' },
   } as const;
+
   let after = room.lastMs;
   for (let tries = 0; tries < MAX_ATTEMPTS; tries += 1) {
     const response = await target.importBatch({ ...batch, after, authors: [], lines: [] });

@@ -141,9 +141,12 @@ function demotedIn(
     ...(format === 'Slack' ? [] : operators),
     ...(source.writes === 'operators' ? speakers : []),
   ];
+
   return ranked.flatMap((account): readonly Revoked[] => {
     const { id, name = '' } = people.get(account) ?? {};
     if (id === undefined || account === owner || invited.has(account)) return [];
+
+    // A member stays as they are if the export gives them their present rank or a higher one.
     const rank = source.ranks.get(id) ?? 'member';
     return rank === 'operator' || (rank === 'speaker' && speakers.includes(account))
       ? []
@@ -158,6 +161,7 @@ export async function revokeLostRights(
   target: RightsTarget,
 ): Promise<void> {
   for (const name of banned) await target.ban(name, `deactivated in ${format}`);
+
   for (const { room, members, closes, archives } of rooms) {
     // The owner goes last, so that the room passes to a member who stays.
     const remaining = members
@@ -165,6 +169,7 @@ export async function revokeLostRights(
       .toSorted(
         (a, b) => Number(a.account === room.access?.owner) - Number(b.account === room.access?.owner),
       );
+
     do {
       const chunk = remaining.splice(0, MAX_REVOKED);
       // The room is closed in the last request, because afterwards the cluster no longer removes members who
@@ -184,6 +189,7 @@ export async function revokeLostRights(
 export function afterRevoking(facts: ImportFacts, { rooms, banned }: LostRights): ImportFacts {
   const revocations = new Map(rooms.map((it) => [it.room.origin, it]));
   const bannedNames = new Set(banned);
+
   return {
     ...facts,
     people: facts.people.map((it) => (bannedNames.has(it.name) ? { ...it, isBanned: true } : it)),
@@ -191,6 +197,7 @@ export function afterRevoking(facts: ImportFacts, { rooms, banned }: LostRights)
       const { access } = room;
       const revocation = revocations.get(room.origin);
       if (access === undefined || revocation === undefined) return room;
+
       const removed = new Set(
         revocation.members.filter(({ rank }) => rank === 'none').map(({ account }) => account),
       );
@@ -216,8 +223,10 @@ export function lostRightsReport(
     names.length === 0 ? [] : [`${title}: ${names.join(', ')}`];
   const roomNames = (test: (revocation: RoomRevocation) => boolean): readonly string[] =>
     rooms.filter(test).map(({ room }) => room.name);
+
   const closed = roomNames((it) => it.closes);
   const archived = roomNames((it) => it.archives);
+
   return [
     ...(skipReason === undefined ? [] : [skipReason]),
     ...list(

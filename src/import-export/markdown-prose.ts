@@ -28,9 +28,12 @@ const URL_REST = /(?::\/\/|\bwww\.|\bmailto:|\]\(|\w\.[a-z]{2,24}\/)[^\s`]*/gi;
 export function proseTest(text: string): (index: number) => boolean {
   const withoutBlocks = blankCodeBlocks(text);
   const isVerbatim = new Uint8Array(text.length);
+
   for (const { start, end } of codeIn(withoutBlocks)) isVerbatim.fill(1, start, end);
   for (const { 0: match, index } of [...withoutBlocks.matchAll(SPAN), ...withoutBlocks.matchAll(URL_REST)])
     isVerbatim.fill(1, index, index + match.length);
+
+  // Code blocks have become line breaks.
   return (index) => withoutBlocks[index] !== '\n' && isVerbatim[index] === 0;
 }
 
@@ -41,11 +44,13 @@ export function proseTest(text: string): (index: number) => boolean {
 function blankCodeBlocks(text: string): string {
   let openFence: RegExpExecArray | null = null;
   let isInList = false;
+
   const isCode = (line: string): boolean => {
     if (openFence !== null) {
       if (closesFence(line, openFence)) openFence = null;
       return true;
     }
+
     const content = line.replace(QUOTE_MARKERS, '');
     const isIndented = INDENTED.test(content);
     const isItem = LIST_ITEM.test(content);
@@ -53,6 +58,7 @@ function blankCodeBlocks(text: string): string {
     openFence = isIndented && !isInList ? null : OPENING_FENCE.exec(line);
     return openFence !== null || (isIndented && !(isInList && isItem));
   };
+
   return text.replaceAll(/[^\n]+/g, (line) => (isCode(line) ? '\n'.repeat(line.length) : line));
 }
 

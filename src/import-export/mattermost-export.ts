@@ -51,10 +51,13 @@ type RecordHandler = (kind: string, record: Fields, lineNumber: number) => void;
 /** Opens a Mattermost export and reads its people and rooms. @param maxBytes the maximum size of a record. */
 export async function openMattermost(files: ArchiveFiles, name: string, maxBytes: number): Promise<Archive> {
   const notes = new ArchiveNotes();
+
   const folder = folderOf(name);
   for (const other of files.names)
     if (other !== name && /\.jsonl$/i.test(other) && folderOf(other) === folder)
       notes.addMalformed(other, 'is another export: import it separately, or join the files');
+
+  // The first pass reads the people and rooms.
   const records = new Records(files, name, maxBytes, notes);
   const directory = new DirectoryBuilder();
   await records.each((kind, record) => directory.addRecord(kind, record), 'directory');
@@ -64,6 +67,7 @@ export async function openMattermost(files: ArchiveFiles, name: string, maxBytes
     throw new ArchiveError(
       `${visibleText(name)} has neither people nor rooms. Mattermost's bulk format has one JSON object a line, such as {"type":"version","version":1}.`,
     );
+
   const roomIndexes = new Map(rooms.map(({ id }, at) => [id, at]));
   const { isConclaveExport, firstTeam } = directory;
   return {
@@ -75,6 +79,7 @@ export async function openMattermost(files: ArchiveFiles, name: string, maxBytes
     people: [...people.values()],
     rooms,
     notes,
+    // The second pass reads the posts.
     async readLines(sink, names) {
       const reader = new PostReader(files, { people, isConclaveExport, folder }, notes, sink, names);
       await records.each((kind, record, lineNumber) => {
@@ -250,9 +255,11 @@ class DirectoryBuilder {
       const members = team.isOpen || !hasMembers ? null : new Set([...team.members, ...this.#systemAdmins]);
       teams.set(team, { name: team.name, members });
     }
+
     return Array.from(this.#rooms.values(), (room) => {
       const channel = this.#channels.get(room.id);
       if (channel === undefined) return room;
+
       const team = this.#getOrAddTeam(channel['team']);
       const { owners, admins, others, ranks } = this.#rosters.get(room.id) ?? emptyRoster();
       const scheme = channel['scheme'] ?? null;
@@ -313,10 +320,12 @@ class DirectoryBuilder {
     const name = textOf(record['username']);
     if (name === '') return;
     const id = name.toLowerCase();
+
     const conclaveProps = this.isConclaveExport ? fieldsOf(record['conclave']) : {};
     const fullName = `${truncatedName(record['first_name'])} ${truncatedName(record['last_name'])}`.trim();
     const mail = textOf(record['email']);
     const teams = listOf(record['teams']).map(fieldsOf);
+
     this.#people.set(id, {
       id,
       name: truncatedName(conclaveProps['name']) || truncatedName(name),
@@ -324,6 +333,7 @@ class DirectoryBuilder {
       mail: mail.endsWith(PLACEHOLDER_DOMAIN) ? '' : mail,
       category: kind === 'bot' || conclaveProps['bot'] === true ? 'bot' : categoryOf(record, teams),
     });
+
     if (hasRole(record, 'system_admin')) this.#systemAdmins.push(id);
     for (const membership of teams) this.#addMembership(id, membership);
   }
@@ -332,10 +342,12 @@ class DirectoryBuilder {
     const team = this.#getOrAddTeam(membership['name']);
     if (!hasRole(membership, 'team_guest')) team.members.add(id);
     if (hasRole(membership, 'team_admin')) team.admins.push(id);
+
     for (const channel of listOf(membership['channels']).map(fieldsOf)) {
       const room = `${team.name}/${textOf(channel['name']).toLowerCase()}`;
       const roster = this.#rosters.get(room) ?? emptyRoster();
       this.#rosters.set(room, roster);
+
       if (channel['conclave'] === 'owner') roster.owners.push(id);
       else if (hasRole(channel, 'channel_admin')) {
         roster.admins.push(id);

@@ -242,6 +242,8 @@ function reactionsIn(post: Fields, conclaveProps: Fields, notes: ArchiveNotes): 
       : [{ emoji: validEmoji, by: textsOf(by).map((name) => name.toLowerCase()) }];
   });
   if (conclaveReactions.length > 0) return conclaveReactions;
+
+  // Mattermost lists each user's reaction separately, so they are grouped by emoji.
   const usersByEmoji = new Map<string, string[]>();
   for (const it of listOf(post['reactions'])) {
     const reaction = fieldsOf(it);

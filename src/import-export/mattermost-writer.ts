@@ -62,20 +62,24 @@ export async function writeMattermost(source: ExportSource, path: string): Promi
   const zip = new yazl.ZipFile();
   const writer = new RecordWriter(source);
   const out = zip.outputStream as Readable;
+
   zip.on('error', ({ message }: Error) =>
     out.destroy(
       new ArchiveError(`the export failed, because a file of the chat cannot be read: ${message}.`),
     ),
   );
+
   try {
     const fileStream = createWriteStream(partialPath, { mode: 0o600 });
     const records = Readable.from(toChunks(writer.records()), { objectMode: false });
     records.on('error', (error) => out.destroy(error));
     zip.addReadStream(records, 'import.jsonl');
+
     // The list of files is known in advance. Mattermost looks for them in `data`.
     for (const { id, at } of writer.files())
       zip.addFile(join(source.files, id), `data/${at}`, { compress: false });
     zip.end();
+
     await pipeline(out, fileStream);
     publishFile(partialPath, path);
     return writer.summary;
@@ -175,6 +179,7 @@ class RecordWriter {
     this.#chat = source.chat;
     this.#team = `conclave-${source.identity.slice(0, 12)}`;
     this.#rooms = this.#chat.rooms();
+
     const taken = new Set(RESERVED_CHANNELS);
     for (const { index, name } of this.#rooms) {
       const safeName = name
@@ -187,6 +192,7 @@ class RecordWriter {
       const wanted = safeName.length < 2 || taken.has(safeName) ? `${safeName || 'room'}-${index}` : safeName;
       this.#channels.set(index, reserveName(wanted, taken));
     }
+
     for (const person of this.#chat.people()) this.#addUser(person.account, person.name, person);
     this.#addFormerUsers();
   }
@@ -225,6 +231,7 @@ class RecordWriter {
   #addFormerUsers(): void {
     for (const { first, second } of this.#chat.pairs())
       for (const side of [first, second]) this.#addUser(side.account, side.name);
+
     const reacting = new Set<AccountIndex>();
     for (const { index } of [...this.#rooms, ...this.#chat.pairs()])
       for (const { sender, from, metadata } of this.#chat.textsIn(index)) {
@@ -255,11 +262,14 @@ class RecordWriter {
     yield { type: 'version', version: 1, info: { generator: GENERATOR, version, created } };
     // The type `I` makes the team invitation-only.
     yield { type: 'team', team: { name: this.#team, display_name: 'Conclave', type: 'I' } };
+
     for (const room of this.#rooms) yield this.#channel(room);
     yield* this.#userRecords();
+
     for (const { index } of this.#rooms)
       for (const post of this.#posts(index))
         yield { type: 'post', post: { team: this.#team, channel: this.#channels.get(index), ...post } };
+
     const pairs = this.#chat.pairs();
     for (const pair of pairs)
       yield { type: 'direct_channel', direct_channel: { members: this.#participants(pair), header: '' } };
@@ -283,6 +293,7 @@ class RecordWriter {
       ...(topics === 'operators' && { topics }),
       ...(shows === 'joining' && { shows }),
     };
+
     const channel = {
       team: this.#team,
       name: this.#channels.get(index),
@@ -355,13 +366,17 @@ class RecordWriter {
     const adjusted = this.#adjustedTimes(conversation);
     const postsOf = (line: LineForExport): readonly Post[] =>
       this.#postsOf({ ...line, wallTimeMs: adjusted.get(line.id) ?? line.wallTimeMs });
+
     for (const line of this.#chat.textsIn(conversation)) {
       if (replyIds.has(line.id)) continue;
+
       const [first, ...others] = postsOf(line);
       const replies = (threads.get(line.id) ?? []).flatMap((id: MessageId) => {
         const reply = this.#chat.text(id);
         return reply === null ? [] : postsOf(reply);
       });
+
+      // The sum only grows, so the fitting replies are the first ones.
       let bytes = 0;
       const fitting = replies.filter(
         (reply) => (bytes += Buffer.byteLength(JSON.stringify(reply))) < MAX_THREAD_BYTES,

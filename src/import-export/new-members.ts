@@ -34,13 +34,16 @@ export function findNewMembers(
   { exposures }: AccessReview,
 ): readonly NewMembers[] {
   if (endsBeforeEarlierImport(archive, survey, facts)) return [];
+
   const accounts = new Map(facts.people.map((person) => [person.origin, person]));
   const rooms = new Map(facts.rooms.map((room) => [room.origin, room]));
   const exposed = new Set(exposures.filter(isLeaking).map(({ room }) => room.origin));
+
   return plan.rooms.flatMap(({ source, members, entry }) => {
     const room = rooms.get(originOf(archive, source));
     // `entry` says who may join, and `isComing` marks an unfinished import.
     if (entry === 'open' || room?.access?.entry !== 'invited' || room.isComing) return [];
+
     const present = new Set([...room.access.members, ...room.access.invited]);
     const people = members
       .flatMap((id) => accounts.get(originOf(archive, { id })) ?? [])

@@ -116,6 +116,7 @@ export function planFor(
   facts: Pick<ImportFacts, 'people' | 'rooms' | 'takesUpdates'>,
   choices: Choices,
 ): Plan {
+  // Who gets an account, and who of them may own a room.
   const guests = new Set(choices.guests?.map((name) => name.toLowerCase()));
   const isChosenGuest = ({ name, category }: ArchivePerson): boolean =>
     (category === 'guest' || category === 'external') &&
@@ -125,12 +126,14 @@ export function planFor(
   const admitted = new Set([...regulars, ...archive.people.filter(isChosenGuest).map(({ id }) => id)]);
   const banned = new Set(facts.people.filter(({ isBanned }) => isBanned).map(({ origin }) => origin));
   const eligibleOwners = new Set(regulars.filter((id) => !banned.has(originOf(archive, { id }))));
+
   const { people, ambiguousNames, mailChanges } = planPeople(
     archive,
     facts.people,
     choices.samePersonNames ?? [],
     admitted,
   );
+
   const accounts = new Map(people.map(({ source, name }) => [source.id, name]));
   const taken = new Set([...facts.people, ...people].map(({ name }) => name.toLowerCase()));
   // People without an account are mentioned too. They get a `~` if their name could be mistaken for an
@@ -142,6 +145,7 @@ export function planFor(
     ]),
     ...accounts,
   ]);
+
   const { rooms, conflictingRooms, roomRenames } = planRooms(
     archive,
     facts.rooms,
@@ -150,6 +154,7 @@ export function planFor(
     ({ members }) => members.map((id) => personNames.get(id) ?? '').join('-'),
   );
   const roomNames = new Map(rooms.map(({ source, name }) => [source.id, name.slice(1)]));
+
   return {
     people: withSharedMail(people, facts.people),
     admitted,
@@ -199,6 +204,7 @@ function withSharedMail(
   for (const { name, mail = '' } of [...known, ...newcomers])
     if (mail !== '')
       namesByMail.set(mailKey(mail), (namesByMail.get(mailKey(mail)) ?? new Set<string>()).add(name));
+
   const isShared = ({ mail }: ArchivePerson): boolean => (namesByMail.get(mailKey(mail))?.size ?? 0) > 1;
   return people.map((it) => (isShared(it.source) ? { ...it, hasSharedMail: true } : it));
 }
@@ -260,6 +266,8 @@ class NamesInUse<Known extends { readonly name: string; readonly origin: string 
   reserve(candidates: readonly string[]): string {
     const key = accountName(candidates, () => false).toLowerCase();
     const firstSuffix = this.#nextSuffixes.get(key) ?? 2;
+
+    // Count the names that `accountName` tries, so that the next caller can begin with the suffix after them.
     let tries = 0;
     const isTaken = (it: string): boolean => {
       tries += 1;
@@ -267,6 +275,7 @@ class NamesInUse<Known extends { readonly name: string; readonly origin: string 
     };
     const name = accountName(candidates, isTaken, firstSuffix);
     if (tries > 1) this.#nextSuffixes.set(key, firstSuffix + tries - 1);
+
     for (const it of this.#keysOf(`${this.#prefix}${name}`)) this.#taken.add(it);
     return `${this.#prefix}${name}`;
   }
@@ -289,6 +298,7 @@ function planPeople(
 ): Pick<Plan, 'people' | 'ambiguousNames' | 'mailChanges'> {
   const namesInUse = new NamesInUse(known, '', archive.origin);
   const confirmedNames = new Set(samePersonNames.map((name) => name.toLowerCase()));
+
   // People who were imported before with another email address. They count as other people until the operator
   // confirms them.
   const mailChanges = archive.people.flatMap((source) => {
@@ -298,11 +308,13 @@ function planPeople(
       : [{ name: earlier.name, clusterMail: earlier.mail ?? '', exportMail: source.mail }];
   });
   const ambiguousNames = mailChanges.map(({ name }) => name);
+
   const people = archive.people.flatMap((source): readonly Planned<ArchivePerson>[] => {
     const imported = namesInUse.findByOrigin(originOf(archive, source));
     // A person who was imported before keeps the account, even if they have since left the source chat.
     if (imported !== undefined) return [{ source, name: imported.name, status: 'known' }];
     if (!admitted.has(source.id)) return [];
+
     const candidates = [source.name, source.mail.split('@')[0] ?? '', source.displayName, 'person'];
     const existing = namesInUse.findByName(candidates);
     if (existing !== undefined && confirmedNames.has(existing.name.toLowerCase()))
@@ -328,6 +340,7 @@ function planRooms(
   const namesInUse = new NamesInUse(known, '#', archive.origin);
   const conflictingRooms: KnownRoom[] = [];
   const roomRenames = new Map<string, string>();
+
   const nameCounts = new Map<string, number>();
   for (const { name } of archive.rooms) nameCounts.set(name, (nameCounts.get(name) ?? 0) + 1);
   const rooms = archive.rooms.map((source): PlannedRoom => {
@@ -380,11 +393,13 @@ function withDisplayNames(
 ): readonly PlannedRoom[] {
   const names = [...known, ...rooms].flatMap(({ name, displayName = '' }) => [name.slice(1), displayName]);
   const taken = new Set(['', ...names].map((it) => it.toLowerCase()));
+
   return rooms.map((room) => {
     const { name, title = name } = room.source;
     const displayName = title.normalize('NFC').replaceAll(/\s+/g, ' ').trim();
     const isFree = !taken.has(displayName.toLowerCase()) && displayNameFault(displayName) === null;
     if (room.form !== 'room' || room.status !== 'new' || !isFree) return room;
+
     taken.add(displayName.toLowerCase());
     return { ...room, displayName };
   });

@@ -228,12 +228,14 @@ function* historyExcesses(
 ): Generator<Excess> {
   const { lines, linesPerRoom, textBytes } = survey;
   const { limits, takes: supportsImports } = facts;
+
   const maxLines = linesPerRoom.reduce((largest, count) => Math.max(largest, count), 0);
   if (maxLines > limits.historyLines) {
     const name = plan.rooms[linesPerRoom.indexOf(maxLines)]?.name || 'A private conversation';
     const problem = `${name} has ${countWithNoun(maxLines, 'message')}, but each conversation keeps only ${formatCount(limits.historyLines)}.`;
     yield excess(problem, 'historyLines', maxLines);
   }
+
   const capacity = Math.floor(limits.storedMessages * HISTORY_SHARE);
   const existingLines = countLinesFromOtherSources(archive.origin, facts);
   const totalLines = lines.size + existingLines;
@@ -243,6 +245,7 @@ function* historyExcesses(
     const problem = `The export has ${countWithNoun(lines.size, 'message')}, and the cluster has space for ${formatCount(capacity - existingLines)}. ${effect}`;
     yield excess(problem, 'storedMessages', (HEADROOM * totalLines) / HISTORY_SHARE, supportsImports);
   }
+
   // Newer clusters keep old texts on disk (`isTextExempt`). The memory limit must then cover an index entry
   // for each line, and be large enough for the texts, which may total only `MAX_EXEMPT_FACTOR` times the
   // limit.
@@ -261,11 +264,13 @@ function* historyExcesses(
 
 function* accountAndRoomExcesses(plan: Plan, facts: ImportFacts): Generator<Excess> {
   const { limits, people, rooms, takes: supportsImports } = facts;
+
   const newAccounts = plan.people.filter(({ status }) => status === 'new').length;
   if (people.length + newAccounts > limits.accounts) {
     const problem = `The import adds ${countWithNoun(newAccounts, 'account')}, but the cluster has space for ${formatCount(limits.accounts - people.length)}.`;
     yield excess(problem, 'accounts', people.length + newAccounts, supportsImports);
   }
+
   const newRooms = plan.rooms.filter(({ form, status }) => form === 'room' && status === 'new');
   // Direct conversations (no name) and group conversations (a name with `~`) do not count.
   const existingRooms = rooms.filter(({ name }) => name !== '' && !name.includes('~')).length;
@@ -273,6 +278,7 @@ function* accountAndRoomExcesses(plan: Plan, facts: ImportFacts): Generator<Exce
     const problem = `The import adds ${countWithNoun(newRooms.length, 'room')}, but the cluster has space for ${formatCount(limits.rooms - existingRooms)}.`;
     yield excess(problem, 'rooms', existingRooms + newRooms.length);
   }
+
   const [largest] = newRooms.toSorted((a, b) => b.members.length - a.members.length);
   if (largest !== undefined && largest.members.length > (limits.roomMembers ?? Infinity)) {
     const problem = `${largest.name} has ${countWithNoun(largest.members.length, 'member')}, but a room can have only ${formatCount(limits.roomMembers ?? 0)}.`;
@@ -283,10 +289,12 @@ function* accountAndRoomExcesses(plan: Plan, facts: ImportFacts): Generator<Exce
 function* fileExcesses(archive: Archive, survey: Survey, facts: ImportFacts): Generator<Excess> {
   const { largestFile, largestSenderBytes, fileBytes } = survey;
   const { limits, rooms } = facts;
+
   if (largestFile > limits.file) {
     const problem = `The largest file has ${fileSizeText(largestFile)}, but the limit is ${fileSizeText(limits.file)}.`;
     yield excess(problem, 'fileMB', largestFile / MEGABYTE);
   }
+
   // After an earlier import, the cluster's files include those of the export, so they are not added again.
   const isFirstImport = rooms.every(({ origin }) => !origin.startsWith(`${archive.origin} `));
   const otherFileBytes = isFirstImport ? facts.fileBytes : 0;
@@ -294,6 +302,7 @@ function* fileExcesses(archive: Archive, survey: Survey, facts: ImportFacts): Ge
     const problem = `The files have ${fileSizeText(fileBytes)}, but the cluster has space for ${fileSizeText(Math.max(0, limits.files - otherFileBytes))}.`;
     yield excess(problem, 'filesMB', (fileBytes + otherFileBytes) / MEGABYTE);
   }
+
   if (largestSenderBytes > limits.filesOfSender) {
     const problem = `One person has ${fileSizeText(largestSenderBytes)} of files, but the limit is ${fileSizeText(limits.filesOfSender)}. Their next upload deletes the oldest.`;
     yield excess(problem, 'filesOfSenderMB', largestSenderBytes / MEGABYTE);
@@ -314,11 +323,13 @@ function exceededLimits(
     ...accountAndRoomExcesses(plan, facts),
     ...fileExcesses(archive, survey, facts),
   ];
+
   const { historyDays } = facts.limits;
   if (historyDays < LONG_RETENTION_DAYS && survey.lines.size > 0) {
     const problem = `Messages are kept for ${countWithNoun(historyDays, 'day')}, so those imported today are deleted on ${dayOf(nowMs + historyDays * DAY_MS)}.`;
     excesses.push({ problem, fix: 'history=keep' });
   }
+
   return excesses.flatMap(({ problem, fix }) =>
     fix === null ? [problem] : [problem, `  ${cluster(`limits ${fix}`)}`],
   );

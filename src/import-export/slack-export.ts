@@ -176,6 +176,7 @@ function parseRoom(
 ): SlackRoom | null {
   const id = textOf(channel['id']);
   if (id === '') return null;
+
   const kind = kindOf(channel, listKind);
   const name = textOf(channel['name']).normalize('NFC');
   const hasName = kind === 'open' || kind === 'invited';
@@ -183,6 +184,7 @@ function parseRoom(
   const members = textsOf(channel['members']);
   const creator = members.filter((member) => member === channel['creator']);
   const writers = writersOf(channel, admins);
+
   return {
     ...ROOM_DEFAULTS,
     id,
@@ -214,6 +216,7 @@ function writersOf(channel: Fields, admins: readonly string[]): readonly string[
  */
 function sharedTeam(channel: Fields, gridWorkspaces: readonly Workspace[]): ArchiveTeam | null {
   if (gridWorkspaces.length === 0 || channel['is_global_shared'] === true) return null;
+
   const members = textsOf(channel['members']);
   const sharing = new Set(
     members.flatMap((id) => {
@@ -264,12 +267,15 @@ function daysOfRooms(
   for (const room of rooms)
     for (const folder of room.folders)
       roomsByFolder.set(folder, [...(roomsByFolder.get(folder) ?? []), room]);
+
   const daysByRoom = new Map<string, readonly string[]>();
   for (const [folder, names] of days) {
+    // Find the rooms that the folder may belong to.
     const start = folder.lastIndexOf('/') + 1;
     const spellings = roomsByFolder.has(folder) ? [] : otherSpellings(folder.slice(start));
     const paths = new Set([folder, ...spellings.map((name) => folder.slice(0, start) + name)]);
     const matchingRooms = [...paths].flatMap((path) => roomsByFolder.get(path) ?? []);
+
     // Two rooms with the same name share a folder. Its messages go to the private room, so that they cannot
     // leak.
     const restricted = matchingRooms.filter(({ kind }) => kind !== 'open');
@@ -284,6 +290,7 @@ function daysOfRooms(
       notes.addUnsupported('days of messages in folders without a room', names.length);
     }
   }
+
   const dateOf = (name: string): string => name.slice(name.lastIndexOf('/'));
   const byDate = (a: string, b: string): number => (dateOf(a) < dateOf(b) ? -1 : 1);
   return new Map(Array.from(daysByRoom, ([id, names]) => [id, names.toSorted(byDate)]));

@@ -56,12 +56,14 @@ export function convertSlackText(text: string, names: NameLookup): string {
     );
     return '\0';
   });
+
   const plain = unescaped(
     masked
       .replace(BOLD, '**$1**')
       .replace(STRIKETHROUGH, '~~$1~~')
       .replace(EMOJI, (all, name: string) => emojiByName(name) ?? all),
   );
+
   let nextIndex = 0;
   return breakAfterFences(plain.replaceAll('\0', () => verbatimParts[nextIndex++] ?? ''));
 }
@@ -132,6 +134,7 @@ export class SlackMessages {
       const isKnown = id === '' || this.#people.has(id) || this.#unlistedNames.has(id);
       if (!isKnown && name !== '') this.#unlistedNames.set(id, name);
     };
+
     // Discard the notes on malformed files, because `readRoom` reports them.
     for await (const { content } of this.#readDays(days, new ArchiveNotes()))
       for (const message of content.map(fieldsOf)) {
@@ -204,6 +207,7 @@ export class SlackMessages {
     const pendingReads: Promise<readonly unknown[]>[] = [];
     let nextIndex = 0;
     const isSmall = (at: number): boolean => (this.#files.sizeOf(days[at] ?? '') ?? 0) < SMALL_BYTES;
+
     for (const [at, day] of days.entries()) {
       const windowEnd = Math.min(days.length, at + READ_AHEAD_FILES);
       // A large file is read only when it is the current one.
@@ -214,6 +218,7 @@ export class SlackMessages {
         pendingReads.push(read);
         nextIndex += 1;
       }
+
       yield { day, content: (await pendingReads.shift()) ?? [] };
     }
   }

@@ -78,11 +78,13 @@ const enterpriseOf = (user: Fields): Fields => fieldsOf(user['enterprise_user'])
 function typicalMember(users: readonly Fields[]): Fields {
   const candidates = users.filter((user) => teamOf(user) !== '' && !isExternal(user));
   const teamsWithAdmins = new Set(candidates.filter((user) => adminRank(user) > 0).map(teamOf));
+
   const sizeByTeam = new Map<string, number>();
   for (const team of candidates.map(teamOf))
     if (teamsWithAdmins.size === 0 || teamsWithAdmins.has(team))
       sizeByTeam.set(team, (sizeByTeam.get(team) ?? 0) + 1);
   const [[team] = []] = [...sizeByTeam].sort(([, a], [, b]) => b - a);
+
   const members = candidates.filter((user) => teamOf(user) === team);
   return members.find((user) => textOf(enterpriseOf(user)['enterprise_id']) !== '') ?? members[0] ?? {};
 }

@@ -25,6 +25,7 @@ export async function openArchive(path: string, maxBytes: number): Promise<Archi
     const names = [...files.names];
     const hasMessageFiles = names.some((name) => /\d{4}-\d\d-\d\d\.json$|\.jsonl$/.test(name));
     if (!hasMessageFiles && names.some((name) => SLACKDUMP.test(name))) throw slackdumpFormatError(path);
+
     const folder = slackFolder(files);
     const file = mattermostFile(files);
     // The shallower match wins. Deeper files are attachments, which may be named like a file of the other
@@ -32,6 +33,8 @@ export async function openArchive(path: string, maxBytes: number): Promise<Archi
     if (folder !== null && (file === null || pathDepth(folder) <= pathDepth(file)))
       return await openSlack(files, folder, maxBytes);
     if (file !== null) return await openMattermost(files, file, maxBytes);
+
+    // Neither format was found. The export may have been packed twice.
     const [nestedArchive] = names.filter((name) => /\.(?:zip|tar|t?gz)$/i.test(name));
     throw new ArchiveError(
       nestedArchive === undefined
@@ -134,19 +137,23 @@ export class LineStore implements LineSink {
   add(room: number, line: ArchiveLine, replyTo: number): number {
     const number = this.#count;
     if (number === this.#rooms.length) this.#grow();
+
     const { atMs, by, from, kind, text, reactions, file, isPinned, isComment, missingRootMs = 0 } = line;
     const flags = [isPinned ? 1 : 0, isComment === true ? 1 : 0];
     const bytes = Buffer.from(
       JSON.stringify([by, from, kind, text, reactions, file, ...flags, missingRootMs]),
     );
+
     this.#rooms[number] = room;
     this.#times[number] = atMs;
     this.#parents[number] = replyTo + 1;
     this.#starts[number] = this.#written + this.#unwrittenBytes;
     this.#sizes[number] = bytes.length;
+
     this.#unwritten.push(bytes);
     this.#unwrittenBytes += bytes.length;
     if (this.#unwrittenBytes > WRITE_BYTES) this.#flush();
+
     this.#count += 1;
     return number;
   }
@@ -269,6 +276,7 @@ export class LineStore implements LineSink {
       readSync(this.#file, whole, 0, size, start);
       return whole;
     }
+
     if (start < this.#readFrom || start + size > this.#readFrom + this.#readBytes) {
       this.#readFrom = start;
       this.#readBytes = readSync(this.#file, this.#readBuffer, 0, READ_BYTES, start);
@@ -282,6 +290,7 @@ export class LineStore implements LineSink {
     this.#unwrittenBytes = 0;
     if (this.#written > MAX_BYTES)
       throw new ArchiveError('the export has more than 64 GB of text, which no cluster can hold.');
+
     try {
       for (let done = 0; done < bytes.length;) done += writeSync(this.#file, bytes, done);
     } catch (error) {
@@ -332,7 +341,8 @@ export interface Survey {
 const PROGRESS_INTERVAL_MS = 1_000;
 
 /**
- * Reads all lines of an export. @param onProgress called about once a second with the number of lines read.
+ * Reads all lines of an export.
+ * @param onProgress called about once a second with the number of lines read.
  */
 export async function survey(
   archive: Archive,
@@ -386,6 +396,8 @@ class SurveyCollector implements LineSink, Survey {
     if (replyTo !== -1) this.replies += 1;
     for (const reaction of line.reactions)
       for (const id of reaction.by) this.reactions.set(id, (this.reactions.get(id) ?? 0) + 1);
+
+    // A file that several messages share counts once.
     if (file !== null && !this.#files.has(file.id)) {
       this.#files.add(file.id);
       this.fileBytes += file.bytes;
@@ -394,11 +406,13 @@ class SurveyCollector implements LineSink, Survey {
       this.#bytesBySender.set(by, senderBytes);
       if (by !== '') this.largestSenderBytes = Math.max(this.largestSenderBytes, senderBytes);
     }
+
     const nowMs = performance.now();
     if (nowMs - this.#reportedMs > PROGRESS_INTERVAL_MS) {
       this.#reportedMs = nowMs;
       this.#onProgress(this.lines.size);
     }
+
     return this.lines.add(room, line, replyTo);
   }
 }
