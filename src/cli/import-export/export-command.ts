@@ -18,6 +18,7 @@ export async function exportCommand(backup: string, file: string): Promise<numbe
   if (!existsSync(dirname(path)))
     throw new CliError(`the folder ${dirname(path)} does not exist. Create it first.`);
   if (existsSync(path)) throw new CliError(`${file} already exists. Choose another file name.`);
+
   const { machine } = await readBackup(backup);
   const chat = machine.exportViews();
   const folder = backupFilesFolder(resolve(backup));
@@ -32,6 +33,7 @@ export async function exportCommand(backup: string, file: string): Promise<numbe
     },
     path,
   );
+
   const { people, rooms, messages, files, missing } = exported;
   const shownPath = shellPath(path, process.cwd());
   printLines(
@@ -42,6 +44,7 @@ export async function exportCommand(backup: string, file: string): Promise<numbe
     printError(
       `warning: ${countWithNoun(missing, 'file is', 'files are')} missing from ${shellPath(folder, process.cwd())}. Their messages were exported without them.`,
     );
+
   // Rooms with restrictions that Mattermost's format cannot express, and the consequence of each.
   const lostRestrictions = [
     [exported.closed, 'exported as private channels, because the format has no bans or removals'],

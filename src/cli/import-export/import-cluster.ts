@@ -86,8 +86,8 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   }
 
   /**
-   * Finds the cluster's nodes and creates the client. @param from the export, or only its origin, which
-   * identifies the source chat.
+   * Finds the cluster's nodes and creates the client.
+   * @param from the export, or only its origin, which identifies the source chat.
    */
   static async connect(
     from: Archive | string,
@@ -125,6 +125,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   ): Promise<void> {
     const facts = await this.readFacts();
     const accounts = new Map(facts.people.map(({ name, account }) => [name, account]));
+
     for (let start = 0; start < people.length; start += BATCH_SIZE) {
       const batch: object[] = [];
       const rows: string[] = [];
@@ -141,6 +142,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
           passwordHash: status === 'same' ? '' : await hashPassword(secret),
           forMs: WELCOME_DAYS * DAY_MS,
         });
+
         if (status === 'same') continue;
         rows.push(
           [source.mail, source.displayName, name, secret, this.#pageUrl ?? ''].map(csvField).join(','),
@@ -148,7 +150,9 @@ export class ImportCluster implements ImportTarget, RightsTarget {
         this.accountsCreated += 1;
         onProgress(this.accountsCreated);
       }
+
       if (rows.length > 0) this.welcomeFile = await writeWelcome(rows, '.');
+
       await this.#request('/import/people', { from: chatOrigin, people: batch });
     }
   }
@@ -171,6 +175,8 @@ export class ImportCluster implements ImportTarget, RightsTarget {
       from: this.#origin,
       people: [{ ...person, forMs: DAY_MS / 24 }],
     });
+
+    // The response has no account numbers, so the new account is found by its origin.
     const { account } = (await this.readFacts()).people.find((it) => it.origin === origin) ?? {};
     if (account === undefined)
       throw new CliError(
@@ -239,6 +245,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
    */
   async upload(file: ArchiveFile, account: number): Promise<UploadedFile | null> {
     if (file.bytes > this.#maxFileBytes || (this.#linkedFiles === null && file.from === 'web')) return null;
+
     const id = createHash('sha256').update(`${this.#origin} ${file.id}`).digest('hex').slice(0, 32);
     const deadlineMs = performance.now() + RETRY_FOR_MS;
     for (let readFailures = 0; readFailures < MAX_READ_FAILURES;) {
@@ -248,13 +255,16 @@ export class ImportCluster implements ImportTarget, RightsTarget {
       };
       const body = await this.#open(file);
       if (body === null) return null;
+
       const path = `/files?ticket=${uploadTicket}&name=${encodeURIComponent(file.name)}`;
       const result = await postFile(this.#node, path, body).catch(() => null);
       if (result !== null && result.status !== UNAVAILABLE) return result.file;
+
       // Either reading the file failed, or the node did.
       if (body.errored !== null) readFailures += 1;
       else if (performance.now() > deadlineMs)
         throw new CliError(`the cluster has accepted no file for two minutes. ${RESUME_ADVICE}`);
+
       this.#nodeIndex += 1;
       await sleep(RETRY_DELAY_MS);
     }
@@ -290,6 +300,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
         if (outcome.status < 500 && outcome.status !== 403)
           throw new CliError(String((outcome.json() as { message?: unknown }).message));
       }
+
       if (performance.now() > deadlineMs)
         throw new CliError(
           `the cluster has accepted nothing for two minutes${typeof outcome === 'string' ? ` (${outcome})` : ''}. ${RESUME_ADVICE}`,
@@ -367,6 +378,7 @@ export async function writeWelcome(rows: readonly string[], folder: string): Pro
     const bytes = await readFile(path).catch(() => Buffer.alloc(0));
     const oldText = bytes.toString().replace(BYTE_ORDER_MARK, '');
     if (existsSync(path) && !(isUtf8(bytes) && oldText.split(/\r?\n/, 1)[0] === WELCOME_HEADINGS)) continue;
+
     await writeFile(`${path}.part`, BYTE_ORDER_MARK + welcomeText(oldText, rows), {
       mode: 0o600,
       flush: true,

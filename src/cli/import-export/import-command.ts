@@ -80,6 +80,7 @@ export async function importCommand(file: string, options: ImportOptions): Promi
     throw new CliError('--undo and --restrict cannot be combined. Pass one of them.');
   if (options.undo === true)
     return undoImport(file, options, options.readMb * MEGABYTE, followUpCommands(file, options));
+
   // A string is the reason why no cluster responded. A dry run works without one.
   const fetched = await fetchImportFacts(options);
   const facts = typeof fetched === 'string' ? null : fetched;
@@ -88,9 +89,11 @@ export async function importCommand(file: string, options: ImportOptions): Promi
   // `takes` says whether the cluster's version supports imports.
   if ((options.yes === true || options.restrict !== undefined) && facts?.takes !== true)
     throw new CliError(`nothing was imported: ${reason}`);
+
   // Match an earlier import: reuse its origin, and detect usernames that now belong to someone else.
   const opened = withEarlierOrigin(await openArchive(file, options.readMb * MEGABYTE), facts ?? NO_FACTS);
   const archive = withReusedNames(opened, facts ?? NO_FACTS, splitNames(options.same ?? ''));
+
   let cluster: ImportCluster | null = null;
   try {
     const plan = planFor(archive, facts ?? NO_FACTS, choicesOf(archive, options));
@@ -102,6 +105,7 @@ export async function importCommand(file: string, options: ImportOptions): Promi
       printError(`warning: names, limits and access were not compared with a cluster: ${reason}`);
       return EXIT.ok;
     }
+
     cluster = await ImportCluster.connect(archive, options);
     if (options.restrict !== undefined) return await restrict(job, cluster);
     await importOrDryRun(job, cluster, facts);
@@ -143,6 +147,7 @@ function followUpCommands(file: string, options: ImportOptions): CommandFormatte
     names
       .map((name) => (options[name] === undefined ? '' : ` --${name} ${shellQuote(options[name])}`))
       .join('');
+
   const target = flagsFor('config', 'data', 'ask');
   const choices = [
     flagsFor('same', 'guests'),
@@ -151,6 +156,8 @@ function followUpCommands(file: string, options: ImportOptions): CommandFormatte
     options.files === false ? ' --no-files' : '',
     options.readMb === DEFAULT_READ_MB ? '' : ` --read-mb ${options.readMb}`,
   ].join('');
+
+  // A file name or an argument that begins with `-` would be read as an option.
   const path = shellQuote(file.startsWith('-') ? `./${file}` : file);
   return {
     cluster: (subcommand, argument) =>
@@ -167,6 +174,7 @@ async function withSurvey({ archive, plan }: Job, use: (surveyed: Survey) => Pro
   const surveyed = await survey(archive, plan, (lines) =>
     progress.show(`${countWithNoun(lines, 'message')} read`),
   ).finally(() => progress.end());
+
   try {
     await use(surveyed);
   } finally {
@@ -281,6 +289,7 @@ function summaryLines(
   const present = result.alreadyImported - sum(gaps.filter(({ reason }) => reason === 'older'));
   // Only rooms are named. Direct messages have no `#`, and the name of a group conversation contains `~`.
   const gapRooms = new Set(gaps.map(({ room }) => (/^#[^~]+$/.test(room) ? room : 'a private conversation')));
+
   // Each sentence is printed only if its count is above zero.
   const lines: readonly (readonly [count: number, text: string])[] = [
     [1, `Imported ${countWithNoun(result.lines, 'message')}.`],
@@ -303,6 +312,7 @@ function summaryLines(
       `Created ${countWithNoun(accounts, 'account')}. ${welcomeFile} has their one-time passwords, valid for ${WELCOME_DAYS} days. Send them out, then delete the file.`,
     ],
   ];
+
   return [
     ...lines.filter(([count]) => count > 0).map(([, text]) => text),
     ...result.changedRooms

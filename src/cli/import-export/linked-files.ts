@@ -102,6 +102,7 @@ interface Download {
 async function startDownload(url: URL, idleTimeoutMs: number): Promise<Download> {
   const controller = new AbortController();
   const timer = setTimeout(() => controller.abort(new Error('timed out')), idleTimeoutMs);
+
   try {
     const response = await fetch(url, {
       redirect: 'manual',
@@ -134,6 +135,7 @@ function bodyStream(download: Download, maxBytes: number): Readable | null {
     download.abort();
     return null;
   }
+
   return Readable.from(bytesOf(download, contentLength === null ? null : Number(contentLength), maxBytes), {
     objectMode: false,
   });

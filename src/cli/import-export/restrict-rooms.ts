@@ -30,6 +30,8 @@ export async function restrictRooms(
   const nodes = members.map(({ client }) => client).filter((address) => address !== '');
   const client = createClient({ nodes, giveUpAfterMs: GIVE_UP_AFTER_MS, onMessage: () => undefined });
   const name = `import-${randomBytes(3).toString('hex')}`;
+
+  // A signal closes the client. Its pending command then fails, and `finally` deletes the account.
   let isStopped = false;
   const stopListening = onStopSignals({
     stop() {
@@ -38,11 +40,13 @@ export async function restrictRooms(
     },
     stopNow: () => process.exit(EXIT.unusable),
   });
+
   try {
     const { account, password } = await cluster.addTemporaryAccount(name, `${TEMPORARY_ORIGIN} ${name}`);
     // Log in (command `0`) with the one-time password, and replace it with a random one. An account's ID is
     // its name followed by `123`.
     await client.command(`0|${name}123|${password}|${randomBytes(18).toString('hex')}`);
+
     for (const { room, access, isOpen, isWritable, outsiders } of rooms) {
       await addMembers(cluster, room, [{ account, rank: 'operator' }]);
       if (isOpen) await client.command(`room|${room.name}|entry|invited`);

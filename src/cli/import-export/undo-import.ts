@@ -27,14 +27,17 @@ export async function undoImport(
   maxReadBytes: number,
   commands: CommandFormatter,
 ): Promise<number> {
+  // Only the export's origin and its list of rooms are needed, so it is closed at once.
   const archive = existsSync(file) ? await openArchive(file, maxReadBytes) : null;
   await archive?.close();
+
   const cluster = await ImportCluster.connect(archive?.origin ?? file, options);
   try {
     const facts = await cluster.readFacts();
     const chatOrigin = archive === null ? file : withEarlierOrigin(archive, facts).origin;
     const { toRemove, toKeep } = importedRooms(chatOrigin, facts);
     if (toRemove.length + toKeep.length === 0) throw notImportedError(file, facts);
+
     const messageCount = toRemove.reduce((sum, room) => sum + room.lines, 0);
     const keptText =
       toKeep.length === 0
@@ -87,6 +90,7 @@ async function removeAll(
         chatOrigin,
         remaining.slice(start, start + BATCH_SIZE).map(({ origin }) => origin),
       );
+
     remaining = importedRooms(chatOrigin, await cluster.readFacts()).toRemove;
     const remainingLines = remaining.reduce((sum, room) => sum + room.lines, 0);
     // Stop if a round removed nothing.
