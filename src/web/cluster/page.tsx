@@ -231,16 +231,20 @@ function readStream(
   const coveredNodes = new Set(nodes);
   let hasReceived = false;
   const source = transport === 'socket' ? openSocket(url.replace(/^http/, 'ws')) : openEvents(url);
+
   source.addEventListener('message', (event) => {
     const message = JSON.parse((event as MessageEvent<string>).data) as PageMessage;
     hasReceived = true;
     if (message.kind === 'about') coveredNodes.add(message.node);
     onMessage(message);
   });
+
   const end = (): void => {
     source.close();
     for (const node of coveredNodes) onMessage({ kind: 'link', node, state: 'closed' });
     onBroken();
+
+    // A WebSocket that never delivered anything may be unsupported, so the other transport is tried next.
     const next = transport === 'socket' && !hasReceived ? 'events' : 'socket';
     setTimeout(() => readStream(url, coveredNodes, onMessage, onBroken, next), RETRY_AFTER_MS);
   };

@@ -54,6 +54,7 @@ export class Store {
     const nowMs = pageNowMs();
     if (nowMs - this.#renderedAtMs > BUSY_MS) this.#view = { ...this.#view, awakeSinceMs: nowMs };
     this.#renderedAtMs = nowMs;
+
     const verdict = summarizeHealth(this.#view, this.#lastLeaderAtMs, nowMs);
     if (verdict.kind === 'led') this.#lastLeaderAtMs = nowMs;
     this.#guide = stageAfter(this.#guide, this.#view, verdict);
@@ -115,15 +116,19 @@ export class History {
     this.#lastIndexes.set(node, lastIndex);
     const point = this.#pointAt(Math.floor(atMs / STEP_MS));
     if (point === undefined) return;
+
     // In a sample's meters, `most` is the maximum.
     if (meters.syncMs !== null) keepMax(point.syncMs, node, meters.syncMs.most);
     if (role !== 'leader') return;
+
+    // The rate, the latency and the lag come from the leader alone.
     point.commands += meters.commands;
     point.leaderMs += meters.overMs;
     if (meters.commitMs !== null) {
       point.commitMs = Math.max(point.commitMs ?? 0, meters.commitMs.median);
       point.slowestCommitMs = Math.max(point.slowestCommitMs ?? 0, meters.commitMs.most);
     }
+
     keepMax(point.lag, node, 0);
     for (const { id, matchIndex } of peers) {
       // A new leader has no match index for a follower until that follower responds.
@@ -134,10 +139,12 @@ export class History {
 
   /** Returns the chart data up to now. Periods without a leader are gaps. */
   columns(nowMs: number): Columns {
+    // The current interval is still filling, so the charts end with the one before it.
     const last = Math.floor(nowMs / STEP_MS) - 1;
     const first = Math.max(last - MAX_POINTS + 1, this.#points[0]?.step ?? last);
     const byStep = new Map(this.#points.map((point) => [point.step, point]));
     const steps = Array.from({ length: Math.max(0, last - first + 1) }, (_, index) => first + index);
+
     const column = (value: (point: Point) => number | null): readonly (number | null)[] =>
       steps.map((step) => {
         const point = byStep.get(step);
@@ -146,6 +153,7 @@ export class History {
     const names = [...new Set(this.#points.flatMap(({ lag, syncMs }) => [...lag.keys(), ...syncMs.keys()]))];
     const perNode = (valuesOf: (point: Point) => ReadonlyMap<string, number>) =>
       new Map(names.sort().map((name) => [name, column((point) => valuesOf(point).get(name) ?? null)]));
+
     return {
       seconds: steps.map((step) => (step * STEP_MS) / 1_000),
       rate: column(({ commands, leaderMs }) => (leaderMs === 0 ? null : (commands * 1_000) / leaderMs)),
@@ -164,6 +172,7 @@ export class History {
     const known = this.#points.findLast((point) => point.step === step);
     const last = this.#points.at(-1);
     if (known !== undefined || (last !== undefined && step < last.step)) return known;
+
     const point: Point = {
       step,
       commands: 0,

@@ -105,6 +105,7 @@ function applyNodeInfo(view: ClusterView, info: NodeInfoMessage, nowMs: number):
     const node = known.get(id) ?? newNode(id);
     return { ...node, member: role };
   });
+
   return updateNode({ ...view, nodes: sorted(nodes) }, info.node, (node) => ({
     ...node,
     link: 'open',
@@ -152,6 +153,7 @@ function withEvent(
   const key = `${id} ${pid} ${seq}`;
   const { events } = view;
   if (events.some((other) => other.key === key)) return events;
+
   const added: ClusterEvent = {
     node: id,
     atMs: pageTimeOf(node?.clock ?? UNKNOWN_CLOCK, atMs),
@@ -337,6 +339,7 @@ export class Flights {
   #start(flight: Pick<Flight, 'from' | 'to' | 'shape' | 'count'>, nowMs: number, durationMs: number): void {
     const route = `${flight.from} ${flight.to} ${flight.shape}`;
     if (nowMs - (this.#lastStartMs.get(route) ?? 0) < MIN_INTERVAL_MS[flight.shape]) return;
+
     this.#lastStartMs.set(route, nowMs);
     this.#count += 1;
     const added = { ...flight, key: `${this.#count}`, startMs: nowMs, endMs: nowMs + durationMs };

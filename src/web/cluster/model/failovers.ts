@@ -169,6 +169,7 @@ export function stepsOf(failover: Failover): readonly Step[] {
     'first-doubt': `${old.leader} leads term ${old.term}`,
   }[startsWith];
   const beginning: Step = { afterMs: 0, node: old.leader, text, source: '§5.2' };
+
   const seen = new Set<string>();
   const steps = events.flatMap((event) => {
     const description =
@@ -257,6 +258,7 @@ export function replayScene(replay: Replay, nodes: readonly string[], nowMs: num
   const happened = events.filter(({ atMs }) => replayTimeOf(replay, atMs) <= nowMs);
   const isLost = nowMs >= replay.startedAtMs + LEAD_IN_MS && cause !== 'planned';
   const lostPresence = cause === 'died' ? 'down' : 'silent';
+
   return nodes.map((id): DiagramNode => {
     const lastRoleChange = happened
       .filter(({ node }) => node === id)

@@ -18,6 +18,7 @@ const isFullyUp = ({ controls }: ClusterView, { kind }: Verdict): boolean =>
 export function stageAfter(stage: GuideStage, view: ClusterView, verdict: Verdict): GuideStage {
   const { controls } = view;
   if (controls === null) return stage;
+
   const isAnyNodeStopped = controls.some(({ state }) => state !== 'running');
   switch (stage) {
     case 'kill':
@@ -46,8 +47,10 @@ export function guideText(
 ): string | null {
   const voters = nodes.filter(({ member }) => member === 'voter').length;
   if (controls === null || voters < 3) return null;
+
   // A placeholder keeps the layout stable during an election.
   if (leader === null && (stage === 'kill' || stage === 'cut-off')) return 'The nodes are electing a leader…';
+
   const majority = `${quorumOf(voters)} of ${voters}`;
   switch (stage) {
     case 'kill':

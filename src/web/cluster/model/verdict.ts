@@ -44,8 +44,10 @@ export function summarizeHealth(view: ClusterView, lastLeaderAtMs: number | null
     term,
     spare: 0,
   });
+
   if (voters.every((node) => presenceOf(view, node, nowMs) === 'opening'))
     return leaderless('opening', 'connecting to the nodes');
+
   const quorum = quorumOf(voters.length);
   const samples = votersUp.flatMap(({ sample }) => sample ?? []);
   const leader = findLeader(samples);
@@ -60,6 +62,8 @@ export function summarizeHealth(view: ClusterView, lastLeaderAtMs: number | null
     const text = `leader ${leader.node}, term ${leader.term}, ${toleranceText}${reason}`;
     return { kind: 'led', text, leader: leader.node, term: leader.term, spare };
   }
+
+  // No leader has a majority. Either too few nodes are up, or they have yet to elect one.
   const outageMs = lastLeaderAtMs === null ? null : nowMs - lastLeaderAtMs;
   if (votersUp.length < quorum) {
     const uncertainty = uncertaintyReason(view, voters, { missing: quorum - votersUp.length, nowMs });
@@ -102,12 +106,15 @@ function uncertaintyReason(
 ): string | null {
   const votersWith = (presence: string): readonly NodeView[] =>
     voters.filter((node) => presenceOf(view, node, nowMs) === presence);
+
+  // If the silent nodes would complete a majority, they may only be slow.
   const silent = votersWith('silent');
   if (silent.length >= missing) {
     const sinceMs = nowMs - Math.max(...silent.map(({ heardAtMs }) => heardAtMs ?? 0));
     const names = silent.length === voters.length ? 'any node' : silent.map(({ id }) => id).join(' and ');
     return `no response from ${names} for ${formatDuration(sinceMs)}. Is this machine busy?`;
   }
+
   // If `conclave up` reports stopped processes, the outage is real and not a problem of the browser.
   const isRealOutage = view.controls?.some(({ state }) => state !== 'running') === true;
   return votersWith('down').length === voters.length && !isRealOutage

@@ -20,6 +20,7 @@ export function Charts({ history }: { readonly history: History }): JSX.Element 
     const timer = setInterval(() => setColumns(history.columns(pageNowMs())), DRAW_EVERY_MS);
     return () => clearInterval(timer);
   }, [history]);
+
   const { seconds, rate, commitMs, slowestCommitMs, lag, syncMs } = columns;
   return (
     <div class="charts">
@@ -156,6 +157,7 @@ function plotOptions(element: HTMLElement, names: readonly string[]): UPlot.Opti
     ticks: { show: false },
     font: `11px ${style.fontFamily}`,
   };
+
   return {
     width: element.clientWidth,
     height: HEIGHT,
@@ -218,6 +220,7 @@ export function Timeline({ view, endedAtMs, nowMs }: TimelineProps): JSX.Element
   const lane = (name: string, kind: string, bars: readonly Bar[]): JSX.Element => (
     <Lane key={name} name={name} kind={kind} bars={bars} nowMs={nowMs} spanMs={span.seconds * 1_000} />
   );
+
   return (
     <div class="timeline" aria-hidden="true">
       {view.nodes.map(({ id }) =>
@@ -271,6 +274,7 @@ interface LaneProps {
 
 function Lane({ name, kind, bars, nowMs, spanMs }: LaneProps): JSX.Element {
   const fractionAt = (atMs: number): number => Math.min(1, Math.max(0, 1 - (nowMs - atMs) / spanMs));
+
   return (
     <div class="lane">
       <span class="lane-name">{name}</span>
@@ -280,6 +284,7 @@ function Lane({ name, kind, bars, nowMs, spanMs }: LaneProps): JSX.Element {
           .map(({ fromMs, toMs, label, title }) => {
             const from = fractionAt(fromMs);
             const width = fractionAt(toMs) - from;
+
             return (
               <span
                 key={fromMs}

@@ -35,6 +35,7 @@ export function Failovers(props: FailoversProps): JSX.Element {
   const shown = [...failovers].sort((a, b) => b.term - a.term).slice(0, MAX_SHOWN);
   const featured = outage === null ? shown[0] : undefined;
   const earlier = featured === undefined ? shown : shown.slice(1);
+
   return (
     <section class="failovers" aria-labelledby="failovers">
       <h2 id="failovers" class="for-readers">

@@ -88,10 +88,12 @@ interface NodeButtonsProps {
 /** The buttons for the actions that the node's current state allows. */
 function NodeButtons({ node, controlled, buttons }: NodeButtonsProps): JSX.Element {
   const [problem, setProblem] = useState<string | null>(null);
+
   // The process that `conclave up` started has ended, but the node responds. It was started elsewhere, so
   // `up` cannot stop it or cut it off.
   if (controlled.state === 'ended' && node.link === 'open')
     return <p class="note">No buttons, because this node was started in another terminal.</p>;
+
   const press = (action: ControlAction): void => void buttons.press(node.id, action).then(setProblem);
   return (
     <div class="buttons" role="group" aria-label={`Stop or restart ${node.id}`}>
@@ -137,8 +139,10 @@ export async function openButtons(): Promise<Buttons | 'link-was-used' | null> {
     const response = await post('/session', {}, JSON.stringify({ token }));
     if (response.ok) sessionStorage.setItem(SESSION_STORAGE_KEY, await response.text());
   }
+
   const stored = sessionStorage.getItem(SESSION_STORAGE_KEY);
   if (stored === null) return token === '' ? null : 'link-was-used';
+
   const { session, replay } = JSON.parse(stored) as { session: string; replay: string };
   return {
     replay,
@@ -241,10 +245,12 @@ function lastContact({ sample, heardAtMs }: NodeView, nowMs: number): string {
   if (sample === null || heardAtMs === null) return '–';
   const sinceMs = nowMs - heardAtMs;
   if (sinceMs > 1_000) return `${formatDuration(sinceMs)} ago`;
+
   const contactAgesMs = sample.peers
     .filter(({ id }) => sample.role === 'leader' || id === sample.leader)
     .flatMap(({ heardMs }) => (heardMs === null ? [] : [heardMs]));
   if (contactAgesMs.length === 0) return '–';
+
   const latestMs = Math.min(...contactAgesMs);
   return latestMs < JUST_NOW_MS ? 'now' : `${formatDuration(latestMs)} ago`;
 }

@@ -20,6 +20,8 @@ export async function refreshNodes(): Promise<void> {
   await fetchNodes();
   const urls = siteNodes().map(({ url }) => url);
   if (urls.every((url) => cspAllows(url) || workerUrls.has(url))) return;
+
+  // A worker's policy is fixed when it loads, so further nodes need a new worker.
   workerUrls = new Set(urls);
   worker = new Worker(trustedScriptUrl('/connections.js'), { type: 'module' });
   // If the worker fails to load, the next call tries again.
@@ -52,16 +54,19 @@ function openRelayed(request: OpenRequest): EventTarget {
     send: (text: string) => port.postMessage(text satisfies RelayCommand),
     close: () => port.postMessage(null satisfies RelayCommand),
   });
+
   const dispatch = ({ type, data, readyState }: RelayEvent): void => {
     connection.readyState = readyState;
     connection.dispatchEvent(type === 'message' ? new MessageEvent(type, { data }) : new Event(type));
   };
+
   const end = (): void => {
     for (const type of ['error', 'close'] as const)
       dispatch({ type, data: null, readyState: CLOSED[request.kind] });
   };
   port.addEventListener('message', ({ data }: MessageEvent<RelayEvent>) => dispatch(data));
   port.start();
+
   // Closes the connection if the worker's script fails to load.
   worker?.addEventListener('error', end);
   if (worker === null) queueMicrotask(end);
