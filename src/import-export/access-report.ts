@@ -4,7 +4,7 @@ import type { Archive, ArchivePerson } from './archive.ts';
 import type { Gap } from './earlier-import.ts';
 import { NOTHING_LOST, lostRightsReport, type LostRights } from './lost-rights.ts';
 import type { NewMembers } from './new-members.ts';
-import type { Plan } from './plan.ts';
+import type { Plan, PlannedRoom } from './plan.ts';
 import { countWithNoun, dayOf, section, truncatedList, type CommandFormatter } from './report.ts';
 
 /*
@@ -80,36 +80,34 @@ function peopleWithoutAccount({ people }: Archive, plan: Plan): readonly string[
       ];
 }
 
+/** Reports who can enter the new rooms, and those that are left out or get an ordinary member as owner. */
 function roomAccess(plan: Plan): readonly string[] {
   const rooms = plan.rooms.filter(({ form, status }) => form === 'room' && status === 'new');
   const open = rooms.filter(({ entry }) => entry === 'open');
-  const importedRooms = rooms.filter(({ entry, members }) => entry === 'open' || members.length > 0);
+  const deserted = rooms.filter(({ entry, members }) => entry !== 'open' && members.length === 0);
 
-  const listLine = (title: string, names: readonly string[]): readonly string[] =>
-    names.length === 0 ? [] : [`${title}: ${truncatedList(names)}`];
+  const withMembers = rooms.filter(({ members }) => members.length > 0);
+  const noLongerPublic = withMembers.filter(
+    ({ source, entry }) => source.kind === 'open' && entry !== 'open',
+  );
+  const withFallbackOwner = withMembers.filter(
+    ({ source, hasFallbackOwner }) => hasFallbackOwner && source.name !== '',
+  );
+
+  const nameOnly = ({ name }: PlannedRoom): string => name;
+  const nameAndOwner = ({ name, members }: PlannedRoom): string =>
+    `${name} (${plan.person(members[0] ?? '')})`;
+  const listLine = (title: string, listed: readonly PlannedRoom[], label = nameOnly): readonly string[] =>
+    listed.length === 0 ? [] : [`${title}: ${truncatedList(listed.map(label))}`];
+
   return [
-    ...listLine(
-      'Open to every account here',
-      open.map(({ name }) => name),
-    ),
-    ...listLine(
-      'By invitation, because not everybody is in their team or workspace',
-      importedRooms
-        .filter(({ source, entry }) => source.kind === 'open' && entry !== 'open')
-        .map(({ name }) => name),
-    ),
-    ...listLine(
-      'Not imported, because they are private and no member gets an account',
-      rooms.filter(({ entry, members }) => entry !== 'open' && members.length === 0).map(({ name }) => name),
-    ),
+    ...listLine('Open to every account here', open),
+    ...listLine('By invitation, because not everybody is in their team or workspace', noLongerPublic),
+    ...listLine('Not imported, because they are private and no member gets an account', deserted),
     ...listLine(
       'Owned by an ordinary member, because no creator or admin can own them',
-      importedRooms
-        .filter(
-          ({ source, hasFallbackOwner, members }) =>
-            hasFallbackOwner && source.name !== '' && members.length > 0,
-        )
-        .map(({ name, members }) => `${name} (${plan.person(members[0] ?? '')})`),
+      withFallbackOwner,
+      nameAndOwner,
     ),
   ];
 }
@@ -158,78 +156,93 @@ function accessFixes(
   { review, joined }: Differences,
   commands: CommandFormatter,
 ): readonly string[] {
-  const { vanished, accounts, owners, isIncomplete } = review;
-  // Rooms whose only difference is members who were invited or joined in the cluster. That may be intended,
-  // so they get a separate command.
-  const withExtraMembers = review.exposures.filter(
-    ({ room, access, isOpen, isWritable, outsiders }) =>
-      !isOpen &&
-      !isWritable &&
-      outsiders.every(
-        (it) => access.invited.includes(it.account) || joined.get(room.origin)?.includes(it.name),
-      ),
+  const notChecked =
+    'Access was not checked. Upgrade all nodes to this version, then run this command again.';
+  const ownerLines = review.owners.map(
+    ({ room, owner, rightful }) =>
+      `${owner} owns ${room} here, but is an ordinary member in ${format}. ${owner} can transfer it to ${rightful} in the room's member list.`,
   );
-  const exposures = review.exposures.filter((it) => !withExtraMembers.includes(it));
-  const restrictCommand = (rooms: readonly Exposure[]): string =>
-    indented(commands.importAgain(`--restrict=${rooms.map(({ room }) => room.name.slice(1)).join(',')}`));
+
   return [
-    ...(isIncomplete
-      ? ['Access was not checked. Upgrade all nodes to this version, then run this command again.']
-      : []),
-    ...accounts.flatMap(({ name, category }) => [
-      `${name} ${STALE_ACCOUNT_TEXT[category]}:`,
-      indented(commands.cluster('users ban', name)),
-    ]),
-    ...(accounts.some(({ category }) => category === 'guest' || category === 'external')
-      ? ['To keep such an account instead, add --guests NAME.']
-      : []),
-    ...exposures.flatMap((it) => describeExposure(it, format, joined.get(it.room.origin) ?? [])),
-    ...(exposures.length === 0
-      ? []
-      : ['To apply the access of the export to these rooms:', restrictCommand(exposures)]),
-    ...withExtraMembers.map(
-      ({ room, outsiders }) =>
-        `${room.name} has members who were invited here or joined while it was open: ${outsiders.map(({ name }) => name).join(', ')}`,
-    ),
-    ...(withExtraMembers.length === 0
-      ? []
-      : [
-          `They have no access in ${format}. If they should have none here either:`,
-          restrictCommand(withExtraMembers),
-        ]),
-    ...(vanished.length === 0
-      ? []
-      : [
-          `Open here, but not in this export: ${truncatedList(vanished.map(({ room }) => room.name))}. If they were made private:`,
-          restrictCommand(vanished),
-        ]),
-    ...owners.map(
-      ({ room, owner, rightful }) =>
-        `${owner} owns ${room} here, but is an ordinary member in ${format}. ${owner} can transfer it to ${rightful} in the room's member list.`,
-    ),
+    ...(review.isIncomplete ? [notChecked] : []),
+    ...accountFixes(review.accounts, commands),
+    ...roomFixes(review, joined, format, commands),
+    ...ownerLines,
   ];
 }
 
-function describeExposure(
+/** Lists the accounts that should not exist, each with the command that bans it. */
+function accountFixes(accounts: readonly StaleAccount[], commands: CommandFormatter): readonly string[] {
+  const lines = accounts.flatMap(({ name, category }) => [
+    `${name} ${STALE_ACCOUNT_TEXT[category]}:`,
+    indented(commands.cluster('users ban', name)),
+  ]);
+
+  const hasGuests = accounts.some(({ category }) => category === 'guest' || category === 'external');
+  return hasGuests ? [...lines, 'To keep such an account instead, add --guests NAME.'] : lines;
+}
+
+/**
+ * Lists the rooms that allow too much, in three groups. Each group ends with the command that restricts it.
+ */
+function* roomFixes(
+  review: AccessReview,
+  joined: Differences['joined'],
+  format: string,
+  commands: CommandFormatter,
+): Generator<string> {
+  const restrictCommand = (rooms: readonly Exposure[]): string =>
+    indented(commands.importAgain(`--restrict=${rooms.map(({ room }) => room.name.slice(1)).join(',')}`));
+
+  // In some rooms, the only difference is members who were invited or joined in the cluster. That may be
+  // intended, so they get a separate command.
+  const hasOnlyExtraMembers = ({ room, access, isOpen, isWritable, outsiders }: Exposure): boolean =>
+    !isOpen &&
+    !isWritable &&
+    outsiders.every(
+      (it) => access.invited.includes(it.account) || joined.get(room.origin)?.includes(it.name),
+    );
+
+  const exposures = review.exposures.filter((it) => !hasOnlyExtraMembers(it));
+  if (exposures.length > 0) {
+    for (const it of exposures) yield* describeExposure(it, format, joined.get(it.room.origin) ?? []);
+    yield 'To apply the access of the export to these rooms:';
+    yield restrictCommand(exposures);
+  }
+
+  const withExtraMembers = review.exposures.filter(hasOnlyExtraMembers);
+  if (withExtraMembers.length > 0) {
+    for (const { room, outsiders } of withExtraMembers)
+      yield `${room.name} has members who were invited here or joined while it was open: ${outsiders.map(({ name }) => name).join(', ')}`;
+    yield `They have no access in ${format}. If they should have none here either:`;
+    yield restrictCommand(withExtraMembers);
+  }
+
+  const { vanished } = review;
+  if (vanished.length > 0) {
+    yield `Open here, but not in this export: ${truncatedList(vanished.map(({ room }) => room.name))}. If they were made private:`;
+    yield restrictCommand(vanished);
+  }
+}
+
+function* describeExposure(
   { room, isOpen, isWritable, outsiders, hasUnknownMembers }: Exposure,
   format: string,
   joined: readonly string[],
-): readonly string[] {
-  const names = outsiders.map(({ name }) => name);
+): Generator<string> {
   const joinsText =
     joined.length === 0
       ? 'Its history shows no joins since the import.'
       : `Joined since the import: ${joined.join(', ')}`;
-  return [
-    ...(isOpen ? [`${room.name} is private in ${format} and open here. ${joinsText}`] : []),
-    ...(names.length > 0
-      ? [`${room.name} has members here who have no access in ${format}: ${names.join(', ')}`]
-      : []),
-    ...(isOpen && hasUnknownMembers === true
-      ? [`The export lists no members of ${room.name}. Its owner must remove those who do not belong.`]
-      : []),
-    ...(isWritable ? [`${room.name} is archived in ${format}, but not here.`] : []),
-  ];
+  if (isOpen) yield `${room.name} is private in ${format} and open here. ${joinsText}`;
+
+  const names = outsiders.map(({ name }) => name);
+  if (names.length > 0)
+    yield `${room.name} has members here who have no access in ${format}: ${names.join(', ')}`;
+  if (isOpen && hasUnknownMembers === true)
+    yield `The export lists no members of ${room.name}. Its owner must remove those who do not belong.`;
+
+  if (isWritable) yield `${room.name} is archived in ${format}, but not here.`;
 }
 
 /**
@@ -268,6 +281,7 @@ function skippedMessageLines(gaps: readonly Gap[], { importAgain }: CommandForma
     adjective: string,
     ...advice: readonly string[]
   ): readonly string[] => (selected.length === 0 ? [] : [...gapLines(selected, adjective), ...advice]);
+
   const older = gaps.filter(({ reason }) => reason === 'older');
   return [
     ...group(

@@ -75,85 +75,138 @@ export function reviewAccess(
   plan: Plan,
   facts: Pick<ImportFacts, 'people' | 'rooms'>,
 ): AccessReview {
+  const reviewer = new AccessReviewer(archive, plan, facts.people);
   const isFromThisExport = ({ origin }: KnownPerson | KnownRoom): boolean =>
     origin.startsWith(`${archive.origin} `);
-  const accounts = new Map(facts.people.map((person) => [person.account, person]));
-  const peopleByOrigin = new Map(archive.people.map((person) => [originOf(archive, person), person]));
-  const planned = new Map(plan.rooms.map((room) => [originOf(archive, room.source), room]));
+  const importedAccounts = facts.people.filter(isFromThisExport);
+
   // The rooms that were completely imported from this workspace. `isComing` marks an unfinished import.
-  const rooms = facts.rooms.flatMap((room) =>
+  const planned = new Map(plan.rooms.map((room) => [originOf(archive, room.source), room]));
+  const rooms = facts.rooms.flatMap((room): ImportedRoom[] =>
     isFromThisExport(room) && room.access !== undefined && !room.isComing
       ? [{ room, access: room.access, plannedRoom: planned.get(room.origin) }]
       : [],
   );
 
-  /** Returns the room's members and invited users who have no access in the export. */
-  function outsidersOf(
-    { members, invited, invitedBy = [], entry: clusterEntry }: RoomAccess,
-    { source, entry }: PlannedRoom,
-  ): readonly KnownPerson[] {
-    // Nobody is an outsider in an open room, or if the export lists no members or no people at all.
-    if (entry === 'open' || !listsMembers(source) || peopleByOrigin.size === 0) return [];
-    const memberIds = new Set(source.members);
-    const personHasAccess = (person: ArchivePerson | undefined): boolean =>
-      person !== undefined &&
-      person.category !== 'left' &&
-      (memberIds.has(person.id) || (source.kind === 'open' && source.team?.members?.has(person.id) === true));
-    const accountHasAccess = (account: number): boolean =>
-      personHasAccess(peopleByOrigin.get(accounts.get(account)?.origin ?? ''));
-    // Accounts that were invited in the cluster are exempt. In an open room, an invitation counts only if the
-    // inviter has access in the export.
-    const invitedInCluster = new Set(
-      invitedBy
-        .filter(([, inviter]) => clusterEntry !== 'open' || accountHasAccess(inviter))
-        .map(([invitee]) => invitee),
-    );
-    return [...members, ...invited]
-      .filter((account) => !invitedInCluster.has(account))
-      .flatMap((account) => accounts.get(account) ?? [])
-      .filter(({ origin, isBanned }) => isBanned !== true && !personHasAccess(peopleByOrigin.get(origin)));
-  }
-
   return {
-    exposures: rooms.flatMap(({ room, access, plannedRoom }) => {
-      if (plannedRoom === undefined) return [];
-      const exposure = {
-        room,
-        access,
-        isOpen: access.entry === 'open' && plannedRoom.entry !== 'open',
-        isWritable: access.writes !== 'nobody' && plannedRoom.source.writes === 'nobody',
-        outsiders: outsidersOf(access, plannedRoom),
-        hasUnknownMembers: !listsMembers(plannedRoom.source) || peopleByOrigin.size === 0,
-      };
-      return isLeaking(exposure) || exposure.isWritable ? [exposure] : [];
-    }),
-    accounts: facts.people.flatMap((account) => {
-      if (!isFromThisExport(account) || account.isBanned === true || peopleByOrigin.size === 0) return [];
-      const person = peopleByOrigin.get(account.origin);
-      if (person !== undefined && plan.admitted.has(person.id)) return [];
-      return [{ name: account.name, category: person?.category ?? 'missing' }];
-    }),
+    exposures: rooms.flatMap((room) => reviewer.exposureOf(room) ?? []),
+    accounts: importedAccounts.flatMap((account) => reviewer.staleAccountOf(account) ?? []),
     vanished: rooms
       .filter(({ access, plannedRoom }) => plannedRoom === undefined && access.entry === 'open')
       .map(({ room, access }) => ({ room, access, isOpen: true, isWritable: false, outsiders: [] })),
-    owners: rooms.flatMap(({ room, access, plannedRoom }) => {
-      const owner = accounts.get(access.owner);
-      const id = peopleByOrigin.get(owner?.origin ?? '')?.id;
-      if (
-        owner === undefined ||
-        id === undefined ||
-        plannedRoom === undefined ||
-        plannedRoom.hasFallbackOwner
-      )
-        return [];
-      // Report only an owner whom the import picked by default, which is the first admitted member. Any other
-      // owner got the room by a transfer in the cluster.
-      const isDefault =
-        plannedRoom.source.owners?.includes(id) === false &&
-        plannedRoom.source.members.find((memberId) => plan.admitted.has(memberId)) === id;
-      const rightful = plan.person(plannedRoom.members[0] ?? '');
-      return isDefault && rightful !== undefined ? [{ room: room.name, owner: owner.name, rightful }] : [];
-    }),
-    isIncomplete: facts.people.some((person) => isFromThisExport(person) && person.isBanned === undefined),
+    owners: rooms.flatMap((room) => reviewer.wrongOwnerOf(room) ?? []),
+    isIncomplete: importedAccounts.some(({ isBanned }) => isBanned === undefined),
   };
+}
+
+/** A room of an earlier import, with what the cluster allows there and what this export does. */
+interface ImportedRoom {
+  readonly room: KnownRoom;
+  readonly access: RoomAccess;
+  /** Undefined if this export lacks the room. */
+  readonly plannedRoom: PlannedRoom | undefined;
+}
+
+/**
+ * Compares single rooms and accounts with the export. Its methods return null if there is nothing to report.
+ */
+class AccessReviewer {
+  readonly #plan: Plan;
+  /** The cluster's accounts, by number. */
+  readonly #accounts: ReadonlyMap<number, KnownPerson>;
+  /** The export's people. */
+  readonly #peopleByOrigin: ReadonlyMap<string, ArchivePerson>;
+
+  constructor(
+    archive: Pick<Archive, 'origin' | 'replacementIds' | 'people'>,
+    plan: Plan,
+    accounts: readonly KnownPerson[],
+  ) {
+    this.#plan = plan;
+    this.#accounts = new Map(accounts.map((person) => [person.account, person]));
+    this.#peopleByOrigin = new Map(archive.people.map((person) => [originOf(archive, person), person]));
+  }
+
+  /** An export without any people says nothing about who has access. */
+  get #listsPeople(): boolean {
+    return this.#peopleByOrigin.size > 0;
+  }
+
+  /** The person of the export to whom an account belongs. */
+  #personOf(account: KnownPerson | undefined): ArchivePerson | undefined {
+    return this.#peopleByOrigin.get(account?.origin ?? '');
+  }
+
+  exposureOf({ room, access, plannedRoom }: ImportedRoom): Exposure | null {
+    if (plannedRoom === undefined) return null;
+
+    const hasUnknownMembers = !listsMembers(plannedRoom.source) || !this.#listsPeople;
+    const isOpenInExport = plannedRoom.entry === 'open';
+    const exposure = {
+      room,
+      access,
+      isOpen: access.entry === 'open' && !isOpenInExport,
+      isWritable: access.writes !== 'nobody' && plannedRoom.source.writes === 'nobody',
+      outsiders: isOpenInExport || hasUnknownMembers ? [] : this.#outsidersOf(access, plannedRoom.source),
+      hasUnknownMembers,
+    };
+    return isLeaking(exposure) || exposure.isWritable ? exposure : null;
+  }
+
+  /** Returns the room's members and invited users who have no access to `source` in the export. */
+  #outsidersOf(
+    { members, invited, invitedBy = [], entry: clusterEntry }: RoomAccess,
+    source: ArchiveRoom,
+  ): readonly KnownPerson[] {
+    const memberIds = new Set(source.members);
+    const hasAccess = (account: KnownPerson | undefined): boolean => {
+      const person = this.#personOf(account);
+      if (person === undefined || person.category === 'left') return false;
+
+      const couldJoin = source.kind === 'open' && source.team?.members?.has(person.id) === true;
+      return memberIds.has(person.id) || couldJoin;
+    };
+
+    // Accounts that were invited in the cluster are exempt. Anybody can join an open room and invite others,
+    // so there an invitation counts only if the inviter has access in the export.
+    const invitedInCluster = new Set(
+      invitedBy
+        .filter(([, inviter]) => clusterEntry !== 'open' || hasAccess(this.#accounts.get(inviter)))
+        .map(([invitee]) => invitee),
+    );
+
+    return [...members, ...invited]
+      .filter((account) => !invitedInCluster.has(account))
+      .flatMap((account) => this.#accounts.get(account) ?? [])
+      .filter((account) => account.isBanned !== true && !hasAccess(account));
+  }
+
+  /** Reports an imported account that can log in, although this export would not create it. */
+  staleAccountOf(account: KnownPerson): StaleAccount | null {
+    if (account.isBanned === true || !this.#listsPeople) return null;
+
+    const person = this.#personOf(account);
+    if (person === undefined) return { name: account.name, category: 'missing' };
+    return this.#plan.admitted.has(person.id) ? null : { name: account.name, category: person.category };
+  }
+
+  /** Reports a room that an ordinary member owns, although this export has a creator or admin to own it. */
+  wrongOwnerOf({ room, access, plannedRoom }: ImportedRoom): AccessReview['owners'][number] | null {
+    if (plannedRoom === undefined || plannedRoom.hasFallbackOwner) return null;
+
+    const owner = this.#accounts.get(access.owner);
+    const person = this.#personOf(owner);
+    if (owner === undefined || person === undefined) return null;
+
+    // Report only an owner whom the import picked by default, which is the first admitted member. Any other
+    // owner got the room by a transfer in the cluster.
+    const { owners, members } = plannedRoom.source;
+    const isOrdinaryMember = owners?.includes(person.id) === false;
+    const isFirstAdmitted = members.find((id) => this.#plan.admitted.has(id)) === person.id;
+    if (!isOrdinaryMember || !isFirstAdmitted) return null;
+
+    // A planned room lists its owner first.
+    const rightful = this.#plan.person(plannedRoom.members[0] ?? '');
+    return rightful === undefined ? null : { room: room.name, owner: owner.name, rightful };
+  }
 }

@@ -67,12 +67,11 @@ export const slackdumpFormatError = (path: string): ArchiveError =>
 
 const splitZipError = (path: string): ArchiveError => {
   const baseName = path.replace(/\.(?:z\d\d|\d{3})$/i, '').replace(/\.zip$/i, '');
+  const howToJoin = /\.\d{3}$/.test(path)
+    ? `cat ${baseName}.zip.* > whole.zip`
+    : `zip -s 0 ${baseName}.zip --out whole.zip, with all parts in one folder`;
   return new ArchiveError(
-    `${path} is one part of an archive that was split. Join the parts first: ${
-      /\.\d{3}$/.test(path)
-        ? `cat ${baseName}.zip.* > whole.zip`
-        : `zip -s 0 ${baseName}.zip --out whole.zip, with all parts in one folder`
-    }. Then import whole.zip.`,
+    `${path} is one part of an archive that was split. Join the parts first: ${howToJoin}. Then import whole.zip.`,
   );
 };
 
@@ -164,12 +163,7 @@ async function zipFiles(path: string): Promise<ArchiveFiles> {
     for await (const entry of zip.eachEntry()) {
       const name = entryName(entry);
       if (name.endsWith('/') || SYSTEM_FILES.test(name)) continue;
-      if (entry.isEncrypted())
-        throw new ArchiveError(`${path} is encrypted. Unpack it, and import the folder.`);
-      if (entry.compressionMethod !== STORED && entry.compressionMethod !== DEFLATE)
-        throw new ArchiveError(
-          `${path} is compressed with ${METHODS[entry.compressionMethod] ?? 'a method'}, which is not supported. Unpack it, and import the folder.`,
-        );
+      checkReadable(path, entry);
       if (locations.size >= MAX_FILES) throw tooManyFilesError(path);
       locations.set(name, locationOf(entry));
     }
@@ -190,6 +184,15 @@ async function zipFiles(path: string): Promise<ArchiveFiles> {
     },
     close: () => zip.close(),
   };
+}
+
+/** @throws {ArchiveError} if the entry is encrypted, or compressed with an unsupported method. */
+function checkReadable(path: string, entry: Entry): void {
+  if (entry.isEncrypted()) throw new ArchiveError(`${path} is encrypted. Unpack it, and import the folder.`);
+  if (entry.compressionMethod !== STORED && entry.compressionMethod !== DEFLATE)
+    throw new ArchiveError(
+      `${path} is compressed with ${METHODS[entry.compressionMethod] ?? 'a method'}, which is not supported. Unpack it, and import the folder.`,
+    );
 }
 
 async function openZip(path: string): Promise<ZipFile> {

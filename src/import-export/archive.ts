@@ -108,12 +108,15 @@ export interface ArchiveLine {
   readonly missingRootMs?: number;
 }
 
+/** Stands for no line where the number of a line is expected. Lines are numbered from 0. */
+export const NO_LINE = -1;
+
 /** Receives the lines of an export, in any order. */
 export interface LineSink {
   /**
    * Adds a line, and numbers it.
    * @param room the room's index in `Archive.rooms`.
-   * @param replyTo the number of the line that this one replies to; -1 for none.
+   * @param replyTo the number of the line that this one replies to, or `NO_LINE`.
    * @returns the number of the new line.
    */
   add(room: number, line: ArchiveLine, replyTo: number): number;
@@ -183,8 +186,8 @@ export function linesOfMessage({
 }
 
 /**
- * Adds a message's lines, as replies to line `replyTo` unless that is -1. @returns the number of the first;
- * -1 if there are no lines.
+ * Adds a message's lines, as replies to line `replyTo` unless that is `NO_LINE`.
+ * @returns the number of the first; `NO_LINE` if there are no lines.
  */
 export function addMessage(
   sink: LineSink,
@@ -193,7 +196,7 @@ export function addMessage(
   replyTo: number,
 ): number {
   const [first, ...others] = lines;
-  if (first === undefined) return -1;
+  if (first === undefined) return NO_LINE;
 
   const number = sink.add(room, first, replyTo);
   for (const line of others) sink.add(room, line, replyTo);

@@ -128,10 +128,6 @@ export class BatchBuilder {
     file: UploadedFile | ArchiveFile | null,
     reactions: BatchLine['reactions'],
   ): void {
-    const key = `${author.account} ${author.name}`;
-    const authorIndex = this.#authorIndexByKey.get(key) ?? this.#authors.push({ ...author }) - 1;
-    this.#authorIndexByKey.set(key, authorIndex);
-
     const uploaded = file !== null && 'checksum' in file ? file : null;
     const text =
       uploaded !== null
@@ -140,7 +136,7 @@ export class BatchBuilder {
 
     if (line.isComment === true && this.#destination.hasComments === true) this.#comments.push(this.size);
     this.#lines.push({
-      by: authorIndex,
+      by: this.#indexOf(author),
       laterMs: line.atMs - this.#lastMs,
       answersBeforeMs: line.replyToMs === 0 ? 0 : line.atMs - line.replyToMs,
       kind: line.kind,
@@ -152,6 +148,18 @@ export class BatchBuilder {
 
     this.#lastMs = line.atMs;
     this.#characters += text.length;
+  }
+
+  /** Returns the author's index in the batch's list, to which a new author is added. */
+  #indexOf(author: { readonly account: number; readonly name: string }): number {
+    const key = `${author.account} ${author.name}`;
+    const known = this.#authorIndexByKey.get(key);
+    if (known !== undefined) return known;
+
+    const index = this.#authors.length;
+    this.#authors.push({ ...author });
+    this.#authorIndexByKey.set(key, index);
+    return index;
   }
 
   build(opening: RoomSetup | null): Batch {
@@ -177,8 +185,11 @@ export class BatchBuilder {
  * Prefixes a text with its original time. A space follows if the text starts with a letter, a mention or a
  * file's address. Otherwise a line break follows, because a code block, quote or list must begin its line.
  */
-const withTime = (text: string, atMs: number): string =>
-  `[${new Date(atMs).toISOString().slice(0, 16).replace('T', ' ')} UTC]${/^(?:[\p{L}@]|\/files\/)/u.test(text) ? ' ' : '\n'}${text}`;
+function withTime(text: string, atMs: number): string {
+  const dayAndMinute = new Date(atMs).toISOString().slice(0, 16).replace('T', ' ');
+  const separator = /^(?:[\p{L}@]|\/files\/)/u.test(text) ? ' ' : '\n';
+  return `[${dayAndMinute} UTC]${separator}${text}`;
+}
 
 const storedFileOf = ({ id, name, type, bytes, checksum }: UploadedFile): BatchLine['file'] => ({
   id,

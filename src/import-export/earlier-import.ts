@@ -126,6 +126,17 @@ export type ReadClusterLines = (origin: string) => Promise<Omit<ImportedLines, '
 /**
  * Finds the messages that cannot be imported in order. Messages can only be appended, so history cannot be
  * filled in later.
+ *
+ * In this example, a first import added the messages of 1:00 and 3:00. Then a user posted in the cluster, so
+ * a second import had to append the message of 4:00 "late", which means with the current time.
+ *
+ *     this export   1:00   2:00   3:00                     4:00           5:00
+ *     the cluster   1:00          3:00   (a user's post)   4:00 (late)
+ *                                 ^ importedInOrderUpToMs  ^ importedUpToMs
+ *
+ * Up to the first mark, the cluster has the original times, so a comparison finds that the "older" message of
+ * 2:00 is missing. Between the marks, the times cannot be compared, and nothing is reported. The "newer"
+ * message of 5:00 has not been imported yet, and can only be appended late too.
  */
 export async function findGaps(
   archive: Archive,
@@ -136,6 +147,7 @@ export async function findGaps(
 ): Promise<readonly Gap[]> {
   const roomsByOrigin = new Map(facts.rooms.map((room) => [room.origin, room]));
   const exposedOrigins = new Set(review.exposures.filter(isLeaking).map(({ room }) => room.origin));
+
   // Collect the times of the export's messages for each room. Both arrays are indexed like `archive.rooms`. A
   // room that was not imported before is undefined, and gets no times.
   const clusterRooms = archive.rooms.map((room) => roomsByOrigin.get(originOf(archive, room)));
@@ -148,17 +160,26 @@ export async function findGaps(
   for (const [index, room] of clusterRooms.entries()) {
     if (room === undefined) continue;
     const times = exportTimes[index] ?? [];
+
     const older = await missingOlderTimes(room, times, readClusterLines);
     if (older.length > 0) gaps.push(describeGap(room, 'older', older));
 
     const newer = times.filter((ms) => ms > importedUpToMs(room));
-    const isAppendedLate = lateAppendStartMs(room, times.length, facts.limits.historyLines) !== null;
     if (newer.length === 0) continue;
-    if (!isAppendedLate && !hasNoLocalPosts(room)) gaps.push(describeGap(room, 'written', newer));
-    else if (exposedOrigins.has(room.origin)) gaps.push(describeGap(room, 'exposed', newer));
-    else if (isAppendedLate) gaps.push(describeGap(room, 'late', newer));
+    const isAppendedLate = lateAppendStartMs(room, times.length, facts.limits.historyLines) !== null;
+    const reason = reasonForNewer(room, isAppendedLate, exposedOrigins.has(room.origin));
+    if (reason !== null) gaps.push(describeGap(room, reason, newer));
   }
   return gaps;
+}
+
+/** Why a room's newer messages cannot follow with their original times; null if they can. */
+function reasonForNewer(room: KnownRoom, isAppendedLate: boolean, isExposed: boolean): Gap['reason'] | null {
+  // After a user's post, appending late is the only way. It needs a newer cluster, and space in the room.
+  const isBlockedByPosts = !hasNoLocalPosts(room) && !isAppendedLate;
+  if (isBlockedByPosts) return 'written';
+  if (isExposed) return 'exposed';
+  return isAppendedLate ? 'late' : null;
 }
 
 /**
@@ -171,9 +192,13 @@ async function missingOlderTimes(
   readClusterLines: ReadClusterLines,
 ): Promise<readonly number[]> {
   const older = exportTimes.filter((ms) => ms <= importedInOrderUpToMs(room));
-  const clusterLines = older.length === 0 ? null : await readClusterLines(room.origin);
+  if (older.length === 0) return [];
+
   // If the cluster's lines cannot be read, nothing counts as missing.
-  const present = new Set(clusterLines?.times ?? older);
+  const clusterLines = await readClusterLines(room.origin);
+  if (clusterLines === null) return [];
+
+  const present = new Set(clusterLines.times);
   return older.filter((ms) => !present.has(ms));
 }
 

@@ -4,8 +4,7 @@
  * is the cluster's current state.
  *
  * History can only be appended to. So a repeated import continues after each room's last imported line, and
- * has to stop, or append "late", where users have posted since. Account 0 stands for a person without an
- * account.
+ * has to stop, or append "late", where users have posted since.
  */
 
 import { accountName } from '../chat/text/visible-text.ts';
@@ -80,6 +79,9 @@ export interface ImportResult {
   /** The people who should have become members of a room, but did not. */
   readonly unaddedMembers: readonly { readonly room: string; readonly names: readonly string[] }[];
 }
+
+/** The account number that stands for a person without an account. */
+const NO_ACCOUNT = 0;
 
 /** How many conversations are imported concurrently. */
 const CONCURRENCY = 6;
@@ -171,52 +173,69 @@ export class ImportRun {
       await this.#target.createAccounts(newcomers, this.#archive.origin, (people) =>
         this.#onProgress({ people }),
       );
+
+    // The cluster's state is read only now, so that it has the new accounts.
     const facts = await this.#target.readFacts();
     this.#supportsUpdates = facts.takesUpdates === true;
-    const byOrigin = new Map(facts.people.map(({ origin, account }) => [origin, account]));
-    for (const person of this.#archive.people) {
-      const account = byOrigin.get(originOf(this.#archive, person));
-      if (account !== undefined) this.#accountsByPersonId.set(person.id, account);
-    }
+    this.#matchAccounts(facts);
     const roomsByOrigin = new Map(facts.rooms.map((room) => [room.origin, room]));
-    this.#authorNames = authorNames(
-      namedPeople(this.#archive).filter(({ id }) => !this.#accountsByPersonId.has(id)),
-    );
     this.#rooms = this.#plan.rooms.map((room, at) => this.#progressOf(room, at, roomsByOrigin, facts));
+
     // Nothing is imported into a room that people without access in the export can read.
     const review = reviewAccess(this.#archive, this.#plan, facts);
     const exposed = new Set(review.exposures.filter(isLeaking).map(({ room }) => room.origin));
     for (const progress of this.#rooms) if (exposed.has(progress.origin)) progress.state = 'exposed';
+
     await this.#addNewMembers(
       newcomers,
       findNewMembers(this.#archive, this.#survey, this.#plan, facts, review),
     );
+
     // Without an account, a person's messages would have no author, and that cannot be corrected.
     const [withoutAccount] = newcomers.filter(({ source }) => !this.#accountsByPersonId.has(source.id));
     if (withoutAccount !== undefined)
       throw new ArchiveError(
         `no messages were imported, because no account could be created for ${withoutAccount.name}. Raise the limit "accounts" as a dry run shows, or if the name was just taken, run the command again.`,
       );
+
+    // New rooms get their members only after all history is complete.
     await this.#importAll(excessLines(this.#survey.lines.size, this.#archive.origin, facts));
-    // Add members only after all rooms are complete.
-    for (const progress of this.#rooms)
-      if (progress.needsSetup) {
-        const setup = this.#roomSetupOf(progress);
-        progress.addedAccounts = setup.members.map(({ account }) => account);
-        await this.#send(progress, new BatchBuilder(progress).build(setup));
-      }
+    for (const progress of this.#rooms) if (progress.needsSetup) await this.#setUp(progress);
+
+    return this.#resultWith(await this.#target.readFacts());
+  }
+
+  /** Finds the account of each person of the export, and chooses author names for those who have none. */
+  #matchAccounts(facts: ImportFacts): void {
+    const byOrigin = new Map(facts.people.map(({ origin, account }) => [origin, account]));
+    for (const person of this.#archive.people) {
+      const account = byOrigin.get(originOf(this.#archive, person));
+      if (account !== undefined) this.#accountsByPersonId.set(person.id, account);
+    }
+
+    this.#authorNames = authorNames(
+      namedPeople(this.#archive).filter(({ id }) => !this.#accountsByPersonId.has(id)),
+    );
+  }
+
+  /** Gives a room its members and settings, in a batch without lines. */
+  #setUp(progress: RoomProgress): Promise<void> {
+    const setup = this.#roomSetupOf(progress);
+    progress.addedAccounts = setup.members.map(({ account }) => account);
+    return this.#send(progress, new BatchBuilder(progress).build(setup));
+  }
+
+  #resultWith(finalFacts: ImportFacts): ImportResult {
     return {
       lines: this.#importedLines,
       alreadyImported: this.#alreadyImported,
       skippedForSpace: this.#skippedForSpace,
-      changedRooms: this.#rooms.flatMap(({ state, beginning }) =>
-        state !== 'skipped-for-posts'
-          ? []
-          : [beginning.kind === 'room' ? beginning.name : 'a private conversation'],
-      ),
+      changedRooms: this.#rooms
+        .filter(({ state }) => state === 'skipped-for-posts')
+        .map(({ beginning }) => (beginning.kind === 'room' ? beginning.name : 'a private conversation')),
       desertedRooms: this.#rooms.filter(({ state }) => state === 'deserted').length,
       missingFiles: this.#missingFiles,
-      unaddedMembers: unaddedMembers(this.#rooms, await this.#target.readFacts()),
+      unaddedMembers: unaddedMembers(this.#rooms, finalFacts),
     };
   }
 
@@ -230,46 +249,62 @@ export class ImportRun {
     roomsByOrigin: ReadonlyMap<string, KnownRoom>,
     facts: ImportFacts,
   ): RoomProgress {
-    const { source: room, name, form, entry } = planned;
+    const { source: room, form, entry } = planned;
     const origin = originOf(this.#archive, room);
-    const existing = roomsByOrigin.get(origin);
+    const lines = this.#survey.linesPerRoom[at] ?? 0;
     const members = new Map(
       planned.members.flatMap((id) => {
         const account = this.#accountsByPersonId.get(id);
         return account === undefined ? [] : [[account, id]];
       }),
     );
-    const [one = 0, other = one] = members.keys();
-    const existingRoomNewName =
-      [...this.#plan.roomRenames].find(([old]) => old.toLowerCase() === name.toLowerCase())?.[1] ?? '';
-    const isDeserted = members.size === 0 && entry !== 'open';
-    const lines = this.#survey.linesPerRoom[at] ?? 0;
-    const isLate = lateAppendStartMs(existing, lines, facts.limits.historyLines) !== null;
-    const isBlockedByPosts = !isLate && existing !== undefined && !hasNoLocalPosts(existing);
-    // `isComing` marks a room whose import was interrupted.
+
+    // What an earlier import has left. `isComing` marks a room whose import was interrupted.
+    const existing = roomsByOrigin.get(origin);
     const finishedRoom = existing?.isComing === false ? existing : null;
+    const isLate = lateAppendStartMs(existing, lines, facts.limits.historyLines) !== null;
+
+    let state: RoomProgress['state'] = 'appendable';
+    if (members.size === 0 && entry !== 'open') state = 'deserted';
+    else if (existing !== undefined && !hasNoLocalPosts(existing) && !isLate) state = 'blocked-by-posts';
+
+    // A direct conversation has no settings. Exports also list group conversations that have no messages,
+    // which are not created.
+    const hasSetup = form === 'room' || (form === 'talk' && lines > 0);
+
     return {
       planned,
       isLate,
       displayName: planned.displayName ?? '',
       hasComments: facts.takesUpdates === true,
       origin,
-      beginning:
-        form === 'pair'
-          ? { kind: 'pair', one, other }
-          : form === 'talk'
-            ? this.#groupSpecOf(room, members)
-            : { kind: 'room', name, topic: topicOf(planned), aside: existingRoomNewName },
+      beginning: this.#specOf(planned, members),
       members,
       finishedRoom,
       lastMs: existing === undefined ? 0 : importedUpToMs(existing),
-      state: isDeserted ? 'deserted' : isBlockedByPosts ? 'blocked-by-posts' : 'appendable',
+      state,
       linesOverRoomLimit: lines - facts.limits.historyLines,
-      // Exports also list conversations that have no messages.
-      needsSetup: form !== 'pair' && !isDeserted && finishedRoom === null && (form === 'room' || lines > 0),
+      needsSetup: hasSetup && state !== 'deserted' && finishedRoom === null,
       authors: new Set(),
       addedAccounts: [],
     };
+  }
+
+  /** Describes what the cluster creates if the conversation does not exist yet. */
+  #specOf(planned: PlannedRoom, members: RoomProgress['members']): ConversationSpec {
+    const { source, name, form } = planned;
+    if (form === 'talk') return this.#groupSpecOf(source, members);
+
+    // Notes to oneself are a pair with the same account on both sides.
+    if (form === 'pair') {
+      const [one = NO_ACCOUNT, other = one] = members.keys();
+      return { kind: 'pair', one, other };
+    }
+
+    // The plan may rename an existing room that has this name. `aside` is that room's new name.
+    const [, aside = ''] =
+      [...this.#plan.roomRenames].find(([old]) => old.toLowerCase() === name.toLowerCase()) ?? [];
+    return { kind: 'room', name, topic: topicOf(planned), aside };
   }
 
   /**
@@ -359,23 +394,43 @@ export class ImportRun {
     };
 
     for (let at = start; at < end; at += 1) {
-      const atMs = lines.timeAt(at);
-      progress.linesOverRoomLimit -= 1;
-      // Check this first, because once a post has stopped the import, `lastMs` is the time of that post.
-      if (progress.state === 'skipped-for-posts') continue;
-      if (atMs <= progress.lastMs) this.#alreadyImported += 1;
-      else if (progress.state === 'exposed') continue;
-      else if (progress.state !== 'appendable') progress.state = 'skipped-for-posts';
-      else if (progress.linesOverRoomLimit >= 0 || at < firstFitting) this.#skippedForSpace += 1;
-      else {
-        const line = await this.#linkToEarlierThread(lines.lineAt(at), progress);
-        const author = this.#authorOf(line);
-        if (author.account !== 0 && this.#plan.admitted.has(line.by)) progress.authors.add(author.account);
-        batch.add(line, author, await this.#fileOf(line, progress.planned.source), this.#reactionsTo(line));
-        if (batch.isFull) await send();
-      }
+      if (this.#skipsLine(progress, lines.timeAt(at), at >= firstFitting)) continue;
+
+      const line = await this.#linkToEarlierThread(lines.lineAt(at), progress);
+      const author = this.#authorOf(line);
+      if (author.account !== NO_ACCOUNT && this.#plan.admitted.has(line.by))
+        progress.authors.add(author.account);
+      batch.add(line, author, await this.#fileOf(line, progress.planned.source), this.#reactionsTo(line));
+      if (batch.isFull) await send();
     }
     if (batch.size > 0) await send();
+  }
+
+  /** Whether a room's next line is skipped. It records why, so call it once for each line, in order. */
+  #skipsLine(progress: RoomProgress, atMs: number, fitsCluster: boolean): boolean {
+    const isOverRoomLimit = progress.linesOverRoomLimit > 0;
+    progress.linesOverRoomLimit -= 1;
+
+    // Check this first, because once a post has stopped the import, `lastMs` is the time of that post.
+    if (progress.state === 'skipped-for-posts') return true;
+
+    if (atMs <= progress.lastMs) {
+      this.#alreadyImported += 1;
+      return true;
+    }
+
+    // The line is new, but the room may not take it.
+    if (progress.state === 'exposed') return true;
+    if (progress.state !== 'appendable') {
+      progress.state = 'skipped-for-posts';
+      return true;
+    }
+
+    if (isOverRoomLimit || !fitsCluster) {
+      this.#skippedForSpace += 1;
+      return true;
+    }
+    return false;
   }
 
   /** Links a reply to its thread's first message, if only an earlier import had that. */
@@ -423,9 +478,14 @@ export class ImportRun {
     const { planned, members, authors } = progress;
     const { source, entry } = planned;
     const isListed = source.members.length > 0 || entry !== 'open';
-    const accounts = new Set([...members.keys(), ...(isListed && members.size > 0 ? [] : authors)]);
-    if (accounts.size === 0)
-      accounts.add([...this.#plan.admitted].flatMap((id) => this.#accountsByPersonId.get(id) ?? [])[0] ?? 0);
+    const hasListedMembers = isListed && members.size > 0;
+    const accounts = new Set([...members.keys(), ...(hasListedMembers ? [] : authors)]);
+    if (accounts.size === 0) {
+      const [anyAccount = NO_ACCOUNT] = [...this.#plan.admitted].flatMap(
+        (id) => this.#accountsByPersonId.get(id) ?? [],
+      );
+      accounts.add(anyAccount);
+    }
 
     const { shows, writes, topics } = source;
     return {
@@ -442,15 +502,19 @@ export class ImportRun {
     // The cluster shows an account's own name, so `name` is only a placeholder here.
     if (account !== undefined) return { account, name: 'somebody' };
     const listed = this.#archive.format === 'Conclave' ? undefined : this.#authorNames.get(by);
-    return { account: 0, name: listed ?? authorName(from) };
+    return { account: NO_ACCOUNT, name: listed ?? authorName(from) };
   }
 
   #reactionsTo({ reactions }: SortedLine): BatchLine['reactions'] {
     return reactions.slice(0, MAX_EMOJI).flatMap(({ emoji, by }) => {
-      const reactors = [...new Set(by)].map((id) => this.#accountsByPersonId.get(id) ?? 0);
-      // Each 0 is a person without an account. They come last, so that the limit drops them first.
-      const withoutAccount = this.#supportsUpdates ? reactors.filter((account) => account === 0) : [];
-      const accounts = [...new Set(reactors.filter((account) => account !== 0)), ...withoutAccount];
+      const reactors = [...new Set(by)].map((id) => this.#accountsByPersonId.get(id) ?? NO_ACCOUNT);
+      const withAccount = new Set(reactors.filter((account) => account !== NO_ACCOUNT));
+
+      // `NO_ACCOUNT` is repeated for each such person. They come last, so that the limit drops them first.
+      const withoutAccount = this.#supportsUpdates
+        ? reactors.filter((account) => account === NO_ACCOUNT)
+        : [];
+      const accounts = [...withAccount, ...withoutAccount];
       return accounts.length === 0 ? [] : [{ emoji, by: accounts.slice(0, MAX_REACTIONS) }];
     });
   }
@@ -466,7 +530,7 @@ export class ImportRun {
     if (file === null) return null;
 
     // The upload needs an account, so any will do for an author who has none.
-    const [anyAccount = 0] = this.#accountsByPersonId.values();
+    const [anyAccount = NO_ACCOUNT] = this.#accountsByPersonId.values();
     const perMessageFile = { ...file, id: `${id} ${atMs} ${file.id}` };
     const uploaded = await this.#target.upload(
       perMessageFile,
@@ -537,12 +601,10 @@ function renamedRoomSpec({ beginning, planned }: RoomProgress, plan: Plan): Conv
 }
 
 /** How many of the oldest lines do not fit beside the cluster's history from other sources. */
-const excessLines = (lines: number, origin: string, facts: ImportFacts): number =>
-  Math.max(
-    0,
-    lines -
-      Math.floor(facts.limits.storedMessages * HISTORY_SHARE - countLinesFromOtherSources(origin, facts)),
-  );
+function excessLines(lines: number, origin: string, facts: ImportFacts): number {
+  const space = facts.limits.storedMessages * HISTORY_SHARE - countLinesFromOtherSources(origin, facts);
+  return Math.max(0, lines - Math.floor(space));
+}
 
 /** The number of lines in the cluster's history that did not come from this origin. */
 export function countLinesFromOtherSources(origin: string, { history, rooms }: ImportFacts): number {

@@ -1,7 +1,7 @@
 import { MAX_REVOKED } from '../chat/commands/revoke-imported.ts';
 import type { RoomEvent } from '../chat/text/room-events.ts';
 import type { ImportFacts, KnownPerson, KnownRoom, RoomAccess } from '../chat/views/export-views.ts';
-import { reviewAccess } from './access.ts';
+import { reviewAccess, type Exposure } from './access.ts';
 import type { Archive } from './archive.ts';
 import { endsBeforeEarlierImport, type ReadClusterLines } from './earlier-import.ts';
 import { endsWithImport } from './imported-times.ts';
@@ -69,55 +69,100 @@ export async function findLostRights(
 ): Promise<LostRights> {
   // Older clusters cannot revoke rights.
   if (facts.takesUpdates !== true) return NOTHING_LOST;
-  const isFromThisExport = ({ origin }: KnownPerson | KnownRoom): boolean =>
-    origin.startsWith(`${archive.origin} `);
+
   const review = reviewAccess(archive, plan, facts);
-  const exposures = new Map(review.exposures.map((it) => [it.room.origin, it]));
+  const rooms = await findRoomRevocations(archive, plan, facts, review.exposures, readClusterLines);
+  const banned = review.accounts.filter(({ category }) => category === 'left').map(({ name }) => name);
+  if (rooms.length + banned.length === 0) return NOTHING_LOST;
+
+  if (endsBeforeEarlierImport(archive, survey, facts))
+    return skipped('This export ends before an earlier one, so no access is taken away.');
+
+  const activeAccounts = facts.people.filter((it) => isFrom(archive, it) && it.isBanned !== true).length;
+  if (2 * banned.length > activeAccounts)
+    return skipped('Most people are deactivated in this export, so no access is taken away.');
+
+  return { rooms, banned };
+}
+
+const skipped = (skipReason: string): LostRights => ({ ...NOTHING_LOST, skipReason });
+
+/** Whether an account was imported from the workspace of this export. */
+const isFrom = (archive: Archive, { origin }: KnownPerson): boolean =>
+  origin.startsWith(`${archive.origin} `);
+
+/** Goes through the imported rooms that this export has too, and returns what is revoked in each. */
+async function findRoomRevocations(
+  archive: Archive,
+  plan: Plan,
+  facts: ImportFacts,
+  exposures: readonly Exposure[],
+  readClusterLines: ReadClusterLines,
+): Promise<readonly RoomRevocation[]> {
+  const exposuresByOrigin = new Map(exposures.map((it) => [it.room.origin, it]));
   const planned = new Map(plan.rooms.map((room) => [originOf(archive, room.source), room]));
   const ids = new Map(archive.people.map((person) => [originOf(archive, person), person.id]));
   const people = new Map(facts.people.map((it) => [it.account, { ...it, id: ids.get(it.origin) }]));
 
-  const rooms: RoomRevocation[] = [];
+  const revocations: RoomRevocation[] = [];
   for (const room of facts.rooms) {
+    // `isComing` marks an unfinished import.
     const { access } = room;
     const plannedRoom = planned.get(room.origin);
-    // `isComing` marks an unfinished import.
     if (access === undefined || plannedRoom === undefined || room.isComing) continue;
-    const { isOpen = false, isWritable = false, outsiders = [] } = exposures.get(room.origin) ?? {};
+
+    const exposure = exposuresByOrigin.get(room.origin);
     const demoted = demotedIn(access, plannedRoom, archive.format, people);
-    if (!exposures.has(room.origin) && demoted.length === 0) continue;
+    if (exposure === undefined && demoted.length === 0) continue;
+
+    // The room allows more than the export. Its history shows how much of that people chose in the cluster.
     const { joined = [], events = [] } = (await readClusterLines(room.origin)) ?? {};
-    // A room that its members opened in the cluster stays open.
-    const closes = isOpen && !events.some(({ kind }) => kind === 'opened');
-    // Clusters before version 6 of the rules did not store who was invited in the cluster. In a private room,
-    // everybody who joined was invited, so only the others came from the import.
-    const wasAddedByImport = (it: KnownPerson): boolean =>
-      isFromThisExport(it) && !joined.includes(it.name) && !access.invited.includes(it.account);
-    const removed = isOpen && !closes ? [] : outsiders.filter((it) => closes || wasAddedByImport(it));
+    const { closes, archives, removed } =
+      exposure === undefined ? NO_RESTRICTION : restrictionOf(archive, exposure, joined, events);
     const members = [
       ...removed.map(({ account, name }): Revoked => ({ account, name, rank: 'none' })),
       ...demoted.filter(({ name }) => !isPromoted(name, events) && !removed.some((it) => it.name === name)),
     ];
-    // A team that has moved to the cluster may archive its old channels. So a room is archived only if nobody
-    // has posted in it or unarchived it.
-    const archives = isWritable && endsWithImport(room) && !events.some(isUnarchiving);
-    if (closes || archives || members.length > 0) rooms.push({ room, members, closes, archives });
+    if (closes || archives || members.length > 0) revocations.push({ room, members, closes, archives });
+  }
+  return revocations;
+}
+
+/** The part of a room's excess access that is taken away. */
+interface Restriction extends Pick<RoomRevocation, 'closes' | 'archives'> {
+  readonly removed: readonly KnownPerson[];
+}
+
+const NO_RESTRICTION: Restriction = { closes: false, archives: false, removed: [] };
+
+/**
+ * Decides how to restrict a room that allows more than the export.
+ * @param joined the names of the people who joined it after the import.
+ * @param events the changes that were made to it in the cluster.
+ */
+function restrictionOf(
+  archive: Archive,
+  { room, access, isOpen, isWritable, outsiders }: Exposure,
+  joined: readonly string[],
+  events: readonly RoomEvent[],
+): Restriction {
+  // A team that has moved to the cluster may archive its old channels. So a room is archived only if nobody
+  // has posted in it or unarchived it.
+  const archives = isWritable && endsWithImport(room) && !events.some(isUnarchiving);
+
+  // A room that its members opened in the cluster stays open, with all of them. Any other open room is
+  // closed, and loses all its outsiders.
+  if (isOpen) {
+    const closes = !events.some(({ kind }) => kind === 'opened');
+    return { closes, archives, removed: closes ? outsiders : [] };
   }
 
-  const banned = review.accounts.filter(({ category }) => category === 'left').map(({ name }) => name);
-  if (rooms.length + banned.length === 0) return NOTHING_LOST;
-  if (endsBeforeEarlierImport(archive, survey, facts))
-    return {
-      ...NOTHING_LOST,
-      skipReason: 'This export ends before an earlier one, so no access is taken away.',
-    };
-  const activeAccounts = facts.people.filter((it) => isFromThisExport(it) && it.isBanned !== true).length;
-  if (2 * banned.length > activeAccounts)
-    return {
-      ...NOTHING_LOST,
-      skipReason: 'Most people are deactivated in this export, so no access is taken away.',
-    };
-  return { rooms, banned };
+  // A private room loses only the outsiders whom an import added. Clusters before version 6 of the rules did
+  // not store who was invited in the cluster. But everybody who joined a private room was invited, so only
+  // the others came from the import.
+  const wasAddedByImport = (it: KnownPerson): boolean =>
+    isFrom(archive, it) && !joined.includes(it.name) && !access.invited.includes(it.account);
+  return { closes: false, archives, removed: outsiders.filter(wasAddedByImport) };
 }
 
 const isUnarchiving = ({ kind }: RoomEvent): boolean => kind === 'writes-all' || kind === 'writes-operators';
@@ -146,11 +191,9 @@ function demotedIn(
     const { id, name = '' } = people.get(account) ?? {};
     if (id === undefined || account === owner || invited.has(account)) return [];
 
-    // A member stays as they are if the export gives them their present rank or a higher one.
     const rank = source.ranks.get(id) ?? 'member';
-    return rank === 'operator' || (rank === 'speaker' && speakers.includes(account))
-      ? []
-      : [{ account, name, rank }];
+    const keepsRank = rank === 'operator' || (rank === 'speaker' && speakers.includes(account));
+    return keepsRank ? [] : [{ account, name, rank }];
   });
 }
 

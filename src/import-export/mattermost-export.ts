@@ -117,16 +117,25 @@ class Records {
       const note = (reason: string): void => {
         if (pass === 'posts') this.#notes.addMalformed(`${this.#name}, line ${lineNumber}`, reason);
       };
-      if (typeof line !== 'string') note(line.message);
-      // The directory pass skips posts, which are most of the lines and slow to parse.
-      else if (line.trim() !== '' && !(pass === 'directory' && line.startsWith('{"type":"post"'))) {
-        const record = parseRecord(line);
-        if (record === null) note('is not valid JSON');
-        else {
-          const kind = textOf(record['type']);
-          onRecord(kind, kind === 'version' ? record : fieldsOf(record[kind]), lineNumber);
-        }
+      if (typeof line !== 'string') {
+        note(line.message);
+        continue;
       }
+
+      // The directory pass skips posts, which are most of the lines and slow to parse.
+      const isSkippedPost = pass === 'directory' && line.startsWith('{"type":"post"');
+      if (line.trim() === '' || isSkippedPost) continue;
+
+      const record = parseRecord(line);
+      if (record === null) {
+        note('is not valid JSON');
+        continue;
+      }
+
+      // A record has its fields under the name of its type, as in `{"type":"user","user":{…}}`. Only
+      // `version` has them at the top.
+      const kind = textOf(record['type']);
+      onRecord(kind, kind === 'version' ? record : fieldsOf(record[kind]), lineNumber);
     }
   }
 }
@@ -285,28 +294,22 @@ class DirectoryBuilder {
   #addChannel(record: Fields): void {
     const channelName = textOf(record['name']);
     if (channelName === '') return;
+
     // Tools that convert other chats to this format write no team record, because they import into an
     // existing team.
     this.firstTeam ||= textOf(record['team']);
     const id = `${this.#getOrAddTeam(record['team']).name}/${channelName.toLowerCase()}`;
-    const title = truncatedName(record['display_name']);
-    const conclaveProps = fieldsOf(record['conclave']);
+    this.#channels.set(id, record);
+
     // `conclave export` writes a group conversation as a channel with the property `talk`.
+    const conclaveProps = fieldsOf(record['conclave']);
     const isGroup = conclaveProps['talk'] === true;
     const isArchived = asNumber(record['deleted_at'] ?? record['delete_at'] ?? 0) > 0;
-    // A channel's name is part of a URL. If the display name has no Latin letters, Mattermost generates 26
-    // random characters instead, and the display name makes the better room name.
-    const usesTitle = title !== '' && (this.isConclaveExport || /^[a-z0-9]{26}$/.test(channelName));
-    const conclaveName = this.isConclaveExport ? truncatedName(conclaveProps['name']) : '';
-    const name = conclaveName || (usesTitle ? title : channelName);
-    const channelKind = record['type'] === OPEN_TYPE ? 'open' : 'invited';
     const writers = conclaveProps['writes'] === 'operators' ? 'operators' : 'all';
-    this.#channels.set(id, record);
+
     this.#rooms.set(id, {
       id,
-      kind: isGroup ? 'group' : channelKind,
-      name: isGroup ? '' : name,
-      ...(!isGroup && title !== '' && { title }),
+      ...(isGroup ? { kind: 'group', name: '' } : this.#kindAndNamesOf(record)),
       topic: textOf(record['header']) || textOf(record['purpose']),
       members: [],
       ranks: ROOM_DEFAULTS.ranks,
@@ -314,6 +317,22 @@ class DirectoryBuilder {
       topics: conclaveProps['topics'] === 'operators' ? 'operators' : 'all',
       shows: conclaveProps['shows'] === 'joining' ? 'joining' : 'all',
     });
+  }
+
+  #kindAndNamesOf(channel: Fields): Pick<ArchiveRoom, 'kind' | 'name' | 'title'> {
+    const urlName = textOf(channel['name']);
+    const title = truncatedName(channel['display_name']);
+    const conclaveName = this.isConclaveExport ? truncatedName(fieldsOf(channel['conclave'])['name']) : '';
+
+    // A channel's name is part of a URL. If the display name has no Latin letters, Mattermost generates 26
+    // random characters instead, and the display name makes the better room name.
+    const usesTitle = title !== '' && (this.isConclaveExport || /^[a-z0-9]{26}$/.test(urlName));
+
+    return {
+      kind: channel['type'] === OPEN_TYPE ? 'open' : 'invited',
+      name: conclaveName || (usesTitle ? title : urlName),
+      ...(title !== '' && { title }),
+    };
   }
 
   #addPerson(record: Fields, kind: 'user' | 'bot'): void {

@@ -4,6 +4,7 @@ import { slackText } from '../chat/text/slack-text.ts';
 import { asNumber } from '../chat/text/webhook-fields.ts';
 import {
   MAX_CHARACTERS,
+  NO_LINE,
   addMessage,
   fieldsOf,
   linesOfMessage,
@@ -27,8 +28,8 @@ import { proseTest } from './markdown-prose.ts';
 /*
  * Converts the posts of a Mattermost bulk export to lines of chat history, rewriting mentions and emoji
  * names. A line has one text and at most one file, so a long post, or one with several files, becomes
- * several. The `LineSink` numbers the lines, and -1 stands for no line. `where` is always the position in the
- * export, for error messages.
+ * several. The `LineSink` numbers the lines. `where` is always the position in the export, for error
+ * messages.
  */
 
 /** The context that is needed to read posts. */
@@ -43,23 +44,46 @@ interface PostSource {
 /** Matches `~channel` or `:emoji:`, with one group for each. */
 const ROOM_OR_EMOJI = /(?<![\w~/])~([a-z0-9_-]{1,64})(?![\w~])|:([a-z0-9_+-]{1,100}):/gi;
 
+/** Whether the character at an index of a text is outside code and URLs. */
+type ProseTest = (index: number) => boolean;
+
+/** Analyzes the text only on the first call, because most texts have nothing to convert. */
+function lazyProseTest(text: string): ProseTest {
+  let test: ProseTest | undefined;
+  return (index) => {
+    test ??= proseTest(text);
+    return test(index);
+  };
+}
+
 /** Converts the mentions and emoji codes in a Mattermost text, except in code and URLs. */
 function convertMattermostText(original: string, names: NameLookup, team: string): string {
-  let isProse: ((index: number) => boolean) | undefined;
-  const text = replaceMentions(original, ({ start, name: typed }) => {
-    isProse ??= proseTest(original);
-    // In Mattermost, a trailing `_` is punctuation too.
+  const isProse = lazyProseTest(original);
+  const text = convertMentions(original, isProse, names);
+
+  // A new name may have another length, which moves the rest of the text. So a changed text needs a new test.
+  return convertRoomsAndEmoji(text, text === original ? isProse : lazyProseTest(text), names, team);
+}
+
+/** Gives mentioned people their names in the cluster. `@channel` and `@here` become `@all`. */
+function convertMentions(text: string, isProse: ProseTest, names: NameLookup): string {
+  return replaceMentions(text, ({ start, name: typed }) => {
+    // In Mattermost, a trailing `_` is punctuation too, so `@ann_` mentions ann.
     const name = typed.replace(/(?<![._-])[._-]+$/, '');
+    const punctuation = typed.slice(name.length);
+
     const mentioned = /^(?:channel|here|all)$/i.test(name) ? 'all' : names.person(name.toLowerCase());
-    return mentioned === undefined || !isProse(start)
-      ? undefined
-      : `@${mentioned}${typed.slice(name.length)}`;
+    if (mentioned === undefined || !isProse(start)) return undefined;
+    return `@${mentioned}${punctuation}`;
   });
-  if (text !== original) isProse = undefined;
+}
+
+/** Turns `~town-square` into `#town-square`, and `:tada:` into its emoji. Unknown names stay as they are. */
+function convertRoomsAndEmoji(text: string, isProse: ProseTest, names: NameLookup, team: string): string {
   return text.replace(ROOM_OR_EMOJI, (match, room: string, emoji: string | undefined, index: number) => {
-    isProse ??= proseTest(text);
     if (!isProse(index)) return match;
     if (emoji !== undefined) return emojiByName(emoji) ?? match;
+
     const newName = names.room(`${team}/${room}`.toLowerCase());
     return newName === undefined ? match : `#${newName}`;
   });
@@ -82,6 +106,14 @@ const convertAttachedText = (text: string): string =>
   MAY_HAVE_CODE.test(text) ? text : slackText({ text }, MAX_CHARACTERS);
 
 const timeOf = (post: Fields): number => Math.floor(asNumber(post['create_at'])) || 0;
+
+/** A flag among a post's properties may be a string. */
+const isTrue = (flag: unknown): boolean => flag === 'true' || flag === true;
+
+function kindOf(post: Fields, isNotice: boolean): ArchiveLine['kind'] {
+  if (isNotice) return 'notice';
+  return asNumber(post['edit_at'] ?? 0) > 0 ? 'edited' : 'text';
+}
 
 /** An earlier time was probably written in seconds. */
 const MIN_TIME_MS = Date.UTC(1990, 0);
@@ -112,80 +144,94 @@ export class PostReader {
 
   /** Adds a post and its replies. If the post is skipped, its oldest reply starts the thread. */
   addPost(room: number, post: Fields, where: string): void {
-    /**
-     * Maps the message IDs that `conclave export` stores (`number`) to line numbers, because there a reply
-     * may refer to another reply (`answers`).
-     */
-    const lineByNumber = new Map<unknown, number>();
     const team = textOf(post['team']);
-    let threadRoot = this.#add(room, post, team, where, -1);
+    let threadRoot = this.#add(room, post, team, where, NO_LINE);
+
     const replies = listOf(post['replies']).map((it, at) => ({ reply: fieldsOf(it), at }));
-    if (threadRoot === -1) replies.sort((a, b) => timeOf(a.reply) - timeOf(b.reply));
+    if (threadRoot === NO_LINE) replies.sort((a, b) => timeOf(a.reply) - timeOf(b.reply));
+
+    // In Mattermost, every reply refers to the thread's root. In Conclave it may refer to another reply, so
+    // `conclave export` stores each message's ID (`number`), and the ID of its parent (`answers`).
+    const lineByMessageId = new Map<unknown, number>();
     for (const { reply, at } of replies) {
-      const { number, answers: parentNumber = null } = this.#conclaveProps(reply);
-      const line = this.#add(
-        room,
-        reply,
-        team,
-        `${where}, reply ${at + 1}`,
-        lineByNumber.get(parentNumber) ?? threadRoot,
-      );
-      if (line !== -1) lineByNumber.set(number, line);
-      if (threadRoot === -1) threadRoot = line;
+      const { number: messageId, answers: parentId = null } = this.#conclaveProps(reply);
+      const parentLine = lineByMessageId.get(parentId);
+      const line = this.#add(room, reply, team, `${where}, reply ${at + 1}`, parentLine ?? threadRoot);
+      if (line === NO_LINE) continue;
+
+      lineByMessageId.set(messageId, line);
+      if (threadRoot === NO_LINE) threadRoot = line;
     }
   }
 
   /**
-   * Adds one post or reply, unless it is malformed, deleted or a system message. @returns the number of its
-   * first line; -1 if it has none.
+   * Adds one post or reply, unless it is malformed, deleted or a system message.
+   * @returns the number of its first line, or `NO_LINE`.
    */
   #add(room: number, post: Fields, team: string, where: string, replyTo: number): number {
     const atMs = timeOf(post);
     if (!(atMs > 0 && atMs < MAX_TIME_MS)) {
       this.#notes.addMalformed(where, 'has no time');
-      return -1;
+      return NO_LINE;
     }
     if (atMs < MIN_TIME_MS && !this.#source.isConclaveExport) {
       this.#notes.addMalformed(where, 'has a time before 1990: create_at must be in milliseconds');
-      return -1;
+      return NO_LINE;
     }
-    if (textOf(post['type']).startsWith('system_') || asNumber(post['delete_at'] ?? 0) > 0) return -1;
-    const lines = this.#linesOf(post, team, atMs, replyTo !== -1);
+
+    const isDeleted = asNumber(post['delete_at'] ?? 0) > 0;
+    if (isDeleted || textOf(post['type']).startsWith('system_')) return NO_LINE;
+
+    const lines = this.#linesOf(post, team, atMs, replyTo !== NO_LINE);
     if (lines.length === 0) this.#notes.addMalformed(where, 'is empty');
     return addMessage(this.#sink, room, lines, replyTo);
   }
 
   #linesOf(post: Fields, team: string, atMs: number, isReply: boolean): readonly ArchiveLine[] {
     const props = fieldsOf(post['props']);
-    const user = textOf(post['user']).toLowerCase();
-    const person = this.#source.people.get(user);
-    const isAutomated =
-      [props['from_webhook'], props['from_bot']].some((it) => it === 'true' || it === true) ||
-      person?.category === 'bot';
-    const from =
-      textOf(this.#conclaveProps(post)['from']) ||
-      (isAutomated ? textOf(props['override_username']) || textOf(props['webhook_display_name']) : '') ||
-      (person?.name ?? textOf(post['user']));
-    const isNotice = isAutomated || this.#conclaveProps(post)['kind'] === 'notice';
-    const userKind = asNumber(post['edit_at'] ?? 0) > 0 ? 'edited' : 'text';
-    const kind = isNotice ? 'notice' : userKind;
     const files = listOf(post['attachments']).flatMap((it) => this.#fileAt(textOf(fieldsOf(it)['path'])));
     const texts = [...splitText(this.#textOf(post, props, team))].filter((text) => text.trim() !== '');
     if (texts.length === 0 && files.length === 0) return [];
+
+    const conclaveProps = this.#conclaveProps(post);
+    const { by, from, isAutomated } = this.#authorOf(post, props);
+    const kind = kindOf(post, isAutomated || conclaveProps['kind'] === 'notice');
+
     // A comment is a reply that appears only in its thread, as all replies do in Mattermost.
-    const isComment = this.#source.isConclaveExport ? this.#conclaveProps(post)['comment'] === true : isReply;
+    const isComment = this.#source.isConclaveExport ? conclaveProps['comment'] === true : isReply;
+
     return linesOfMessage({
       atMs,
-      by: isAutomated ? '' : user,
-      from,
+      by,
+      // `conclave export` stores the name that the message showed, if that differs from the username.
+      from: textOf(conclaveProps['from']) || from,
       kind,
       fileKind: kind,
       texts,
       files,
-      reactions: reactionsIn(post, this.#conclaveProps(post), this.#notes),
-      isPinned: post['is_pinned'] === true || this.#conclaveProps(post)['pinned'] === true,
+      reactions: reactionsIn(post, conclaveProps, this.#notes),
+      isPinned: post['is_pinned'] === true || conclaveProps['pinned'] === true,
       ...(isComment && { isComment }),
     });
+  }
+
+  /** The ID (`by`) and name (`from`) of a post's author, and whether that is a bot or a webhook. */
+  #authorOf(
+    post: Fields,
+    props: Fields,
+  ): Pick<ArchiveLine, 'by' | 'from'> & { readonly isAutomated: boolean } {
+    const username = textOf(post['user']);
+    const id = username.toLowerCase();
+    const person = this.#source.people.get(id);
+    const name = person?.name ?? username;
+
+    const isAutomated =
+      isTrue(props['from_webhook']) || isTrue(props['from_bot']) || person?.category === 'bot';
+    if (!isAutomated) return { by: id, from: name, isAutomated };
+
+    // An automated post belongs to no account, even if it names a user. It may have a name of its own.
+    const ownName = textOf(props['override_username']) || textOf(props['webhook_display_name']);
+    return { by: '', from: ownName || name, isAutomated };
   }
 
   /**
@@ -197,6 +243,7 @@ export class PostReader {
     if (message !== textOf(post['message']))
       this.#notes.addUnsupported(`ends of messages above ${MAX_CHARACTERS.toLocaleString('en')} characters`);
     if (this.#source.isConclaveExport) return convertConclaveText(message, this.#names);
+
     const context = { convert: convertAttachedText };
     const attached = slackText({ attachments: props['attachments'] }, MAX_CHARACTERS, context);
     const fullText = [message, attached].filter((it) => it !== '').join('\n');
@@ -215,11 +262,12 @@ export class PostReader {
   /** Finds an attached file, below `data/` or next to the records. Returns a list of at most one file. */
   #fileAt(path: string): readonly ArchiveFile[] {
     const relativePath = path.replace(/^(?:\.?\/)+/, '').normalize('NFC');
-    const at = [`data/${relativePath}`, relativePath]
-      .map((name) => this.#source.folder + name)
-      .find((name) => this.#files.sizeOf(name) !== undefined);
     const name = relativePath.split('/').at(-1) ?? '';
     if (name === '') return [];
+
+    const at = [`data/${relativePath}`, relativePath]
+      .map((candidate) => this.#source.folder + candidate)
+      .find((candidate) => this.#files.sizeOf(candidate) !== undefined);
     if (at === undefined) {
       this.#notes.addUnsupported('files that are not in the export');
       // Keep a placeholder without a location, so that the message still names the file.
@@ -248,11 +296,14 @@ function reactionsIn(post: Fields, conclaveProps: Fields, notes: ArchiveNotes): 
   for (const it of listOf(post['reactions'])) {
     const reaction = fieldsOf(it);
     const emoji = emojiByName(textOf(reaction['emoji_name']));
-    const by = textOf(reaction['user']).toLowerCase();
-    const users = usersByEmoji.get(emoji ?? '');
-    if (emoji === undefined) notes.addUnsupported('reactions with custom emoji');
-    else if (users === undefined) usersByEmoji.set(emoji, [by]);
-    else users.push(by);
+    if (emoji === undefined) {
+      notes.addUnsupported('reactions with custom emoji');
+      continue;
+    }
+
+    const users = usersByEmoji.get(emoji) ?? [];
+    users.push(textOf(reaction['user']).toLowerCase());
+    usersByEmoji.set(emoji, users);
   }
   return [...usersByEmoji].map(([emoji, by]) => ({ emoji, by }));
 }

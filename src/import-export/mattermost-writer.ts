@@ -147,6 +147,21 @@ function reserveName(wanted: string, taken: Set<string>): string {
   return name;
 }
 
+const isValidMail = (mail: string): boolean =>
+  mail !== '' && mail.length <= MAX_MAIL && !STRAY_DOT.test(mail);
+
+/** The address of a user who has no usable one. A name such as `ann.` needs its dots replaced. */
+function placeholderMail(username: string): string {
+  const hasStrayDot = STRAY_DOT.test(`${username}${PLACEHOLDER_DOMAIN}`);
+  return `${hasStrayDot ? username.replaceAll('.', '+') : username}${PLACEHOLDER_DOMAIN}`;
+}
+
+/** Marks a room's owner, or a speaker, who may post even where only operators may. Mattermost has neither. */
+function rankProps(room: Readonly<Room>, account: AccountIndex): object {
+  if (room.owner === account) return { conclave: 'owner' };
+  return memberOf(room, account)?.speaks === true ? { conclave: 'speaker' } : {};
+}
+
 /** An account, or an author who has none. */
 interface User {
   readonly username: string;
@@ -308,52 +323,58 @@ class RecordWriter {
     return { type: 'channel', channel };
   }
 
-  /**
-   * Yields the users with their channel memberships. Mattermost needs a valid and unique email address for
-   * each, so the others get a placeholder. Former users, banned users and webhooks are marked as deactivated.
-   */
+  /** Yields the users with their channel memberships. */
   *#userRecords(): Generator<object> {
-    const channels = new Map<number | string, object[]>();
+    const membershipsByAccount = this.#channelMemberships();
+    const usedMails = new Set<string>();
+
+    for (const [key, user] of this.#users) {
+      // Mattermost needs a valid and unique email address for each user, so the others get a placeholder.
+      const mail = user.person?.givenMail.toLowerCase() ?? '';
+      const email = isValidMail(mail) && !usedMails.has(mail) ? mail : placeholderMail(user.username);
+      usedMails.add(mail);
+
+      yield this.#user(user, email, membershipsByAccount.get(key) ?? []);
+    }
+  }
+
+  /** Mattermost lists a channel's members in the records of the users, so they are collected by account. */
+  #channelMemberships(): ReadonlyMap<number | string, readonly object[]> {
+    const byAccount = new Map<number | string, object[]>();
     for (const room of this.#rooms)
       for (const account of this.#chat.membersOf(room)) {
         const roles = this.#chat.isOperator(room, account) ? 'channel_user channel_admin' : 'channel_user';
-        const rankProps =
-          room.owner === account
-            ? { conclave: 'owner' }
-            : memberOf(room, account)?.speaks === true && { conclave: 'speaker' };
-        const accountChannels = channels.get(account) ?? [];
-        accountChannels.push({ name: this.#channels.get(room.index), roles, ...rankProps });
-        channels.set(account, accountChannels);
+        const memberships = byAccount.get(account) ?? [];
+        memberships.push({ name: this.#channels.get(room.index), roles, ...rankProps(room, account) });
+        byAccount.set(account, memberships);
       }
-    const mails = new Set<string>();
-    for (const [key, { username, name, person }] of this.#users) {
-      const mail = person?.givenMail.toLowerCase() ?? '';
-      const isMailUsable =
-        mail !== '' && mail.length <= MAX_MAIL && !STRAY_DOT.test(mail) && !mails.has(mail);
-      mails.add(mail);
-      const hasStrayDot = STRAY_DOT.test(`${username}${PLACEHOLDER_DOMAIN}`);
-      const placeholder = `${hasStrayDot ? username.replaceAll('.', '+') : username}${PLACEHOLDER_DOMAIN}`;
-      const conclaveProps = {
-        ...(name !== username && { name }),
-        ...(person?.isWebhook === true && { bot: true }),
-      };
-      const memberships = [{ name: DEFAULT_CHANNEL, roles: 'channel_user' }, ...(channels.get(key) ?? [])];
-      const user = {
-        username,
-        email: isMailUsable ? mail : placeholder,
-        auth_service: null,
-        nickname: truncate(person?.displayName ?? '', MAX_NICKNAME),
-        first_name: '',
-        last_name: '',
-        position: '',
-        roles: 'system_user',
-        locale: null,
-        delete_at: person === null || person.isBanned || person.isWebhook ? Date.now() : 0,
-        teams: [{ name: this.#team, roles: 'team_user', channels: memberships }],
-        ...(Object.keys(conclaveProps).length > 0 && { conclave: conclaveProps }),
-      };
-      yield { type: 'user', user };
-    }
+    return byAccount;
+  }
+
+  /** A user's record. Former users, banned users and webhooks are marked as deactivated. */
+  #user({ username, name, person }: User, email: string, memberships: readonly object[]): object {
+    const isDeactivated = person === null || person.isBanned || person.isWebhook;
+    const channels = [{ name: DEFAULT_CHANNEL, roles: 'channel_user' }, ...memberships];
+    const conclaveProps = {
+      ...(name !== username && { name }),
+      ...(person?.isWebhook === true && { bot: true }),
+    };
+
+    const user = {
+      username,
+      email,
+      auth_service: null,
+      nickname: truncate(person?.displayName ?? '', MAX_NICKNAME),
+      first_name: '',
+      last_name: '',
+      position: '',
+      roles: 'system_user',
+      locale: null,
+      delete_at: isDeactivated ? Date.now() : 0,
+      teams: [{ name: this.#team, roles: 'team_user', channels }],
+      ...(Object.keys(conclaveProps).length > 0 && { conclave: conclaveProps }),
+    };
+    return { type: 'user', user };
   }
 
   /**
@@ -378,9 +399,10 @@ class RecordWriter {
 
       // The sum only grows, so the fitting replies are the first ones.
       let bytes = 0;
-      const fitting = replies.filter(
-        (reply) => (bytes += Buffer.byteLength(JSON.stringify(reply))) < MAX_THREAD_BYTES,
-      );
+      const fitting = replies.filter((reply) => {
+        bytes += Buffer.byteLength(JSON.stringify(reply));
+        return bytes < MAX_THREAD_BYTES;
+      });
       yield { ...first, replies: fitting };
       for (const post of [...others, ...replies.slice(fitting.length)]) yield { ...post, replies: [] };
     }
@@ -407,13 +429,19 @@ class RecordWriter {
     this.#messages += 1;
     const { text, metadata, wallTimeMs } = line;
     const hasFile = this.#source.existingFileIds.has(metadata?.file?.id ?? '');
-    return messagesOf(hasFile ? (parseFileText(text)?.caption ?? text) : text).map((part, at) =>
-      this.#post(
-        at === 0
-          ? { ...line, text: part }
-          : { ...line, text: part, wallTimeMs: wallTimeMs + at, metadata: undefined, isPinned: false },
-      ),
-    );
+
+    // In Conclave, a file's address is part of the text. If the file is attached, only its caption remains.
+    const ownText = hasFile ? (parseFileText(text)?.caption ?? text) : text;
+    return messagesOf(ownText).map((part, at) => {
+      if (at === 0) return this.#post({ ...line, text: part });
+      return this.#post({
+        ...line,
+        text: part,
+        wallTimeMs: wallTimeMs + at,
+        metadata: undefined,
+        isPinned: false,
+      });
+    });
   }
 
   /** Converts one line to a post. `about` is the ID of the message that it replies to, or 0. */
@@ -432,11 +460,13 @@ class RecordWriter {
     const file = metadata?.file ?? null;
     const isFilePresent = file !== null && this.#source.existingFileIds.has(file.id);
     const name = this.#usernameOf(sender, from);
+
     const reactions = (metadata?.reactions ?? []).map(({ emoji, by }) => {
       return { emoji, by: by.map((account) => this.#usernameOf(account)) };
     });
     // If an emoji has no Mattermost name, all reactions are also stored in `props.conclave`.
     const allEmojiHaveNames = reactions.every(({ emoji }) => emojiByName(nameOfEmoji(emoji) ?? '') === emoji);
+
     return {
       user: name,
       type: '',

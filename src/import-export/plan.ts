@@ -133,18 +133,7 @@ export function planFor(
     choices.samePersonNames ?? [],
     admitted,
   );
-
-  const accounts = new Map(people.map(({ source, name }) => [source.id, name]));
-  const taken = new Set([...facts.people, ...people].map(({ name }) => name.toLowerCase()));
-  // People without an account are mentioned too. They get a `~` if their name could be mistaken for an
-  // account's.
-  const personNames = new Map([
-    ...namedPeople(archive).map(({ id, name }): [string, string] => [
-      id,
-      taken.has(name.toLowerCase()) ? `${name}~` : name,
-    ]),
-    ...accounts,
-  ]);
+  const personNames = namesForMentions(archive, people, facts.people);
 
   const { rooms, conflictingRooms, roomRenames } = planRooms(
     archive,
@@ -167,6 +156,25 @@ export function planFor(
     person: (id) => personNames.get(id),
     room: (id) => roomNames.get(id) || undefined,
   };
+}
+
+/**
+ * The name under which each person of the export is mentioned, by ID. People without an account are mentioned
+ * too. They get a `~` if their name could be mistaken for an account's.
+ */
+function namesForMentions(
+  archive: Pick<Archive, 'people' | 'unlistedNames'>,
+  withAccount: readonly Planned<ArchivePerson>[],
+  known: readonly KnownPerson[],
+): ReadonlyMap<string, string> {
+  const accountNames = new Set([...known, ...withAccount].map(({ name }) => name.toLowerCase()));
+  const names = new Map<string, string>();
+  for (const { id, name } of namedPeople(archive))
+    names.set(id, accountNames.has(name.toLowerCase()) ? `${name}~` : name);
+
+  // Those who have an account go by its name instead.
+  for (const { source, name } of withAccount) names.set(source.id, name);
+  return names;
 }
 
 /**
@@ -302,10 +310,11 @@ function planPeople(
   // People who were imported before with another email address. They count as other people until the operator
   // confirms them.
   const mailChanges = archive.people.flatMap((source) => {
-    const earlier = namesInUse.findByOrigin(originOf({ origin: archive.origin }, source));
-    return earlier === undefined || namesInUse.findByOrigin(originOf(archive, source)) !== undefined
-      ? []
-      : [{ name: earlier.name, clusterMail: earlier.mail ?? '', exportMail: source.mail }];
+    // Such a person has a replacement ID. Their own ID leads to an account, and the replacement does not.
+    const underOwnId = namesInUse.findByOrigin(originOf({ origin: archive.origin }, source));
+    const underReplacementId = namesInUse.findByOrigin(originOf(archive, source));
+    if (underOwnId === undefined || underReplacementId !== undefined) return [];
+    return [{ name: underOwnId.name, clusterMail: underOwnId.mail ?? '', exportMail: source.mail }];
   });
   const ambiguousNames = mailChanges.map(({ name }) => name);
 
@@ -343,35 +352,47 @@ function planRooms(
 
   const nameCounts = new Map<string, number>();
   for (const { name } of archive.rooms) nameCounts.set(name, (nameCounts.get(name) ?? 0) + 1);
-  const rooms = archive.rooms.map((source): PlannedRoom => {
-    const shape = { source, ...shapeOf(source) };
-    const imported = namesInUse.findByOrigin(originOf(archive, source));
-    if (imported !== undefined) {
-      // It keeps its form, even if a member has got or lost an account since. Only direct conversations have
-      // no name in the cluster.
-      const namedForm = shape.form === 'pair' ? 'talk' : shape.form;
-      const form = imported.name === '' ? 'pair' : namedForm;
-      return { ...shape, form, name: imported.name, status: 'known' };
-    }
-    if (shape.form !== 'room') return { ...shape, name: '', status: 'new' };
+
+  /**
+   * Reserves the name of a new room. If an existing room has the wanted name, that is noted as a conflict.
+   */
+  const reserveName = (source: ArchiveRoom): string => {
     const generatedName = source.name === '' ? nameFromMembers(source) : '';
-    if (generatedName !== '')
-      return { ...shape, name: namesInUse.reserve([generatedName, 'room']), status: 'new' };
+    if (generatedName !== '') return namesInUse.reserve([generatedName, 'room']);
+
     // Rooms that share a name in the export get their team's name as a suffix.
-    const team = (nameCounts.get(source.name) ?? 0) > 1 ? (source.team?.name ?? '') : '';
+    const isNameShared = (nameCounts.get(source.name) ?? 0) > 1;
+    const team = isNameShared ? (source.team?.name ?? '') : '';
     const candidates = [team === '' ? source.name : `${source.name}-${team}`, 'room'];
+
     const existing = namesInUse.findByName(candidates);
     if (existing !== undefined) conflictingRooms.push(existing);
     if (existing !== undefined && takeNames) {
-      roomRenames.set(
-        existing.name,
-        namesInUse.reserve([`${existing.name.slice(1, MAX_LENGTH_BEFORE_SUFFIX)}.old`]),
-      );
+      const newName = namesInUse.reserve([`${existing.name.slice(1, MAX_LENGTH_BEFORE_SUFFIX)}.old`]);
+      roomRenames.set(existing.name, newName);
       namesInUse.release(existing);
     }
-    return { ...shape, name: namesInUse.reserve(candidates), status: 'new' };
+    return namesInUse.reserve(candidates);
+  };
+
+  const rooms = archive.rooms.map((source): PlannedRoom => {
+    const shape = { source, ...shapeOf(source) };
+    const imported = namesInUse.findByOrigin(originOf(archive, source));
+    if (imported !== undefined)
+      return { ...shape, form: formInCluster(imported, shape.form), name: imported.name, status: 'known' };
+
+    return { ...shape, name: shape.form === 'room' ? reserveName(source) : '', status: 'new' };
   });
   return { rooms, conflictingRooms, roomRenames };
+}
+
+/**
+ * An imported conversation keeps its form, even if a member has got or lost an account since. Only direct
+ * conversations have no name in the cluster.
+ */
+function formInCluster({ name }: KnownRoom, formInExport: RoomForm): RoomForm {
+  if (name === '') return 'pair';
+  return formInExport === 'pair' ? 'talk' : formInExport;
 }
 
 /** Where a name is cut, counting its `#`, to leave space for `.old`. */
@@ -411,10 +432,9 @@ export function topicOf({
   name: clusterName,
   displayName,
 }: PlannedRoom): string {
-  const parts =
-    displayName !== undefined || lettersAndDigits(clusterName).includes(lettersAndDigits(title))
-      ? [topic]
-      : [title, topic];
+  const isTitleShown =
+    displayName !== undefined || lettersAndDigits(clusterName).includes(lettersAndDigits(title));
+  const parts = isTitleShown ? [topic] : [title, topic];
   const text = parts.filter((it) => it.trim() !== '').join(': ');
   return text.replaceAll(/\s+/g, ' ').trim().slice(0, MAX_TOPIC);
 }

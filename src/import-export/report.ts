@@ -134,32 +134,35 @@ function conversions(
   facts: ImportFacts | null,
 ): readonly string[] {
   const supportsThreads = facts === null || facts.takesUpdates === true;
+  const sentences: string[] = [];
+  if (replies > 0 && !supportsThreads)
+    sentences.push('Threads become replies in the room. To keep them apart, run "conclave upgrade" first.');
+
   // The form `talk` is a group conversation.
   const groups = plan.rooms.filter(({ form, status }) => form === 'talk' && status === 'new').length;
+  if (groups > 0)
+    sentences.push(
+      `${countWithNoun(groups, 'conversation')} with several people, or with a person without an account, ${groups === 1 ? 'becomes a group conversation' : 'become group conversations'}.`,
+    );
+
   const planned = new Set(plan.people.map(({ source }) => source.id));
   const deactivated = people.filter(({ id, category }) => category === 'left' && !planned.has(id)).length;
+  if (deactivated > 0)
+    sentences.push(
+      `${countWithNoun(deactivated, 'deactivated person gets', 'deactivated people get')} no account. Their messages keep their names.`,
+    );
+
+  // A room with a display name still shows its original name.
   const rooms = plan.rooms.filter(({ displayName }) => displayName === undefined);
-  const renamed = [...rooms, ...plan.people].flatMap(({ source, name, status }) =>
-    status !== 'new' || name === '' || source.name === '' || sameName(source.name, name)
-      ? []
-      : [`${visibleText(source.name)} becomes ${name}`],
-  );
-  return [
-    ...(replies > 0 && !supportsThreads
-      ? ['Threads become replies in the room. To keep them apart, run "conclave upgrade" first.']
-      : []),
-    ...(groups > 0
-      ? [
-          `${countWithNoun(groups, 'conversation')} with several people, or with a person without an account, ${groups === 1 ? 'becomes a group conversation' : 'become group conversations'}.`,
-        ]
-      : []),
-    ...(deactivated > 0
-      ? [
-          `${countWithNoun(deactivated, 'deactivated person gets', 'deactivated people get')} no account. Their messages keep their names.`,
-        ]
-      : []),
-    ...(renamed.length > 0 ? [`Names: ${truncatedList(renamed)}`] : []),
-  ];
+  const renamed = [...rooms, ...plan.people]
+    .filter(
+      ({ source, name, status }) =>
+        status === 'new' && name !== '' && source.name !== '' && !sameName(source.name, name),
+    )
+    .map(({ source, name }) => `${visibleText(source.name)} becomes ${name}`);
+  if (renamed.length > 0) sentences.push(`Names: ${truncatedList(renamed)}`);
+
+  return sentences;
 }
 
 const sameName = (inExport: string, inCluster: string): boolean =>

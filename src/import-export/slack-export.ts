@@ -67,57 +67,28 @@ interface SlackRoom extends ArchiveRoom, Pick<RoomDays, 'pinned'> {
   readonly folders: readonly string[];
 }
 
+/** Reads a JSON list of records from the export. A missing file has none. */
+type ReadRecords = (name: string) => Promise<readonly Fields[]>;
+
 /**
- * Opens a Slack export and reads its people and rooms. @param maxBytes the maximum number of bytes read into
- * memory at once.
+ * Opens a Slack export and reads its people and rooms.
+ * @param maxBytes the maximum number of bytes read into memory at once.
  */
 export async function openSlack(files: ArchiveFiles, root: string, maxBytes: number): Promise<Archive> {
   const notes = new ArchiveNotes();
-  const readRecords = async (name: string): Promise<readonly Fields[]> =>
+  const readRecords: ReadRecords = async (name) =>
     files.sizeOf(name) === undefined ? [] : (await readList(files, name, maxBytes, notes)).map(fieldsOf);
 
   // Read the users of the top folder and of each Enterprise Grid workspace.
   const topUsers = await readRecords(`${root}users.json`);
   const orgUsers = await readRecords(`${root}org_users.json`);
   const admins = adminsAmong([...topUsers, ...orgUsers]);
-  const gridWorkspaces: Workspace[] = [];
-  for (const folder of foldersWithRoomLists(files)) {
-    const [, name] = WORKSPACE.exec(folder) ?? [];
-    if (name !== undefined && folder === `${root}teams/${name}/`) {
-      const users = await readRecords(`${folder}users.json`);
-      const members = users.filter((user) => !isGuest(user) && !hasFlag(user, 'deleted'));
-      const team = { name, members: new Set(members.map((user) => textOf(user['id']))) };
-      gridWorkspaces.push({ folder, users, admins: [...adminsAmong(users), ...admins], team });
-    } else if (folder !== root && !/(?:^|\/)(?:__uploads|attachments)\//.test(folder))
-      notes.addMalformed(`the folder ${folder}`, 'holds another export: import it separately');
-  }
-
-  const isOrganization = gridWorkspaces.length > 0 || topUsers.length === 0;
+  const gridWorkspaces = await readGridWorkspaces(files, root, admins, readRecords, notes);
   const users = [...topUsers, ...orgUsers, ...gridWorkspaces.flatMap((it) => it.users)];
-  const gridUsers = gridWorkspaces.map((it) => it.users);
-  const classifier = new UserClassifier(isOrganization ? users : topUsers, gridUsers, isOrganization);
-  const people = new Map<string, ArchivePerson>();
-  for (const [at, user] of users.entries()) {
-    const person = classifier.personOf(user);
-    if (person === null) notes.addMalformed(`users.json, person ${at + 1}`, 'has no ID or no name');
-    else if (person.id !== HIDDEN_USER_ID && !people.has(person.id)) {
-      // The export of one workspace also lists the rest of its organization, after its own users. Those
-      // people count as external, not as regular members (category `here`).
-      const isInOtherWorkspace = !isOrganization && at >= topUsers.length && person.category === 'here';
-      people.set(person.id, isInOtherWorkspace ? { ...person, category: 'external' } : person);
-    }
-  }
+  const { people, workspaceId } = classifyUsers(users, topUsers, gridWorkspaces, notes);
 
-  // Read the rooms. A room that several workspaces list is merged into one.
-  const rooms = new Map<string, SlackRoom>();
-  for (const workspace of [{ folder: root, users, admins, team: null }, ...gridWorkspaces])
-    for (const [name, kind] of Object.entries(ROOM_LISTS))
-      for (const [at, channel] of (await readRecords(workspace.folder + name)).entries()) {
-        const team = workspace.team ?? (kind === 'open' ? sharedTeam(channel, gridWorkspaces) : null);
-        const room = parseRoom(channel, kind, workspace, team);
-        if (room === null) notes.addMalformed(`${name}, room ${at + 1}`, 'has no ID');
-        else rooms.set(room.id, mergeRooms(rooms.get(room.id), room));
-      }
+  const topFolder = { folder: root, users, admins, team: null };
+  const rooms = await readRooms(topFolder, gridWorkspaces, readRecords, notes);
   if (rooms.size === 0) {
     const [reason = 'Export it from Slack again'] = notes.malformedSamples;
     throw new ArchiveError(`the export lists no rooms. ${visibleText(reason)}.`);
@@ -125,11 +96,15 @@ export async function openSlack(files: ArchiveFiles, root: string, maxBytes: num
 
   const days = daysOfRooms([...rooms.values()], daysByFolder(files, root), root, notes);
   const messages = new SlackMessages(files, root, maxBytes, people, notes);
+
+  // The export does not name its workspace. Its origin is the one inferred from the users, or else its first
+  // room. An earlier export may have led to another of these IDs.
   const origins = new Set([...users.map(teamOf), ...rooms.keys()].map((id) => `slack ${id}`));
   const [firstRoom = ''] = rooms.keys();
+
   return {
     format: 'Slack',
-    origin: `slack ${classifier.team || firstRoom}`,
+    origin: `slack ${workspaceId || firstRoom}`,
     couldHaveOrigin: (origin) => origins.has(origin),
     people: [...people.values()],
     unlistedNames: await messages.findUnlistedNames([...days.values()].flat()),
@@ -145,6 +120,87 @@ export async function openSlack(files: ArchiveFiles, root: string, maxBytes: num
     openFile: (file) => files.open(file.at),
     close: () => Promise.resolve(files.close()),
   };
+}
+
+/**
+ * Reads the users of each workspace below `teams/`. Any other folder with a list of rooms is noted as a
+ * separate export, unless it holds attached files.
+ * @param orgAdmins the admins of the whole organization.
+ */
+async function readGridWorkspaces(
+  files: ArchiveFiles,
+  root: string,
+  orgAdmins: readonly string[],
+  readRecords: ReadRecords,
+  notes: ArchiveNotes,
+): Promise<readonly Workspace[]> {
+  const workspaces: Workspace[] = [];
+  for (const folder of foldersWithRoomLists(files)) {
+    const [, name] = WORKSPACE.exec(folder) ?? [];
+    if (name === undefined || folder !== `${root}teams/${name}/`) {
+      const holdsAttachments = /(?:^|\/)(?:__uploads|attachments)\//.test(folder);
+      if (folder !== root && !holdsAttachments)
+        notes.addMalformed(`the folder ${folder}`, 'holds another export: import it separately');
+      continue;
+    }
+
+    const users = await readRecords(`${folder}users.json`);
+    const members = users.filter((user) => !isGuest(user) && !hasFlag(user, 'deleted'));
+    const team = { name, members: new Set(members.map((user) => textOf(user['id']))) };
+    workspaces.push({ folder, users, admins: [...adminsAmong(users), ...orgAdmins], team });
+  }
+  return workspaces;
+}
+
+/**
+ * Converts the user records to people, by ID, and infers the ID of the exported workspace. The first record
+ * of each user counts.
+ * @param users all records. They begin with `topUsers`, those of the top folder's `users.json`.
+ */
+function classifyUsers(
+  users: readonly Fields[],
+  topUsers: readonly Fields[],
+  gridWorkspaces: readonly Workspace[],
+  notes: ArchiveNotes,
+): { readonly people: ReadonlyMap<string, ArchivePerson>; readonly workspaceId: string } {
+  const isOrganization = gridWorkspaces.length > 0 || topUsers.length === 0;
+  const gridUsers = gridWorkspaces.map((it) => it.users);
+  const classifier = new UserClassifier(isOrganization ? users : topUsers, gridUsers, isOrganization);
+
+  const people = new Map<string, ArchivePerson>();
+  for (const [at, user] of users.entries()) {
+    const person = classifier.personOf(user);
+    if (person === null) notes.addMalformed(`users.json, person ${at + 1}`, 'has no ID or no name');
+    if (person === null || person.id === HIDDEN_USER_ID || people.has(person.id)) continue;
+
+    // The export of one workspace also lists the rest of its organization, after its own users. Those people
+    // count as external, not as regular members (category `here`).
+    const isInOtherWorkspace = !isOrganization && at >= topUsers.length && person.category === 'here';
+    people.set(person.id, isInOtherWorkspace ? { ...person, category: 'external' } : person);
+  }
+  return { people, workspaceId: classifier.team };
+}
+
+/** Reads all lists of rooms, and returns the rooms by ID. One that several workspaces list is merged. */
+async function readRooms(
+  topFolder: Workspace,
+  gridWorkspaces: readonly Workspace[],
+  readRecords: ReadRecords,
+  notes: ArchiveNotes,
+): Promise<ReadonlyMap<string, SlackRoom>> {
+  const rooms = new Map<string, SlackRoom>();
+  for (const workspace of [topFolder, ...gridWorkspaces])
+    for (const [name, kind] of Object.entries(ROOM_LISTS)) {
+      const channels = await readRecords(workspace.folder + name);
+      for (const [at, channel] of channels.entries()) {
+        // In Enterprise Grid, a public channel in the top folder is shared among workspaces.
+        const team = workspace.team ?? (kind === 'open' ? sharedTeam(channel, gridWorkspaces) : null);
+        const room = parseRoom(channel, kind, workspace, team);
+        if (room === null) notes.addMalformed(`${name}, room ${at + 1}`, 'has no ID');
+        else rooms.set(room.id, mergeRooms(rooms.get(room.id), room));
+      }
+    }
+  return rooms;
 }
 
 /** Whether some readers of a room must not learn the name of a channel that is mentioned there. */
@@ -277,7 +333,7 @@ function daysOfRooms(
     const matchingRooms = [...paths].flatMap((path) => roomsByFolder.get(path) ?? []);
 
     // Two rooms with the same name share a folder. Its messages go to the private room, so that they cannot
-    // leak.
+    // leak. If both are private, neither gets them.
     const restricted = matchingRooms.filter(({ kind }) => kind !== 'open');
     const room = restricted.length > 1 ? undefined : (restricted[0] ?? matchingRooms[0]);
     const where = `the folder ${folder.slice(root.length)}`;

@@ -5,6 +5,7 @@ import { asNumber } from '../chat/text/webhook-fields.ts';
 import {
   ArchiveNotes,
   MAX_CHARACTERS,
+  NO_LINE,
   addMessage,
   fieldsOf,
   linesOfMessage,
@@ -145,53 +146,32 @@ export class SlackMessages {
     return this.#unlistedNames;
   }
 
-  /**
-   * Adds a room's messages to the sink in order of time. It skips duplicates, and links each reply to the
-   * line number of its thread's root, or -1 for none.
-   */
+  /** Adds a room's messages to the sink in order of time. It skips duplicates, and links replies. */
   async readRoom(roomIndex: number, room: RoomDays, sink: LineSink, names: NameLookup): Promise<void> {
-    /** The line number of each thread's root, by the thread's timestamp. */
-    const threadRoots = new Map<string, number>();
-    /** The number of the line that shared each file, by file ID. */
-    const fileLines = new Map<string, number>();
-    /** The timestamps of the threads whose root is not imported. Their first reply becomes the root. */
-    const rootless = new Set<string>();
+    const threads = new ThreadTracker();
     let seenToday = new Set<string>();
+
     for await (const { day, content } of this.#readDays(room.days, this.#notes)) {
       const seenOnPreviousDay = seenToday;
       seenToday = new Set();
+
       for (const { message, time, position } of this.#sortedByTime(content, day)) {
-        const fileId = textOf(fieldsOf(message['file'] ?? listOf(message['files'])[0])['id']);
         // Some exports repeat messages. The timestamp alone cannot detect that, because some exports have
         // whole seconds.
+        const fileId = firstFileIdOf(message);
         const key = `${time} ${textOf(message['user'])} ${fileId} ${textOf(message['text'])}`;
         const isRepeated = seenToday.has(key) || seenOnPreviousDay.has(key);
         seenToday.add(key);
         if (isRepeated) continue;
-        const thread = textOf(message['thread_ts']);
-        // A comment on a file becomes a reply to the line with that file, and does not repeat the file.
-        const commentedLine = message['subtype'] === 'file_comment' ? fileLines.get(fileId) : undefined;
-        const ownContent = commentedLine === undefined ? message : { ...message, file: undefined, files: [] };
+
+        // A comment on a file does not repeat the file.
+        const place = threads.placeOf(message, time, fileId);
+        const ownContent = place.commentsOnFile ? { ...message, file: undefined, files: [] } : message;
         const lines = this.#linesOf(ownContent, time, room, names, `${day}, message ${position}`);
-        const isReply = thread !== '' && thread !== time;
-        const rootLine = isReply ? threadRoots.get(thread) : undefined;
-        const replacesRoot = isReply && rootLine === undefined;
-        if (replacesRoot) rootless.add(thread);
-        const inThread: Partial<ArchiveLine> = {
-          ...(isReply && !BROADCAST_SUBTYPES.test(textOf(message['subtype'])) && { isComment: true }),
-          ...(rootless.has(thread) && { missingRootMs: millisecondsOf(thread) }),
-        };
-        const replyTo = commentedLine ?? rootLine ?? -1;
-        const firstLine = addMessage(
-          sink,
-          roomIndex,
-          lines.map((line) => ({ ...line, ...inThread })),
-          replyTo,
-        );
-        // A skipped message has no line.
-        if (firstLine === -1) continue;
-        if (thread === time || replacesRoot) threadRoots.set(thread, firstLine);
-        if (fileId !== '' && commentedLine === undefined) fileLines.set(fileId, firstLine);
+
+        const linesInThread = lines.map((line) => ({ ...line, ...place.threadFields }));
+        const firstLine = addMessage(sink, roomIndex, linesInThread, place.replyTo);
+        if (firstLine !== NO_LINE) threads.record(place, firstLine);
       }
     }
   }
@@ -245,18 +225,11 @@ export class SlackMessages {
     names: NameLookup,
     where: string,
   ): readonly ArchiveLine[] {
-    const { type, subtype, hidden } = message;
     // Until 2018, a comment on a file had its author in `comment`.
     const user = message['user'] ?? fieldsOf(message['comment'])['user'];
-    if (SYSTEM_SUBTYPES.test(textOf(subtype)) || hidden === true || user === HIDDEN_USER_ID) return [];
-    if (type !== undefined && type !== 'message') {
-      this.#notes.addUnsupported('records that are not messages');
-      return [];
-    }
-    if (subtype === 'message_changed' || subtype === 'message_deleted') {
-      this.#notes.addUnsupported('records of edits and deletions');
-      return [];
-    }
+    if (user === HIDDEN_USER_ID || this.#isSkipped(message)) return [];
+
+    // A link to an externally hosted file becomes a part of the text.
     const files: ArchiveFile[] = [];
     const links: string[] = [];
     for (const file of this.#filesOf(message))
@@ -264,30 +237,55 @@ export class SlackMessages {
       else files.push(file);
     const words = [this.#textOf(message, names), ...links].filter((text) => text.trim() !== '');
     const texts = words.length === 0 ? [] : [...splitText(words.join('\n'))];
+
+    // A message whose files cannot be imported is not malformed, even if nothing else is left of it.
     if (texts.length === 0 && files.length === 0) {
       if (listOf(message['files']).length === 0)
         this.#notes.addMalformed(where.slice(this.#root.length), 'is empty');
       return [];
     }
-    const person = this.#people.get(textOf(user));
-    // An app that posts for a person adds its `bot_id` to that person's message, so the ID alone does not
-    // make it a bot's.
-    const isApp = textOf(message['bot_id']) !== '' && person === undefined;
-    const isBot = subtype === 'bot_message' || user === SLACKBOT || person?.category === 'bot' || isApp;
-    const userKind = isObject(message['edited']) ? 'edited' : 'text';
+
     return linesOfMessage({
       atMs: millisecondsOf(time),
-      by: isBot ? '' : textOf(user),
-      from: isBot
-        ? botName(message, person)
-        : (person?.name ?? (profileName(message) || textOf(user) || 'somebody')),
-      kind: isBot ? 'notice' : userKind,
-      fileKind: isBot ? 'notice' : 'text',
+      ...this.#authorAndKindsOf(message, textOf(user)),
       texts,
       files,
       reactions: this.#reactionsTo(message),
       isPinned: room.pinned.has(time),
     });
+  }
+
+  /** Whether a record is anything but a visible message. The kinds that the report lists are counted. */
+  #isSkipped({ type, subtype, hidden }: Fields): boolean {
+    if (SYSTEM_SUBTYPES.test(textOf(subtype)) || hidden === true) return true;
+
+    if (type !== undefined && type !== 'message') {
+      this.#notes.addUnsupported('records that are not messages');
+      return true;
+    }
+    if (subtype === 'message_changed' || subtype === 'message_deleted') {
+      this.#notes.addUnsupported('records of edits and deletions');
+      return true;
+    }
+    return false;
+  }
+
+  /** The author's ID (`by`) and name (`from`), and the kinds of the lines with text and with a file. */
+  #authorAndKindsOf(
+    message: Fields,
+    userId: string,
+  ): Pick<ArchiveLine, 'by' | 'from' | 'kind'> & { readonly fileKind: ArchiveLine['kind'] } {
+    const person = this.#people.get(userId);
+
+    // An app that posts for a person adds its `bot_id` to that person's message, so the ID alone does not
+    // make it a bot's.
+    const isApp = textOf(message['bot_id']) !== '' && person === undefined;
+    const isBot =
+      message['subtype'] === 'bot_message' || userId === SLACKBOT || person?.category === 'bot' || isApp;
+    if (isBot) return { by: '', from: botName(message, person), kind: 'notice', fileKind: 'notice' };
+
+    const from = person?.name ?? (profileName(message) || userId || 'somebody');
+    return { by: userId, from, kind: isObject(message['edited']) ? 'edited' : 'text', fileKind: 'text' };
   }
 
   #textOf(message: Fields, names: NameLookup): string {
@@ -306,16 +304,13 @@ export class SlackMessages {
       if (!isObject(file)) continue;
       const id = textOf(file['id']);
       const mode = textOf(file['mode']);
-      const access = textOf(file['file_access']);
       const url = textOf(file['url_private_download']) || textOf(file['url_private']);
       const bundledPath = this.#bundledFilePaths.get(id);
+
+      // A copy inside the export is used even if Slack has lost the file.
       if (['canvas', 'quip', 'list'].includes(mode)) this.#notes.addUnsupported('canvases');
       else if (bundledPath !== undefined) yield { ...fileIn(file, id), from: 'archive', at: bundledPath };
-      else if (
-        ['tombstone', 'hidden_by_limit'].includes(mode) ||
-        ['access_denied', 'file_not_found'].includes(access)
-      )
-        this.#notes.addUnsupported('files that Slack no longer has');
+      else if (isGoneFromSlack(file)) this.#notes.addUnsupported('files that Slack no longer has');
       else if (!url.startsWith('https://')) this.#notes.addUnsupported('files without a URL');
       else if (mode === 'external') yield `${textOf(file['title'])} ${url}`.trim();
       else yield { ...fileIn(file, id), from: 'web', at: url };
@@ -332,6 +327,68 @@ export class SlackMessages {
     });
   }
 }
+
+/** How a message relates to the earlier ones of its room. */
+interface Place {
+  /** The number of the line that it replies to, or `NO_LINE`. */
+  readonly replyTo: number;
+  /** Whether that line has a file on which this message comments. */
+  readonly commentsOnFile: boolean;
+  /** What each of its lines says about its thread. */
+  readonly threadFields: Pick<ArchiveLine, 'isComment' | 'missingRootMs'>;
+  /** The timestamp of the thread whose root it becomes; null if there is none. */
+  readonly beginsThread: string | null;
+  /** The ID of the file that it shares; null if there is none. */
+  readonly sharesFile: string | null;
+}
+
+/** Remembers the lines of one room that later messages can reply to. */
+class ThreadTracker {
+  /** The line number of each thread's root, by the thread's timestamp. */
+  readonly #rootLines = new Map<string, number>();
+  /** The number of the line that shared each file, by file ID. */
+  readonly #fileLines = new Map<string, number>();
+  /** The timestamps of the threads whose root is not imported. Their first reply becomes the root. */
+  readonly #rootless = new Set<string>();
+
+  /** Call it for each message in order of time, and then `record` if the message was added. */
+  placeOf(message: Fields, time: string, fileId: string): Place {
+    // `thread_ts` is the timestamp of the thread's root, also in the root itself.
+    const thread = textOf(message['thread_ts']);
+    const isReply = thread !== '' && thread !== time;
+    const rootLine = isReply ? this.#rootLines.get(thread) : undefined;
+    const replacesRoot = isReply && rootLine === undefined;
+    if (replacesRoot) this.#rootless.add(thread);
+
+    // A comment on a file becomes a reply to the line with that file.
+    const fileLine = message['subtype'] === 'file_comment' ? this.#fileLines.get(fileId) : undefined;
+    const commentsOnFile = fileLine !== undefined;
+
+    const staysInThread = isReply && !BROADCAST_SUBTYPES.test(textOf(message['subtype']));
+    return {
+      replyTo: fileLine ?? rootLine ?? NO_LINE,
+      commentsOnFile,
+      threadFields: {
+        ...(staysInThread && { isComment: true }),
+        ...(this.#rootless.has(thread) && { missingRootMs: millisecondsOf(thread) }),
+      },
+      beginsThread: thread === time || replacesRoot ? thread : null,
+      sharesFile: fileId === '' || commentsOnFile ? null : fileId,
+    };
+  }
+
+  record({ beginsThread, sharesFile }: Place, firstLine: number): void {
+    if (beginsThread !== null) this.#rootLines.set(beginsThread, firstLine);
+    if (sharesFile !== null) this.#fileLines.set(sharesFile, firstLine);
+  }
+}
+
+/** Empty if the message has no file. */
+const firstFileIdOf = ({ file, files }: Fields): string => textOf(fieldsOf(file ?? listOf(files)[0])['id']);
+
+const isGoneFromSlack = (file: Fields): boolean =>
+  ['tombstone', 'hidden_by_limit'].includes(textOf(file['mode'])) ||
+  ['access_denied', 'file_not_found'].includes(textOf(file['file_access']));
 
 const millisecondsOf = (timestamp: string): number => Math.floor(Number(timestamp) * 1_000) || 0;
 

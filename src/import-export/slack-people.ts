@@ -83,7 +83,8 @@ function typicalMember(users: readonly Fields[]): Fields {
   for (const team of candidates.map(teamOf))
     if (teamsWithAdmins.size === 0 || teamsWithAdmins.has(team))
       sizeByTeam.set(team, (sizeByTeam.get(team) ?? 0) + 1);
-  const [[team] = []] = [...sizeByTeam].sort(([, a], [, b]) => b - a);
+  const largestFirst = [...sizeByTeam].sort(([, a], [, b]) => b - a);
+  const [team] = largestFirst[0] ?? [];
 
   const members = candidates.filter((user) => teamOf(user) === team);
   return members.find((user) => textOf(enterpriseOf(user)['enterprise_id']) !== '') ?? members[0] ?? {};

@@ -1,7 +1,14 @@
 import { closeSync, mkdtempSync, openSync, readSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ArchiveError, type Archive, type ArchiveLine, type LineSink, type NameLookup } from './archive.ts';
+import {
+  ArchiveError,
+  NO_LINE,
+  type Archive,
+  type ArchiveLine,
+  type LineSink,
+  type NameLookup,
+} from './archive.ts';
 import { OTHER_CHATS_ADVICE, openFiles, slackdumpFormatError } from './archive-files.ts';
 import { mattermostFile, openMattermost } from './mattermost-export.ts';
 import { openSlack, slackFolder } from './slack-export.ts';
@@ -81,6 +88,20 @@ export interface LineRange {
   readonly end: number;
 }
 
+/** A line in the temporary file. It is a JSON list, which is shorter than an object. */
+type StoredLine = readonly [
+  by: string,
+  from: string,
+  kind: ArchiveLine['kind'],
+  text: string,
+  reactions: ArchiveLine['reactions'],
+  file: ArchiveLine['file'],
+  isPinned: 0 | 1,
+  isComment: 0 | 1,
+  /** 0 if the line has none. */
+  missingRootMs: number,
+];
+
 /**
  * Sorts the lines of an export by time. Their texts are kept in a temporary file, so a million lines take
  * about 30 MB of memory. The file is unlinked at once, so nothing is left behind however the program ends.
@@ -97,7 +118,7 @@ export class LineStore implements LineSink {
   #count = 0;
   #rooms = new Uint32Array(INITIAL_CAPACITY);
   #times = new Float64Array(INITIAL_CAPACITY);
-  /** For each line, the number of the line that it replies to, plus one; 0 for none. */
+  /** For each line, the number of the line that it replies to, plus one, so that `NO_LINE` is stored as 0. */
   #parents = new Uint32Array(INITIAL_CAPACITY);
   #starts = new Float64Array(INITIAL_CAPACITY);
   #sizes = new Uint32Array(INITIAL_CAPACITY);
@@ -139,10 +160,18 @@ export class LineStore implements LineSink {
     if (number === this.#rooms.length) this.#grow();
 
     const { atMs, by, from, kind, text, reactions, file, isPinned, isComment, missingRootMs = 0 } = line;
-    const flags = [isPinned ? 1 : 0, isComment === true ? 1 : 0];
-    const bytes = Buffer.from(
-      JSON.stringify([by, from, kind, text, reactions, file, ...flags, missingRootMs]),
-    );
+    const stored: StoredLine = [
+      by,
+      from,
+      kind,
+      text,
+      reactions,
+      file,
+      isPinned ? 1 : 0,
+      isComment === true ? 1 : 0,
+      missingRootMs,
+    ];
+    const bytes = Buffer.from(JSON.stringify(stored));
 
     this.#rooms[number] = room;
     this.#times[number] = atMs;
@@ -167,27 +196,17 @@ export class LineStore implements LineSink {
     const count = this.#count;
     const rooms = this.#rooms;
     const times = this.#times;
+
     const byRoomAndTime = Uint32Array.from({ length: count }, (_, number) => number).sort(
       (a, b) => (rooms[a] ?? 0) - (rooms[b] ?? 0) || (times[a] ?? 0) - (times[b] ?? 0) || a - b,
     );
-    let room = -1;
-    let previousMs = 0;
-    let month = 0;
-    let rangeCount = 0;
-    for (const number of byRoomAndTime) {
-      const isNewRoom = rooms[number] !== room;
-      room = rooms[number] ?? 0;
-      if (isNewRoom) previousMs = 0;
-      // Make times strictly increasing within a room.
-      previousMs = Math.max(previousMs + 1, times[number] ?? 0);
-      times[number] = previousMs;
-      const lineMonth = monthOf(previousMs);
-      if (isNewRoom || lineMonth !== month) rangeCount += 1;
-      month = lineMonth;
-    }
-    // `rangeCount` is the number of ranges with one-month periods. Lengthen the period until the average
-    // range reaches the target size.
+    this.#makeTimesUnique(byRoomAndTime);
+
+    // Lengthen the period until the average range reaches the target size. If 10,000 lines make 200 ranges of
+    // one month, a target of 250 lines needs periods of five months.
+    const rangeCount = this.#countMonthlyRanges(byRoomAndTime);
     this.#months = Math.max(1, Math.ceil((this.#targetRangeLines * rangeCount) / Math.max(1, count)));
+
     const periods = new Uint32Array(count);
     for (const number of byRoomAndTime) periods[number] = this.#periodOf(times[number] ?? 0);
     this.#sorted = byRoomAndTime.sort(
@@ -196,6 +215,32 @@ export class LineStore implements LineSink {
         (rooms[a] ?? 0) - (rooms[b] ?? 0) ||
         (times[a] ?? 0) - (times[b] ?? 0),
     );
+  }
+
+  /** Makes times strictly increasing within each room. Lines of the same millisecond get consecutive ones. */
+  #makeTimesUnique(byRoomAndTime: Uint32Array): void {
+    let room: number | undefined;
+    let previousMs = 0;
+    for (const number of byRoomAndTime) {
+      if (this.#rooms[number] !== room) previousMs = 0;
+      room = this.#rooms[number];
+      previousMs = Math.max(previousMs + 1, this.#times[number] ?? 0);
+      this.#times[number] = previousMs;
+    }
+  }
+
+  /** The number of ranges that there would be with periods of one month. */
+  #countMonthlyRanges(byRoomAndTime: Uint32Array): number {
+    let count = 0;
+    let room: number | undefined;
+    let month: number | undefined;
+    for (const number of byRoomAndTime) {
+      const lineMonth = monthOf(this.#times[number] ?? 0);
+      if (this.#rooms[number] !== room || lineMonth !== month) count += 1;
+      room = this.#rooms[number];
+      month = lineMonth;
+    }
+    return count;
   }
 
   #periodOf(ms: number): number {
@@ -229,22 +274,15 @@ export class LineStore implements LineSink {
   /** The line at this position in the sorted order. */
   lineAt(position: number): SortedLine {
     const number = this.#sorted[position] ?? 0;
+    const json = this.#bytesAt(this.#starts[number] ?? 0, this.#sizes[number] ?? 0).toString();
     const [by, from, kind, text, reactions, file, isPinned, isComment, missingRootMs] = JSON.parse(
-      this.#bytesAt(this.#starts[number] ?? 0, this.#sizes[number] ?? 0).toString(),
-    ) as [
-      string,
-      string,
-      ArchiveLine['kind'],
-      string,
-      ArchiveLine['reactions'],
-      ArchiveLine['file'],
-      0 | 1,
-      0 | 1,
-      number,
-    ];
+      json,
+    ) as StoredLine;
+
     const atMs = this.#times[number] ?? 0;
-    const parent = this.#parents[number] ?? 0;
-    const replyToMs = parent === 0 ? 0 : (this.#times[parent - 1] ?? 0);
+    const parent = (this.#parents[number] ?? 0) - 1;
+    const replyToMs = parent === NO_LINE ? 0 : (this.#times[parent] ?? 0);
+
     return {
       atMs,
       by,
@@ -393,7 +431,7 @@ class SurveyCollector implements LineSink, Survey {
     this.lastMs = Math.max(this.lastMs, atMs);
     this.linesPerRoom[room] = (this.linesPerRoom[room] ?? 0) + 1;
     this.textBytes += text.length;
-    if (replyTo !== -1) this.replies += 1;
+    if (replyTo !== NO_LINE) this.replies += 1;
     for (const reaction of line.reactions)
       for (const id of reaction.by) this.reactions.set(id, (this.reactions.get(id) ?? 0) + 1);
 
