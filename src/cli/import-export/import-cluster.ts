@@ -50,6 +50,8 @@ const MAX_EMAIL_LENGTH = 254;
 const MAX_READ_FAILURES = 3;
 /** The number of accounts imported per request. */
 const BATCH_SIZE = 100;
+/** The account number that asks the cluster to create an account. */
+const NEW_ACCOUNT = 0;
 
 /**
  * The client through which an import writes to the running cluster. Any node will do, and a failed request is
@@ -129,32 +131,39 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     for (let start = 0; start < people.length; start += BATCH_SIZE) {
       const batch: object[] = [];
       const rows: string[] = [];
-      for (const { source, name, status, hasSharedMail } of people.slice(start, start + BATCH_SIZE)) {
-        const secret = oneTimeSecret();
-        batch.push({
-          origin: originOf(this.#archive ?? { origin: this.#origin }, source),
-          // Account 0 asks for a new account. `forMs` is how long its one-time password is valid.
-          account: status === 'same' ? (accounts.get(name) ?? 0) : 0,
-          name,
-          displayName: displayNameOf(source),
-          mail: hasSharedMail === true ? '' : source.mail.slice(0, MAX_EMAIL_LENGTH),
-          // Hash one password at a time, because each takes 32 MB.
-          passwordHash: status === 'same' ? '' : await hashPassword(secret),
-          forMs: WELCOME_DAYS * DAY_MS,
-        });
+      for (const person of people.slice(start, start + BATCH_SIZE)) {
+        const { source, name, status } = person;
+        if (status === 'same') {
+          batch.push(this.#recordOf(person, accounts.get(name) ?? NEW_ACCOUNT, ''));
+          continue;
+        }
 
-        if (status === 'same') continue;
+        // Hash one password at a time, because each takes 32 MB.
+        const password = oneTimeSecret();
+        batch.push(this.#recordOf(person, NEW_ACCOUNT, await hashPassword(password)));
         rows.push(
-          [source.mail, source.displayName, name, secret, this.#pageUrl ?? ''].map(csvField).join(','),
+          [source.mail, source.displayName, name, password, this.#pageUrl ?? ''].map(csvField).join(','),
         );
         this.accountsCreated += 1;
         onProgress(this.accountsCreated);
       }
 
       if (rows.length > 0) this.welcomeFile = await writeWelcome(rows, '.');
-
       await this.#request('/import/people', { from: chatOrigin, people: batch });
     }
+  }
+
+  /** One person in the body of `POST /import/people`. `forMs` is how long the one-time password is valid. */
+  #recordOf({ source, name, hasSharedMail }: PlannedPerson, account: number, passwordHash: string): object {
+    return {
+      origin: originOf(this.#archive ?? { origin: this.#origin }, source),
+      account,
+      name,
+      displayName: displayNameOf(source),
+      mail: hasSharedMail === true ? '' : source.mail.slice(0, MAX_EMAIL_LENGTH),
+      passwordHash,
+      forMs: WELCOME_DAYS * DAY_MS,
+    };
   }
 
   /** Creates an account that can choose its password within an hour. It is not written to `welcome.csv`. */
@@ -165,7 +174,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     const password = oneTimeSecret();
     const person = {
       origin,
-      account: 0,
+      account: NEW_ACCOUNT,
       name,
       displayName: '',
       mail: '',
@@ -292,18 +301,19 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     const deadlineMs = performance.now() + RETRY_FOR_MS;
     for (;;) {
       const outcome = await this.#requestOnce(path, body);
-      // A string is a network error. Return a success or a refusal that has a reason code, retry 403 and 5xx,
-      // and throw for the rest.
-      if (typeof outcome !== 'string') {
-        if (outcome.status === 200 || (outcome.exactJson() as { why?: unknown }).why !== undefined)
-          return outcome.exactJson();
-        if (outcome.status < 500 && outcome.status !== 403)
-          throw new CliError(String((outcome.json() as { message?: unknown }).message));
+      const isNetworkError = typeof outcome === 'string';
+
+      // The caller gets a success, or a refusal that has a reason code. Statuses 403 and 5xx are retried like
+      // a network error.
+      if (!isNetworkError) {
+        if (outcome.status === 200 || hasReasonCode(outcome)) return outcome.exactJson();
+        const isRetried = outcome.status >= 500 || outcome.status === 403;
+        if (!isRetried) throw new CliError(String((outcome.json() as { message?: unknown }).message));
       }
 
       if (performance.now() > deadlineMs)
         throw new CliError(
-          `the cluster has accepted nothing for two minutes${typeof outcome === 'string' ? ` (${outcome})` : ''}. ${RESUME_ADVICE}`,
+          `the cluster has accepted nothing for two minutes${isNetworkError ? ` (${outcome})` : ''}. ${RESUME_ADVICE}`,
         );
       this.#nodeIndex += 1;
       await sleep(RETRY_DELAY_MS);
@@ -328,6 +338,9 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     }
   }
 }
+
+const hasReasonCode = (reply: HttpReply): boolean =>
+  (reply.exactJson() as { why?: unknown }).why !== undefined;
 
 /** Returns a cleaned display name, or an empty one if it would be invalid. */
 function displayNameOf({ displayName }: ArchivePerson): string {
@@ -377,7 +390,8 @@ export async function writeWelcome(rows: readonly string[], folder: string): Pro
     const path = join(folder, name);
     const bytes = await readFile(path).catch(() => Buffer.alloc(0));
     const oldText = bytes.toString().replace(BYTE_ORDER_MARK, '');
-    if (existsSync(path) && !(isUtf8(bytes) && oldText.split(/\r?\n/, 1)[0] === WELCOME_HEADINGS)) continue;
+    const isInOurForm = isUtf8(bytes) && oldText.split(/\r?\n/, 1)[0] === WELCOME_HEADINGS;
+    if (existsSync(path) && !isInOurForm) continue;
 
     await writeFile(`${path}.part`, BYTE_ORDER_MARK + welcomeText(oldText, rows), {
       mode: 0o600,

@@ -9,7 +9,7 @@
  */
 
 import { accessReport, type Differences } from '../../import-export/access-report.ts';
-import { reviewAccess, type AccessReview } from '../../import-export/access.ts';
+import { reviewAccess, type AccessReview, type Exposure } from '../../import-export/access.ts';
 import type { Archive } from '../../import-export/archive.ts';
 import {
   findGaps,
@@ -86,9 +86,10 @@ export async function importCommand(file: string, options: ImportOptions): Promi
   const facts = typeof fetched === 'string' ? null : fetched;
   const reason =
     typeof fetched === 'string' ? fetched.replace(/^nothing was done: /, '') : IMPORTS_UNSUPPORTED;
+
   // `takes` says whether the cluster's version supports imports.
-  if ((options.yes === true || options.restrict !== undefined) && facts?.takes !== true)
-    throw new CliError(`nothing was imported: ${reason}`);
+  const changesCluster = options.yes === true || options.restrict !== undefined;
+  if (changesCluster && facts?.takes !== true) throw new CliError(`nothing was imported: ${reason}`);
 
   // Match an earlier import: reuse its origin, and detect usernames that now belong to someone else.
   const opened = withEarlierOrigin(await openArchive(file, options.readMb * MEGABYTE), facts ?? NO_FACTS);
@@ -160,10 +161,11 @@ function followUpCommands(file: string, options: ImportOptions): CommandFormatte
   // A file name or an argument that begins with `-` would be read as an option.
   const path = shellQuote(file.startsWith('-') ? `./${file}` : file);
   return {
-    cluster: (subcommand, argument) =>
-      argument?.startsWith('-') === true
-        ? `npx --no conclave ${subcommand}${target} -- ${argument}`
-        : `npx --no conclave ${subcommand}${argument === undefined ? '' : ` ${argument}`}${target}`,
+    cluster(subcommand, argument) {
+      if (argument === undefined) return `npx --no conclave ${subcommand}${target}`;
+      if (argument.startsWith('-')) return `npx --no conclave ${subcommand}${target} -- ${argument}`;
+      return `npx --no conclave ${subcommand} ${argument}${target}`;
+    },
     importAgain: (extraFlags) => `npx --no conclave import ${path}${target}${choices} ${extraFlags}`,
   };
 }
@@ -194,40 +196,20 @@ const reportLines = (
 
 async function importOrDryRun(job: Job, cluster: ImportCluster, facts: ImportFacts): Promise<void> {
   const { archive, plan, options, commands } = job;
-  // Where a name exists both here and in the export, `--same` must say whether it is the same person.
-  const needsSameOption = plan.ambiguousNames.length > 0 && options.same === undefined;
-  if (options.yes === true && needsSameOption)
+  if (options.yes === true && needsSameOption(job))
     throw new CliError(`nothing was imported. ${sameNamePrompt(plan)}`);
+
   await withSurvey(job, async (surveyed) => {
-    const lostRights =
-      options.keepAccess === true
-        ? NOTHING_LOST
-        : await findLostRights(archive, surveyed, plan, facts, (origin) => cluster.linesOf(origin));
-    // Revoke first, so that users who lose access cannot read the new messages.
-    const mustRevoke = options.yes === true && lostRights.rooms.length + lostRights.banned.length > 0;
-    if (mustRevoke) await revokeLostRights(lostRights, archive.format, cluster);
-    const currentFacts = mustRevoke ? await cluster.readFacts() : afterRevoking(facts, lostRights);
-    const review = reviewAccess(archive, plan, currentFacts);
-    const gaps = await findGaps(archive, surveyed, currentFacts, review, async (origin) =>
-      review.isIncomplete ? null : cluster.linesOf(origin),
-    );
-    const newMembers = findNewMembers(archive, surveyed, plan, currentFacts, review);
-    const differences = {
-      review,
-      gaps,
-      lost: lostRights,
-      newMembers,
-      joined: await membersJoinedSinceImport(cluster, review),
-    };
+    const differences = await revokeAndCompare(job, surveyed, cluster, facts);
     if (options.yes !== true) {
-      const howToImport = needsSameOption
-        ? `To import them as different people: ${commands.importAgain('--same nobody --yes')}`
-        : `To import: ${commands.importAgain('--yes')}`;
-      const next = facts.takes ? howToImport : `Note that ${IMPORTS_UNSUPPORTED}`;
+      const next = facts.takes ? howToImport(job) : `Note that ${IMPORTS_UNSUPPORTED}`;
       printLines(...reportLines(job, surveyed, facts, differences), '', `Nothing was changed. ${next}`);
       return;
     }
-    printLines(...summaryLines(await runImport(job, surveyed, cluster), gaps, cluster));
+
+    const result = await runImport(job, surveyed, cluster);
+    printLines(...summaryLines(result, differences.gaps, cluster));
+
     const notes = [
       ...lossSections(archive, surveyed, plan),
       ...accessReport(archive, plan, differences, commands),
@@ -235,6 +217,43 @@ async function importOrDryRun(job: Job, cluster: ImportCluster, facts: ImportFac
     if (notes.length > 0) printLines('', ...notes, '');
     printLines('The export may include private messages. Delete it when you no longer need it.');
   });
+}
+
+/** Where a name exists both here and in the export, `--same` must say whether it is the same person. */
+const needsSameOption = ({ plan, options }: Job): boolean =>
+  plan.ambiguousNames.length > 0 && options.same === undefined;
+
+const howToImport = (job: Job): string =>
+  needsSameOption(job)
+    ? `To import them as different people: ${job.commands.importAgain('--same nobody --yes')}`
+    : `To import: ${job.commands.importAgain('--yes')}`;
+
+/**
+ * Revokes the rights that users have lost since an earlier import, and then compares the cluster with the
+ * export. A dry run revokes nothing, and compares with the state that the cluster would have.
+ */
+async function revokeAndCompare(
+  { archive, plan, options }: Job,
+  surveyed: Survey,
+  cluster: ImportCluster,
+  facts: ImportFacts,
+): Promise<Differences> {
+  const lost =
+    options.keepAccess === true
+      ? NOTHING_LOST
+      : await findLostRights(archive, surveyed, plan, facts, (origin) => cluster.linesOf(origin));
+
+  // This comes before the import, so that users who lose access cannot read the new messages.
+  const mustRevoke = options.yes === true && lost.rooms.length + lost.banned.length > 0;
+  if (mustRevoke) await revokeLostRights(lost, archive.format, cluster);
+  const currentFacts = mustRevoke ? await cluster.readFacts() : afterRevoking(facts, lost);
+
+  const review = reviewAccess(archive, plan, currentFacts);
+  const gaps = await findGaps(archive, surveyed, currentFacts, review, async (origin) =>
+    review.isIncomplete ? null : cluster.linesOf(origin),
+  );
+  const newMembers = findNewMembers(archive, surveyed, plan, currentFacts, review);
+  return { review, gaps, lost, newMembers, joined: await membersJoinedSinceImport(cluster, review) };
 }
 
 /** Lists who has joined since the import, for each room that allows more access than the export does. */
@@ -261,6 +280,7 @@ async function runImport(
         : `${step.lines.toLocaleString('en')} of ${countWithNoun(surveyed.lines.size, 'message')}`,
     ),
   );
+
   try {
     return await run.run();
   } catch (error) {
@@ -332,48 +352,70 @@ function summaryLines(
 async function restrict({ archive, plan, options, commands }: Job, cluster: ImportCluster): Promise<number> {
   if (plan.mailChanges.length > 0 && options.same === undefined)
     throw new CliError(`nothing was changed. ${sameNamePrompt(plan)}`);
+
   // A killed run may have left its temporary account in a room.
   await deleteTemporaryAccounts(cluster);
+
   const facts = await cluster.readFacts();
-  const names = splitNames(options.restrict ?? '').map((name) => `#${name.replace(/^#/, '')}`.toLowerCase());
-  const imported = facts.rooms.filter(({ origin }) => origin.startsWith(`${archive.origin} `));
-  const unknown = names.filter((name) => !imported.some((room) => room.name.toLowerCase() === name));
-  if (names.length === 0 || unknown.length > 0)
-    throw new CliError(
-      `--restrict takes rooms that were imported from this export${unknown.length > 0 ? `, which ${unknown.join(', ')} was not` : ''}.`,
-    );
-  const roomsWithExcessAccess = (currentFacts: ImportFacts) => {
+  const names = roomsToRestrict(options.restrict ?? '', archive, facts);
+  const roomsWithExcessAccess = (currentFacts: ImportFacts): readonly Exposure[] => {
     const { exposures, vanished, isIncomplete } = reviewAccess(archive, plan, currentFacts);
     if (isIncomplete) throw new CliError('--restrict needs this version on all nodes. Upgrade them first.');
     return [...exposures, ...vanished].filter(({ room }) => names.includes(room.name.toLowerCase()));
   };
+
   const before = roomsWithExcessAccess(facts);
   if (before.length === 0) printLines('These rooms already allow no more than the export does.');
   else await restrictRooms(cluster, before, options);
+
   // Check again, to report what has changed and warn about what is left.
   const after = new Map(roomsWithExcessAccess(await cluster.readFacts()).map((it) => [it.room.origin, it]));
-  for (const { room, isOpen, isWritable, outsiders } of before) {
-    const remaining = after.get(room.origin);
-    const removed = outsiders.filter(
-      ({ name }) => remaining?.outsiders.some((it) => it.name === name) !== true,
-    );
-    if (isOpen && remaining?.isOpen !== true) printLines(`${room.name} is by invitation now.`);
-    if (removed.length > 0)
-      printLines(`Removed ${removed.map(({ name }) => name).join(', ')} from ${room.name}.`);
-    if (isWritable && remaining?.isWritable !== true) printLines(`Archived ${room.name}.`);
-  }
-  for (const { room, access, isOpen, isWritable, outsiders } of after.values()) {
-    if (isOpen || isWritable)
-      printError(`warning: ${room.name} could not be changed. Its owner can change it in the room's menu.`);
-    for (const { name, account } of outsiders) {
-      const fix =
-        account === access.owner ? `${name} owns it and must leave it` : 'Its owner can remove them';
-      printError(
-        `warning: ${name} is still in ${room.name}. ${fix}. To lock the account instead: ${commands.cluster('users ban', name)}`,
-      );
-    }
-  }
+  for (const exposure of before) printRestrictions(exposure, after.get(exposure.room.origin));
+  for (const exposure of after.values()) warnOfExcessAccess(exposure, commands);
   return after.size === 0 ? EXIT.ok : EXIT.unusable;
+}
+
+/**
+ * Returns the rooms that `--restrict` lists, in lower case and with `#`.
+ * @throws {CliError} unless it lists at least one, and all were imported from this export.
+ */
+function roomsToRestrict(list: string, archive: Archive, facts: ImportFacts): readonly string[] {
+  const names = splitNames(list).map((name) => `#${name.replace(/^#/, '')}`.toLowerCase());
+  const imported = facts.rooms.filter(({ origin }) => origin.startsWith(`${archive.origin} `));
+  const unknown = names.filter((name) => !imported.some((room) => room.name.toLowerCase() === name));
+  if (names.length > 0 && unknown.length === 0) return names;
+
+  const detail = unknown.length > 0 ? `, which ${unknown.join(', ')} was not` : '';
+  throw new CliError(`--restrict takes rooms that were imported from this export${detail}.`);
+}
+
+/** Prints what has changed in one room. `remaining` is the excess access that is left, if any. */
+function printRestrictions(
+  { room, isOpen, isWritable, outsiders }: Exposure,
+  remaining: Exposure | undefined,
+): void {
+  if (isOpen && remaining?.isOpen !== true) printLines(`${room.name} is by invitation now.`);
+
+  const stillThere = new Set(remaining?.outsiders.map(({ name }) => name));
+  const removed = outsiders.map(({ name }) => name).filter((name) => !stillThere.has(name));
+  if (removed.length > 0) printLines(`Removed ${removed.join(', ')} from ${room.name}.`);
+
+  if (isWritable && remaining?.isWritable !== true) printLines(`Archived ${room.name}.`);
+}
+
+function warnOfExcessAccess(
+  { room, access, isOpen, isWritable, outsiders }: Exposure,
+  commands: CommandFormatter,
+): void {
+  if (isOpen || isWritable)
+    printError(`warning: ${room.name} could not be changed. Its owner can change it in the room's menu.`);
+
+  for (const { name, account } of outsiders) {
+    const fix = account === access.owner ? `${name} owns it and must leave it` : 'Its owner can remove them';
+    printError(
+      `warning: ${name} is still in ${room.name}. ${fix}. To lock the account instead: ${commands.cluster('users ban', name)}`,
+    );
+  }
 }
 
 /**

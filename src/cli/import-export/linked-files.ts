@@ -50,22 +50,17 @@ export class LinkedFiles {
     for (let attempt = 1; ; attempt += 1) {
       const download = await this.#fetchWithRedirects(link).catch((error: Error) => error);
       if (download === null) return null;
-      const isUnavailable =
-        download instanceof Error || download.response.status === 429 || download.response.status >= 500;
-      if (!isUnavailable) return bodyStream(download, maxBytes);
-      if (!(download instanceof Error)) download.abort();
-      if (attempt === MAX_TRIES) {
-        const why =
-          download instanceof Error ? errorText(download) : `answers with status ${download.response.status}`;
+      if (!(download instanceof Error) && !asksForRetry(download.response))
+        return bodyStream(download, maxBytes);
+
+      const { why, retryAfterMs } = endFailedAttempt(download);
+      if (attempt === MAX_TRIES)
         throw new CliError(
           `${new URL(link).host} ${why}, so the files of the export cannot be downloaded. Nothing imported so far is lost. Run the same command later to resume, or add --no-files to import only the names of the files.`,
         );
-      }
-      const retryAfterMs =
-        download instanceof Error ? 0 : 1_000 * Number(download.response.headers.get('retry-after'));
-      await sleep(
-        Math.min(MAX_RETRY_DELAY_MS, retryAfterMs || this.#options.retryDelayMs * 2 ** (attempt - 1)),
-      );
+
+      const backoffMs = this.#options.retryDelayMs * 2 ** (attempt - 1);
+      await sleep(Math.min(MAX_RETRY_DELAY_MS, retryAfterMs || backoffMs));
     }
   }
 
@@ -76,15 +71,34 @@ export class LinkedFiles {
     let url = parseUrl(link);
     for (let hops = 0; hops <= MAX_REDIRECTS; hops += 1) {
       if (url === null || !this.#options.isTrusted(url)) return null;
+
       const download = await startDownload(url, this.#options.idleTimeoutMs);
       const location = download.response.headers.get('location');
-      if (download.response.status < 300 || download.response.status >= 400 || location === null)
-        return download;
+      const isRedirect = download.response.status >= 300 && download.response.status < 400;
+      if (!isRedirect || location === null) return download;
+
       download.abort();
       url = parseUrl(location, url);
     }
     return null;
   }
+}
+
+const asksForRetry = ({ status }: Response): boolean => status === 429 || status >= 500;
+
+/**
+ * Ends a failed attempt, and describes it. `why` continues a sentence about the server. `retryAfterMs` is 0
+ * or NaN unless the server has asked for a delay in seconds.
+ */
+function endFailedAttempt(attempt: Download | Error): {
+  readonly why: string;
+  readonly retryAfterMs: number;
+} {
+  if (attempt instanceof Error) return { why: errorText(attempt), retryAfterMs: 0 };
+
+  attempt.abort();
+  const { status, headers } = attempt.response;
+  return { why: `answers with status ${status}`, retryAfterMs: 1_000 * Number(headers.get('retry-after')) };
 }
 
 const parseUrl = (link: string, base?: URL): URL | null =>

@@ -38,39 +38,51 @@ export async function undoImport(
     const { toRemove, toKeep } = importedRooms(chatOrigin, facts);
     if (toRemove.length + toKeep.length === 0) throw notImportedError(file, facts);
 
-    const messageCount = toRemove.reduce((sum, room) => sum + room.lines, 0);
-    const keptText =
-      toKeep.length === 0
-        ? []
-        : [`${describeRooms(toKeep)}, because somebody has posted there since the import.`];
-    if (options.yes === true) {
-      const count = await removeAll(cluster, chatOrigin, toRemove);
-      printLines(
-        `Removed ${countWithNoun(count, 'imported conversation')}.`,
-        ...keptText.map((text) => `Kept ${text}`),
-      );
+    if (options.yes !== true) {
+      printPreview(chatOrigin, { toRemove, toKeep }, commands);
       return EXIT.ok;
     }
+
+    const count = await removeAll(cluster, chatOrigin, toRemove);
     printLines(
-      `${chatOrigin} was imported here.`,
-      '',
-      ...section('removes', [
-        toRemove.length === 0
-          ? 'nothing'
-          : `${describeRooms(toRemove)}, with ${countWithNoun(messageCount, 'message')}`,
-      ]),
-      ...section('keeps', [
-        ...keptText,
-        `All accounts. To delete one: ${commands.cluster('users delete NAME')}`,
-      ]),
-      '',
-      `Nothing was changed.${toRemove.length === 0 ? '' : ` To remove them: ${commands.importAgain('--undo --yes')}`}`,
+      `Removed ${countWithNoun(count, 'imported conversation')}.`,
+      ...describeKept(toKeep).map((text) => `Kept ${text}`),
     );
     return EXIT.ok;
   } finally {
     cluster.close();
   }
 }
+
+/** Prints what `--yes` would remove and keep. */
+function printPreview(
+  chatOrigin: string,
+  { toRemove, toKeep }: ImportedRooms,
+  commands: CommandFormatter,
+): void {
+  const removesAny = toRemove.length > 0;
+  const messageCount = toRemove.reduce((sum, room) => sum + room.lines, 0);
+  const removed = removesAny
+    ? `${describeRooms(toRemove)}, with ${countWithNoun(messageCount, 'message')}`
+    : 'nothing';
+  const howToRemove = removesAny ? ` To remove them: ${commands.importAgain('--undo --yes')}` : '';
+
+  printLines(
+    `${chatOrigin} was imported here.`,
+    '',
+    ...section('removes', [removed]),
+    ...section('keeps', [
+      ...describeKept(toKeep),
+      `All accounts. To delete one: ${commands.cluster('users delete NAME')}`,
+    ]),
+    '',
+    `Nothing was changed.${howToRemove}`,
+  );
+}
+
+/** One sentence about the conversations that stay, or none. */
+const describeKept = (rooms: readonly KnownRoom[]): readonly string[] =>
+  rooms.length === 0 ? [] : [`${describeRooms(rooms)}, because somebody has posted there since the import.`];
 
 /**
  * Removes the conversations, repeating because long ones are removed in parts. One that gets a new message
