@@ -1,6 +1,6 @@
 /*
- * The cluster page, which shows Raft at work. This file lays it out, and at the end reads the nodes' event
- * streams. Pure functions in `model` compute what it shows.
+ * The cluster page, which shows Raft at work. This file lays it out. `ClusterStreams` feeds the nodes' events
+ * into a `Store`, and pure functions in `model` compute what the page shows.
  *
  * Each node serves a stream at `GET /events` (see `status/cluster-events.ts` and
  * `node/monitoring/event-stream.ts`), with elections at once and everything else in periodic samples.
@@ -21,12 +21,12 @@ import {
 } from './model/failovers.ts';
 import { guideText } from './model/guide.ts';
 import { withoutDuration, type Verdict } from './model/verdict.ts';
-import { liveScene, formatDuration, type PageMessage } from './model/cluster-view.ts';
+import { liveScene, formatDuration, type DiagramNode, type Flights } from './model/cluster-view.ts';
 import { Charts, LogEnds, Timeline } from './parts/charts.tsx';
 import { Failovers, OutageCard } from './parts/failovers.tsx';
 import { Legend, Diagram } from './parts/diagram.tsx';
 import { Store, usePageState } from './store.ts';
-import { refreshNodes, openEvents, openSocket, siteNodes } from '../shared/connections/open-connection.ts';
+import { ClusterStreams } from './streams.ts';
 
 /**
  * The buttons; null on a page without them; `link-was-used` if the one-time link that grants them has been
@@ -38,12 +38,13 @@ function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
   const { view, verdict, lastLeaderAtMs, nowMs, guide } = usePageState(store);
   const buttons = useButtons();
   const [replay, setReplay] = useState<Replay | null>(null);
+
   const activeReplay = replay === null || isOver(replay, nowMs) ? null : replay;
   const live = liveScene(view, nowMs);
-  const ids = view.nodes.map(({ id }) => id);
   const hasButtons = buttons !== null && buttons !== 'link-was-used';
   const tutorialText = hasButtons ? guideText(guide, view, verdict) : null;
   const outageMs = isOutage(verdict) && lastLeaderAtMs !== null ? nowMs - lastLeaderAtMs : 0;
+
   return (
     <main>
       <VerdictLine verdict={verdict} />
@@ -55,22 +56,7 @@ function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
       )}
       {tutorialText !== null && <p class="guide">{tutorialText}</p>}
       <div class="top">
-        <section class="card picture" aria-label="The nodes">
-          <Diagram
-            nodes={activeReplay === null ? live : replayScene(activeReplay, ids, nowMs)}
-            flightsAt={(ms) =>
-              activeReplay === null ? store.flights.activeAt(ms) : replayFlights(activeReplay, ms)
-            }
-          />
-          {activeReplay === null ? (
-            <Legend />
-          ) : (
-            <p class="caption">
-              <strong>{Math.round(slowdownOf(activeReplay.failover))} times slower:</strong>{' '}
-              {captionOf(activeReplay, nowMs)}
-            </p>
-          )}
-        </section>
+        <Picture live={live} flights={store.flights} replay={activeReplay} nowMs={nowMs} />
         <div class="beside">
           <Failovers
             failovers={failoversIn(view.events)}
@@ -116,6 +102,34 @@ function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
   );
 }
 
+interface PictureProps {
+  readonly live: readonly DiagramNode[];
+  readonly flights: Flights;
+  /** The failover that is replayed in slow motion; null for the live view. */
+  readonly replay: Replay | null;
+  readonly nowMs: number;
+}
+
+/** The diagram of the nodes. It is either live, with a legend, or a replay, with a caption for each step. */
+function Picture({ live, flights, replay, nowMs }: PictureProps): JSX.Element {
+  const ids = live.map(({ id }) => id);
+  const nodes = replay === null ? live : replayScene(replay, ids, nowMs);
+  const flightsAt = (ms: number) => (replay === null ? flights.activeAt(ms) : replayFlights(replay, ms));
+
+  return (
+    <section class="card picture" aria-label="The nodes">
+      <Diagram nodes={nodes} flightsAt={flightsAt} />
+      {replay === null ? (
+        <Legend />
+      ) : (
+        <p class="caption">
+          <strong>{Math.round(slowdownOf(replay.failover))} times slower:</strong> {captionOf(replay, nowMs)}
+        </p>
+      )}
+    </section>
+  );
+}
+
 /** Shorter outages get no card. A normal election ends sooner, and its failover card appears instead. */
 const MIN_OUTAGE_MS = 1_500;
 
@@ -152,7 +166,7 @@ function useButtons(): ButtonsState {
 const root = document.getElementById('page');
 if (root !== null) {
   const store = new Store();
-  readAllStreams((message) => store.receive(message));
+  new ClusterStreams((message) => store.receive(message)).start();
   render(<ClusterPage store={store} />, root);
 }
 
@@ -177,76 +191,4 @@ function VerdictLine({ verdict }: { readonly verdict: Verdict }): JSX.Element {
       </p>
     </header>
   );
-}
-
-const RETRY_AFTER_MS = 500;
-
-type MessageHandler = (message: PageMessage) => void;
-
-/**
- * Reads the event streams of all nodes while the page is open. It starts with the server of the page. If that
- * is a node, the other nodes' streams are opened once it has introduced itself (`about`) or has failed. If it
- * is `conclave up`, which sends `controls`, its stream already includes all nodes.
- */
-function readAllStreams(onMessage: MessageHandler): void {
-  let otherStreams: 'unknown' | 'direct' | 'merged' = 'unknown';
-  const streamedNodes = new Set<string>();
-  const openOtherStreams = (): void => {
-    otherStreams = 'direct';
-    for (const { id, url } of siteNodes()) {
-      if (streamedNodes.has(id) || url === location.origin) continue;
-      streamedNodes.add(id);
-      readStream(`${url}/events`, [id], onNodeMessage, () => undefined);
-    }
-  };
-  const onNodeMessage = (message: PageMessage): void => {
-    const hasNewMember = message.kind === 'about' && message.members.some(({ id }) => !streamedNodes.has(id));
-    if (hasNewMember && otherStreams === 'direct') void refreshNodes().then(openOtherStreams);
-    onMessage(message);
-  };
-  const onPageServerMessage = (message: PageMessage): void => {
-    if (message.kind === 'controls') otherStreams = 'merged';
-    if (message.kind === 'about' && otherStreams !== 'merged') streamedNodes.add(message.node);
-    if (message.kind === 'about' && otherStreams === 'unknown') openOtherStreams();
-    onNodeMessage(message);
-  };
-  readStream(`${location.origin}/events`, [], onPageServerMessage, () => {
-    if (otherStreams === 'unknown') openOtherStreams();
-  });
-}
-
-/**
- * Reads a stream, and reopens it whenever it ends. Prefers a WebSocket, because a browser allows only six
- * HTTP connections per server, and each open page would hold one. Falls back to server-sent events for older
- * nodes and for proxies.
- * @param nodes the nodes that this stream is already known to cover.
- */
-function readStream(
-  url: string,
-  nodes: Iterable<string>,
-  onMessage: MessageHandler,
-  onBroken: () => void,
-  transport: 'socket' | 'events' = 'socket',
-): void {
-  const coveredNodes = new Set(nodes);
-  let hasReceived = false;
-  const source = transport === 'socket' ? openSocket(url.replace(/^http/, 'ws')) : openEvents(url);
-
-  source.addEventListener('message', (event) => {
-    const message = JSON.parse((event as MessageEvent<string>).data) as PageMessage;
-    hasReceived = true;
-    if (message.kind === 'about') coveredNodes.add(message.node);
-    onMessage(message);
-  });
-
-  const end = (): void => {
-    source.close();
-    for (const node of coveredNodes) onMessage({ kind: 'link', node, state: 'closed' });
-    onBroken();
-
-    // A WebSocket that never delivered anything may be unsupported, so the other transport is tried next.
-    const next = transport === 'socket' && !hasReceived ? 'events' : 'socket';
-    setTimeout(() => readStream(url, coveredNodes, onMessage, onBroken, next), RETRY_AFTER_MS);
-  };
-  source.addEventListener(transport === 'socket' ? 'close' : 'error', end, { once: true });
 }

@@ -200,14 +200,19 @@ const SILENT_AFTER_MS = 900;
 
 /** Derives a node's presence from its event stream and, under `conclave up`, from its process state. */
 export function presenceOf(view: ClusterView, node: NodeView, nowMs: number): Presence {
-  const latest = view.controls?.find(({ id }) => id === node.id);
   // The process state applies only if the node's last messages came from the same process, and not from one
   // before a restart.
-  const control = latest?.pid === node.info?.pid ? latest : undefined;
-  if (latest?.state === 'running' && control === undefined && node.link === 'closed') return 'starting';
-  if (control?.state === 'ended' || node.link === 'closed') return 'down';
-  if (control?.state === 'paused' || control?.state === 'cut-off') return control.state;
+  const latest = view.controls?.find(({ id }) => id === node.id);
+  const isSameProcess = latest?.pid === node.info?.pid;
+  const state = isSameProcess ? latest?.state : undefined;
+
+  // A new process is running, but its stream is not open yet.
+  if (!isSameProcess && latest?.state === 'running' && node.link === 'closed') return 'starting';
+
+  if (state === 'ended' || node.link === 'closed') return 'down';
+  if (state === 'paused' || state === 'cut-off') return state;
   if (node.heardAtMs === null || node.sample === null) return 'opening';
+
   // Silence is counted only since the browser's last stall, because messages from that time may still be
   // queued.
   return nowMs - Math.max(node.heardAtMs, view.awakeSinceMs) > SILENT_AFTER_MS ? 'silent' : 'up';
@@ -323,8 +328,9 @@ export class Flights {
         const shape = what === 'append' && entries === 0 ? 'heartbeat' : TRAFFIC_SHAPE[what];
         this.#start({ from: message.node, to, shape, count: entries }, nowMs, FLIGHT_MS);
       }
+
     // Skips votes older than a second, which were sent before the page was loaded.
-    else if (message.kind === 'happened' && message.what.kind === 'vote' && nowMs - message.atMs < 1_000) {
+    if (message.kind === 'happened' && message.what.kind === 'vote' && nowMs - message.atMs < 1_000) {
       const { to, what } = message.what;
       this.#start({ from: message.node, to, shape: VOTE_SHAPE[what], count: 0 }, nowMs, VOTE_FLIGHT_MS);
     }

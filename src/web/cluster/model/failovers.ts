@@ -74,48 +74,87 @@ function buildFailover(
   oldElection: RoleChange,
   events: readonly ClusterEvent[],
 ): Failover {
-  const { term } = newElection.what;
+  const {
+    node: leader,
+    what: { term },
+  } = newElection;
+  const oldLeader = oldElection.node;
   const eventsBetween = events.filter(({ atMs }) => atMs > oldElection.atMs && atMs <= newElection.atMs);
   const roleChanges = eventsBetween.filter(isRoleChange);
-  // The new leader's role changes since it last followed the old one.
-  const lastFollowedIndex = roleChanges.findLastIndex(
-    ({ node, what }) => node === newElection.node && what.leader === oldElection.node,
-  );
-  const ownChanges = roleChanges.slice(lastFollowedIndex + 1).filter(({ node }) => node === newElection.node);
+
   // When the first node stopped following the old leader. Failing that, when the new leader first changed its
   // role.
-  const leaderLostMs = leaderLostAt(roleChanges, oldElection.node) ?? ownChanges[0]?.atMs ?? newElection.atMs;
-  // The times at which the other nodes last received a message from the old leader.
-  const contactTimes = roleChanges.flatMap(({ node, what, atMs }) =>
-    node !== oldElection.node && what.leaderHeardAtMs !== null && atMs >= leaderLostMs - MAX_CONTACT_SPREAD_MS
-      ? [what.leaderHeardAtMs]
-      : [],
+  const ownChanges = changesSinceFollowing(roleChanges, leader, oldLeader);
+  const leaderLostMs = leaderLostAt(roleChanges, oldLeader) ?? ownChanges[0]?.atMs ?? newElection.atMs;
+
+  // The failover begins before that. Much earlier events belong to some other disturbance.
+  const recentEvents = eventsBetween.filter(({ atMs }) => atMs >= leaderLostMs - MAX_CONTACT_SPREAD_MS);
+  const disconnection = recentEvents.find((event) => isConnectionLost(event, oldLeader, leader));
+  const { startsWith, startMs } = startOf(
+    contactTimesIn(recentEvents, oldLeader),
+    disconnection,
+    leaderLostMs,
   );
-  // The first broken connection to the old leader, if any.
-  const disconnection = eventsBetween.find(({ node, what, atMs }) => {
-    if (what.kind !== 'peer' || what.what !== 'disconnected') return false;
-    if (atMs < leaderLostMs - MAX_CONTACT_SPREAD_MS) return false;
-    // If the old leader was re-elected, look for its own lost connections.
-    if (oldElection.node === newElection.node) return node === oldElection.node;
-    return node !== oldElection.node && what.peer === oldElection.node;
-  });
-  const startWithoutContact = disconnection === undefined ? 'first-doubt' : 'broken-connection';
-  const unplannedCause = disconnection === undefined ? 'silent' : 'died';
-  const lastHeardMs =
-    contactTimes.length > 0 ? Math.max(...contactTimes) : (disconnection?.atMs ?? leaderLostMs);
+
   const firstCommit = events.find(({ what }) => what.kind === 'first-commit' && what.term === term);
   const endMs = (firstCommit ?? newElection).atMs + AFTERMATH_MS;
-  const isPlanned = ownChanges.some(({ what }) => what.reason === 'asked-to-take-over');
+
   return {
-    old: { leader: oldElection.node, term: oldElection.what.term },
-    leader: newElection.node,
+    old: { leader: oldLeader, term: oldElection.what.term },
+    leader,
     term,
-    lastHeardMs: Math.min(lastHeardMs, leaderLostMs),
-    startsWith: contactTimes.length > 0 ? 'last-message' : startWithoutContact,
+    lastHeardMs: Math.min(startMs, leaderLostMs),
+    startsWith,
     recoveredMs: firstCommit?.atMs ?? null,
-    cause: isPlanned ? 'planned' : unplannedCause,
-    events: events.filter(({ atMs }) => atMs >= lastHeardMs && atMs <= endMs),
+    cause: causeOf(ownChanges, disconnection),
+    events: events.filter(({ atMs }) => atMs >= startMs && atMs <= endMs),
   };
+}
+
+/** The role changes of `node` since it last followed the old leader. */
+function changesSinceFollowing(
+  roleChanges: readonly RoleChange[],
+  node: string,
+  oldLeader: string,
+): readonly RoleChange[] {
+  const own = roleChanges.filter((event) => event.node === node);
+  return own.slice(own.findLastIndex(({ what }) => what.leader === oldLeader) + 1);
+}
+
+/** The times at which the other nodes last heard from the old leader. Each role change reports that. */
+function contactTimesIn(events: readonly ClusterEvent[], oldLeader: string): readonly number[] {
+  return events
+    .filter(isRoleChange)
+    .filter(({ node }) => node !== oldLeader)
+    .flatMap(({ what }) => (what.leaderHeardAtMs === null ? [] : [what.leaderHeardAtMs]));
+}
+
+/** Whether an event reports a broken connection to the old leader. */
+function isConnectionLost({ node, what }: ClusterEvent, oldLeader: string, newLeader: string): boolean {
+  if (what.kind !== 'peer' || what.what !== 'disconnected') return false;
+
+  // If the old leader was re-elected, look for its own lost connections.
+  if (oldLeader === newLeader) return node === oldLeader;
+  return node !== oldLeader && what.peer === oldLeader;
+}
+
+/** Dates the start of a failover by the best evidence that the page has. */
+function startOf(
+  contactTimes: readonly number[],
+  disconnection: ClusterEvent | undefined,
+  leaderLostMs: number,
+): { readonly startsWith: Failover['startsWith']; readonly startMs: number } {
+  if (contactTimes.length > 0) return { startsWith: 'last-message', startMs: Math.max(...contactTimes) };
+  if (disconnection !== undefined) return { startsWith: 'broken-connection', startMs: disconnection.atMs };
+  return { startsWith: 'first-doubt', startMs: leaderLostMs };
+}
+
+function causeOf(
+  newLeaderChanges: readonly RoleChange[],
+  disconnection: ClusterEvent | undefined,
+): Failover['cause'] {
+  if (newLeaderChanges.some(({ what }) => what.reason === 'asked-to-take-over')) return 'planned';
+  return disconnection === undefined ? 'silent' : 'died';
 }
 
 /**
@@ -128,13 +167,15 @@ function leaderLostAt(roleChanges: readonly RoleChange[], oldLeader: string): nu
   const lostTimes = [...nodes].flatMap((node) => {
     const changes = roleChanges.filter((event) => event.node === node);
     const lastFollowedIndex = changes.findLastIndex(({ what }) => what.leader === oldLeader);
+    const lastFollowed = changes[lastFollowedIndex];
     const next = changes[lastFollowedIndex + 1];
-    return lastFollowedIndex === -1 || next?.pid !== changes[lastFollowedIndex]?.pid ? [] : [next?.atMs ?? 0];
+    if (lastFollowed === undefined || next === undefined || next.pid !== lastFollowed.pid) return [];
+    return [next.atMs];
   });
+  if (lostTimes.length === 0) return undefined;
+
   const lastMs = Math.max(...lostTimes);
-  return lostTimes.length === 0
-    ? undefined
-    : Math.min(...lostTimes.filter((atMs) => atMs > lastMs - MAX_CONTACT_SPREAD_MS));
+  return Math.min(...lostTimes.filter((atMs) => atMs > lastMs - MAX_CONTACT_SPREAD_MS));
 }
 
 /** Returns the period of each leader. Pure. */
@@ -172,8 +213,9 @@ export function stepsOf(failover: Failover): readonly Step[] {
 
   const seen = new Set<string>();
   const steps = events.flatMap((event) => {
-    const description =
-      recoveredMs !== null && event.atMs > recoveredMs ? null : describeEvent(event, failover);
+    if (recoveredMs !== null && event.atMs > recoveredMs) return [];
+
+    const description = describeEvent(event, failover);
     if (description === null || seen.has(description.text)) return [];
     seen.add(description.text);
     return [{ afterMs: Math.max(0, event.atMs - lastHeardMs), node: event.node, ...description }];

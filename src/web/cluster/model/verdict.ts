@@ -48,23 +48,14 @@ export function summarizeHealth(view: ClusterView, lastLeaderAtMs: number | null
   if (voters.every((node) => presenceOf(view, node, nowMs) === 'opening'))
     return leaderless('opening', 'connecting to the nodes');
 
-  const quorum = quorumOf(voters.length);
   const samples = votersUp.flatMap(({ sample }) => sample ?? []);
   const leader = findLeader(samples);
   const spareVotes = countSpareVotes(followersOf(leader, samples).length, voters.length);
-  if (leader !== null && spareVotes >= 0) {
-    const copies = fileCopiesOf(view, nowMs);
-    const spare = countSpareNodes(spareVotes, copies);
-    const toleranceText =
-      spare === 0 ? "can't lose another node" : `can lose ${spare} more ${spare === 1 ? 'node' : 'nodes'}`;
-    // Uploaded files may have too few copies, and then allow fewer failures than the votes do.
-    const reason = spare < spareVotes ? `: ${lackingText(copies)}` : '';
-    const text = `leader ${leader.node}, term ${leader.term}, ${toleranceText}${reason}`;
-    return { kind: 'led', text, leader: leader.node, term: leader.term, spare };
-  }
+  if (leader !== null && spareVotes >= 0) return ledVerdict(leader, spareVotes, fileCopiesOf(view, nowMs));
 
   // No leader has a majority. Either too few nodes are up, or they have yet to elect one.
   const outageMs = lastLeaderAtMs === null ? null : nowMs - lastLeaderAtMs;
+  const quorum = quorumOf(voters.length);
   if (votersUp.length < quorum) {
     const uncertainty = uncertaintyReason(view, voters, { missing: quorum - votersUp.length, nowMs });
     if (uncertainty !== null) return leaderless('unheard', uncertainty);
@@ -74,9 +65,26 @@ export function summarizeHealth(view: ClusterView, lastLeaderAtMs: number | null
       `no majority${durationText}: ${votersUp.length} of ${voters.length} nodes up, need ${quorum}`,
     );
   }
+
   if (votersUp.some(({ sample }) => sample?.role === 'starting'))
     return leaderless('starting', 'the cluster is starting');
   return leaderless('electing', outageMs === null ? 'electing' : `electing, ${formatDuration(outageMs)}`);
+}
+
+/** The verdict while a leader has a majority, with `spareVotes` more votes than it needs. */
+function ledVerdict(
+  { node, term }: { readonly node: string; readonly term: number },
+  spareVotes: number,
+  copies: Copies,
+): Verdict {
+  const spare = countSpareNodes(spareVotes, copies);
+  const nodes = spare === 1 ? 'node' : 'nodes';
+  const toleranceText = spare === 0 ? "can't lose another node" : `can lose ${spare} more ${nodes}`;
+
+  // Uploaded files may have too few copies, and then allow fewer failures than the votes do.
+  const reason = spare < spareVotes ? `: ${lackingText(copies)}` : '';
+  const text = `leader ${node}, term ${term}, ${toleranceText}${reason}`;
+  return { kind: 'led', text, leader: node, term, spare };
 }
 
 /** Returns the verdict's text without its duration, so that screen readers do not announce every tick. */

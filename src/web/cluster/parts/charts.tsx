@@ -4,7 +4,7 @@
  * are at the end.
  */
 
-import type { JSX } from 'preact';
+import type { JSX, RefObject } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import UPlot from 'uplot';
 import { pageNowMs, type History } from '../store.ts';
@@ -70,38 +70,8 @@ const DASHES = [[], [6, 3], [2, 3], [10, 3, 2, 3], [], [6, 3], [2, 3]];
  * A chart of the last minutes. The newest values are also shown as text, for users who cannot see the lines.
  */
 function Chart({ title, unit, seconds, lines }: ChartProps): JSX.Element {
-  const container = useRef<HTMLDivElement>(null);
-  const plot = useRef<UPlot | null>(null);
-  // One string, so that the effect below rebuilds the plot only when the set of lines changes.
-  const names = lines.map(({ name }) => name).join();
-  useEffect(() => {
-    const element = container.current;
-    if (element === null || names === '') return undefined;
-    const draw = (): void => {
-      plot.current?.destroy();
-      plot.current = new UPlot(
-        plotOptions(element, names.split(',')),
-        [[], ...names.split(',').map(() => [])],
-        element,
-      );
-    };
-    draw();
-    const darkMode = matchMedia('(prefers-color-scheme: dark)');
-    darkMode.addEventListener('change', draw);
-    const resizeObserver = new ResizeObserver(() =>
-      plot.current?.setSize({ width: element.clientWidth, height: HEIGHT }),
-    );
-    resizeObserver.observe(element);
-    return () => {
-      resizeObserver.disconnect();
-      darkMode.removeEventListener('change', draw);
-      plot.current?.destroy();
-      plot.current = null;
-    };
-  }, [names]);
-  useEffect(() => {
-    plot.current?.setData([[...seconds], ...lines.map(({ values }) => [...values])]);
-  });
+  const container = usePlot(seconds, lines);
+
   return (
     <figure class="chart">
       <figcaption>
@@ -127,6 +97,48 @@ function Chart({ title, unit, seconds, lines }: ChartProps): JSX.Element {
       <div ref={container} aria-hidden="true" />
     </figure>
   );
+}
+
+/** Draws the lines with uPlot. Returns the ref for the element that holds the plot. */
+function usePlot(seconds: readonly number[], lines: readonly Line[]): RefObject<HTMLDivElement | null> {
+  const container = useRef<HTMLDivElement>(null);
+  const plot = useRef<UPlot | null>(null);
+
+  // One string, so that the effect below rebuilds the plot only when the set of lines changes.
+  const joinedNames = lines.map(({ name }) => name).join();
+  useEffect(() => {
+    const element = container.current;
+    if (element === null || joinedNames === '') return undefined;
+
+    // The plot starts without data. It keeps the colours that it was created with, so it is created anew when
+    // the colour scheme changes.
+    const names = joinedNames.split(',');
+    const draw = (): void => {
+      plot.current?.destroy();
+      plot.current = new UPlot(plotOptions(element, names), [[], ...names.map(() => [])], element);
+    };
+    draw();
+    const darkMode = matchMedia('(prefers-color-scheme: dark)');
+    darkMode.addEventListener('change', draw);
+
+    const resizeObserver = new ResizeObserver(() =>
+      plot.current?.setSize({ width: element.clientWidth, height: HEIGHT }),
+    );
+    resizeObserver.observe(element);
+
+    return () => {
+      resizeObserver.disconnect();
+      darkMode.removeEventListener('change', draw);
+      plot.current?.destroy();
+      plot.current = null;
+    };
+  }, [joinedNames]);
+
+  // Every render gives the plot the current data.
+  useEffect(() => {
+    plot.current?.setData([[...seconds], ...lines.map(({ values }) => [...values])]);
+  });
+  return container;
 }
 
 /** Returns the indexes of values without a neighbour, which a line would not show. */
@@ -213,35 +225,25 @@ export function Timeline({ view, endedAtMs, nowMs }: TimelineProps): JSX.Element
   const leaderTerms = leaderTermsIn(view.events);
   const ends = leaderTerms.map(({ toMs }) => toMs ?? endedAtMs ?? nowMs);
   const span = spanFor((nowMs - (leaderTerms[0]?.fromMs ?? nowMs)) / 1_000);
-  const gaps = leaderTerms.map((_term, index) => ({
-    fromMs: ends[index] ?? nowMs,
-    toMs: leaderTerms[index + 1]?.fromMs ?? nowMs,
-  }));
+
+  const termsOf = (node: string): readonly Bar[] =>
+    leaderTerms.flatMap((leaderTerm, index) =>
+      leaderTerm.leader === node ? [barOf(leaderTerm, ends[index] ?? nowMs)] : [],
+    );
+
+  // There is no leader from the end of each term until the next one begins.
+  const gaps = ends
+    .map((endMs, index) => gapBarOf(endMs, leaderTerms[index + 1]?.fromMs ?? nowMs))
+    .filter(({ fromMs, toMs }) => toMs > fromMs);
+
   const lane = (name: string, kind: string, bars: readonly Bar[]): JSX.Element => (
     <Lane key={name} name={name} kind={kind} bars={bars} nowMs={nowMs} spanMs={span.seconds * 1_000} />
   );
 
   return (
     <div class="timeline" aria-hidden="true">
-      {view.nodes.map(({ id }) =>
-        lane(
-          id,
-          'reign',
-          leaderTerms.flatMap((leaderTerm, index) =>
-            leaderTerm.leader === id ? [barOf(leaderTerm, ends[index] ?? nowMs)] : [],
-          ),
-        ),
-      )}
-      {lane(
-        'none',
-        'nobody',
-        gaps
-          .filter(({ fromMs, toMs }) => toMs > fromMs)
-          .map((gap) => {
-            const label = formatDuration(gap.toMs - gap.fromMs);
-            return { ...gap, label, title: `no leader for ${label}` };
-          }),
-      )}
+      {view.nodes.map(({ id }) => lane(id, 'reign', termsOf(id)))}
+      {lane('none', 'nobody', gaps)}
       <div class="lane axis">
         <span />
         <div class="marks">
@@ -262,6 +264,11 @@ const barOf = ({ term, fromMs }: LeaderTerm, toMs: number): Bar => ({
   label: `term ${term}`,
   title: `term ${term}, for ${formatDuration(toMs - fromMs)}`,
 });
+
+function gapBarOf(fromMs: number, toMs: number): Bar {
+  const label = formatDuration(toMs - fromMs);
+  return { fromMs, toMs, label, title: `no leader for ${label}` };
+}
 
 interface LaneProps {
   readonly name: string;
@@ -312,6 +319,7 @@ export function LogEnds({ view }: { readonly view: ClusterView }): JSX.Element {
   const last = Math.max(0, ...view.nodes.map(({ sample }) => sample?.lastIndex ?? 0));
   const first = Math.max(1, last - SHOWN_ENTRIES + 1);
   const indexes = Array.from({ length: last - first + 1 }, (_, index) => first + index);
+
   return (
     <div class="log-ends" aria-hidden="true">
       <div class="log-row indexes">

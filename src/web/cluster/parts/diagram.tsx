@@ -87,6 +87,7 @@ interface FlightLayerProps {
 function FlightLayer({ points, nodes, flightsAt }: FlightLayerProps): JSX.Element {
   const nowMs = useFrames();
   if (nowMs === null) return <g />;
+
   // A message from or to one of these nodes fades out halfway.
   const unreachable = new Set(nodes.filter(({ presence }) => presence !== 'up').map(({ id }) => id));
   return (
@@ -95,6 +96,7 @@ function FlightLayer({ points, nodes, flightsAt }: FlightLayerProps): JSX.Elemen
         const from = points.get(flight.from);
         const to = points.get(flight.to);
         if (from === undefined || to === undefined) return null;
+
         const fraction = (nowMs - flight.startMs) / (flight.endMs - flight.startMs);
         const isLost = unreachable.has(flight.to) || unreachable.has(flight.from);
         const { x, y } = pointBetween(from, to, isLost ? fraction / 2 : fraction);
@@ -106,15 +108,16 @@ function FlightLayer({ points, nodes, flightsAt }: FlightLayerProps): JSX.Elemen
             opacity={isLost ? 1 - fraction : 1}
           >
             <Shape shape={flight.shape} />
-            {flight.count > 1 && (
-              <text y="-9">{flight.count > 999 ? `${Math.round(flight.count / 1_000)}k` : flight.count}</text>
-            )}
+            {flight.count > 1 && <text y="-9">{shortCount(flight.count)}</text>}
           </g>
         );
       })}
     </g>
   );
 }
+
+/** Formats 1,200 as `1k`. */
+const shortCount = (count: number): string => (count > 999 ? `${Math.round(count / 1_000)}k` : `${count}`);
 
 /** The shape of a message, in the diagram and in the legend. */
 function Shape({ shape }: { readonly shape: FlightShape }): JSX.Element {
