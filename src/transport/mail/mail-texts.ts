@@ -126,8 +126,8 @@ export type MailLanguage = keyof typeof MAIL_TEXTS;
 const MAX_HEADER_CHARACTERS = 200;
 
 /**
- * Returns the first accepted language that has a translation. @param accepted the `accept-language` header,
- * with the preferred language first.
+ * Returns the first accepted language that has a translation.
+ * @param accepted the `accept-language` header, with the preferred language first.
  */
 export function languageFor(accepted = ''): MailLanguage {
   for (const tag of accepted.slice(0, MAX_HEADER_CHARACTERS).toLowerCase().split(',')) {

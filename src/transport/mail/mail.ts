@@ -221,8 +221,7 @@ export class AccountMail {
     if (key === null || site === null || owner === null || !mayHavePassword(owner))
       return this.resets.forget(id);
 
-    // If the password has changed since the request, another node has sent the link, and the user has used
-    // it.
+    // A password that has changed since the request means that the user has used another node's link.
     const credential = this.#parts.views.credentialById(idOfName(owner.name));
     if (credential === undefined || credential.credentialVersion > versionAtRequest)
       return this.resets.forget(id);

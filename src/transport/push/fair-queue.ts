@@ -42,8 +42,7 @@ export class FairQueue<Item extends { readonly source: PushSource }> {
     const items = conversations.get(conversation) ?? new Set();
     this.#waiting.set(sender, conversations.set(conversation, items.add(item)));
 
-    // Starting at once is fair. Whatever else could run has been started, so this overtakes only blocked
-    // items.
+    // Whatever else could run has been started, so starting at once overtakes only blocked items.
     while (items.size > 0 && this.#mayStart(item.source)) this.#startFirst(items);
   }
 

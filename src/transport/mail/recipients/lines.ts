@@ -51,8 +51,8 @@ function isAboutOnePerson({ text, cells }: Row): boolean {
   if (address === undefined) return !/; /.test(text);
   if (others.length > 0 || text.includes('<')) return false;
 
-  // The other cells are details of this person, unless one is a mistyped address. Tabs come from a
-  // spreadsheet.
+  // The other cells are details of this person, unless one is a mistyped address.
+  // Tabs suggest a row that was copied from a spreadsheet.
   const details = cells.filter((cell) => !cell.includes('@'));
   if (details.some(resemblesAddress)) return false;
   if (text.includes('\t') || namesOwnerOf(address, details.join(' '))) return true;
