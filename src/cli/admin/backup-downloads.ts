@@ -106,6 +106,7 @@ export class BackupDownloads {
         SNAPSHOT_TIMEOUT_MS,
       );
       if (reply.status !== 200) return `refused the backup: ${refusalMessage(reply.json())}`;
+
       const verified = await verifyBackup(path);
       if (verified.kind === 'damaged') return `sent a damaged backup: ${verified.why}`;
 
@@ -192,6 +193,8 @@ export class BackupDownloads {
     // It may have caught up only after the first request, so only the answer to a second one is evidence.
     const reply = await ask();
     if (await isSaved(reply)) return { kind: 'saved' };
+
+    // A reply of 200 whose content fails the checksum means that the node's copy is damaged.
     if (reply.status === 200) return { kind: 'lacking', node };
     const { code } = (reply.json() ?? {}) as { code?: unknown };
     if (code === 'unavailable') return { kind: 'lacking', node };

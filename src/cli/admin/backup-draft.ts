@@ -59,6 +59,8 @@ export class BackupDraft {
     const parent = dirname(this.path);
     const ownName = basename(this.path);
     const neighbors = readdirSync(parent);
+
+    // An interrupted backup leaves a temporary snapshot beside ours, and temporary files in the folder.
     for (const name of neighbors)
       if (name.startsWith(ownName) && DRAFT_SUFFIX.test(name.slice(ownName.length)))
         unlinkSync(join(parent, name));
@@ -121,6 +123,7 @@ export class BackupDraft {
 
     for (const id of this.#added) renameSync(this.#draftPathOf(id), join(this.#folder, id));
     if (this.#added.size > 0) syncFolder(this.#folder);
+
     // Throws if a file has been removed since it was checked, for example by an overlapping command.
     for (const { id } of this.saved) statSync(join(this.#folder, id));
 

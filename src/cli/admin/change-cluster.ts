@@ -47,6 +47,7 @@ export async function listMembers(options: ClusterOptions & { readonly json?: bo
     );
     throw new CliError(`no node could list the members (${why.join('; ')}).`);
   }
+
   const text =
     options.json === true
       ? JSON.stringify(members, null, 2)
@@ -138,8 +139,10 @@ export function transferCommand(id: string | undefined, options: ClusterOptions)
 export async function upgradeCommand(options: ClusterOptions): Promise<number> {
   const before = await settingsOfNodes(await queryCluster(options), null);
   refuseDifferentSettings(before);
+
   const exitCode = await runRequest(options, { method: 'POST', path: '/upgrade' }, stepsBeforeUpgrade);
   if (exitCode !== EXIT.ok) return exitCode;
+
   const cluster = await queryCluster(options);
   await untilSettingsShared(cluster);
   for (const line of movedSettings(before, await settingsOfNodes(cluster, null))) printLines(line);
@@ -205,9 +208,11 @@ export async function snapshotCommand(ids: readonly string[], options: ClusterOp
   const credentials = operatorCredentials(options);
   const { answers, members } = await queryCluster(options, credentials);
   if (members.length === 0) throw new CliError(`nothing was done: ${noNodeReason(answers)}.`);
+
   const unknown = ids.find((id) => members.every((member) => member.id !== id));
   if (unknown !== undefined)
     throw new CliError(`unknown node ${unknown} (nodes: ${members.map(({ id }) => id).join(', ')}).`);
+
   const up = answers.filter(({ kind }) => kind === 'up').map(({ node }): string => node);
   let exitCode: number = EXIT.ok;
   for (const { id, http } of members.filter(({ id }) => (ids.length === 0 ? up : ids).includes(id))) {

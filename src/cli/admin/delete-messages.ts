@@ -32,8 +32,10 @@ async function deleteMessages(options: DeleteOptions): Promise<number> {
     printReply(
       await sendOperatorCommand(options, { method: 'POST', path, body: { before: options.before } }),
     );
+
   const exitCode = await request('/messages/count');
   if (exitCode !== EXIT.ok) return exitCode;
+
   if (options.yes === true) return request('/messages/delete');
   printLines('Nothing was deleted. To delete permanently, repeat the command with --yes.');
   return EXIT.ok;

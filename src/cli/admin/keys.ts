@@ -57,18 +57,22 @@ export async function addKey(name: string, options: SecretOptions): Promise<numb
     throw new CliError(
       `${name}: a name must be 1 to 32 of the characters a-z, 0-9, ".", "_" and "-", and start with a letter or digit.`,
     );
+
   const local = loadLocalKeys(options.config);
   const { config, keys } = local;
   if (keys.operators.some((operator) => operator.name === name))
     throw new CliError(
       `${name} already has a key. To replace it, revoke it first: npx --no conclave keys revoke ${name}`,
     );
+
+  // The key is derived from the newest secret and this record, so the secret file needs only the record.
   const operator: Operator = {
     name,
     id: randomBytes(8).toString('hex'),
     since: new Date().toISOString().slice(0, 10),
   };
   const { identity, key } = operatorKey(keys.secrets[0] ?? '', operator);
+
   const file = resolve(`${name}.key.json`);
   if (existsSync(file)) throw new CliError(`${file} already exists. Move it away and try again.`);
   const addresses = await memberAddresses(config);
@@ -76,6 +80,7 @@ export async function addKey(name: string, options: SecretOptions): Promise<numb
   const nodes = addresses.filter(({ http }) => http.port !== 0).map(({ http }) => formatAddress(http));
   const contents = { about: KEY_FILE_DESCRIPTION, identity, key: key.toString('base64url'), nodes };
   replaceFile(file, `${JSON.stringify(contents, null, 2)}\n`);
+
   saveOperators(local, addresses, [...keys.operators, operator], `Created ${name}'s key in ${file}.`, [
     `Send the key to ${name} over a secure channel. To use it:`,
     [`CONCLAVE_KEY=${shellPath(file, process.cwd())} npx --no conclave members`],
@@ -89,6 +94,7 @@ export async function revokeKey(name: string, options: SecretOptions): Promise<n
   const others = local.keys.operators.filter((operator) => operator.name !== name);
   if (others.length === local.keys.operators.length)
     throw new CliError(`${name} has no key. To list the keys: npx --no conclave keys`);
+
   const addresses = await memberAddresses(local.config);
   saveOperators(local, addresses, others, `Revoked ${name}'s key on this machine.`);
   return EXIT.ok;
@@ -171,6 +177,7 @@ async function refuseIfSecretLost({ secretFile, nodes }: ClusterConfig): Promise
 /** Adds a secret to a cluster that has none. Nodes without it may still connect until `finish`. */
 function createFirstSecret(config: ClusterConfig, nodes: readonly MemberAddresses[]): number {
   const file = join(dirname(config.file), SECRET_FILE_NAME);
+
   // An existing file was copied from another machine, or left by an earlier attempt.
   if (existsSync(file)) readSecretFile(file);
   else {
@@ -178,7 +185,9 @@ function createFirstSecret(config: ClusterConfig, nodes: readonly MemberAddresse
     // The node must be able to read the file, so give it the data folder's owner.
     if (existsSync(config.dataDir)) adoptPath(file, statSync(config.dataDir));
   }
+
   addSecretFileToConfig(config.file);
+
   return succeed(
     `Created ${file} and added it to ${config.file}. The running nodes do not use it yet. Next:`,
     '',
@@ -227,8 +236,10 @@ function rotateSecret(config: ClusterConfig, file: string, nodes: readonly Membe
     throw new CliError(
       'a secret change is already in progress. Complete it first: npx --no conclave secret finish',
     );
+
   const secrets = [newSecret(), ...keys.secrets];
   writeSecretFile(file, { ...keys, secrets });
+
   return succeed(
     `Added a new secret to ${file}. The old one is still accepted. Next:`,
     '',
@@ -254,6 +265,8 @@ export async function finishSecret(options: SecretOptions): Promise<number> {
   const [newest = '', ...older] = keys.secrets;
   if (older.length === 0 && keys.plainPeers === 'refused')
     return succeed(`Nothing to do: ${file} contains one secret, and nodes without it cannot connect.`);
+
+  // A running node that has not loaded the new file would be cut off, so check them all first.
   const nodes = await memberAddresses(config);
   const answers = await queryWithRetries(config, options.without?.split(',') ?? []);
   const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
@@ -265,10 +278,12 @@ export async function finishSecret(options: SecretOptions): Promise<number> {
     throw new CliError(
       `not all nodes have the new secret yet: ${file} is not in use on ${joinWithAnd(outdated)}. For the next step: npx --no conclave status`,
     );
+
   const down = answers.flatMap((answer) => (answer.kind === 'down' ? [answer.node] : []));
   // Operator keys are derived from the old secret, so they are revoked with it.
   const operators = older.length === 0 ? keys.operators : [];
   writeSecretFile(file, { secrets: [newest], plainPeers: 'refused', operators });
+
   return succeed(
     `The nodes on this machine now accept only the new secret in ${file}.`,
     ...(operators.length < keys.operators.length
@@ -295,6 +310,7 @@ async function queryWithRetries(
 ): Promise<readonly NodeAnswer[]> {
   for (let attempt = 1; ; attempt += 1) {
     const { answers } = await queryCluster({ config: file });
+
     const timedOut = answers
       .filter((answer) => isTimedOut(answer) && !without.includes(answer.node))
       .map(({ node }) => node);
@@ -383,11 +399,14 @@ export function copyCommands(nodes: readonly MemberAddresses[], files: readonly 
   const hosts = new Set(nodes.map(({ peer }) => peer.host).filter((host) => !isThisMachine(host)));
   const paths = files.map((file) => shellPath(file, process.cwd())).join(' ');
   const folder = dirname(files[0] ?? '.');
+
   if (!files.some(isOwnedByAnotherUser))
     return [...hosts].map(
       (host) =>
         `scp ${files.some(isFolder) ? '-rp' : '-p'} ${paths} ${formatHost(host)}:${shellQuote(`${folder}/`)}`,
     );
+
+  // When root unpacks an archive, `tar` keeps the owner of each file.
   const names = files.map((file) => shellQuote(basename(file))).join(' ');
   const quotedFolder = shellQuote(folder);
   return [...hosts].map(

@@ -44,6 +44,7 @@ const DELETION_TEXTS: Readonly<Record<string, (count: (noun: string) => string) 
 export async function limitsCommand(changes: readonly string[], options: LimitsOptions): Promise<number> {
   if (changes.length === 0) return showLimits(options);
   const given = Object.fromEntries(changes.filter((text) => text !== KEEP_HISTORY_ARGUMENT).map(parseChange));
+
   const cluster = await queryCluster(options, operatorCredentials(options));
   const http = pickNodeAddress(cluster.answers, cluster.members);
   if (http === null) throw new CliError(`nothing was done: ${noNodeReason(cluster.answers)}.`);
@@ -68,7 +69,9 @@ export async function limitsCommand(changes: readonly string[], options: LimitsO
     printLines(
       `Lowering ${name} from ${before[name]} to ${body[name]} deletes ${describe((noun) => countText(deletes[name], noun))}.`,
     );
+
   if (options.yes !== true && !(await isConfirmed())) return fail('nothing was changed.');
+
   const exitCode = await runRequest(options, request);
   const undo = Object.keys(body).map((name) => `${name}=${before[name]}`);
   if (exitCode === EXIT.ok)
@@ -122,6 +125,7 @@ async function showLimits(options: ClusterOptions): Promise<number> {
   const http = pickNodeAddress(cluster.answers, cluster.members);
   if (http === null)
     throw new CliError('no member of a cluster responds. Check the nodes: npx --no conclave status');
+
   const limits = await fetchLimits(http, cluster);
   if (typeof limits === 'string') throw new CliError(limits);
   for (const [name, value] of Object.entries(limits)) process.stdout.write(`${name}=${value}\n`);

@@ -40,6 +40,8 @@ export function requireSafeRemoval(cluster: ClusterAnswers, old: string, change:
   const remaining = change === 'remove' ? voters.length - 1 : voters.length;
   if (older.length === 0 || !hasFiles || remaining === 0) return;
 
+  // As the leader, an older node would remove `old` at once. That is safe only if a majority of the voters
+  // that remain already has all files.
   const { lacking } = judgeCluster(cluster.answers).copies;
   const complete = running.filter(({ node }) => node !== old && !lacking.some((it) => it.node === node));
   const majorityHasFiles = 2 * complete.length > remaining;
