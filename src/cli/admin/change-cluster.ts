@@ -75,9 +75,8 @@ export function renderMembers(
     NUMERIC_COLUMNS,
   );
   const isDown = (index: number): boolean => statusIfUp(members[index]?.id, answers) === undefined;
-  return [paint('bold', head), ...body.map((line, index) => paint(isDown(index) ? 'red' : 'dim', line))].join(
-    '\n',
-  );
+  const rows = body.map((line, index) => paint(isDown(index) ? 'red' : 'dim', line));
+  return [paint('bold', head), ...rows].join('\n');
 }
 
 function memberRow(member: MemberStatus, answers: readonly NodeAnswer[]): readonly string[] {
@@ -185,12 +184,14 @@ export function stepsBeforeUpgrade(answers: readonly NodeAnswer[]): readonly str
   const newestFormat = Math.max(...up.map(({ versions }) => versions.highestReadable));
   return answers.flatMap((answer) => {
     const { node } = answer;
-    if (answer.kind === 'up')
-      return answer.status.versions.highestReadable < newestFormat
-        ? [
-            `Install the new version on the machine of ${node}, then restart the node: ${commandToRestart(node, up)}`,
-          ]
-        : [];
+    if (answer.kind === 'up') {
+      const isOutdated = answer.status.versions.highestReadable < newestFormat;
+      if (!isOutdated) return [];
+      return [
+        `Install the new version on the machine of ${node}, then restart the node: ${commandToRestart(node, up)}`,
+      ];
+    }
+
     // `isUnproved`: the node runs, but authentication failed. `why` explains how.
     if (answer.isUnproved === true) return [`${node}: ${answer.why}`];
     return [
@@ -214,14 +215,14 @@ export async function snapshotCommand(ids: readonly string[], options: ClusterOp
     throw new CliError(`unknown node ${unknown} (nodes: ${members.map(({ id }) => id).join(', ')}).`);
 
   const up = answers.filter(({ kind }) => kind === 'up').map(({ node }): string => node);
+  const chosenIds = ids.length === 0 ? up : ids;
+
+  const request = { method: 'POST', path: '/snapshot' } as const;
   let exitCode: number = EXIT.ok;
-  for (const { id, http } of members.filter(({ id }) => (ids.length === 0 ? up : ids).includes(id))) {
-    const { code, message } = await sendAdminRequest(
-      http,
-      { method: 'POST', path: '/snapshot' },
-      credentials,
-    );
-    (code === 'done' ? process.stdout : process.stderr).write(`${id}: ${message}\n`);
+  for (const { id, http } of members.filter(({ id }) => chosenIds.includes(id))) {
+    const { code, message } = await sendAdminRequest(http, request, credentials);
+    const output = code === 'done' ? process.stdout : process.stderr;
+    output.write(`${id}: ${message}\n`);
     if (code !== 'done') exitCode = EXIT.failed;
   }
   return exitCode;

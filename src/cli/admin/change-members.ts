@@ -69,10 +69,10 @@ export async function removeMember(id: string, options: ClusterOptions): Promise
       return EXIT.ok;
     }
 
-    // An election during a long wait does not end it.
-    const mayPass =
-      reply.code === 'refused' ? reply.notYet === true : hasWaited && reply.code === 'no-leader';
-    if (!mayPass) return printReply(reply);
+    // The leader answers "not yet" while it waits for the files. An election does not end that wait.
+    const isPostponed = reply.code === 'refused' && reply.notYet === true;
+    const isElectionDuringWait = hasWaited && reply.code === 'no-leader';
+    if (!isPostponed && !isElectionDuringWait) return printReply(reply);
 
     await sleep(RETRY_REMOVAL_MS);
     const stuck = progress.report(removalStage(id, await target.refresh()));
@@ -109,6 +109,7 @@ export async function replaceMember(old: string, id: string, options: NewNodeOpt
   }
   printLines(message);
 
+  // Without the new node or a leader, nothing advances, so there is no progress to wait for.
   if (newNode === 'not-running' || findLeader(runningNodes(target.cluster)) === null) {
     printLines(
       ...lastCopyLines(target.cluster, old, message),
@@ -169,6 +170,7 @@ class Target {
     const address = parseAddress(http);
     if (address === undefined) return 'not-running';
 
+    // A wildcard such as 0.0.0.0 names no machine, but the node's peer address does.
     const host = isWildcardHost(address.host) ? (parseAddress(peer)?.host ?? address.host) : address.host;
     const status = await statusAt({ host, port: address.port }, this.#credentials);
     if (status?.node !== id) return 'not-running';
@@ -184,9 +186,11 @@ class Target {
 function newNodeBody(id: string, options: NewNodeOptions): NewNodeBody {
   const given = [options.peer, options.client, options.http];
   const configured = given.includes(undefined) ? configuredNode(id, options) : undefined;
+
   const addressOf = (kind: 'peer' | 'client' | 'http'): string => {
-    const address = options[kind] ?? (configured === undefined ? undefined : formatAddress(configured[kind]));
-    if (address !== undefined) return address;
+    const option = options[kind];
+    if (option !== undefined) return option;
+    if (configured !== undefined) return formatAddress(configured[kind]);
     throw new CliError(
       `${id} needs addresses. Pass --peer, --client and --http (host:port), or add ${id} to the configuration.`,
     );

@@ -39,9 +39,12 @@ export async function readSecret(file: string): Promise<string> {
 /** The first bytes of .xlsx, .ods and .numbers files, and of .xls and .msg files, in hexadecimal. */
 const OFFICE_SIGNATURES = new Set(['504b0304', 'd0cf11e0']);
 
+/** Unlike an HTTP request, a file declares no charset, so `decode` guesses it. */
+const NO_CONTENT_TYPE = '';
+
 async function readListFile(file: string): Promise<RecipientList> {
   const bytes = await readBytes(file);
-  const text = decode(bytes, '');
+  const text = decode(bytes, NO_CONTENT_TYPE);
 
   if (OFFICE_SIGNATURES.has(bytes.toString('hex', 0, 4)) || text.includes('\0'))
     return {

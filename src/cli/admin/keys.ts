@@ -76,8 +76,9 @@ export async function addKey(name: string, options: SecretOptions): Promise<numb
   const file = resolve(`${name}.key.json`);
   if (existsSync(file)) throw new CliError(`${file} already exists. Move it away and try again.`);
   const addresses = await memberAddresses(config);
-  // Port 0 marks an unknown address; see `memberAddresses`.
-  const nodes = addresses.filter(({ http }) => http.port !== 0).map(({ http }) => formatAddress(http));
+  const nodes = addresses
+    .filter(({ http }) => http.port !== UNKNOWN_ADDRESS.port)
+    .map(({ http }) => formatAddress(http));
   const contents = { about: KEY_FILE_DESCRIPTION, identity, key: key.toString('base64url'), nodes };
   replaceFile(file, `${JSON.stringify(contents, null, 2)}\n`);
 
@@ -123,6 +124,7 @@ function saveOperators(
 type Step = readonly [sentence: string, commands: readonly string[]];
 
 const acceptsPlainPeers = (keys: ClusterKeys): boolean => keys.plainPeers === 'taken';
+
 export interface SecretOptions {
   readonly config?: string;
   /** For `finish`: the comma-separated nodes that need not respond. */
@@ -279,19 +281,19 @@ export async function finishSecret(options: SecretOptions): Promise<number> {
       `not all nodes have the new secret yet: ${file} is not in use on ${joinWithAnd(outdated)}. For the next step: npx --no conclave status`,
     );
 
-  const down = answers.flatMap((answer) => (answer.kind === 'down' ? [answer.node] : []));
   // Operator keys are derived from the old secret, so they are revoked with it.
-  const operators = older.length === 0 ? keys.operators : [];
+  const isRotation = older.length > 0;
+  const operators = isRotation ? [] : keys.operators;
   writeSecretFile(file, { secrets: [newest], plainPeers: 'refused', operators });
 
+  const lines = [`The nodes on this machine now accept only the new secret in ${file}.`];
+  if (operators.length < keys.operators.length)
+    lines.push('Operators need new keys: npx --no conclave keys add NAME');
+  const down = answers.flatMap((answer) => (answer.kind === 'down' ? [answer.node] : []));
+  if (down.length > 0)
+    lines.push(`${joinWithAnd(down)} did not respond. Copy the file there before the next start.`);
   return succeed(
-    `The nodes on this machine now accept only the new secret in ${file}.`,
-    ...(operators.length < keys.operators.length
-      ? ['Operators need new keys: npx --no conclave keys add NAME']
-      : []),
-    ...(down.length === 0
-      ? []
-      : [`${joinWithAnd(down)} did not respond. Copy the file there before the next start.`]),
+    ...lines,
     '',
     ...formatSteps([['Copy the file to the other machines:', copyCommands(nodes, [file])]]),
   );
@@ -349,11 +351,8 @@ interface LocalKeys {
  */
 function loadLocalConfig(option: string | undefined): ClusterConfig {
   const file = configFilePath(option, process.cwd());
-  if (
-    option === undefined &&
-    file === programFile('cluster.config.json') &&
-    !isDirectlyIn(process.cwd(), file)
-  )
+  const isBuiltIn = option === undefined && file === programFile('cluster.config.json');
+  if (isBuiltIn && !isDirectlyIn(process.cwd(), file))
     throw new CliError(
       'there is no cluster.config.json in this folder. Run this on a machine of the cluster, in its configuration folder or with --config FILE.',
     );
@@ -379,9 +378,12 @@ function loadLocalKeys(option: string | undefined): LocalKeys {
 /** The addresses of a node. */
 type MemberAddresses = Pick<NodeConfig, 'peer' | 'http'>;
 
+/** Stands for an HTTP address that neither the cluster nor the configuration has. */
+const UNKNOWN_ADDRESS = { host: '', port: 0 } as const;
+
 /**
  * Returns the members' addresses. It prefers the running cluster's list, because the configuration may list a
- * replaced machine. An unknown HTTP address has port 0. Call it before the keys change.
+ * replaced machine. Call it before the keys change.
  */
 async function memberAddresses(config: ClusterConfig): Promise<readonly MemberAddresses[]> {
   const { members } = await queryCluster({ config: config.file });
@@ -389,7 +391,7 @@ async function memberAddresses(config: ClusterConfig): Promise<readonly MemberAd
   return members.flatMap(({ id, ...member }) => {
     const configured = config.nodes.find((node) => node.id === id);
     const peer = parseAddress(member.peer) ?? configured?.peer;
-    const http = parseAddress(member.http) ?? configured?.http ?? { host: '', port: 0 };
+    const http = parseAddress(member.http) ?? configured?.http ?? UNKNOWN_ADDRESS;
     return peer === undefined ? [] : [{ peer, http }];
   });
 }

@@ -43,6 +43,7 @@ const DELETION_TEXTS: Readonly<Record<string, (count: (noun: string) => string) 
 /** `conclave limits`: prints the limits, or changes them for the whole cluster. */
 export async function limitsCommand(changes: readonly string[], options: LimitsOptions): Promise<number> {
   if (changes.length === 0) return showLimits(options);
+  const keepsHistory = changes.includes(KEEP_HISTORY_ARGUMENT);
   const given = Object.fromEntries(changes.filter((text) => text !== KEEP_HISTORY_ARGUMENT).map(parseChange));
 
   const cluster = await queryCluster(options, operatorCredentials(options));
@@ -50,9 +51,11 @@ export async function limitsCommand(changes: readonly string[], options: LimitsO
   if (http === null) throw new CliError(`nothing was done: ${noNodeReason(cluster.answers)}.`);
   const before = await fetchLimits(http, cluster);
   // A string is the node's reason for refusing.
-  if (typeof before === 'string' && changes.includes(KEEP_HISTORY_ARGUMENT)) throw new CliError(before);
+  if (typeof before === 'string' && keepsHistory) throw new CliError(before);
   if (typeof before === 'string') return fail(before);
-  const body = { ...(changes.includes(KEEP_HISTORY_ARGUMENT) && keepChanges(before)), ...given };
+
+  // A change that deletes nothing needs no confirmation.
+  const body = { ...(keepsHistory && keepChanges(before)), ...given };
   const request = { method: 'POST', path: '/limits', body } as const;
   const lowered = Object.entries(DELETION_TEXTS).filter(
     ([name]) => Number(body[name]) < Number(before[name]),

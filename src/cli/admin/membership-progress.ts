@@ -52,7 +52,8 @@ export class Progress {
   #print(stage: Stage, nowMs: number): void {
     const { kind, text } = stage;
     const last = this.#printed;
-    if (last?.stage.kind !== kind || (last.stage.text !== text && nowMs - last.atMs >= PRINT_EVERY_MS)) {
+    const isNewStage = last?.stage.kind !== kind;
+    if (isNewStage || (last.stage.text !== text && nowMs - last.atMs >= PRINT_EVERY_MS)) {
       printLines(`${text}…`);
       this.#printed = { stage, atMs: nowMs };
     }
@@ -60,12 +61,15 @@ export class Progress {
 
   /** Returns the time spent in this stage since the last progress. */
   #countStall({ kind, left = 0 }: Stage, nowMs: number): number {
+    // Progress means that less work is left than ever before in this stage. So the first visit to a stage
+    // is progress too, even if its work cannot be measured.
     if (left < (this.#least.get(kind) ?? Infinity)) {
       this.#least.set(kind, left);
       this.#stalledMs.clear();
       this.#reportedAtMs = nowMs;
     }
 
+    // The time since the previous report counts against the current stage.
     const stalledMs = (this.#stalledMs.get(kind) ?? 0) + nowMs - this.#reportedAtMs;
     this.#stalledMs.set(kind, stalledMs);
     this.#reportedAtMs = nowMs;
@@ -179,8 +183,9 @@ export function admissionSummary(
   const lastCopy = replacedId === undefined ? [] : lastCopyLines(cluster, replacedId, reply);
 
   // The node may lack files although the removal was safe, because a majority has them without it.
-  const missing = runningNodes(cluster).map(({ node, files }) => ({ node, count: files?.missing ?? 0 }));
-  const lacking = (missing.find(({ node }) => node === id)?.count ?? 0) - copies.lost;
+  // Files that no node has (`lost`) can never be copied, so they do not count.
+  const missing = runningNodes(cluster).find(({ node }) => node === id)?.files?.missing ?? 0;
+  const lacking = missing - copies.lost;
   const stillCopying = `${id} still lacks ${filesText(lacking)}. Do not replace a disk until conclave status shows that they are copied.`;
 
   return [`${id} is a voter${removed}: ${line}`, ...(lacking > 0 ? [stillCopying] : []), ...lastCopy];
