@@ -52,6 +52,7 @@ export function addPeople(
   const nouns = [...groups.values()];
   const peopleHelp = `the older spelling of ${Object.keys(NOUNS).join(', ')}`;
   groups.set('people', program.command('people', { hidden: true }).description(peopleHelp));
+
   const add = (spelling: string, description: string): Command => {
     const [noun = '', verb = ''] = spelling.split(' ');
     const group = groups.get(noun);
@@ -59,6 +60,7 @@ export function addPeople(
     // `audit` has only one verb.
     return withCluster(group.command(verb, { isDefault: noun === 'audit' })).description(description);
   };
+
   addListings(add, finish);
   // A command without a usage has no command-line form, or declares its own.
   for (const declaration of operatorCommands.filter(({ usage }) => usage !== '')) {
@@ -67,6 +69,9 @@ export function addPeople(
     const placeholders = words.filter((word) => /^[<[]/.test(word));
     const hasVerb = words.length - placeholders.length > 1;
     if (hasVerb) addOperatorCommand(add(usage, help), declaration, placeholders, finish);
+
+    // A declaration with switches also gets the verbs `on` and `off`, as in `sso on`. Each verb fills in the
+    // command's first argument.
     for (const [state, description] of Object.entries(switches ?? {})) {
       const preset = { [placeholders[0]?.slice(1, -1) ?? '']: state };
       const command = add(`${words[0]} ${state}`, description);
@@ -77,6 +82,7 @@ export function addPeople(
         ),
       );
     }
+
     // The verbs of `people` are the kinds in the log, with one exception.
     const releasedVerb = kind === 'log-out' ? 'logout' : kind;
     if (sinceVersion <= LAST_VERSION_OF_PEOPLE)
@@ -101,14 +107,17 @@ function addListings(add: AddVerb, finish: Finish): void {
       .argument('<name>')
       .action(async (name: string, options) => finish((await loadPeopleModule()).showPerson(name, options)));
   }
+
   for (const spelling of ['invitations list', 'people invitations'])
     add(spelling, 'list valid invitations').action(async (options) =>
       finish((await loadPeopleModule()).showInvitations(options)),
     );
+
   for (const spelling of ['audit list', 'people journal'])
     add(spelling, 'show the audit log of operator actions')
       .option(...JSON_OPTION)
       .action(async (options) => finish((await loadPeopleModule()).showJournal(options)));
+
   add('rooms list', 'list all rooms with their owners, including private rooms')
     .option(...JSON_OPTION)
     .action(async (options) => finish((await loadPeopleModule()).listRooms(options)));
@@ -193,9 +202,11 @@ function addOperatorCommand(
     );
   }
   addOptions(command, parameters, argumentNames);
+
   // A trailing reason needs no quotes, as in `ban spammer too loud`.
   const endsWithFreeText =
     placeholders.at(-1)?.startsWith('[') === true && parameters[argumentNames.at(-1) ?? '']?.type === 'note';
+
   command.allowExcessArguments(endsWithFreeText).action(async (...actionArguments: readonly unknown[]) => {
     // Commander passes the positional arguments, then the options, then the command.
     const options = actionArguments.at(-2) as ClusterOptions & CommandArguments;

@@ -52,6 +52,7 @@ export async function listPeople(name: string, options: ListOptions): Promise<nu
       textMode(options),
     );
     cursor = page.next;
+
     if (options.json === true) print(page.people.map((person) => jsonLine(person)));
     // Only the first page includes the table's heading.
     else if (page.people.length > 0 || isFirst) print(accountTable(page.people).slice(isFirst ? 0 : 1));
@@ -81,11 +82,13 @@ export async function listRooms(options: ListOptions): Promise<number> {
     rooms.push(...page.rooms);
     cursor = page.next;
   }
+
   rooms.sort((a, b) => (a.address.toLowerCase() < b.address.toLowerCase() ? -1 : 1));
   if (options.json === true) {
     print(rooms.map((room) => jsonLine(room)));
     return EXIT.ok;
   }
+
   const rows = rooms.map(({ address, owner, members, entry, ownerActive }) => [
     address,
     visibleText(owner ?? '-'),
@@ -142,6 +145,7 @@ export async function showHooks(options: ListOptions): Promise<number> {
     print(webhooks.map((webhook) => jsonLine(webhook)));
     return EXIT.ok;
   }
+
   const formatDay = (ms: number): string => (ms === 0 ? 'never' : new Date(ms).toISOString().slice(0, 10));
   const rows = webhooks.map(({ room, name, by: creator, createdMs, usedMs, madeBy: creatorRole, ban }) => [
     room,
@@ -215,10 +219,12 @@ export async function setWebhooksEnabled(state: 'on' | 'off', options: ClusterOp
     options,
     '/webhooks',
   );
+
   const toChange =
     state === 'on'
       ? webhooks.filter(isTurnedOffWithAll)
       : webhooks.filter(({ ban }) => ban === undefined || ban === RESTORED);
+
   for (const { name } of toChange) {
     const path = `${accountPath(botOf(name))}/${state === 'on' ? 'unban' : 'ban'}`;
     const answer = await sendOperatorCommand(options, {
@@ -228,6 +234,7 @@ export async function setWebhooksEnabled(state: 'on' | 'off', options: ClusterOp
     });
     if (answer.code !== 'done') return printReply(answer);
   }
+
   const banned = webhooks.filter((webhook) => webhook.ban !== undefined && !isTurnedOffWithAll(webhook));
   const enabledCount = webhooks.length - banned.length;
   if (state === 'off')
@@ -315,6 +322,7 @@ async function clearMailbox(
     removed += count;
     if (count === 0) break;
   }
+
   const direction = mail === 'sent' ? 'from' : 'for';
   process.stdout.write(`Deleted ${removed} unread messages ${direction} ${String(name)}.\n`);
   return EXIT.ok;
@@ -384,6 +392,7 @@ export async function sendOperatorCommand(
     if (answer.code !== 'not-allowed' && !isRouteMissing(answer)) break;
     answer = await sendAdminRequest(http, request, credentials);
   }
+
   return isRouteMissing(answer) ? { code: 'refused', message: OLDER_VERSION } : answer;
 }
 

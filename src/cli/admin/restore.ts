@@ -66,6 +66,7 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
   const folder = process.cwd();
   const config = configToStart(options, folder);
   const bootstrapNode = chooseBootstrapNode(config, options.node);
+
   const localFolders = localNodeFolders(config);
   assertUnused(localFolders);
   const inCluster = localFolders.filter(belongsToCluster);
@@ -75,18 +76,22 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
       `this machine already has cluster data (${paths}). Move it away first, or restore to another folder with --data.`,
     );
   }
+
   const chat = await readBackup(file);
   const summary = describeChat(chat);
   const checked = await checkBackupFiles(chat, resolve(file));
+
   // A restored copy must not contact external services until an operator allows it.
   chat.machine.suspendIntegrations();
   const settings = mergeSharedSettings(chat.machine, config, options);
   const externalServices = chat.machine.integrations();
   const suspension = externalServices === null ? null : suspendedWarning(externalServices.undecided);
+
   for (const { path } of localFolders) renameToOld(path);
   await createClusterFrom(chat, config, bootstrapNode);
   const savedFilesFolder = backupFilesFolder(resolve(file));
   const files = await restoreFiles(checked, savedFilesFolder, nodeDataDir(config, bootstrapNode), 'copied');
+
   printLines(
     `A new cluster is ready to start. It has ${summary}.`,
     ...describeRestoredFiles(files),
@@ -96,6 +101,7 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
     ...ACCESS_RIGHTS_REMINDER,
     nextSteps(config, bootstrapNode),
   );
+
   const { answers } = await queryFromSeeds(
     config.nodes,
     readerCredentials(options.config === undefined ? {} : { config: options.config }),
@@ -119,15 +125,18 @@ function mergeSharedSettings(
 ): readonly string[] {
   const stored = valuesOfStored(machine.people()?.sharedSettings ?? null);
   if (stored === null) return [];
+
   const overrides = overridesOf(config, stored);
   machine.overrideSharedSettings(
     new Map(
       Object.entries(overrides).map(([name, value]) => [name, value === null ? null : JSON.stringify(value)]),
     ),
   );
+
   const unchanged = Object.entries(stored).flatMap(([name, value]) =>
     name in overrides ? [] : `${name}=${valueText(value)}`,
   );
+
   return [
     ...(unchanged.length === 0
       ? []
@@ -154,6 +163,7 @@ export function describeReplaced(
       ? [[name, before] as const]
       : [],
   );
+
   if (undo.length === 0) return [];
   return [
     `${config.file} has replaced these settings of the backup:`,
@@ -207,11 +217,13 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
   const folder = process.cwd();
   const config = configToStart(options, folder);
   if (id !== undefined) chooseBootstrapNode(config, id);
+
   const configuredAnswers = await queryLeaderlessNodes(config.nodes, options.config);
   const localFolders = localNodeFolders(config);
   assertUnused(localFolders);
   const foldersWithData = await readLogEnds(localFolders);
   const { node, path } = chooseFolder(foldersWithData, id, config);
+
   const chat = await readNodeFolder(path);
   if (chat === null) throw new CliError(`${shellPath(path, folder)} contains no messages.`);
   const summary = describeChat(chat);
@@ -222,6 +234,7 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
         `The data of ${other.node}, also on this machine, is ${isBefore(other.end, chat.applier.lastApplied) ? 'older' : 'just as recent'}.`,
       );
   }
+
   const survivors = possibleSurvivors(
     chat.members,
     [
@@ -231,6 +244,7 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
     localFolders.map((other) => other.node),
   );
   for (const survivor of survivors) printLines(`${survivor.node} ${survivor.what}.`);
+
   if (options.yes !== true || !areAllAbandoned(survivors, options.without)) {
     printLines(
       '',
@@ -241,13 +255,16 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
     );
     return EXIT.failed;
   }
+
   const renamed = localFolders.map((old) => ({ path: old.path, newPath: renameToOld(old.path) }));
   await createClusterFrom(chat, config, node);
+
   // Link the uploaded files from the renamed folder into the new one, which gets the old one's owner.
   const old = renamed.find((entry) => entry.path === path)?.newPath ?? path;
   const checked = await checkFiles(chat, filesFolder(old));
   const files = await restoreFiles(checked, filesFolder(old), path, 'linked');
   if (old !== path) adoptTree(path, old);
+
   printLines(
     '',
     `A new cluster is ready to start with the data of ${node}. The old data is in ${renamed.map(({ newPath }) => shellPath(newPath, folder)).join(', ')}.`,
@@ -390,6 +407,7 @@ export function possibleSurvivors(
           ? []
           : [{ node: id, what: `is still running, and its log ends at entry ${lastIndex}` }];
       }
+
       if (isLocalAddress(parseAddress(http))) return [];
       return [{ node: id, what: `does not answer (${answer?.why ?? 'its address is not known'})` }];
     });

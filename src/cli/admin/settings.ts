@@ -8,6 +8,7 @@ import { sendOperatorCommand, readAsOperator, printReply } from './people.ts';
 export async function settingsCommand(changes: readonly string[], options: ClusterOptions): Promise<number> {
   const exitCode = await showOrChange(changes, options);
   if (exitCode !== EXIT.ok) return exitCode;
+
   // Add notes about configuration files that are out of date. This is optional, so ignore any failure.
   const cluster = await queryCluster({ ...options, onFault: () => undefined }).catch(() => null);
   if (cluster !== null)

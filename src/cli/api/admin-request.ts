@@ -98,6 +98,7 @@ async function send(
     const outcome = isUnsent(error) ? 'nothing was done' : 'it may still take effect';
     throw new CliError(`${address} ${failureReason(error)}; ${outcome}.`, { cause: error });
   }
+
   try {
     // Only the printed message is sanitized. Exported data must keep users' text exactly.
     const { code, message } = reply.json() as AdminReply;

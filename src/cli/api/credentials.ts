@@ -47,6 +47,7 @@ interface OperatorKeyFile extends z.output<typeof KeyFile> {
 export function keyFromEnvironment(): OperatorKeyFile | null {
   const file = process.env['CONCLAVE_KEY'] ?? '';
   if (file === '') return null;
+
   let parsed: unknown;
   try {
     parsed = JSON.parse(decodeText(readFileSync(file)));
@@ -57,11 +58,13 @@ export function keyFromEnvironment(): OperatorKeyFile | null {
       `CONCLAVE_KEY: ${file} ${why}. Set it to a file created by "npx --no conclave keys add".`,
     );
   }
+
   const checked = KeyFile.safeParse(parsed);
   if (!checked.success)
     throw new CliError(
       `CONCLAVE_KEY: ${file} is not an operator key. Set it to a file created by "npx --no conclave keys add".`,
     );
+
   warnAboutPermissions(file);
   return { ...checked.data, file };
 }
@@ -91,6 +94,7 @@ export function readerCredentials({
 }: StartOptions & { readonly ask?: string }): readonly Credentials[] {
   const { config } = options;
   const keyFile = keyFromEnvironment();
+
   try {
     // A configuration given together with a key may belong to another cluster that has no secret.
     if (keyFile !== null)

@@ -72,6 +72,8 @@ export async function queryFromSeeds(
     seeds.map(({ id, http }) => queryNode(id, http, credentials)),
   );
   const queried = new Set(seeds.map(({ id, http }) => `${id} ${formatAddress(http)}`));
+
+  // An answer may list members that were unknown so far, so repeat until no new one turns up.
   for (;;) {
     const members = membersOf(answers);
     // Query each member that is not up and was not yet tried at this address. A member without an address is
@@ -82,6 +84,7 @@ export async function queryFromSeeds(
     );
     if (untried.length === 0)
       return { answers: answers.filter((answer) => shouldReport(answer, members)), members, credentials };
+
     for (const { id, http } of untried) queried.add(`${id} ${http}`);
     answers = mergeAnswers(
       answers,
@@ -135,11 +138,13 @@ async function seedNodes(
   // An explicit `--config` takes precedence over the key file.
   const { file: keyFilePath = '', nodes = [] } = config === undefined ? (keyFromEnvironment() ?? {}) : {};
   if (nodes.length === 0) return loadLeniently(configFilePath(config, process.cwd()), onFault).nodes;
+
   const answers = await Promise.all(
     nodes.map(async (address) => ({ text: address, target: await identifyNode(address, credentials) })),
   );
   const targets = answers.flatMap(({ target }) => ('http' in target ? [target] : []));
   if (targets.length > 0) return targets;
+
   const why = answers
     .flatMap(({ text: address, target }) => ('why' in target ? [`${address}: ${target.why}`] : []))
     .join('; ');
@@ -158,6 +163,7 @@ async function resolveAskOption(
 ): Promise<{ readonly target: NodeAddress; readonly credentials: readonly Credentials[] }> {
   const withKey = await identifyNode(text, credentials);
   if ('http' in withKey) return { target: withKey, credentials };
+
   // `isUnproved` means that authentication with the key failed.
   const target = withKey.isUnproved === true ? await identifyNode(text, PLAIN) : withKey;
   if (!('http' in target)) throw new CliError(`--ask ${text}: ${withKey.why}.`);

@@ -58,6 +58,7 @@ export async function queryNode(
 ): Promise<NodeAnswer> {
   const down = (why: string): NodeAnswer => ({ kind: 'down', node, why });
   if (http.port === 0) return down('its HTTP port is unknown, because the configuration sets it to 0');
+
   const answer = await queryAddress(http, credentialsForNode(node, credentials));
   if (answer.kind === 'down') return { ...answer, node };
   if (answer.status?.node !== node) return down(`${hostAndPort(http)} is not node ${node}`);
@@ -230,6 +231,7 @@ export async function requestHttp(
   const credential = credentials.find((one) => credentialName(one) === lastWorkingKey.get(address)) ??
     credentials[0] ?? { kind: 'plain' };
   const others = credentials.filter((other) => other !== credential);
+
   try {
     const reply = await sendOnce(address, path, requestOptions, credential);
     if (credential.kind === 'proved') lastWorkingKey.set(address, credentialName(credential));
