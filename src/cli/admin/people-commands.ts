@@ -63,31 +63,8 @@ export function addPeople(
 
   addListings(add, finish);
   // A command without a usage has no command-line form, or declares its own.
-  for (const declaration of operatorCommands.filter(({ usage }) => usage !== '')) {
-    const { kind, usage, help, switches, parameters, sinceVersion } = declaration;
-    const words = usage.split(' ');
-    const placeholders = words.filter((word) => /^[<[]/.test(word));
-    const hasVerb = words.length - placeholders.length > 1;
-    if (hasVerb) addOperatorCommand(add(usage, help), declaration, placeholders, finish);
-
-    // A declaration with switches also gets the verbs `on` and `off`, as in `sso on`. Each verb fills in the
-    // command's first argument.
-    for (const [state, description] of Object.entries(switches ?? {})) {
-      const preset = { [placeholders[0]?.slice(1, -1) ?? '']: state };
-      const command = add(`${words[0]} ${state}`, description);
-      if (!hasVerb) addOptions(command, parameters, Object.keys(preset));
-      command.action(async (options: ClusterOptions & CommandArguments) =>
-        finish(
-          (await loadPeopleModule()).runOperatorCommand(declaration, { ...options, ...preset }, options),
-        ),
-      );
-    }
-
-    // The verbs of `people` are the kinds in the log, with one exception.
-    const releasedVerb = kind === 'log-out' ? 'logout' : kind;
-    if (sinceVersion <= LAST_VERSION_OF_PEOPLE)
-      addOperatorCommand(add(`people ${releasedVerb}`, help), declaration, placeholders, finish);
-  }
+  for (const declaration of operatorCommands.filter(({ usage }) => usage !== ''))
+    addSpellings(add, declaration, finish);
   addWebhookSwitches(add, finish);
 
   for (const command of [program, ...groups.values()]) suggestSpellings(command, nouns, operatorCommands);
@@ -95,6 +72,37 @@ export function addPeople(
 
 /** Adds a subcommand, such as `users list`. */
 type AddVerb = (spelling: string, description: string) => Command;
+
+/** Adds every subcommand that runs this operator command. */
+function addSpellings(add: AddVerb, declaration: DeclaredOperatorCommand, finish: Finish): void {
+  const { kind, usage, help, switches, parameters, sinceVersion } = declaration;
+
+  // A usage has a noun, a verb and placeholders, as in `sso setup <issuer>`. `push <push>` has no verb.
+  const words = usage.split(' ');
+  const placeholders = words.filter((word) => /^[<[]/.test(word));
+  const hasVerb = words.length - placeholders.length > 1;
+  if (hasVerb) addOperatorCommand(add(usage, help), declaration, placeholders, finish);
+
+  // The switches are the verbs `on` and `off`. Each passes itself as the command's first argument.
+  const [noun] = words;
+  const firstArgument = nameIn(placeholders[0] ?? '');
+  for (const [state, description] of Object.entries(switches ?? {})) {
+    const command = add(`${noun} ${state}`, description);
+    if (!hasVerb) addOptions(command, parameters, [firstArgument]);
+    command.action(async (options: ClusterOptions & CommandArguments) => {
+      const { runOperatorCommand } = await loadPeopleModule();
+      return finish(runOperatorCommand(declaration, { ...options, [firstArgument]: state }, options));
+    });
+  }
+
+  // The verbs of `people` are the kinds in the log, with one exception.
+  const releasedVerb = kind === 'log-out' ? 'logout' : kind;
+  if (sinceVersion <= LAST_VERSION_OF_PEOPLE)
+    addOperatorCommand(add(`people ${releasedVerb}`, help), declaration, placeholders, finish);
+}
+
+/** Returns `name` for the placeholders `<name>` and `[name]`. */
+const nameIn = (placeholder: string): string => placeholder.slice(1, -1);
 
 /** Adds the commands that only read, in both spellings. */
 function addListings(add: AddVerb, finish: Finish): void {
@@ -191,7 +199,7 @@ function addOperatorCommand(
   finish: Finish,
 ): void {
   const { parameters = {} } = declaration;
-  const argumentNames = placeholders.map((placeholder) => placeholder.slice(1, -1));
+  const argumentNames = placeholders.map(nameIn);
   for (const [i, placeholder] of placeholders.entries()) {
     const name = argumentNames[i] ?? '';
     const parameter = parameters[name];
@@ -204,20 +212,21 @@ function addOperatorCommand(
   addOptions(command, parameters, argumentNames);
 
   // A trailing reason needs no quotes, as in `ban spammer too loud`.
-  const endsWithFreeText =
-    placeholders.at(-1)?.startsWith('[') === true && parameters[argumentNames.at(-1) ?? '']?.type === 'note';
+  const lastName = argumentNames.at(-1) ?? '';
+  const isLastOptional = placeholders.at(-1)?.startsWith('[') === true;
+  const endsWithFreeText = isLastOptional && parameters[lastName]?.type === 'note';
+  command.allowExcessArguments(endsWithFreeText);
 
-  command.allowExcessArguments(endsWithFreeText).action(async (...actionArguments: readonly unknown[]) => {
+  command.action(async (...actionArguments: readonly unknown[]) => {
     // Commander passes the positional arguments, then the options, then the command.
     const options = actionArguments.at(-2) as ClusterOptions & CommandArguments;
-    const values = {
-      ...options,
-      ...Object.fromEntries(argumentNames.map((key, i) => [key, actionArguments[i] as string | undefined])),
-      ...(endsWithFreeText &&
-        command.args.length > argumentNames.length && {
-          [argumentNames.at(-1) ?? '']: command.args.slice(argumentNames.length - 1).join(' '),
-        }),
-    };
-    await finish((await loadPeopleModule()).runOperatorCommand(declaration, values, options));
+    const positional = Object.fromEntries(
+      argumentNames.map((key, i) => [key, actionArguments[i] as string | undefined]),
+    );
+    if (endsWithFreeText && command.args.length > argumentNames.length)
+      positional[lastName] = command.args.slice(argumentNames.length - 1).join(' ');
+
+    const { runOperatorCommand } = await loadPeopleModule();
+    await finish(runOperatorCommand(declaration, { ...options, ...positional }, options));
   });
 }

@@ -102,6 +102,11 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
     nextSteps(config, bootstrapNode),
   );
 
+  await warnIfOldClusterRuns(config, options);
+  return files.problem === null ? EXIT.ok : EXIT.failed;
+}
+
+async function warnIfOldClusterRuns(config: ClusterConfig, options: StartOptions): Promise<void> {
   const { answers } = await queryFromSeeds(
     config.nodes,
     readerCredentials(options.config === undefined ? {} : { config: options.config }),
@@ -111,7 +116,6 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
     printError(
       `warning: the old cluster is still running (${joinWithAnd(running.map(({ node }) => node))}). Stop all its nodes and move their data folders away before you start the new one.`,
     );
-  return files.problem === null ? EXIT.ok : EXIT.failed;
 }
 
 /**
@@ -136,13 +140,9 @@ function mergeSharedSettings(
   const unchanged = Object.entries(stored).flatMap(([name, value]) =>
     name in overrides ? [] : `${name}=${valueText(value)}`,
   );
-
+  const keptLine = `It keeps these settings of the backup: ${unchanged.join(' ')}. To change them, use npx --no conclave settings.`;
   return [
-    ...(unchanged.length === 0
-      ? []
-      : [
-          `It keeps these settings of the backup: ${unchanged.join(' ')}. To change them, use npx --no conclave settings.`,
-        ]),
+    ...(unchanged.length === 0 ? [] : [keptLine]),
     ...describeReplaced(changedByOverrides(overrides, stored), config, options),
   ];
 }
@@ -156,15 +156,17 @@ export function describeReplaced(
   config: ClusterConfig,
   options: StartOptions,
 ): readonly string[] {
-  // Skip a per-node setting of a node that the new cluster lacks, because `conclave settings` would refuse
-  // it. `nodeInSettingName` returns null for a setting that is not per node.
-  const undo = replaced.flatMap(({ name, before }) =>
-    [null, ...config.nodes.map(({ id }): string => id)].includes(nodeInSettingName(name))
-      ? [[name, before] as const]
-      : [],
-  );
-
+  // `conclave settings` would refuse a per-node setting of a node that the new cluster lacks.
+  const canBeSet = (name: string): boolean => {
+    const node = nodeInSettingName(name);
+    const isPerNode = node !== null;
+    return !isPerNode || config.nodes.some(({ id }) => id === node);
+  };
+  const undo = replaced
+    .filter(({ name }) => canBeSet(name))
+    .map(({ name, before }) => [name, before] as const);
   if (undo.length === 0) return [];
+
   return [
     `${config.file} has replaced these settings of the backup:`,
     ...replaced.map(
@@ -216,6 +218,7 @@ export interface RecoverOptions extends StartOptions {
 export async function recoverCommand(id: string | undefined, options: RecoverOptions): Promise<number> {
   const folder = process.cwd();
   const config = configToStart(options, folder);
+  // Only for its error about an unknown node.
   if (id !== undefined) chooseBootstrapNode(config, id);
 
   const configuredAnswers = await queryLeaderlessNodes(config.nodes, options.config);
@@ -235,14 +238,11 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
       );
   }
 
-  const survivors = possibleSurvivors(
-    chat.members,
-    [
-      ...configuredAnswers,
-      ...(await queryLeaderlessNodes(unqueriedMembers(configuredAnswers, chat.members), options.config)),
-    ],
-    localFolders.map((other) => other.node),
-  );
+  // Other voters may still have their data. The operator must abandon each of them by name.
+  const laterMembers = unqueriedMembers(configuredAnswers, chat.members);
+  const answers = [...configuredAnswers, ...(await queryLeaderlessNodes(laterMembers, options.config))];
+  const localNodes = localFolders.map((other) => other.node);
+  const survivors = possibleSurvivors(chat.members, answers, localNodes);
   for (const survivor of survivors) printLines(`${survivor.node} ${survivor.what}.`);
 
   if (options.yes !== true || !areAllAbandoned(survivors, options.without)) {
@@ -462,16 +462,16 @@ function renameToOld(path: string): string {
  */
 function chooseBootstrapNode(config: ClusterConfig, requestedId: string | undefined): NodeId {
   const nodes = config.nodes.map(({ id }) => id).join(', ');
-  const node =
-    requestedId === undefined
-      ? config.nodes.find(({ peer }) => isThisMachine(peer.host))
-      : config.nodes.find(({ id }) => id === requestedId);
-  if (node !== undefined) return node.id;
-  const why =
-    requestedId === undefined
-      ? `no node in ${config.file} is on this machine. Choose one of ${nodes} with --node`
-      : `unknown node ${requestedId} in ${config.file} (nodes: ${nodes})`;
-  throw new CliError(`${why}.`);
+
+  if (requestedId === undefined) {
+    const local = config.nodes.find(({ peer }) => isThisMachine(peer.host));
+    if (local !== undefined) return local.id;
+    throw new CliError(`no node in ${config.file} is on this machine. Choose one of ${nodes} with --node.`);
+  }
+
+  const requested = config.nodes.find(({ id }) => id === requestedId);
+  if (requested !== undefined) return requested.id;
+  throw new CliError(`unknown node ${requestedId} in ${config.file} (nodes: ${nodes}).`);
 }
 
 /** Returns the instructions for starting the new cluster. */

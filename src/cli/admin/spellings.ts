@@ -89,6 +89,7 @@ function spellingsFor(
   nouns: readonly Command[],
   declarations: readonly DeclaredOperatorCommand[],
 ): readonly string[] {
+  // The word may be a verb of another noun, a synonym of one, a stored kind, or an older name of a listing.
   const verb = Object.keys(SYNONYMS).find((shared) => SYNONYMS[shared]?.includes(word)) ?? word;
   const withVerb = nouns
     .filter(({ commands }) => commands.some((command) => command.name() === verb))
@@ -96,6 +97,7 @@ function spellingsFor(
   const renamed = declarations.filter(({ kind }) => kind === word).map(spellingOf);
   const all = [...new Set([...withVerb, ...renamed, OLDER_LISTINGS.get(word) ?? ''])].filter(Boolean);
 
+  // Prefer the spellings with the noun that was typed.
   const ownNoun = typedNoun === 'people' ? 'users' : typedNoun;
   const ofOwnNoun = all.filter((spelling) => spelling.startsWith(`${ownNoun} `));
   if (ofOwnNoun.length > 0) return ofOwnNoun;

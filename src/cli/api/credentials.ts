@@ -96,13 +96,11 @@ export function readerCredentials({
   const keyFile = keyFromEnvironment();
 
   try {
+    if (keyFile === null) return credentialsForSecret(secretFileOf(config), options);
+
     // A configuration given together with a key may belong to another cluster that has no secret.
-    if (keyFile !== null)
-      return credentialsForKey(
-        keyFile,
-        config !== undefined && secretFileOf(config) === null ? 'taken' : 'refused',
-      );
-    return credentialsForSecret(secretFileOf(config), options);
+    const mayLackSecret = config !== undefined && secretFileOf(config) === null;
+    return credentialsForKey(keyFile, mayLackSecret ? 'taken' : 'refused');
   } catch (error) {
     // Continue without keys, unless the unusable file is the configuration and it is needed to find the
     // nodes.

@@ -136,8 +136,10 @@ async function seedNodes(
   credentials: readonly Credentials[],
 ): Promise<readonly NodeAddress[]> {
   // An explicit `--config` takes precedence over the key file.
-  const { file: keyFilePath = '', nodes = [] } = config === undefined ? (keyFromEnvironment() ?? {}) : {};
-  if (nodes.length === 0) return loadLeniently(configFilePath(config, process.cwd()), onFault).nodes;
+  const keyFile = config === undefined ? keyFromEnvironment() : null;
+  if (keyFile === null || keyFile.nodes.length === 0)
+    return loadLeniently(configFilePath(config, process.cwd()), onFault).nodes;
+  const { file: keyFilePath, nodes } = keyFile;
 
   const answers = await Promise.all(
     nodes.map(async (address) => ({ text: address, target: await identifyNode(address, credentials) })),

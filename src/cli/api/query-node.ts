@@ -5,7 +5,14 @@
  * pre-shared key, in which both ends prove that they have the key before a request is sent.
  */
 
-import { Agent, request, type IncomingHttpHeaders, type RequestOptions } from 'node:http';
+import {
+  Agent,
+  request,
+  type ClientRequest,
+  type IncomingHttpHeaders,
+  type IncomingMessage,
+  type RequestOptions,
+} from 'node:http';
 import { connect } from 'node:net';
 import { pipeline, type Writable } from 'node:stream';
 import { dialAddress, formatAddress, type Address } from '../../config/address.ts';
@@ -194,7 +201,7 @@ const lastWorkingKey = new Map<string, string>();
 /** The size limit for a response that is buffered in memory. */
 const MAX_BYTES = 64 * 2 ** 20;
 
-/** A request's timeout is measured in this many timer ticks; see `sendOnce`. */
+/** A request's timeout is measured in this many timer ticks; see `Exchange`. */
 const TIMEOUT_TICKS = 10;
 
 /** A failed HTTP request to a node. */
@@ -253,80 +260,141 @@ function sendOnce(
   requestOptions: HttpRequest,
   credential: Credentials,
 ): Promise<HttpReply> {
-  const { method = 'GET', body, timeoutMs, maxBytes = MAX_BYTES } = requestOptions;
+  const { method = 'GET' } = requestOptions;
   return new Promise((resolve, reject) => {
-    let wasSent = false;
-    let ticks = 0;
-    const ownConnection =
-      credential.kind === 'plain'
-        ? { agent: false }
-        : { createConnection: connectWithKey(credential.key, timeoutMs) };
-    const { pool } = requestOptions;
-    const connectionOptions =
-      pool === undefined ? ownConnection : { agent: pool.agentFor(credential, timeoutMs) };
     // The path is passed separately, because a URL would resolve `..`, which can be an account's name here.
-    const outgoing = request(`http://${address}`, { path, method, ...connectionOptions }, (reply) => {
-      if (requestOptions.openDestination !== undefined && reply.statusCode === 200) {
-        clearInterval(timer);
-        reply.setTimeout(timeoutMs, () => reply.destroy(new Error('timed out')));
-        pipeline(reply, requestOptions.openDestination(reply.headers), (error) =>
-          error ? fail(error) : resolve(createReply(200, '')),
-        );
-        return;
-      }
-      const parts: Buffer[] = [];
-      let bytes = 0;
-      reply
-        .on('data', (part: Buffer) => {
-          parts.push(part);
-          bytes += part.byteLength;
-          if (bytes > maxBytes) reply.destroy(new RequestError('sent a response that is too large', true));
-        })
-        .on('error', fail)
-        .on('end', () => {
-          clearInterval(timer);
-          resolve(createReply(reply.statusCode ?? 0, Buffer.concat(parts).toString()));
-        });
+    const outgoing = request(`http://${address}`, {
+      path,
+      method,
+      ...connectionFor(credential, requestOptions),
     });
-    // Count ticks instead of using one timer, so that a pause of this process does not count against the
-    // node.
-    const timer = setInterval(() => {
-      ticks += 1;
-      if (ticks === TIMEOUT_TICKS) outgoing.destroy(new Error('timed out'));
+    new Exchange(outgoing, requestOptions, { resolve, reject }).send();
+  });
+}
+
+/** Returns the options with which a request takes a connection from the pool, or opens its own. */
+function connectionFor(credential: Credentials, { pool, timeoutMs }: HttpRequest): RequestOptions {
+  if (pool !== undefined) return { agent: pool.agentFor(credential, timeoutMs) };
+  if (credential.kind === 'plain') return { agent: false };
+  return { createConnection: connectWithKey(credential.key, timeoutMs) };
+}
+
+/** Settles the promise of a request. */
+interface Outcome {
+  readonly resolve: (reply: HttpReply) => void;
+  readonly reject: (error: RequestError) => void;
+}
+
+/** One request and its reply: sends the body, keeps the timeout, and reads the reply. */
+class Exchange {
+  readonly #outgoing: ClientRequest;
+  readonly #options: HttpRequest;
+  readonly #outcome: Outcome;
+  /** Whether a connection was made, so that the node may have read the request. */
+  #wasSent = false;
+  /**
+   * The timeout counts ticks instead of using one timer. A pause of this process then costs only one tick,
+   * and does not count against the node.
+   */
+  #ticks = 0;
+  #ticker: NodeJS.Timeout | undefined;
+
+  constructor(outgoing: ClientRequest, options: HttpRequest, outcome: Outcome) {
+    this.#outgoing = outgoing;
+    this.#options = options;
+    this.#outcome = outcome;
+  }
+
+  send(): void {
+    const outgoing = this.#outgoing;
+    const { body, timeoutMs } = this.#options;
+
+    this.#ticker = setInterval(() => {
+      this.#ticks += 1;
+      if (this.#hasTimedOut()) outgoing.destroy(new Error('timed out'));
     }, timeoutMs / TIMEOUT_TICKS);
     // A 1xx response means that the node is still working.
-    outgoing.on('information', () => (ticks = 0));
-    outgoing.on('error', fail).on('socket', (socket) => {
+    outgoing.on('information', () => (this.#ticks = 0));
+
+    outgoing.once('response', (reply) => this.#onReply(reply));
+    outgoing.on('error', (error) => this.#fail(error));
+    outgoing.on('socket', (socket) => {
       // An authenticated socket is already connected.
-      if (socket.connecting) socket.once('connect', () => (wasSent = true));
-      else wasSent = true;
+      if (socket.connecting) socket.once('connect', () => (this.#wasSent = true));
+      else this.#wasSent = true;
     });
+
     const text = body === undefined ? '' : JSON.stringify(body);
     if (body !== undefined) outgoing.setHeader('content-type', 'application/json');
     // Set the length explicitly, because Node.js assumes that a DELETE has no body.
     outgoing.setHeader('content-length', Buffer.byteLength(text)).end(text);
+  }
 
-    function fail(error: Error): void {
-      clearInterval(timer);
-      if (error instanceof RequestError) return reject(error);
-      const why = ticks === TIMEOUT_TICKS ? TIMEOUT_REASON : errorText(error);
-      reject(new RequestError(why, wasSent, { cause: error }));
-    }
-  });
+  #hasTimedOut(): boolean {
+    return this.#ticks === TIMEOUT_TICKS;
+  }
+
+  #onReply(reply: IncomingMessage): void {
+    const { openDestination } = this.#options;
+    if (openDestination !== undefined && reply.statusCode === OK) this.#streamBody(reply, openDestination);
+    else this.#bufferBody(reply);
+  }
+
+  #streamBody(reply: IncomingMessage, openDestination: (headers: IncomingHttpHeaders) => Writable): void {
+    // A download may take any time in total, so from here on only a silence ends it.
+    clearInterval(this.#ticker);
+    reply.setTimeout(this.#options.timeoutMs, () => reply.destroy(new Error('timed out')));
+
+    pipeline(reply, openDestination(reply.headers), (error) => {
+      if (error) this.#fail(error);
+      else this.#outcome.resolve(createReply(OK, ''));
+    });
+  }
+
+  #bufferBody(reply: IncomingMessage): void {
+    const { maxBytes = MAX_BYTES } = this.#options;
+    const parts: Buffer[] = [];
+    let bytes = 0;
+
+    reply.on('data', (part: Buffer) => {
+      parts.push(part);
+      bytes += part.byteLength;
+      if (bytes > maxBytes) reply.destroy(new RequestError('sent a response that is too large', true));
+    });
+    reply.on('error', (error) => this.#fail(error));
+    reply.on('end', () => {
+      clearInterval(this.#ticker);
+      this.#outcome.resolve(createReply(reply.statusCode ?? 0, Buffer.concat(parts).toString()));
+    });
+  }
+
+  #fail(error: Error): void {
+    clearInterval(this.#ticker);
+    if (error instanceof RequestError) return this.#outcome.reject(error);
+
+    const why = this.#hasTimedOut() ? TIMEOUT_REASON : errorText(error);
+    this.#outcome.reject(new RequestError(why, this.#wasSent, { cause: error }));
+  }
 }
 
 /**
  * Returns a connection factory that makes the node prove that it holds the key before any request is sent.
  */
 function connectWithKey(key: SharedKey, timeoutMs: number): NonNullable<RequestOptions['createConnection']> {
+  // The factory returns no socket. It passes one to `done` once the handshake has succeeded.
   return ({ host, port }, done) => {
     const socket = connect({ host: host ?? '', port: Number(port) });
+
+    // One timer covers both the TCP connection and the TLS handshake.
+    let timer: NodeJS.Timeout | undefined;
     const fail = (error: Error): void => {
       clearTimeout(timer);
       done(error, socket);
       socket.destroy();
     };
-    const timer = setTimeout(() => fail(new RequestError(TIMEOUT_REASON, false)), timeoutMs);
+    timer = setTimeout(() => fail(new RequestError(TIMEOUT_REASON, false)), timeoutMs);
+
+    // Once TCP is connected, an error or a close before the handshake ends counts as a rejected key.
     const failAuthentication = (cause?: Error): void =>
       fail(
         new NodeAuthError(
