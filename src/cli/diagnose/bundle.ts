@@ -41,9 +41,11 @@ export async function bundleCommand(file: string, options: DoctorOptions): Promi
   const { sections, attachment } = await collect({ ...options, onFault: () => undefined }).catch(
     (error: unknown): Contents => ({ sections: [['doctor', explainError(error).sentence]], attachment: '' }),
   );
+
   const text = [['this machine', `${new Date().toISOString()}\n${versions}`], ...sections]
     .map(([title, body]) => `== ${title} ==\n${body}\n\n`)
     .join('');
+
   try {
     // `mode` applies only to a new file.
     if (statSync(file, { throwIfNoEntry: false })?.isFile() === true) chmodSync(file, 0o600);
@@ -51,6 +53,7 @@ export async function bundleCommand(file: string, options: DoctorOptions): Promi
   } catch (cause) {
     throw new CliError(`cannot write ${file} (${(cause as NodeJS.ErrnoException).code}).`);
   }
+
   printLines(
     `Wrote ${shellQuote(file)}, with ${sections.length + 1} sections of plain text.`,
     'It has no messages, passwords or secrets. It does name hosts, addresses, paths and operators, so read it before you share it.',
@@ -108,6 +111,7 @@ async function nodeSectionsFor(answer: NodeAnswer, diagnosis: Diagnosis): Promis
   const { lines } = ((await fetchPath('/log')) ?? {}) as { readonly lines?: readonly string[] };
   const log = lines === undefined ? localLog(answer, diagnosis) : { from: 'the running node', lines };
   const logSection = [`${node}: log, from ${log.from}`, log.lines.map(logLine).join('\n')] as const;
+
   if (answer.kind === 'down') return [logSection];
   const settings = diagnosis.settings.find((report) => report.of === node)?.settings;
   return [
@@ -166,12 +170,14 @@ function logLine(line: string): string {
       err?: { stack?: string; code?: string };
       level: number;
     };
+
     const stack = (err?.stack ?? '').split('\n');
     // Keep the stack frames. Keep the message (line 0) only for errors with a code, which come from Conclave
     // or the system.
     const safeLines = stack.filter(
       (row, index) => (index === 0 && err?.code !== undefined) || /^ {4}at .*:\d+\)?$/.test(row),
     );
+
     // Replace the first word, a time of day, with the full date and time.
     const text = formatLogLine(JSON.stringify(rest), withoutColours).replace(
       /^\S+/,
@@ -195,6 +201,7 @@ async function collectRecordings(
     recordings: [],
     missing: [explainError(error).sentence],
   }));
+
   const saved = cluster.answers.flatMap(({ node }) => {
     if (config === null || recordings.some(({ server }) => server === node)) return [];
     // A node saves at most three recordings, numbered from the oldest.

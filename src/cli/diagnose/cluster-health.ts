@@ -43,16 +43,19 @@ export function judgeCluster(answers: readonly NodeAnswer[]): Verdict {
     leader,
     up.filter(({ node }) => voters.has(node)),
   );
+
   const writable = followers.filter(({ diskFull, folderGone }) => !diskFull && !folderGone);
   const splitAdvice = splitClusterAdvice(up);
   const spareVotes = countSpareVotes(writable.length, voters.size);
   const healthy = splitAdvice === null && leader !== null && spareVotes >= 0;
   const copies = copiesAmong(answers);
+
   const line =
     leader === null
       ? lineWithoutLeader(voters, up)
       : (unwritableReason(voters.size, leader, followers) ??
         `leader ${leader.node}, term ${leader.term}, ${toleranceText(spareVotes, copies)}`);
+
   return {
     healthy,
     line: healthy ? line : (splitAdvice ?? rejectedKeyLine(answers) ?? line),
@@ -102,12 +105,14 @@ export function splitClusterAdvice(up: readonly NodeStatus[]): string | null {
     up.filter(({ role }) => role === 'leader').map(({ clusterId, node }) => [clusterId, node]),
   );
   if (leaders.size < 2) return null;
+
   const nodesOf = (id: string | null): readonly string[] =>
     up.filter(({ clusterId }) => clusterId === id).map(({ node }) => node);
   // Keep the largest cluster, and break ties by ID. The choice must be the same on every machine.
   const [clusterToKeep = null, ...otherClusters] = [...leaders.keys()].toSorted(
     (a, b) => nodesOf(b).length - nodesOf(a).length || (String(a) < String(b) ? -1 : 1),
   );
+
   const backupCommands = otherClusters.map((id) => {
     const { node, members = [] } = up.find((candidate) => candidate.node === leaders.get(id)) ?? {};
     return `npx --no conclave backup ${node}.backup --ask ${members.find((candidate) => candidate.id === node)?.http ?? 'ADDRESS'}`;
@@ -174,6 +179,7 @@ function unwritableReason(
   const quorum = quorumOf(voterCount);
   if (followers.length < quorum)
     return `leader ${node}, term ${term}, has no majority: ${followers.length} of ${voterCount} follow it, need ${quorum}`;
+
   const gone = followers.filter(({ folderGone }) => folderGone).map((status) => status.node);
   const full = followers
     .filter(({ diskFull, folderGone }) => diskFull && !folderGone)
@@ -192,6 +198,7 @@ function lineWithoutLeader(voters: ReadonlySet<string>, running: readonly NodeSt
     const missing = [...voters].filter((voter) => !up.some(({ node }) => node === voter));
     return `no majority, ${up.length} of ${voterCount} nodes up, need ${quorum} (missing: ${missing.join(', ')})`;
   }
+
   const stuck = up.filter((status) => status.waitingFor !== null);
   // A node with an empty folder only waits for the others, so prefer another node's reason.
   const waiting = stuck.find(({ role }) => role !== 'starting') ?? stuck[0];

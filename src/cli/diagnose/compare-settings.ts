@@ -45,6 +45,7 @@ export function differentSettings(
 ): readonly string[] {
   const waiting = new Set(up.flatMap(({ waitingSettings = [] }) => waitingSettings.map(({ key }) => key)));
   const reports = all.map(({ of: source, settings }) => ({ source, values: new Map(flatten(settings, '')) }));
+
   return [...new Set(reports.flatMap(({ values }) => [...values.keys()]))].flatMap((path) => {
     const byValue = new Map<string, string[]>();
     for (const { source, values } of reports) {
@@ -52,6 +53,7 @@ export function differentSettings(
       const value = values.get(path) ?? (wouldReport(values, path) ? NOT_SET : null);
       if (value !== null) byValue.set(value, [...(byValue.get(value) ?? []), source]);
     }
+
     // A report has `publicUrl.n1` for the key that the configuration calls `n1.publicUrl`.
     const [group = '', node] = path.split('.');
     const key = isAdvertised(group) ? `${node}.${group}` : path;

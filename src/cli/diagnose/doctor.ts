@@ -60,12 +60,15 @@ export async function diagnose(options: DoctorOptions, scope: 'all' | 'nodes-onl
   const config = localConfig(options, (fault) => faults.push(fault.message));
   const quietOptions = { ...options, onFault: () => undefined };
   const cluster = await queryCluster(quietOptions);
+
   const localSettings =
     config === null || faults.length > 0 ? [] : [{ of: config.file, settings: comparedSettings(config) }];
   const settings = [...localSettings, ...(await settingsOfNodes(cluster, config))];
+
   const webhooks = scope === 'all' ? await fetchWebhooks(quietOptions) : [];
   const { wrong: externalProblems, notes } =
     scope === 'all' ? await checkExternalServices(cluster, options.mailTo ?? '') : { wrong: [], notes: [] };
+
   const examined = examine({
     ...cluster,
     config: faults.length > 0 ? null : config,
@@ -74,6 +77,7 @@ export async function diagnose(options: DoctorOptions, scope: 'all' | 'nodes-onl
     externalProblems,
     nowMs: Date.now(),
   });
+
   const findings = {
     ...examined,
     toDo: [...unreportedFaults(faults, cluster.answers), ...examined.toDo],
@@ -84,6 +88,7 @@ export async function diagnose(options: DoctorOptions, scope: 'all' | 'nodes-onl
       ...(externalProblems.length === 0 ? testEmailNote(options.mailTo) : []),
     ],
   };
+
   return { config, cluster, settings, findings };
 }
 
@@ -114,6 +119,7 @@ async function checkExternalServices(
       return [];
     }
   });
+
   const all = (await Promise.all(requests)).flat();
   return { wrong: all.flatMap((it) => it.wrong), notes: all.flatMap((it) => it.notes) };
 }
@@ -215,6 +221,7 @@ export function examine(examination: Examination): Findings {
     splitClusterAdvice(up) === null
       ? 'The cluster does not accept messages'
       : 'Users are split across clusters';
+
   const sections = [checkDisks(up), checkFiles(up, verdict), checkBackups(up, examination.nowMs)];
   const information = [
     ...sections.flatMap((section) => section.known ?? []),
@@ -227,6 +234,7 @@ export function examine(examination: Examination): Findings {
     // This is only information, because the exit code must not change with the date.
     ...groupByMessage(up, ({ nodeJs = '' }) => nodeJsAdvice(nodeJs, examination.nowMs)),
   ];
+
   return {
     toDo: [
       ...unreachableNodes(examination),
@@ -293,6 +301,7 @@ function outdatedFile(examination: Examination): readonly string[] {
   // A node that uses this same file has already reported the difference.
   if (runningNodes(examination).some(({ disagreement }) => disagreement?.includes(config.file) === true))
     return [];
+
   const configured = new Set<string>(config.nodes.map(({ id }) => id));
   const missing = members.filter(({ id }) => !configured.has(id)).map(({ id }) => id);
   const formerMembers = [...configured].filter((id) => members.every((member) => member.id !== id));
@@ -374,12 +383,14 @@ function lowDiskSpace(
 ): readonly string[] {
   // The node already warns about this.
   if (diskFull) return [];
+
   const remainingMs = fullInMs(freeBytes, shrunk);
   const free = `the disk has ${formatSize(freeBytes)} free`;
   if (remainingMs !== null && remainingMs < DISK_FULL_NOTICE_MS)
     return [
       `${free}, ${formatSize(shrunk.bytes)} less than ${durationText(shrunk.inMs)} ago. It will be full in about ${durationText(remainingMs)}. Free up space, or use a larger disk`,
     ];
+
   // The previous snapshot is kept while a new one is written, and the old history while a snapshot is loaded.
   const needed = MIN_FREE_BYTES + 2 * (snapshot?.bytes ?? 0) + (history?.fileBytes ?? 0);
   return freeBytes < needed ? [`${free}, but needs ${formatSize(needed)}. Free up space`] : [];
@@ -401,6 +412,7 @@ function checkFiles(up: readonly NodeStatus[], { copies, spare, healthy }: Verdi
   const fileStatuses = up.flatMap(({ files: fileStatus }) => (fileStatus === undefined ? [] : [fileStatus]));
   const [first] = fileStatuses;
   if (first === undefined || fileStatuses.every(({ count }) => count === 0)) return { toDo: [], unknown: [] };
+
   const fullest = fileStatuses.reduce((one, other) => (other.count > one.count ? other : one), first);
   // `mostBytes` is the limit for all uploaded files. Older versions do not report it.
   const remainingBytes = (fullest.mostBytes ?? fullest.bytes) - fullest.bytes;
@@ -408,6 +420,7 @@ function checkFiles(up: readonly NodeStatus[], { copies, spare, healthy }: Verdi
     remainingBytes <= 0
       ? 'The limit is reached, so new files replace the oldest'
       : `The limit allows ${formatSize(remainingBytes)} more`;
+
   return {
     toDo: [
       ...(copies.lacking.length === 0
@@ -428,6 +441,7 @@ function diskTooSmall({ files: fileStatus, disk }: NodeStatus): readonly string[
   if (fileStatus?.mostBytes === undefined || !disk) return [];
   const remainingBytes = fileStatus.mostBytes * (1 + OVERSHOOT) - fileStatus.bytes;
   if (disk.freeBytes >= remainingBytes) return [];
+
   // The largest file limit that fits this disk, rounded down to 100 MB.
   const fitsMB =
     100 * Math.floor((fileStatus.bytes + disk.freeBytes - MIN_FREE_BYTES) / (1 + OVERSHOOT) / MEGABYTE / 100);
@@ -449,9 +463,12 @@ function checkBackups(up: readonly NodeStatus[], nowMs: number): Findings {
   // Older versions do not report backups.
   const reporting = up.filter(({ backupAt }) => backupAt !== undefined);
   if (reporting.length === 0) return { toDo: [], unknown: [] };
+
+  // Without any backup, the age is infinite.
   const times = reporting.flatMap(({ backupAt }) => (backupAt ? [Date.parse(backupAt)] : []));
   const ageMs = nowMs - Math.max(...times);
   if (ageMs < MAX_BACKUP_AGE_MS) return { toDo: [], unknown: [] };
+
   // A node that is new or has lost its data has no record of the backups that its predecessor served.
   const recordStarts = reporting.map(({ backupsKnownSince, startedAt }) =>
     Date.parse(backupsKnownSince ?? startedAt),
@@ -464,6 +481,7 @@ function checkBackups(up: readonly NodeStatus[], nowMs: number): Findings {
         'whether there is a recent backup (a node started with an empty data folder in the last two days)',
       ],
     };
+
   const sinceMs = Math.min(ageMs, recordedMs);
   return {
     toDo: [`There has been no backup for at least ${durationText(sinceMs)}. ${BACKUP_FIX}`],

@@ -51,6 +51,7 @@ export function historySize(up: readonly NodeStatus[]): readonly string[] {
 export function historyRetention(up: readonly NodeStatus[]): readonly string[] {
   const history = mostUpToDate(up)?.history;
   if (history === undefined) return [];
+
   const { historyDays, historyLines, fullConversations, deletedPerDay } = history;
   // `fullConversations` counts the conversations that have reached `historyLines`.
   const reachedText = fullConversations === 0 ? '' : ` (reached by ${formatCount(fullConversations)})`;
@@ -64,6 +65,7 @@ export function historyRetention(up: readonly NodeStatus[]): readonly string[] {
       : []),
   ];
   if (rules.length === 0) return [];
+
   const rate = deletedPerDay === 0 ? 'none at present' : `about ${approximate(deletedPerDay)} a day`;
   // If both limits are already at their "keep" values, only a higher `historyLines` helps.
   const fix =
@@ -81,15 +83,18 @@ export function historyFull(up: readonly NodeStatus[], withinDays = WARN_DAYS): 
   const status = mostUpToDate(up);
   if (status === undefined || status.history.lines === 0) return [];
   const { linesLeft, limitedBy, addedPerDay, deletedPerDay } = status.history;
+
   // `room` is the status field for memory use.
   const fix =
     limitedBy === 'storedMessages'
       ? `Raise the limit: ${KEEP_COMMAND}`
       : `Give the nodes more heap, and raise the limit: npx --no conclave limits memoryMB=${Math.ceil((2 * status.room.limitBytes) / 2 ** 20)}`;
+
   if (linesLeft === 0)
     return [
       `History has reached ${limitedBy}, so the oldest messages are deleted: about ${approximate(deletedPerDay)} a day. ${fix}`,
     ];
+
   // Infinity if history is not growing.
   const daysLeft = linesLeft / Math.max(0, (addedPerDay ?? 0) - deletedPerDay);
   if (daysLeft >= withinDays) return [];

@@ -23,6 +23,7 @@ export function nodeJsAdvice(version: string, nowMs: number): readonly string[] 
   const lastDay = END_OF_LIFE.get(major);
   const supportLeftMs = (day: string): number => Date.parse(day) + DAY_MS - nowMs;
   if (lastDay === undefined || supportLeftMs(lastDay) > NOTICE_MS) return [];
+
   // Recommend only LTS versions (even numbers) with about a year of support left.
   const supported = [...END_OF_LIFE]
     .filter(([other, day]) => other > major && other % 2 === 0 && supportLeftMs(day) > 4 * NOTICE_MS)

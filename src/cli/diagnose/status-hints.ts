@@ -47,10 +47,12 @@ export function compareSecrets(up: readonly NodeStatus[]): KeysVerdict {
     const fingerprint = keys?.file ?? NO_FINGERPRINT;
     nodesByFingerprint.set(fingerprint, [...(nodesByFingerprint.get(fingerprint) ?? []), node]);
   }
+
   if (nodesByFingerprint.size > 1) return { hints: [], warnings: [secretMismatchText(nodesByFingerprint)] };
   const [keys] = up.map((status) => status.keys ?? null);
   if (keys === null || keys === undefined)
     return up.some(lacksSecretWarning) ? { hints: [NO_SECRET_HINT], warnings: [] } : NO_FINDINGS;
+
   if (!isChanging(keys)) return NO_FINDINGS;
   return {
     hints: [
@@ -121,6 +123,7 @@ function restartReason(waiting: readonly WaitingSetting[], node: string): string
   const shortKey = ({ key }: WaitingSetting): string =>
     key.startsWith(`${node}.`) ? key.slice(node.length + 1) : key;
   const added = listed.filter(({ inForce }) => inForce === null).map(shortKey);
+
   return [
     ...(added.length === 0
       ? []
@@ -143,6 +146,7 @@ function restartReason(waiting: readonly WaitingSetting[], node: string): string
 export function upgradeHints(answers: readonly NodeAnswer[]): readonly string[] {
   const members = membersOf(answers);
   const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
+
   // Skip nodes whose start is not in the log yet (no `incarnation`), because they may not know the data
   // format.
   const started = up.filter(({ incarnation }) => incarnation !== null);
@@ -150,6 +154,7 @@ export function upgradeHints(answers: readonly NodeAnswer[]): readonly string[] 
   const formatInUse = Math.max(...started.map(({ versions }) => versions.writes));
   const newestFormat = Math.max(...up.map(({ versions }) => versions.highestReadable));
   if (members.length === 0 || newestFormat <= formatInUse) return [];
+
   const supportsNewest = (status: NodeStatus): boolean => status.versions.highestReadable === newestFormat;
   const upgraded = nodeIds(up.filter(supportsNewest));
   const behind = nodeIds(up.filter((status) => !supportsNewest(status)));
@@ -158,6 +163,7 @@ export function upgradeHints(answers: readonly NodeAnswer[]): readonly string[] 
     return [
       `all nodes support data format ${newestFormat}, but still use format ${formatInUse}. To switch, run npx --no conclave upgrade`,
     ];
+
   const progress = [
     `${joinWithAnd(upgraded)} ${upgraded.length === 1 ? 'supports' : 'support'} data format ${newestFormat}`,
     ...(behind.length === 0 ? [] : [`${joinWithAnd(behind)} ${behind.length === 1 ? 'does' : 'do'} not`]),

@@ -75,6 +75,7 @@ export function renderStatus(answers: readonly NodeAnswer[], verdict: Verdict, p
     answers.map((answer) => nodeRow(answer, highestCommit)),
     NUMERIC_COLUMNS,
   );
+
   const state = overallState(answers, verdict);
   return [
     paint(STYLES[state], `${state}: ${verdict.line}`),
@@ -101,6 +102,7 @@ function overallState(
   { healthy, spare, followers, leader }: Verdict,
 ): keyof typeof STYLES {
   if (!healthy) return rejectedKeyLine(answers) === null ? 'down' : 'unknown';
+
   const voters = votersAmong(answers).size;
   const storing = answers.filter((it) => it.kind === 'up' && storesFor(leader, it.status));
   // Learners count too. After `recover` or `restore`, all nodes but one are learners.
