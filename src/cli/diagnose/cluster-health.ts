@@ -44,6 +44,7 @@ export function judgeCluster(answers: readonly NodeAnswer[]): Verdict {
     up.filter(({ node }) => voters.has(node)),
   );
 
+  // The cluster works if a majority both follows the leader and can store new entries.
   const writable = followers.filter(({ diskFull, folderGone }) => !diskFull && !folderGone);
   const splitAdvice = splitClusterAdvice(up);
   const spareVotes = countSpareVotes(writable.length, voters.size);
@@ -55,9 +56,12 @@ export function judgeCluster(answers: readonly NodeAnswer[]): Verdict {
       ? lineWithoutLeader(voters, up)
       : (unwritableReason(voters.size, leader, followers) ??
         `leader ${leader.node}, term ${leader.term}, ${toleranceText(spareVotes, copies)}`);
+  // If missing copies limit the spare nodes, the summary line already names them.
+  const needsCopiesHint = copies.lacking.length > 0 && !isLimitedByFileCopies(spareVotes, copies);
 
   return {
     healthy,
+    // A split or a rejected key explains a failure better than the count of votes does.
     line: healthy ? line : (splitAdvice ?? rejectedKeyLine(answers) ?? line),
     spare: healthy ? countSpareNodes(spareVotes, copies) : 0,
     copies,
@@ -70,9 +74,7 @@ export function judgeCluster(answers: readonly NodeAnswer[]): Verdict {
       ...compareSecrets(up).hints,
       ...restartHints(up),
       ...clusterTimeHint(up),
-      ...(copies.lacking.length === 0 || isLimitedByFileCopies(spareVotes, copies)
-        ? []
-        : [partialCopiesHint(copies)]),
+      ...(needsCopiesHint ? [partialCopiesHint(copies)] : []),
     ],
     warnings: [...collectWarnings(up), ...lostFileWarnings(copies)],
   };

@@ -46,19 +46,23 @@ export function differentSettings(
   const waiting = new Set(up.flatMap(({ waitingSettings = [] }) => waitingSettings.map(({ key }) => key)));
   const reports = all.map(({ of: source, settings }) => ({ source, values: new Map(flatten(settings, '')) }));
 
-  return [...new Set(reports.flatMap(({ values }) => [...values.keys()]))].flatMap((path) => {
-    const byValue = new Map<string, string[]>();
+  const paths = new Set(reports.flatMap(({ values }) => [...values.keys()]));
+  return [...paths].flatMap((path) => {
+    const sourcesByValue = new Map<string, string[]>();
     for (const { source, values } of reports) {
-      // Null means that this node's version does not know the setting.
-      const value = values.get(path) ?? (wouldReport(values, path) ? NOT_SET : null);
-      if (value !== null) byValue.set(value, [...(byValue.get(value) ?? []), source]);
+      const isKnownToVersion = values.get(path) !== undefined || wouldReport(values, path);
+      if (!isKnownToVersion) continue;
+      const value = values.get(path) ?? NOT_SET;
+      sourcesByValue.set(value, [...(sourcesByValue.get(value) ?? []), source]);
     }
+    if (sourcesByValue.size < 2) return [];
 
     // A report has `publicUrl.n1` for the key that the configuration calls `n1.publicUrl`.
     const [group = '', node] = path.split('.');
     const key = isAdvertised(group) ? `${node}.${group}` : path;
-    if (byValue.size < 2 || waiting.has(key) || CHANGED_DEFAULTS.has(key) || !isCompared(key)) return [];
-    const variants = [...byValue].map(([value, names]) => `${value} (${names.join(', ')})`);
+    if (waiting.has(key) || CHANGED_DEFAULTS.has(key) || !isCompared(key)) return [];
+
+    const variants = [...sourcesByValue].map(([value, names]) => `${value} (${names.join(', ')})`);
     return `${key} differs between nodes: ${variants.join(', ')}. Set the same value in all files`;
   });
 }

@@ -56,13 +56,16 @@ export interface Diagnosis {
  * @param scope `nodes-only` skips webhooks, sign-on and email, whose findings name users.
  */
 export async function diagnose(options: DoctorOptions, scope: 'all' | 'nodes-only'): Promise<Diagnosis> {
+  // Errors in the configuration file become findings. They are collected once, and not printed.
   const faults: string[] = [];
   const config = localConfig(options, (fault) => faults.push(fault.message));
   const quietOptions = { ...options, onFault: () => undefined };
   const cluster = await queryCluster(quietOptions);
 
+  // A file with errors is not compared with the nodes.
+  const validConfig = faults.length > 0 ? null : config;
   const localSettings =
-    config === null || faults.length > 0 ? [] : [{ of: config.file, settings: comparedSettings(config) }];
+    validConfig === null ? [] : [{ of: validConfig.file, settings: comparedSettings(validConfig) }];
   const settings = [...localSettings, ...(await settingsOfNodes(cluster, config))];
 
   const webhooks = scope === 'all' ? await fetchWebhooks(quietOptions) : [];
@@ -71,7 +74,7 @@ export async function diagnose(options: DoctorOptions, scope: 'all' | 'nodes-onl
 
   const examined = examine({
     ...cluster,
-    config: faults.length > 0 ? null : config,
+    config: validConfig,
     settings,
     webhooks,
     externalProblems,
@@ -421,16 +424,17 @@ function checkFiles(up: readonly NodeStatus[], { copies, spare, healthy }: Verdi
       ? 'The limit is reached, so new files replace the oldest'
       : `The limit allows ${formatSize(remainingBytes)} more`;
 
+  const caution = spare === 0 ? 'Do not stop another node' : 'Do not replace another disk or machine';
+  const toDo: string[] = [];
+  if (copies.lacking.length > 0)
+    toDo.push(
+      `${caution} yet: ${lackingText(copies)}. Missing files are copied from the other nodes. If the number does not fall, check the log and start any nodes that are down`,
+    );
+  // The fix is to change a limit, which only a healthy cluster can do.
+  if (healthy) toDo.push(...groupByMessage(up, diskTooSmall));
+
   return {
-    toDo: [
-      ...(copies.lacking.length === 0
-        ? []
-        : [
-            `${spare === 0 ? 'Do not stop another node' : 'Do not replace another disk or machine'} yet: ${lackingText(copies)}. Missing files are copied from the other nodes. If the number does not fall, check the log and start any nodes that are down`,
-          ]),
-      // The fix is to change a limit, which only a healthy cluster can do.
-      ...(healthy ? groupByMessage(up, diskTooSmall) : []),
-    ],
+    toDo,
     unknown: [],
     known: [`Each node stores ${filesText(fullest.count)} (${formatSize(fullest.bytes)}). ${allowanceText}`],
   };

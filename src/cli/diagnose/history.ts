@@ -53,23 +53,22 @@ export function historyRetention(up: readonly NodeStatus[]): readonly string[] {
   if (history === undefined) return [];
 
   const { historyDays, historyLines, fullConversations, deletedPerDay } = history;
-  // `fullConversations` counts the conversations that have reached `historyLines`.
-  const reachedText = fullConversations === 0 ? '' : ` (reached by ${formatCount(fullConversations)})`;
+  const hasAgeLimit = historyDays < KEEP_HISTORY.historyDays;
   const hasLineLimit = historyLines < KEEP_HISTORY.historyLines;
-  const rules = [
-    ...(historyDays < KEEP_HISTORY.historyDays
-      ? [`after ${formatCount(historyDays)} ${historyDays === 1 ? 'day' : 'days'}`]
-      : []),
-    ...(hasLineLimit || fullConversations > 0
-      ? [`beyond ${formatCount(historyLines)} lines in a conversation${reachedText}`]
-      : []),
-  ];
+
+  const rules: string[] = [];
+  if (hasAgeLimit) rules.push(`after ${formatCount(historyDays)} ${historyDays === 1 ? 'day' : 'days'}`);
+  // `fullConversations` counts the conversations that have reached `historyLines`.
+  if (hasLineLimit || fullConversations > 0) {
+    const reachedText = fullConversations === 0 ? '' : ` (reached by ${formatCount(fullConversations)})`;
+    rules.push(`beyond ${formatCount(historyLines)} lines in a conversation${reachedText}`);
+  }
   if (rules.length === 0) return [];
 
   const rate = deletedPerDay === 0 ? 'none at present' : `about ${approximate(deletedPerDay)} a day`;
   // If both limits are already at their "keep" values, only a higher `historyLines` helps.
   const fix =
-    hasLineLimit || historyDays < KEEP_HISTORY.historyDays
+    hasLineLimit || hasAgeLimit
       ? KEEP_COMMAND
       : `npx --no conclave limits historyLines=${Math.min(2 * historyLines, KEEP_HISTORY.storedMessages)}`;
   return [`Messages are deleted ${rules.join(' and ')}: ${rate}. To keep them: ${fix}`];

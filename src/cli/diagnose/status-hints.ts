@@ -49,6 +49,8 @@ export function compareSecrets(up: readonly NodeStatus[]): KeysVerdict {
   }
 
   if (nodesByFingerprint.size > 1) return { hints: [], warnings: [secretMismatchText(nodesByFingerprint)] };
+
+  // All nodes have the same file, or none has one, so it is enough to look at the first.
   const [keys] = up.map((status) => status.keys ?? null);
   if (keys === null || keys === undefined)
     return up.some(lacksSecretWarning) ? { hints: [NO_SECRET_HINT], warnings: [] } : NO_FINDINGS;
@@ -73,9 +75,16 @@ function secretMismatchText(nodesByFingerprint: ReadonlyMap<string, readonly str
   const groupsWithSecret = [...nodesByFingerprint]
     .filter(([fingerprint]) => fingerprint !== NO_FINGERPRINT)
     .map(([, nodes]) => joinWithAnd(nodes));
-  if (withoutSecret.length > 0 && groupsWithSecret.length === 1)
-    return `${joinWithAnd(withoutSecret)} ${withoutSecret.length === 1 ? 'has' : 'have'} no secret yet, but ${groupsWithSecret.join()} ${groupsWithSecret[0]?.includes(' and ') === true ? 'have' : 'has'} one. Copy cluster.config.json and cluster.secret.json there, and restart the node`;
-  return `cluster.secret.json differs between machines (${[...nodesByFingerprint.values()].map((nodes) => joinWithAnd(nodes)).join('; ')}). Copy the newest to the others; running nodes reload it`;
+
+  if (withoutSecret.length > 0 && groupsWithSecret.length === 1) {
+    const withSecret = groupsWithSecret.join();
+    const lacking = `${joinWithAnd(withoutSecret)} ${withoutSecret.length === 1 ? 'has' : 'have'} no secret yet`;
+    const having = `${withSecret} ${withSecret.includes(' and ') ? 'have' : 'has'} one`;
+    return `${lacking}, but ${having}. Copy cluster.config.json and cluster.secret.json there, and restart the node`;
+  }
+
+  const groups = [...nodesByFingerprint.values()].map((nodes) => joinWithAnd(nodes));
+  return `cluster.secret.json differs between machines (${groups.join('; ')}). Copy the newest to the others; running nodes reload it`;
 }
 
 /**
@@ -122,21 +131,22 @@ function restartReason(waiting: readonly WaitingSetting[], node: string): string
   const unlistedCount = waiting.length - listed.length;
   const shortKey = ({ key }: WaitingSetting): string =>
     key.startsWith(`${node}.`) ? key.slice(node.length + 1) : key;
-  const added = listed.filter(({ inForce }) => inForce === null).map(shortKey);
 
-  return [
-    ...(added.length === 0
-      ? []
-      : [`${added.join(', ')} ${added.length === 1 ? 'is' : 'are'} new in the file`]),
-    ...listed.flatMap((setting) => {
-      const { inForce, inFile } = setting;
-      if (inForce === null) return [];
-      return inFile === null
-        ? `${shortKey(setting)} was removed from the file`
-        : `${shortKey(setting)} changed from ${inForce} to ${inFile}`;
-    }),
-    ...(unlistedCount === 0 ? [] : [`and ${unlistedCount} more`]),
-  ].join('; ');
+  // The new settings come first, in one clause.
+  const clauses: string[] = [];
+  const added = listed.filter(({ inForce }) => inForce === null).map(shortKey);
+  if (added.length > 0)
+    clauses.push(`${added.join(', ')} ${added.length === 1 ? 'is' : 'are'} new in the file`);
+
+  for (const setting of listed) {
+    const { inForce, inFile } = setting;
+    if (inForce === null) continue;
+    if (inFile === null) clauses.push(`${shortKey(setting)} was removed from the file`);
+    else clauses.push(`${shortKey(setting)} changed from ${inForce} to ${inFile}`);
+  }
+
+  if (unlistedCount > 0) clauses.push(`and ${unlistedCount} more`);
+  return clauses.join('; ');
 }
 
 /**

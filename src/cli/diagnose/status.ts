@@ -115,10 +115,13 @@ const storesFor = (leader: string | null, status: NodeStatus): boolean =>
   status.leader === leader && status.standing === 'voting' && !status.diskFull && !status.folderGone;
 
 function nodeRow(answer: NodeAnswer, highestCommit: number): readonly string[] {
-  // A node that rejected this command's key did not report its status, so it may be healthy.
-  const role = answer.kind === 'down' && answer.isUnproved === true ? 'unknown' : 'down';
-  // Dashes fill all columns except NODE, ROLE and NOTE.
-  if (answer.kind === 'down') return [answer.node, role, ...HEADINGS.slice(3).map(() => '-'), answer.why];
+  if (answer.kind === 'down') {
+    // A node that rejected this command's key did not report its status, so it may be healthy.
+    const role = answer.isUnproved === true ? 'unknown' : 'down';
+    // Dashes fill all columns except NODE, ROLE and NOTE.
+    return [answer.node, role, ...HEADINGS.slice(3).map(() => '-'), answer.why];
+  }
+
   const { status } = answer;
   return [
     status.node,
