@@ -26,6 +26,7 @@ export function checkSteps(replays: readonly ReplayedRecording[]): CheckResult {
   const checker = new TraceChecker('partial');
   const legal = new Set<Step>();
   const illegal: CheckResult['illegal'][number][] = [];
+
   for (const { node, server, verdict, stretches } of replays)
     for (const { start, steps } of stretches) {
       // Declared outside the loop, so that the `catch` knows which step was rejected.
@@ -42,5 +43,6 @@ export function checkSteps(replays: readonly ReplayedRecording[]): CheckResult {
         illegal.push({ node, step, why: error.why });
       }
     }
+
   return { legal, illegal };
 }

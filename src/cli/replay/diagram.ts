@@ -88,6 +88,7 @@ export function buildDiagram(
     )
     .toSorted((a, b) => a.at.atMs - b.at.atMs);
   if (mismatch !== undefined) return untilDivergence(mismatch.replayed, mismatch.at, stretches, checkResult);
+
   for (const { node, verdict, failure, stretches: ownStretches } of replays) {
     if (failure === null) continue;
     const { step, error } = failure;
@@ -98,6 +99,7 @@ export function buildDiagram(
       illegal: [...checkResult.illegal, ...fatal],
     });
   }
+
   for (const { node, step } of checkResult.illegal) {
     const steps = stretches.find((stretch) => step !== null && stretch.steps.includes(step))?.steps;
     if (steps !== undefined && step !== null)
@@ -108,6 +110,7 @@ export function buildDiagram(
         checkResult,
       );
   }
+
   return lastElection(stretches, checkResult);
 }
 
@@ -123,6 +126,7 @@ function untilDivergence(
 ): Diagram {
   const title = `Mismatch: ${node} did not do what a correct Raft core does.`;
   const diagram = lastSteps(title, ownStretches.at(-1)?.steps ?? [], stretches, checkResult, divergence.atMs);
+
   const lanes: readonly Lane[] = diagram.lanes.some(({ id }) => id === node)
     ? diagram.lanes
     : [...diagram.lanes, { id: node, role: 'unrecorded' }];
@@ -135,6 +139,7 @@ function untilDivergence(
     facts: [],
     verdict: 'mismatch',
   };
+
   return { ...diagram, lanes, rows: [...diagram.rows, row] };
 }
 
@@ -150,6 +155,7 @@ function lastSteps(
     .filter(({ input, effects }) => input.kind !== 'tick' || effects.length > 0)
     .slice(-STEPS_BEFORE_FAILURE);
   const explainedSteps = shown.map((step) => ({ step, explained: describeStep(step) }));
+
   const ids = nodesIn(stretches, shown);
   const lanes = ids.map((id): Lane => ({
     id,
@@ -161,6 +167,7 @@ function lastSteps(
       effect.kind === 'send' ? arrowOf(ids, node, nodeOf(effect.to), effect.message, row, null) : [],
     ),
   ]);
+
   return {
     title,
     lanes,
@@ -180,6 +187,7 @@ function lastTermWon(
     if (after.role === 'candidate') contested.add(after.term);
     if (input.kind === 'receive' && input.message.kind === 'request-vote') contested.add(input.message.term);
   }
+
   let election = null;
   for (const { term, leader } of steps.map(({ after }) => after))
     if (leader !== null && contested.has(term) && term > (election?.term ?? 0))
@@ -416,6 +424,7 @@ function buildArrows(
         (message.kind === 'append-entries-accepted' || message.kind.endsWith('vote-response')));
     return isShown ? arrowOf(ids, from, to, message, sendRow, arrivalRow) : [];
   });
+
   const unrecorded = new Set(
     lanes.filter(({ role }) => role === 'unrecorded' || role === 'unrecorded-winner').map(({ id }) => id),
   );
@@ -426,6 +435,7 @@ function buildArrows(
         : [],
     ),
   );
+
   // Drop the arrows of nodes that have no lane, whose index is -1.
   return [...recorded, ...unanswered].filter(({ from, to }) => from !== -1 && to !== -1);
 }

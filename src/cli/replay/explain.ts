@@ -77,6 +77,7 @@ function explainRoleChange(
 ): StepExplanation | null {
   const majorityText = `${Math.floor(after.voters.length / 2) + 1} of ${after.voters.length}`;
   const oldLeader = nodeLabel(before.leader);
+
   if (role === 'leader')
     return explanation(
       'leading',
@@ -84,6 +85,7 @@ function explainRoleChange(
       `${node} has ${majorityText} votes, and leads term ${after.term}`,
       `It appends an empty entry, number ${after.log}, and sends it to all. That also tells them who the leader is.`,
     );
+
   if (reason === 'asked-to-take-over')
     return explanation(
       'vote',
@@ -91,6 +93,7 @@ function explainRoleChange(
       `${oldLeader} asks ${node} to take over, so it campaigns in term ${after.term}`,
       'It has the whole log, so it skips the pre-vote.',
     );
+
   if (role === 'candidate')
     return explanation(
       'vote',
@@ -98,6 +101,7 @@ function explainRoleChange(
       `${node} can win, so it campaigns in term ${after.term}`,
       `${majorityText} would vote for it, itself included. It writes its own vote to disk before it asks the others.`,
     );
+
   if (role === 'pre-candidate') {
     const harmless = `The question changes no term and no vote.`;
     if (input.kind === 'leader-suspected')
@@ -113,6 +117,7 @@ function explainRoleChange(
         : 'Its timer ran out, and it knows no leader.';
     return explanation('pre-vote', 'D §9.6', `${node} asks: would you vote for me?`, `${cause} ${harmless}`);
   }
+
   if (before.role !== 'leader') return null;
   const [section, why] = STEP_DOWN_REASONS[reason] ?? [];
   return section === undefined ? null : explanation('silence', section, `${node} steps down`, why ?? '');
@@ -134,6 +139,7 @@ function explainPersist(step: Step, noopIndex: number): StepExplanation | null {
       `${node} requests votes in term ${after.term}`,
       'Its own vote is on disk now, so even after a crash it cannot vote twice in this term.',
     );
+
   if (sentMessage(step, 'request-vote-response')?.granted === true)
     return explanation(
       'vote',
@@ -141,6 +147,7 @@ function explainPersist(step: Step, noopIndex: number): StepExplanation | null {
       `${node} sends its vote to ${nodeLabel(after.vote)}`,
       'The vote is on disk now.',
     );
+
   // An answer to a pre-vote waits until the node's term is on disk, and is then decided again.
   for (const effect of step.effects) {
     if (effect.kind !== 'send' || effect.message.kind !== 'pre-vote-response') continue;
@@ -152,6 +159,7 @@ function explainPersist(step: Step, noopIndex: number): StepExplanation | null {
         `Its answer waited for the disk, and it now knows that ${nodeLabel(after.leader)} leads.`,
       );
   }
+
   if (
     (sentMessage(step, 'append-entries-accepted')?.matchIndex ?? 0) < noopIndex ||
     before.durable >= noopIndex
@@ -173,6 +181,7 @@ function explainCommit({ node, before, after }: Step, noopIndex: number): StepEx
       `${node} learns that entry ${noopIndex} is committed`,
       'It can now apply everything up to there.',
     );
+
   const older = noopIndex - before.commit - 1;
   const suffix =
     older === 0 ? '' : ` This also commits the ${older === 1 ? 'entry' : `${older} entries`} before it.`;
@@ -193,6 +202,7 @@ function explainReceive(step: Step, sender: NodeId, message: Message): StepExpla
   const upToDate = `the log of ${from} is at least as up-to-date as its own`;
   const refusal = explainRefusal(step);
   if (refusal !== null) return refusal;
+
   if (message.kind === 'pre-vote') {
     const yieldText =
       before.role === 'pre-candidate' && after.role === 'follower' ? ` It lets ${from} go first.` : '';
@@ -203,6 +213,7 @@ function explainReceive(step: Step, sender: NodeId, message: Message): StepExpla
       `It hears no leader either, and ${upToDate}.${yieldText}`,
     );
   }
+
   if (message.kind === 'request-vote') {
     if (before.vote === after.vote && before.term === after.term) return null;
     return explanation(
@@ -212,6 +223,7 @@ function explainReceive(step: Step, sender: NodeId, message: Message): StepExpla
       `It has not voted in term ${after.term}, and ${upToDate}. The vote goes to disk first.`,
     );
   }
+
   if (after.leader === null || roleChangeOf(step)?.reason !== 'leader-found') return null;
   const what =
     before.role === 'leader' ? `${node} steps down, and follows ${from}` : `${node} follows ${from}`;
@@ -229,6 +241,7 @@ function explainRefusal(step: Step): StepExplanation | null {
   if (input.kind !== 'receive') return null;
   const { from, message } = input;
   if (message.kind !== 'pre-vote' && message.kind !== 'request-vote') return null;
+
   const refusals = refusalsOf(step, from, message);
   const [first] = refusals;
   if (first === undefined) return null;

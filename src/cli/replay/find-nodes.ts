@@ -50,6 +50,7 @@ export async function findNodes(
       const configured = isTimedOut(answer) ? configuredAddress(id, options) : undefined;
       return configured === undefined ? { id, why: missingReason(answer.why) } : { id, http: configured };
     };
+
     return {
       nodes: answers.map(locate),
       hasMembers: members.length > 0,
@@ -70,6 +71,7 @@ export async function findNodes(
 function configuredAddress(id: string, { config, ask }: ClusterOptions): string | undefined {
   if (ask !== undefined || (config === undefined && (keyFromEnvironment()?.nodes.length ?? 0) > 0))
     return undefined;
+
   // `queryCluster` has already reported any fault in the file.
   const { nodes } = loadLeniently(configFilePath(config, process.cwd()), () => undefined);
   const http = nodes.find((node) => node.id === id)?.http;

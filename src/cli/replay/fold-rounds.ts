@@ -22,19 +22,23 @@ export function foldRounds(steps: readonly ExplainedStep[]): ExplainedStep[] {
     rows.delete(repeat);
     first.repeats = (first.repeats ?? 0) + 1;
   };
+
   for (const { step, explained } of steps) {
     const { node, before, after } = step;
     const row = { step, explained };
     rows.add(row);
+
     // The section tells refusals with different reasons apart.
     const { what, section } = explained;
     const key = JSON.stringify([what, section, before.term, before.vote, after.term, after.vote]);
     const first = firstRows.get(key);
     if (first === undefined) firstRows.set(key, row);
+
     if (before.role === after.role) {
       if (first !== undefined) fold(row, first);
       continue;
     }
+
     const change = repeatedChanges.get(node);
     repeatedChanges.delete(node);
     if (first === undefined) continue;

@@ -47,6 +47,7 @@ export function renderPage(
 ): string {
   const drawing = { lanes, arrows, rows: rows.map(({ lane, role }) => ({ lane, role })) };
   const scriptHash = createHash('sha256').update(SCRIPT).digest('base64');
+
   return `<!doctype html>
 <html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
 <meta http-equiv="content-security-policy" content="default-src 'none'; style-src 'unsafe-inline'; script-src 'sha256-${scriptHash}'">
@@ -76,6 +77,7 @@ function renderRow(
   const citation = section.startsWith('D ')
     ? `<a href="${DISSERTATION}">dissertation ${section.slice(2)}</a>`
     : section && `<a href="${PAPER}">paper ${section}</a>`;
+
   const state = facts.map(([text, isNew]) => `<span${isNew ? ' class="new"' : ''}>${escaped(text)}</span>`);
   const folded =
     repeats === 0 ? '' : ` <i>This happens ${repeats + 1} times, and changes no term or vote.</i>`;

@@ -64,6 +64,7 @@ function parseRecording(json: unknown): Recording | string {
 export async function fetchRecordings(options: ClusterOptions): Promise<Recordings> {
   const credentials = operatorCredentials(options);
   const recordings: Recording[] = [];
+
   /** Fetches the recordings that are still missing, and returns the reasons for those that remain so. */
   const fetchFrom = async (nodes: readonly FoundNode[]): Promise<string[]> => {
     const wanted = nodes.filter(({ id }) => !recordings.some(({ server }) => nodeOf(server) === id));
@@ -73,9 +74,11 @@ export async function fetchRecordings(options: ClusterOptions): Promise<Recordin
       typeof result === 'string' ? `No recording of ${wanted[index]?.id}: ${result}.` : [],
     );
   };
+
   const { nodes, hasMembers } = await findNodes(options, credentials);
   const missing = await fetchFrom(nodes);
   if (hasMembers || recordings.length === 0) return { recordings, missing };
+
   // A slow node has answered after all, so it may now list members that are not configured.
   const retry = await findNodes(options, credentials);
   if (retry.hasMembers) return { recordings, missing: await fetchFrom(retry.nodes) };
@@ -97,6 +100,7 @@ async function fetchRecording(
       credentials,
       maxBytes: MAX_BYTES,
     });
+
     if (reply.status === 404) return 'its release does not record';
     if (reply.status === 200) {
       const json = reply.exactJson();

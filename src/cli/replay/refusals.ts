@@ -24,6 +24,7 @@ export function refusalsOf(step: Step, from: NodeId, request: PreVote | RequestV
   const leader = before.leader === null ? null : nodeOf(before.leader);
   const isLoyal = hasLiveLeader && !(isVote && request.reason === 'transfer');
   const isStale = isVote ? term < before.term : term <= before.term;
+
   const staleText = `It is already in term ${before.term}, and ${candidate} asks for term ${term}.`;
   if (isStale && !isVote) add('§5.1', staleText);
   if (isLoyal)
@@ -38,11 +39,13 @@ export function refusalsOf(step: Step, from: NodeId, request: PreVote | RequestV
     if (before.vote !== null) add('§5.2', `It has already voted for ${nodeOf(before.vote)} in term ${term}.`);
     else if (leader !== null && !isLoyal) add('§5.2', `It knows that ${leader} has won term ${term}.`);
   }
+
   // A request never changes the log, so the last term after the step is also the one before it.
   if ((step.lastTerm - request.lastLogTerm || before.log - request.lastLogIndex) > 0)
     add(
       '§5.4.1',
       `Its own log is more up-to-date. It ends with entry ${before.log} of term ${step.lastTerm}, and that of ${candidate} with entry ${request.lastLogIndex} of term ${request.lastLogTerm}.`,
     );
+
   return refusals;
 }

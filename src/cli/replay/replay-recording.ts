@@ -81,6 +81,7 @@ export function replayRecording(recording: Recording): ReplayedRecording {
   const node = nodeOf(server);
   const hasChecksums = release !== undefined && segments.every(({ checksums }) => checksums !== undefined);
   const mustMatch = hasChecksums && release === CORE_RELEASE;
+
   const stretches: Stretch[] = [];
   const divergences: Divergence[] = [];
   let player: Player | null = null;
@@ -104,6 +105,7 @@ export function replayRecording(recording: Recording): ReplayedRecording {
     player = null;
     if (mustMatch) break;
   }
+
   const otherVerdict = mustMatch ? 'mismatch' : 'unverified';
   const verdict = hasChecksums && divergences.length === 0 ? 'verified' : otherVerdict;
   const failure = error === null ? null : { error, step: player?.fatalStep ?? null };

@@ -51,6 +51,7 @@ export async function replayCommand(file: string, options: ReplayOptions): Promi
   if (options.link === true && options.from !== undefined)
     throw new CliError('--link is for the running cluster, and cannot be combined with --from.');
   if (options.link === true) return printLinks(options);
+
   const fromFiles = options.from?.flatMap((path) =>
     parseRecordings(
       withFileErrors('read', path, () => readFileSync(path, 'utf8')),
@@ -60,6 +61,7 @@ export async function replayCommand(file: string, options: ReplayOptions): Promi
   const { page, title, verdict, warnings, violations } = replay(
     fromFiles === undefined ? await fetchRecordings(options) : { recordings: fromFiles, missing: [] },
   );
+
   if (file === '-') await new Promise((resolve) => process.stdout.write(page, resolve));
   else withFileErrors('write', file, () => writeFileSync(file, page));
   for (const line of [...warnings, ...violations]) printError(printable(line));
@@ -77,6 +79,7 @@ async function printLinks(options: ClusterOptions): Promise<number> {
   const { nodes, whyNoMembers } = await findNodes(options, credentials);
   const targets = nodes.flatMap((node) => ('http' in node ? [node] : []));
   if (targets.length === 0) throw new CliError(`${whyNoMembers}.`);
+
   const body = { token: randomBytes(16).toString('hex') };
   const register = async (http: string): Promise<{ readonly link: string } | { readonly why: string }> => {
     try {
@@ -93,6 +96,7 @@ async function printLinks(options: ClusterOptions): Promise<number> {
       return { why: `${http} ${failureReason(error)}` };
     }
   };
+
   const results = await Promise.all(targets.map(async ({ id, http }) => ({ id, ...(await register(http)) })));
   for (const result of results)
     if ('link' in result) printLines(printable(`${result.id}  ${result.link}`));
@@ -119,12 +123,14 @@ export function replay({ recordings, missing }: Recordings): Replay {
   const findings = { mismatch: mismatches, illegal, unverified };
   const verdict =
     (['mismatch', 'illegal', 'unverified'] as const).find((name) => findings[name].length > 0) ?? 'verified';
+
   const drawn = buildDiagram(replays, checkResult);
   if (drawn === null && verdict === 'verified') {
     const problem = recordings.length === 0 ? 'there is no recording to replay.' : 'no election is recorded.';
     throw new CliError(printable([problem, ...missing].join(' ')));
   }
   const diagram = drawn ?? { title: 'No election can be shown.', lanes: [], rows: [], arrows: [], notes: [] };
+
   const steps = replays.reduce((sum, replayed) => sum + stepCount(replayed), 0);
   const passed = `${checkResult.legal.size} of ${steps} steps passed the rules of the Raft paper for elections, replication, reads, snapshots and membership.`;
   const notes = [
@@ -133,6 +139,7 @@ export function replay({ recordings, missing }: Recordings): Replay {
     ...diagram.notes,
     ...missing,
   ];
+
   const violations = [...mismatches, ...illegal];
   const page = renderPage(diagram, { notes, violations, unverified }, recordings);
   return { page, title: diagram.title, verdict, warnings: [...missing, ...unverified], violations };

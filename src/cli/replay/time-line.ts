@@ -61,6 +61,7 @@ function groupEqualMessages(stretches: readonly Stretch[]): readonly EqualMessag
     groups.set(key, group);
     return group;
   };
+
   for (const { node, steps } of stretches)
     for (const step of steps) {
       const { input, effects } = step;
@@ -120,11 +121,13 @@ function estimateOffsets(
     directionDelays.push(arrival.step.atMs - send.atMs);
     delays.set(direction, directionDelays);
   }
+
   const minDelay = (from: NodeId, to: NodeId): number => {
     const sorted = (delays.get(`${from} ${to}`) ?? []).toSorted((a, b) => a - b);
     const median = sorted[sorted.length >> 1] ?? Infinity;
     return sorted.find((ms) => ms > median - OUTLIER_MS) ?? Infinity;
   };
+
   const [first] = nodes;
   const offsets = new Map<NodeId, Offset>(first === undefined ? [] : [[first, { ms: 0, errorMs: 0 }]]);
   // Not all pairs of nodes exchange messages. So align one node at a time, choosing the one with the smallest
@@ -143,6 +146,7 @@ function estimateOffsets(
             };
           }),
     );
+
     const best = candidates.toSorted((a, b) => a.errorMs - b.errorMs)[0];
     if (best === undefined) break;
     const { node, ms, errorMs } = best;
@@ -167,6 +171,7 @@ function causalOrder(
     offsetMs: ms,
     next: 0,
   }));
+
   const ordered = new Map<Step, number>();
   let lastMs = -Infinity;
   for (;;) {
@@ -178,6 +183,7 @@ function causalOrder(
         { queue, step, atMs: step.atMs - queue.offsetMs, waits: cause !== null && !ordered.has(cause) },
       ];
     });
+
     // If equal messages were paired wrongly, all queues may be waiting. The earliest step then goes first.
     const earliest = heads.toSorted((a, b) => Number(a.waits) - Number(b.waits) || a.atMs - b.atMs)[0];
     if (earliest === undefined) return ordered;
