@@ -29,18 +29,19 @@ export function checkSteps(replays: readonly ReplayedRecording[]): CheckResult {
 
   for (const { node, server, verdict, stretches } of replays)
     for (const { start, steps } of stretches) {
-      // Declared outside the loop, so that the `catch` knows which step was rejected.
-      let step: Step | null = null;
+      // The checker throws at the first violation. This tells the `catch` where; null is the initial state.
+      let currentStep: Step | null = null;
       try {
         checker.checkStep(tracer.start(server, start));
-        for (step of steps) {
+        for (const step of steps) {
+          currentStep = step;
           const traced = tracer.step(server, step);
           if (traced !== null) checker.checkStep(traced);
           if (verdict !== 'unverified') legal.add(step);
         }
       } catch (error) {
         if (!(error instanceof TraceRejected)) throw error;
-        illegal.push({ node, step, why: error.why });
+        illegal.push({ node, step: currentStep, why: error.why });
       }
     }
 

@@ -16,13 +16,13 @@ import {
   explain,
   arrowLabel,
   nodeLabel,
-  roleChangeOf,
   type StepExplanation,
 } from './explain.ts';
 import type { CheckResult } from './check-steps.ts';
+import { findLastElection, type Election } from './find-election.ts';
 import { foldRounds, type ExplainedStep } from './fold-rounds.ts';
 import type { Divergence, ReplayedRecording, Step, Stretch } from './replay-recording.ts';
-import { buildTimeLine, type TimeLine } from './time-line.ts';
+import type { TimeLine } from './time-line.ts';
 
 /** The content of the replay page. */
 export interface Diagram {
@@ -81,6 +81,7 @@ export function buildDiagram(
   checkResult: CheckResult,
 ): Diagram | null {
   const stretches = replays.flatMap((replayed) => replayed.stretches);
+
   // The earliest mismatch may have caused the later ones.
   const [mismatch] = replays
     .flatMap((replayed) =>
@@ -89,29 +90,32 @@ export function buildDiagram(
     .toSorted((a, b) => a.at.atMs - b.at.atMs);
   if (mismatch !== undefined) return untilDivergence(mismatch.replayed, mismatch.at, stretches, checkResult);
 
+  // A node that stopped with an error. If its core threw that, the fatal step is the last row.
   for (const { node, verdict, failure, stretches: ownStretches } of replays) {
     if (failure === null) continue;
-    const { step, error } = failure;
-    const steps = [...(ownStretches.at(-1)?.steps ?? []), ...(step === null ? [] : [step])];
-    const fatal = step === null || verdict === 'unverified' ? [] : [{ node, step, why: error }];
-    return lastSteps(`${node} stopped: ${error}.`, steps, stretches, {
-      ...checkResult,
-      illegal: [...checkResult.illegal, ...fatal],
-    });
+
+    const { step: fatalStep, error } = failure;
+    const steps = [...(ownStretches.at(-1)?.steps ?? [])];
+    const illegal = [...checkResult.illegal];
+    if (fatalStep !== null) {
+      steps.push(fatalStep);
+      if (verdict !== 'unverified') illegal.push({ node, step: fatalStep, why: error });
+    }
+    return lastSteps(`${node} stopped: ${error}.`, steps, stretches, { ...checkResult, illegal });
   }
 
+  // A step that broke a rule. An illegal initial state has no step to show.
   for (const { node, step } of checkResult.illegal) {
-    const steps = stretches.find((stretch) => step !== null && stretch.steps.includes(step))?.steps;
-    if (steps !== undefined && step !== null)
-      return lastSteps(
-        `${node} broke a rule of Raft.`,
-        steps.slice(0, steps.indexOf(step) + 1),
-        stretches,
-        checkResult,
-      );
+    if (step === null) continue;
+    const steps = stretches.find((stretch) => stretch.steps.includes(step))?.steps;
+    if (steps === undefined) continue;
+
+    const untilViolation = steps.slice(0, steps.indexOf(step) + 1);
+    return lastSteps(`${node} broke a rule of Raft.`, untilViolation, stretches, checkResult);
   }
 
-  return lastElection(stretches, checkResult);
+  const election = findLastElection(stretches);
+  return election === null ? null : electionDiagram(election, checkResult);
 }
 
 /**
@@ -177,95 +181,13 @@ function lastSteps(
   };
 }
 
-/** Finds the latest election that had a winner, and in which a recorded node took part. */
-function lastTermWon(
-  stretches: readonly Stretch[],
-): { readonly term: number; readonly winner: NodeId } | null {
-  const steps = stretches.flatMap((stretch) => stretch.steps);
-  const contested = new Set<number>();
-  for (const { input, after } of steps) {
-    if (after.role === 'candidate') contested.add(after.term);
-    if (input.kind === 'receive' && input.message.kind === 'request-vote') contested.add(input.message.term);
-  }
-
-  let election = null;
-  for (const { term, leader } of steps.map(({ after }) => after))
-    if (leader !== null && contested.has(term) && term > (election?.term ?? 0))
-      election = { term, winner: nodeOf(leader) };
-  return election;
-}
-
-/**
- * Builds the diagram of the last election that had a winner, from the old leader's last message to the new
- * leader's first commit. It merges the nodes' steps into one time line, finds the election's milestones in
- * it, explains the steps between them, and lays out the result.
- */
-function lastElection(allStretches: readonly Stretch[], checkResult: CheckResult): Diagram | null {
-  const election = lastTermWon(allStretches);
-  if (election === null) return null;
-  const { term, winner } = election;
-  // Keep the stretches that took part in the vote, or that began under an earlier leader and reached this
-  // term. That leaves out stretches from long after the election, and nodes that were down during it.
-  const takesPart = ({ input, after }: Step): boolean =>
-    (after.role === 'candidate' && after.term === term) ||
-    (input.kind === 'receive' && input.message.kind === 'request-vote' && input.message.term === term);
-  const stretches = allStretches.filter(
-    ({ start, steps }) =>
-      steps.some(takesPart) ||
-      (start.observed.leader !== null &&
-        start.observed.term < term &&
-        steps.some(({ after }) => after.term === term)),
-  );
-  const timeLine = buildTimeLine(stretches);
-  const orderedSteps = [...timeLine.steps.keys()];
+/** Builds the diagram of an election, from the old leader's last message to the new leader's first commit. */
+function electionDiagram(election: Election, checkResult: CheckResult): Diagram {
+  const { timeLine, baseStep, lastContacts } = election;
   const timeOf = (step: Step): number => timeLine.steps.get(step) ?? 0;
-  // The milestones. `campaignIndex` and `electedIndex` are positions in `orderedSteps`. `noopIndex` is the
-  // log index of the empty entry that a new leader appends first.
-  const campaignIndex = orderedSteps.findIndex(takesPart);
-  const wasTransfer = orderedSteps.some((step) => takesPart(step) && isTransfer(step));
-  const electedIndex = orderedSteps.findIndex(({ after }) => after.term === term && after.leader !== null);
-  const noopIndex = firstIndexOf(orderedSteps, term);
+  const sinceBase = (step: Step): number => timeOf(step) - timeOf(baseStep);
 
-  // Find the previous leader.
-  const stepsBeforeCampaign = orderedSteps.slice(0, campaignIndex);
-  const lastStepWithLeader = stepsBeforeCampaign
-    .filter(({ after }) => after.leader !== null)
-    .toSorted((a, b) => a.after.term - b.after.term)
-    .at(-1);
-  const oldServer = lastStepWithLeader?.after.leader ?? null;
-  const oldLeader = oldServer === null ? null : nodeOf(oldServer);
-  // The steps in which a node received a message from the old leader.
-  const contacts = stepsBeforeCampaign.filter(
-    (step) => !wasTransfer && oldLeader !== null && acceptedLeaderIn(step) === oldLeader,
-  );
-  const lastContacts = [...new Map(contacts.map((step) => [step.node, step])).values()].toSorted(
-    (a, b) => timeOf(a) - timeOf(b),
-  );
-  const lastContact = lastContacts.at(-1);
-  // The step from which all times are measured.
-  const baseStep = wasTransfer
-    ? orderedSteps[campaignIndex]
-    : (lastContact ?? lastStepWithLeader ?? orderedSteps[0]);
-  if (baseStep === undefined) return null;
-  // The winner may have lost contact with the leader before the others did.
-  const beginIndex = orderedSteps.indexOf(lastContacts.find(({ node }) => node === winner) ?? baseStep);
-
-  // Explain each step from there on, and drop those that have no explanation.
-  const allExplained = orderedSteps.slice(beginIndex).flatMap((step, i): ExplainedStep[] => {
-    const explained = step.after.term > term ? null : explain(step, noopIndex);
-    // Skip pre-votes after the campaign has begun, which have no effect, and all steps after the first
-    // commit.
-    const isIrrelevant =
-      (explained?.phase === 'pre-vote' && beginIndex + i > campaignIndex) || step.before.commit >= noopIndex;
-    if (explained === null || isIrrelevant) return [];
-    return [
-      { step, explained: beginIndex + i < electedIndex ? explained : { ...explained, phase: 'leading' } },
-    ];
-  });
-  let explainedSteps = foldRounds(allExplained);
-  // The first row is then the old leader's last message.
-  if (baseStep === lastContact)
-    explainedSteps.unshift({ step: baseStep, explained: explainSilence(baseStep, oldLeader) });
+  let explainedSteps = explainElection(election);
   const notes = [clockNote(timeLine, timeOf(baseStep))];
   const omitted = explainedSteps.length - FIRST_ROWS - LAST_ROWS;
   if (omitted > 0) {
@@ -273,57 +195,70 @@ function lastElection(allStretches: readonly Stretch[], checkResult: CheckResult
     notes.push(`${omitted} steps after the first ${FIRST_ROWS} are not shown.`);
   }
 
-  // Lay out the diagram.
-  const ids = nodesIn(stretches, orderedSteps.slice(campaignIndex, campaignIndex + 1), [
-    winner,
-    ...(oldLeader === null ? [] : [oldLeader]),
-  ]);
-  const lanes = ids.map((id): Lane => {
-    const role = orderedSteps.slice(beginIndex).find(({ node }) => node === id)?.before.role;
-    if (role !== undefined) return { id, role };
-    if (id === winner) return { id, role: 'unrecorded-winner' };
-    return { id, role: id === oldLeader ? 'unrecorded-old-leader' : 'unrecorded' };
-  });
+  const lanes = electionLanes(election);
+  const ids = lanes.map(({ id }) => id);
+  const rows = buildRows(explainedSteps, ids, sinceBase, checkResult);
+
   // Every node's last message from the old leader is drawn as arriving in row 0.
   const rowByStep = new Map([
     ...lastContacts.map((step) => [step, 0] as const),
     ...explainedSteps.map(({ step }, row) => [step, row] as const),
   ]);
-  // The title states how long it took until the first commit of the new term.
-  const firstCommitStep = orderedSteps.find(({ after }) => after.term === term && after.commit >= noopIndex);
-  const durationText =
-    firstCommitStep === undefined ? '' : ` in ${Math.round(timeOf(firstCommitStep) - timeOf(baseStep))} ms`;
-  const takeover = wasTransfer
-    ? `${oldLeader} handed over to ${winner}${durationText}.`
-    : `${oldLeader} fell silent. ${winner} took over${durationText}.`;
-  const title =
-    oldLeader === null || oldLeader === winner ? `${winner} was elected for term ${term}.` : takeover;
-  const rows = buildRows(explainedSteps, ids, (step) => timeOf(step) - timeOf(baseStep), checkResult);
-  return { title, lanes, rows, arrows: buildArrows(timeLine, rowByStep, lanes), notes };
+  const arrows = buildArrows(timeLine, rowByStep, lanes);
+
+  return { title: electionTitle(election, sinceBase), lanes, rows, arrows, notes };
 }
 
-const isTransfer = (step: Step): boolean =>
-  roleChangeOf(step)?.reason === 'asked-to-take-over' ||
-  (step.input.kind === 'receive' &&
-    step.input.message.kind === 'request-vote' &&
-    step.input.message.reason === 'transfer');
+/** Returns the steps that get a row, each with its explanation. */
+function explainElection(election: Election): ExplainedStep[] {
+  const { term, steps, positions, noopIndex, baseStep, lastContacts, oldLeader } = election;
 
-/** The leader whose message a follower accepts in this step. */
-function acceptedLeaderIn({ input, after }: Step): NodeId | null {
-  if (input.kind !== 'receive' || input.from !== after.leader) return null;
-  return input.message.kind === 'append-entries' || input.message.kind === 'heartbeat'
-    ? nodeOf(input.from)
-    : null;
+  const explainedSteps: ExplainedStep[] = [];
+  for (const [position, step] of steps.entries()) {
+    if (position < positions.begin || step.after.term > term) continue;
+    const explained = explain(step, noopIndex);
+    if (explained === null) continue;
+
+    // A pre-vote has no effect once the campaign has begun. For each node, the election ends with the commit
+    // of the new leader's empty entry.
+    const isLatePreVote = explained.phase === 'pre-vote' && position > positions.campaign;
+    const isAfterElection = step.before.commit >= noopIndex;
+    if (isLatePreVote || isAfterElection) continue;
+
+    // Once there is a winner, even a late vote belongs under the heading of the new leader.
+    const phase = position < positions.elected ? explained.phase : 'leading';
+    explainedSteps.push({ step, explained: { ...explained, phase } });
+  }
+
+  const rows = foldRounds(explainedSteps);
+  const beginsWithSilence = baseStep === lastContacts.at(-1);
+  if (beginsWithSilence) rows.unshift({ step: baseStep, explained: explainSilence(baseStep, oldLeader) });
+  return rows;
 }
 
-/** The index of the first entry of a term; infinite if no recorded node has appended it. */
-function firstIndexOf(steps: readonly Step[], term: number): number {
-  for (const { effects } of steps)
-    for (const effect of effects) {
-      const entry = effect.kind === 'persist' ? effect.entries.find((one) => one.term === term) : undefined;
-      if (entry !== undefined) return entry.index;
-    }
-  return Infinity;
+/** Returns a lane for each recorded node, each voter, and both leaders. */
+function electionLanes({ stretches, steps, positions, winner, oldLeader }: Election): readonly Lane[] {
+  const campaignStep = steps.slice(positions.campaign, positions.campaign + 1);
+  const leaders = oldLeader === null ? [winner] : [winner, oldLeader];
+  const shownSteps = steps.slice(positions.begin);
+
+  return nodesIn(stretches, campaignStep, leaders).map((id): Lane => {
+    const firstStep = shownSteps.find(({ node }) => node === id);
+    if (firstStep !== undefined) return { id, role: firstStep.before.role };
+    if (id === winner) return { id, role: 'unrecorded-winner' };
+    return { id, role: id === oldLeader ? 'unrecorded-old-leader' : 'unrecorded' };
+  });
+}
+
+/** States who took over from whom, and how long it took until the first commit of the new term. */
+function electionTitle(election: Election, sinceBase: (step: Step) => number): string {
+  const { term, steps, noopIndex, winner, oldLeader, wasTransfer } = election;
+  if (oldLeader === null || oldLeader === winner) return `${winner} was elected for term ${term}.`;
+
+  const firstCommit = steps.find(({ after }) => after.term === term && after.commit >= noopIndex);
+  const durationText = firstCommit === undefined ? '' : ` in ${Math.round(sinceBase(firstCommit))} ms`;
+  if (wasTransfer) return `${oldLeader} handed over to ${winner}${durationText}.`;
+  return `${oldLeader} fell silent. ${winner} took over${durationText}.`;
 }
 
 /** Explains the first row, in which the old leader's last message arrives. */
@@ -415,23 +350,23 @@ function buildArrows(
   lanes: readonly Lane[],
 ): readonly Arrow[] {
   const ids = lanes.map(({ id }) => id);
+
   const recorded = deliveries.flatMap(({ from, to, message, sent, arrived }) => {
     const arrivalRow = rowByStep.get(arrived) ?? null;
-    const sendRow = (sent === null ? null : rowByStep.get(sent)) ?? null;
-    const isShown =
-      arrivalRow !== null ||
-      (sendRow !== null &&
-        (message.kind === 'append-entries-accepted' || message.kind.endsWith('vote-response')));
-    return isShown ? arrowOf(ids, from, to, message, sendRow, arrivalRow) : [];
+    const sendRow = sent === null ? null : (rowByStep.get(sent) ?? null);
+    const isResponse = message.kind === 'append-entries-accepted' || message.kind.endsWith('vote-response');
+    const isShown = arrivalRow !== null || (sendRow !== null && isResponse);
+    return isShown ? [arrowOf(ids, from, to, message, sendRow, arrivalRow)] : [];
   });
 
+  // A message to a node without a recording has no recorded arrival, so it is not among the deliveries.
   const unrecorded = new Set(
     lanes.filter(({ role }) => role === 'unrecorded' || role === 'unrecorded-winner').map(({ id }) => id),
   );
-  const unanswered = [...rowByStep].flatMap(([{ node, effects }, arrivalRow]) =>
+  const unanswered = [...rowByStep].flatMap(([{ node, effects }, sendRow]) =>
     effects.flatMap((effect) =>
       effect.kind === 'send' && unrecorded.has(nodeOf(effect.to)) && effect.message.kind.includes('vote')
-        ? arrowOf(ids, node, nodeOf(effect.to), effect.message, arrivalRow, null)
+        ? [arrowOf(ids, node, nodeOf(effect.to), effect.message, sendRow, null)]
         : [],
     ),
   );

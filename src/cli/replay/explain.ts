@@ -60,15 +60,19 @@ const explanation = (phase: Phase, section: string, what: string, why: string): 
  */
 export function explain(step: Step, noopIndex: number): StepExplanation | null {
   const { input, before, after } = step;
+
+  // The first explanation wins: a change of role, then the input, then the commit that ends the election.
   const change = roleChangeOf(step);
-  const explained =
-    (change === undefined ? null : explainRoleChange(step, change)) ??
-    (input.kind === 'persisted' ? explainPersist(step, noopIndex) : null) ??
-    (input.kind === 'receive' ? explainReceive(step, input.from, input.message) : null);
-  return (
-    explained ??
-    (before.commit < noopIndex && after.commit >= noopIndex ? explainCommit(step, noopIndex) : null)
-  );
+  const byRoleChange = change === undefined ? null : explainRoleChange(step, change);
+  if (byRoleChange !== null) return byRoleChange;
+
+  let byInput: StepExplanation | null = null;
+  if (input.kind === 'persisted') byInput = explainPersist(step, noopIndex);
+  if (input.kind === 'receive') byInput = explainReceive(step, input.from, input.message);
+  if (byInput !== null) return byInput;
+
+  const commitsNoop = before.commit < noopIndex && after.commit >= noopIndex;
+  return commitsNoop ? explainCommit(step, noopIndex) : null;
 }
 
 function explainRoleChange(
@@ -118,9 +122,11 @@ function explainRoleChange(
     return explanation('pre-vote', 'D §9.6', `${node} asks: would you vote for me?`, `${cause} ${harmless}`);
   }
 
-  if (before.role !== 'leader') return null;
-  const [section, why] = STEP_DOWN_REASONS[reason] ?? [];
-  return section === undefined ? null : explanation('silence', section, `${node} steps down`, why ?? '');
+  // The node has become a follower. That gets a row here only if a leader steps down of its own accord.
+  const stepDown = STEP_DOWN_REASONS[reason];
+  if (before.role !== 'leader' || stepDown === undefined) return null;
+  const [section, why] = stepDown;
+  return explanation('silence', section, `${node} steps down`, why);
 }
 
 const STEP_DOWN_REASONS: Partial<Record<RoleChange['reason'], readonly [section: string, why: string]>> = {
@@ -160,11 +166,10 @@ function explainPersist(step: Step, noopIndex: number): StepExplanation | null {
       );
   }
 
-  if (
-    (sentMessage(step, 'append-entries-accepted')?.matchIndex ?? 0) < noopIndex ||
-    before.durable >= noopIndex
-  )
-    return null;
+  // Of a follower's confirmations, only the first that covers the new leader's empty entry gets a row.
+  const confirmedIndex = sentMessage(step, 'append-entries-accepted')?.matchIndex ?? 0;
+  const hadNoopOnDisk = before.durable >= noopIndex;
+  if (confirmedIndex < noopIndex || hadNoopOnDisk) return null;
   return explanation(
     'leading',
     '§5.3',
@@ -291,14 +296,16 @@ const HIDDEN_FIELDS = new Set(['kind', 'standing', 'clusterTimeMs']);
 
 /** Lists an object's fields, without empty ones and payloads. A list is shown by its length. */
 function formatFields(value: object): string {
-  const format = ([name, field]: [string, unknown]): string | [] => {
-    if (HIDDEN_FIELDS.has(name) || field === null || field instanceof Uint8Array) return [];
-    if (Array.isArray(field)) return `${name} ${field.length}`;
-    if (typeof field === 'object') return `${name} {${formatFields(field)}}`;
-    if (typeof field !== 'string') return `${name} ${JSON.stringify(field)}`;
-    return `${name} ${SERVER_FIELDS.has(name) ? nodeOf(field as NodeId) : field}`;
-  };
-  return Object.entries(value).flatMap(format).join(', ');
+  const parts: string[] = [];
+  for (const [name, field] of Object.entries(value) as [string, unknown][]) {
+    if (HIDDEN_FIELDS.has(name) || field === null || field instanceof Uint8Array) continue;
+
+    if (Array.isArray(field)) parts.push(`${name} ${field.length}`);
+    else if (typeof field === 'object') parts.push(`${name} {${formatFields(field)}}`);
+    else if (typeof field !== 'string') parts.push(`${name} ${JSON.stringify(field)}`);
+    else parts.push(`${name} ${SERVER_FIELDS.has(name) ? nodeOf(field as NodeId) : field}`);
+  }
+  return parts.join(', ');
 }
 
 /** Returns the label of a message's arrow. */

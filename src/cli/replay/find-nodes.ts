@@ -47,6 +47,8 @@ export async function findNodes(
       const http = members.find((member) => member.id === id)?.http;
       if (http !== undefined) return { id, http };
       if (answer.kind === 'up') return { id, why: 'it is not a member' };
+
+      // No node has listed it, and it did not answer. If it was only slow, it is worth a longer request.
       const configured = isTimedOut(answer) ? configuredAddress(id, options) : undefined;
       return configured === undefined ? { id, why: missingReason(answer.why) } : { id, http: configured };
     };
@@ -68,9 +70,11 @@ export async function findNodes(
   }
 }
 
+/** Returns a node's HTTP address in the configuration, unless the cluster is found in another way. */
 function configuredAddress(id: string, { config, ask }: ClusterOptions): string | undefined {
-  if (ask !== undefined || (config === undefined && (keyFromEnvironment()?.nodes.length ?? 0) > 0))
-    return undefined;
+  if (ask !== undefined) return undefined;
+  const usesKeyAddresses = config === undefined && (keyFromEnvironment()?.nodes.length ?? 0) > 0;
+  if (usesKeyAddresses) return undefined;
 
   // `queryCluster` has already reported any fault in the file.
   const { nodes } = loadLeniently(configFilePath(config, process.cwd()), () => undefined);

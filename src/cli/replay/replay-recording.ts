@@ -92,16 +92,19 @@ export function replayRecording(recording: Recording): ReplayedRecording {
         player = new Player(recording, segment);
         stretches.push(player.stretch);
       }
-      const divergence = player.play(
-        segment,
-        segment === segments.at(-1) && !isErrorOutsideCore ? error : null,
-      );
+
+      // Only the very last input can have made the core throw.
+      const mayEndInError = segment === segments.at(-1) && !isErrorOutsideCore;
+      const divergence = player.play(segment, mayEndInError ? error : null);
       if (divergence === null) continue;
       divergences.push(divergence);
     } catch (thrown) {
       const why = `segment ${segment.number} of its recording is damaged (${(thrown as Error).message})`;
       divergences.push({ atMs: stretches.at(-1)?.steps.at(-1)?.atMs ?? NaN, why, step: null });
     }
+
+    // The segment has diverged, so this core is of no further use. A node that had to match is faulty, and
+    // its replay ends here. Any other continues from the next segment's start state.
     player = null;
     if (mustMatch) break;
   }
@@ -150,33 +153,62 @@ class Player {
    */
   play({ tape: recorded, checksums, end }: Segment, lastError: string | null): Divergence | null {
     const tape = new TapeReader(recorded);
+    const { steps, divergence } = this.#playTape(tape, checksums, lastError);
+
+    // The checksums prove that the node took the steps before the divergence. Without them, it may have
+    // differed unnoticed at any earlier step.
+    if (divergence !== null) {
+      if (checksums !== undefined) this.#keep(steps);
+      return divergence;
+    }
+
+    // A different end may have its cause in any step of the segment, so none is kept then.
+    const why =
+      (checksums?.length ?? 0) > steps.length
+        ? 'it has checksums for more steps than its tape holds'
+        : stateDifference(end, this.#core.copy());
+    if (why !== null) return { atMs: this.#clockMs + tape.atMs, why, step: null };
+
+    this.#keep(steps);
+    return null;
+  }
+
+  #keep(steps: readonly Step[]): void {
+    for (const step of steps) this.stretch.steps.push(step);
+  }
+
+  /** Runs the inputs until the tape ends or a step differs. Returns the steps before that. */
+  #playTape(
+    tape: TapeReader,
+    checksums: Segment['checksums'],
+    lastError: string | null,
+  ): { readonly steps: readonly Step[]; readonly divergence: Divergence | null } {
     const checksum = new EffectsChecksum(this.#core.log.lastIndex);
     this.#checksum = checksum;
+
     const steps: Step[] = [];
-    let divergence: Divergence | null = null;
-    while (!tape.isAtEnd && divergence === null) {
+    while (!tape.isAtEnd) {
       const { step, error } = this.#step(tape, steps.at(-1)?.after ?? observedStateOf(this.#core));
       const { atMs, input, effects } = step;
-      let why = errorDifference(tape.isAtEnd ? lastError : null, error);
+
+      // Both cores must throw the same error, or none. If neither throws, they must have done the same.
+      const recordedError = tape.isAtEnd ? lastError : null;
+      let why = errorDifference(recordedError, error);
       if (why === null && error === null) {
         if (checksums !== undefined && checksums[steps.length] !== checksum.addStep(effects))
           why = 'its effects have another checksum';
         else if (tape.hasUnreadNumbers) why = 'it used more random numbers or sizes than the core';
       }
-      if (why !== null) divergence = { atMs, why, step: { input, effects: error === null ? effects : null } };
-      else if (error === null) steps.push(step);
+      if (why !== null)
+        return {
+          steps,
+          divergence: { atMs, why, step: { input, effects: error === null ? effects : null } },
+        };
+
+      if (error === null) steps.push(step);
       else this.fatalStep = step;
     }
-    // Keep only steps that are known to precede the divergence. A different end state may have any cause.
-    if (divergence === null) {
-      const why =
-        (checksums?.length ?? 0) > steps.length
-          ? 'it has checksums for more steps than its tape holds'
-          : stateDifference(end, this.#core.copy());
-      if (why !== null) return { atMs: this.#clockMs + tape.atMs, why, step: null };
-    } else if (checksums === undefined) return divergence;
-    for (const step of steps) this.stretch.steps.push(step);
-    return divergence;
+    return { steps, divergence: null };
   }
 
   /** Runs the tape's next input. `error` is the message of what the core threw. */

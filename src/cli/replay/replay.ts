@@ -62,11 +62,12 @@ export async function replayCommand(file: string, options: ReplayOptions): Promi
     fromFiles === undefined ? await fetchRecordings(options) : { recordings: fromFiles, missing: [] },
   );
 
-  if (file === '-') await new Promise((resolve) => process.stdout.write(page, resolve));
+  const toStandardOutput = file === '-';
+  if (toStandardOutput) await new Promise((resolve) => process.stdout.write(page, resolve));
   else withFileErrors('write', file, () => writeFileSync(file, page));
   for (const line of [...warnings, ...violations]) printError(printable(line));
   const remark = verdict === 'unverified' ? ' The replay is unverified.' : '';
-  if (file !== '-') printLines(printable(`${title}${remark} Open ${file} in a browser.`));
+  if (!toStandardOutput) printLines(printable(`${title}${remark} Open ${file} in a browser.`));
   return EXIT_CODES[verdict];
 }
 
@@ -115,7 +116,8 @@ export const replayPage = async (options: ClusterOptions): Promise<string> =>
 export function replay({ recordings, missing }: Recordings): Replay {
   const replays = recordings.map(replayRecording);
   const checkResult = checkSteps(replays);
-  const mismatches = replays.flatMap(mismatchText);
+
+  const mismatches = replays.flatMap(mismatchTexts);
   const unverified = unverifiedTexts(replays);
   const illegal = checkResult.illegal.map(
     ({ node, why }) => `${node} broke a rule of Raft: ${why}. Please report a bug.`,
@@ -134,7 +136,7 @@ export function replay({ recordings, missing }: Recordings): Replay {
   const steps = replays.reduce((sum, replayed) => sum + stepCount(replayed), 0);
   const passed = `${checkResult.legal.size} of ${steps} steps passed the rules of the Raft paper for elections, replication, reads, snapshots and membership.`;
   const notes = [
-    ...replays.flatMap(matchText),
+    ...replays.filter((replayed) => replayed.verdict !== 'unverified').map(matchText),
     ...(replays.every((replayed) => replayed.verdict === 'verified') ? [passed] : []),
     ...diagram.notes,
     ...missing,
@@ -148,13 +150,15 @@ export function replay({ recordings, missing }: Recordings): Replay {
 const stepCount = ({ stretches }: ReplayedRecording): number =>
   stretches.reduce((sum, { steps }) => sum + steps.length, 0);
 
-/** The footnote on how many of a node's steps the core has reproduced. */
-function matchText(replayed: ReplayedRecording): string | [] {
+/** The footnote on how many of a node's steps the core has reproduced. Not for an unverified recording. */
+function matchText(replayed: ReplayedRecording): string {
   const { node, release, verdict, failure } = replayed;
-  if (verdict === 'unverified') return [];
-  const steps = `${verdict === 'verified' ? 'all' : 'the first'} ${stepCount(replayed)} recorded steps`;
-  const outside =
-    verdict === 'verified' && failure?.step === null ? ' Its error came from outside the core.' : '';
+  const isVerified = verdict === 'verified';
+  const steps = `${isVerified ? 'all' : 'the first'} ${stepCount(replayed)} recorded steps`;
+
+  // The node stopped with an error, but the core repeated all its steps and threw in none of them.
+  const failedOutsideCore = isVerified && failure !== null && failure.step === null;
+  const outside = failedOutsideCore ? ' Its error came from outside the core.' : '';
   return `${node} (release ${release}) had the same effects as the replayed Raft core in ${steps}.${outside}`;
 }
 
@@ -164,9 +168,17 @@ function divergenceText(node: string, divergence: Divergence): string {
   return `At ${time}, ${what}. ${why}`;
 }
 
-function mismatchText({ node, release, verdict, divergences: [first] }: ReplayedRecording): string | [] {
+/** Returns the violation of a node that differs from the core of its release; empty for any other node. */
+function mismatchTexts({
+  node,
+  release,
+  verdict,
+  divergences: [first],
+}: ReplayedRecording): readonly string[] {
   if (verdict !== 'mismatch' || first === undefined) return [];
-  return `${node} does not match the Raft core of its own release, ${release}. ${divergenceText(node, first)} Its later steps are not shown. Please report a bug, and attach the page.`;
+  return [
+    `${node} does not match the Raft core of its own release, ${release}. ${divergenceText(node, first)} Its later steps are not shown. Please report a bug, and attach the page.`,
+  ];
 }
 
 /** Returns one warning for all nodes that are unverified for the same reason. */
@@ -175,10 +187,11 @@ function unverifiedTexts(replays: readonly ReplayedRecording[]): readonly string
   for (const { node, release, verdict, divergences } of replays) {
     if (verdict !== 'unverified') continue;
     const leftOut = divergences.length === 0 ? '' : ' Steps that this core does not reproduce are left out.';
-    const reason =
-      release === undefined || release === CORE_RELEASE || divergences.length === 0
-        ? `the recording has no checksums. The page shows what this command's core does with the inputs, and a node may have done something else.${leftOut}`
-        : `release ${release} differs from this command's core (${CORE_RELEASE}).${leftOut} Use the conclave command of ${release}.`;
+    // A recording with checksums is unverified only if it is from another release, and diverges.
+    const isOtherCore = release !== undefined && release !== CORE_RELEASE && divergences.length > 0;
+    const reason = isOtherCore
+      ? `release ${release} differs from this command's core (${CORE_RELEASE}).${leftOut} Use the conclave command of ${release}.`
+      : `the recording has no checksums. The page shows what this command's core does with the inputs, and a node may have done something else.${leftOut}`;
     nodesByReason.set(reason, [...(nodesByReason.get(reason) ?? []), node]);
   }
   return [...nodesByReason].map(

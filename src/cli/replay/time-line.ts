@@ -104,6 +104,8 @@ const OUTLIER_MS = 1_000;
 /**
  * Estimates each node's clock offset. A message arrives after it is sent, so the two directions give an upper
  * and a lower bound for the offset. Only unique messages count, because equal ones cannot be paired.
+ * For example, messages from n1 to n2 seem to take at least 12 ms, and those back -8 ms. The round trip is
+ * then 4 ms, and n2's clock is ahead by 10 ms, give or take 2.
  */
 function estimateOffsets(
   nodes: readonly NodeId[],
@@ -130,22 +132,17 @@ function estimateOffsets(
 
   const [first] = nodes;
   const offsets = new Map<NodeId, Offset>(first === undefined ? [] : [[first, { ms: 0, errorMs: 0 }]]);
+
   // Not all pairs of nodes exchange messages. So align one node at a time, choosing the one with the smallest
   // error against an aligned node.
+  const estimatesFor = (node: NodeId) =>
+    [...offsets].map(([alignedNode, { ms, errorMs }]) => {
+      const outboundMs = minDelay(alignedNode, node);
+      const returnMs = minDelay(node, alignedNode);
+      return { node, ms: ms + (outboundMs - returnMs) / 2, errorMs: errorMs + (outboundMs + returnMs) / 2 };
+    });
   while (offsets.size < nodes.length) {
-    const candidates = nodes.flatMap((node) =>
-      offsets.has(node)
-        ? []
-        : [...offsets].map(([alignedNode, { ms, errorMs }]) => {
-            const outboundMs = minDelay(alignedNode, node);
-            const returnMs = minDelay(node, alignedNode);
-            return {
-              node,
-              ms: ms + (outboundMs - returnMs) / 2,
-              errorMs: errorMs + (outboundMs + returnMs) / 2,
-            };
-          }),
-    );
+    const candidates = nodes.filter((node) => !offsets.has(node)).flatMap(estimatesFor);
 
     const best = candidates.toSorted((a, b) => a.errorMs - b.errorMs)[0];
     if (best === undefined) break;
