@@ -48,6 +48,7 @@ export async function benchCommand(options: BenchOptions): Promise<number> {
   await load.prepare(() =>
     printError(`Creating ${OFFLINE_RECIPIENTS} accounts with passwords. This can take a few minutes.`),
   );
+
   const result = await runClosedLoop({
     inFlight: options.inFlight,
     connections: options.connections,
@@ -55,6 +56,7 @@ export async function benchCommand(options: BenchOptions): Promise<number> {
     runMs: options.seconds * 1_000,
     open: () => load.open(),
   });
+
   process.stdout.write(
     `${options.json === true ? JSON.stringify(result) : formatResult(result, load.prefix)}\n`,
   );
@@ -72,6 +74,7 @@ async function nodesToLoad(config: ClusterConfig, options: BenchOptions): Promis
   const leaderIndex = config.nodes.findIndex(({ id }) => id === leader);
   if (leaderIndex === -1)
     throw new CliError(`the cluster in ${config.file} is not ready for a benchmark: ${summary}.`);
+
   const nodes = [...config.nodes.slice(leaderIndex), ...config.nodes.slice(0, leaderIndex)];
   return options.spread === true ? nodes : nodes.slice(0, 1);
 }
@@ -153,18 +156,22 @@ export async function runClosedLoop(plan: LoadPlan): Promise<LoadResult> {
       senders.push(
         new LoadSender(await plan.open(index), Math.ceil(plan.inFlight / connections), statistics),
       );
+
     // Split the messages in flight as evenly as possible among the connections.
     const shares = senders.map((_, index) => Math.floor((plan.inFlight + index) / connections));
     senders.forEach((sender, index) => sender.send(shares[index] ?? 0));
+
     await wait(plan.warmMs);
     statistics.begin();
     plan.onBegin?.();
     await wait(plan.runMs);
     plan.onEnd?.();
     const seconds = statistics.end();
+
     for (const sender of senders) sender.stop();
     await waitForReplies(senders, plan.settleMs ?? SETTLE_MS);
     const unanswered = senders.reduce((sum, sender) => sum + sender.outstanding, 0);
+
     const hasOnlineRecipients = statistics.pushed.count > 0;
     return {
       inFlight: plan.inFlight,

@@ -67,16 +67,19 @@ export function buildButtonsApp({
     const why = rejectionReason(request);
     if (why !== null) await reply.code(403).send({ code: 'not-allowed', message: why });
   });
+
   // Only operators may see recordings. A link cannot carry a header and must not expose the session, so the
   // path has its own secret.
   const replayPath = `/replay/${randomUUID()}`;
   app.get('/', (_request, reply) => reply.redirect('/cluster'));
   const relay = (output: RelayOutput): (() => void) => relayStreams({ controls, streams }, output);
+
   app.get('/events', (_request, reply) => {
     serveEvents(reply, relay);
     return reply;
   });
   serveWebSockets(app, relay);
+
   app.post('/session', async (request, reply) => {
     const body = TokenBody.safeParse(request.body);
     const session = body.success ? tokens.redeem(body.data.token) : null;
@@ -85,6 +88,7 @@ export function buildButtonsApp({
     onLinkUsed();
     return { session, replay: replayPath };
   });
+
   app.get(replayPath, async (_request, reply) => {
     try {
       const page = await replay();
@@ -96,18 +100,21 @@ export function buildButtonsApp({
         .send((error as Error).message);
     }
   });
+
   app.post<{ Params: { id: string; action: string } }>('/nodes/:id/:action', async (request, reply) => {
     const session = /^Bearer (.+)$/.exec(request.headers.authorization ?? '')?.[1];
     if (session === undefined || !tokens.isSession(session))
       return reply
         .code(401)
         .send({ code: 'no-session', message: 'Open the link that conclave up printed last.' });
+
     const action = Action.safeParse(request.params.action);
     if (!action.success) return reply.callNotFound();
     const answer = await controls.act(request.params.id, action.data);
     if (answer.kind === 'done') return { code: 'done' };
     return reply.code(409).send({ code: 'refused', message: answer.why });
   });
+
   addWebRoutes(app, findSite, () => ({ nodes: [], registration: 'open' }));
   return app;
 }
@@ -139,6 +146,7 @@ function serveWebSockets(app: FastifyInstance, relay: (output: RelayOutput) => (
       },
       onceReady: (callback) => tcp.once('drain', callback),
     });
+
     sockets.add(socket);
     socket.on('error', () => {});
     socket.once('close', () => {
@@ -146,6 +154,7 @@ function serveWebSockets(app: FastifyInstance, relay: (output: RelayOutput) => (
       stopRelay();
     });
   };
+
   openWebSockets(app.server, upgradeRefusal, new Map([['/events', handler]]));
   app.addHook('preClose', async () => {
     for (const socket of sockets) socket.terminate();
@@ -243,6 +252,7 @@ class StreamRelay {
     // An `about` event lists the cluster's members, which may include new nodes.
     if (json.startsWith('{"kind":"about"'))
       for (const { id, http } of (JSON.parse(json) as NodeInfoMessage).members) this.addNode(id, http);
+
     if (this.#output.write(json)) return;
     if (this.#paused.size === 0) this.#output.onceReady(() => this.#resumeSources());
     this.#paused.add(source);

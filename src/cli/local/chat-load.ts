@@ -73,10 +73,12 @@ export class ChatLoad {
    */
   async prepare(onPasswords?: () => void): Promise<void> {
     if (this.#options.mailboxes === 0) return;
+
     const connection = await LineConnection.open(this.#nodeAddress(0));
     const hasPassword = (await connection.createAccount(this.#offlineRecipientName(0))) === 'with-password';
     connection.close();
     if (hasPassword) onPasswords?.();
+
     const workers = hasPassword ? HASHING_WORKERS : SETUP_WORKERS;
     await Promise.all(
       Array.from({ length: workers }, (_, worker) => this.#createOfflineRecipients(worker + 1, workers)),
@@ -101,6 +103,7 @@ export class ChatLoad {
     const listener = this.#options.recipients === 'online' ? await this.#openOnlineRecipient(sender) : null;
     const connection = await LineConnection.open(this.#nodeAddress(sender - 1));
     await connection.createAccount(name);
+
     const { mailboxes, textLength } = this.#options;
     let serial = 0;
     const nextLine = (): string => {
@@ -196,9 +199,11 @@ export class LoadSender {
     // Oversized, so that the recipient can lag without the buffer having to grow. The size is a power of two,
     // so that `&` wraps an index.
     this.#sentAtMs = new Float64Array(2 ** Math.ceil(Math.log2(Math.max(4_096, outstanding * 64))));
+
     const replies = new ReplyLines(connection.classify);
     connection.socket.on('data', (chunk: Buffer) => this.#readReplies(replies, chunk));
     connection.socket.on('error', () => undefined).on('close', () => (this.#isClosed = true));
+
     const pushes = connection.listener === null ? null : new ReplyLines(connection.listener.classify);
     connection.listener?.socket.on('error', () => undefined);
     if (pushes !== null)
@@ -242,6 +247,7 @@ export class LoadSender {
     const nowMs = performance.now();
     const answeredBefore = this.#answered;
     let refused = 0;
+
     replies.push(chunk, (meaning: LineMeaning) => {
       if (meaning === 'other') return;
       if (meaning === 'refused') refused += 1;

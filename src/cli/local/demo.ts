@@ -32,6 +32,7 @@ const MAX_LOG_LINES = 40;
 export async function demoCommand(): Promise<number> {
   const paint = coloursFor(process.stdout);
   const print = (sentence: string): void => void process.stdout.write(`${sentence}\n`);
+
   const folder = await makeDemoFolder();
   const recentLogLines: string[] = [];
   const cluster = new LocalCluster({
@@ -42,6 +43,7 @@ export async function demoCommand(): Promise<number> {
     },
     onExit: () => undefined,
   });
+
   const abort = new AbortController();
   const stopListening = onStopSignals({
     stop: () => abort.abort(new Stopped()),
@@ -51,6 +53,7 @@ export async function demoCommand(): Promise<number> {
     () => abort.abort(new Error(`timed out after ${TIMEOUT_MS / 1_000} s`)),
     TIMEOUT_MS,
   );
+
   try {
     print(`Starting a three-node cluster in ${folder.path}.`);
     const demo = runDemo({ config: folder.config, cluster, say: print, signal: abort.signal });
@@ -67,6 +70,7 @@ export async function demoCommand(): Promise<number> {
       print('Stopped, and deleted the temporary cluster.');
       return EXIT.failed;
     }
+
     process.stderr.write(
       `${recentLogLines.join('\n')}\nconclave: the demo failed: ${reasonOf(error, abort.signal)}\n`,
     );
@@ -179,9 +183,11 @@ async function verifyDelivery(
   await markerSender.signUp();
   const markerText = await markerSender.sendOnce('that was all');
   await markerSender.close();
+
   const reader = new Reader(READER, nodes);
   await reader.readUntil(markerText);
   await reader.close();
+
   const unionOf = (pick: (sender: DemoSender) => ReadonlySet<string>): ReadonlySet<string> =>
     new Set([markerText, ...senders.flatMap((sender) => [...pick(sender)])]);
   return compareMessages(
@@ -265,6 +271,7 @@ async function makeDemoFolder(): Promise<DemoFolder> {
     const first = index * PORTS_PER_NODE;
     return { id, peer: addressOf(first), client: addressOf(first + 1), http: addressOf(first + 2) };
   });
+
   const path = mkdtempSync(join(tmpdir(), 'conclave-demo-'));
   const file = join(path, 'cluster.config.json');
   writeFileSync(

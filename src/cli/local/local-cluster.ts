@@ -67,6 +67,7 @@ export class LocalCluster {
       ...(program === undefined ? {} : { program }),
       flags,
     });
+
     this.#processes.set(id, process);
     void process.started.then((addresses) => this.#addresses.set(id, addresses));
     void process.exited.then((exit) => onExit(process, exit));
@@ -203,6 +204,7 @@ export class NodeProcess {
       options.configFile,
       ...(options.dataDir === undefined ? [] : ['--data', options.dataDir]),
     ];
+
     const child = spawn(process.execPath, args, {
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
       // `NODE_VARIABLES` tunes the allocator. Under `nohup`, the child is told to ignore SIGHUP too.
@@ -211,6 +213,7 @@ export class NodeProcess {
     this.#child = child;
     readLines(child.stdout, options.onLine);
     readLines(child.stderr, options.onLine);
+
     // Over IPC, the node sends either its addresses or the reason why it failed.
     this.started = new Promise((resolve) => {
       child.on('message', (message) => {
@@ -219,6 +222,7 @@ export class NodeProcess {
         else this.#failure = nodeMessage;
       });
     });
+
     this.exited = new Promise((resolve) => {
       child.once('error', (error) => {
         this.#failure ??= { sentence: `cannot be started: ${error.message}`, exitCode: 1 };

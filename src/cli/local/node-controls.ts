@@ -88,6 +88,7 @@ export class NodeControls {
     const state = this.#stateOf(process);
     if (action === 'bring-back') return this.#restore(node, process, state);
     if (state === 'ended') return refused(`${node.id} is not running. Bring it back first.`);
+
     switch (action) {
       case 'kill':
         this.#killed.add(process);

@@ -48,12 +48,14 @@ export async function upCommand(options: StartOptions, hasAdministrators: boolea
   makeTerminalNonBlocking();
   const config = configToRun(options, process.cwd());
   await preflight(config, config.nodes);
+
   // In a terminal, the routine lines of a start would push the summary off the screen.
   const startupLog = process.stdout.isTTY && config.log.level === 'info' ? 'warnings' : 'all';
   // Nodes log the configuration's notices about the data folder themselves, if the file sets that folder.
   // Print the notices here if it was set in another way, or if routine log lines are hidden.
   if (config.dataDirSource !== 'file' || startupLog === 'warnings')
     for (const notice of config.notices ?? []) process.stdout.write(`${notice}\n`);
+
   const launched = launchCluster({
     config,
     folder: process.cwd(),
@@ -62,6 +64,7 @@ export async function upCommand(options: StartOptions, hasAdministrators: boolea
     startupLog,
     hasAdministrators,
   });
+
   onStopSignals({ stop: () => launched.stop(), stopNow: () => launched.kill() });
   const outcome = await launched.outcome;
   switch (outcome.kind) {
@@ -132,12 +135,14 @@ class TerminalCluster implements LaunchedCluster {
     this.#options = options;
     const nodes = options.config.nodes.map((node) => node.id);
     this.#output = new NodeOutput(nodes, options.paint, options.write);
+
     this.#cluster = new LocalCluster({
       config: options.config,
       onLine: (node, line) => this.#output.nodeLine(node, line),
       onExit: (process, exit) => this.#onExit(process, exit),
       ...(options.program === undefined ? {} : { program: options.program }),
     });
+
     this.#clusterPage = new ClusterPage({
       config: options.config,
       cluster: this.#cluster,
@@ -145,6 +150,7 @@ class TerminalCluster implements LaunchedCluster {
       onNewLink: (link) =>
         this.#output.printBlock(`That link to the cluster page works only once. The next one is ${link}`),
     });
+
     this.outcome = new Promise((resolve) => {
       this.#resolve = resolve;
     });
@@ -177,6 +183,7 @@ class TerminalCluster implements LaunchedCluster {
     this.#clusterPage.controls.clearFaults();
     await this.#cluster.stop();
     await this.#clusterPage.close();
+
     if (kind !== 'stopped') return;
     const { config, folder } = this.#options;
     // A node that was restarted in another terminal is not a child, and keeps running.
@@ -227,9 +234,11 @@ class TerminalCluster implements LaunchedCluster {
     // A node that was killed from the cluster page can be restarted there, so keep running even if it was the
     // last one.
     if (this.#finalOutcome !== null || this.#clusterPage.controls.hasKilled(exited)) return;
+
     const { failure } = exited;
     // This exit code means that the operator has to change something first, so a restart would not help.
     if (code === EXIT.unusable && failure !== null) return this.#cannotStart(exited, failure.sentence);
+
     const how = signal === null ? `exited with code ${code ?? 'unknown'}` : `was killed by ${signal}`;
     const why = failure === null ? '' : `: ${failure.sentence}`;
     this.#output.printNotice(exited.node, `process ${exited.pid} ${how}${why}`);
@@ -299,6 +308,7 @@ export function renderBanner(input: BannerInput, paint: Colours): string {
   const clientWidth = Math.max(...clients.map((client) => client.length));
   const firstNode = input.nodes[0]?.addresses;
   const grant = `npx --no conclave users grant-admin NAME${configFlag}${dataArgument(input.config, input.folder)}`;
+
   return [
     paint('bold', `Conclave is up: ${input.verdict}.`),
     '',
