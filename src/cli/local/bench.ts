@@ -157,7 +157,7 @@ export async function runClosedLoop(plan: LoadPlan): Promise<LoadResult> {
         new LoadSender(await plan.open(index), Math.ceil(plan.inFlight / connections), statistics),
       );
 
-    // Split the messages in flight as evenly as possible among the connections.
+    // Split the messages in flight as evenly as possible. Ten over four connections are 2, 2, 3 and 3.
     const shares = senders.map((_, index) => Math.floor((plan.inFlight + index) / connections));
     senders.forEach((sender, index) => sender.send(shares[index] ?? 0));
 

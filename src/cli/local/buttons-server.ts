@@ -68,18 +68,18 @@ export function buildButtonsApp({
     if (why !== null) await reply.code(403).send({ code: 'not-allowed', message: why });
   });
 
-  // Only operators may see recordings. A link cannot carry a header and must not expose the session, so the
-  // path has its own secret.
-  const replayPath = `/replay/${randomUUID()}`;
   app.get('/', (_request, reply) => reply.redirect('/cluster'));
-  const relay = (output: RelayOutput): (() => void) => relayStreams({ controls, streams }, output);
 
+  const relay = (output: RelayOutput): (() => void) => relayStreams({ controls, streams }, output);
   app.get('/events', (_request, reply) => {
     serveEvents(reply, relay);
     return reply;
   });
   serveWebSockets(app, relay);
 
+  // Only operators may see recordings. A link cannot carry a header and must not expose the session, so the
+  // path has its own secret. The page learns it together with its session.
+  const replayPath = `/replay/${randomUUID()}`;
   app.post('/session', async (request, reply) => {
     const body = TokenBody.safeParse(request.body);
     const session = body.success ? tokens.redeem(body.data.token) : null;
@@ -253,7 +253,10 @@ class StreamRelay {
     if (json.startsWith('{"kind":"about"'))
       for (const { id, http } of (JSON.parse(json) as NodeInfoMessage).members) this.addNode(id, http);
 
-    if (this.#output.write(json)) return;
+    const hasRoom = this.#output.write(json);
+    if (hasRoom) return;
+
+    // The first source to be paused arranges for all to be resumed.
     if (this.#paused.size === 0) this.#output.onceReady(() => this.#resumeSources());
     this.#paused.add(source);
     source.pause();

@@ -204,10 +204,11 @@ export class LoadSender {
     connection.socket.on('data', (chunk: Buffer) => this.#readReplies(replies, chunk));
     connection.socket.on('error', () => undefined).on('close', () => (this.#isClosed = true));
 
-    const pushes = connection.listener === null ? null : new ReplyLines(connection.listener.classify);
-    connection.listener?.socket.on('error', () => undefined);
-    if (pushes !== null)
-      connection.listener?.socket.on('data', (chunk: Buffer) => this.#readPushes(pushes, chunk));
+    const { listener } = connection;
+    if (listener === null) return;
+    const pushes = new ReplyLines(listener.classify);
+    listener.socket.on('error', () => undefined);
+    listener.socket.on('data', (chunk: Buffer) => this.#readPushes(pushes, chunk));
   }
 
   /** The number of messages that still await a reply, or delivery to an online recipient. */

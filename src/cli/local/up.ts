@@ -297,46 +297,54 @@ interface BannerInput {
   readonly hasAdministrators?: boolean;
 }
 
+/** The width of the labels in the startup summary, including the gap after them. */
+const LABEL_WIDTH = 15;
+
 /**
  * Renders the startup summary: the leader, how to chat, how to kill a node, and where data is stored. Pure.
  */
 export function renderBanner(input: BannerInput, paint: Colours): string {
-  const configFlag = configArgument(input.config, input.folder);
-  const dataPath = shellPath(input.config.dataDir, input.folder);
-  const idWidth = Math.max(...[...input.nodes, ...input.nonMembers].map((node) => node.id.length));
-  const clients = input.nodes.map((node) => formatAddress(node.addresses.client));
-  const clientWidth = Math.max(...clients.map((client) => client.length));
-  const firstNode = input.nodes[0]?.addresses;
-  const grant = `npx --no conclave users grant-admin NAME${configFlag}${dataArgument(input.config, input.folder)}`;
+  const { config, folder, nodes, nonMembers } = input;
+  const configFlag = configArgument(config, folder);
+  const firstNode = nodes[0]?.addresses;
+  const lines = [paint('bold', `Conclave is up: ${input.verdict}.`), ''];
+  const addRow = (label: string, value: string): void =>
+    void lines.push(`  ${label.padEnd(LABEL_WIDTH)}${paint('cyan', value)}`);
 
-  return [
-    paint('bold', `Conclave is up: ${input.verdict}.`),
-    '',
-    ...(firstNode === undefined
-      ? []
-      : [`  chat           ${paint('cyan', `http://${browserAddress(firstNode.http)}/`)}`]),
-    `  cluster page   ${paint('cyan', input.clusterPage)}`,
-    '',
-    `  terminal chat  ${paint('cyan', inFolder(input.folder, `npx --no conclave chat${configFlag}`))}`,
-    ...(firstNode === undefined ? [] : [`  netcat         ${paint('cyan', netcatLine(firstNode.client))}`]),
-    ...(firstNode?.irc === undefined ? [] : [`  IRC            ${paint('cyan', ircLine(firstNode.irc))}`]),
-    `  status         ${paint('cyan', inFolder(input.folder, `npx --no conclave status${configFlag}`))}`,
-    ...(input.hasAdministrators === true
-      ? [`  administrator  ${paint('cyan', inFolder(input.folder, grant))}`]
-      : []),
-    '',
-    ...input.nodes.map(
-      (node, index) =>
-        `  ${node.id.padEnd(idWidth)}  clients ${(clients[index] ?? '').padEnd(clientWidth)}  http ${formatAddress(node.addresses.http)}  kill it: ${paint('cyan', `kill -9 ${node.pid}`)}`,
-    ),
-    ...input.nonMembers.map(
-      (nonMember) =>
-        `  ${nonMember.id.padEnd(idWidth)}  ${unlistedAdvice(nonMember, input.config, input.folder)}`,
-    ),
+  // The pages to open.
+  if (firstNode !== undefined) addRow('chat', `http://${browserAddress(firstNode.http)}/`);
+  addRow('cluster page', input.clusterPage);
+  lines.push('');
+
+  // The commands to run in another terminal.
+  addRow('terminal chat', inFolder(folder, `npx --no conclave chat${configFlag}`));
+  if (firstNode !== undefined) addRow('netcat', netcatLine(firstNode.client));
+  if (firstNode?.irc !== undefined) addRow('IRC', ircLine(firstNode.irc));
+  addRow('status', inFolder(folder, `npx --no conclave status${configFlag}`));
+  const grant = `npx --no conclave users grant-admin NAME${configFlag}${dataArgument(config, folder)}`;
+  if (input.hasAdministrators === true) addRow('administrator', inFolder(folder, grant));
+  lines.push('');
+
+  // A line for each node, in aligned columns.
+  const idWidth = Math.max(...[...nodes, ...nonMembers].map((node) => node.id.length));
+  const clientWidth = Math.max(...nodes.map(({ addresses }) => formatAddress(addresses.client).length));
+  for (const { id, pid, addresses } of nodes) {
+    const client = formatAddress(addresses.client).padEnd(clientWidth);
+    const kill = paint('cyan', `kill -9 ${pid}`);
+    lines.push(
+      `  ${id.padEnd(idWidth)}  clients ${client}  http ${formatAddress(addresses.http)}  kill it: ${kill}`,
+    );
+  }
+  for (const nonMember of nonMembers)
+    lines.push(`  ${nonMember.id.padEnd(idWidth)}  ${unlistedAdvice(nonMember, config, folder)}`);
+
+  const dataPath = shellPath(config.dataDir, folder);
+  lines.push(
     '',
     `  Data is stored in ${dataPath}. To start clean, stop the nodes and run ${paint('cyan', `rm -r ${dataPath}`)}.`,
     '  Ctrl-C stops all nodes.',
-  ].join('\n');
+  );
+  return lines.join('\n');
 }
 
 /** Returns the command that restarts a dead node in another terminal. */
