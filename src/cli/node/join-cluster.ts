@@ -76,9 +76,11 @@ export async function joinCluster(
     throw new CliError(
       `--join ${options.join}: the HTTP address of a member ${addressRule(options.join, 'such as 127.0.0.1:8001')}.`,
     );
+
   const { credentials = PLAIN } = local;
   const status = await fetchMemberStatus(memberAddress, credentials);
   const { members, versions } = status;
+
   // `versions.writes` is the data format that the cluster uses.
   if (versions.writes < local.reads.lowest || versions.writes > local.reads.highest)
     throw new CliError(unsupportedFormatText(self, versions.writes, local.reads));
@@ -93,11 +95,13 @@ export async function joinCluster(
   const settings = await fetchSettings(memberAddress, credentials);
   const heapProblem = heapTooSmallText(self, status, settings, local.heapBytes ?? Infinity);
   if (heapProblem !== null) throw new CliError(heapProblem);
+
   const { earlier: savedConfig, warnings } = earlierJoin(local.dataDir, self);
   const member = members.find(({ id }) => id === self);
   const known = savedConfig ?? pendingAddresses(member) ?? local.configured;
   // The node's public addresses are not in the log, so they can only come from a configuration.
   const ownConfig = { ...local.configured, ...(await ownAddresses(self, options, known, memberAddress)) };
+
   // Check before joining. A member that cannot start still counts, and would have to be removed.
   await local.checkCanStart(ownConfig);
   if (member === undefined && options.replace !== undefined && (status.files?.count ?? 0) > 0) {
@@ -109,6 +113,7 @@ export async function joinCluster(
     member === undefined
       ? await requestMembership(memberAddress, status, ownConfig, options.replace, credentials)
       : [alreadyMemberText(member, ownConfig, savedConfig)];
+
   const others = members.filter(({ id }) => id !== self).flatMap(toNodeConfig);
   const nodes = [...others, ownConfig];
   return {
@@ -226,12 +231,14 @@ async function requestMembership(
     client: formatAddress(client),
     http: formatAddress(http),
   };
+
   const path = replace === undefined ? '/members' : `/members/${encodeURIComponent(replace)}/replace`;
   const reply = await sendAdminRequest(
     formatAddress(dialAddress(memberAddress)),
     { method: 'POST', path, body },
     credentials,
   );
+
   switch (reply.code) {
     case 'done':
     case 'unknown':
@@ -303,6 +310,7 @@ export async function ownAddresses(
 ): Promise<NodeConfig> {
   const [first, second, third] = await findFreePorts(ENDPOINTS.length);
   const freePorts = { peer: first, client: second, http: third };
+
   const addressOf = (endpoint: (typeof ENDPOINTS)[number]): Address => {
     const text = options[endpoint];
     if (text !== undefined) return parseEndpoint(endpoint, text);

@@ -62,9 +62,11 @@ const HIDDEN_FIELDS = new Set(['level', 'time', 'pid', 'hostname', 'msg', 'node'
 export function formatLogLine(line: string, paint: Colours): string {
   const record = parseRecord(line);
   if (record === null) return sanitized(line);
+
   const { word, style } = levelOf(record['level']);
   const message = typeof record['msg'] === 'string' ? sanitized(record['msg']) : '';
   const messageWords = new Set(message.split(/[\s,.:;()]+/));
+
   const fields = Object.entries(record)
     .filter(([key, value]) => !HIDDEN_FIELDS.has(key) && !messageWords.has(String(value)))
     .map(([key, value]) => paint('gray', `${sanitized(key)}=`) + fieldText(value))

@@ -61,6 +61,7 @@ export async function nodeCommand(
     const { config, node, sentences: startupMessages } = await configFor(id, options, release);
     if (options.join === undefined) refuseMisspelledDataDir(config, node.id);
     await preflight(config, [node]);
+
     const isPretty = options.pretty === true || (process.stdout.isTTY && parent === null);
     const recentLog = new RecentLog();
     const logger = openNodeLog(config, node.id, isPretty ? 'lines' : 'json', recentLog);
@@ -101,6 +102,7 @@ async function configFor(id: string, options: NodeOptions, release: Release): Pr
       : configToStart(options, process.cwd(), [id]);
   const { dataDirSource, notices = [] } = config;
   const configured = findNode(config, id);
+
   if (options.join !== undefined) {
     const joinOptions = { ...options, join: options.join };
     const checkCanStart = (saved: NodeConfig): Promise<void> => preflight(config, [saved]);
@@ -120,9 +122,11 @@ async function configFor(id: string, options: NodeOptions, release: Release): Pr
     const joined = await joinCluster(nodeId(checkedNodeId(id)), joinOptions, local);
     return setupFrom({ ...joined.config, dataDirSource }, id, [...notices, ...joined.sentences]);
   }
+
   // The usual case: the file lists the node. `origin` is `joined` for settings that `--join` has saved.
   if (configured !== undefined && config.origin === 'file')
     return setupFrom(withUsableKeyFiles(config, id), id, notices);
+
   const saved = NODE_ID_PATTERN.test(id) ? configOfUnlistedNode(config, nodeId(id)) : null;
   return setupFrom(saved === null ? config : { ...saved, dataDirSource }, id, notices);
 }
@@ -181,6 +185,7 @@ async function runNode(context: RunContext, parent: ParentChannel | null): Promi
   const { logger } = context;
   let running: RunningNode | null = null;
   const stopKeepAlives = feedWatchdog(logger);
+
   const stopCleanly = async (reason: string): Promise<number> => {
     stopKeepAlives();
     logger.info({ reason }, 'stopping');
@@ -193,6 +198,7 @@ async function runNode(context: RunContext, parent: ParentChannel | null): Promi
     logger.error(`the shutdown did not finish within ${STOP_TIMEOUT_MS / 1_000} s; exiting anyway`);
     return EXIT.failed;
   };
+
   // Only a parent process can request a simulated network outage.
   const cable = parent === null ? null : new NetworkCable();
   const startAndRun = async (): Promise<number> => {
@@ -201,21 +207,25 @@ async function runNode(context: RunContext, parent: ParentChannel | null): Promi
     parent?.onParentMessage(({ state }) => (state === 'off' ? cable?.unplug(http.port) : cable?.plugIn()));
     await parent?.send({ kind: 'started', addresses: running.addresses });
     void notifyReady(running, logger);
+
     // Tune V8 once the node is ready. This rejects if the node fails first, which is reported below.
     untilStarted(running).then(
       () => optimizeEarly(),
       () => undefined,
     );
+
     const failure = await running.failed;
     logger.fatal({ err: failure }, 'the node stopped because of an error');
     await reportFailure(failure.message, EXIT.failed, parent);
     return EXIT.failed;
   };
+
   const stopped = new Promise<number>((resolve, reject) => {
     const stop = (reason: string): void => void stopCleanly(reason).then(resolve, reject);
     onStopSignals({ stop, stopNow: () => resolve(EXIT.failed) });
     parent?.onParentGone(() => stop('the parent process exited'));
   });
+
   const code = await Promise.race([stopped, startAndRun()]);
   if (running !== null) context.recent.save(nodeDataDir(context.config, context.node.id));
   return code;
@@ -376,6 +386,7 @@ class NetworkCable {
     if (this.#state.kind === 'plugged-in') return;
     clearInterval(this.#state.pollTimer);
     this.#state = { kind: 'plugged-in' };
+
     const paused = [...this.#pausedSockets];
     this.#pausedSockets.clear();
     for (const socket of paused) {

@@ -56,12 +56,14 @@ export function configToStart(
   const file = configFilePath(options.config, folder);
   const config = loadConfig(file);
   if (options.data !== undefined) return { ...config, ...resolveDataOption(options.data, folder) };
+
   const isExplicit = options.config !== undefined || Boolean(process.env['CONCLAVE_CONFIG']);
   const isBuiltIn = !isExplicit && file === programFile('cluster.config.json');
   // Keep the configured folder when running inside a clone, or if the clone's file was edited to point
   // elsewhere.
   if (!isBuiltIn || isWithin(folder, PROGRAM_FOLDER) || !isWithin(config.dataDir, PROGRAM_FOLDER))
     return config;
+
   const localFolder = resolve(folder, relative(PROGRAM_FOLDER, config.dataDir));
   return withLegacyDataFolder(config, localFolder, folder, nodes ?? config.nodes.map(({ id }) => id));
 }
@@ -109,8 +111,10 @@ function withLegacyDataFolder(
   const hasNodeData = (dataDir: string): boolean => nodes.some((node) => existsSync(join(dataDir, node)));
   const withLocalFolder: ClusterConfig = { ...config, dataDir: localFolder, dataDirSource: 'folder' };
   if (!hasNodeData(legacyFolder)) return withLocalFolder;
+
   // Outside node_modules the legacy folder is safe, so it is used unless the local one has data too.
   if (!isBelowNodeModules(legacyFolder)) return hasNodeData(localFolder) ? withLocalFolder : config;
+
   const warning = `An earlier release stored messages in ${legacyFolder}, where the next install will delete them.`;
   if (hasNodeData(localFolder))
     return { ...withLocalFolder, notices: [`${warning} Move that folder to a safe place, or delete it.`] };
@@ -165,10 +169,12 @@ export function withConfigKey(error: unknown, config: ClusterConfig, node: NodeC
     return address !== undefined && formatAddress(address) === error.address;
   });
   if (endpoint === undefined) return error;
+
   const index = config.nodes.indexOf(node);
   // The node is not in the configuration, so it is joining, and its addresses come from the command line.
   if (index === -1) return new CliError(`--${endpoint} ${error.message}`, { cause: error });
   const key = `nodes[${index}].${endpoint}`;
+
   if (isBelowNodeModules(config.file)) {
     const copy = `cp ${shellPath(config.file, process.cwd())} .`;
     return new CliError(
@@ -211,12 +217,14 @@ function checkDataFolder(config: ClusterConfig, folder: string): void {
       },
     );
   };
+
   if (isBelowNodeModules(folder))
     refuse(
       `${config.dataDir} is inside a node_modules folder, where the next install may delete it. Move the data to another folder.`,
     );
   if (!statSync(nearest).isDirectory())
     refuse(`${nearest} is not a folder. Choose another location for the data.`);
+
   try {
     accessSync(nearest, constants.R_OK | constants.W_OK | constants.X_OK);
   } catch (cause) {

@@ -42,16 +42,19 @@ export function feedWatchdog(logger: Pick<Logger, 'error'>): () => void {
   const timeoutMs = Number(process.env['WATCHDOG_USEC']) / 1_000;
   // The timeout is NaN if the variable is not set.
   if (!(timeoutMs > 0)) return () => undefined;
+
   const shell = spawn('/bin/sh', ['-c', 'while read -r _; do systemd-notify WATCHDOG=1; done'], {
     stdio: ['pipe', 'ignore', 'inherit'],
   });
   const timer = setInterval(() => shell.stdin.write('\n'), timeoutMs / KEEP_ALIVES_PER_TIMEOUT).unref();
+
   const fail = (error: Error): void => {
     clearInterval(timer);
     logger.error({ err: error }, 'cannot send keep-alives to systemd, which will restart this node');
   };
   shell.on('error', fail).unref();
   shell.stdin.on('error', fail);
+
   return () => {
     clearInterval(timer);
     shell.stdin.end();
