@@ -79,16 +79,8 @@ export async function joinCluster(
 
   const { credentials = PLAIN } = local;
   const status = await fetchMemberStatus(memberAddress, credentials);
-  const { members, versions } = status;
-
-  // `versions.writes` is the data format that the cluster uses.
-  if (versions.writes < local.reads.lowest || versions.writes > local.reads.highest)
-    throw new CliError(unsupportedFormatText(self, versions.writes, local.reads));
-  // The member reports `keys` only if the cluster has a secret.
-  if ((status.keys ?? null) !== null && (local.keys?.secretFile ?? null) === null)
-    throw new CliError(
-      `--join ${options.join}: this machine does not have the cluster secret. Copy cluster.config.json and cluster.secret.json from another node into this folder, then try again.`,
-    );
+  const { members } = status;
+  requireCompatible(self, status, local, options.join);
   requireSameCluster(join(local.dataDir, self), status, options.join);
   requireRoomFor(members, self, options.replace);
 
@@ -96,6 +88,7 @@ export async function joinCluster(
   const heapProblem = heapTooSmallText(self, status, settings, local.heapBytes ?? Infinity);
   if (heapProblem !== null) throw new CliError(heapProblem);
 
+  // The node keeps addresses that it has used before, or that the cluster already expects it at.
   const { earlier: savedConfig, warnings } = earlierJoin(local.dataDir, self);
   const member = members.find(({ id }) => id === self);
   const known = savedConfig ?? pendingAddresses(member) ?? local.configured;
@@ -104,7 +97,8 @@ export async function joinCluster(
 
   // Check before joining. A member that cannot start still counts, and would have to be removed.
   await local.checkCanStart(ownConfig);
-  if (member === undefined && options.replace !== undefined && (status.files?.count ?? 0) > 0) {
+  const hasUploadedFiles = (status.files?.count ?? 0) > 0;
+  if (member === undefined && options.replace !== undefined && hasUploadedFiles) {
     const seed = { id: nodeId(status.node), http: memberAddress };
     requireSafeRemoval(await queryFromSeeds([seed], credentials), options.replace, 'replace');
   }
@@ -126,6 +120,21 @@ export async function joinCluster(
     }),
     sentences: [...warnings, ...messages],
   };
+}
+
+/** @throws {CliError} if this machine cannot read the cluster's data format, or lacks its secret. */
+function requireCompatible(self: NodeId, member: NodeStatus, local: LocalEnvironment, address: string): void {
+  const clusterFormat = member.versions.writes;
+  if (clusterFormat < local.reads.lowest || clusterFormat > local.reads.highest)
+    throw new CliError(unsupportedFormatText(self, clusterFormat, local.reads));
+
+  // The member reports `keys` only if the cluster has a secret.
+  const clusterHasSecret = (member.keys ?? null) !== null;
+  const machineHasSecret = (local.keys?.secretFile ?? null) !== null;
+  if (clusterHasSecret && !machineHasSecret)
+    throw new CliError(
+      `--join ${address}: this machine does not have the cluster secret. Copy cluster.config.json and cluster.secret.json from another node into this folder, then try again.`,
+    );
 }
 
 /** @throws {CliError} if the node's data folder belongs to another cluster than the member's. */

@@ -127,6 +127,7 @@ async function configFor(id: string, options: NodeOptions, release: Release): Pr
   if (configured !== undefined && config.origin === 'file')
     return setupFrom(withUsableKeyFiles(config, id), id, notices);
 
+  // Otherwise the node may have saved its own settings. If it has none, `setupFrom` looks in the file.
   const saved = NODE_ID_PATTERN.test(id) ? configOfUnlistedNode(config, nodeId(id)) : null;
   return setupFrom(saved === null ? config : { ...saved, dataDirSource }, id, notices);
 }
@@ -186,6 +187,7 @@ async function runNode(context: RunContext, parent: ParentChannel | null): Promi
   let running: RunningNode | null = null;
   const stopKeepAlives = feedWatchdog(logger);
 
+  // The node ends in one of two ways. Either a signal or its parent's exit stops it, or it fails.
   const stopCleanly = async (reason: string): Promise<number> => {
     stopKeepAlives();
     logger.info({ reason }, 'stopping');

@@ -206,16 +206,11 @@ export async function nodeOfThisMachine(nodes: readonly NodeConfig[]): Promise<N
 function checkDataFolder(config: ClusterConfig, folder: string): void {
   const nearest = nearestExisting(folder);
   const refuse = (problem: string, cause?: unknown): never => {
+    // Point to whatever has chosen the folder.
     if (config.dataDirSource === 'file')
       throw new ConfigError({ file: config.file, key: 'dataDir', what: problem }, { cause });
-    throw new CliError(
-      config.dataDirSource === 'option'
-        ? `--data: ${problem}`
-        : `${problem} To choose a folder, pass --data FOLDER.`,
-      {
-        cause,
-      },
-    );
+    if (config.dataDirSource === 'option') throw new CliError(`--data: ${problem}`, { cause });
+    throw new CliError(`${problem} To choose a folder, pass --data FOLDER.`, { cause });
   };
 
   if (isBelowNodeModules(folder))
@@ -295,28 +290,26 @@ export async function stillRunning(nodes: readonly NodeConfig[]): Promise<readon
   const answers = await Promise.all(
     nodes.map(async ({ id, peer, http }) => ((await canListenOn(peer.host)) ? queryNode(id, http) : null)),
   );
-  return answers.flatMap((answer) =>
-    answer?.kind === 'up'
-      ? [
-          {
-            id: answer.node,
-            pid: answer.status.pid,
-            ...(answer.status.unit === undefined ? {} : { unit: answer.status.unit }),
-          },
-        ]
-      : [],
-  );
+  return answers.flatMap((answer) => {
+    if (answer?.kind !== 'up') return [];
+    const { pid, unit } = answer.status;
+    return [{ id: answer.node, pid, ...(unit === undefined ? {} : { unit }) }];
+  });
 }
 
 /** Returns a message that lists the running nodes and how to stop them. Pure. */
 export function howToStop(running: readonly RunningProcess[]): string {
   const names = joinWithAnd(running.map(({ id }) => id));
-  const pids = running.map(({ pid }) => String(pid));
   const isOne = running.length === 1;
-  const units = running.flatMap(({ unit = [] }) => unit);
+  const stillRun = `${names} ${isOne ? 'is' : 'are'} still running`;
+  const toStop = `To stop ${isOne ? 'it' : 'them'}`;
+
+  const units = running.flatMap(({ unit }) => (unit === undefined ? [] : [unit.replace(/\.service$/, '')]));
   if (units.length === running.length)
-    return `${names} ${isOne ? 'is' : 'are'} still running. To stop ${isOne ? 'it' : 'them'}, run: systemctl stop ${units.map((unit) => unit.replace(/\.service$/, '')).join(' ')}`;
-  return `${names} ${isOne ? 'is' : 'are'} still running (process${isOne ? '' : 'es'} ${joinWithAnd(pids)}), perhaps in another terminal. To stop ${isOne ? 'it' : 'them'}, press Ctrl-C there, or run: kill ${pids.join(' ')}`;
+    return `${stillRun}. ${toStop}, run: systemctl stop ${units.join(' ')}`;
+
+  const pids = running.map(({ pid }) => String(pid));
+  return `${stillRun} (process${isOne ? '' : 'es'} ${joinWithAnd(pids)}), perhaps in another terminal. ${toStop}, press Ctrl-C there, or run: kill ${pids.join(' ')}`;
 }
 
 /** The ports to try are below most systems' ephemeral range, so outgoing connections will not take them. */
