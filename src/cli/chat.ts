@@ -23,6 +23,7 @@ export async function chatCommand(options: ChatOptions): Promise<number> {
     nodes: nodesToConnectTo(options),
     ...(options.state === undefined ? {} : { stateFile: options.state }),
   };
+
   if (stdin.isTTY && stdout.isTTY) {
     const paint = coloursFor(stdout);
     const allAnswered = await interactiveChat(clientOptions, {
@@ -34,6 +35,7 @@ export async function chatCommand(options: ChatOptions): Promise<number> {
     });
     return allAnswered ? EXIT.ok : EXIT.failed;
   }
+
   const allAnswered = await pipedChat(clientOptions, { input: stdin, output: stdout, errors: stderr });
   return allAnswered ? EXIT.ok : EXIT.failed;
 }

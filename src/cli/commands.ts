@@ -85,6 +85,7 @@ export function buildProgram(
     .configureHelp({ sortSubcommands: false })
     // Suggest `help`, because npx consumes a --help that directly follows the program's name.
     .showHelpAfterError(rewriteCommands('(for usage, run npx --no conclave help)'));
+
   // Subcommands inherit exitOverride when they are created, so it must be set first.
   program
     .command('up')
@@ -94,6 +95,7 @@ export function buildProgram(
     .action(async (options: StartOptions) =>
       finish((await import('./local/up.ts')).upCommand(options, hasAdministrators)),
     );
+
   program
     .command('node')
     .description('run a single node')
@@ -109,6 +111,7 @@ export function buildProgram(
     .action(async (id: string, options: NodeOptions) =>
       finish((await import('./node/node.ts')).nodeCommand(id, options, release)),
     );
+
   program
     .command('chat')
     .description('chat in a terminal or from a script; reconnects to another node if one fails')
@@ -118,6 +121,7 @@ export function buildProgram(
     .action(async (options: { config?: string; nodes?: string[]; state?: string }) =>
       finish((await import('./chat.ts')).chatCommand(options)),
     );
+
   program
     .command('status')
     .description('show the state of every node; exits with 0 if the cluster accepts messages')
@@ -127,6 +131,7 @@ export function buildProgram(
     .action(async (options: StatusOptions) =>
       finish((await import('./diagnose/status.ts')).statusCommand(options)),
     );
+
   program
     .command('doctor')
     .description('check the configuration and all nodes, and suggest fixes; exits with 0 if none are needed')
@@ -146,6 +151,7 @@ export function buildProgram(
         ? finish((await import('./diagnose/doctor.ts')).doctorCommand(options))
         : finish((await import('./diagnose/bundle.ts')).bundleCommand(bundle, options)),
     );
+
   program
     .command('replay')
     .description('write a page that shows the last election step by step; exits with 3 if a node is faulty')
@@ -161,8 +167,10 @@ export function buildProgram(
     .action(async (file: string, options: ReplayOptions) =>
       finish((await import('./replay/replay.ts')).replayCommand(file, options)),
     );
+
   addMembers(program, finish);
   addMachineCommands(program, finish);
+
   program
     .command('transfer')
     .description('transfer leadership to another node')
@@ -172,6 +180,7 @@ export function buildProgram(
     .action(async (id: string | undefined, options: ClusterOptions) =>
       finish((await import('./admin/change-cluster.ts')).transferCommand(id, options)),
     );
+
   program
     .command('upgrade')
     .description('switch to the newest data format that all nodes support; this cannot be undone')
@@ -180,6 +189,7 @@ export function buildProgram(
     .action(async (options: ClusterOptions) =>
       finish((await import('./admin/change-cluster.ts')).upgradeCommand(options)),
     );
+
   program
     .command('snapshot')
     .description('take a snapshot, which speeds up the next start')
@@ -189,6 +199,7 @@ export function buildProgram(
     .action(async (ids: string[], options: ClusterOptions) =>
       finish((await import('./admin/change-cluster.ts')).snapshotCommand(ids, options)),
     );
+
   program
     .command('limits')
     .description('show or change limits: history, files, memory, accounts, rooms')
@@ -202,9 +213,11 @@ export function buildProgram(
     .action(async (changes: string[], options: LimitsOptions) =>
       finish((await import('./admin/limits.ts')).limitsCommand(changes, options)),
     );
+
   addBackupCommands(program, finish);
   addImportExport(program, finish);
   addKeysCommands(program, finish, hasAdministrators);
+
   const withCluster = (command: Command): Command =>
     command
       .option(...CONFIG_OPTION)
@@ -216,15 +229,18 @@ export function buildProgram(
     .action(async (changes: string[], options: ClusterOptions) =>
       finish((await import('./admin/settings.ts')).settingsCommand(changes, options)),
     );
+
   const supported = operatorCommands.filter(({ sinceVersion }) => sinceVersion <= newestRules);
   addPeople(program, finish, withCluster, supported);
   if (newestRules >= VERSION_WITH_DELETION_BY_DATE) addMessages(program, finish, withCluster);
+
   program
     .command('demo')
     .description(
       'start a temporary cluster, kill its leader under load, and check that every message arrived',
     )
     .action(async () => finish((await import('./local/demo.ts')).demoCommand()));
+
   program
     .command('bench')
     .description(
@@ -240,6 +256,7 @@ export function buildProgram(
     .action(async (options: BenchOptions) =>
       finish((await import('./local/bench.ts')).benchCommand(options)),
     );
+
   program
     .command('stop', { hidden: true })
     .description('show how to stop the nodes on this machine')
@@ -247,14 +264,17 @@ export function buildProgram(
     .action(async (options: { config?: string }) =>
       finish((await import('./admin/change-cluster.ts')).stopCommand(options)),
     );
+
   program
     .command('schema', { hidden: true })
     .description('print the JSON Schema of the configuration')
     .action(async () => finish(Promise.resolve((await import('./setup/init.ts')).schemaCommand())));
+
   program
     .command('version')
     .description('print the version of this program')
     .action(() => printLines(ownVersion()));
+
   groupHelp(program);
   return program;
 }
@@ -275,6 +295,7 @@ function addMembers(program: Command, finish: Finish): void {
     .option(...CONFIG_OPTION)
     .option(...ASK_OPTION)
     .option('--json', 'print the list as JSON');
+
   // Each subcommand repeats these options, because its help lists only its own.
   const withCluster = (command: Command): Command => command.option(...CONFIG_OPTION).option(...ASK_OPTION);
   members
@@ -290,6 +311,7 @@ function addMembers(program: Command, finish: Finish): void {
         );
       return finish((await import('./admin/change-cluster.ts')).listMembers(command.optsWithGlobals()));
     });
+
   const withAddresses = (command: Command): Command =>
     withCluster(command)
       .option('--peer <address>', 'host:port for other nodes (default: from the configuration)')
@@ -303,12 +325,14 @@ function addMembers(program: Command, finish: Finish): void {
   ).action(async (id: string, _options: unknown, command: Command) =>
     finish((await import('./admin/change-members.ts')).addMember(id, command.optsWithGlobals())),
   );
+
   withCluster(members.command('remove'))
     .description('remove a node permanently, once the remaining nodes have its files')
     .argument('<id>', 'the id of the node')
     .action(async (id: string, _options: unknown, command: Command) =>
       finish((await import('./admin/change-members.ts')).removeMember(id, command.optsWithGlobals())),
     );
+
   withAddresses(
     members
       .command('replace')
@@ -334,6 +358,7 @@ function addMachineCommands(program: Command, finish: Finish): void {
     .action(async (host: string, options: JoinOptions) =>
       finish((await import('./setup/join.ts')).joinCommand(host, options)),
     );
+
   program
     .command('restart')
     .option(...CONFIG_OPTION)
@@ -358,6 +383,7 @@ function addBackupCommands(program: Command, finish: Finish): void {
     .action(async (file: string, options: BackupOptions) =>
       finish((await import('./admin/backup.ts')).backupCommand(file, options)),
     );
+
   program
     .command('restore')
     .description('create a new cluster from a backup; stop the nodes first')
@@ -368,6 +394,7 @@ function addBackupCommands(program: Command, finish: Finish): void {
     .action(async (file: string, options: StartOptions & { node?: string }) =>
       finish((await import('./admin/restore.ts')).restoreCommand(file, options)),
     );
+
   program
     .command('recover')
     .description(
@@ -413,6 +440,7 @@ function addImportExport(program: Command, finish: Finish): void {
       finish((await import('./import-export/import-command.ts')).importCommand(file, options)),
     );
   importing.option('--keep-access', 'do not take away rights that people have lost since an earlier import');
+
   program
     .command('export')
     .description("convert a backup to Mattermost's bulk import format")
@@ -436,6 +464,7 @@ function addKeysCommands(program: Command, finish: Finish, hasAdministrators: bo
     .action(async (hosts: string[], options: InitOptions) =>
       finish((await import('./setup/init.ts')).initCommand(hosts, options, hasAdministrators)),
     );
+
   const secret = program.command('secret').description('show or change the cluster secret');
   const loadKeysModule = () => import('./admin/keys.ts');
   secret
@@ -445,6 +474,7 @@ function addKeysCommands(program: Command, finish: Finish, hasAdministrators: bo
     .action(async (options: SecretOptions) =>
       finish(loadKeysModule().then(({ showSecret }) => showSecret(options))),
     );
+
   secret
     .command('new')
     .description('create or rotate the secret without downtime')
@@ -452,6 +482,7 @@ function addKeysCommands(program: Command, finish: Finish, hasAdministrators: bo
     .action(async (options: SecretOptions) =>
       finish(loadKeysModule().then(({ makeSecret }) => makeSecret(options))),
     );
+
   secret
     .command('finish')
     .description('stop accepting the old secret, once all nodes have the new one')
@@ -460,6 +491,7 @@ function addKeysCommands(program: Command, finish: Finish, hasAdministrators: bo
     .action(async (options: SecretOptions) =>
       finish(loadKeysModule().then(({ finishSecret }) => finishSecret(options))),
     );
+
   const keys = program
     .command('keys')
     .description('list, add or revoke operator keys, which allow remote administration');
@@ -471,6 +503,7 @@ function addKeysCommands(program: Command, finish: Finish, hasAdministrators: bo
     .action(async (options: SecretOptions) =>
       finish(loadKeysModule().then(({ listKeys }) => listKeys(options))),
     );
+
   keys
     .command('add')
     .description('create a key for an operator')
@@ -479,6 +512,7 @@ function addKeysCommands(program: Command, finish: Finish, hasAdministrators: bo
     .action(async (name: string, options: SecretOptions) =>
       finish(loadKeysModule().then(({ addKey }) => addKey(name, options))),
     );
+
   keys
     .command('revoke')
     .description("revoke an operator's key")

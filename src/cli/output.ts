@@ -52,6 +52,7 @@ export function explainError(error: unknown): Explanation {
       ? { sentence: error.message, exitCode: EXIT.unusable }
       : { sentence: `${address} ${error.message}.`, exitCode: EXIT.failed };
   }
+
   if ((error as NodeJS.ErrnoException | null)?.syscall === 'uv_cwd')
     return {
       sentence: 'the current folder has been deleted. Change to another one.',
@@ -120,17 +121,20 @@ export function ownCommand(
 ): string {
   const wrapperCommand = environment['CONCLAVE_COMMAND'] ?? '';
   if (JSON_SAFE_TEXT.test(wrapperCommand)) return wrapperCommand;
+
   // A package manager installs a link named `conclave`. The script itself is `conclave.js`.
   const isBinLink = basename(script) === 'conclave';
   // npx adds a folder to PATH, which the user's shell does not have.
   const isRunByNpx = environment['npm_command'] === 'exec';
   const pathFolders = (environment['PATH'] ?? '').split(delimiter);
   if (isBinLink && !isRunByNpx && pathFolders.includes(dirname(script))) return 'conclave';
+
   // npx finds the program anywhere inside the clone, or inside the project that installed it.
   const projects = [program, ...(isBinLink ? [script] : [])].map(
     (location) => location.split(`${sep}node_modules${sep}`)[0] ?? location,
   );
   if (projects.some((project) => isWithin(folder, project))) return NPX_COMMAND;
+
   const fullPath = shellQuote(isBinLink && !isRunByNpx ? script : join(program, 'bin', 'conclave.js'));
   return JSON_SAFE_TEXT.test(fullPath) ? fullPath : NPX_COMMAND;
 }

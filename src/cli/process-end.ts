@@ -99,6 +99,7 @@ export function onStopSignals(
   const ignoresHangup = isHangupIgnored();
   let hungUp = false;
   let firstRequestAtMs: number | null = null;
+
   const listener = (signal: StopSignal): void => {
     if (signal === 'SIGHUP' && ignoresHangup) hungUp = true;
     else if (firstRequestAtMs === null) {
@@ -107,12 +108,14 @@ export function onStopSignals(
     } else if (now() - firstRequestAtMs >= SIGNAL_DEBOUNCE_MS) handlers.stopNow(signal);
   };
   for (const signal of STOP_SIGNALS) process.on(signal, listener);
+
   const stopWatching = onNpmGone(() => {
     // A hangup kills npm even under nohup, and must not stop this process.
     if (firstRequestAtMs !== null || hungUp) return;
     firstRequestAtMs = now();
     handlers.stop('the parent npm process exited');
   });
+
   return () => {
     stopWatching();
     for (const signal of STOP_SIGNALS) process.removeListener(signal, listener);

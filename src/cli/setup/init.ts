@@ -64,6 +64,7 @@ export async function initCommand(
   // Null unless Conclave was installed with a systemd unit, such as `conclave@`.
   const unit = systemdTemplate();
   if (options.start === true) requireUnit('--start', 'Run init without --start.');
+
   const folder = folderFor(options);
   const isCurrentFolder = folder === process.cwd();
   const configFile = join(folder, CONFIG_FILE);
@@ -73,6 +74,7 @@ export async function initCommand(
       throw new CliError(
         `${file} already exists. For a new cluster, move it away or run init in another folder.`,
       );
+
   const config = configFor(
     hosts.length > 0 ? hosts : await askForHosts(),
     isCurrentFolder ? options : withFullPaths(options),
@@ -81,15 +83,18 @@ export async function initCommand(
   // Validate before anything is written.
   const { nodes } = resolveConfig(text, configFile);
   if (options.start === true) checkMachines(nodes, [configFile, secretFile]);
+
   makeFolder(folder);
   writeSecretFile(secretFile, { secrets: [newSecret()], plainPeers: 'refused', operators: [] });
   writeFileSync(configFile, text, { flag: 'wx' });
   adoptPath(configFile);
+
   const laterSteps: readonly LaterStep[] = [
     ...(hasAdministrators ? [[ADMIN_STEP, ADMIN_COMMAND] as const] : []),
     [PUSH_STEP, PUSH_COMMAND],
   ];
   if (options.start === true) return startAll(nodes, [configFile, secretFile], laterSteps);
+
   // A new shell on another machine opens in another folder.
   const inClusterFolder = (command: string): string => (unit === null ? inFolder(folder, command) : command);
   const start = (id: string): string =>
@@ -99,6 +104,7 @@ export async function initCommand(
   );
   const shown = (file: string): string => shellPath(file, process.cwd());
   const installStep = `Install Conclave on the other machines as it is here${unit === null ? `, in ${process.cwd()}` : ''}.`;
+
   printLines(
     `Created ${shown(configFile)} and ${shown(secretFile)}, which only you can read. Next:`,
     '',
@@ -177,6 +183,7 @@ async function startAll(
     ({ id, peer: { host } }) =>
       `${isThisMachine(host) ? '' : `ssh ${host} `}systemctl enable --now ${systemdTemplate()}${id}`,
   );
+
   const commands = [...copyCommands(nodes, files), ...starts];
   for (const [index, command] of commands.entries()) {
     printLines(command);
@@ -185,6 +192,7 @@ async function startAll(
         `that command failed. Both files were created. Fix the cause, then run:\n${commands.slice(index).join('\n')}`,
       );
   }
+
   const deadlineMs = performance.now() + STARTUP_TIMEOUT_MS;
   for (;;) {
     const { healthy, followers, line } = judgeCluster((await queryCluster({ config: files[0] })).answers);
@@ -264,12 +272,14 @@ export function configFor(
     );
   if ((cert === undefined) !== (key === undefined))
     throw new CliError('--cert and --key must be used together.');
+
   const normalizedHosts = hosts.map(checkedHost).map(formatHost);
   const duplicate = normalizedHosts.find((host, index) => normalizedHosts.indexOf(host) !== index);
   if (duplicate !== undefined)
     throw new CliError(
       `${duplicate} is named twice, but each machine runs one node. To try several nodes on one machine: npx --no conclave up`,
     );
+
   const endpoints =
     cert === undefined
       ? (['peer', 'client', 'http'] as const)

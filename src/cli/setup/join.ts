@@ -193,11 +193,13 @@ async function addMember(node: NodeConfig, admission: Admission, options: JoinOp
   const { id, peer, client, http } = entryOf(node);
   const path = replacedId === undefined ? '/members' : `/members/${replacedId}/replace`;
   let lastError = '';
+
   for (let attempt = 1; ; attempt += 1) {
     const { answers, members, credentials } = await healthyCluster(options, admission);
     if (members.some((member) => member.id === id)) return '';
     if (attempt > MAX_ATTEMPTS)
       throw new CliError(`${id} has started, but was not added: ${lastError}\n${RESUME_ADVICE}`);
+
     const request = { method: 'POST', path, body: { id, peer, client, http } } as const;
     const reply = await sendAdminRequest(pickNodeAddress(answers, members) ?? '', request, credentials).catch(
       ({ message }: Error) => ({ code: 'unknown', message }),

@@ -65,6 +65,7 @@ function withHosts(node: NodeConfig, hostFor: (endpoint: string, host: string) =
     ([endpoint, { host, port }]) => [endpoint, { host: hostFor(endpoint, host), port }] as const,
   );
   const changed: NodeConfig = { ...node, ...Object.fromEntries(addresses) };
+
   if (node.publicUrl === undefined) return changed;
   const url = new URL(node.publicUrl);
   const endpoint = url.protocol === 'https:' ? 'https' : 'http';
@@ -186,6 +187,7 @@ export function withNode(text: string, node: NodeConfig, replaced: string | unde
       json,
       modify(json, ['nodes', index], value, { formattingOptions: { insertSpaces: true, tabSize: 2 } }),
     );
+
   const ownIndex = indexIn(text, node.id);
   const entry = entryOf(node);
   // Overwrite the node's own entry, or else the replaced node's. If neither exists, the index is -1, which
@@ -193,6 +195,7 @@ export function withNode(text: string, node: NodeConfig, replaced: string | unde
   const added = isDeepStrictEqual(nodesIn(text)[ownIndex], entry)
     ? text
     : setNodeAt(text, ownIndex === -1 ? indexIn(text, replaced) : ownIndex, entry);
+
   // If the replaced node is still listed, delete it by setting it to undefined.
   const replacedIndex = replaced === node.id ? -1 : indexIn(added, replaced);
   return replacedIndex === -1 ? added : setNodeAt(added, replacedIndex, undefined);

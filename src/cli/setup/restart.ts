@@ -52,6 +52,8 @@ export async function restartCommand(
   const id = idArgument === undefined ? await ownId(options) : checkedNodeId(idArgument);
   const unit = `${unitTemplate}${id}`;
   const cluster = connectToCluster(options);
+
+  // `spareSinceMs` is when the cluster last could not spare the node. Staggered restarts count from then.
   const startedAtMs = performance.now();
   let spareSinceMs = startedAtMs;
   let lastPrinted = '';
@@ -59,6 +61,7 @@ export async function restartCommand(
     const obstacle = await tryGetRestartPermit(id, cluster, performance.now() - spareSinceMs);
     if (obstacle === null) break;
     if (obstacle !== NOT_ITS_TURN) spareSinceMs = performance.now();
+
     if (performance.now() - startedAtMs > options.wait * 1_000) {
       printError(
         `conclave: ${id} was not restarted. ${obstacle}`,
@@ -70,6 +73,7 @@ export async function restartCommand(
     lastPrinted = obstacle;
     await sleep(POLL_EVERY_MS);
   }
+
   const hasStarted = systemctl('restart', unit);
   // Return the permit, whether or not the node has started.
   await cluster.sendToLeader(await cluster.queryNodes(), {
@@ -121,9 +125,11 @@ export async function tryGetRestartPermit(
   const own = before.find(({ node }) => node === id);
   if (own === undefined)
     throw new CliError(`unknown node ${id} (nodes: ${before.map(({ node }) => node).join(', ')}).`);
+
   // A node warns if its configuration has changed in a way that would prevent its next start.
   const alarm = own.kind === 'up' ? own.status.alarms.find((it) => it.startsWith(DO_NOT_RESTART)) : undefined;
   if (alarm !== undefined) throw new CliError(`${id}: ${alarm}`);
+
   const members = membersOf(before);
   // One or two voters can never spare one, and a cluster that has not started has nothing to interrupt.
   const voterCount = members.filter(({ role }) => role === 'voter').length;
