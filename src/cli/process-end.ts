@@ -101,11 +101,17 @@ export function onStopSignals(
   let firstRequestAtMs: number | null = null;
 
   const listener = (signal: StopSignal): void => {
-    if (signal === 'SIGHUP' && ignoresHangup) hungUp = true;
-    else if (firstRequestAtMs === null) {
+    if (signal === 'SIGHUP' && ignoresHangup) {
+      hungUp = true;
+      return;
+    }
+
+    if (firstRequestAtMs === null) {
       firstRequestAtMs = now();
       handlers.stop(signal);
-    } else if (now() - firstRequestAtMs >= SIGNAL_DEBOUNCE_MS) handlers.stopNow(signal);
+    } else if (now() - firstRequestAtMs >= SIGNAL_DEBOUNCE_MS) {
+      handlers.stopNow(signal);
+    }
   };
   for (const signal of STOP_SIGNALS) process.on(signal, listener);
 

@@ -5,6 +5,7 @@
 
 import { lookup } from 'node:dns/promises';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
+import type { NodeStatus } from '../../status/node-status.ts';
 import { clusterIdOf, runningNodes, statusAt } from '../api/one-cluster.ts';
 import type { ClusterAnswers } from '../api/query-cluster.ts';
 import { CliError } from '../output.ts';
@@ -55,9 +56,7 @@ async function clusterIdsOn(
 
   // Two machines that have each run `init` both have a node n1, so the name alone does not identify this one.
   const own = runningNodes(cluster).find(({ node }) => node === ownId);
-  return statuses.flatMap((status) =>
-    status === null || (status.node === ownId && status.startedAt === own?.startedAt)
-      ? []
-      : (status.clusterId ?? []),
-  );
+  const isOwnNode = ({ node, startedAt }: NodeStatus): boolean =>
+    node === ownId && startedAt === own?.startedAt;
+  return statuses.flatMap((status) => (status === null || isOwnNode(status) ? [] : (status.clusterId ?? [])));
 }

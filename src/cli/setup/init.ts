@@ -61,8 +61,6 @@ export async function initCommand(
   options: InitOptions,
   hasAdministrators: boolean,
 ): Promise<number> {
-  // Null unless Conclave was installed with a systemd unit, such as `conclave@`.
-  const unit = systemdTemplate();
   if (options.start === true) requireUnit('--start', 'Run init without --start.');
 
   const folder = folderFor(options);
@@ -95,36 +93,53 @@ export async function initCommand(
   ];
   if (options.start === true) return startAll(nodes, [configFile, secretFile], laterSteps);
 
+  printNextSteps({ nodes, folder, configFile, secretFile }, options, laterSteps);
+  return EXIT.ok;
+}
+
+/** What `init` has written. */
+interface CreatedFiles {
+  readonly nodes: readonly NodeConfig[];
+  readonly folder: string;
+  readonly configFile: string;
+  readonly secretFile: string;
+}
+
+/** Prints the commands with which the operator copies the files and starts the nodes. */
+function printNextSteps(
+  { nodes, folder, configFile, secretFile }: CreatedFiles,
+  { cert, key }: InitOptions,
+  laterSteps: readonly LaterStep[],
+): void {
+  // Null unless Conclave was installed with a systemd unit, such as `conclave@`.
+  const unit = systemdTemplate();
   // A new shell on another machine opens in another folder.
   const inClusterFolder = (command: string): string => (unit === null ? inFolder(folder, command) : command);
   const start = (id: string): string =>
     unit === null ? inClusterFolder(`npx --no conclave node ${id}`) : `systemctl enable --now ${unit}${id}`;
+
+  const installStep = `Install Conclave on the other machines as it is here${unit === null ? `, in ${process.cwd()}` : ''}.`;
+  const toCopy = folder === process.cwd() ? [configFile, secretFile] : [folder];
+  const steps = formatSteps([
+    [`${installStep} Then copy both files to them:`, copyCommands(nodes, toCopy)],
+    ...(cert === undefined || key === undefined ? [] : [certificateStep(cert, key)]),
+    ['Start the node on each machine:', nodes.map(({ id, peer }) => `${start(id)}   # on ${peer.host}`)],
+    ['Check the cluster from any of the machines:', [inClusterFolder('npx --no conclave status')]],
+    ...laterSteps.map(([text, command]) => [text, [inClusterFolder(command)]] as const),
+  ]);
+
+  const shown = (file: string): string => shellPath(file, process.cwd());
   const clients = nodes.map(({ client, clientTls }) =>
     clientTls === undefined ? formatAddress(client) : `tls://${formatAddress(clientTls)}`,
   );
-  const shown = (file: string): string => shellPath(file, process.cwd());
-  const installStep = `Install Conclave on the other machines as it is here${unit === null ? `, in ${process.cwd()}` : ''}.`;
-
   printLines(
     `Created ${shown(configFile)} and ${shown(secretFile)}, which only you can read. Next:`,
     '',
-    ...formatSteps([
-      [
-        `${installStep} Then copy both files to them:`,
-        copyCommands(nodes, isCurrentFolder ? [configFile, secretFile] : [folder]),
-      ],
-      ...(options.cert === undefined || options.key === undefined
-        ? []
-        : [certificateStep(options.cert, options.key)]),
-      ['Start the node on each machine:', nodes.map(({ id, peer }) => `${start(id)}   # on ${peer.host}`)],
-      ['Check the cluster from any of the machines:', [inClusterFolder('npx --no conclave status')]],
-      ...laterSteps.map(([text, command]) => [text, [inClusterFolder(command)]] as const),
-    ]),
+    ...steps,
     '',
     ...evenCountAdvice(nodes.length),
     `To chat, open ${nodes.slice(0, 1).map(chatPageUrl).join('')}, or run: npx --no conclave chat --nodes ${clients.join(' ')}`,
   );
-  return EXIT.ok;
 }
 
 const chatPageUrl = ({ http, https }: NodeConfig): string =>

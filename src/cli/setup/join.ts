@@ -241,50 +241,102 @@ export async function planNode(
 ): Promise<NodeConfig> {
   const { replace } = options;
   const address = options.address === undefined ? undefined : checkedHost(options.address);
+
   // The entry that the configuration already has for this machine, if any.
   const listed =
     address === undefined
       ? await nodeOfThisMachine(config.nodes)
       : config.nodes.find(({ peer }) => peer.host === address);
-  const ids = cluster.members.map(({ id }) => id);
-  const member = cluster.members.find(({ id }) => id === listed?.id);
-  if (replace !== undefined && !ids.includes(replace) && member === undefined)
-    throw new CliError(`unknown node ${replace} (nodes: ${ids.join(', ')}).`);
-  // This machine already has the address of a member. That is fine if the member is an earlier attempt of
-  // this join. Otherwise it must be the node to replace, and must be down.
-  if (member !== undefined && replace !== undefined && ids.includes(replace) && member.replaces !== replace) {
-    if (isUp(member.id, cluster))
-      throw new CliError(`this machine already runs ${member.id}. Run the command on the new machine.`);
-    if (member.id !== replace)
-      throw new CliError(`this machine has the address of ${member.id}, so it cannot replace ${replace}.`);
-  }
-  const id = checkedNodeId(options.id ?? listed?.id ?? nextId([...ids, ...config.nodes.map((it) => it.id)]));
-  if (listed !== undefined && id !== listed.id)
-    throw new CliError(`--id ${id}: ${config.file} lists this machine as ${listed.id}.`);
-  if (listed === undefined && (ids.includes(id) || config.nodes.some((it) => it.id === id)))
-    throw new CliError(`--id ${id}: another node has this id.`);
+  requireReplaceable(replace, listed, cluster);
+  const id = chooseId(options.id, listed, config, cluster);
 
   // A new entry copies its ports from the replaced node, or else from the first one.
   const templateNode = config.nodes.reduce((first, it) => (it.id === replace ? it : first));
   const node = listed ?? copyNodeTo(templateNode, id, address ?? (await addressTowards(host)));
-  // With TLS, the node's TLS ports need a host name that its certificate covers.
-  const hosts = tlsHostsOf(node);
-  if (!config.tls || hosts.length === 0) return node;
+
+  if (!config.tls || tlsHostsOf(node).length === 0) return node;
   const certificate = new OwnCertificate(config.tls);
-  if (options.tlsName !== undefined) {
-    const name = checkedHost(options.tlsName);
-    certificate.requireNames([name]);
-    if (hosts.some((it) => !isWildcardHost(it)) && !(await canListenOn(name)))
-      throw new CliError(
-        `--tls-name ${name} does not resolve to this machine. Correct its DNS record, or use another name.`,
-      );
-    return withTlsName(node, name);
+  if (options.tlsName !== undefined) return withGivenTlsName(node, checkedHost(options.tlsName), certificate);
+
+  // Host names that the configuration lists for this machine only need checking. Otherwise, take one from
+  // the certificate.
+  const concreteHosts = concreteTlsHostsOf(node);
+  if (listed !== undefined && concreteHosts.length > 0) {
+    certificate.requireNames(concreteHosts);
+    return node;
   }
-  const concreteHosts = hosts.filter((it) => !isWildcardHost(it));
-  if (listed === undefined || concreteHosts.length === 0)
-    return withTlsName(node, await certificate.findOwnHostName(node.peer.host));
-  certificate.requireNames(concreteHosts);
-  return node;
+  return withTlsName(node, await certificate.findOwnHostName(node.peer.host));
+}
+
+/**
+ * Checks the value of `--replace`.
+ * @param listed the configuration's entry for this machine, if any.
+ * @throws {CliError} if that node is unknown, or this machine cannot take its place.
+ */
+function requireReplaceable(
+  replace: string | undefined,
+  listed: NodeConfig | undefined,
+  cluster: ClusterAnswers,
+): void {
+  if (replace === undefined) return;
+
+  const ids = cluster.members.map(({ id }) => id);
+  const isStillMember = ids.includes(replace);
+  const ownMember = cluster.members.find(({ id }) => id === listed?.id);
+  if (ownMember === undefined) {
+    if (!isStillMember) throw new CliError(`unknown node ${replace} (nodes: ${ids.join(', ')}).`);
+    return;
+  }
+
+  // This machine already has the address of a member. That is fine if an earlier attempt of this join has
+  // added it: the replacement is then complete, or under way.
+  if (!isStillMember || ownMember.replaces === replace) return;
+
+  // Otherwise that member must be the node to replace, and must be down.
+  if (isUp(ownMember.id, cluster))
+    throw new CliError(`this machine already runs ${ownMember.id}. Run the command on the new machine.`);
+  if (ownMember.id !== replace)
+    throw new CliError(`this machine has the address of ${ownMember.id}, so it cannot replace ${replace}.`);
+}
+
+/**
+ * Returns the ID from `--id`, or else this machine's ID in the configuration, or else the next free one.
+ * @throws {CliError} if `--id` contradicts the configuration, or is taken.
+ */
+function chooseId(
+  givenId: string | undefined,
+  listed: NodeConfig | undefined,
+  config: ClusterConfig,
+  cluster: ClusterAnswers,
+): string {
+  const usedIds = [...cluster.members, ...config.nodes].map((node): string => node.id);
+  const id = checkedNodeId(givenId ?? listed?.id ?? nextId(usedIds));
+
+  if (listed !== undefined && id !== listed.id)
+    throw new CliError(`--id ${id}: ${config.file} lists this machine as ${listed.id}.`);
+  if (listed === undefined && usedIds.includes(id))
+    throw new CliError(`--id ${id}: another node has this id.`);
+  return id;
+}
+
+/** The hosts of the node's TLS ports, without wildcards such as 0.0.0.0. */
+const concreteTlsHostsOf = (node: NodeConfig): readonly string[] =>
+  tlsHostsOf(node).filter((host) => !isWildcardHost(host));
+
+/** Applies `--tls-name`. @throws {CliError} if the certificate lacks that name, or it leads elsewhere. */
+async function withGivenTlsName(
+  node: NodeConfig,
+  name: string,
+  certificate: OwnCertificate,
+): Promise<NodeConfig> {
+  certificate.requireNames([name]);
+
+  // The node will listen on that name, unless all its TLS ports listen on every address.
+  if (concreteTlsHostsOf(node).length > 0 && !(await canListenOn(name)))
+    throw new CliError(
+      `--tls-name ${name} does not resolve to this machine. Correct its DNS record, or use another name.`,
+    );
+  return withTlsName(node, name);
 }
 
 /**
@@ -307,15 +359,13 @@ function updateRemoteConfig(
     if (listed.filter((id) => id !== node.id && memberIds.includes(id)).length >= MAX_NODES) return true;
 
     const text = withNode(oldText, node, entryToDrop(listed, node.id, replacedId, memberIds));
+    // Throws if the edit has made the file invalid.
     resolveConfig(text, file);
-    return (
-      text === oldText ||
-      ssh(
-        host,
-        `cp -p --remove-destination ${path} ${tempPath} && cat > ${tempPath} && mv ${tempPath} ${path}`,
-        text,
-      ) !== null
-    );
+    if (text === oldText) return true;
+
+    // The copy has the file's owner and permissions. It gets the new text, and then replaces the file.
+    const replaceCommand = `cp -p --remove-destination ${path} ${tempPath} && cat > ${tempPath} && mv ${tempPath} ${path}`;
+    return ssh(host, replaceCommand, text) !== null;
   } catch (error) {
     if (error instanceof ConfigError) return false;
     throw error;

@@ -148,9 +148,12 @@ export async function tryGetRestartPermit(
   // Check again, because the permit's previous holder may have failed to start in the meantime.
   const after = await cluster.queryNodes();
   const { leader, term } = judgeCluster(after);
-  const newObstacle =
-    neededReason(id, after) ?? (term === judgeCluster(before).term ? null : 'The leader has changed.');
-  if (newObstacle !== null || leader !== id) return newObstacle;
+  const obstacleNow = neededReason(id, after);
+  if (obstacleNow !== null) return obstacleNow;
+  if (term !== judgeCluster(before).term) return 'The leader has changed.';
+  if (leader !== id) return null;
+
+  // This node leads. It hands over first, and a later attempt asks the new leader for a permit.
   const transfer = await cluster.sendToLeader(after, { method: 'POST', path: '/transfer' });
   return transfer.code === 'done' ? 'It has transferred leadership.' : transfer.message;
 }
