@@ -11,6 +11,7 @@ export class Coalescer {
     const isRunning = this.#mustRerun.has(key);
     this.#mustRerun.set(key, true);
     if (isRunning) return;
+
     try {
       while (this.#mustRerun.get(key) === true) {
         this.#mustRerun.set(key, false);

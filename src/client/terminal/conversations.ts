@@ -106,11 +106,13 @@ export class Conversations {
   recordShown(line: ConversationLine): void {
     const { id, kind, about, text } = line;
     this.#shown.set(id, line);
+
     const clearing = clearingIn(line);
     if (clearing !== null)
       for (const shown of this.#shown.values())
         if (isSameName(shown.conversation, line.conversation) && isCleared(clearing, shown))
           this.#shown.delete(shown.id);
+
     const edited = kind === 'edit' ? this.#shown.get(about) : undefined;
     if (edited !== undefined) this.#shown.set(about, { ...edited, text });
     forgetOldest(this.#shown);
@@ -163,6 +165,7 @@ export class Conversations {
   find(selector: string | null, prefer: 'anybody' | 'others', me: string | null): number | undefined {
     if (selector !== null && this.#shown.has(Number(selector))) return Number(selector);
     const authorOrTime = selector === null ? null : (bareName(selector) ?? '');
+
     const messages = [...this.#shown.values()].filter(
       ({ kind, conversation }) => MESSAGE_KINDS.has(kind) && isSameName(conversation, this.currentName),
     );
@@ -172,10 +175,12 @@ export class Conversations {
         ? formatLocalTime(time).endsWith(authorOrTime ?? '')
         : authorOrTime === null || isSameName(from, authorOrTime),
     );
+
     const others =
       prefer === 'others' && authorOrTime === null
         ? matching.filter(({ from }) => !isSameName(from, me))
         : [];
+
     const ids = (others.length > 0 ? others : matching).map(({ id }) => id);
     return ids.length === 0 ? undefined : Math.max(...ids);
   }
@@ -291,6 +296,7 @@ export function formatReply(reply: ClientReply, conversations: Conversations): s
   if (reply.code === 'invalid' && refusalIn(reply.text)?.reason === 'no-command')
     return `This cluster does not know "${verb}" yet. Ask an operator to upgrade it.`;
   if (reply.code !== 'ok') return text;
+
   // For a new webhook or app password, the response lacks the secret, which this client generated. Take it
   // from the command.
   if (verb === 'hook')
@@ -333,12 +339,14 @@ export async function fetchLineContext(
 ): Promise<LineContext> {
   const lines = parseLines(reply);
   conversations.recordDisplayed(lines);
+
   const referencedIds = new Set(lines.filter(({ kind }) => kind !== 'edit').map(({ about }) => about));
   const unknown = [...referencedIds].filter((id) => id !== 0 && conversations.textOf(id) === undefined);
   for (const id of unknown.slice(-MAX_FETCHED)) {
     const found = await query(`show|${id}`);
     if (found?.code === 'ok') for (const line of parseLines(found)) conversations.recordShown(line);
   }
+
   const reactions = await fetchReactions(lines, query);
   return { textOf: (id) => conversations.textOf(id), reactionsTo: (id) => reactions.get(id) ?? '', numbers };
 }
@@ -353,10 +361,12 @@ async function fetchReactions(
   // Lines from several conversations are shown without reactions.
   if (first === undefined || last === undefined || lines.some((it) => it.conversation !== first.conversation))
     return new Map();
+
   const from = Math.min(first.id, last.id);
   const to = Math.max(first.id, last.id);
   const reply = await query(`reactions|${first.conversation}|${from}|${to}`);
   const found = reply?.code === 'ok' ? reply.lines : [];
+
   return new Map(
     found.map((fields): [number, string] => {
       const [id = ''] = fields.split('|', 1);

@@ -74,15 +74,18 @@ export class DisplayNames {
       this.#state = 'overdue';
       this.flush();
     }, WAIT_MS).unref();
+
     const request = (line: string): Promise<ClientReply | null> => this.#request(line).catch(() => null);
     if (!this.#isSubscribed) {
       this.#isSubscribed = true;
       // Subscribes to notices of presence and profile changes.
       await request('who|on');
     }
+
     // Loads the account's profile. An older cluster rejects this request.
     const reply = await request(`people|@${name}`);
     clearTimeout(timer);
+
     if (this.#cache.size >= MAX_ENTRIES) this.#cache.clear();
     this.#cache.set(name, reply?.code === 'ok' ? readPerson(reply.lines[0] ?? '').displayName : '');
     this.#state = 'idle';

@@ -28,10 +28,12 @@ export async function resolveTypedPaths(typed: string): Promise<readonly string[
     ...(words.length === 1 ? words : []),
     ...(quoted === undefined ? [] : [quoted.slice(1, -1)]),
   ];
+
   for (const interpretation of interpretations) {
     const found = await fileAt(interpretation);
     if (found !== null) return [found];
   }
+
   // Several dropped files arrive as one word each.
   const pathsOfWords = await Promise.all(words.map(fileAt));
   const found = pathsOfWords.filter((path) => path !== null);
@@ -89,6 +91,7 @@ export async function fileToSend(path: string): Promise<string | FileContent> {
         ? path
         : { name: basename(path), bytes: new Uint8Array(await cleaned.arrayBuffer()) };
     }
+
     if (!PHOTO.test(path)) return path;
     const bytes = await readFile(path);
     removePhotoLocation(bytes);

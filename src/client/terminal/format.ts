@@ -133,6 +133,7 @@ export function formatReplyFields(reply: ClientReply, context: LineContext = NO_
   const format = FORMATTERS[command];
   if (reply.code !== 'ok' || format === undefined) return null;
   if (reply.lines.length === 0) return emptyResultText(reply);
+
   // For `chats`, also show the reply's last line, which states how long conversations are kept.
   const footer = command === 'chats' ? [reply.text] : [];
   return [...reply.lines.map((fields) => format(fields, context)), ...footer].join('\n');
@@ -255,6 +256,7 @@ export function formatConversationLine(
   const { conversation, from, kind, text } = line;
   const when = style.dim(formatLocalTime(line.time));
   const description = describeLine(line, referencedText, style);
+
   if (where === 'here') return `${when} ${description}`;
   if (conversation.startsWith('#') || kind === 'clearing') return `${when} ${conversation} ${description}`;
   // A direct conversation is named after the other person, so they wrote this line. It must not look like a
@@ -293,6 +295,7 @@ function describeLine(line: ConversationLine, referencedText: string | undefined
   const { kind, conversation, text } = line;
   const from = style.author(line.from);
   const shown = shownText(text, HAS_MARKUP.has(kind) ? style : PLAIN);
+
   switch (kind) {
     case 'deleted':
       return `${from} (deleted)`;

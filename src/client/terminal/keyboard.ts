@@ -39,6 +39,7 @@ export function typeHidden(input: HiddenInput, keys: string): HiddenInput {
   if (input.kind !== 'typing') return input;
   if (keys === '\u001b') return { kind: 'cancelled' };
   if (keys.startsWith('\u001b')) return input;
+
   let typed = Array.from(input.typed);
   for (const key of keys) {
     if (key === '\r' || key === '\n') return { kind: 'done', typed: typed.join('') };
@@ -76,17 +77,21 @@ export class PasteSplitter {
     const inputs: Input[] = [];
     let rest = this.#partialMarker + chunk;
     this.#partialMarker = '';
+
     while (rest !== '') {
       const marker = this.#paste === null ? PASTE_START : PASTE_END;
       const markerAt = rest.indexOf(marker);
       const partEnd = markerAt === -1 ? rest.length - partialMarkLength(rest, marker) : markerAt;
       const part = rest.slice(0, partEnd);
+
       if (this.#paste !== null) this.#paste += part;
       else if (part !== '') inputs.push({ kind: 'keys', keys: part });
+
       if (markerAt === -1) {
         this.#partialMarker = rest.slice(partEnd);
         return inputs;
       }
+
       rest = rest.slice(markerAt + marker.length);
       if (this.#paste === null) this.#paste = '';
       else {
@@ -176,6 +181,7 @@ export class Keyboard {
       this.#passwordPrompt = text;
       this.#output.write(`\r${CLEAR_BELOW}${text}`);
     });
+
     const answer = await this.#readHidden();
     isAnswered = true;
     this.#passwordPrompt = null;
@@ -201,6 +207,7 @@ export class Keyboard {
       completer: (line: string, done: (error: null, result: [string[], string]) => void) =>
         void this.#complete(line).then((result) => done(null, result)),
     });
+
     readline.on('line', (typed) => {
       this.#onEnter(typed);
       if (this.#readline === readline) readline.prompt();
@@ -217,6 +224,7 @@ export class Keyboard {
       this.#readline = null;
       this.#listener.end();
     });
+
     this.#readline = readline;
     this.#input.setRawMode(true);
     this.#input.on('data', this.#onKeys);
@@ -250,9 +258,11 @@ export class Keyboard {
     const readline = this.#readline;
     if (readline === null) return;
     this.#pendingPaste = `${this.#pendingPaste ?? ''}${readline.line}${text}`;
+
     // Ctrl-E and Ctrl-U clear the input line.
     readline.write(null, { ctrl: true, name: 'e' });
     readline.write(null, { ctrl: true, name: 'u' });
+
     const count = this.#pendingPaste.split('\n').length;
     readline.setPrompt(
       `${count === 1 ? 'Enter sends it' : `Enter sends these ${count} lines as one message`}, Ctrl-C cancels> `,

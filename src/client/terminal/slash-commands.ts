@@ -131,6 +131,7 @@ export function helpFor(as: 'program' | 'device', requestedPage = ''): string {
     return [...FORMS.filter(({ sinceVersion }) => sinceVersion === 1).map(helpLine), '', HELP_FOOTER].join(
       '\n',
     );
+
   const page = HELP_PAGES.find((it) => it === requestedPage.toLowerCase()) ?? 'talk';
   const others = HELP_PAGES.filter((it) => it !== page).flatMap((it) => ['', ...pageSummary(it)]);
   return [...FORMS.filter((it) => it.helpPage === page).map(helpLine), ...others, '', HELP_FOOTER].join('\n');
@@ -167,9 +168,11 @@ export async function completions(
   const word = lastWord(line);
   if (line === word && word.startsWith('/'))
     return SLASH_WORDS.filter((command) => command.startsWith(word.toLowerCase()));
+
   try {
     if (word.startsWith('#')) return await completeRoom(word, query);
     if (!word.startsWith('@')) return await completeName(word, query);
+
     const prefix = word.slice(1);
     const members =
       conversation?.startsWith('#') === true ? await completeMember(conversation, prefix, query) : [];

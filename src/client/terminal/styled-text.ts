@@ -45,6 +45,7 @@ function render(parts: readonly Markup[], styles: readonly TextStyle[], paint: P
     );
   const renderNested = (content: readonly Markup[], ...extra: readonly TextStyle[]): string =>
     render(content, [...new Set([...styles, ...extra])], paint);
+
   const renderPart = (part: Markup): string => {
     switch (part.type) {
       case 'words':
@@ -102,6 +103,7 @@ function render(parts: readonly Markup[], styles: readonly TextStyle[], paint: P
         return part satisfies never;
     }
   };
+
   const texts = parts.map(renderPart);
   return texts
     .map((text, at) => {
