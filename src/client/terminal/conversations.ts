@@ -164,25 +164,22 @@ export class Conversations {
    */
   find(selector: string | null, prefer: 'anybody' | 'others', me: string | null): number | undefined {
     if (selector !== null && this.#shown.has(Number(selector))) return Number(selector);
-    const authorOrTime = selector === null ? null : (bareName(selector) ?? '');
 
-    const messages = [...this.#shown.values()].filter(
+    let candidates = [...this.#shown.values()].filter(
       ({ kind, conversation }) => MESSAGE_KINDS.has(kind) && isSameName(conversation, this.currentName),
     );
-    const isTime = /^\d\d:\d\d$/.test(authorOrTime ?? '');
-    const matching = messages.filter(({ from, time }) =>
-      isTime
-        ? formatLocalTime(time).endsWith(authorOrTime ?? '')
-        : authorOrTime === null || isSameName(from, authorOrTime),
-    );
+    if (selector !== null) {
+      const authorOrTime = bareName(selector) ?? '';
+      const isTime = /^\d\d:\d\d$/.test(authorOrTime);
+      candidates = candidates.filter(({ from, time }) =>
+        isTime ? formatLocalTime(time).endsWith(authorOrTime) : isSameName(from, authorOrTime),
+      );
+    } else if (prefer === 'others') {
+      const byOthers = candidates.filter(({ from }) => !isSameName(from, me));
+      if (byOthers.length > 0) candidates = byOthers;
+    }
 
-    const others =
-      prefer === 'others' && authorOrTime === null
-        ? matching.filter(({ from }) => !isSameName(from, me))
-        : [];
-
-    const ids = (others.length > 0 ? others : matching).map(({ id }) => id);
-    return ids.length === 0 ? undefined : Math.max(...ids);
+    return candidates.length === 0 ? undefined : Math.max(...candidates.map(({ id }) => id));
   }
 
   /** Stores a message's current reactions. Returns the new ones by other users, such as `ann 👍`. */
@@ -226,7 +223,9 @@ export class Conversations {
    */
   seenUpTo(conversation: string): number {
     const { oldest = 0, newest = 0 } = this.#shownRanges.get(conversation.toLowerCase()) ?? {};
-    return oldest <= (this.#firstUnread.get(conversation.toLowerCase()) || Infinity) ? newest : 0;
+    const firstUnread = this.#firstUnread.get(conversation.toLowerCase()) ?? 0;
+    const hasHiddenUnread = firstUnread !== 0 && firstUnread < oldest;
+    return hasHiddenUnread ? 0 : newest;
   }
 
   /** Returns the ID of the oldest displayed line, where paging back continues; 0 to start at the newest. */

@@ -259,10 +259,14 @@ export function formatConversationLine(
 
   if (where === 'here') return `${when} ${description}`;
   if (conversation.startsWith('#') || kind === 'clearing') return `${when} ${conversation} ${description}`;
+
   // A direct conversation is named after the other person, so they wrote this line. It must not look like a
   // room message.
-  if (conversation === from)
-    return `${when} ${hasText(line) ? `${style.author(from)}, to you${replyMarker(line, referencedText)}: ${shownText(text, style)}` : description}`;
+  if (conversation === from) {
+    if (!hasText(line)) return `${when} ${description}`;
+    return `${when} ${style.author(from)}, to you${replyMarker(line, referencedText)}: ${shownText(text, style)}`;
+  }
+
   // The user's own direct message, sent from another device.
   return `${when} to ${conversation}, ${description}`;
 }
@@ -271,8 +275,10 @@ export function formatConversationLine(
  * Returns the part after the author that marks a reply, as in `ann on "lunch at 12?": yes`. Empty if the line
  * is not a reply.
  */
-const replyMarker = ({ about: targetId }: ConversationLine, referencedText: string | undefined): string =>
-  targetId === 0 ? '' : referencedText === undefined ? ' in reply' : ` on ${quoted(referencedText)}`;
+function replyMarker({ about: targetId }: ConversationLine, referencedText: string | undefined): string {
+  if (targetId === 0) return '';
+  return referencedText === undefined ? ' in reply' : ` on ${quoted(referencedText)}`;
+}
 
 /**
  * Formats a message's text. Continuation lines are indented, so that none can pass for a separate message.

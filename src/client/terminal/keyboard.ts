@@ -79,6 +79,7 @@ export class PasteSplitter {
     this.#partialMarker = '';
 
     while (rest !== '') {
+      // The next part ends at the marker. Without one, it ends before anything that may begin a marker.
       const marker = this.#paste === null ? PASTE_START : PASTE_END;
       const markerAt = rest.indexOf(marker);
       const partEnd = markerAt === -1 ? rest.length - partialMarkLength(rest, marker) : markerAt;
@@ -92,6 +93,7 @@ export class PasteSplitter {
         return inputs;
       }
 
+      // The marker starts a paste, or ends it.
       rest = rest.slice(markerAt + marker.length);
       if (this.#paste === null) this.#paste = '';
       else {

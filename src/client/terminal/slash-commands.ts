@@ -173,6 +173,7 @@ export async function completions(
     if (word.startsWith('#')) return await completeRoom(word, query);
     if (!word.startsWith('@')) return await completeName(word, query);
 
+    // A mention is completed from the room's members, or else from all accounts.
     const prefix = word.slice(1);
     const members =
       conversation?.startsWith('#') === true ? await completeMember(conversation, prefix, query) : [];

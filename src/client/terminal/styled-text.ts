@@ -65,31 +65,9 @@ function render(parts: readonly Markup[], styles: readonly TextStyle[], paint: P
       case 'quote':
         return renderNested(part.content).replace(/^/gm, paint('dim', '│ '));
       case 'list':
-        return part.items
-          .map(({ number, content }) => {
-            const bullet = number === null ? '• ' : `${number}. `;
-            return bullet + renderNested(content).replaceAll('\n', `\n${' '.repeat(bullet.length)}`);
-          })
-          .join('\n');
-      case 'table': {
-        const widths: number[] = [];
-        for (const row of part.rows)
-          for (const [at, cell] of row.entries())
-            widths[at] = Math.min(MAX_COLUMN_WIDTH, Math.max(widths[at] ?? 0, unstyled(cell).length));
-        const aligned = (cell: readonly Markup[], at: number, isHeader: boolean): string => {
-          const text = isHeader ? renderNested(cell, 'bold') : renderNested(cell);
-          const gap = ' '.repeat(Math.max(0, (widths[at] ?? 0) - unstyled(cell).length));
-          return part.columns[at] === 'end' ? gap + text : text + gap;
-        };
-        return part.rows
-          .map((row, number) =>
-            row
-              .map((cell, at) => aligned(cell, at, number === 0))
-              .join('  ')
-              .trimEnd(),
-          )
-          .join('\n');
-      }
+        return renderList(part, renderNested);
+      case 'table':
+        return renderTable(part, renderNested);
       case 'link': {
         // Show the URL after the label, unless they are the same, so that a label cannot hide where a link
         // leads.
@@ -104,14 +82,52 @@ function render(parts: readonly Markup[], styles: readonly TextStyle[], paint: P
     }
   };
 
+  // A block must start and end on a line of its own.
   const texts = parts.map(renderPart);
   return texts
     .map((text, at) => {
       const bordersBlock = at > 0 && parts.slice(at - 1, at + 1).some(isBlock);
-      // A block must start and end on a line of its own.
-      return bordersBlock && !text.startsWith('\n') && texts[at - 1]?.endsWith('\n') !== true
-        ? `\n${text}`
-        : text;
+      const hasLineBreak = text.startsWith('\n') || texts[at - 1]?.endsWith('\n') === true;
+      return bordersBlock && !hasLineBreak ? `\n${text}` : text;
     })
     .join('');
+}
+
+/** Renders the content of a part, with the styles around it and any further ones. */
+type RenderNested = (content: readonly Markup[], ...extra: readonly TextStyle[]) => string;
+
+/** Renders an item a line. An item's further lines are indented to the end of its bullet. */
+function renderList({ items }: Extract<Markup, { type: 'list' }>, renderNested: RenderNested): string {
+  return items
+    .map(({ number, content }) => {
+      const bullet = number === null ? '• ' : `${number}. `;
+      return bullet + renderNested(content).replaceAll('\n', `\n${' '.repeat(bullet.length)}`);
+    })
+    .join('\n');
+}
+
+function renderTable(
+  { rows, columns }: Extract<Markup, { type: 'table' }>,
+  renderNested: RenderNested,
+): string {
+  // Cells are measured without styles, because escape sequences take no room on the screen.
+  const widths: number[] = [];
+  for (const row of rows)
+    for (const [at, cell] of row.entries())
+      widths[at] = Math.min(MAX_COLUMN_WIDTH, Math.max(widths[at] ?? 0, unstyled(cell).length));
+
+  const aligned = (cell: readonly Markup[], at: number, isHeader: boolean): string => {
+    const text = isHeader ? renderNested(cell, 'bold') : renderNested(cell);
+    const gap = ' '.repeat(Math.max(0, (widths[at] ?? 0) - unstyled(cell).length));
+    return columns[at] === 'end' ? gap + text : text + gap;
+  };
+
+  return rows
+    .map((row, number) =>
+      row
+        .map((cell, at) => aligned(cell, at, number === 0))
+        .join('  ')
+        .trimEnd(),
+    )
+    .join('\n');
 }
