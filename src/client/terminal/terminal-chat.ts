@@ -317,6 +317,7 @@ export async function pipedChat(
     printError: (text) => void errors.write(`${text}\n`),
     askPassword: () => Promise.resolve(null),
   };
+
   const statusHandlers = statusPrinters(chatOutput);
   const connectedNodes = new Set<string>();
   const client = createCommandClient({
@@ -344,6 +345,7 @@ export async function pipedChat(
   });
   const sender = new ScriptSender(client);
   const chat = new TypedChat(sender, chatOutput);
+
   const enter = async (line: string): Promise<LineOutcome> => {
     const timer = setTimeout(() => {
       if (connectedNodes.size === 0) void client.close(0);
@@ -352,11 +354,13 @@ export async function pipedChat(
     clearTimeout(timer);
     return outcome;
   };
+
   const lines = createInterface({ input, crlfDelay: Infinity });
   // The reader of the output has exited, so there is no reason to continue.
   output.on('error', () => lines.close());
   const outcome = await readAll(lines, enter);
   lines.close();
+
   if (outcome === 'unanswered') {
     const why =
       connectedNodes.size > 0
@@ -364,6 +368,7 @@ export async function pipedChat(
         : `No node was available within ${timeouts.serveMs / 1_000} s`;
     chatOutput.printHint(`${why}. The remaining lines were not sent.`);
   }
+
   return (await client.close(SCRIPT_CLOSE_WAIT_MS)) === 'all-answered' && outcome === 'answered';
 }
 
@@ -396,6 +401,7 @@ function statusPrinters(
   const printIfAny = (line: string | null): void => {
     if (line !== null) chatOutput.printHint(line);
   };
+
   return {
     onStatus(status) {
       printIfAny(reporter.report(status));

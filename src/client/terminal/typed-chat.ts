@@ -100,10 +100,12 @@ export class TypedChat {
     this.#previousLine = typed.trim();
     const deletionToConfirm = this.#deletionToConfirm;
     this.#deletionToConfirm = null;
+
     // A script names addresses, and its lines must not change their meaning when a user picks a display name.
     const hasNames = mode === 'person' && this.#client.as === 'device' && typed.startsWith('/');
     const line = hasNames ? await withAddresses(typed, (it) => this.#request(it)) : typed;
     if (typeof line !== 'string') return this.#execute({ kind: 'explain', text: line.explain }, null);
+
     const parsed = readTypedLine(line, {
       mode,
       currentConversation: this.currentConversation,
@@ -178,15 +180,18 @@ export class TypedChat {
         this.#output.printHint(`/rooms lists the rooms that you can join; /create ${name} creates this one`);
       if (outcome !== 'answered') return outcome;
     }
+
     if (!(await this.#exists(name))) {
       this.#output.printError(`Unknown user ${name}. /list shows all accounts.`);
       return 'not-sent';
     }
+
     if (this.#client.as === 'device') {
       const refusal = await this.#showRecentLines(name);
       if (refusal !== null) return this.#printReply(refusal, 'reply');
       this.conversations.clearUnread(name);
     }
+
     this.conversations.currentName = name;
     // After a join or create, the reply has already named the room.
     if (setupCommand === null) this.#output.printHint(`you are talking to ${await this.#describeUser(name)}`);
@@ -256,23 +261,27 @@ export class TypedChat {
     const reply = await this.#request(`history|${name}|${firstUnread === 0 ? CONTEXT_LINES : UNREAD_LINES}`);
     if (reply !== null && reply.code !== 'ok' && name.startsWith('#')) return reply;
     if (reply?.code !== 'ok') return null;
+
     // Start at the first unread line, or earlier if that would show fewer than `CONTEXT_LINES`.
     const unreadAt = parseLines(reply).findIndex(({ id }) => id >= firstUnread);
     const from = Math.min(Math.max(0, unreadAt), Math.max(0, reply.lines.length - CONTEXT_LINES));
     const page = { ...reply, lines: reply.lines.slice(from) };
     const [first] = parseLines(page);
     if (first === undefined) return null;
+
     const context = await this.#loadContext(page, 'hidden');
     const lines = withoutChanges(page).lines.filter((fields) => {
       const line = parseConversationLine(fields);
       return line === undefined || !this.conversations.wasOnScreen(line);
     });
     if (lines.length > 0) this.#output.print(formatReplyFields({ ...page, lines }, context) ?? '');
+
     // Record both names, because the typed one may be an account ID or the former name of a room.
     for (const alias of new Set([name, first.conversation])) {
       this.#recordPage(alias, page);
       this.conversations.recordOpened(alias, firstUnread);
     }
+
     if (this.conversations.seenUpTo(name) === 0)
       this.#output.printHint('earlier messages are still unread; /history shows them');
     this.markRead(name, 'opened');
@@ -313,8 +322,10 @@ export class TypedChat {
     const from = oldest === 0 ? '' : `before|${oldest}|`;
     const reply = await this.#request(`history|${name}|${from}${count}`);
     const context = await this.#loadContext(reply, 'shown');
+
     const shown = context === undefined || reply === null ? reply : withoutChanges(reply);
     const outcome = this.#printReply(shown, 'reply', context);
+
     // `seenUpTo` is 0 while an unread line has not been shown.
     const hadUnread = oldest !== 0 && this.conversations.seenUpTo(name) === 0;
     if (reply !== null) this.#recordPage(name, reply);
@@ -354,6 +365,7 @@ export class TypedChat {
       );
     }
     if (change.kind !== 'reactions') return;
+
     const { message, reactions, conversation } = change;
     const text = this.conversations.textOf(message);
     const newReactions = this.conversations.updateReactions(message, reactions, this.#ownName);
@@ -400,6 +412,7 @@ export class TypedChat {
       this.#output.printError('No account was created.');
       return 'not-sent';
     }
+
     const outcome = await this.#send(password === '' ? `1|${name}` : `1|${name}|${password}`, 'reply');
     if (outcome === 'answered' && this.#output.mode === 'person' && this.#client.as === 'device')
       await this.#welcome();
@@ -426,11 +439,13 @@ export class TypedChat {
       this.#output.printError('Login canceled.');
       return 'not-sent';
     }
+
     const reply = await this.#request(typed === '' ? `0|${id}` : `0|${id}|${typed}`);
     if (isPerson && reply?.code === 'not-found') {
       this.#output.printError(`Wrong password, or there is no account ${name}.`);
       return 'refused';
     }
+
     const outcome = this.#printReply(reply, 'reply');
     if (outcome !== 'answered') return outcome;
     this.conversations.accountName = nameInLogin(reply?.text ?? '') ?? name;

@@ -116,6 +116,7 @@ function readSlash(typed: string, context: ParseContext): TypedLine {
 function readAction(action: KnownForm['action'], parts: readonly string[], context: ParseContext): TypedLine {
   const [, first = '', second = ''] = parts;
   const line = parts.join('|');
+
   switch (action) {
     case undefined:
       return commandLine(line);
