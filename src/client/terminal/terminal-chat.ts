@@ -9,7 +9,7 @@
 import type { ReadStream, WriteStream } from 'node:tty';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
-import { createCommandClient, type ClientOptions } from '../create-client.ts';
+import { createCommandClient, type ClientOptions, type CommandClient } from '../create-client.ts';
 import { readChange, logoutReasonText } from '../notices.ts';
 import { isConversationLine, type ConversationLine, type PushedMessage } from '../server-line.ts';
 import { ScriptSender, isForScript } from './script-sender.ts';
@@ -17,7 +17,7 @@ import { WELCOME, completions } from './slash-commands.ts';
 import { TypedChat, type LineOutcome } from './typed-chat.ts';
 import type { ChatOutput } from './chat-output.ts';
 import { Coalescer } from './coalescer.ts';
-import { Keyboard } from './keyboard.ts';
+import { Keyboard, type KeyboardListener } from './keyboard.ts';
 import { DisplayNames } from './display-names.ts';
 import {
   withDisplayName,
@@ -36,6 +36,8 @@ import type { ClientStatus } from '../client-types.ts';
 const CLOSE_WAIT_MS = 3_000;
 const NAME_PROMPT = 'Your name: ';
 
+type ChatOptions = Pick<ClientOptions, 'nodes' | 'stateFile'>;
+
 export interface Terminal {
   readonly input: ReadStream;
   readonly output: WriteStream;
@@ -51,202 +53,289 @@ export interface Terminal {
  * Chats with a person at a terminal, until they leave.
  * @returns true if nothing was left unanswered.
  */
-export async function interactiveChat(
-  options: Pick<ClientOptions, 'nodes' | 'stateFile'>,
-  { input, output, dim, bold, paint }: Terminal,
-): Promise<boolean> {
-  const quit = new AbortController();
-  const conversations = new Conversations();
-  /**
-   * Callbacks that print the account's own messages. The cluster echoes these to all its devices. While a
-   * typed line is pending, they are held until its reply shows whether they were typed here, and so are
-   * already on the screen.
-   */
-  const heldOwnLines: (() => void)[] = [];
-  const background = new Coalescer();
-  let pendingTypedLines = 0;
-  let queueTail: Promise<unknown> = Promise.resolve();
+export async function interactiveChat(options: ChatOptions, terminal: Terminal): Promise<boolean> {
+  const chat = new InteractiveChat(options, terminal);
+  await chat.untilQuit();
+  return chat.close();
+}
+
+/** Whether a line belongs to the open conversation. */
+type Where = 'here' | 'elsewhere';
+
+/** Connects a keyboard to a client. Its methods for typed lines come first, then those for received ones. */
+class InteractiveChat {
+  readonly #terminal: Terminal;
+  readonly #keyboard: Keyboard;
+  readonly #chatOutput: ChatOutput;
+  readonly #client: CommandClient;
+  readonly #chat: TypedChat;
+  readonly #style: LineStyle;
+  /** The style of a line that mentions the user or replies to them. */
+  readonly #highlighted: LineStyle;
+  readonly #conversations = new Conversations();
+  readonly #displayNames = new DisplayNames((line) => this.#client.send(line));
+  readonly #background = new Coalescer();
+  readonly #quit = new AbortController();
+
+  /** The typed lines that are queued or running, and a promise for the end of the last one. */
+  #pendingTypedLines = 0;
+  #queueTail: Promise<unknown> = Promise.resolve();
+  #previousLine = '';
   /**
    * The input at the latest password prompt. It is read before the line is queued, and `askPassword` returns
    * it when the line runs.
    */
-  let password: string | null = null;
-  let previousLine = '';
-  const displayNames = new DisplayNames((line) => client.send(line));
-  const style: LineStyle = { paint, dim, author: (name) => withDisplayName(name, displayNames.get(name)) };
-  /** The style of a line that mentions the user or replies to them. */
-  const highlighted: LineStyle = {
-    ...style,
-    author: (name) => bold(paint?.('yellow', style.author(name)) ?? style.author(name)),
-  };
-  output.write(`${WELCOME}\n`);
-  const keyboard = new Keyboard(
-    input,
-    output,
-    {
-      line: (typed) => void afterLine(onLine(typed)),
-      pasted: (text) => void afterLine(enqueue(() => chat.sendPasted(text))),
-      complete: (line) => completions(line, conversations.currentName, (command) => client.send(command)),
-      end: () => quit.abort(),
-    },
-    NAME_PROMPT,
-  );
-  const chatOutput: ChatOutput = {
-    mode: 'person',
-    print: (text) => keyboard.print(text),
-    printHint: (text) => keyboard.print(dim(text)),
-    printError: (text) => keyboard.print(text),
-    askPassword: () => Promise.resolve(password),
-    styleFor: (authors) => new Promise((resolve) => displayNames.whenKnown(authors, () => resolve(style))),
-  };
-  const statusHandlers = statusPrinters(chatOutput);
-  const client = createCommandClient({
-    ...options,
-    as: 'device',
-    flags: true,
-    limits: { maxInFlight: 1 },
-    ...statusHandlers,
-    onNotice(name, text) {
-      statusHandlers.onNotice?.(name, text);
-      const change = readChange(name, text);
-      if (change?.kind === 'profile') displayNames.forget(change.name);
-      if (change?.kind === 'activity-marks')
-        conversations.readEntries = { upTo: change.readUpTo, also: change.opened };
-      if (change !== null) chat.onChange(change);
-      showPrompt();
-    },
-    onStatus(status) {
-      statusHandlers.onStatus?.(status);
-      // Nodes do not repeat the notices that a client missed, so reload the display names and conversations.
-      if (status.kind === 'connected') displayNames.reset();
-      if (status.kind === 'connected' && client.login !== null) chat.onChange({ kind: 'chats' });
-    },
-    onExpired(expiry) {
-      statusHandlers.onExpired?.(expiry);
-      showPrompt();
-    },
-    onMessage: (message) =>
-      displayNames.whenKnown(isConversationLine(message) ? [message.from] : [], () => showMessage(message)),
-  });
-  const chat = new TypedChat(client, chatOutput, conversations);
+  #password: string | null = null;
+  /**
+   * The account's own messages, which the cluster echoes to all its devices. While a typed line is pending,
+   * they are held until its reply shows whether they were typed here, and so are already on the screen.
+   */
+  readonly #heldOwnLines: { readonly line: ConversationLine; readonly where: Where }[] = [];
 
-  const ownName = (): string | null => {
-    const login = client.login?.replace(/123$/, '') ?? null;
-    return login !== null && isSameName(login, conversations.accountName) ? conversations.accountName : login;
-  };
+  constructor(options: ChatOptions, terminal: Terminal) {
+    const { output, dim, bold, paint } = terminal;
+    this.#terminal = terminal;
 
-  showPrompt();
+    const author = (name: string): string => withDisplayName(name, this.#displayNames.get(name));
+    this.#style = { paint, dim, author };
+    this.#highlighted = {
+      paint,
+      dim,
+      author: (name) => bold(paint?.('yellow', author(name)) ?? author(name)),
+    };
+
+    // The output comes before the client, which may report its status at once.
+    output.write(`${WELCOME}\n`);
+    this.#keyboard = this.#openKeyboard();
+    this.#chatOutput = this.#createOutput();
+    this.#client = this.#connect(options);
+    this.#chat = new TypedChat(this.#client, this.#chatOutput, this.#conversations);
+    this.#showPrompt();
+  }
+
+  untilQuit(): Promise<void> {
+    return new Promise((resolve) =>
+      this.#quit.signal.addEventListener('abort', () => resolve(), { once: true }),
+    );
+  }
+
+  /** Waits briefly for outstanding replies, and restores the terminal. Returns whether all arrived. */
+  async close(): Promise<boolean> {
+    const unanswered = this.#client.unanswered;
+    const isAllAnswered = (await this.#client.close(CLOSE_WAIT_MS)) === 'all-answered';
+
+    this.#displayNames.flush();
+    this.#keyboard.close();
+    this.#terminal.output.write(
+      isAllAnswered ? '\nGoodbye\n' : `\nGoodbye; ${unanswered} of your commands got no reply.\n`,
+    );
+    return isAllAnswered;
+  }
+
+  #openKeyboard(): Keyboard {
+    const listener: KeyboardListener = {
+      line: (typed) => void this.#afterLine(this.#onLine(typed)),
+      pasted: (text) => void this.#afterLine(this.#enqueue(() => this.#chat.sendPasted(text))),
+      complete: (line) =>
+        completions(line, this.#conversations.currentName, (command) => this.#client.send(command)),
+      end: () => this.#quit.abort(),
+    };
+    return new Keyboard(this.#terminal.input, this.#terminal.output, listener, NAME_PROMPT);
+  }
+
+  #createOutput(): ChatOutput {
+    const { dim } = this.#terminal;
+    return {
+      mode: 'person',
+      print: (text) => this.#keyboard.print(text),
+      printHint: (text) => this.#keyboard.print(dim(text)),
+      printError: (text) => this.#keyboard.print(text),
+      askPassword: () => Promise.resolve(this.#password),
+      styleFor: (authors) =>
+        new Promise((resolve) => this.#displayNames.whenKnown(authors, () => resolve(this.#style))),
+    };
+  }
+
+  /** Creates the client. Each of its events is first printed, if it needs that, and then handled here. */
+  #connect(options: ChatOptions): CommandClient {
+    const printers = statusPrinters(this.#chatOutput);
+    return createCommandClient({
+      ...options,
+      as: 'device',
+      flags: true,
+      limits: { maxInFlight: 1 },
+      ...printers,
+      onNotice: (name, text) => {
+        printers.onNotice?.(name, text);
+        this.#onNotice(name, text);
+      },
+      onStatus: (status) => {
+        printers.onStatus?.(status);
+        if (status.kind === 'connected') this.#onConnected();
+      },
+      onExpired: (expiry) => {
+        printers.onExpired?.(expiry);
+        this.#showPrompt();
+      },
+      onMessage: (message) => {
+        const authors = isConversationLine(message) ? [message.from] : [];
+        this.#displayNames.whenKnown(authors, () => this.#showMessage(message));
+      },
+    });
+  }
+
+  /** The account's name, in its original case if that is known; null before a login. */
+  get #ownName(): string | null {
+    const { accountName: original } = this.#conversations;
+    const login = this.#client.login?.replace(/123$/, '') ?? null;
+    return login !== null && isSameName(login, original) ? original : login;
+  }
+
+  #showPrompt(): void {
+    if (this.#quit.signal.aborted) return;
+    const name = this.#ownName;
+    this.#keyboard.setPrompt(
+      name === null ? NAME_PROMPT : this.#conversations.prompt(name, this.#keyboard.columns),
+    );
+  }
+
+  async #onLine(typed: string): Promise<LineOutcome> {
+    const isRepeated = typed.trim() === this.#previousLine;
+    this.#previousLine = typed.trim();
+
+    // Help and quitting need no node, so they do not wait for earlier lines.
+    if (/^\/(help|quit|exit|bye)\s*$/i.test(typed)) return this.#chat.enter(typed);
+
+    // Before a login, a line without a slash is the user's name.
+    const { login } = this.#client;
+    const expectsName = login === null && this.#pendingTypedLines === 0;
+    if (expectsName && /^\s*[^\s/]/.test(typed)) return this.#onName(typed.trim());
+
+    const passwordPrompt = passwordPromptFor(typed, { login, isRepeated });
+    if (passwordPrompt === null) return this.#enqueue(() => this.#chat.enter(typed));
+
+    // Hide input immediately, so that the password cannot be sent as a message.
+    const password = await this.#keyboard.askHidden(passwordPrompt);
+    return this.#enqueue(() => {
+      this.#password = password;
+      return this.#chat.enter(typed);
+    });
+  }
+
+  /** Logs in, or creates the account if there is none. */
+  async #onName(name: string): Promise<LineOutcome> {
+    if (/^(help|quit|exit|bye)$/i.test(name)) return this.#chat.enter(`/${name}`);
+    const nameError = nameFault(name);
+    if (nameError !== null) {
+      const suggestion = accountName([name, 'user'], () => false);
+      this.#keyboard.print(`${nameError}\nTry ${suggestion}. /name sets a display name later.`);
+      return 'not-sent';
+    }
+
+    // Input is hidden at once, and the prompt follows when the lookup has shown whether the account exists.
+    // It yields the account's ID, null if there is no such account, or undefined if it fails.
+    const idLookup = this.#chat.accountId(name);
+    const prompt = idLookup.then((id) =>
+      id === null
+        ? `${name} is a new account. Choose a password (Enter: none, Ctrl-C: back): `
+        : `Password for ${name} (Enter: none): `,
+    );
+    const password = await this.#keyboard.askHidden(prompt);
+    if (password === null) return 'not-sent';
+
+    return this.#enqueue(async () => {
+      const id = await idLookup;
+      this.#password = password;
+      if (id === null) return await this.#chat.enter(`/create ${name}`);
+      if (id !== undefined) return await this.#chat.enter(`/login ${id}`);
+
+      // The lookup has failed, so assume that the account exists.
+      const outcome = await this.#chat.enter(`/login ${name}123`);
+      if (outcome === 'refused') this.#chatOutput.printHint(`to sign up, type /create ${name}`);
+      return outcome;
+    });
+  }
 
   /**
    * Runs an action after all earlier ones, because the meaning of a line depends on the outcome of earlier
    * lines.
    */
-  function enqueue(action: () => Promise<LineOutcome>): Promise<LineOutcome> {
-    pendingTypedLines += 1;
-    const outcome = queueTail.then(action).finally(() => (pendingTypedLines -= 1));
-    queueTail = outcome.catch(() => undefined);
+  #enqueue(action: () => Promise<LineOutcome>): Promise<LineOutcome> {
+    this.#pendingTypedLines += 1;
+    const outcome = this.#queueTail.then(action).finally(() => (this.#pendingTypedLines -= 1));
+    this.#queueTail = outcome.catch(() => undefined);
     return outcome;
   }
 
-  async function onLine(typed: string): Promise<LineOutcome> {
-    const isRepeated = typed.trim() === previousLine;
-    previousLine = typed.trim();
-    if (/^\/(help|quit|exit|bye)\s*$/i.test(typed)) return chat.enter(typed);
-    // Before a login, a line without a slash is the user's name.
-    if (client.login === null && pendingTypedLines === 0 && /^\s*[^\s/]/.test(typed))
-      return onName(typed.trim());
-    const passwordPrompt = passwordPromptFor(typed, { login: client.login, isRepeated });
-    if (passwordPrompt === null) return enqueue(() => chat.enter(typed));
-    // Hide input immediately, so that the password cannot be sent as a message.
-    const answer = await keyboard.askHidden(passwordPrompt);
-    return enqueue(() => {
-      password = answer;
-      return chat.enter(typed);
-    });
+  async #afterLine(outcome: Promise<LineOutcome>): Promise<void> {
+    if ((await outcome) === 'quit') this.#quit.abort();
+
+    if (this.#pendingTypedLines === 0)
+      for (const { line, where } of this.#heldOwnLines.splice(0)) this.#showLine(line, where);
+    this.#markShownMentions();
+    this.#showPrompt();
   }
 
-  /** Logs in, or creates the account if there is none. */
-  async function onName(name: string): Promise<LineOutcome> {
-    if (/^(help|quit|exit|bye)$/i.test(name)) return chat.enter(`/${name}`);
-    const nameError = nameFault(name);
-    if (nameError !== null) {
-      keyboard.print(
-        `${nameError}\nTry ${accountName([name, 'user'], () => false)}. /name sets a display name later.`,
-      );
-      return 'not-sent';
-    }
-    // Resolves with the account's ID, with null if there is no such account, and with undefined if the lookup
-    // fails.
-    const idLookup = chat.accountId(name);
-    const answer = await keyboard.askHidden(
-      idLookup.then((id) =>
-        id === null
-          ? `${name} is a new account. Choose a password (Enter: none, Ctrl-C: back): `
-          : `Password for ${name} (Enter: none): `,
-      ),
-    );
-    if (answer === null) return 'not-sent';
-    return enqueue(async () => {
-      const id = await idLookup;
-      password = answer;
-      const outcome = await chat.enter(id === null ? `/create ${name}` : `/login ${id ?? `${name}123`}`);
-      if (id === undefined && outcome === 'refused') chatOutput.printHint(`to sign up, type /create ${name}`);
-      return outcome;
-    });
+  /** Reloads the display names and conversations, because nodes do not repeat missed notices. */
+  #onConnected(): void {
+    this.#displayNames.reset();
+    if (this.#client.login !== null) this.#chat.onChange({ kind: 'chats' });
   }
 
-  function showPrompt(): void {
-    if (quit.signal.aborted) return;
-    keyboard.setPrompt(ownName() === null ? NAME_PROMPT : conversations.prompt(ownName(), keyboard.columns));
+  #onNotice(name: string, text: string): void {
+    const change = readChange(name, text);
+    if (change?.kind === 'profile') this.#displayNames.forget(change.name);
+    if (change?.kind === 'activity-marks')
+      this.#conversations.readEntries = { upTo: change.readUpTo, also: change.opened };
+    if (change !== null) this.#chat.onChange(change);
+    this.#showPrompt();
   }
 
-  async function afterLine(outcome: Promise<LineOutcome>): Promise<void> {
-    if ((await outcome) === 'quit') quit.abort();
-    showHeldOwnLines();
-    markShownMentions();
-    showPrompt();
+  #showMessage(message: PushedMessage): void {
+    if (isConversationLine(message)) return this.#receiveLine(message);
+
+    // A cluster without rooms sends only plain direct messages.
+    const { dim } = this.#terminal;
+    this.#keyboard.print(`${dim(formatMessageTime(message))} ${formatMessage(message)}`);
   }
 
-  function showMessage(message: PushedMessage): void {
-    if (isConversationLine(message)) receiveLine(message);
-    else keyboard.print(`${dim(formatMessageTime(message))} ${formatMessage(message)}`);
-  }
+  #receiveLine(line: ConversationLine): void {
+    const conversations = this.#conversations;
+    const isOwn = isSameName(line.from, this.#ownName);
 
-  function receiveLine(line: ConversationLine): void {
-    const isOwn = isSameName(line.from, ownName());
     // The text of a `removal` names the room from which the user was removed.
     if (line.kind === 'removal' && !isOwn && isSameName(line.text, conversations.currentName))
       conversations.currentName = null;
-    const where = conversations.recordIncoming(line, ownName());
-    if (isOwn && pendingTypedLines > 0) heldOwnLines.push(() => showLine(line, where));
-    else showLine(line, where);
-    if (where === 'here' && !isOwn) chat.markRead(line.conversation);
+
+    const where = conversations.recordIncoming(line, this.#ownName);
+    if (isOwn && this.#pendingTypedLines > 0) this.#heldOwnLines.push({ line, where });
+    else this.#showLine(line, where);
+
+    if (where === 'here' && !isOwn) this.#chat.markRead(line.conversation);
     // A `room` event may be a rename.
-    if (line.kind === 'room') void chat.refreshRoomName().then(showPrompt);
-    showPrompt();
+    if (line.kind === 'room') void this.#chat.refreshRoomName().then(() => this.#showPrompt());
+    this.#showPrompt();
   }
 
   /** Prints a line, unless it was typed here and so is on the screen already. */
-  function showLine(line: ConversationLine, where: 'here' | 'elsewhere'): void {
-    // Skip the events for the user's own joins and for their removals of others. The reply to a join has
-    // confirmed it, and a removal also appears in the room.
-    const isAlreadyReported = ['removal', 'joined'].includes(line.kind) && isSameName(line.from, ownName());
-    const isOnScreen = conversations.wasSentHere(line.id) || isAlreadyReported;
+  #showLine(line: ConversationLine, where: Where): void {
+    const conversations = this.#conversations;
     const isMuted = where === 'elsewhere' && conversations.isMuted(line.conversation);
     if (isMuted) return conversations.resetShownRange(line.conversation);
+
+    // Skip the events for the user's own joins and for their removals of others. The reply to a join has
+    // confirmed it, and a removal also appears in the room.
+    const isAlreadyReported =
+      ['removal', 'joined'].includes(line.kind) && isSameName(line.from, this.#ownName);
+    const isOnScreen = conversations.wasSentHere(line.id) || isAlreadyReported;
     if (!isOnScreen) {
-      const lineStyle = conversations.addressesUser(line, ownName()) ? highlighted : style;
-      keyboard.print(
-        formatConversationLine(
-          line,
-          where === 'here' ? 'here' : 'anywhere',
-          conversations.textOf(line.about),
-          lineStyle,
-        ),
-      );
+      const style = conversations.addressesUser(line, this.#ownName) ? this.#highlighted : this.#style;
+      const place = where === 'here' ? 'here' : 'anywhere';
+      this.#keyboard.print(formatConversationLine(line, place, conversations.textOf(line.about), style));
     }
+
     conversations.recordDisplayed([line]);
-    markShownMentions();
+    this.#markShownMentions();
     conversations.extendShownRange(line.conversation, [line.id]);
   }
 
@@ -254,30 +343,16 @@ export async function interactiveChat(
    * Marks the displayed mentions in threads as read, which a room's read mark does not cover. It sends one
    * command at a time, so that typed lines wait for at most one.
    */
-  function markShownMentions(): void {
-    void background.run('mentions', async () => {
-      const id = quit.signal.aborted ? undefined : conversations.takeShownMention(ownName());
+  #markShownMentions(): void {
+    void this.#background.run('mentions', async () => {
+      if (this.#quit.signal.aborted) return;
+      const id = this.#conversations.takeShownMention(this.#ownName);
       if (id === undefined) return;
-      await client.send(`activity-read|${id}|only`).catch(() => undefined);
-      markShownMentions();
+
+      await this.#client.send(`activity-read|${id}|only`).catch(() => undefined);
+      this.#markShownMentions();
     });
   }
-
-  function showHeldOwnLines(): void {
-    if (pendingTypedLines === 0) for (const show of heldOwnLines.splice(0)) show();
-  }
-
-  await new Promise<void>((resolve) =>
-    quit.signal.addEventListener('abort', () => resolve(), { once: true }),
-  );
-  const unanswered = client.unanswered;
-  const outcome = await client.close(CLOSE_WAIT_MS);
-  displayNames.flush();
-  keyboard.close();
-  output.write(
-    outcome === 'all-answered' ? '\nGoodbye\n' : `\nGoodbye; ${unanswered} of your commands got no reply.\n`,
-  );
-  return outcome === 'all-answered';
 }
 
 const SCRIPT_CLOSE_WAIT_MS = 10_000;
@@ -306,7 +381,7 @@ export interface Streams {
  * @returns true if all lines were sent and succeeded.
  */
 export async function pipedChat(
-  options: Pick<ClientOptions, 'nodes' | 'stateFile'>,
+  options: ChatOptions,
   { input, output, errors }: Streams,
   timeouts: Timeouts = TIMEOUTS,
 ): Promise<boolean> {
@@ -331,8 +406,9 @@ export async function pipedChat(
       statusHandlers.onStatus?.(status);
     },
     onExpired(expiry) {
-      if (!sender.onExpired(expiry.wasLoggedInAs) || expiry.uncertain.length > 0)
-        statusHandlers.onExpired?.(expiry);
+      // An expiry is not reported if the sender logs in again, and no command is in doubt.
+      const willLogInAgain = sender.onExpired(expiry.wasLoggedInAs);
+      if (!willLogInAgain || expiry.uncertain.length > 0) statusHandlers.onExpired?.(expiry);
     },
     // A message that cannot be written, as after `| head -1`, stays in the mailbox.
     acknowledge: 'when-read',
@@ -346,6 +422,7 @@ export async function pipedChat(
   const sender = new ScriptSender(client);
   const chat = new TypedChat(sender, chatOutput);
 
+  // If no node was ever reached, closing the client gives the line up, so that the script does not hang.
   const enter = async (line: string): Promise<LineOutcome> => {
     const timer = setTimeout(() => {
       if (connectedNodes.size === 0) void client.close(0);

@@ -269,6 +269,7 @@ export class TypedChat {
     const [first] = parseLines(page);
     if (first === undefined) return null;
 
+    // Print those that are not on the screen yet.
     const context = await this.#loadContext(page, 'hidden');
     const lines = withoutChanges(page).lines.filter((fields) => {
       const line = parseConversationLine(fields);
@@ -493,30 +494,25 @@ export class TypedChat {
     const reply = await this.#requestEscaped(line);
     const id = reply === null ? 0 : sentId(reply);
     this.conversations.recordSent(id);
+    // In `3|ann|hello`, and likewise in a reply or a notice, the text follows the second field.
     const isText = /^(?:3|reply|notice)\|/.test(line);
     if (isText) this.conversations.lastSent = { id, text: line.replace(/^\w+\|[^|]*\|/, '') };
-    const outcome = this.#printReply(
-      reply,
-      line.startsWith('reply|') ? 'delivery' : show,
-      SHOWS_LINES.test(line) ? await this.#loadContext(reply, 'shown') : undefined,
-    );
+
+    const context = SHOWS_LINES.test(line) ? await this.#loadContext(reply, 'shown') : undefined;
+    const outcome = this.#printReply(reply, line.startsWith('reply|') ? 'delivery' : show, context);
+
     // `talk` creates a group conversation, which is then opened.
-    const groupConversation = line.startsWith('talk|')
-      ? parseFields(reply?.lines[0] ?? '').get('room')
-      : undefined;
-    if (groupConversation !== undefined)
-      return this.#openConversation({ kind: 'partner', name: groupConversation, text: '', first: null });
-    if (
-      outcome === 'answered' &&
-      line.startsWith('leave|') &&
-      isSameName(line.slice('leave|'.length), this.currentConversation)
-    )
-      this.conversations.currentName = null;
-    if (
-      show === 'delivery' &&
-      this.#output.mode === 'person' &&
-      /^(help|quit|exit|bye)$/i.test(this.conversations.lastSent?.text ?? '')
-    )
+    if (line.startsWith('talk|')) {
+      const name = parseFields(reply?.lines[0] ?? '').get('room');
+      if (name !== undefined) return this.#openConversation({ kind: 'partner', name, text: '', first: null });
+    }
+
+    const leavesOpenRoom =
+      line.startsWith('leave|') && isSameName(line.slice('leave|'.length), this.currentConversation);
+    if (outcome === 'answered' && leavesOpenRoom) this.conversations.currentName = null;
+
+    const looksLikeCommand = /^(help|quit|exit|bye)$/i.test(this.conversations.lastSent?.text ?? '');
+    if (show === 'delivery' && this.#output.mode === 'person' && looksLikeCommand)
       this.#output.printHint(
         'that was sent as a message; commands start with a slash, as in /help and /quit',
       );

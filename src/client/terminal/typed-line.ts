@@ -110,7 +110,7 @@ function readSlash(typed: string, context: ParseContext): TypedLine {
 
 /**
  * Maps a slash command's action and protocol fields to a `TypedLine`. Without an action, the line is just
- * sent. `talk` opens a conversation, `enter` joins or creates a room and then opens it, and `rewrite` edits
+ * sent. `switch` opens a conversation, `enter` joins or creates a room and then opens it, and `rewrite` edits
  * or deletes the last message.
  */
 function readAction(action: KnownForm['action'], parts: readonly string[], context: ParseContext): TypedLine {
@@ -305,45 +305,66 @@ function readForm(
   context: ArgumentContext,
 ): FormResult {
   const [word = '', ...placeholders] = line.split('|');
+  const args = new TypedArguments(rest);
+
+  // The room comes first, because it may take the last typed word away from the other placeholders.
+  const needsRoom = placeholders.includes('ROOM');
+  const room = needsRoom ? readRoomArgument(placeholders, args, context) : null;
+  if (needsRoom && room === null) return { explain: `No room is open. Type /to #ROOM first, then ${usage}` };
+
+  const parts: string[] = [word];
+  for (const [at, field] of placeholders.entries()) {
+    const value =
+      room !== null && field === 'ROOM'
+        ? room
+        : readPlaceholder(field, args, context, placeholders.slice(at + 1));
+    if (typeof value === 'object') return { explain: explainMissing(value, usage) };
+
+    // An omitted optional argument ends the line.
+    if (value === undefined && mayBeOmitted(field, usage)) break;
+    if (value === undefined) return { explain: `${ONE_WORD_PROMPTS[field] ?? 'What'}? ${usage}` };
+
+    const isEmptyText = TEXT_PLACEHOLDERS.has(field) && value === '' && !args.wasCleared;
+    if (isEmptyText && !mayBeOmitted(field, usage))
+      return { explain: `The text is missing: ${usage}${field === 'WORDS' ? '. Use - to clear it.' : ''}` };
+
+    parts.push(value);
+  }
+
+  return args.count > 0 ? { explain: `Too many arguments: ${usage}` } : { parts };
+}
+
+/** Whether the usage has the field in brackets. Passwords and option lists (`a/b`) are always optional. */
+const mayBeOmitted = (field: string, usage: string): boolean =>
+  field === 'PASSWORD' || field.includes('/') || usage.includes(`[${field}]`);
+
+const explainMissing = (argument: MissingArgument, usage: string): string =>
+  'explain' in argument ? argument.explain : `${argument.missing} ${usage}`;
+
+/**
+ * Returns the room for the placeholder ROOM. It is the open one, unless an extra last word names another, as
+ * in `/invite ann #den`. Null if no room is open or named.
+ */
+function readRoomArgument(
+  placeholders: readonly string[],
+  args: TypedArguments,
+  { currentConversation }: ArgumentContext,
+): string | null {
+  // The other placeholders that the user must type. Fields in lowercase are literals or options.
   const typedPlaceholders = placeholders.filter(
     (placeholder) =>
       placeholder === placeholder.toUpperCase() &&
       placeholder !== 'ROOM' &&
       !(placeholder in IMPLICIT_PLACEHOLDERS),
   );
-  const args = new TypedArguments(rest);
-  const parts: string[] = [word];
-  let room: string | null = null;
-  // The room is the current one, unless the user typed an extra last word that names another.
-  if (placeholders.includes('ROOM')) {
-    const hasExtraWord =
-      !typedPlaceholders.some((placeholder) => TEXT_PLACEHOLDERS.has(placeholder)) &&
-      args.count > typedPlaceholders.length;
-    const typedRoom =
-      hasExtraWord && (typedPlaceholders.length === 0 || args.last.startsWith('#')) ? args.takeLast() : null;
-    room = typedRoom === null ? context.currentConversation : roomName(typedRoom);
-    if (room?.startsWith('#') !== true)
-      return { explain: `No room is open. Type /to #ROOM first, then ${usage}` };
-  }
-  for (const [at, field] of placeholders.entries()) {
-    const value =
-      room !== null && field === 'ROOM'
-        ? room
-        : readPlaceholder(field, args, context, placeholders.slice(at + 1));
-    if (typeof value === 'object')
-      return 'explain' in value ? value : { explain: `${value.missing} ${usage}` };
-    // An omitted optional argument ends the line. Passwords and option lists (`a/b`) are always optional.
-    if (value === undefined) {
-      if (field === 'PASSWORD' || field.includes('/') || usage.includes(`[${field}]`)) break;
-      return { explain: `${ONE_WORD_PROMPTS[field] ?? 'What'}? ${usage}` };
-    }
-    const isMissing = value === '' && !args.wasCleared && !usage.includes(`[${field}]`);
-    if (isMissing && field === 'TEXT') return { explain: `The text is missing: ${usage}` };
-    if (isMissing && field === 'WORDS')
-      return { explain: `The text is missing: ${usage}. Use - to clear it.` };
-    parts.push(value);
-  }
-  return args.count > 0 ? { explain: `Too many arguments: ${usage}` } : { parts };
+
+  // A text takes all words, so none is extra. After other arguments, a room's name needs its `#`.
+  const takesText = typedPlaceholders.some((placeholder) => TEXT_PLACEHOLDERS.has(placeholder));
+  const hasExtraWord = !takesText && args.count > typedPlaceholders.length;
+  if (hasExtraWord && (typedPlaceholders.length === 0 || args.last.startsWith('#')))
+    return roomName(args.takeLast());
+
+  return currentConversation?.startsWith('#') === true ? currentConversation : null;
 }
 
 /**

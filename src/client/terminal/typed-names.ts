@@ -1,43 +1,69 @@
-import { ambiguityText, nameResolver, readLeadingName } from '../../chat/text/names.ts';
+import { ambiguityText, nameResolver, readLeadingName, type NameResolver } from '../../chat/text/names.ts';
 import type { ClientReply } from '../client-types.ts';
 import { readPerson } from '../people.ts';
 import { readRoom } from '../rooms.ts';
 import { findForm } from './slash-commands.ts';
 
-/** Matches the templates whose first typed argument is an existing room or person. */
+/** Sends a protocol line; null if that failed. */
+type Request = (line: string) => Promise<ClientReply | null>;
+
+/**
+ * Matches the templates whose first typed argument is an existing room or person. A template is the protocol
+ * line of a slash command, such as `invite|ROOM|NAME`. `3` sends a message, and `talk` opens a group
+ * conversation.
+ */
 const STARTS_WITH_NAME = /^(?:3|join|history|talk|invite|remove|rank|owner|block|unblock)\|/;
 
 /**
  * Replaces the names in a slash command with addresses, so that `/invite Anna Müller` becomes
  * `/invite anna.muller`. Unknown names stay as typed.
+ * @returns the new line, or an explanation if a name is ambiguous.
  */
 export async function withAddresses(
   typed: string,
-  request: (line: string) => Promise<ClientReply | null>,
+  request: Request,
 ): Promise<string | { readonly explain: string }> {
   const [, verb = '', args = ''] = /^(\/\S+)\s+(\S.*)$/s.exec(typed) ?? [];
   const template = findForm(verb.toLowerCase(), args)?.line ?? '';
-  if (!STARTS_WITH_NAME.test(template) || (template.startsWith('history') && /^\d+\s*$/.test(args)))
-    return typed;
+  // In `/history 50`, the argument is a count.
+  const isCount = template.startsWith('history') && /^\d+\s*$/.test(args);
+  if (!STARTS_WITH_NAME.test(template) || isCount) return typed;
+
+  const isFollowedByText = template.startsWith('3|');
+  const takesSeveralNames = template.startsWith('talk|');
   const words = [verb];
+  // `/join` takes only rooms, so the `#` is optional there.
   let rest = template.startsWith('join') ? args.replace(/^#?/, '#') : args;
-  do {
-    const [word = ''] = /[^\s@|,:;]+/.exec(rest) ?? [];
-    const isRoom = rest.startsWith('#');
-    // A search for a short word may fill its page before it reaches the account with that name.
-    const replies = await Promise.all(
-      (isRoom ? ['rooms'] : [`people|${word}`, `people|@${word}`]).map(request),
-    );
-    const lines = replies.flatMap((reply) => (reply?.code === 'ok' ? reply.lines : []));
-    const resolve = nameResolver(isRoom ? lines.map(readRoom) : lines.map(readPerson));
+
+  for (;;) {
+    const resolve = await resolverFor(rest, request);
+
     // If no text or other name can follow, a name that fills the line is the only valid reading.
-    const whole = /^(?:3|talk)\|/.test(template) ? [] : resolve(rest);
+    const whole = isFollowedByText || takesSeveralNames ? [] : resolve(rest);
     if (whole.length === 1) return `${verb} ${whole[0]}`;
-    const found = readLeadingName(rest, resolve, template.startsWith('3|') ? 'text' : 'names');
-    if (found?.kind === 'ambiguous') return { explain: ambiguityText(found) };
+
+    // Otherwise replace the name at the start, and keep what follows it.
+    const found = readLeadingName(rest, resolve, isFollowedByText ? 'text' : 'names');
     if (found === null) break;
+    if (found.kind === 'ambiguous') return { explain: ambiguityText(found) };
     words.push(found.name);
     rest = found.rest;
-  } while (template.startsWith('talk') && rest !== '');
+    if (!takesSeveralNames || rest === '') break;
+  }
+
   return [...words, rest].join(' ').trimEnd();
+}
+
+/** Fetches the rooms or people that the start of this text may name, and returns a lookup among them. */
+async function resolverFor(text: string, request: Request): Promise<NameResolver> {
+  const isRoom = text.startsWith('#');
+  const [firstWord = ''] = /[^\s@|,:;]+/.exec(text) ?? [];
+
+  // A search for a short word may fill its page before it reaches the account with that name. So that
+  // account is also requested directly, with `@`.
+  const queries = isRoom ? ['rooms'] : [`people|${firstWord}`, `people|@${firstWord}`];
+  const replies = await Promise.all(queries.map(request));
+
+  const lines = replies.flatMap((reply) => (reply?.code === 'ok' ? reply.lines : []));
+  return nameResolver(isRoom ? lines.map(readRoom) : lines.map(readPerson));
 }
