@@ -407,10 +407,12 @@ export class ChatShell implements AccountClient {
       rawEvent.kind === 'message' && this.#requestedKind === 'device'
         ? { ...rawEvent, message: withPlainAuthor(asConversationLine(rawEvent.message)) }
         : rawEvent;
+
     if (event.kind === 'message' && this.#isFilteredOut(event.message)) {
       this.#shell.markRead(event.message.id);
       return;
     }
+
     switch (event.kind) {
       case 'message':
         if (this.#callbacks.onMessage === undefined) this.#inbox.add(event.message);
@@ -432,6 +434,7 @@ export class ChatShell implements AccountClient {
       default:
         break;
     }
+
     if (event.kind === 'message' || event.kind === 'withdrawn') this.#shell.setBacklog(this.#inbox.size);
     runCallbacks(this.#callbacks, event);
   }

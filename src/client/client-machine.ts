@@ -171,6 +171,7 @@ export class ClientMachine {
       splitter,
       untilMs: this.#nowMs + this.#options.silenceMs,
     };
+
     if (this.#usesCredit) {
       const isNew = this.#options.saved === null && !this.#session.shown.hasLoggedIn;
       this.#networkEffects.push({
@@ -179,8 +180,10 @@ export class ClientMachine {
         text: this.#credit.open(isNew ? 'new' : 'returning'),
       });
     }
+
     if (this.#options.flags === true)
       this.#networkEffects.push({ kind: 'write', attempt, text: 'flags|on\n' });
+
     this.#sendHello(attempt);
   }
 
@@ -209,6 +212,7 @@ export class ClientMachine {
     if (link.kind === 'ready') link.lastContactMs = this.#nowMs;
     const split = link.splitter.push(bytes);
     if (split.kind === 'too-long') return this.#failOver('it sent a line above the size limit', 'close');
+
     for (const line of split.lines) {
       this.#onLine(parseServerLine(line, this.#clientKind));
       if (attemptOf(this.#link) !== attempt) return;
@@ -250,19 +254,23 @@ export class ClientMachine {
       // Without this, a client that only reads would not notice that its node is cut off.
       if (shouldFailOver(code)) this.#tryAnother(text);
     }
+
     if (link.kind !== 'greeting') return;
+
     const fallback = fallbackKind(code, this.#clientKind, this.#options.as);
     if (fallback !== null) {
       this.#clientKind = fallback;
       return this.#sendHello(link.attempt);
     }
     if (code !== 'ok') return this.#failOver(text === '' ? `it answered hello with ${code}` : text, 'close');
+
     const { attempt, node, splitter } = link;
     const times = { sinceMs: this.#nowMs, lastContactMs: this.#nowMs, answeredAtMs: this.#nowMs };
     this.#link = { kind: 'ready', attempt, node, splitter, helloPending: 'no', ...times };
     const resent = this.#session.outbox.numbered.filter(({ purpose }) => purpose.kind === 'user').length;
     this.#failedNodes.clear();
     this.#emitStatus({ kind: 'connected', node, resent });
+
     // Asks a busy node to queue password checks. An older node rejects this with a line that the client
     // ignores.
     if (this.#options.passwords === 'in-queue')
@@ -354,10 +362,12 @@ export class ClientMachine {
   #failOver(why: string, socket: 'close' | 'closed-already', nodeState: 'gone' | 'up' = 'gone'): void {
     const link = this.#link;
     if (link.kind !== 'connecting' && link.kind !== 'greeting' && link.kind !== 'ready') return;
+
     if (socket === 'close') this.#disconnect();
     this.#session.connectionLost();
     if (link.kind === 'ready')
       this.#emitStatus({ kind: 'lost', node: link.node, why, ...(nodeState === 'up' ? { isUp: true } : {}) });
+
     const isRefusal = link.kind === 'greeting' || nodeState === 'up';
     this.#failedNodes.record(link.node, isRefusal ? 'refused' : 'not-reached', why);
     const delayMs = this.#rotation.advanceAfterFailure();
@@ -410,12 +420,14 @@ export class ClientMachine {
   #send(): void {
     const link = this.#link;
     if (link.kind !== 'ready') return;
+
     if (!this.#awaitsReply(link)) {
       // Nothing is outstanding, so keep moving the start of the reply timeout forward.
       link.answeredAtMs = this.#nowMs;
       if (this.#nowMs >= link.lastContactMs + this.#options.pingMs) this.#sendHelloAgain(link);
     }
     if (this.#session.helloIsDue(this.#nowMs)) this.#sendHelloAgain(link);
+
     if (link.helloPending === 'yes') return;
     const commands = this.#session.linesToSend(this.#nowMs).map((line) => `${line}\n`);
     const text = commands.join('') + (this.#usesCredit ? this.#credit.renew() : '');

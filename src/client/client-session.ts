@@ -149,6 +149,7 @@ export class ClientSession {
   onReplyEnd(number: number, code: string, text: string, nowMs: number): LinkAction {
     const command = this.#outbox.get(number);
     if (command === undefined) return NO_ACTION;
+
     const verdict = verdictOf(code);
     switch (verdict) {
       case 'final':
@@ -252,6 +253,7 @@ export class ClientSession {
    */
   #nextNew(nowMs: number): NumberedCommand | undefined {
     const first = this.#outbox.waiting[0];
+
     // Acknowledge shown messages before the login may change, because that is impossible afterwards.
     const acknowledgeFirst =
       first !== undefined &&
@@ -263,6 +265,7 @@ export class ClientSession {
       const acknowledgement = this.#shown.acknowledgement();
       if (acknowledgement !== null) return this.#outbox.numberAcknowledgement(acknowledgement);
     }
+
     return first !== undefined && this.#maySend(first.line) ? this.#outbox.numberFirst() : undefined;
   }
 
@@ -309,12 +312,14 @@ export class ClientSession {
   #onFinalReply(command: NumberedCommand, code: string, text: string, nowMs: number): LinkAction {
     this.#repliesSinceHello += 1;
     this.#outbox.settle(command);
+
     if (command.purpose.kind === 'acknowledge') {
       const acknowledgement = command.purpose.what;
       if (code === 'ok') this.#shown.acknowledged(acknowledgement, nowMs);
       else this.#shown.notAcknowledged(acknowledgement, nowMs);
       return NO_ACTION;
     }
+
     this.#replyToUser(command, code, text);
     return changesLogin(command.line) ? this.#onLoginReply(command.line, code, text, nowMs) : NO_ACTION;
   }
@@ -336,6 +341,7 @@ export class ClientSession {
       unchanged ? { kind: 'unchanged' } : { kind: 'changed', login },
       nowMs,
     );
+
     if (effect.kind === 'bye' && code === 'ok') return { kind: 'said-bye' };
     return messageOwner === 'unclear' ? { kind: 'reconnect' } : NO_ACTION;
   }
@@ -349,6 +355,7 @@ export class ClientSession {
     const previousLogin = this.#shown.login;
     const lines = this.#deferredLines;
     this.#deferredLines = [];
+
     const messageOwner = this.#shown.loginSettled(outcome, nowMs);
     if (lines.length === 0) return messageOwner;
     // After a switch from one account to another, the lines could belong to either. After a logout, they are
@@ -366,6 +373,7 @@ export class ClientSession {
       if (command.purpose.kind !== 'user' || !matches(command.purpose.command)) continue;
       if (this.#giveUpSent(command, nowMs) === 'login-in-doubt') action = { kind: 'reconnect' };
     }
+
     const waiting = this.#outbox.waiting.filter(matches);
     this.#outbox.dropWaiting(new Set(waiting));
     for (const command of waiting) this.#emitReply(command, null, 'unavailable', [], GAVE_UP_NOT_RUN);
@@ -378,6 +386,7 @@ export class ClientSession {
     this.#replyToUser(command, code, text);
     // The `hello` confirms this command's number, and the cluster will never execute the command after that.
     this.#forceHello();
+
     if (!changesLogin(command.line)) return 'done';
     const inDoubt = code === 'unknown';
     this.#settleLogin(inDoubt ? { kind: 'changed', login: null } : { kind: 'unchanged' }, nowMs);

@@ -112,6 +112,7 @@ export class ClientShell {
     this.#options = options;
     this.#platform = platform;
     this.#emit = emit;
+
     this.#machine = new ClientMachine({
       ...defaultLimits,
       ...options.limits,
@@ -198,10 +199,12 @@ export class ClientShell {
   /** Like `request`, but also works while the client is closing. */
   #request(line: string, { signal, answers }: RequestOptions = {}): Promise<ClientReply> {
     if (this.#failure !== null) return Promise.reject(this.#failure);
+
     const { giveUpAfterMs } = this.#options;
     const deadlineMs = giveUpAfterMs === undefined ? null : performance.now() + giveUpAfterMs;
     this.#lastRequestId += 1;
     const requestId = this.#lastRequestId;
+
     return new Promise((resolve, reject) => {
       const stopListening = whenAborted(signal, () => {
         // The `give-up` input below produces a reply that tells whether the command ran. Replace the
@@ -217,6 +220,7 @@ export class ClientShell {
         });
         this.#handle({ kind: 'give-up', requestId });
       });
+
       this.#pendingRequests.set(requestId, { resolve, reject, stopListening });
       this.#handle({ kind: 'command', requestId, line, deadlineMs, answers });
     });
@@ -225,6 +229,7 @@ export class ClientShell {
   async #close(waitMs: number): Promise<CloseOutcome> {
     const timeout = AbortSignal.timeout(waitMs);
     await this.#allAnswered(timeout);
+
     const sayBye = async (): Promise<void> => {
       if (this.unanswered > 0 || timeout.aborted) return;
       this.#hasReadSinceBye = false;
@@ -232,11 +237,13 @@ export class ClientShell {
       this.#request('bye').catch(() => undefined);
       await this.#allAnswered(timeout);
     };
+
     if (this.#machine.isConnected) {
       await sayBye();
       // A device's backlog can arrive between `bye` and its reply.
       if (this.#hasReadSinceBye) await sayBye();
     }
+
     const outcome = this.unanswered === 0 ? 'all-answered' : 'some-unanswered';
     this.#handle({ kind: 'close' });
     return outcome;
@@ -256,10 +263,12 @@ export class ClientShell {
   #handle(input: ClientInput): void {
     this.#inputs.push(input);
     if (this.#inputs.length > 1) return;
+
     for (let next = this.#inputs[0]; next !== undefined; next = this.#inputs[0]) {
       this.#step(next);
       this.#inputs.shift();
     }
+
     this.#setTimer();
     this.#checkAnswered();
   }

@@ -179,6 +179,7 @@ export function createCommandClient(
     (event) => runCallbacks(options, event),
   );
   shell.start();
+
   return {
     send: (command) => shell.request(command),
     read: (id) => shell.markRead(id),
@@ -225,6 +226,7 @@ export class NodeConnection implements Connection {
       secure === 'tls' ? connectTls({ host, port, servername: serverNameOf(host) }) : connect({ host, port });
     this.#socket.setNoDelay(true);
     this.#socket.setKeepAlive(true, KEEP_ALIVE_AFTER_MS);
+
     this.#socket.on(secure === 'tls' ? 'secureConnect' : 'connect', () => this.#listener?.opened());
     this.#socket.on('data', (bytes) => {
       this.#firstBytes ??= bytes;

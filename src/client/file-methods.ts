@@ -52,10 +52,12 @@ export function fileMethods({ runCommand, escapeField }: CommandSender): FileCli
     if (URL.canParse(text)) return new URL(text);
     throw new ClientError('REFUSED', 'The cluster returned no upload address.');
   };
+
   /** Resolves with the ID of the upload. */
   const upload = async (file: string | FileContent, options: CommandOptions): Promise<string> => {
     const source = await sourceOf(file);
     let brokenConnections = 0;
+
     return withRetries(options, async () => {
       // Request a new URL for each attempt, because the client may have moved to another node.
       const url = await requestUploadUrl(source.size, options);
@@ -74,6 +76,7 @@ export function fileMethods({ runCommand, escapeField }: CommandSender): FileCli
       }
     });
   };
+
   return {
     async sendFile(to, file, { caption = '', replyTo, ...options } = {}) {
       assertConversation(to);
@@ -146,7 +149,9 @@ async function httpRequest(url: URL, { signal }: CommandOptions, init: object): 
       );
     },
   );
+
   if (response.ok) return response;
+
   const { message = `The node answered with status ${response.status}.` } = (await response
     .json()
     .catch(() => ({}))) as { readonly message?: string };
