@@ -249,14 +249,16 @@ export class ClientMachine {
   #onHelloReply(code: string, text: string): void {
     const link = this.#link;
     if (code === 'expired') return this.#applyAction({ kind: 'expired' });
+
+    // On a ready connection, `hello` serves as a ping.
     if (link.kind === 'ready') {
       link.helloPending = 'no';
       // Without this, a client that only reads would not notice that its node is cut off.
       if (shouldFailOver(code)) this.#tryAnother(text);
     }
-
     if (link.kind !== 'greeting') return;
 
+    // This is the handshake. If the node rejects the kind of client, repeat it as the other kind.
     const fallback = fallbackKind(code, this.#clientKind, this.#options.as);
     if (fallback !== null) {
       this.#clientKind = fallback;

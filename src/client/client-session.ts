@@ -331,16 +331,15 @@ export class ClientSession {
   #onLoginReply(line: string, code: string, text: string, nowMs: number): LinkAction {
     const effect = loginEffect(line);
     const previousLogin = this.#shown.login;
-    const unchanged =
-      code !== 'ok' ||
-      effect.kind === 'none' ||
-      effect.kind === 'bye' ||
-      (effect.kind === 'delete' && effect.id.toLowerCase() !== previousLogin?.toLowerCase());
-    const login = effect.kind === 'login' ? effect.id || idInReply(text) : null;
-    const messageOwner = this.#settleLogin(
-      unchanged ? { kind: 'unchanged' } : { kind: 'changed', login },
-      nowMs,
-    );
+
+    const deletesOwnAccount =
+      effect.kind === 'delete' && effect.id.toLowerCase() === previousLogin?.toLowerCase();
+    let outcome: LoginOutcome = { kind: 'unchanged' };
+    // The ID is empty for a login in which only the reply names the account.
+    if (code === 'ok' && effect.kind === 'login')
+      outcome = { kind: 'changed', login: effect.id || idInReply(text) };
+    if (code === 'ok' && deletesOwnAccount) outcome = { kind: 'changed', login: null };
+    const messageOwner = this.#settleLogin(outcome, nowMs);
 
     if (effect.kind === 'bye' && code === 'ok') return { kind: 'said-bye' };
     return messageOwner === 'unclear' ? { kind: 'reconnect' } : NO_ACTION;

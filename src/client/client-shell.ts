@@ -262,6 +262,7 @@ export class ClientShell {
    */
   #handle(input: ClientInput): void {
     this.#inputs.push(input);
+    // An input stays in the queue while it is handled. If there is another, the loop already runs.
     if (this.#inputs.length > 1) return;
 
     for (let next = this.#inputs[0]; next !== undefined; next = this.#inputs[0]) {

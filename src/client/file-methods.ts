@@ -138,18 +138,16 @@ async function sourceOf(file: string | FileContent): Promise<UploadSource> {
  * with another error if a retry may help.
  */
 async function httpRequest(url: URL, { signal }: CommandOptions, init: object): Promise<Response> {
-  const response = await fetch(url, { ...init, ...(signal && { signal: signal as AbortSignal }) }).catch(
-    (cause: unknown) => {
-      const failure = connectionErrorOf(cause);
-      if (failure === null || kindOfError(failure) !== 'tls') throw cause;
-      throw new ClientError(
-        'NOT_DONE',
-        `Cannot connect to ${url.origin}: ${describeConnectionError(failure)}.`,
-        { cause },
-      );
-    },
-  );
+  const failIfTlsError = (cause: unknown): never => {
+    const failure = connectionErrorOf(cause);
+    if (failure === null || kindOfError(failure) !== 'tls') throw cause;
+    const message = `Cannot connect to ${url.origin}: ${describeConnectionError(failure)}.`;
+    throw new ClientError('NOT_DONE', message, { cause });
+  };
 
+  const response = await fetch(url, { ...init, ...(signal && { signal: signal as AbortSignal }) }).catch(
+    failIfTlsError,
+  );
   if (response.ok) return response;
 
   const { message = `The node answered with status ${response.status}.` } = (await response
