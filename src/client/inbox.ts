@@ -32,6 +32,7 @@ export class Inbox {
   add(message: PushedMessage): void {
     if (this.#inProgress.has(message.id) || this.#queued.has(message.id) || this.#state.kind === 'closed')
       return;
+
     const [reader] = this.#readers;
     if (reader === undefined) {
       this.#queued.set(message.id, message);
@@ -56,13 +57,16 @@ export class Inbox {
    */
   next(signal?: AbortSignalLike): Promise<PushedMessage | null> {
     if (signal?.aborted === true || this.#state.kind === 'closed') return Promise.resolve(null);
+
     const [message] = this.#queued.values();
     if (message !== undefined) {
       this.#queued.delete(message.id);
       this.#inProgress.add(message.id);
       return Promise.resolve(message);
     }
+
     if (this.#state.kind === 'interrupted') return Promise.reject(this.#state.error);
+
     return new Promise((resolve, reject) => {
       const stopListening = whenAborted(signal, () => {
         this.#readers.delete(reader);

@@ -200,6 +200,7 @@ export function messageMethods({ runCommand, escapeField }: CommandSender): Mess
     assertMessageRef(message);
     return runCommand(`${verb}|${messageIdOf(message)}${rest}`, options);
   };
+
   const sendWithText = async (
     verb: string,
     message: MessageRef,
@@ -209,6 +210,7 @@ export function messageMethods({ runCommand, escapeField }: CommandSender): Mess
     assertText('text', text);
     return sendForMessage(verb, message, `|${escapeField(text)}`, options);
   };
+
   const sendWithEmoji = async (
     verb: string,
     message: MessageRef,
@@ -218,6 +220,7 @@ export function messageMethods({ runCommand, escapeField }: CommandSender): Mess
     assertEmoji(emoji);
     await sendForMessage(verb, message, `|${emoji}`, options);
   };
+
   const show = async (message: MessageRef, options: CommandOptions = {}): Promise<ConversationLine> => {
     const [line] = conversationLinesOf(await sendForMessage('show', message, '', options));
     if (line === undefined)

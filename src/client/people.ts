@@ -153,6 +153,7 @@ export function peopleMethods({ runCommand }: CommandSender, account: () => stri
       assertText('words', words);
       const { limit = PEOPLE_LIMIT } = options;
       assertWholeNumber('limit', limit, 1);
+
       const query = words.replaceAll(/[|\r\n]/g, ' ').trim();
       const found: Person[] = [];
       for (let cursorField = ''; ;) {

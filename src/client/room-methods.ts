@@ -181,6 +181,7 @@ export function roomMethods({ runCommand, escapeField }: CommandSender): RoomCli
     assertRoom(room);
     await runCommand(`${verb}|${room}${rest}`, options);
   };
+
   const sendForUser = (verb: string, room: string, name: string, rest: string, options: CommandOptions) => {
     assertAccount('name', name);
     return sendForRoom(verb, room, `|${name}${rest}`, options);
@@ -220,6 +221,7 @@ export function roomMethods({ runCommand, escapeField }: CommandSender): RoomCli
     async changeRoom(room, options) {
       assertRoom(room);
       const { name, displayName, entry, past, writes, topics } = options;
+
       if (entry !== undefined) {
         assertOneOf('entry', entry, ['open', 'invited']);
         await sendForRoom('room', room, `|entry|${entry}`, options);
@@ -240,6 +242,7 @@ export function roomMethods({ runCommand, escapeField }: CommandSender): RoomCli
         assertRoom(name);
         await sendForRoom('room', room, `|name|${name}`, options);
       }
+
       // Set the display name last, because a rename clears it.
       if (displayName !== undefined) {
         assertText('displayName', displayName);
@@ -278,6 +281,7 @@ export function roomMethods({ runCommand, escapeField }: CommandSender): RoomCli
       if (before !== undefined) assertWholeNumber('before', before, 0);
       if (after !== undefined) assertWholeNumber('after', after, 0);
       assertWholeNumber('limit', limit, 1);
+
       return after === undefined
         ? linesBefore(runCommand, conversation, before, limit, options)
         : linesAfter(runCommand, conversation, after, before ?? Infinity, limit, options);
@@ -288,6 +292,7 @@ export function roomMethods({ runCommand, escapeField }: CommandSender): RoomCli
       if (conversation !== undefined) assertConversation(conversation);
       if (before !== undefined) assertWholeNumber('before', before, 1);
       assertWholeNumber('limit', limit, 1);
+
       // A `|` would end the field.
       const query = words.replaceAll(/[|\r\n]/g, ' ');
       const fetchPage = (cursor: string) =>
@@ -332,11 +337,13 @@ async function linesBefore(
   const pages: (readonly ConversationLine[])[] = [];
   let from = before;
   let remaining = limit;
+
   for (;;) {
     const count = Math.min(remaining, PAGE_SIZE);
     const range = from === undefined ? `${count}` : `before|${from}|${count}`;
     const reply = await runCommand(`history|${conversation}|${range}`, options);
     const page = conversationLinesOf(reply);
+
     pages.unshift(page);
     remaining -= page.length;
     from = page[0]?.id;
@@ -357,10 +364,12 @@ async function linesAfter(
 ): Promise<readonly ConversationLine[]> {
   const lines: ConversationLine[] = [];
   let from: number | undefined = after;
+
   for (;;) {
     const count = Math.min(limit - lines.length, PAGE_SIZE);
     const reply = await runCommand(`history|${conversation}|after|${from}|${count}`, options);
     const page = conversationLinesOf(reply);
+
     const inRange = page.filter(({ id }) => id < before);
     lines.push(...inRange);
     from = page.at(-1)?.id;

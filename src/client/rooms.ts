@@ -121,6 +121,7 @@ export function readRoom(fields: string): Room {
   const role = roleText === 'owner' || roleText === 'member' || roleText === 'invited' ? roleText : 'none';
   const writes = writersOf(attribute('writes'));
   const mayWriteIfRestricted = role === 'owner' || rank === 'operator' || attribute('speaks') === 'yes';
+
   return {
     name,
     ...optional('displayName', decodeURIComponent(attribute('display'))),

@@ -35,6 +35,7 @@ export function parseSavedState(text: string): SavedState | undefined {
   } catch {
     return undefined;
   }
+
   if (!isSavedState(json)) return undefined;
   const { unanswered, nextNumber } = json;
   const ascending = unanswered.every((item, at) => item.number > (unanswered[at - 1]?.number ?? 0));

@@ -158,6 +158,7 @@ export function parseConversationLine(fields: string): ConversationLine | undefi
     CONVERSATION_LINE.exec(fields) ?? [];
   const id = parsePositive(digits);
   if (id === undefined) return undefined;
+
   const flags = flagText?.split('+') ?? [];
   return withFile<ConversationLine>({
     id,

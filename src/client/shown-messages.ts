@@ -140,11 +140,13 @@ export class ShownMessages {
       this.#markAcknowledgeable(arrivedMeanwhile, nowMs);
       return 'clear';
     }
+
     const previousLogin = this.#login;
     this.#login = outcome.login;
     if (outcome.login !== null && outcome.login !== this.#cursor.login)
       this.#cursor = { login: outcome.login, last: 0 };
     this.#clearAcknowledgeable();
+
     if (previousLogin !== null) {
       const unclear = this.#withdrawUnread() === 'some' || arrivedMeanwhile.length > 0;
       return unclear && outcome.login !== null ? 'unclear' : 'clear';
