@@ -67,6 +67,7 @@ export class Inbox {
 
     if (this.#state.kind === 'interrupted') return Promise.reject(this.#state.error);
 
+    // The queue is empty, so wait until a message arrives or the signal aborts.
     return new Promise((resolve, reject) => {
       const stopListening = whenAborted(signal, () => {
         this.#readers.delete(reader);

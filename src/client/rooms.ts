@@ -116,11 +116,14 @@ export interface Chat {
 export function readRoom(fields: string): Room {
   const [name = '', attributes = ''] = fields.split('|', 2);
   const attribute = fieldReader(attributes);
+
   const roleText = attribute('role');
   const rank = attribute('rank');
   const role = roleText === 'owner' || roleText === 'member' || roleText === 'invited' ? roleText : 'none';
   const writes = writersOf(attribute('writes'));
+  const isMember = role === 'owner' || role === 'member';
   const mayWriteIfRestricted = role === 'owner' || rank === 'operator' || attribute('speaks') === 'yes';
+  const mayWrite = (writes === 'all' && isMember) || (writes === 'operators' && mayWriteIfRestricted);
 
   return {
     name,
@@ -131,12 +134,10 @@ export function readRoom(fields: string): Room {
     role,
     rank: rank === 'operator' || rank === 'banned' ? rank : role,
     past: attribute('shows') === 'all' ? 'shown' : 'hidden',
+    // The topic is everything after the second `|`, and may contain more of them.
     topic: decodeDeviceText(fields.slice(name.length + attributes.length + 2)),
     writes,
-    mayWrite:
-      writes === 'all'
-        ? role === 'owner' || role === 'member'
-        : writes === 'operators' && mayWriteIfRestricted,
+    mayWrite,
     topics: attribute('topics') === 'operators' ? 'operators' : 'all',
     talk: participantsIn(attributes),
   };

@@ -147,6 +147,8 @@ export class ShownMessages {
       this.#cursor = { login: outcome.login, last: 0 };
     this.#clearAcknowledgeable();
 
+    // After a switch of accounts, a message may belong to either. Without an earlier login, all messages
+    // belong to the new one.
     if (previousLogin !== null) {
       const unclear = this.#withdrawUnread() === 'some' || arrivedMeanwhile.length > 0;
       return unclear && outcome.login !== null ? 'unclear' : 'clear';
