@@ -48,6 +48,7 @@ function* offsetsOf(bytes: Uint8Array, signature: readonly number[]): Generator<
 export function removePhotoLocation(bytes: Uint8Array): boolean {
   const isPng = startsWith(bytes, 0, PNG);
   let found = isPng && blankEncodedTexts(bytes);
+
   const budget = { left: MAX_TOTAL_ENTRIES };
   for (const at of offsetsOf(bytes, TIFF_LITTLE_ENDIAN))
     found = cleanExif(bytes.subarray(at), true, budget) || found;
@@ -55,6 +56,7 @@ export function removePhotoLocation(bytes: Uint8Array): boolean {
     found = cleanExif(bytes.subarray(at), false, budget) || found;
   for (const at of offsetsOf(bytes, IPTC)) found = cleanIptc(bytes, at + IPTC.length) || found;
   found = cleanXmp(bytes) || found;
+
   if (found && isPng) updateChecksums(bytes);
   return found;
 }
@@ -69,12 +71,14 @@ function cleanExif(tiff: Uint8Array, isLittle: boolean, budget: { left: number }
   const view = new DataView(tiff.buffer, tiff.byteOffset, tiff.byteLength);
   const uint16 = (at: number): number => (at + 2 <= tiff.length ? view.getUint16(at, isLittle) : 0);
   const uint32 = (at: number): number => (at + 4 <= tiff.length ? view.getUint32(at, isLittle) : 0);
+
   const firstTable = uint32(4);
   const entries = Math.min(uint16(firstTable), MAX_ENTRIES, budget.left);
   for (let entry = 0; entry < entries; entry++) {
     budget.left -= 1;
     const at = firstTable + 2 + entry * ENTRY_BYTES;
     if (uint16(at) !== GPS_TABLE_TAG) continue;
+
     const gpsTable = uint32(at + 8);
     const count = Math.min(uint16(gpsTable), MAX_ENTRIES);
     for (let index = 0; index < count; index++) {
@@ -84,6 +88,7 @@ function cleanExif(tiff: Uint8Array, isLittle: boolean, budget: { left: number }
       // size means a damaged entry.
       if (size > 4 && size < 1_000) tiff.fill(0, uint32(gpsEntry + 8), uint32(gpsEntry + 8) + size);
     }
+
     // Zeroing the count and the entries leaves a valid, empty table.
     tiff.fill(0, gpsTable, gpsTable + 2 + count * ENTRY_BYTES);
     return count > 0;
@@ -101,6 +106,7 @@ function cleanIptc(bytes: Uint8Array, nameOffset: number): boolean {
   const start = nameOffset + 2 * Math.floor(((bytes[nameOffset] ?? 0) + 2) / 2);
   if (start + 4 > bytes.length) return false;
   const end = Math.min(bytes.length, start + 4 + view.getUint32(start));
+
   let found = false;
   for (let at = start + 4; at + 5 <= end && bytes[at] === 0x1c;) {
     const valueStart = at + 5;

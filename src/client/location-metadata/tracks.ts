@@ -43,11 +43,13 @@ export async function dropTracks(
 ): Promise<readonly Range[]> {
   const boxes = new Boxes(moov);
   const dropped: Range[] = [];
+
   for (const track of boxes.children({ start: 0, content: BOX_HEADER_BYTES, end: moov.length }, 'trak')) {
     const [media] = boxes.children(track, 'mdia');
     const [handler] = media === undefined ? [] : boxes.children(media, 'hdlr');
     const trackType = handler === undefined ? 'vide' : boxes.fourCc(handler.content + 8);
     if (media === undefined || KEPT_TRACKS.has(trackType)) continue;
+
     const ranges = boxes.chunks(media);
     const [first] = ranges;
     if (SUBTITLE_TRACKS.has(trackType)) {
@@ -55,6 +57,7 @@ export async function dropTracks(
       const end = Math.min(first.end, first.start + SUBTITLE_PEEK_BYTES);
       if (!GPS.test(await read({ start: first.start, end }))) continue;
     }
+
     moov.set(new TextEncoder().encode('free'), track.start + 4);
     for (const range of ranges) dropped.push(range);
   }
@@ -97,6 +100,7 @@ class Boxes {
     const [mediaInfo] = this.children(media, 'minf');
     const [sampleTables] = mediaInfo === undefined ? [] : this.children(mediaInfo, 'stbl');
     if (sampleTables === undefined) return [];
+
     // `stsz` has the sample sizes, `stsc` the samples per chunk, and `stco` or `co64` the 32-bit or 64-bit
     // chunk offsets.
     const sizes = this.#table(sampleTables, 'stsz', 8);
@@ -105,12 +109,14 @@ class Boxes {
     const offsets = this.#table(sampleTables, co64 === undefined ? 'stco' : 'co64', 4);
     if (sizes === null || counts === null || offsets === null) return [];
     const offsetBytes = co64 === undefined ? 4 : 8;
+
     // If all samples have the same size, `stsz` states it once. Otherwise it has 0 here, followed by a list
     // of sizes.
     const uniformSize = this.#uint32(sizes.content + 4);
     const ranges: Range[] = [];
     let sample = 0;
     let row = 0;
+
     for (let chunk = 0; chunk < this.#uint32(offsets.content + 4); chunk++) {
       const at = offsets.content + 8 + chunk * offsetBytes;
       if (at + offsetBytes > offsets.end) break;
@@ -118,6 +124,7 @@ class Boxes {
       // chunk. It applies up to the next row's first chunk.
       while (this.#uint32(counts.content + 8 + (row + 1) * 12, counts.end) - 1 === chunk) row += 1;
       const count = this.#uint32(counts.content + 8 + row * 12 + 4, counts.end);
+
       const start = offsetBytes === 4 ? this.#uint32(at) : Number(this.#view.getBigUint64(at));
       const listedSizes = uniformSize === 0 ? count : 0;
       let end = start + count * uniformSize;
@@ -126,6 +133,7 @@ class Boxes {
         if (sizeOffset + 4 > sizes.end) break;
         end += this.#uint32(sizeOffset);
       }
+
       ranges.push({ start, end });
     }
     return ranges;

@@ -35,10 +35,12 @@ const ZEROS = new Uint8Array(64 * 1_024);
 export async function withoutVideoLocation(video: Blob): Promise<Blob> {
   const moovRange = await findMoov(video);
   if (moovRange === null) return video;
+
   const moov = new Uint8Array(await video.slice(moovRange.start, moovRange.end).arrayBuffer());
   const dropped = await dropTracks(moov, ({ start, end }) => video.slice(start, end).text());
   const found = [cleanMoov(moov), cleanXmp(moov), dropped.length > 0];
   if (!found.includes(true)) return video;
+
   return new Blob([...cleanedParts(dropped, video, moovRange, moov)], { type: video.type });
 }
 
@@ -55,6 +57,7 @@ function* cleanedParts(
     const stop = Math.min(end, video.size);
     // The tables of a damaged file may point anywhere.
     if (start < at || stop <= start) continue;
+
     yield video.slice(at, start);
     if (isMoov) yield cleanedMoov;
     // Reusing one buffer of zeros takes no extra memory.
@@ -70,11 +73,13 @@ async function findMoov(video: Blob): Promise<Range | null> {
     const header = new DataView(await video.slice(start, start + HEADER_BYTES).arrayBuffer());
     const type = header.getUint32(4);
     const length32 = header.getUint32(0);
+
     // A length of 1 means that a 64-bit length follows. A length of 0 means that the box extends to the end
     // of the file.
     const isLong = length32 === 1 && header.byteLength === HEADER_BYTES;
     const shortLength = length32 === 0 ? video.size - start : length32;
     const length = isLong ? Number(header.getBigUint64(8)) : shortLength;
+
     const end = start + length;
     if (length < 8 || end > video.size) return null;
     if (type === MOOV) return length > MAX_MOOV_BYTES ? null : { start, end };
@@ -87,11 +92,13 @@ async function findMoov(video: Blob): Promise<Range | null> {
 function cleanMoov(moov: Uint8Array): boolean {
   const text = new TextDecoder('latin1').decode(moov);
   let isFound = false;
+
   for (const { index, 0: location } of text.matchAll(ISO_6709)) {
     // Spaces erase the location and keep the length.
     moov.fill(0x20, index, index + location.length);
     isFound = true;
   }
+
   for (const { index } of text.matchAll(LOCI)) {
     const end = index - 4 + new DataView(moov.buffer).getUint32(index - 4);
     if (end > moov.length) continue;

@@ -42,12 +42,14 @@ function cleanDocument(xmp: Uint8Array): boolean {
     xmp.fill(0x20, at, at + value.length);
     found = true;
   };
+
   /** The nesting depth inside a location element, counting that element. */
   let depth = 0;
   for (const { index, 0: tagAndContent, 1: tag = '', 2: content = '' } of text.matchAll(TAG)) {
     const [name = ''] = tag.split(/[\s/]/, 1);
     if (tag.startsWith('/')) depth = Math.max(0, depth - 1);
     else if (!tag.endsWith('/') && (depth > 0 || isLocationField(name))) depth += 1;
+
     for (const { index: at, 0: assignment, 1: attribute = '', 2: double, 3: single } of tag.matchAll(
       ATTRIBUTE,
     )) {
@@ -61,6 +63,7 @@ function cleanDocument(xmp: Uint8Array): boolean {
       )
         blank(end - value.length, value);
     }
+
     if (depth > 0) blank(index + tagAndContent.length - content.length, content);
   }
   return found;
