@@ -72,28 +72,30 @@ function cleanExif(tiff: Uint8Array, isLittle: boolean, budget: { left: number }
   const uint16 = (at: number): number => (at + 2 <= tiff.length ? view.getUint16(at, isLittle) : 0);
   const uint32 = (at: number): number => (at + 4 <= tiff.length ? view.getUint32(at, isLittle) : 0);
 
+  // The header gives the first table's offset. Search that table for the pointer to the GPS table.
   const firstTable = uint32(4);
   const entries = Math.min(uint16(firstTable), MAX_ENTRIES, budget.left);
-  for (let entry = 0; entry < entries; entry++) {
+  let gpsTable: number | null = null;
+  for (let entry = 0; entry < entries && gpsTable === null; entry++) {
     budget.left -= 1;
     const at = firstTable + 2 + entry * ENTRY_BYTES;
-    if (uint16(at) !== GPS_TABLE_TAG) continue;
-
-    const gpsTable = uint32(at + 8);
-    const count = Math.min(uint16(gpsTable), MAX_ENTRIES);
-    for (let index = 0; index < count; index++) {
-      const gpsEntry = gpsTable + 2 + index * ENTRY_BYTES;
-      const size = uint32(gpsEntry + 4) * (BYTES_OF_TYPE[uint16(gpsEntry + 2)] ?? 0);
-      // A value of more than four bytes is stored outside the table, and the entry holds its offset. A huge
-      // size means a damaged entry.
-      if (size > 4 && size < 1_000) tiff.fill(0, uint32(gpsEntry + 8), uint32(gpsEntry + 8) + size);
-    }
-
-    // Zeroing the count and the entries leaves a valid, empty table.
-    tiff.fill(0, gpsTable, gpsTable + 2 + count * ENTRY_BYTES);
-    return count > 0;
+    if (uint16(at) === GPS_TABLE_TAG) gpsTable = uint32(at + 8);
   }
-  return false;
+  if (gpsTable === null) return false;
+
+  // A value of more than four bytes is stored outside the table, and the entry holds its offset. A huge size
+  // means a damaged entry.
+  const count = Math.min(uint16(gpsTable), MAX_ENTRIES);
+  for (let index = 0; index < count; index++) {
+    const gpsEntry = gpsTable + 2 + index * ENTRY_BYTES;
+    const size = uint32(gpsEntry + 4) * (BYTES_OF_TYPE[uint16(gpsEntry + 2)] ?? 0);
+    const valueOffset = uint32(gpsEntry + 8);
+    if (size > 4 && size < 1_000) tiff.fill(0, valueOffset, valueOffset + size);
+  }
+
+  // Zeroing the count and the entries leaves a valid, empty table.
+  tiff.fill(0, gpsTable, gpsTable + 2 + count * ENTRY_BYTES);
+  return count > 0;
 }
 
 /**
@@ -148,7 +150,9 @@ function blankEncodedTexts(png: Uint8Array): boolean {
   for (const { type, start, end } of chunksOf(png)) {
     if (!['zTXt', 'tEXt', 'iTXt'].includes(type)) continue;
     const keyword = String.fromCharCode(...png.subarray(start, Math.min(end, start + XMP.length)));
-    if (!keyword.startsWith(RAW_PROFILE) && (keyword !== XMP || png[start + XMP.length] !== 1)) continue;
+    const isCompressedXmp = keyword === XMP && png[start + XMP.length] === 1;
+    if (!keyword.startsWith(RAW_PROFILE) && !isCompressedXmp) continue;
+
     png.fill(0x20, start, end);
     png.set(new TextEncoder().encode(`tEXt${COMMENT}`), start - 4);
     found = true;

@@ -47,6 +47,7 @@ export async function dropTracks(
   for (const track of boxes.children({ start: 0, content: BOX_HEADER_BYTES, end: moov.length }, 'trak')) {
     const [media] = boxes.children(track, 'mdia');
     const [handler] = media === undefined ? [] : boxes.children(media, 'hdlr');
+    // A track that states no type is treated as video, and kept.
     const trackType = handler === undefined ? 'vide' : boxes.fourCc(handler.content + 8);
     if (media === undefined || KEPT_TRACKS.has(trackType)) continue;
 
@@ -58,6 +59,7 @@ export async function dropTracks(
       if (!GPS.test(await read({ start: first.start, end }))) continue;
     }
 
+    // Overwriting the box's type hides the track, and moves no byte.
     moov.set(new TextEncoder().encode('free'), track.start + 4);
     for (const range of ranges) dropped.push(range);
   }
@@ -125,6 +127,7 @@ class Boxes {
       while (this.#uint32(counts.content + 8 + (row + 1) * 12, counts.end) - 1 === chunk) row += 1;
       const count = this.#uint32(counts.content + 8 + row * 12 + 4, counts.end);
 
+      // The chunk's length is the sum of its samples' sizes.
       const start = offsetBytes === 4 ? this.#uint32(at) : Number(this.#view.getBigUint64(at));
       const listedSizes = uniformSize === 0 ? count : 0;
       let end = start + count * uniformSize;

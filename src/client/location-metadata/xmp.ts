@@ -47,21 +47,20 @@ function cleanDocument(xmp: Uint8Array): boolean {
   let depth = 0;
   for (const { index, 0: tagAndContent, 1: tag = '', 2: content = '' } of text.matchAll(TAG)) {
     const [name = ''] = tag.split(/[\s/]/, 1);
-    if (tag.startsWith('/')) depth = Math.max(0, depth - 1);
-    else if (!tag.endsWith('/') && (depth > 0 || isLocationField(name))) depth += 1;
+    const isClosing = tag.startsWith('/');
+    const isSelfClosing = tag.endsWith('/');
+    if (isClosing) depth = Math.max(0, depth - 1);
+    else if (!isSelfClosing && (depth > 0 || isLocationField(name))) depth += 1;
 
-    for (const { index: at, 0: assignment, 1: attribute = '', 2: double, 3: single } of tag.matchAll(
-      ATTRIBUTE,
-    )) {
+    const isInLocation = depth > 0 || isLocationField(name);
+    for (const match of tag.matchAll(ATTRIBUTE)) {
+      const [assignment, attribute = '', double, single] = match;
       const value = double ?? single ?? '';
-      // The offset of the closing quote. `at` counts from the character after `<`.
-      const end = index + 1 + at + assignment.length - 1;
+      // The offset of the closing quote. `match.index` counts from the character after `<`.
+      const end = index + 1 + match.index + assignment.length - 1;
       // The `xml` and `rdf` attributes are kept, because they define the structure.
-      if (
-        !/^(?:xml|rdf)/.test(attribute) &&
-        (depth > 0 || isLocationField(name) || isLocationField(attribute))
-      )
-        blank(end - value.length, value);
+      const isStructural = /^(?:xml|rdf)/.test(attribute);
+      if (!isStructural && (isInLocation || isLocationField(attribute))) blank(end - value.length, value);
     }
 
     if (depth > 0) blank(index + tagAndContent.length - content.length, content);
