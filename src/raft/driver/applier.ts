@@ -141,6 +141,7 @@ export class Applier<Result> {
         `entry ${entry.index} was to be applied after ${this.appliedIndex}: entries are applied in order, each once`,
       );
     }
+
     let { members } = this.#lastApplied;
     switch (entry.kind) {
       case 'noop':
@@ -153,6 +154,8 @@ export class Applier<Result> {
         break;
       case 'commands':
         this.#applyCommands(entry, visitor, time);
+
+        // If time ran out within the batch, the entry does not count as applied yet.
         if (this.isMidEntry) return;
         break;
       case 'incarnation':
@@ -164,6 +167,7 @@ export class Applier<Result> {
       default:
         entry.kind satisfies never;
     }
+
     const { index, term, clusterTimeMs } = entry;
     this.#lastApplied = { index, term, clusterTimeMs, members };
     this.#bytesSinceSnapshot += recordBytes(entry.bytes.byteLength);
@@ -173,8 +177,10 @@ export class Applier<Result> {
   freeze(): FrozenReplica {
     if (this.isMidEntry)
       throw new Error(`entry ${this.appliedIndex + 1} is partly applied: no snapshot can be taken`);
+
     this.#bytesSinceSnapshot = 0;
     this.msSinceSnapshot = 0;
+
     const head = encodeSnapshotHead({ versions: this.#versions, sessions: this.#sessions });
     return { meta: this.#lastApplied, pieces: headFirst(head, this.#machine.takeSnapshot()) };
   }
@@ -198,19 +204,25 @@ export class Applier<Result> {
    * call skips those commands as duplicates.
    */
   #applyCommands(entry: Entry, visitor: ApplyVisitor<Result>, time: Budget | null): void {
+    // Find the batch's first new command. There is none if the batch is a duplicate, follows a gap, or
+    // belongs to another incarnation.
     const batch = this.#supportedVersions.batches.decode(entry.payload);
     const position = this.#sessions.classify(batch);
-    // Any other batch is a duplicate, follows a gap, or belongs to another incarnation.
     if (position.kind !== 'next' && position.kind !== 'overlaps') return;
     const from = position.kind === 'next' ? batch.firstSeq : position.from;
+
+    // All commands share one object, because allocating one each would be a large part of a message's cost.
     const { incarnation, payload: bytes } = batch;
     const node = this.#intern(batch.node);
     const { index, clusterTimeMs } = entry;
-    // All commands share one object, because allocating one each would be a large part of a message's cost.
     const command = { index, node, incarnation, clusterTimeMs, bytes, start: 0, end: 0 };
+
+    // If the batch is interrupted, `comparable` needs the hash from before its first command. The hash cannot
+    // be computed later, so it is taken whenever an interruption is possible.
     const mayStop = time !== null && batch.count > 1;
-    // If the batch is interrupted, `comparable` needs the hash from before its first command.
     const machineHash = mayStop ? this.#machine.stateHash() : '';
+
+    // Apply the commands from `from` to just before `stopAt`. Running out of time lowers `stopAt`.
     const afterLast = batch.firstSeq + batch.count;
     let stopAt = afterLast;
     forEachCommand(batch, (seq, start, end) => {
@@ -221,11 +233,15 @@ export class Applier<Result> {
       visitor.command(node, incarnation, seq, index, result);
       if (mayStop && !time.hasTimeLeft) stopAt = seq + 1;
     });
+
     if (stopAt === afterLast) {
       this.#beforeEntry = null;
       this.#sessions.advance(batch);
       return;
     }
+
+    // The batch was interrupted. Keep the state from before the entry, unless an earlier interruption has
+    // done so, and advance the session only over the applied commands.
     this.#beforeEntry ??= { machineHash, sessions: this.#sessions.copy() };
     this.#sessions.advance({ ...batch, count: stopAt - batch.firstSeq });
   }
@@ -244,6 +260,7 @@ export class Applier<Result> {
   #applyIncarnation(entry: Entry, visitor: ApplyVisitor<Result>): void {
     const payload = decodeIncarnation(entry.payload);
     if (!this.#sessions.replace(payload)) return;
+
     const { incarnation } = this.#sessions.get(payload.node);
     this.#machine.incarnationChanged({
       index: entry.index,
@@ -263,6 +280,7 @@ export class Applier<Result> {
       behaviour: Math.max(before.behaviour, requested.behaviour),
     };
     if (versions.writes === before.writes && versions.behaviour === before.behaviour) return;
+
     assertReadable(this.#supportedVersions, versions);
     this.#versions = versions;
     if (versions.behaviour > before.behaviour) this.#machine.behaviourChanged(versions.behaviour);
@@ -325,8 +343,10 @@ export class ApplyTurn<Result> {
   tick(): void {
     const { listener, settings } = this.#parts;
     for (const read of this.#readsReady) read.waitedTicks += 1;
+
     const hasTimedOut = ({ waitedTicks }: ReadyRead): boolean => waitedTicks >= settings.silenceTicks;
     if (!this.#readsReady.some(hasTimedOut)) return;
+
     const timedOut = this.#readsReady.filter(hasTimedOut);
     this.#readsReady = this.#readsReady.filter((read) => !hasTimedOut(read));
     for (const { id } of timedOut) listener.readFailed(id, 'timed-out');
@@ -385,6 +405,7 @@ export class ApplyTurn<Result> {
     const { applier, observer, listener, schedule } = this.#parts;
     const { meta, bytes } = loaded.stored;
     applier.install(loaded);
+
     observer({ kind: 'snapshot-installed', index: meta.index, bytes, tookMs: loaded.tookMs });
     this.#ownSession.onSnapshotInstalled();
     listener.caughtUp(meta.index);
@@ -394,6 +415,7 @@ export class ApplyTurn<Result> {
   /** Tells the listener which waiting reads may now be served. */
   finishReads(): void {
     if (this.#readsReady.length === 0) return;
+
     const { appliedIndex } = this.#parts.applier;
     const waiting = this.#readsReady;
     this.#readsReady = [];
@@ -423,10 +445,12 @@ export class CommandCopies {
    */
   #copy(payload: Uint8Array): Uint8Array {
     if (payload.length > SLAB_BYTES / 16) return new Uint8Array(payload);
+
     if (this.#used + payload.length > this.#slab.length) {
       this.#slab = new Uint8Array(SLAB_BYTES);
       this.#used = 0;
     }
+
     const offset = this.#used;
     this.#used += payload.length;
     this.#slab.set(payload, offset);

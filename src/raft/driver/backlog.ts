@@ -92,9 +92,13 @@ export class Backlog {
     const { core, applier, program, waitingLogBytes } = this.#parts;
     const { log, commitIndex } = core;
     const { appliedIndex } = applier;
+
+    // While the unapplied entries fit into their share of memory, only applied ones are evicted.
     if (log.bytesBetween(appliedIndex, commitIndex) <= waitingLogBytes) return appliedIndex;
-    // The sessions are unknown while a snapshot is loading.
+
+    // While a snapshot is loading, the sessions cannot be computed, so keeping entries would gain nothing.
     if (appliedIndex < log.baseIndex) return commitIndex;
+
     // Record the sessions of the entries before they are evicted. If the scan is blocked by an entry that is
     // already evicted, the sessions stay unknown, and there is no point in keeping the later entries.
     this.#evictedSessions ??= new LogEndSessions(applier);

@@ -116,6 +116,7 @@ function configurationMismatch(self: NodeSelf, { members }: MembersPayload): str
   const initial = members.map(({ id }) => id).toSorted();
   const configured = self.nodes.map(({ id }) => id).toSorted();
   if (initial.join() === configured.join()) return null;
+
   return (
     `a matching configuration: this node's lists ${configured.join(', ')}, ` +
     `but the cluster was founded with ${initial.join(', ')}`
@@ -130,6 +131,8 @@ export type Admission = { readonly kind: 'admitted' } | { readonly kind: 'refuse
  */
 export function admitToBootstrap(self: NodeSelf, greeting: Greeting): Admission {
   if (greeting.clusterId !== null) return { kind: 'admitted' };
+
+  // The peer is empty too, so the two would bootstrap a cluster together.
   if (self.forgotCluster) return { kind: 'refused', why: cannotBootstrapReason(self) };
   if (self.nodes.some(({ id }) => id === greeting.from)) return { kind: 'admitted' };
   const nodes = self.nodes.map(({ id }) => id).join(', ');
@@ -156,6 +159,8 @@ export function admitToCluster(
         'away and restart it, so that it copies everything from here. Otherwise start it with its own configuration',
     };
   }
+
+  // The peer's folder is empty. It may copy the cluster's data if its name is a member's.
   if (members === null || members.some(({ id }) => id === greeting.from)) return { kind: 'admitted' };
   const names = members.map(({ id }) => id).join(', ');
   return {
@@ -197,8 +202,10 @@ function clusterFromFirstEntry(self: NodeSelf, bytes: Uint8Array): DiscoveredClu
   const firstEntry = decodeEntry(bytes, 0);
   if (firstEntry.index !== 1 || firstEntry.kind !== 'members')
     throw new CodecError('the first entry of a cluster must name its members, at index 1');
+
   const members = decodeMembers(firstEntry.payload);
   if (!isInitialMember(self, members)) return { kind: 'nothing' };
+
   const why = configurationMismatch(self, members);
   return why === null
     ? { kind: 'initial-member', firstEntry, clusterId: members.clusterId }
@@ -267,6 +274,7 @@ export class DuplicateNodes {
   /** Records the process of an accepted connection. */
   recordAccepted({ from, folderId, process }: Greeting): void {
     if (process === undefined) return;
+
     const known = this.#processes.get(from);
     if (known?.folderId !== folderId) {
       this.#processes.set(from, { folderId, newest: process, earlier: [] });
@@ -306,6 +314,7 @@ export class DuplicateNodes {
         ? `two processes run as ${node}, on copies of one data folder (${shortId(memberFolder)}). Stop the duplicate`
         : `two processes run as ${node}: the member, with the data folder ${shortId(memberFolder)}, and one with the folder ${shortId(otherFolder)}. ` +
           'Stop the duplicate, or rename it and add it to the cluster';
+
     const isNew = this.#seen.get(node)?.message !== message;
     this.#seen.set(node, { message, ticksLeft: this.#rememberTicks });
     return isNew ? message : null;

@@ -109,6 +109,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     const { hardState, base, entries: log } = recovered;
     if (log.length > 0 || snapshots.newest !== null || clusterId !== null)
       this.#startReplica(clusterId, { hardState, base, log });
+
     // In the first turn, a single node bootstraps its cluster, and a node of a larger one reports what it
     // waits for.
     parts.schedule();
@@ -124,6 +125,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     if (this.#nameProblem !== null) return { kind: 'refused', reason: 'stopping', why: this.#nameProblem };
     if (this.#stopping) return { kind: 'refused', reason: 'stopping' };
     if (this.#replica?.diskSpace.isMajorityFull === true) return { kind: 'refused', reason: 'no-room' };
+
     const answer = this.#submitter.submit(command);
     this.#parts.schedule();
     return answer;
@@ -137,6 +139,8 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   read(): ReadId {
     const id = readId(this.#nextReadId);
     this.#nextReadId += 1;
+
+    // Without a cluster, the read fails in the next turn. By then the caller knows its ID.
     if (this.#phase.kind === 'running') this.#phase.replica.enqueue({ kind: 'read', id });
     else this.#failedReads.push(id);
     this.#parts.schedule();
@@ -221,6 +225,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
 
   admit(greeting: Greeting): Admission {
     if (this.#phase.kind !== 'running') return admitToBootstrap(this.#parts.self, greeting);
+
     const { clusterId, replica } = this.#phase;
     const admission = admitToCluster(clusterId, replica.members.inForce?.members ?? null, greeting);
     return admission.kind === 'refused' ? admission : this.#admitUnlessDuplicate(replica, greeting);
@@ -230,10 +235,12 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   connected(peer: NodeId, greeting: Greeting): void {
     this.#peers.connected(peer, greeting);
     this.#parts.observer({ kind: 'peer-connected', peer });
+
     if (greeting.timings !== undefined && greeting.timings !== this.#timings)
       this.#parts.timingsDiffer?.(
         `${peer} runs with ${greeting.timings}, and ${greeting.to} with ${this.#timings}. Use the same on all nodes, or they may hold needless elections.`,
       );
+
     if (this.#phase.kind === 'running') {
       this.#announceToEmptyNodes(this.#phase.replica);
       this.#phase.replica.connected(peer);
@@ -267,6 +274,8 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
 
   received(from: NodeId, frames: readonly Uint8Array[]): void {
     this.#runTicks(this.#passedTicks.takeBeforeMessage(this.#parts.nowMs()));
+
+    // The phase is checked for each frame, because a frame can end the bootstrapping.
     const folderId = this.#peers.incomingFolder(from);
     for (const bytes of frames) {
       if (this.#phase.kind === 'running') {
@@ -311,8 +320,10 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   #tick(): void {
     this.#duplicates.tick();
     if (this.#arriving.size > 0) this.#arriving.clear();
+
     if (this.#phase.kind !== 'running') return;
     this.#phase.replica.enqueue({ kind: 'tick' });
+
     // Once per election timeout, invite empty nodes, and check whether a majority has lost its data.
     this.#ticksUntilAnnounce -= 1;
     if (this.#ticksUntilAnnounce > 0) return;
@@ -361,12 +372,16 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
    */
   turn(): void {
     if (this.#startFailure !== null) throw this.#startFailure;
+
     const failedReads = this.#failedReads;
     this.#failedReads = [];
     for (const id of failedReads) this.#listener.readFailed(id, 'no-leader');
+
     this.#runTicks(this.#passedTicks.takeBeforeMessage(this.#parts.nowMs()));
     if (this.#phase.kind === 'bootstrapping') this.#tryBootstrap(this.#phase);
     if (this.#phase.kind === 'running') this.#runReplica(this.#phase.replica);
+
+    // The node may sleep until its next work is due.
     this.#passedTicks.plan(this.#replica?.ticksUntilDue ?? this.#parts.settings.heartbeatTicks);
   }
 
@@ -377,6 +392,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
       const waitingFor = this.#phase.kind === 'bootstrapping' ? this.#phase.waitingFor : 'its disk';
       return emptyStatus(self, machine.stateHash(), waitingFor, this.#supportedVersions.reads.highest);
     }
+
     const { replica, applier, clusterId } = this.#phase;
     return replicaStatus({
       self,
@@ -401,6 +417,8 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
       replica.turn();
     } catch (error) {
       if (!(error instanceof RaftInvariantError)) throw error;
+
+      // The node stops. First save the evidence: the core's last inputs, and any proof of lost data.
       const file = this.#parts.keepRecording?.(this.#recordingOf(replica, error.message)) ?? null;
       if (error instanceof DiskForgotError) recordDataLoss(error, this.#parts.noteForgotten);
       if (file !== null) error.message += `. Attach ${file} to a bug report; conclave replay --from shows it`;
@@ -450,6 +468,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
       this.#parts.observer({ kind: 'waiting', for: waitingFor });
       return;
     }
+
     const clusterId = Buffer.from(this.#parts.randomBytes(16)).toString('hex');
     this.#startAsInitialMember(
       firstEntryOf(clusterId, decision.members, this.#parts.genesis),
@@ -511,6 +530,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
         this.#parts.schedule();
         return;
       }
+
       onDurable();
       this.#startReplica(clusterId, start);
       this.#parts.schedule();
@@ -525,15 +545,19 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     const { self, observer, doubt } = this.#parts;
     const components = { submitter: this.#submitter, peers: this.#peers, listener: this.#listener };
     const { replica, applier } = makeReplica(this.#parts, this.#supportedVersions, start, components);
+
     const clusterId = replica.members.inForce?.clusterId ?? storedClusterId;
     if (clusterId === null) throw new CodecError('the log does not begin with a members entry');
     this.#phase = { kind: 'running', clusterId, replica, applier };
+
     // `doubt` describes the data loss or damage that was found in the folder at startup, if any.
     const why = recoveringReason(replica.membershipNotifier.votingStatus, doubt?.what ?? null, self);
     if (why !== null) observer({ kind: 'recovering', why });
+
+    // Catch up on what happened before the replica existed: peers have connected, and `stop` may have been
+    // called.
     for (const peer of this.#peers.greetings.keys()) replica.enqueue({ kind: 'peer-connected', peer });
     this.#announceToEmptyNodes(replica);
-    // `stop` was called before the replica existed.
     if (this.#stopping) replica.stop();
   }
 
@@ -541,6 +565,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   #announceToEmptyNodes({ core, members }: Replica<Result>): void {
     const { inForce, payload } = members;
     if (inForce === null || payload === null) return;
+
     for (const [peer, greeting] of this.#peers.greetings) {
       if (greeting.clusterId !== null) continue;
       const frame = frameForEmptyNode(core, inForce, payload, greeting);

@@ -71,13 +71,16 @@ export function encodeCommandBatch(
   let size = bodyOffset;
   for (const piece of body) size += piece.length;
   const payload = Buffer.allocUnsafeSlow(size);
+
   let offset = payload.writeUInt32LE(incarnation, writePrefix(payload, node));
   offset = payload.writeBigUInt64LE(BigInt(firstSeq), offset);
   offset = payload.writeUInt32LE(count, offset);
+
   for (const piece of body) {
     payload.set(piece, offset);
     offset += piece.length;
   }
+
   return { node, incarnation, firstSeq, count, payload, bodyOffset, format: FIRST_BATCH_FORMAT };
 }
 
@@ -87,13 +90,16 @@ export function decodeCommandBatch(payload: Uint8Array): CommandBatch {
   const nameEnd = 2 + (payload[1] ?? 0);
   const bodyOffset = nameEnd + 16;
   if (payload.length < bodyOffset) throw new CodecError('a commands payload is cut short');
+
   let name = '';
   for (let offset = 2; offset < nameEnd; offset += 1) name += String.fromCharCode(payload[offset] ?? 0);
   const node = nodeId(name);
+
   const incarnation = u32At(payload, nameEnd);
   const firstSeq = u32At(payload, nameEnd + 4) + u32At(payload, nameEnd + 8) * 2 ** 32;
   const count = u32At(payload, nameEnd + 12);
   if (!Number.isSafeInteger(firstSeq + count)) throw new CodecError('a command number is beyond 2^53 - 1');
+
   return { node, incarnation, firstSeq, count, payload, bodyOffset, format: FIRST_BATCH_FORMAT };
 }
 
@@ -114,6 +120,7 @@ export function checkCommandBatch(batch: CommandBatch): void {
   let commands = 0;
   for (; commands < batch.count && offset + 4 <= bytes.length; commands += 1)
     offset += 4 + u32At(bytes, offset);
+
   if (commands !== batch.count || offset !== bytes.length)
     throw new CodecError(`a commands payload does not hold its ${batch.count} commands`);
 }
@@ -126,9 +133,11 @@ export function forEachCommand(batch: CommandBatch, visit: CommandVisitor): void
   const bytes = batch.payload;
   let offset = batch.bodyOffset;
   for (let position = 0; position < batch.count; position += 1) {
+    // Each command is its length in four bytes, and then its bytes.
     if (offset + 4 > bytes.length) throw new CodecError('a commands payload is cut short');
     const end = offset + 4 + u32At(bytes, offset);
     if (end > bytes.length) throw new CodecError('a commands payload is cut short');
+
     visit(batch.firstSeq + position, offset + 4, end);
     offset = end;
   }
@@ -139,12 +148,14 @@ export function forEachCommand(batch: CommandBatch, visit: CommandVisitor): void
  * if the batch is cut short before it.
  */
 export function trimCommandBatch(batch: CommandBatch, from: number): CommandBatch {
+  // Skip the commands before `from`. Each is its length in four bytes, and then its bytes.
   const bytes = batch.payload;
   let offset = batch.bodyOffset;
   for (let seq = batch.firstSeq; seq < from; seq += 1) {
     if (offset + 4 > bytes.length) throw new CodecError('a commands payload is cut short');
     offset += 4 + u32At(bytes, offset);
   }
+
   const { node, incarnation, firstSeq, count, format } = batch;
   return format.encode(node, incarnation, from, firstSeq + count - from, [bytes.subarray(offset)]);
 }

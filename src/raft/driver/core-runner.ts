@@ -60,6 +60,8 @@ export class CoreRunner<Result> {
   constructor(replica: Replica<Result>, parts: ReplicaParts<Result>) {
     this.#replica = replica;
     this.#parts = parts;
+
+    // A disk read ends outside any turn, so its message needs a new turn to be flushed.
     const send = (to: NodeId, message: Message): void => {
       this.#send(to, message);
       parts.schedule();
@@ -106,10 +108,14 @@ export class CoreRunner<Result> {
    */
   evictCommands(backlog: Pick<Backlog, 'evictableUpTo'>): void {
     const { core, store, keptLogBytes, memory } = this.#parts;
+
+    // Free the memory of the last eviction, once no write can still read from it.
     if (this.#pendingFree !== null && this.#pendingFree.afterSeq <= this.#confirmedWriteSeq) {
       memory?.freeBefore(this.#pendingFree.oldestKept.bytes);
       this.#pendingFree = null;
     }
+
+    // Evict only if the store can read entries back, and only after the last eviction has been freed.
     if (store.readEntries === undefined || core.bytesInMemory < 2 * keptLogBytes) return;
     if (this.#pendingFree !== null) return;
     const oldestKept = core.release(backlog.evictableUpTo(), keptLogBytes);
@@ -143,9 +149,12 @@ export class CoreRunner<Result> {
       this.#hedgeDeadline = null;
       return;
     }
-    // Each commit restarts the wait. The input `hurry` makes the core send to all followers (`to: null`).
+
+    // Each commit restarts the wait.
     if (this.#hedgeDeadline?.commitIndex !== core.commitIndex)
       this.#hedgeDeadline = { commitIndex: core.commitIndex, endsAtMs: nowMs() + HEDGE_AFTER_MS };
+
+    // The input `hurry` makes the core send its deferred entries, and `to: null` means to all followers.
     if (nowMs() < this.#hedgeDeadline.endsAtMs) scheduleLater();
     else this.step({ kind: 'hurry', to: null });
   }
@@ -161,6 +170,7 @@ export class CoreRunner<Result> {
   /** On the leader, sends the commit index at once to the nodes marked by `notifyAfterApply`. */
   sendCommitNotifications(): void {
     if (this.#nodesToNotify.size === 0) return;
+
     const { core, network } = this.#parts;
     if (core.role === 'leader')
       for (const to of this.#nodesToNotify) {
@@ -174,11 +184,13 @@ export class CoreRunner<Result> {
   persist(): void {
     const gathered = this.#batcher.take();
     if (gathered === null) return;
+
     const { store, observer, nowMs } = this.#parts;
     const { batch, ticket: seq } = gathered;
     const startedMs = nowMs();
     this.#requestedWriteSeq = seq;
     this.#hasWrittenSinceTick = true;
+
     store.append(batch, () => {
       this.#confirmedWriteSeq = seq;
       observer({ kind: 'persisted', entries: batch.entries.length, tookMs: nowMs() - startedMs });
@@ -207,6 +219,7 @@ export class CoreRunner<Result> {
         this.#parts.observer(effect);
         return;
       case 'role-changed':
+        // Messages that still wait for the disk belong to a leadership that has ended.
         this.#diskBackedSends.forgetAll();
         this.#replica.perform(effect);
         return;

@@ -86,6 +86,8 @@ export class DiskBackedSends {
     const { commitIndex, log } = core;
     const isStuck = commitIndex === this.#commitIndexAtLastTick && commitIndex < log.lastIndex;
     this.#commitIndexAtLastTick = commitIndex;
+
+    // A wait counts only while reading could unblock commits: the follower responds, and lacks the entries.
     let longestWait = 0;
     for (const [to, read] of this.#outstandingReads) {
       const peer = core.peers.find(({ id }) => id === to);
@@ -94,7 +96,10 @@ export class DiskBackedSends {
       read.ticks = isStuck && isWaiting ? read.ticks + 1 : 0;
       longestWait = Math.max(longestWait, read.ticks);
     }
+
     if (longestWait < 2 * electionTicks * 2 ** this.#stepDowns) return;
+
+    // The core may decline, for example if the other voters could not elect a leader without it.
     stepDown();
     if (core.role !== 'leader') this.#stepDowns += 1;
   }
@@ -130,11 +135,14 @@ export class DiskBackedSends {
     const [first] = evicted;
     const last = evicted.at(-1);
     if (first === undefined || last === undefined) return;
-    // A follower advances by one entry between failures, so overlapping reads count as the same read.
+
+    // A follower advances by one entry between failures, so overlapping reads count as the same read. For
+    // example, a failed read of 5 to 9 is counted under 9, and so is the next one, of 6 to 10.
     const key = [...this.#failures.keys()].find((at) => at >= first.index && at <= last.index) ?? last.index;
     const failureCount = (this.#failures.get(key) ?? 0) + 1;
     if (this.#failures.size === MAX_TRACKED_FAILURES) this.#failures.clear();
     this.#failures.set(key, failureCount);
+
     if (failureCount >= MAX_READ_ATTEMPTS) this.#onUnreadable(last.index);
   }
 
@@ -144,6 +152,7 @@ export class DiskBackedSends {
       queue.shift();
       this.#send(to, next);
     }
+
     if (queue.length === 0) this.#queues.delete(to);
     else this.#read(to, queue);
   }

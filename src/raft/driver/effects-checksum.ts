@@ -1,6 +1,9 @@
 /*
- * The running checksum of a Raft core's effects. A node records it after each step, and `conclave replay`
- * computes it again, to prove that the node did what the replay shows.
+ * The running checksum of a Raft core's *effects*: what the algorithm asks its node to do, such as to send a
+ * message or to persist entries. A *step* is the core's handling of one input.
+ *
+ * A node records its core's inputs, and this checksum after each step. `conclave replay` runs the same inputs
+ * through another core. If the checksums match, the node did what the replay shows.
  *
  * It covers nothing that a replay lacks: no payloads, sizes or cluster times. A change to it makes the
  * recordings of all earlier releases unverified.
@@ -33,7 +36,10 @@ export class EffectsChecksum {
     return this.#sum;
   }
 
-  /** Adds the range of a random draw. A replay takes the draw from the tape, so no effect shows its range. */
+  /**
+   * Adds the range of a random draw. A replay does not draw, but uses the recorded number. So a node that
+   * drew from a wrong range would otherwise have the same effects as its replay.
+   */
   addRandomRange(bound: number): void {
     this.#add(bound);
   }
@@ -94,6 +100,7 @@ export class EffectsChecksum {
     if (message.kind === 'append-entries') this.#addEntries(message.entries, this.#lastOldIndex);
   }
 
+  /** Adds each entry's index and term, and its kind if the index is above `kindsAfter`. */
   #addEntries(entries: readonly Entry[], kindsAfter: number): void {
     this.#add(entries.length);
     for (const entry of entries) {
@@ -116,6 +123,7 @@ export class EffectsChecksum {
 
 /** Mixes a 32-bit integer into a sum. Each operation is reversible, so one changed value changes the sum. */
 function mix(sum: number, value: number): number {
+  // Multiplying by a large odd number spreads low bits upwards, and the shift folds high bits back down.
   const product = Math.imul((sum ^ value) + 1, 0x9e3779b1);
   return product ^ (product >>> 15);
 }
@@ -127,8 +135,10 @@ const MAX_CACHED_HASHES = 1_000;
 function hashOf(text: string): number {
   const known = hashes.get(text);
   if (known !== undefined) return known;
+
   let hash = text.length;
   for (let at = 0; at < text.length; at += 1) hash = mix(hash, text.charCodeAt(at));
+
   if (hashes.size === MAX_CACHED_HASHES) hashes.clear();
   hashes.set(text, hash);
   return hash;

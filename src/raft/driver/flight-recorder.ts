@@ -95,6 +95,7 @@ export class FlightRecorder {
   #stepSegment: OpenSegment | null = null;
   #coreError: string | null = null;
   #term = 0;
+  /** Starts at its limit, so that no segment is kept for a change of term before there is one. */
   #segmentsSinceTermChange = SEGMENTS_AFTER_TERM_CHANGE;
   /** The start time of this turn (one pass over the queued inputs), and whether the tape has recorded it. */
   #turnMs = 0;
@@ -120,10 +121,13 @@ export class FlightRecorder {
   /** Records the input at the start of a step. */
   readonly recordInput = (input: Input): void => {
     if (this.#core === null) return;
+
     const last = this.#segments.at(-1);
     const segment = last === undefined || last.tape.isFull ? this.#beginSegment(this.#core, last) : last;
     const { tape } = segment;
     if (this.#core.term !== this.#term) this.#termChanged(this.#core.term);
+
+    // The time is recorded only before the first input of a turn or a segment.
     if (!this.#isTimeRecorded) tape.time(this.#turnMs);
     this.#isTimeRecorded = true;
     tape.input(input);
@@ -149,6 +153,7 @@ export class FlightRecorder {
   endStep(effects: readonly Effect[]): void {
     const segment = this.#stepSegment;
     if (segment === null) return;
+
     segment.checksums[segment.steps] = segment.checksum.addStep(effects);
     segment.steps += 1;
     this.#stepSegment = null;
@@ -199,13 +204,17 @@ export class FlightRecorder {
     };
     if (last !== undefined) last.end = segment.start;
     this.#isTimeRecorded = false;
+
     this.#segments.push(segment);
     if (this.#segments.length > NEWEST_SEGMENTS) this.#segments.shift();
+
+    // The first segments after a change of term are also kept in a list that only the next change replaces.
     if (this.#segmentsSinceTermChange < SEGMENTS_AFTER_TERM_CHANGE) this.#aroundTermChange.push(segment);
     this.#segmentsSinceTermChange += 1;
     return segment;
   }
 
+  /** Keeps the current segment and those just before it, in place of those around the previous change. */
   #termChanged(term: Term): void {
     this.#term = term;
     this.#aroundTermChange = this.#segments.slice(-1 - SEGMENTS_BEFORE_TERM_CHANGE);

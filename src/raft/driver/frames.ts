@@ -209,11 +209,13 @@ export function decodePeerFrame(
 ): Frame {
   const frame = decodeFrame(bytes, batches, memory);
   if (frame.kind === 'commands') checkCommandBatch(frame.batch);
+
   const sender = senderOf(frame) ?? from;
   if (sender !== from) throw new CodecError(`a frame from ${from} claims to be from ${sender}`);
   return frame;
 }
 
+/** The node that a frame's payload names as its sender, or null if it names none. */
 function senderOf(frame: Frame): NodeId | null {
   if (frame.kind === 'commands') return frame.batch.node;
   return frame.kind === 'incarnation' ? frame.payload.node : null;
@@ -259,6 +261,7 @@ export function decodeSnapshotChunk(body: Uint8Array): SnapshotChunk {
     bytes: reader.bytes(MAX_CHUNK_BYTES),
   };
   reader.end();
+
   if (chunk.bytes.length === 0 || chunk.offset + chunk.bytes.length > chunk.file.bytes)
     throw new CodecError('a snapshot chunk is empty or goes past the end of its file');
   return chunk;
@@ -362,6 +365,7 @@ export class Outbox {
       if (frame.kind === 'raft' && frame.message.kind === 'heartbeat')
         this.#lastHeartbeats.set(to, frame.message);
     }
+
     network.send(
       to,
       frames.map((frame) => this.#encode(frame)),
@@ -371,6 +375,7 @@ export class Outbox {
   /** Encodes a frame. Followers at the same position share one encoding of an AppendEntries. */
   #encode(frame: Frame): Uint8Array {
     if (frame.kind !== 'raft' || frame.message.kind !== 'append-entries') return encodeFrame(frame);
+
     const { message } = frame;
     if (this.#encoded === null || !isSameAppend(message, this.#encoded.message))
       this.#encoded = { message, bytes: encodeFrame(frame) };
@@ -392,6 +397,7 @@ export class Outbox {
    */
   #isCommitOnlyHeartbeat(to: NodeId, [first, second]: readonly Frame[]): boolean {
     if (second !== undefined || first?.kind !== 'raft' || first.message.kind !== 'heartbeat') return false;
+
     const lastSent = this.#lastHeartbeats.get(to);
     return lastSent?.term === first.message.term && lastSent.readSeq === first.message.readSeq;
   }

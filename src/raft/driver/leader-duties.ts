@@ -115,9 +115,12 @@ export class LeaderDuties<Result> {
    * removal.
    */
   roleChanged(reason: RoleChangeReason): void {
+    // If this node was the leader, answer the operators' pending requests.
     if (reason === 'removed') this.#policy?.committed();
     this.#policy?.end(this.#parts.core.leader);
     this.#failPendingRaise('the leader changed; check the status and try again', { inDoubt: true });
+
+    // Nothing carries over from one leadership to the next.
     this.#policy = null;
     this.#lagging = [];
     this.#intake = null;
@@ -125,6 +128,7 @@ export class LeaderDuties<Result> {
     this.#earlyRequests.clear();
     this.#readyNodes.clear();
     this.#ticksUnready = 0;
+
     if (this.#parts.core.role !== 'leader') return;
     this.#policy = new MembershipPolicy(this.#parts.settings.electionTicks, this.#parts.membershipGate);
     this.#newFolders = new NewFolders();
@@ -138,11 +142,15 @@ export class LeaderDuties<Result> {
   }
 
   tick(): void {
+    // Followers keep the clock and the failure detector running too. The rest is only for a leader.
     this.#clock.observe(this.#parts.core.log.lastClusterTimeMs, this.#parts.nowMs());
     this.#failureDetector.tick();
     if (this.#policy === null) return;
+
     this.#changeMembers(this.#policy);
     this.#completePendingRaise();
+
+    // A scan that merely needs more turns will end soon. A blocked one waits until the log has been applied.
     const intake = this.#readyIntake();
     const isUnready = this.#isLoading || (intake === null && this.#logEndScan?.isBlocked === true);
     this.#ticksUnready = isUnready ? this.#ticksUnready + 1 : 0;
@@ -192,6 +200,7 @@ export class LeaderDuties<Result> {
       done({ kind: 'not-leader', leader: core.leader === id ? null : core.leader });
       return;
     }
+
     if (request.kind === 'transfer') this.#transfer(request.to, done);
     else if (request.kind === 'raise-version') this.#raiseVersion(done);
     else this.#policy.request(request, done);
@@ -205,17 +214,21 @@ export class LeaderDuties<Result> {
     if (this.#logEndScan !== null) this.#scanToLogEnd();
     const intake = this.#readyIntake();
     if (intake?.hasPending !== true) return;
+
     const { proposals, from } = intake.take(this.#parts.nowMs());
     this.#proposalRefusal = null;
     // Tells the core whether clients of other nodes wait for these entries, or only this node's clients.
     const awaited = from.size === 1 && from.has(this.#parts.id) ? 'here' : 'anywhere';
     this.#runner.step({ kind: 'propose', proposals, awaited });
+
     // `step` may have set this field through `proposalRefused`, which the type checker cannot see.
     const refusal = this.#proposalRefusal as ProposalRefusal | null;
     if (refusal === null) {
       this.#intake?.appended();
       return;
     }
+
+    // Nothing was appended. Forget the payloads, and tell their senders, who will send them again.
     this.#intake?.rollBack();
     this.#failPendingRaise(`the entry was not appended (${refusal}); try again`);
     const reason = refusal === 'too-much-uncommitted' ? refusal : 'not-leader';
@@ -237,6 +250,7 @@ export class LeaderDuties<Result> {
    */
   #readyIntake(): LeaderIntake | null {
     if (this.#policy === null || this.#isLoading) return null;
+
     // Scan the first slice at once, which covers most logs. Each further slice takes a turn.
     if (this.#logEndScan === null) this.#scanToLogEnd();
     return this.#intake;
@@ -246,6 +260,7 @@ export class LeaderDuties<Result> {
   #scanToLogEnd(): void {
     const { core, backlog, program, nowMs, schedule } = this.#parts;
     if (this.#policy === null || this.#isLoading || this.#intake !== null) return;
+
     this.#logEndScan ??= new LogEndSessions(backlog.sessions);
     const sessions = this.#logEndScan.scan(core.log, backlog.sessions, program.batches);
     if (sessions === null) {
@@ -270,6 +285,7 @@ export class LeaderDuties<Result> {
   #endIncarnation(node: NodeId, intake: LeaderIntake): void {
     const session = intake.sessions.get(node);
     if (session.nonce === ENDED) return;
+
     const ending = { node, replaces: session.incarnation, nonce: ENDED };
     if (intake.acceptIncarnation(this.#parts.id, ending) === 'accepted')
       this.#parts.observer({ kind: 'node-silent', node });
@@ -281,6 +297,7 @@ export class LeaderDuties<Result> {
   #endNonMembers(intake: LeaderIntake): void {
     const { core } = this.#parts;
     if (!core.membershipCommitted) return;
+
     const members = new Set(core.membership.members.map(({ id }) => id));
     for (const [node] of intake.sessions.entries())
       if (!members.has(node)) this.#endIncarnation(node, intake);
@@ -354,6 +371,7 @@ export class LeaderDuties<Result> {
       // a change.
       return own === undefined || own.peer === '' ? member : own;
     }
+
     const greeting = peers.greetings.get(member.id);
     return greeting === undefined ? member : withAnnouncedAddresses(member, greeting);
   }

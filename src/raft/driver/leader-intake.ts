@@ -111,6 +111,7 @@ export class LeaderIntake {
     const pending = this.#pending;
     this.#pending = [];
     this.#pendingBytes = 0;
+
     const clusterTimeMs = this.#clock.stamp(nowMs);
     return {
       proposals: pending.map(({ kind, payload }) => ({ kind, payload, clusterTimeMs })),
@@ -265,6 +266,8 @@ export class LogEndSessions implements AppliedSessions {
       this.#sessions = applied.sessions.copy();
       this.#scannedIndex = applied.appliedIndex;
     }
+
+    // Only commands and incarnations change sessions. An entry that is only on disk cannot be decoded here.
     this.#isBlocked = false;
     const end = Math.min(upTo, this.#scannedIndex + ENTRIES_PER_SLICE);
     for (let index = this.#scannedIndex + 1; index <= end; index += 1) {
@@ -277,6 +280,7 @@ export class LogEndSessions implements AppliedSessions {
       else if (entry.kind === 'incarnation') this.#sessions.replace(decodeIncarnation(entry.payload));
       this.#scannedIndex = entry.index;
     }
+
     return this.#scannedIndex >= upTo ? this.#sessions : null;
   }
 }

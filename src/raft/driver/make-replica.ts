@@ -56,8 +56,11 @@ export function makeReplica<Result>(
   },
 ): { readonly replica: Replica<Result>; readonly applier: Applier<Result> } {
   const { self, settings, random, snapshots, randomBytes } = parts;
+
+  // Refuse an unreadable version now, instead of when its entry is applied.
   for (const entry of start.log)
     if (entry.kind === 'version') assertReadable(program, decodeVersions(entry.payload));
+
   const memory = settings.reusesMemory === true ? new ReusedSlabs(settings.slabBytes) : null;
   const core = new NodeCore({
     ...settings,
@@ -70,6 +73,7 @@ export function makeReplica<Result>(
     readMembership: decodeMembers,
     snapshot: snapshots.newest?.meta ?? null,
   });
+
   const applier = new Applier(parts.machine, program);
   const { store, schedule } = parts;
   const waitingLogBytes = settings.waitingLogBytes ?? WAITING_LOG_BYTES;

@@ -86,6 +86,7 @@ function parseHead(text: string): Head {
   } catch (cause) {
     throw new CodecError('a members payload is not readable', { cause });
   }
+
   const { clusterId, members } = (head ?? {}) as Readonly<Record<string, unknown>>;
   const isComplete = typeof clusterId === 'string' && Array.isArray(members) && members.every(isRecord);
   if (!isComplete) throw new CodecError('a members payload lacks its cluster or its members');
@@ -100,6 +101,7 @@ function parseMember(fields: Readonly<Record<string, unknown>>): ClusterMember {
   const hasValidRole = (role === 'voter' || role === 'learner') && typeof promote === 'boolean';
   if (typeof id !== 'string' || typeof folderId !== 'string' || !hasValidRole || !isNameOrNull(replaces))
     throw new CodecError('a members payload lacks its cluster or its members');
+
   return {
     id: nodeId(id),
     folderId,

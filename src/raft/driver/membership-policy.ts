@@ -151,9 +151,13 @@ export class MembershipPolicy {
     const promoted = this.#promotion(input);
     const moved = this.#relocation(input);
     if (this.#ticksUntilRetry > 0) this.#ticksUntilRetry -= 1;
+
+    // One change at a time: the last one must be committed, and a refusal delays the next.
     if (!input.committed) return null;
     this.committed();
     if (this.#ticksUntilRetry > 0) return null;
+
+    // The first kind of change that has something to do wins.
     this.#proposed = null;
     return (
       this.#demotion(input) ??
@@ -179,6 +183,8 @@ export class MembershipPolicy {
     this.#ticksUntilRetry = this.#retryTicks;
     const proposed = this.#proposed;
     this.#proposed = null;
+
+    // A request stays first in the queue, unless the refusal is final.
     const why = FINAL_REFUSALS.get(reason);
     if (proposed === null || why === undefined) return;
     this.#queue.shift();
@@ -193,6 +199,7 @@ export class MembershipPolicy {
       inDoubt: true,
     });
     for (const { done } of this.#queue) done({ kind: 'not-leader', leader });
+
     this.#uncommitted = null;
     this.#queue.length = 0;
   }
@@ -212,6 +219,7 @@ export class MembershipPolicy {
         this.#proposed = first;
         return change.members;
       }
+
       this.#queue.shift();
       first.done(change);
     }
@@ -229,6 +237,8 @@ export class MembershipPolicy {
     );
     const demoted = withNewFolder.find(({ role }) => role === 'learner') ?? withNewFolder[0];
     if (demoted === undefined) return null;
+
+    // Its progress was that of the old folder. A former voter is promoted again once it has caught up.
     this.#catchUp.forget(demoted.id);
     const learner: ClusterMember = {
       ...demoted,
@@ -412,6 +422,7 @@ function addition(
   }
   const nameProblem = nodeNameProblem(member.id);
   if (nameProblem !== null) return { kind: 'refused', why: nameProblem };
+
   // A replacement may reuse the address of the member that it replaces.
   const sameAddress = current.members.find(
     ({ id, peer }) => id !== replaces && peer !== '' && peer === member.peer,
@@ -420,6 +431,7 @@ function addition(
     const why = `${sameAddress.id} already uses the peer address ${member.peer}; give ${member.id} another one`;
     return { kind: 'refused', why };
   }
+
   const learner: ClusterMember = {
     ...member,
     folderId: member.folderId ?? '',
@@ -443,10 +455,12 @@ function replacement(old: NodeId, member: NewMember, current: MembersPayload): M
 
 function removal(id: NodeId, current: MembersPayload): MembersChange {
   if (!current.members.some((member) => member.id === id)) return notAMember(id, current);
+
   // Clear `replaces`, or the replacement would remove this member again if it is added back.
   const rest = current.members
     .filter((member) => member.id !== id)
     .map((member) => (member.replaces === id ? { ...member, replaces: null } : member));
+
   if (rest.every(({ role }) => role === 'learner'))
     return { kind: 'refused', why: `${id} is the last voter, and cannot be removed` };
   return { kind: 'change', members: withMembers(current, rest) };
@@ -493,12 +507,15 @@ export class NewFolders {
     const voters = members.filter(({ role }) => role === 'voter');
     const withNewFolder = voters.filter(({ id, folderId }) => (folders.get(id) ?? folderId) !== folderId);
     const delayed = voters.length % 2 === 0 ? [] : withNewFolder;
+
+    // Track exactly the delayed voters. One that returns with yet another folder starts over.
     for (const id of this.#copying.keys())
       if (!delayed.some((member) => member.id === id)) this.#copying.delete(id);
     for (const { id } of delayed) {
       const folderId = folders.get(id) ?? '';
       if (this.#copying.get(id)?.folderId !== folderId) this.#copying.set(id, { folderId, upTo: lastIndex });
     }
+
     const isStillCopying = ([id, { upTo }]: readonly [NodeId, CopyingFolder]): boolean =>
       (copied.get(id) ?? 0) < upTo;
     return new Set([...this.#copying].filter(isStillCopying).map(([id]) => id));
@@ -554,20 +571,24 @@ export class CatchUpTracker {
   /** Advances the learner's round by one tick, and returns its status. */
   tick(id: NodeId, matchIndex: number, lastIndex: number): CatchUpStatus {
     if (this.#caughtUp.has(id)) return 'caught-up';
+
     const round = this.#rounds.get(id) ?? { end: lastIndex, number: 1, ticks: 0 };
     this.#rounds.set(id, round);
     round.ticks += 1;
     if (matchIndex >= round.end) this.#finish(id, round, lastIndex);
+
     if (this.#caughtUp.has(id)) return 'caught-up';
     return this.#lagging.has(id) ? 'lagging' : 'catching-up';
   }
 
+  /** Ends a round. The learner has caught up if the round was fast, and otherwise begins another. */
   #finish(id: NodeId, { number, ticks }: Round, lastIndex: number): void {
     if (ticks <= this.#electionTicks) {
       this.#caughtUp.add(id);
       this.#lagging.delete(id);
       return;
     }
+
     if (number >= MAX_CATCH_UP_ROUNDS) this.#lagging.add(id);
     this.#rounds.set(id, { end: lastIndex, number: number + 1, ticks: 0 });
   }

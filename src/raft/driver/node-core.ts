@@ -53,10 +53,14 @@ export class NodeCore extends Raft {
   #membershipByName: Membership = { members: [] };
 
   constructor({ folders, ...options }: NodeCoreOptions) {
+    // The core sees only server IDs, both as its own ID and in every membership that it reads.
     const leaders = new TermLeaders();
     const self = serverOf(options.id, options.folderId);
     const readMembership = (payload: Uint8Array): Membership =>
       withServerIds(options.readMembership(payload));
+
+    // The recorder gets all that the core takes from outside, so that a run can be replayed: its random
+    // draws, the sizes that it reads (`measured`), and its inputs (`hears`).
     const recorder = new FlightRecorder(self, readMembership);
     super({
       ...options,
@@ -64,10 +68,10 @@ export class NodeCore extends Raft {
       random: { below: (bound) => recorder.recordDraw(bound, options.random.below(bound)) },
       seal: leaders.wrapSeal(self, options.seal),
       readMembership,
-      // The core passes the sizes that it reads and its inputs to these hooks, so that a run can be replayed.
       measured: recorder.recordValue,
       hears: recorder.recordInput,
     });
+
     this.recorder = recorder;
     recorder.begin(this);
     this.#folders = folders;
@@ -76,16 +80,20 @@ export class NodeCore extends Raft {
   }
 
   override step(input: Input): readonly Effect[] {
+    // A message from a second leader of this term never reaches the core.
     const coreInput = this.#withServerIds(input);
     if (
       coreInput.kind === 'receive' &&
       !this.#leaders.accepts(coreInput.from, coreInput.message, this.#termView)
     )
       return [];
+
     const effects = this.#recordedStep(coreInput);
     this.#leaders.observe(this.#termView);
     if (effects.length === 0) return effects;
-    // V8 does not optimize `flatMap`, and this runs several times for each message.
+
+    // Translate the effects back to node names. This is a loop because V8 does not optimize `flatMap`, and it
+    // runs several times for each message.
     const named: Effect[] = [];
     for (const effect of effects) {
       const withNames = this.#cancelIfStale(effect) ? null : this.#withNames(effect);
@@ -111,6 +119,7 @@ export class NodeCore extends Raft {
   }
 
   override get membership(): Membership {
+    // The translation is cached until the core has another list.
     const { members } = super.membership;
     if (members !== this.#members) {
       this.#members = members;
@@ -169,6 +178,7 @@ export class NodeCore extends Raft {
       case 'snapshot-not-sent':
         return { ...input, to: this.#followerServer(input.to) };
       case 'guests':
+        // A node that is not connected has no known folder, and is left out.
         return { ...input, ids: input.ids.flatMap((id) => this.#outgoingServer(id) ?? []) };
       case 'leader-suspected':
         // `this.leader` is the leader's name, and `super.leader` its server ID.
@@ -245,11 +255,13 @@ export class NodeCore extends Raft {
       : this.#memberServer(node);
   }
 
+  /** The server that this node's frames for that name would reach, or null without a connection. */
   #outgoingServer(node: NodeId): NodeId | null {
     const folder = this.#folders.outgoingFolder(node);
     return folder === undefined ? null : serverOf(node, folder);
   }
 
+  /** The server whose frames arrive under this name. Without a connection, the member is assumed. */
   #incomingServer(node: NodeId): NodeId {
     const folder = this.#folders.incomingFolder(node);
     return folder === undefined ? this.#memberServer(node) : serverOf(node, folder);
@@ -279,8 +291,10 @@ const MAX_CACHED_NAMES = 1_000;
 export function nodeOf(server: NodeId): NodeId {
   const known = nodeNames.get(server);
   if (known !== undefined) return known;
+
   const end = server.lastIndexOf('@');
   const name = end === -1 ? server : nodeId(server.slice(0, end));
+
   if (nodeNames.size === MAX_CACHED_NAMES) nodeNames.clear();
   nodeNames.set(server, name);
   return name;
@@ -362,6 +376,7 @@ class TermLeaders {
   }
 }
 
+/** Throws if a no-op among `entries` names another leader for some term than this log does. */
 function assertSameLeaders(log: LogView, entries: readonly Entry[]): void {
   for (const entry of entries) {
     const named = leadersIn(entry);
@@ -401,11 +416,14 @@ function leaderNamedIn(log: LogView, term: Term): NodeId | null {
     if (log.entryAt(logIndex(middle)).term >= term) high = middle;
     else low = middle + 1;
   }
+
+  // If the term has no entry here, the search has ended after the log, or in a later term.
   if (low > log.lastIndex) return null;
   const first = log.entryAt(logIndex(low));
   return first.term === term ? (leadersIn(first)?.leader ?? null) : null;
 }
 
+/** Decodes the result of `encodeLeaders`. Returns null for an entry that names no leader. */
 function leadersIn({ kind, payload }: Entry): NoopLeaders | null {
   if (kind !== 'noop' || payload.byteLength === 0) return null;
   try {
@@ -440,6 +458,7 @@ export function recoveringReason(
 ): string | null {
   if (standing === 'voting' || neverVotes) return null;
   if (isRemoved) return REMOVED_REASON;
+
   const defaultReason = joining
     ? 'it is new to this cluster, or has a new data folder'
     : 'its data folder is new, outdated or damaged';
@@ -467,6 +486,7 @@ export function recordDataLoss(
 ): never {
   const mustDiscardLog = error instanceof DifferentHistoryError;
   if (recordInFolder === undefined) throw error;
+
   try {
     recordInFolder(error.message, mustDiscardLog ? 'useless' : 'incomplete');
   } catch (cause) {
@@ -518,6 +538,7 @@ export class LostMajorityWatch {
   ): string | null {
     const why = leader === null ? lostMajorityReason(members, folderOf, this.#recoveryAdvice) : null;
     this.#consecutiveChecks = why === null ? 0 : this.#consecutiveChecks + 1;
+
     const before = this.#reason;
     this.#reason = this.#consecutiveChecks >= REPORT_AFTER_CHECKS ? why : null;
     return this.#reason === before ? null : this.#reason;
@@ -529,6 +550,7 @@ function lostMajorityReason(
   folderOf: (node: NodeId) => string | undefined,
   recoveryAdvice: string,
 ): string | null {
+  // A voter that is not connected may still have its data, so only a different folder counts as lost.
   const voters = members.filter(({ role }) => role === 'voter');
   const lost = voters.filter(({ id, folderId }) => (folderOf(id) ?? folderId) !== folderId);
   const remaining = voters.filter((voter) => !lost.includes(voter));

@@ -255,6 +255,7 @@ export function replicaStatus<Result>(sources: StatusSources<Result>): NodeSnaps
   const { core } = replica;
   const { machineHash, sessions } = applier.comparable;
   const members = replica.members.inForce?.members ?? [];
+
   return {
     node: self.id,
     clusterId,

@@ -39,10 +39,15 @@ export class PassedTicks {
   /** Called when a message arrives. Returns how many ticks to count before it. */
   takeBeforeMessage(nowMs: number): number {
     if (this.#tickMs === null || this.#plannedTicks === 1) return 0;
+
+    // For example, 5 ticks were planned and 7 have passed. Then 4 are counted now, and the fifth is left for
+    // `takeDue`.
     const elapsedTicks = Math.floor((nowMs - this.#countedUpToMs) / this.#tickMs);
     const count = Math.max(0, Math.min(elapsedTicks, this.#plannedTicks - 1));
     this.#plannedTicks -= count;
-    // If more ticks have passed than were counted, the next one is due at once.
+
+    // Time beyond the plan is dropped. Exactly one tick of it remains, so the last planned one is due at
+    // once.
     this.#countedUpToMs =
       elapsedTicks > count ? nowMs - this.#tickMs : this.#countedUpToMs + count * this.#tickMs;
     return count;
@@ -51,10 +56,13 @@ export class PassedTicks {
   /** Called when the planned tick is due. Returns how many ticks to count, including that one. */
   takeDue(nowMs: number): number {
     if (this.#tickMs === null) return 1;
-    // Timers may run a little early.
+
+    // Round to the nearest tick, because timers may run a little early.
     const elapsedTicks = Math.round((nowMs - this.#countedUpToMs) / this.#tickMs);
     const count = Math.max(1, Math.min(elapsedTicks, this.#plannedTicks));
     this.#plannedTicks = 1;
+
+    // Time beyond the plan was a pause of this process, and is dropped.
     this.#countedUpToMs = elapsedTicks > count ? nowMs : this.#countedUpToMs + count * this.#tickMs;
     return count;
   }

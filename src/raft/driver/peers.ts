@@ -327,6 +327,7 @@ export class MembershipNotifier<Result> {
     this.#parts = parts;
     this.#runner = runner;
     this.#members = members;
+
     this.#lastReported = members.inForce;
     this.#addressesAtStart = new Map(members.inForce?.members.map(({ id, peer }) => [id, peer]));
     this.#wasMember = this.#addressesAtStart.has(parts.id);
@@ -370,6 +371,8 @@ export class MembershipNotifier<Result> {
   changed(committed: boolean): void {
     this.#keepRemovedConnected();
     this.#updateNetwork();
+
+    // Connections follow a membership at once, but it is reported only when committed.
     const members = this.#members.inForce;
     if (!committed || members === null) return;
     this.#wasMember ||= members.members.some(({ id }) => id === this.#parts.id);
@@ -385,6 +388,7 @@ export class MembershipNotifier<Result> {
     const { payload, inForce } = this.#members;
     if (payload === null || inForce === null || !core.membershipCommitted) return;
     if (inForce.members.some(({ id }) => id === peer)) return;
+
     this.#runner.send(peer, {
       kind: 'cluster',
       report: { commitIndex: core.commitIndex, members: payload },
@@ -397,10 +401,12 @@ export class MembershipNotifier<Result> {
   onReport(from: NodeId, { commitIndex, members }: MembershipReport): void {
     const { core, observer } = this.#parts;
     if (commitIndex <= core.commitIndex) return;
+
     try {
       const reported = decodeMembers(members);
       const ownMembership = this.#members.inForce;
       if (ownMembership !== null && ownMembership.clusterId !== reported.clusterId) return;
+
       this.#peerReport = { commitIndex, members: reported };
       this.#updateNetwork();
     } catch (error) {
@@ -415,6 +421,7 @@ export class MembershipNotifier<Result> {
     return reported !== null && reported.commitIndex > this.#parts.core.commitIndex ? reported.members : null;
   }
 
+  /** Disconnects each removed node once its time is up, and the core no longer sends to it. */
   tick(): void {
     for (const [id, leaving] of this.#leaving) {
       leaving.ticks -= 1;
@@ -424,9 +431,11 @@ export class MembershipNotifier<Result> {
     }
   }
 
+  /** Tells the network whom to connect to: the newest known members, and the nodes that were just removed. */
   #updateNetwork(): void {
     const { id: self, network } = this.#parts;
     const members = (this.#newerPeerMembership ?? this.#members.inForce)?.members ?? [];
+
     const peers = new Map<NodeId, PeerAddress>();
     for (const [id, { address }] of this.#leaving) peers.set(id, { id, address });
     for (const { id, peer } of members) {
@@ -434,6 +443,7 @@ export class MembershipNotifier<Result> {
       if (id !== self)
         peers.set(id, { id, address: peer === '' ? (candidates[0] ?? '') : peer, places: candidates });
     }
+
     // If no address is known, keep the network's own list. A cluster of one is the exception, because it
     // really has no peers.
     const isAnyKnown = [...peers.values()].some(({ address }) => address !== '');
@@ -460,12 +470,15 @@ export class MembershipNotifier<Result> {
       if (id === this.#parts.id || current.some((member) => member.id === id)) continue;
       this.#leaving.set(id, { address: peer, ticks });
     }
+
+    // A node that was added again is no longer leaving.
     for (const { id } of current) this.#leaving.delete(id);
   }
 
   #reportChanges(before: MembersPayload | null, current: MembersPayload): void {
     if (before === null) return;
     const { observer } = this.#parts;
+
     const roleBefore = new Map(before.members.map(({ id, role }) => [id, role]));
     for (const { id, role } of current.members) {
       const previousRole = roleBefore.get(id);
@@ -473,6 +486,7 @@ export class MembershipNotifier<Result> {
       else if (previousRole === 'learner' && role === 'voter')
         observer({ kind: 'member-promoted', node: id });
     }
+
     for (const id of roleBefore.keys()) {
       if (current.members.some((member) => member.id === id)) continue;
       observer({ kind: 'member-removed', node: id });
@@ -508,6 +522,7 @@ export class DiskSpace<Result> {
   get isMajorityFull(): boolean {
     const { core, peers } = this.#parts;
     if (peers.withFullDisk.size === 0) return false;
+
     const voters = core.membership.members.filter(({ role }) => role === 'voter');
     return voters.filter(({ id }) => !peers.withFullDisk.has(id)).length < majorityOf(voters.length);
   }
@@ -539,16 +554,17 @@ export class DiskSpace<Result> {
     return 'reserved';
   }
 
-  /**
-   * Whether the entry can be stored, and if so reserves its space. A node with a full disk accepts commands
-   * only from before the leader's term. They precede the leader's no-op, and no read is answered until that
-   * is committed (§8). They go into `store.reserveBytes`, the unused rest of the last log file.
-   */
+  /** Whether the entry can be stored, and if so reserves its space. Only commands can be refused. */
   #fits({ kind, index, term, bytes: { byteLength } }: Entry, leaderTerm: Term): boolean {
     if (kind !== 'commands' || this.reserve(byteLength) === 'reserved') return true;
+
+    // The disk is full. An entry that the log already has needs no space.
     const { store, core } = this.#parts;
-    // The log already has this entry.
     if (core.log.termAt(index) === term) return true;
+
+    // Commands from before the leader's term are still accepted. They precede the leader's no-op, and no read
+    // is answered until that is committed (§8). They go into `store.reserveBytes`, the unused rest of the
+    // last log file.
     if (term === leaderTerm || this.#reservedBytes + byteLength > store.reserveBytes) return false;
     this.#reservedBytes += byteLength;
     return true;
@@ -562,11 +578,13 @@ export class DiskSpace<Result> {
   /** Checks this node's disk, and reports its status if that has changed or a report is due. */
   tick(): void {
     const { id, peers, store, settings } = this.#parts;
+
     // `store.lacks` names the resource that keeps the log from being written. A lack of `files` (descriptors)
     // is not reported as a full disk. A slow disk that is only preallocating the next log file lacks nothing.
     this.#ticksFull = store.lacks === 'nothing' ? 0 : this.#ticksFull + 1;
     const status = this.isFull && store.lacks !== 'files' ? 'short' : 'enough';
     const hasChanged = peers.recordDiskSpace(id, status);
+
     this.#ticksSinceReport += 1;
     if (hasChanged) this.#parts.observer({ kind: 'disk-room', node: id, room: status });
     else if (this.#ticksSinceReport < REPORT_EVERY_TIMEOUTS * settings.electionTicks) return;

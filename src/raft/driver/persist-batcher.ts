@@ -28,6 +28,7 @@ export class PersistBatcher {
   /** Returns the batch and starts a new one. Returns null if there is nothing to persist. */
   take(): { readonly batch: LogBatch; readonly ticket: WriteSeq } | null {
     if (this.#writeSeq === null) return null;
+
     const batch = {
       hardState: this.#hardState,
       reset: this.#reset,
@@ -35,6 +36,7 @@ export class PersistBatcher {
       entries: this.#entries,
     };
     const seq = this.#writeSeq;
+
     this.#writeSeq = null;
     this.#hardState = null;
     this.#reset = null;
@@ -50,6 +52,7 @@ export class PersistBatcher {
     this.#entries = [];
   }
 
+  /** Removes the entries from this index on, whether they were collected here or are already stored. */
   #truncate(from: LogIndex): void {
     const first = this.#entries[0];
     // After a reset, or if the cut lies within the collected entries, the store has nothing to truncate.
@@ -57,8 +60,9 @@ export class PersistBatcher {
       this.#entries = this.#entries.filter((entry) => entry.index < from);
       return;
     }
+
     // All collected entries are truncated. Any earlier ones are already in the store, which must truncate
-    // them.
+    // them. Of several cuts in one turn, the lowest counts.
     this.#entries = [];
     this.#truncateFrom = this.#truncateFrom === null || from < this.#truncateFrom ? from : this.#truncateFrom;
   }

@@ -63,6 +63,8 @@ export class Replica<Result> {
     this.#parts = parts;
     this.#core = parts.core;
     this.#reportedStatus = parts.core.standing;
+
+    // The order matters, because a component's constructor may read the components before it.
     this.time = new TurnTime(parts.nowMs);
     this.members = new ClusterMembers(parts.core);
     this.runner = new CoreRunner(this, parts);
@@ -72,6 +74,7 @@ export class Replica<Result> {
     this.diskSpace = new DiskSpace(this, parts);
     this.leadership = new LeaderDuties(this, parts);
     this.membershipNotifier = new MembershipNotifier(this, parts);
+
     if (parts.core.membershipCommitted) this.#storeVoters(parts.core.membership);
   }
 
@@ -90,8 +93,11 @@ export class Replica<Result> {
    */
   get ticksUntilDue(): number {
     if (this.#needsNextTick) return 1;
+
     const { role, timer, ticksUntilDue } = this.#core;
     if (role === 'leader') return ticksUntilDue;
+
+    // A follower sleeps at most until its leader would be late.
     const onTimeTicks = Math.floor(this.#parts.settings.electionTicks * ON_TIME_SHARE);
     return Math.max(1, Math.min(ticksUntilDue, onTimeTicks - timer.elapsedTicks));
   }
@@ -131,16 +137,20 @@ export class Replica<Result> {
     if (!this.snapshots.isLoading)
       this.ownSession.sendPending(this.#stopping === null ? 'staying' : 'leaving');
     this.leadership.proposeAccepted();
+
     this.runner.hedge();
     this.runner.flush();
     this.runner.persist();
+
     // Evicts only entries that were committed before this turn. All messages have been sent by now.
     this.runner.evictCommands(this.#parts.backlog);
     this.diskSpace.endTurn();
+
     // Part 2: take, send or load a snapshot.
     this.time.nextPart();
     const loaded = this.snapshots.turn();
     if (loaded !== null) this.applying.installSnapshot(loaded);
+
     // Part 3: apply committed entries, and report the results.
     this.time.nextPart();
     if (!this.snapshots.isLoading) this.applying.applyCommitted();
@@ -208,6 +218,8 @@ export class Replica<Result> {
   #processInbox(): void {
     const inbox = this.#inbox;
     this.#inbox = [];
+
+    // The first input is always handled, so that every turn makes progress.
     for (const [position, input] of inbox.entries()) {
       if (position > 0 && !this.time.hasTimeLeft) {
         this.#inbox = [...inbox.slice(position), ...this.#inbox];
@@ -330,6 +342,8 @@ export class Replica<Result> {
   #handleMessage(from: NodeId, received: Message): void {
     const message = this.diskSpace.trimToFit(received);
     if (message !== null) this.runner.step({ kind: 'receive', from, message });
+
+    // Decoding copied the entries into the log's memory. If the log did not take them, give that back.
     if (received.kind === 'append-entries' && !this.#hasAppended(message)) this.#parts.memory?.undoLast();
   }
 
@@ -401,6 +415,7 @@ export class Replica<Result> {
     if (status === this.#reportedStatus) return;
     this.#reportedStatus = status;
     this.#parts.observer({ kind: 'standing-changed', standing: status });
+
     const isMember = this.#core.membership.members.some(({ id }) => id === this.#parts.id);
     const why = isMember ? SUPERSEDED_REASON : REMOVED_REASON;
     this.#parts.observer(status === 'voting' ? { kind: 'readmitted' } : { kind: 'recovering', why });
@@ -433,12 +448,14 @@ export class Replica<Result> {
     this.#parts.listener.leaderChanged(leader);
   }
 
+  /** During a graceful stop, does what its current phase needs. */
   #advanceStop(): void {
     const action = this.#stopping?.advance({
       leadsOthers: this.#leadsOtherVoters,
       settled: this.ownSession.isIdle,
       ended: this.ownSession.incarnation === null,
     });
+
     if (action === 'transfer' && this.#core.transferTarget === null)
       this.runner.step({ kind: 'transfer', to: null });
     if (action === 'end-incarnation') this.ownSession.endIncarnation();
@@ -494,6 +511,7 @@ class GracefulStop {
     if (this.#phase === 'handing-over' && !leadsOthers) this.#nextPhase();
     if (this.#phase === 'settling' && settled) this.#nextPhase();
     if (this.#phase === 'ending' && ended) this.#nextPhase();
+
     if (this.#phase === 'ending') return 'end-incarnation';
     return this.#phase === 'handing-over' ? 'transfer' : 'nothing';
   }

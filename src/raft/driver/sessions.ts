@@ -59,6 +59,9 @@ export class Sessions {
     const session = this.get(batch.node);
     if (session.incarnation !== batch.incarnation || session.nonce === ENDED)
       return { kind: 'wrong-incarnation', current: session };
+
+    // With `lastSeq` 7, a batch of 8 to 9 is `next`, 9 to 10 follows a `gap`, 6 to 9 `overlaps`, and 6 to 7
+    // is `known`.
     const expected = session.lastSeq + 1;
     if (batch.firstSeq === expected) return { kind: 'next' };
     if (batch.firstSeq > expected) return { kind: 'gap', expected };
@@ -72,6 +75,7 @@ export class Sessions {
   advance(batch: CommandBatch): void {
     const position = this.classify(batch);
     if (position.kind !== 'next' && position.kind !== 'overlaps') return;
+
     const { incarnation, nonce } = this.get(batch.node);
     this.#byNode.set(batch.node, { incarnation, nonce, lastSeq: batch.firstSeq + batch.count - 1 });
   }
@@ -83,6 +87,7 @@ export class Sessions {
   replace(payload: IncarnationPayload): boolean {
     const session = this.get(payload.node);
     if (session.incarnation !== payload.replaces) return false;
+
     this.#byNode.set(payload.node, {
       incarnation: session.incarnation + 1,
       nonce: payload.nonce,
@@ -184,13 +189,17 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
   tick(): void {
     this.#ownIncarnation.tick();
     if (this.#backoffTicks > 0) this.#backoffTicks -= 1;
+
+    // The session is stalled if commands are in flight, and none was applied since the last tick.
     const { appliedSeq } = this.#submitter;
     const isStalled = this.#submitter.hasUnapplied && appliedSeq === this.#progressSeq;
     this.#ticksWithoutProgress = isStalled ? this.#ticksWithoutProgress + 1 : 0;
     if (!isStalled) this.#nextBackoffTicks = FIRST_BACKOFF_TICKS;
     this.#progressSeq = appliedSeq;
-    // After a resend, refusals of earlier batches may still arrive, and would look like the response to a
-    // probe. So wait until the resent bytes have had time to get through.
+
+    // Probe after a stall of one election timeout. But after a resend, refusals of earlier batches may still
+    // arrive, and would look like the response to a probe. So until the gap is filled, wait as long as the
+    // resent bytes may need to get through.
     const resentBytes = this.#lastResentGap > appliedSeq ? this.#resentBytes : 0;
     const timeouts = Math.max(1, resentBytes / BYTES_PER_TIMEOUT);
     if (this.#ticksWithoutProgress >= timeouts * this.#resendTicks) this.#startProbe();
@@ -219,6 +228,9 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
   /** Handles the leader's refusal. Resends from a gap, and backs off for any other reason. */
   refused(from: NodeId, refusal: Refusal): void {
     if (from !== this.#parts.core.leader || refusal.incarnation !== this.#ownIncarnation.current) return;
+
+    // A gap is also the answer to a probe. Every batch in flight after a gap is refused, but one resend is
+    // enough.
     if (refusal.reason === 'gap') {
       if (refusal.expected === this.#lastResentGap) return;
       this.#lastResentGap = refusal.expected;
@@ -226,6 +238,8 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
       this.#resentBytes = this.#submitter.resendFrom(refusal.expected);
       return;
     }
+
+    // The leader cannot take commands now. Wait, longer each time, and then ask where to continue.
     this.#startProbe();
     this.#backoffTicks = this.#nextBackoffTicks;
     this.#nextBackoffTicks = Math.min(this.#resendTicks, this.#nextBackoffTicks * 2);
@@ -281,6 +295,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     const { leader } = this.#parts.core;
     const replaces = this.#ownIncarnation.current;
     if (replaces === null || leader === null) return;
+
     const payload = { node: this.#id, replaces, nonce: ENDED };
     this.#replica.sendToLeader(leader, { kind: 'incarnation', payload });
   }
@@ -293,17 +308,22 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
   onSnapshotInstalled(): void {
     const { incarnation, nonce, lastSeq } = this.#parts.applier.sessions.get(this.#id);
     const change = this.#ownIncarnation.onSnapshotInstalled(incarnation, nonce);
+
+    // The snapshot covers this process's commands up to `lastSeq`, but holds none of their results.
     if (change === 'still-ours') {
       for (const id of this.#submitter.skipTo(lastSeq)) this.#listener.lost(id);
       return;
     }
+
     if (change === 'ended') {
       // Numbered commands may have been applied before the incarnation ended. The others were never sent.
+      // `end` returns both, the numbered ones first.
       const lost = this.#submitter.numbered;
       const voided = this.#submitter.end().slice(lost.length);
       for (const id of lost) this.#listener.lost(id);
       for (const id of voided) this.#listener.voided(id);
     }
+
     this.#reportChange(change, incarnation);
   }
 
@@ -321,6 +341,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
   incarnationChanged(node: NodeId, incarnation: Incarnation, nonce: Nonce): void {
     if (nonce === ENDED) this.#parts.observer({ kind: 'incarnation-ended', node, incarnation });
     if (node !== this.#id) return;
+
     const change = this.#ownIncarnation.changed(incarnation, nonce);
     // The ended incarnation's unapplied commands will never be applied.
     if (change === 'ended') for (const id of this.#submitter.end()) this.#listener.voided(id);
@@ -402,15 +423,19 @@ class OwnIncarnation {
 
   /** Called when an applied entry changes this node's incarnation. */
   changed(incarnation: Incarnation, nonce: Nonce): IncarnationChange {
+    // This process's own request was granted.
     if (nonce === this.#nonce && this.#phase.kind === 'wanted') {
       this.#phase = { kind: 'live', incarnation };
       return 'began';
     }
+
     if (this.#phase.kind !== 'live') {
       // Another incarnation won the compare-and-set. Retry at once against the newer one.
       this.#phase = { kind: 'wanted', ticksUntilRequest: 0 };
       return 'not-ours';
     }
+
+    // This process's incarnation was ended or replaced. It asks for the next one under a new nonce.
     this.#nonce = this.#newNonce();
     this.#phase = { kind: 'wanted', ticksUntilRequest: 0 };
     return 'ended';

@@ -206,6 +206,7 @@ export class SnapshotLoader<Result> {
   /** Starts loading. Drops a load in progress, which the newer snapshot supersedes. */
   begin(stored: StoredSnapshot): void {
     this.#loading?.reader.close();
+
     const loading: Loading = {
       stored,
       reader: this.#parts.store.read(stored),
@@ -217,6 +218,7 @@ export class SnapshotLoader<Result> {
       waiting: [],
       readAhead: null,
     };
+
     this.#loading = loading;
     this.#readNext(loading);
   }
@@ -248,6 +250,8 @@ export class SnapshotLoader<Result> {
     do {
       const piece = loading.waiting.shift();
       if (piece === undefined) return;
+
+      // The first pieces form the head. The rest go to the state machine, once any split ones are rejoined.
       if (loading.head === null) loading.head = this.#readHead(loading, piece);
       else {
         const whole = loading.joiner.add(piece);
@@ -261,7 +265,9 @@ export class SnapshotLoader<Result> {
    * last piece, such as building indexes.
    */
   #derive({ head, restore }: Loading): 'more' | 'done' {
+    // The file ended within its head, which `#finish` reports.
     if (head === null) return 'done';
+
     while (restore.derive?.() === 'more') {
       if (this.#parts.time.hasTimeLeft) continue;
       this.#parts.schedule();
@@ -292,6 +298,7 @@ export class SnapshotLoader<Result> {
     reader.close();
     joiner.end();
     this.#loading = null;
+
     if (head === null) throw new CodecError('a snapshot ends before its first pieces do');
     return { stored, head, tookMs: this.#parts.nowMs() - startedMs, swap: () => restore.finish() };
   }
@@ -363,6 +370,7 @@ function decodeHeadPiece(
   } catch (cause) {
     throw new CodecError('the first piece of a snapshot is not readable', { cause });
   }
+
   const { format, versions, sessions, more } = (head ?? {}) as Readonly<Record<string, unknown>>;
   if (format !== HEAD_FORMAT)
     throw new CodecError(
@@ -370,6 +378,7 @@ function decodeHeadPiece(
     );
   if (!isVersions(versions) || !Array.isArray(sessions) || !sessions.every(isSession))
     throw new CodecError('the first piece of a snapshot lacks its versions or its sessions');
+
   return { writes: versions.writes, behaviour: versions.behaviour, sessions, more: more === true };
 }
 
@@ -428,16 +437,20 @@ export class PieceJoiner {
    * `CodecError`.
    */
   add(stored: Uint8Array): Uint8Array | null {
+    // Outside a large piece, a stored piece is either whole, or the header of a large one.
     const large = this.#large;
     if (large === null) {
       if (!isSplitHeader(stored)) return stored;
       this.#large = { bytes: new Uint8Array(getU64(viewOf(stored), SPLIT_MAGIC.byteLength)), filled: 0 };
       return null;
     }
+
+    // Within a large piece, it is the next part.
     if (large.filled + stored.byteLength > large.bytes.byteLength)
       throw new CodecError('a piece of a snapshot is longer than was announced');
     large.bytes.set(stored, large.filled);
     large.filled += stored.byteLength;
+
     if (large.filled < large.bytes.byteLength) return null;
     this.#large = null;
     return large.bytes;

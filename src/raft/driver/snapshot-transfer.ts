@@ -69,12 +69,15 @@ export class SnapshotOutbox {
   /** Starts sending the newest snapshot to a follower, replacing any transfer in progress. */
   begin(to: NodeId, term: Term, meta: SnapshotMeta): void {
     this.#end(to);
+
+    // The store keeps the newest snapshot. It must cover at least what the core asked for.
     const { store, settings, nowMs, schedule, onAbandoned, isDamaged } = this.#parts;
     const { newest } = store;
     if (newest === null || newest.meta.index < meta.index || isDamaged(newest)) {
       onAbandoned(to);
       return;
     }
+
     const sender = new SnapshotSender(
       to,
       term,
@@ -176,8 +179,10 @@ export class SnapshotOutbox {
 
   #reportSent(to: NodeId, { sender, startedMs }: Transfer): void {
     if (!sender.isComplete) return;
+
     this.#catchingUp.set(to, this.#parts.settings.stallTicks);
     this.#timedOut.delete(to);
+
     const tookMs = this.#parts.nowMs() - startedMs;
     this.#parts.observer({
       kind: 'snapshot-sent',
@@ -248,12 +253,16 @@ export class SnapshotSender {
    */
   progress({ file, received }: SnapshotProgress): void {
     if (!isSameFile(file, this.file)) return;
+
     if (received > this.#ackedBytes) {
       this.#ticksStalled = 0;
       this.#ticksSinceResend = 0;
     }
+
     if (received < this.#ackedBytes) this.#sentBytes = received;
     this.#ackedBytes = received;
+
+    // The follower may also be ahead, if it has kept a part of this file from an earlier attempt.
     this.#sentBytes = Math.max(this.#sentBytes, received);
   }
 
@@ -343,25 +352,31 @@ export class SnapshotReceiver {
   /** Handles a chunk from the leader. The numbered rules in this class are those of Figure 13. */
   chunk(from: NodeId, chunk: SnapshotChunk, current: TermView): void {
     const { file } = chunk;
+
     // Rule 1: reply immediately if term < currentTerm. The reply shows the sender that it is no longer the
     // leader.
     if (chunk.term < current.term) {
       this.#parts.sendProgress(from, { term: current.term, file, received: 0 });
       return;
     }
+
     // Accept chunks only from the current leader. Only the core's messages start a new term, and chunks of a
     // later term will be resent.
     if (chunk.term > current.term || from !== current.leader) return;
     this.#from = from;
     this.#term = chunk.term;
     this.#idleTicks = 0;
+
+    // This file is already complete, so the leader has missed the acknowledgement. Repeat it.
     if (this.#lastComplete !== null && isSameFile(file, snapshotFileId(this.#lastComplete))) {
       this.#complete(this.#lastComplete);
       return;
     }
+
     // Ignore chunks for a while after a failure, because restarting at once would fill the disk again and
     // again. Not responding makes the leader wait too.
     if (this.#ticksSinceFailure !== null || this.#refuseIfDiskFull(chunk)) return;
+
     const partial = this.#fileFor(chunk);
     if (partial === null) {
       // This chunk is from the middle of an unknown file. Ask the leader to start from the beginning.
@@ -415,6 +430,7 @@ export class SnapshotReceiver {
   #fileFor({ file, offset }: SnapshotChunk): IncomingSnapshot | null {
     if (this.#partial !== null && isSameFile(this.#partial.file, file)) return this.#partial;
     if (offset !== 0) return null;
+
     this.abandon();
     this.#parts.onBegin();
     const disk = this.#parts.store.receive(file);
@@ -422,23 +438,29 @@ export class SnapshotReceiver {
     return this.#partial;
   }
 
+  /** Writes the queued chunks, one at a time. */
   #write(partial: IncomingSnapshot): void {
     if (partial.busy) return;
     const bytes = partial.queue.shift();
     if (bytes === undefined) return;
+
     partial.busy = true;
     partial.disk.add(bytes, (error) => {
       partial.busy = false;
       partial.queuedBytes -= bytes.length;
+
+      // The transfer may have been abandoned during the write.
       if (partial !== this.#partial) return;
       if (error !== null) {
         this.#fail(error.code, error.message);
         return;
       }
+
       if (partial.disk.received === partial.file.bytes) {
         this.#finish(partial);
         return;
       }
+
       // Rule 4: reply, and wait for more data chunks if done is false.
       this.#sendProgress(partial);
       this.#write(partial);
@@ -451,6 +473,7 @@ export class SnapshotReceiver {
     partial.disk.finish((error, stored) => {
       if (partial !== this.#partial) return;
       this.#partial = null;
+
       if (error !== null) this.#fail(error.code, error.message);
       else if (stored === null) {
         this.#parts.onFailed('the received snapshot does not match the announced file; requesting it again');
@@ -462,6 +485,7 @@ export class SnapshotReceiver {
     });
   }
 
+  /** Acknowledges the whole file to the leader, and hands the snapshot to the core. */
   #complete(stored: StoredSnapshot): void {
     this.#failure = null;
     this.#acknowledge(snapshotFileId(stored), stored.bytes);

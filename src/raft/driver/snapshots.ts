@@ -87,6 +87,7 @@ export class Snapshots<Result> {
     const { snapshots: store, machine, program, observer, nowMs, schedule } = parts;
     const settings = parts.settings.snapshots;
     const reportFailure = (why: string): void => observer({ kind: 'snapshot-failed', why });
+
     this.#taker = new SnapshotTaker({
       store,
       time,
@@ -98,6 +99,7 @@ export class Snapshots<Result> {
         this.#onNotTaken(why);
       },
     });
+
     this.#receiver = new SnapshotReceiver({
       store,
       onFailed: reportFailure,
@@ -108,6 +110,7 @@ export class Snapshots<Result> {
       },
       received: (from, term, { meta }) => replica.enqueue({ kind: 'snapshot-received', from, term, meta }),
     });
+
     this.#outbox = new SnapshotOutbox({
       store,
       settings,
@@ -119,8 +122,12 @@ export class Snapshots<Result> {
       onDamaged: (stored, why) => this.#markDamaged(stored, why),
       isDamaged: (stored) => stored === this.#damaged,
     });
+
     this.#loader = new SnapshotLoader({ store, machine, program, time, nowMs, schedule });
+
     this.#jitter = this.#drawJitter();
+
+    // A node that starts with a snapshot loads it before it applies any entry.
     if (store.newest !== null) this.#loader.begin(store.newest);
   }
 
@@ -154,12 +161,16 @@ export class Snapshots<Result> {
     const { core, snapshots, observer, schedule } = this.#parts;
     const { newest } = snapshots;
     if (upTo <= core.log.baseIndex || upTo <= (this.#unreadableLogAt ?? 0)) return;
+
     // Do nothing yet if the newest snapshot came from an earlier leader, and is beyond this leader's commit
     // index. The read for that follower will be retried.
     if (newest !== null && newest.meta.index > core.commitIndex) return;
+
     this.#unreadableLogAt = upTo;
     observer({ kind: 'log-damaged', index: upTo });
+
     // If the newest snapshot already covers the entry, reporting it again makes the core drop the log.
+    // Otherwise a new snapshot is due.
     if (newest !== null && !this.#hasUncoveredLogDamage)
       this.#replica.enqueue({ kind: 'snapshot-taken', meta: newest.meta, dropUpTo: upTo });
     schedule();
@@ -191,6 +202,7 @@ export class Snapshots<Result> {
     const { core, snapshots } = this.#parts;
     const meta = snapshots.newest?.meta;
     if (meta === undefined || meta.index > core.commitIndex) return;
+
     const upTo = this.#outbox.droppableUpTo(Math.min(requestedIndex, meta.index), core.peers);
     if (upTo > core.log.baseIndex)
       this.#replica.enqueue({ kind: 'snapshot-taken', meta, dropUpTo: logIndex(upTo) });
@@ -199,17 +211,20 @@ export class Snapshots<Result> {
   tick(): void {
     const { guests, peers, commitIndex } = this.#parts.core;
     this.#outbox.tick((peer) => peers.some(({ id, matchIndex }) => id === peer && matchIndex >= commitIndex));
+
     // The core may wait for a transfer that has ended, because the node connected with another folder
     // meanwhile.
     for (const { id, progress } of [...guests, ...peers])
       if (progress === 'snapshot' && !this.#outbox.isSendingTo(id))
         this.#replica.enqueue({ kind: 'snapshot-not-sent', to: id });
+
     this.#receiver.tick(this.#parts.settings.snapshots.stallTicks);
     if (this.#ticksUntilRetry !== null) this.#ticksUntilRetry = Math.max(0, this.#ticksUntilRetry - 1);
     this.#startupGraceTicks = Math.max(0, this.#startupGraceTicks - 1);
     this.#measureLoad();
   }
 
+  /** Postpones snapshots while applying takes more than `heavyLoadShare` of the time, and a while longer. */
   #measureLoad(): void {
     const { applier, settings, nowMs } = this.#parts;
     const { heavyLoadShare } = settings.snapshots;
@@ -284,6 +299,7 @@ export class Snapshots<Result> {
       throw new Error(
         `the snapshot at ${index} is to be installed, but the newest is at ${newest?.meta.index}`,
       );
+
     this.#abandonTaking();
     this.#loader.begin(newest);
   }

@@ -83,6 +83,7 @@ export class Submitter {
     ) {
       return { kind: 'refused', reason: 'full' };
     }
+
     const id = submissionId(this.#nextId);
     this.#nextId += 1;
     this.#waiting.push(this.#pool.store(id, command));
@@ -98,6 +99,7 @@ export class Submitter {
     // IDs in the queue are consecutive, so the position can be computed.
     const queued = first === undefined ? undefined : this.#waiting.at(id - first.id);
     if (queued === undefined || queued.status === 'withdrawn') return 'in-doubt';
+
     queued.status = 'withdrawn';
     this.#waitingBytes -= bytesOf(queued);
     this.#dropWithdrawn();
@@ -119,6 +121,7 @@ export class Submitter {
   end(): readonly SubmissionId[] {
     const waiting = this.#waiting.items().filter(({ status }) => status === 'queued');
     const voided = [...this.numbered, ...waiting.map(({ id }) => id)];
+
     this.#window.clear();
     this.#waiting.clear();
     this.#waitingBytes = 0;
@@ -136,9 +139,12 @@ export class Submitter {
         `command ${seq} of ${this.#node} was applied, but the window starts at ${this.#appliedSeq} with ${this.#window.length} in it`,
       );
     }
+
     this.#window.shift();
     this.#windowBytes -= bytesOf(queued);
     this.#pool.release(queued);
+
+    // After a rewind, an earlier send may turn out to have arrived. Its commands need no resend.
     this.#appliedSeq = seq;
     if (this.#sentSeq < seq) this.#sentSeq = seq;
     this.#pacing.applied(seq, this.#waiting.length);
@@ -212,9 +218,11 @@ export class Submitter {
   #moveToWindow(): QueuedCommand | undefined {
     if (this.#window.length >= this.#limits.windowCommands) return undefined;
     if (this.#windowBytes >= this.#limits.waitingBytes) return undefined;
+
     this.#dropWithdrawn();
     const queued = this.#waiting.shift();
     if (queued === undefined) return undefined;
+
     this.#waitingBytes -= bytesOf(queued);
     this.#windowBytes += bytesOf(queued);
     this.#window.push(queued);
@@ -349,12 +357,15 @@ export class CommandPool {
     const from = this.#allocate(LENGTH_BYTES + command.length);
     const slab = this.#slab;
     const { bytes } = slab;
+
+    // The length is little-endian. Each assignment keeps only the lowest 8 bits.
     const { length } = command;
     bytes[from] = length;
     bytes[from + 1] = length >>> 8;
     bytes[from + 2] = length >>> 16;
     bytes[from + 3] = length >>> 24;
     bytes.set(command, from + LENGTH_BYTES);
+
     slab.commands += 1;
     return { id, slab, from, to: this.#used, status: 'queued' };
   }
@@ -366,12 +377,14 @@ export class CommandPool {
     if (isFree && this.#spare.length < MAX_SPARE_SLABS) this.#spare.push(slab);
   }
 
+  /** Returns the offset of `bytes` free bytes in `#slab`, which is replaced first if they do not fit. */
   #allocate(bytes: number): number {
     if (this.#used + bytes > this.#slab.bytes.length) {
       const spare = bytes > SLAB_BYTES ? undefined : this.#spare.pop();
       this.#slab = spare ?? newSlab(Math.max(SLAB_BYTES, bytes));
       this.#used = 0;
     }
+
     const from = this.#used;
     this.#used += bytes;
     return from;

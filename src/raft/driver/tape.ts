@@ -79,6 +79,7 @@ export class Tape {
       numbers.set(this.#numbers);
       this.#numbers = numbers;
     }
+
     this.#numbers[this.#used] = value;
     this.#used += 1;
   }
@@ -115,6 +116,7 @@ export class Tape {
         for (const { kind } of input.proposals) this.#addWord(kind);
         return;
       case 'change-members':
+        // This input and the next two are stored in two words: all but their membership, and then that.
         this.#addWord({ ...input, payload: null });
         return this.#addMembers(input.payload);
       case 'snapshot-taken':
@@ -150,6 +152,8 @@ export class Tape {
       if (typeof value === 'number') this.number(value);
       else this.#addWord(value);
     }
+
+    // An entry's index follows from `prevLogIndex`. Of all payloads, only a membership matters to the core.
     if (message.kind !== 'append-entries') return;
     this.number(message.entries.length);
     for (const { kind, term, payload } of message.entries) {
@@ -165,6 +169,7 @@ export class Tape {
       position = this.#words.size;
       this.#words.set(word, position);
     }
+
     this.number(-1 - position);
   }
 }
@@ -186,6 +191,7 @@ export class TapeReader {
 
   /** Returns the next recorded number. */
   number(): number {
+    // A negative value is a word, which begins the next input. The end of the tape is treated the same way.
     const value = this.#recorded.numbers[this.#position] ?? -1;
     if (value < 0) throw new Error('the core asked for more numbers than were recorded');
     this.#position += 1;
@@ -208,6 +214,7 @@ export class TapeReader {
       this.#atMs = this.number();
       word = this.#nextValue();
     }
+
     switch (word) {
       case 'tick':
         return { kind: 'tick' };
@@ -240,6 +247,7 @@ export class TapeReader {
     const kind = this.#nextValue() as Message['kind'];
     const fields = Object.fromEntries(MESSAGE_FIELDS[kind].map((field) => [field, this.#nextValue()]));
     if (kind !== 'append-entries') return { kind, ...fields } as unknown as Message;
+
     const entries = Array.from({ length: this.number() }, (_, position) => {
       const kind = this.#nextValue();
       const term = this.number();

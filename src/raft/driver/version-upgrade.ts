@@ -23,9 +23,11 @@ export function raiseRefusalReason(
   { self, membership: { members }, greetings }: MemberVersions,
 ): string | null {
   const others = members.map(({ id }) => id).filter((id) => id !== self);
+
   const missing = others.filter((id) => !greetings.has(id));
   if (missing.length > 0)
     return `${missing.join(' and ')} cannot be reached, so the versions supported there are unknown`;
+
   const outdated = others.filter((id) => (greetings.get(id)?.reads.highest ?? 0) < version);
   if (outdated.length > 0)
     return `${describeNodes(outdated, 'a program that does', 'programs that do')} not read version ${version}: upgrade there first`;
@@ -45,6 +47,7 @@ export function outdatedLeaderReason(
     .map(({ id }) => id)
     .filter((id) => id !== self && highestReadBy(id) > highest);
   if (newer.length === 0) return null;
+
   const version = Math.max(...newer.map(highestReadBy));
   return (
     `${describeNodes(newer, 'a newer program, which reads', 'newer programs, which read')} version ${version}; ` +
