@@ -373,28 +373,46 @@ export class ApplyTurn<Result> {
     if (entries.length > 0) this.#applyEntries(entries, settings.splitsEntries === true ? this.#time : null);
   }
 
-  #applyEntries(entries: readonly Entry[], time: Budget | null): void {
-    const { core, applier, observer, listener, schedule, memory, settings, nowMs } = this.#parts;
+  /**
+   * Applies entries until the turn's time is up. With `timeWithinEntry`, it may also stop within an entry.
+   */
+  #applyEntries(entries: readonly Entry[], timeWithinEntry: Budget | null): void {
+    const { applier, memory, settings, nowMs } = this.#parts;
     const from = logIndex(applier.appliedIndex + 1);
+
+    // Applying is timed only if a setting makes snapshots depend on that time.
     const { everyApplyMs, heavyLoadShare } = settings.snapshots;
-    const beganMs = everyApplyMs === undefined && heavyLoadShare === undefined ? null : nowMs();
+    const isTimed = everyApplyMs !== undefined || heavyLoadShare !== undefined;
+    const beganMs = isTimed ? nowMs() : null;
+
     // A turn that finishes a partly applied entry starts no other. Otherwise a busy node would never be
     // between entries, where snapshots are taken.
     const resumesEntry = applier.isMidEntry;
+    const isLogMemoryReused = memory !== null;
     for (const entry of entries) {
-      const stable = memory === null ? entry : this.#copies.copy(entry);
-      applier.apply(stable, this.#ownSession, time);
+      const stable = isLogMemoryReused ? this.#copies.copy(entry) : entry;
+      applier.apply(stable, this.#ownSession, timeWithinEntry);
       this.#partlyApplied = applier.isMidEntry ? stable : null;
       if (resumesEntry || applier.isMidEntry || !this.#time.hasTimeLeft) break;
     }
     if (beganMs !== null) applier.msSinceSnapshot += nowMs() - beganMs;
+
+    this.#reportApplied(from);
+  }
+
+  /** Reports what was applied from the index `from` on, and schedules another turn if work remains. */
+  #reportApplied(from: LogIndex): void {
+    const { core, applier, observer, listener, schedule } = this.#parts;
     for (const node of applier.takeConcerned()) this.#runner.notifyAfterApply(node);
+
     const to = applier.appliedIndex;
     if (to >= from) observer({ kind: 'applied', from, to });
     listener.caughtUp(to);
-    // Schedule another turn if there are entries to apply, commands to submit or an incarnation to request.
-    if (to < core.commitIndex || !this.#ownSession.isIdle || this.#ownSession.incarnation === null)
-      schedule();
+
+    const hasEntriesToApply = to < core.commitIndex;
+    const hasCommandsToSubmit = !this.#ownSession.isIdle;
+    const needsIncarnation = this.#ownSession.incarnation === null;
+    if (hasEntriesToApply || hasCommandsToSubmit || needsIncarnation) schedule();
   }
 
   /**

@@ -111,23 +111,33 @@ export class Backlog {
    * being read. Throws `DiskError` if they cannot be read.
    */
   next(maxBytes: number): readonly Entry[] {
-    const { core, applier } = this.#parts;
-    const { appliedIndex } = applier;
+    const { appliedIndex } = this.#parts.applier;
     const entries = this.#unapplied(MAX_ENTRIES, maxBytes);
     this.#readBack.dropUpTo(appliedIndex);
-    // `isStored` is true for an evicted entry, whose bytes are only on disk.
+
+    // Usually all entries are still in memory.
     if (!entries.some(isOnlyOnDisk)) return entries;
     if (this.#failures >= MAX_READ_ATTEMPTS) throw unreadableEntriesError(appliedIndex);
+
+    // Replace the evicted entries with those that have been read back.
     const loaded = entries.map((entry) =>
       isOnlyOnDisk(entry) ? (this.#readBack.get(entry.index) ?? entry) : entry,
     );
     const firstMissing = loaded.findIndex(isOnlyOnDisk);
+    const isComplete = firstMissing === -1;
+
+    if (!isComplete || this.#isWindowHalfEmpty) this.#readAhead();
+    return isComplete ? loaded : loaded.slice(0, firstMissing);
+  }
+
+  /** Whether the entries that were read ahead fill less than half of their window, in count and in bytes. */
+  get #isWindowHalfEmpty(): boolean {
+    const { core, applier } = this.#parts;
     const { lastIndex } = this.#readBack;
-    const isWindowHalfEmpty =
-      lastIndex - appliedIndex < READ_AHEAD_ENTRIES / 2 &&
-      core.log.bytesBetween(appliedIndex, lastIndex) < READ_AHEAD_BYTES / 2;
-    if (firstMissing !== -1 || isWindowHalfEmpty) this.#readAhead();
-    return firstMissing === -1 ? loaded : loaded.slice(0, firstMissing);
+    return (
+      lastIndex - applier.appliedIndex < READ_AHEAD_ENTRIES / 2 &&
+      core.log.bytesBetween(applier.appliedIndex, lastIndex) < READ_AHEAD_BYTES / 2
+    );
   }
 
   #unapplied(maxEntries: number, maxBytes: number): readonly Entry[] {
@@ -136,22 +146,33 @@ export class Backlog {
     return core.log.slice(logIndex(applier.appliedIndex + 1), logIndex(last), maxBytes);
   }
 
+  /** Starts reading the evicted entries that are applied next, unless a read is running or awaits a retry. */
   #readAhead(): void {
     const { store, schedule } = this.#parts;
     if (this.#readState !== 'idle') return;
+
     const ahead = this.#unapplied(READ_AHEAD_ENTRIES, READ_AHEAD_BYTES);
     const evicted = ahead.filter(isOnlyOnDisk);
     const missing = evicted.filter(({ index }) => this.#readBack.get(index) === undefined);
-    // Unless the first evicted entry is missing, wait until half of the read-ahead window can be refilled at
-    // once.
-    if (missing.length === 0 || (missing[0] !== evicted[0] && 2 * missing.length < ahead.length)) return;
+    if (missing.length === 0) return;
+
+    // To avoid many small reads, wait until half of the window can be refilled at once. But if the first
+    // evicted entry is missing, the applier cannot get past it.
+    const isUrgent = missing[0] === evicted[0];
+    const refillsHalf = 2 * missing.length >= ahead.length;
+    if (!isUrgent && !refillsHalf) return;
+
     this.#readState = 'reading';
-    // `read` is null after a failure. One that the store marks as `transient` uses up no attempt.
     store.readEntries?.(missing, (read, transient) => {
-      this.#readState = read === null ? 'retry-on-tick' : 'idle';
-      if (read !== null) this.#failures = 0;
-      else if (transient === undefined) this.#failures += 1;
-      for (const entry of read ?? []) this.#readBack.add(entry);
+      if (read === null) {
+        // The read failed. If the store marks that as `transient`, it uses up no attempt.
+        this.#readState = 'retry-on-tick';
+        if (transient === undefined) this.#failures += 1;
+      } else {
+        this.#readState = 'idle';
+        this.#failures = 0;
+        for (const entry of read) this.#readBack.add(entry);
+      }
       schedule();
     });
   }

@@ -64,40 +64,43 @@ export function decideBootstrap(
   greetings: ReadonlyMap<NodeId, Greeting>,
   refusals: ReadonlyMap<NodeId, string>,
 ): BootstrapDecision {
-  const nodes = self.nodes.map(({ id }) => id);
+  // A node that was refused, only joins, or has belonged to a cluster does not start one.
   const [refusal] = refusals;
-  if (refusal !== undefined)
-    return { kind: 'wait', for: `${refusal[0]} to admit this node, which was refused: ${refusal[1]}` };
-  if (self.joining) return { kind: 'wait', for: 'the cluster to admit it' };
-  if (self.forgotCluster)
-    return { kind: 'wait', for: `its cluster to admit it: ${cannotBootstrapReason(self)}` };
-  const others = nodes.filter((node) => node !== self.id);
-  const alreadyInCluster = others.filter((node) => (greetings.get(node)?.clusterId ?? null) !== null);
-  if (alreadyInCluster.length > 0) {
-    return {
-      kind: 'wait',
-      for: `${alreadyInCluster.join(' and ')}, part of a cluster, to elect a leader that admits this node`,
-    };
+  if (refusal !== undefined) {
+    const [peer, why] = refusal;
+    return waitFor(`${peer} to admit this node, which was refused: ${why}`);
   }
+  if (self.joining) return waitFor('the cluster to admit it');
+  if (self.forgotCluster) return waitFor(`its cluster to admit it: ${cannotBootstrapReason(self)}`);
+
+  // Every other node must be empty, which its greeting shows by having no cluster ID.
+  const nodes = self.nodes.map(({ id }) => id);
+  const others = nodes.filter((node) => node !== self.id);
+  const inCluster = others.filter((node) => (greetings.get(node)?.clusterId ?? null) !== null);
+  if (inCluster.length > 0)
+    return waitFor(`${inCluster.join(' and ')}, part of a cluster, to elect a leader that admits this node`);
+
+  // A node that is not connected might have data.
   const missing = others.filter((node) => !greetings.has(node));
   if (missing.length > 0)
-    return {
-      kind: 'wait',
-      for: `${missing.join(' and ')} (a first start needs all nodes: ${nodes.join(', ')})`,
-    };
+    return waitFor(`${missing.join(' and ')} (a first start needs all nodes: ${nodes.join(', ')})`);
+
   const bootstrapNode = bootstrapNodeOf(nodes);
-  if (bootstrapNode !== self.id) return { kind: 'wait', for: `${bootstrapNode} to start the cluster` };
-  const folderOf = (node: NodeId): string =>
-    node === self.id ? self.folderId : (greetings.get(node)?.folderId ?? '');
-  const addressesOf = (node: MemberAddresses): MemberAddresses => {
-    const greeting = greetings.get(node.id);
-    return greeting === undefined ? node : withAnnouncedAddresses(node, greeting);
-  };
+  if (bootstrapNode !== self.id) return waitFor(`${bootstrapNode} to start the cluster`);
+  return { kind: 'bootstrap', members: initialMembersOf(self, greetings) };
+}
+
+const waitFor = (what: string): BootstrapDecision => ({ kind: 'wait', for: what });
+
+/** The configured nodes, sorted by name, with the folders and addresses that their greetings announce. */
+function initialMembersOf(self: NodeSelf, greetings: ReadonlyMap<NodeId, Greeting>): ClusterMember[] {
   const byName = self.nodes.toSorted((a, b) => (a.id < b.id ? -1 : 1));
-  return {
-    kind: 'bootstrap',
-    members: byName.map((node) => initialMember(addressesOf(node), folderOf(node.id))),
-  };
+  return byName.map((node) => {
+    const greeting = greetings.get(node.id);
+    const addresses = greeting === undefined ? node : withAnnouncedAddresses(node, greeting);
+    const folderId = node.id === self.id ? self.folderId : greeting?.folderId;
+    return initialMember(addresses, folderId ?? '');
+  });
 }
 
 const cannotBootstrapReason = ({ id }: NodeSelf): string =>
@@ -227,19 +230,22 @@ export function frameForEmptyNode(
   payload: Uint8Array,
   { from, folderId }: Greeting,
 ): Frame | null {
-  const firstEntry = log.baseIndex === 0 && log.lastIndex > 0 ? log.entryAt(logIndex(1)) : null;
-  if (
-    firstEntry?.kind === 'members' &&
-    hasMemberWithFolder(decodeMembers(firstEntry.payload), from, folderId)
-  )
-    return { kind: 'first-entry', entry: firstEntry.bytes };
+  const hasFirstEntry = log.baseIndex === 0 && log.lastIndex > 0;
+  const firstEntry = hasFirstEntry ? log.entryAt(logIndex(1)) : null;
+  if (firstEntry?.kind === 'members') {
+    const initialMembers = decodeMembers(firstEntry.payload).members;
+    if (hasMemberWithFolder(initialMembers, from, folderId))
+      return { kind: 'first-entry', entry: firstEntry.bytes };
+  }
+
   if (!members.some(({ id }) => id === from)) return null;
-  if (leader === null && !members.some(({ id, folderId: recorded }) => id === from && recorded === folderId))
-    return null;
+
+  const isWiped = !hasMemberWithFolder(members, from, folderId);
+  if (isWiped && leader === null) return null;
   return { kind: 'cluster', report: { commitIndex, members: payload } };
 }
 
-const hasMemberWithFolder = ({ members }: MembersPayload, node: NodeId, folder: string): boolean =>
+const hasMemberWithFolder = (members: readonly ClusterMember[], node: NodeId, folder: string): boolean =>
   members.some(({ id, folderId }) => id === node && folderId === folder);
 
 /** The IDs of the processes that connected with one name and folder. */

@@ -105,10 +105,12 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     this.#lostMajority = new LostMajorityWatch(parts.recoverWords);
     this.#passedTicks = new PassedTicks(parts.tickMs, parts.nowMs());
     this.#listener = createListener(this);
+
+    // A node with an empty folder stays in the phase `bootstrapping`.
     const { recovered, clusterId, snapshots } = parts;
     const { hardState, base, entries: log } = recovered;
-    if (log.length > 0 || snapshots.newest !== null || clusterId !== null)
-      this.#startReplica(clusterId, { hardState, base, log });
+    const belongsToCluster = log.length > 0 || snapshots.newest !== null || clusterId !== null;
+    if (belongsToCluster) this.#startReplica(clusterId, { hardState, base, log });
 
     // In the first turn, a single node bootstraps its cluster, and a node of a larger one reports what it
     // waits for.
@@ -329,12 +331,16 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     if (this.#ticksUntilAnnounce > 0) return;
     this.#ticksUntilAnnounce = this.#parts.settings.electionTicks;
     this.#announceToEmptyNodes(this.#phase.replica);
-    const { core, members } = this.#phase.replica;
-    const { id, folderId } = this.#parts.self;
-    const why = this.#lostMajority.check(core.leader, members.inForce?.members ?? [], (node) =>
-      node === id ? folderId : this.#peers.outgoingFolder(node),
-    );
-    if (why !== null) this.#parts.observer({ kind: 'waiting', for: why });
+    this.#reportLostMajority(this.#phase.replica);
+  }
+
+  #reportLostMajority({ core, members }: Replica<Result>): void {
+    const { self, observer } = this.#parts;
+    const folderOf = (node: NodeId): string | undefined =>
+      node === self.id ? self.folderId : this.#peers.outgoingFolder(node);
+
+    const why = this.#lostMajority.check(core.leader, members.inForce?.members ?? [], folderOf);
+    if (why !== null) observer({ kind: 'waiting', for: why });
   }
 
   /** Transfers leadership to the given node, or with null to the first voter that is up to date. */
@@ -436,23 +442,33 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
 
   /**
    * Refuses a second process while the member of that name is connected. Otherwise the two would displace
-   * each other forever. A leader treats a long-silent member as gone, even if its connection is still open.
-   * If two processes run on copies of one folder, the newer process wins.
+   * each other forever.
    */
   #admitUnlessDuplicate(replica: Replica<Result>, greeting: Greeting): Admission {
     const { from, folderId } = greeting;
     const memberFolderId = replica.members.inForce?.members.find(({ id }) => id === from)?.folderId;
-    const isSilent = (replica.leadership.ticksSinceHeard(from) ?? 0) >= this.#parts.settings.silenceTicks;
-    if (folderId === memberFolderId) {
-      if (isSilent || !this.#duplicates.isSuperseded(greeting)) return { kind: 'admitted' };
-    } else {
-      if (memberFolderId === undefined || this.#peers.outgoingFolder(from) !== memberFolderId)
-        return { kind: 'admitted' };
-      if (replica.core.role === 'leader' && isSilent) return { kind: 'admitted' };
-    }
+    if (memberFolderId === undefined) return { kind: 'admitted' };
+    if (!this.#isDuplicate(replica, greeting, memberFolderId)) return { kind: 'admitted' };
+
     const message = this.#duplicates.recordRejected(from, memberFolderId, folderId);
     if (message !== null) this.#parts.observer({ kind: 'twins-seen', node: from, what: message });
     return { kind: 'refused', why: duplicateRefusal(from, memberFolderId, folderId) };
+  }
+
+  /** Whether another process already runs as the member that sent this greeting. */
+  #isDuplicate(replica: Replica<Result>, greeting: Greeting, memberFolderId: string): boolean {
+    const { from, folderId } = greeting;
+    const isSilent = (replica.leadership.ticksSinceHeard(from) ?? 0) >= this.#parts.settings.silenceTicks;
+
+    // If two processes run on copies of the member's folder, the newer one wins, unless it has gone silent.
+    if (folderId === memberFolderId) return !isSilent && this.#duplicates.isSuperseded(greeting);
+
+    // A process with another folder may be the member itself, after a wipe. It is a duplicate only while the
+    // member's own folder is connected too. A leader treats a long-silent member as gone, even if its
+    // connection is still open.
+    const isMemberConnected = this.#peers.outgoingFolder(from) === memberFolderId;
+    const isMemberGone = replica.core.role === 'leader' && isSilent;
+    return isMemberConnected && !isMemberGone;
   }
 
   /**

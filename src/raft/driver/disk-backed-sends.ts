@@ -1,6 +1,6 @@
 import type { NodeId } from '../../base/ordered-log.ts';
 import { isOnlyOnDisk, type Entry } from '../core/entry.ts';
-import type { LogIndex } from '../core/ids.ts';
+import { NO_INDEX, type LogIndex } from '../core/ids.ts';
 import type { AppendEntries, Message } from '../core/messages.ts';
 import type { Raft } from '../core/raft.ts';
 import type { ReplicaStore } from './make-replica.ts';
@@ -54,14 +54,17 @@ export class DiskBackedSends {
   /** Queues the message and returns true if it needs a disk read, or must wait behind one that does. */
   queueIfNeeded(to: NodeId, message: Message): boolean {
     if (message.kind !== 'append-entries') return false;
+
     const existingQueue = this.#queues.get(to);
-    if (existingQueue !== undefined) existingQueue.push(message);
-    else if (!needsDiskRead(message)) return false;
-    else {
-      const queue = [message];
-      this.#queues.set(to, queue);
-      this.#read(to, queue);
+    if (existingQueue !== undefined) {
+      existingQueue.push(message);
+      return true;
     }
+
+    if (!needsDiskRead(message)) return false;
+    const queue = [message];
+    this.#queues.set(to, queue);
+    this.#read(to, queue);
     return true;
   }
 
@@ -104,29 +107,39 @@ export class DiskBackedSends {
     if (core.role !== 'leader') this.#stepDowns += 1;
   }
 
-  /** Reads the evicted commands of the queue's first message. */
+  /** Reads the evicted commands of the queue's first message, and then sends what is complete. */
   #read(to: NodeId, queue: AppendEntries[]): void {
     const [message] = queue;
-    const evicted = message?.entries.filter(isOnlyOnDisk) ?? [];
-    const lastIndex = evicted.at(-1)?.index ?? 0;
-    const { index: neededIndex, ticks } = this.#outstandingReads.get(to) ?? { index: 0, ticks: 0 };
-    this.#outstandingReads.set(to, { index: Math.max(neededIndex, lastIndex), ticks });
+    if (message === undefined) return;
+    const evicted = message.entries.filter(isOnlyOnDisk);
+    const lastIndex = evicted.at(-1)?.index ?? NO_INDEX;
+
+    // The peer may still wait for the entries of an earlier read that failed. That wait goes on.
+    const earlier = this.#outstandingReads.get(to) ?? { index: NO_INDEX, ticks: 0 };
+    const coversEarlier = lastIndex >= earlier.index;
+    this.#outstandingReads.set(to, { index: Math.max(earlier.index, lastIndex), ticks: earlier.ticks });
+
     this.#store.readEntries?.(evicted, (read, transient) => {
-      if (this.#queues.get(to) !== queue || message === undefined) return;
-      // The wait ends unless the store marks the failure as `transient`, or an earlier read needed more
-      // entries than this one.
-      if (transient === undefined && lastIndex >= neededIndex) this.#outstandingReads.delete(to);
+      const isQueueDropped = this.#queues.get(to) !== queue;
+      if (isQueueDropped) return;
+
+      // The wait ends once the disk has given a final result for all that the peer needs.
+      const isFinal = transient === undefined;
+      if (isFinal && coversEarlier) this.#outstandingReads.delete(to);
+
+      // If the read failed, treat the whole queue as lost in transit. The leader will probe this follower
+      // again.
       if (read === null) {
-        // The read failed. Treat the whole queue as lost in transit. The leader will probe this follower
-        // again.
         this.#queues.delete(to);
-        if (transient === undefined) this.#countFailure(evicted);
+        if (isFinal) this.#countFailure(evicted);
         return;
       }
+
       this.#stepDowns = 0;
       const byIndex = new Map(read.map((entry) => [entry.index, entry]));
       queue[0] = { ...message, entries: message.entries.map((entry) => byIndex.get(entry.index) ?? entry) };
-      // More of the message's entries may have been evicted during the read.
+
+      // The message may need another read, because more of its entries may have been evicted meanwhile.
       this.#drain(to, queue);
     });
   }

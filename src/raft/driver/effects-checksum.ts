@@ -11,11 +11,20 @@
 
 import type { Effect } from '../core/effect.ts';
 import type { Entry } from '../core/entry.ts';
+import { NO_INDEX } from '../core/ids.ts';
 import type { Message } from '../core/messages.ts';
 import type { LogPosition } from '../core/snapshot-meta.ts';
 import { MESSAGE_FIELDS } from './tape.ts';
 
-/** The checksum of one segment of a recording. It detects mistakes, and is no defence against forgery. */
+/** What is mixed into the sum for the values that are neither numbers nor strings. */
+const ABSENT_CODE = -1;
+const TRUE_CODE = -2;
+const FALSE_CODE = -3;
+
+/**
+ * The checksum of one *segment*, which is a part of a recording that can be replayed by itself. It detects
+ * mistakes, and is no defence against forgery.
+ */
 export class EffectsChecksum {
   #sum = 0;
   readonly #lastOldIndex: number;
@@ -57,7 +66,7 @@ export class EffectsChecksum {
         this.#add(effect.hardState?.standing);
         this.#addPosition(effect.reset);
         this.#add(effect.truncateFrom);
-        return this.#addEntries(effect.entries, 0);
+        return this.#addEntries(effect.entries, NO_INDEX);
       case 'commit':
         return this.#add(effect.index);
       case 'read-ready':
@@ -115,9 +124,18 @@ export class EffectsChecksum {
   }
 
   #add(value: number | string | boolean | null | undefined): void {
-    if (typeof value === 'number') this.#sum = mix(mix(this.#sum, value | 0), (value / 2 ** 32) | 0);
-    else if (typeof value === 'string') this.#sum = mix(this.#sum, hashOf(value));
-    else this.#sum = mix(this.#sum, typeof value === 'boolean' ? Number(value) - 3 : -1);
+    if (typeof value === 'number') {
+      // An index or a term may need more than 32 bits.
+      const lowBits = value | 0;
+      const highBits = (value / 2 ** 32) | 0;
+      this.#sum = mix(mix(this.#sum, lowBits), highBits);
+    } else if (typeof value === 'string') {
+      this.#sum = mix(this.#sum, hashOf(value));
+    } else if (typeof value === 'boolean') {
+      this.#sum = mix(this.#sum, value ? TRUE_CODE : FALSE_CODE);
+    } else {
+      this.#sum = mix(this.#sum, ABSENT_CODE);
+    }
   }
 }
 

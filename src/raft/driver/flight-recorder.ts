@@ -172,15 +172,16 @@ export class FlightRecorder {
 
   /** Returns the kept segments. For `clockMs` and `error`, see `Recording`. */
   recording(clockMs: number, error: string | null = null): Recording {
-    const segments = [...new Set([...this.#aroundTermChange, ...this.#segments])].map(
-      ({ number, start, tape, end, checksums, steps }) => ({
-        number,
-        start,
-        tape: tape.recorded(this.#readMembership),
-        end: end ?? this.#core?.copy() ?? start,
-        checksums: [...checksums.subarray(0, steps)],
-      }),
-    );
+    // A segment may be in both lists. The one that is still being recorded ends with the current state.
+    const kept = new Set([...this.#aroundTermChange, ...this.#segments]);
+    const segments = [...kept].map(({ number, start, tape, end, checksums, steps }) => ({
+      number,
+      start,
+      tape: tape.recorded(this.#readMembership),
+      end: end ?? this.#core?.copy() ?? start,
+      checksums: [...checksums.subarray(0, steps)],
+    }));
+
     return {
       format: RECORDING_FORMAT,
       release: CORE_RELEASE,

@@ -99,33 +99,21 @@ function tagged(tag: number, body: Uint8Array): Uint8Array {
 
 export function encodeFrame(frame: Frame): Uint8Array {
   switch (frame.kind) {
-    case 'raft':
-      return writeMessage(
-        new ByteWriter(1 + maxMessageBytes(frame.message)).u8(TAGS.raft),
-        frame.message,
-      ).finish();
+    case 'raft': {
+      // The message is written directly after its tag, which saves copying its entries again.
+      const writer = new ByteWriter(1 + maxMessageBytes(frame.message)).u8(TAGS.raft);
+      return writeMessage(writer, frame.message).finish();
+    }
     case 'commands':
       return tagged(TAGS.commands, frame.batch.payload);
     case 'incarnation':
       return tagged(TAGS.incarnation, encodeIncarnation(frame.payload));
-    case 'refusal': {
-      // Layout: reason u8, incarnation u32, expected u64.
-      const body = Buffer.alloc(REFUSAL_BYTES);
-      body[0] = REFUSAL_REASONS.indexOf(frame.refusal.reason);
-      body.writeUInt32LE(frame.refusal.incarnation, 1);
-      body.writeBigUInt64LE(BigInt(frame.refusal.expected), 5);
-      return tagged(TAGS.refusal, body);
-    }
+    case 'refusal':
+      return tagged(TAGS.refusal, encodeRefusal(frame.refusal));
     case 'first-entry':
       return tagged(TAGS['first-entry'], frame.entry);
     case 'cluster':
-      return tagged(
-        TAGS.cluster,
-        new ByteWriter(8 + frame.report.members.length)
-          .u64(frame.report.commitIndex)
-          .raw(frame.report.members)
-          .finish(),
-      );
+      return tagged(TAGS.cluster, encodeMembershipReport(frame.report));
     case 'snapshot-chunk':
       return tagged(TAGS['snapshot-chunk'], encodeSnapshotChunk(frame.chunk));
     case 'snapshot-progress':
@@ -144,12 +132,26 @@ export function encodeFrame(frame: Frame): Uint8Array {
 export const mayOvertake = (frame: Uint8Array): boolean =>
   frame[0] === TAGS.raft && !isAppendEntries(frame[1]);
 
+/** Layout: reason u8, incarnation u32, expected u64. */
+function encodeRefusal({ reason, incarnation, expected }: Refusal): Uint8Array {
+  const body = Buffer.alloc(REFUSAL_BYTES);
+  body[0] = REFUSAL_REASONS.indexOf(reason);
+  body.writeUInt32LE(incarnation, 1);
+  body.writeBigUInt64LE(BigInt(expected), 5);
+  return body;
+}
+
 function decodeRefusal(body: Uint8Array): Refusal {
   const bytes = Buffer.from(body.buffer, body.byteOffset, body.byteLength);
   const reason = REFUSAL_REASONS[bytes[0] ?? -1];
   if (bytes.length !== REFUSAL_BYTES || reason === undefined)
     throw new CodecError('a refusal has the wrong length or reason');
   return { reason, incarnation: bytes.readUInt32LE(1), expected: Number(bytes.readBigUInt64LE(5)) };
+}
+
+/** Layout: commit index u64, then the `members` payload. */
+function encodeMembershipReport({ commitIndex, members }: MembershipReport): Uint8Array {
+  return new ByteWriter(8 + members.length).u64(commitIndex).raw(members).finish();
 }
 
 function decodeMembershipReport(body: Uint8Array): MembershipReport {
@@ -312,13 +314,19 @@ export class Outbox {
       this.#frames.set(to, [frame]);
       return;
     }
-    // A Raft message replaces the last queued one if it makes that one redundant.
-    const last = frames.at(-1);
-    if (last?.kind !== 'raft' || frame.kind !== 'raft') frames.push(frame);
-    else if (supersedes(frame.message, last.message)) frames[frames.length - 1] = frame;
-    else if (this.#isHeldBack(to, frames) && carriesCommit(frame.message, last.message))
-      frames[frames.length - 1] = frame;
+
+    if (this.#replacesLast(to, frames, frame)) frames[frames.length - 1] = frame;
     else frames.push(frame);
+  }
+
+  /** Whether `frame` is a Raft message that makes the last of the queued `frames` redundant. */
+  #replacesLast(to: NodeId, frames: readonly Frame[], frame: Frame): boolean {
+    const last = frames.at(-1);
+    if (last?.kind !== 'raft' || frame.kind !== 'raft') return false;
+    if (supersedes(frame.message, last.message)) return true;
+
+    // A held-back heartbeat only delivers a commit index, which an AppendEntries can do as well.
+    return this.#isHeldBack(to, frames) && carriesCommit(frame.message, last.message);
   }
 
   /** Makes the next flush include the held-back frames. */

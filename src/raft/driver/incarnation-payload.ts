@@ -45,11 +45,12 @@ export function decodeIncarnation(payload: Uint8Array): IncarnationPayload {
   checkFormat(payload, 'incarnation');
   const bytes = Buffer.from(payload.buffer, payload.byteOffset, payload.byteLength);
   const nameLength = bytes[1] ?? 0;
-  if (bytes.length !== 2 + nameLength + 12)
-    throw new CodecError('an incarnation payload has the wrong length');
+  const nameEnd = 2 + nameLength;
+  if (bytes.length !== nameEnd + 12) throw new CodecError('an incarnation payload has the wrong length');
+
   return {
-    node: nodeId(bytes.toString('latin1', 2, 2 + nameLength)),
-    replaces: bytes.readUInt32LE(2 + nameLength),
-    nonce: nonceOf(bytes.subarray(6 + nameLength)),
+    node: nodeId(bytes.toString('latin1', 2, nameEnd)),
+    replaces: bytes.readUInt32LE(nameEnd),
+    nonce: nonceOf(bytes.subarray(nameEnd + 4)),
   };
 }

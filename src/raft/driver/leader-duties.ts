@@ -2,6 +2,7 @@ import type { NodeId } from '../../base/ordered-log.ts';
 import type { ChangeRefusal, ProposalRefusal, RoleChangeReason } from '../core/effect.ts';
 import { votersOf } from '../core/membership.ts';
 import { majorityOf } from '../core/quorum.ts';
+import type { PeerProgress } from '../core/raft.ts';
 import { MembershipPolicy, NewFolders, type AdminDone, type AdminRequest } from './membership-policy.ts';
 import { withAnnouncedAddresses, hasSameAddresses, type ClusterMembers, type DiskSpace } from './peers.ts';
 import type { CoreRunner } from './core-runner.ts';
@@ -17,6 +18,9 @@ import { outdatedLeaderReason, raiseRefusalReason } from './version-upgrade.ts';
 import type { ReplicaParts } from './make-replica.ts';
 import type { Replica } from './replica.ts';
 import { ClusterClock, LeaderIntake, LogEndSessions, FailureDetector } from './leader-intake.ts';
+
+const matchIndexesOf = (followers: readonly PeerProgress[]): ReadonlyMap<NodeId, number> =>
+  new Map(followers.map(({ id, matchIndex }) => [id, matchIndex]));
 
 /**
  * The leader's work outside the Raft algorithm (the *core*). It has four jobs:
@@ -155,43 +159,46 @@ export class LeaderDuties<Result> {
     const isUnready = this.#isLoading || (intake === null && this.#logEndScan?.isBlocked === true);
     this.#ticksUnready = isUnready ? this.#ticksUnready + 1 : 0;
     this.#transferIfUnable();
+
+    // Ending an incarnation appends an entry, which needs the intake and disk space.
     if (intake === null || this.#isDiskFull) return;
-    const { peers, guests, commitIndex } = this.#parts.core;
-    for (const { id, matchIndex } of [...peers, ...guests])
-      this.#failureDetector.recordMatchIndex(id, matchIndex, commitIndex);
-    for (const node of this.#failureDetector.silentNodes()) this.#endIncarnation(node, intake);
+    this.#endSilentNodes(intake);
     this.#endNonMembers(intake);
   }
 
-  /**
-   * Accepts a node's batch of commands, or sends it a refusal. The last argument of `refuse` matters only for
-   * a `gap`.
-   */
+  /** Accepts a node's batch of commands, or sends it a refusal. */
   onCommands(from: NodeId, batch: CommandBatch): void {
+    const { incarnation, payload } = batch;
     const intake = this.#readyIntake();
-    if (intake === null) this.#readyNodes.add(from);
-    if (intake === null) this.#replica.refuse(from, 'not-leader', batch.incarnation, 0);
-    else if (this.#exceedsUncommittedLimit(intake, batch))
-      this.#replica.refuse(from, 'too-much-uncommitted', batch.incarnation, 0);
-    else if (
-      this.#isDiskFull ||
-      this.#diskSpace.isMajorityFull ||
-      this.#diskSpace.reserve(batch.payload.length) === 'no-room'
-    )
-      this.#replica.refuse(from, 'no-room', batch.incarnation, 0);
-    else {
-      this.#replica.runner.heartbeatIfLargeCopy(batch.payload.length);
-      const firstMissingSeq = intake.acceptCommands(from, batch);
-      if (firstMissingSeq !== null) this.#replica.refuse(from, 'gap', batch.incarnation, firstMissingSeq);
+    if (intake === null) {
+      this.#readyNodes.add(from);
+      return this.#replica.refuse(from, 'not-leader', incarnation);
     }
+
+    if (this.#exceedsUncommittedLimit(intake, batch))
+      return this.#replica.refuse(from, 'too-much-uncommitted', incarnation);
+
+    const areDisksFull = this.#isDiskFull || this.#diskSpace.isMajorityFull;
+    if (areDisksFull || this.#diskSpace.reserve(payload.length) === 'no-room')
+      return this.#replica.refuse(from, 'no-room', incarnation);
+
+    this.#runner.heartbeatIfLargeCopy(payload.length);
+    const firstMissingSeq = intake.acceptCommands(from, batch);
+    if (firstMissingSeq !== null) this.#replica.refuse(from, 'gap', incarnation, firstMissingSeq);
   }
 
   onIncarnationRequest(from: NodeId, payload: IncarnationPayload): void {
     if (this.#policy === null || this.#isDiskFull) return;
+
     const intake = this.#readyIntake();
-    if (intake === null && payload.nonce !== ENDED) this.#readyNodes.add(from);
-    if (intake === null) this.#earlyRequests.set(from, payload);
-    else intake.acceptIncarnation(from, payload);
+    if (intake !== null) {
+      intake.acceptIncarnation(from, payload);
+      return;
+    }
+
+    // Keep the request until there is an intake. A node that ends its incarnation is stopping, not ready.
+    if (payload.nonce !== ENDED) this.#readyNodes.add(from);
+    this.#earlyRequests.set(from, payload);
   }
 
   administer(request: Exclude<AdminRequest, { kind: 'take-snapshot' }>, done: AdminDone): void {
@@ -233,7 +240,7 @@ export class LeaderDuties<Result> {
     this.#failPendingRaise(`the entry was not appended (${refusal}); try again`);
     const reason = refusal === 'too-much-uncommitted' ? refusal : 'not-leader';
     for (const node of from)
-      this.#replica.refuse(node, reason, this.#parts.applier.sessions.get(node).incarnation, 0);
+      this.#replica.refuse(node, reason, this.#parts.applier.sessions.get(node).incarnation);
   }
 
   proposalRefused(reason: ProposalRefusal): void {
@@ -266,12 +273,14 @@ export class LeaderDuties<Result> {
     if (sessions === null) {
       // A blocked scan needs no scheduling, because applying entries triggers turns.
       if (!this.#logEndScan.isBlocked) schedule();
-    } else {
-      this.#clock.observe(core.log.lastClusterTimeMs, nowMs());
-      this.#intake = new LeaderIntake(sessions, this.#clock);
-      for (const [from, payload] of this.#earlyRequests) this.onIncarnationRequest(from, payload);
-      this.#earlyRequests.clear();
+      return;
     }
+
+    // The scan is complete. Open the intake, and pass it the requests that had to wait.
+    this.#clock.observe(core.log.lastClusterTimeMs, nowMs());
+    this.#intake = new LeaderIntake(sessions, this.#clock);
+    for (const [from, payload] of this.#earlyRequests) this.onIncarnationRequest(from, payload);
+    this.#earlyRequests.clear();
   }
 
   /**
@@ -291,6 +300,15 @@ export class LeaderDuties<Result> {
       this.#parts.observer({ kind: 'node-silent', node });
   }
 
+  /** Ends the incarnations of the nodes that have been silent, or whose logs have stalled, for too long. */
+  #endSilentNodes(intake: LeaderIntake): void {
+    const { peers, guests, commitIndex } = this.#parts.core;
+    for (const { id, matchIndex } of [...peers, ...guests])
+      this.#failureDetector.recordMatchIndex(id, matchIndex, commitIndex);
+
+    for (const node of this.#failureDetector.silentNodes()) this.#endIncarnation(node, intake);
+  }
+
   /**
    * Ends the incarnations of nodes that are no longer members, which also ends their clients' connections.
    */
@@ -308,22 +326,20 @@ export class LeaderDuties<Result> {
     const { core, id, folderId, peers } = this.#parts;
     const members = this.#members.inForce;
     if (members === null) return;
-    const hadGuests = this.#newFolders.guests.length > 0;
-    this.#areMembersSettled = core.membershipCommitted && !hadGuests && this.#areSettled(members);
+
+    // On most ticks there is nothing to change.
+    const hasGuests = this.#newFolders.guests.length > 0;
+    this.#areMembersSettled = core.membershipCommitted && !hasGuests && this.#areSettled(members);
     if (policy.isIdle && this.#areMembersSettled) {
       this.#lagging = [];
       return;
     }
-    // A voter that came back with a new folder first copies the log as a guest (see `NewFolders`).
+
+    // Show the policy which folder each node is connected with, and how much of the log each has.
     const folders = new Map<NodeId, string>([[id, folderId]]);
     for (const [peer, greeting] of peers.greetings) folders.set(peer, greeting.folderId);
-    const matchIndexesOf = (followers: typeof core.peers) =>
-      new Map(followers.map((peer) => [peer.id, peer.matchIndex]));
-    const copied = matchIndexesOf(core.guests);
     const { lastIndex } = core.log;
-    const stillCopying = this.#newFolders.tick({ members: members.members, folders, copied, lastIndex });
-    const { guests } = this.#newFolders;
-    if (hadGuests || guests.length > 0) this.#runner.step({ kind: 'guests', ids: guests });
+    const stillCopying = this.#updateGuests(members, folders);
     const nextMembers = policy.tick({
       self: id,
       members,
@@ -336,14 +352,39 @@ export class LeaderDuties<Result> {
     });
     this.#reportLagging(policy.laggingLearners(members));
     if (nextMembers === null) return;
-    if (!this.#recordVotersBeforeGrowing(members, nextMembers))
-      return policy.refused('another-change-under-way');
-    this.#changeRefusal = null;
-    const clusterTimeMs = this.#readyIntake()?.stampMs(this.#parts.nowMs()) ?? core.log.lastClusterTimeMs;
-    this.#runner.step({ kind: 'change-members', payload: encodeMembers(nextMembers), clusterTimeMs });
-    const refusal = this.#changeRefusal as ChangeRefusal | null;
+
+    const refusal = this.#proposeMembers(members, nextMembers);
     if (refusal === null) policy.appended();
     else policy.refused(refusal);
+  }
+
+  /**
+   * Tells the core which nodes are guests. A voter that came back with a new folder first copies the log as
+   * one (see `NewFolders`). Returns the guests that have not finished copying.
+   */
+  #updateGuests({ members }: MembersPayload, folders: ReadonlyMap<NodeId, string>): ReadonlySet<NodeId> {
+    const { core } = this.#parts;
+    const hadGuests = this.#newFolders.guests.length > 0;
+    const copied = matchIndexesOf(core.guests);
+    const stillCopying = this.#newFolders.tick({ members, folders, copied, lastIndex: core.log.lastIndex });
+
+    const { guests } = this.#newFolders;
+    if (hadGuests || guests.length > 0) this.#runner.step({ kind: 'guests', ids: guests });
+    return stillCopying;
+  }
+
+  /** Asks the core to append the membership `next`. Returns the reason for a refusal, or null if it did. */
+  #proposeMembers(current: MembersPayload, next: MembersPayload): ChangeRefusal | null {
+    const { core, nowMs } = this.#parts;
+
+    // A full disk is reported as a refusal that the policy retries.
+    if (!this.#recordVotersBeforeGrowing(current, next)) return 'another-change-under-way';
+
+    // If the core refuses, `step` sets `#changeRefusal` through `changeRefused`.
+    this.#changeRefusal = null;
+    const clusterTimeMs = this.#readyIntake()?.stampMs(nowMs()) ?? core.log.lastClusterTimeMs;
+    this.#runner.step({ kind: 'change-members', payload: encodeMembers(next), clusterTimeMs });
+    return this.#changeRefusal;
   }
 
   /**
@@ -386,7 +427,8 @@ export class LeaderDuties<Result> {
       const { id, role, promote, replaces, folderId: recordedFolder } = member;
       const folder = id === self ? folderId : (peers.outgoingFolder(id) ?? recordedFolder);
       const matchesLog = folder === recordedFolder && hasSameAddresses(member, this.#addressesOf(member));
-      return (role === 'voter' || !promote) && replaces === null && matchesLog;
+      const awaitsPromotion = role === 'learner' && promote;
+      return !awaitsPromotion && replaces === null && matchesLog;
     };
     return members.every(isSettled);
   }
@@ -407,58 +449,69 @@ export class LeaderDuties<Result> {
 
   /**
    * Transfers leadership if this leader cannot accept commands, because its disk is full or it is still
-   * starting. The target is a voter with disk space, and a majority must have space. A starting leader waits
-   * until some node is ready, and prefers that node. The target may still be unable to lead, so ties go to
-   * the next voter in membership order. Otherwise two nodes could transfer to each other and never to the
-   * third.
+   * starting. It tries at most once per election timeout.
    */
   #transferIfUnable(): void {
+    const { core, settings } = this.#parts;
     this.#ticksUntilTransfer -= 1;
-    const { core, peers, settings } = this.#parts;
-    const ready = this.#readyNodes;
-    const isUnable = this.#isDiskFull || (this.#ticksUnready >= settings.electionTicks && ready.size > 0);
-    if (!isUnable || core.transferTarget !== null || this.#ticksUntilTransfer > 0) return;
-    const voters = core.membership.members.filter(({ role }) => role === 'voter').map(({ id }) => id);
-    const votersWithSpace = voters.filter(
-      (voter) => !peers.withFullDisk.has(voter) && !(voter === core.id && this.#isDiskFull),
-    );
-    if (votersWithSpace.length < majorityOf(voters.length)) return;
-    const ownIndex = voters.indexOf(core.id);
-    const rotation = [...voters.slice(ownIndex + 1), ...voters.slice(0, ownIndex + 1)];
-    const targets = core.peers.filter(({ id }) => votersWithSpace.includes(id) && peers.greetings.has(id));
-    // Unless the disk is full, prefer the nodes that are ready. Among those, pick the longest log.
-    const [best] = targets
-      .filter(
-        ({ id }) => this.#isDiskFull || ready.has(id) || !targets.some((target) => ready.has(target.id)),
-      )
-      .toSorted((a, b) => b.matchIndex - a.matchIndex || rotation.indexOf(a.id) - rotation.indexOf(b.id));
-    if (best === undefined) return;
+
+    // If all nodes are still starting, a transfer would gain nothing. So wait until one is ready.
+    const isHoldingUpOthers = this.#ticksUnready >= settings.electionTicks && this.#readyNodes.size > 0;
+    if (!this.#isDiskFull && !isHoldingUpOthers) return;
+    if (core.transferTarget !== null || this.#ticksUntilTransfer > 0) return;
+
+    const successor = this.#chooseSuccessor();
+    if (successor === undefined) return;
     this.#ticksUntilTransfer = settings.electionTicks;
-    this.#runner.step({ kind: 'transfer', to: best.id });
+    this.#runner.step({ kind: 'transfer', to: successor });
   }
 
+  /** Chooses the connected voter with disk space that is most likely to be able to lead, if there is one. */
+  #chooseSuccessor(): NodeId | undefined {
+    const { core, peers } = this.#parts;
+    const voters = core.membership.members.filter(({ role }) => role === 'voter').map(({ id }) => id);
+
+    // Unless a majority has disk space, no leader could commit anything.
+    const hasFullDisk = (voter: NodeId): boolean =>
+      peers.withFullDisk.has(voter) || (voter === core.id && this.#isDiskFull);
+    const votersWithSpace = voters.filter((voter) => !hasFullDisk(voter));
+    if (votersWithSpace.length < majorityOf(voters.length)) return undefined;
+
+    // A leader that gives way because it is still starting prefers the nodes that have finished starting.
+    const targets = core.peers.filter(({ id }) => votersWithSpace.includes(id) && peers.greetings.has(id));
+    const readyTargets = targets.filter(({ id }) => this.#readyNodes.has(id));
+    const candidates = !this.#isDiskFull && readyTargets.length > 0 ? readyTargets : targets;
+
+    // The longest log wins. The winner may be unable to lead too, so a tie goes to the next voter after this
+    // one: n1 picks n2, and n2 picks n3. Otherwise n1 and n2 could pick each other forever.
+    const ownIndex = voters.indexOf(core.id);
+    const rotation = [...voters.slice(ownIndex + 1), ...voters.slice(0, ownIndex + 1)];
+    const [best] = candidates.toSorted(
+      (a, b) => b.matchIndex - a.matchIndex || rotation.indexOf(a.id) - rotation.indexOf(b.id),
+    );
+    return best?.id;
+  }
+
+  /** Handles an operator's request to transfer leadership to `to`, or with null to any up-to-date voter. */
   #transfer(to: NodeId | null, done: AdminDone): void {
     const { core } = this.#parts;
     this.#runner.step({ kind: 'transfer', to });
 
-    // The core ignores an invalid target, and then continues any earlier transfer.
+    // The core ignores an invalid target, and then continues any earlier transfer. So its current target
+    // shows whether it accepted this one.
     const target = core.transferTarget;
-    if (target !== null && (to === null || to === target))
-      done({
-        kind: 'done',
-        what: `transferring leadership to ${to ?? 'the first voter that is up to date'}`,
-      });
-    else if (to === core.id && target !== null)
-      done({ kind: 'refused', why: `a transfer to ${target} is in progress; try again when it has ended` });
-    else if (to === core.id) done({ kind: 'done', what: `${to} is already the leader` });
-    else
-      done({
-        kind: 'refused',
-        why:
-          to === null
-            ? 'cannot transfer leadership: no other voter is reachable'
-            : `cannot transfer leadership to ${to}: it is not a voter`,
-      });
+    if (target !== null && (to === null || to === target)) {
+      const what = `transferring leadership to ${to ?? 'the first voter that is up to date'}`;
+      return done({ kind: 'done', what });
+    }
+
+    // The core ignored the request. Work out why.
+    if (to === null)
+      return done({ kind: 'refused', why: 'cannot transfer leadership: no other voter is reachable' });
+    if (to !== core.id)
+      return done({ kind: 'refused', why: `cannot transfer leadership to ${to}: it is not a voter` });
+    if (target === null) return done({ kind: 'done', what: `${to} is already the leader` });
+    done({ kind: 'refused', why: `a transfer to ${target} is in progress; try again when it has ended` });
   }
 
   /**
@@ -471,23 +524,27 @@ export class LeaderDuties<Result> {
     const target = { writes: program.reads.highest, behaviour: program.behaviour };
     const { writes, behaviour } = applier.versions;
     const memberVersions = { self: id, membership: core.membership, greetings: peers.greetings };
-    const nothingToRaise = writes >= target.writes && behaviour >= target.behaviour;
-    // The reason to refuse, or null. Even with nothing to raise, this leader's release may be outdated.
-    const why = nothingToRaise
-      ? outdatedLeaderReason(target.writes, memberVersions)
-      : raiseRefusalReason(target.writes, memberVersions);
-    if (nothingToRaise && why === null)
-      done({ kind: 'done', what: `the cluster writes version ${writes} already` });
-    else if (why !== null) done({ kind: 'refused', why });
-    else if (intake === null || this.#pendingRaise !== null)
-      done({
+
+    // This release has nothing newer to offer. That is a success, unless other members run a newer release.
+    if (writes >= target.writes && behaviour >= target.behaviour) {
+      const why = outdatedLeaderReason(target.writes, memberVersions);
+      if (why !== null) return done({ kind: 'refused', why });
+      return done({ kind: 'done', what: `the cluster writes version ${writes} already` });
+    }
+
+    // Every member must be able to read the new version.
+    const why = raiseRefusalReason(target.writes, memberVersions);
+    if (why !== null) return done({ kind: 'refused', why });
+
+    if (intake === null || this.#pendingRaise !== null) {
+      return done({
         kind: 'refused',
         why: 'this node was just elected, or is already raising the version; try again',
       });
-    else {
-      intake.acceptVersion(id, target);
-      this.#pendingRaise = { writes: target.writes, done };
     }
+
+    intake.acceptVersion(id, target);
+    this.#pendingRaise = { writes: target.writes, done };
   }
 
   /** Completes a `raise-version` request once its entry has been applied here. */

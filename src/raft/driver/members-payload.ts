@@ -67,9 +67,12 @@ export function decodeMembers(payload: Uint8Array): MembersPayload {
     throw new CodecError(
       `a members payload has format ${format}; this program reads format ${MEMBERS_FORMAT}`,
     );
+
   const bytes = Buffer.from(payload.buffer, payload.byteOffset, payload.byteLength);
-  const headEnd = bytes.length < HEAD_OFFSET ? Infinity : HEAD_OFFSET + bytes.readUInt32LE(1);
+  if (bytes.length < HEAD_OFFSET) throw new CodecError('a members payload is cut short');
+  const headEnd = HEAD_OFFSET + bytes.readUInt32LE(1);
   if (headEnd > bytes.length) throw new CodecError('a members payload is cut short');
+
   const { clusterId, members } = parseHead(bytes.toString('utf8', HEAD_OFFSET, headEnd));
   return { clusterId, members: members.map(parseMember), genesis: payload.subarray(headEnd) };
 }

@@ -233,8 +233,10 @@ export class MembershipPolicy {
    */
   #demotion({ members, folders, stillCopying }: PolicyInput): MembersPayload | null {
     const withNewFolder = members.members.filter(
-      ({ id, folderId }) => (folders.get(id) ?? folderId) !== folderId && stillCopying?.has(id) !== true,
+      (member) => hasNewFolder(member, folders) && stillCopying?.has(member.id) !== true,
     );
+
+    // A learner goes first. Recording its new folder leaves the voters as they are.
     const demoted = withNewFolder.find(({ role }) => role === 'learner') ?? withNewFolder[0];
     if (demoted === undefined) return null;
 
@@ -252,30 +254,24 @@ export class MembershipPolicy {
     );
   }
 
-  /**
-   * Promotes a learner that has caught up (dissertation §4.2.1).
-   *
-   * With an even number of voters, a learner is promoted after one election timeout, however far behind it
-   * is. One more voter then does not raise the majority, and lets the cluster survive one more failure. That
-   * shortcut does not apply to a learner that replaces another node, because that node has the whole log.
-   * Such a learner waits until it has caught up or used up its rounds.
-   */
+  /** Promotes a learner that has caught up (dissertation §4.2.1). */
   #promotion(input: PolicyInput): MembersPayload | null {
     const { members } = input.members;
     const hasEvenVoters = members.filter(({ role }) => role === 'voter').length % 2 === 0;
-    const mayVote = (status: CatchUpStatus, { id, replaces }: ClusterMember): boolean =>
-      status === 'caught-up' ||
-      (hasEvenVoters &&
-        (status === 'lagging' || (replaces === null && this.#catchUp.hasWaitedOneTimeout(id))));
-    const ready = members.filter(
-      (member) =>
-        member.role === 'learner' &&
-        member.promote &&
-        input.folders.get(member.id) === member.folderId &&
-        mayVote(this.#catchUpStatusOf(member.id, input), member),
+
+    // A candidate awaits promotion, and is connected with its recorded folder.
+    const candidates = members.filter(
+      ({ id, role, promote, folderId }) =>
+        role === 'learner' && promote && input.folders.get(id) === folderId,
+    );
+
+    // All candidates are checked, because that advances their catch-up rounds. Only one is promoted.
+    const ready = candidates.filter((learner) =>
+      this.#mayVote(learner, this.#tickCatchUp(learner.id, input), hasEvenVoters),
     );
     const [first] = ready;
     if (first === undefined) return null;
+
     const voter: ClusterMember = { ...first, role: 'voter', promote: false };
     return withMembers(
       input.members,
@@ -283,26 +279,45 @@ export class MembershipPolicy {
     );
   }
 
+  #mayVote({ id, replaces }: ClusterMember, status: CatchUpStatus, hasEvenVoters: boolean): boolean {
+    if (status === 'caught-up') return true;
+
+    // With an odd number of voters, one more raises the majority, as from 2 of 3 to 3 of 4. A slow voter
+    // could then delay commits.
+    if (!hasEvenVoters) return false;
+
+    // With an even number, the majority stays, as from 2 of 2 to 2 of 3, and the cluster survives one more
+    // failure. So even a slow learner is promoted.
+    if (status === 'lagging') return true;
+
+    // For the same reason, one election timeout of waiting is enough, however far behind the learner is. The
+    // exception is a replacement, whose promotion removes a node that has the whole log.
+    return replaces === null && this.#catchUp.hasWaitedOneTimeout(id);
+  }
+
   /**
    * Updates the addresses of members that have moved, once the addresses have been stable for a while. Two
    * processes with copies of one folder would otherwise take turns changing them.
    */
   #relocation({ members, folders, addresses }: PolicyInput): MembersPayload | null {
+    // Only a node that is connected with its recorded folder may change its addresses.
     const known = members.members.filter(({ id, folderId }) => folders.get(id) === folderId);
     const moved = movedMembers(known, addresses);
+
+    // Any difference from the last tick's changes restarts the wait.
     const key = moved.map(({ id, peer, client, http }) => [id, peer, client, http].join()).join(' ');
-    this.#addressChanges = {
-      key,
-      ticks: key === this.#addressChanges.key ? this.#addressChanges.ticks + 1 : 0,
-    };
-    if (moved.length === 0 || this.#addressChanges.ticks < this.#retryTicks) return null;
+    const stableTicks = key === this.#addressChanges.key ? this.#addressChanges.ticks + 1 : 0;
+    this.#addressChanges = { key, ticks: stableTicks };
+    if (moved.length === 0 || stableTicks < this.#retryTicks) return null;
+
     return withMembers(
       members,
       members.members.map((member) => moved.find(({ id }) => id === member.id) ?? member),
     );
   }
 
-  #catchUpStatusOf(id: NodeId, { matchIndexes, lastIndex, folders }: PolicyInput): CatchUpStatus {
+  /** Advances a learner's catch-up by one tick, and returns its status. An absent learner starts over. */
+  #tickCatchUp(id: NodeId, { matchIndexes, lastIndex, folders }: PolicyInput): CatchUpStatus {
     const matchIndex = matchIndexes.get(id);
     if (matchIndex === undefined || !folders.has(id)) {
       this.#catchUp.forget(id);
@@ -310,6 +325,12 @@ export class MembershipPolicy {
     }
     return this.#catchUp.tick(id, matchIndex, lastIndex);
   }
+}
+
+/** Whether the member is connected with another folder than the one in the log. */
+function hasNewFolder({ id, folderId }: ClusterMember, folders: ReadonlyMap<NodeId, string>): boolean {
+  const connectedFolder = folders.get(id);
+  return connectedFolder !== undefined && connectedFolder !== folderId;
 }
 
 /**
@@ -327,16 +348,16 @@ function withoutReplaced(current: MembersPayload, gate: MembershipGate): Members
   const removed = current.members.find(({ id }) => id === successor?.replaces);
   if (removed === undefined) return null;
 
-  // The removed member may itself be a successor, whose predecessor the gate still keeps. Only its entry
-  // records that replacement, so its own successors inherit it. Otherwise their `replaces` is cleared.
+  // Replacements can form a chain. Suppose that n4 replaces n1, n5 replaces n4, and the gate still keeps n1.
+  // Only n4's record says that n1 is to go. So when the voter n4 is removed, n5 inherits that duty.
   const inherited = removed.role === 'voter' ? removed.replaces : null;
-  const remaining = current.members
-    .filter((member) => member !== removed)
-    .map((member) =>
-      member.replaces === removed.id
-        ? { ...member, replaces: inherited === member.id ? null : inherited }
-        : member,
-    );
+  const withInheritance = (member: ClusterMember): ClusterMember => {
+    if (member.replaces !== removed.id) return member;
+    const wouldReplaceItself = inherited === member.id;
+    return { ...member, replaces: wouldReplaceItself ? null : inherited };
+  };
+
+  const remaining = current.members.filter((member) => member !== removed).map(withInheritance);
   return withMembers(current, remaining);
 }
 
@@ -368,7 +389,7 @@ function changeFor(request: MembershipRequest, current: MembersPayload): Members
   switch (request.kind) {
     case 'add-member':
       return request.voter === false
-        ? addition(request.member, null, current, false)
+        ? addition(request.member, current, { replaces: null, promote: false })
         : promotionOrAddition(request.member, current);
     case 'replace-member':
       return replacement(request.old, request.member, current);
@@ -403,7 +424,8 @@ function promotionOrAddition(member: NewMember, current: MembersPayload): Member
   const nonVoter = current.members.find(
     ({ id, role, promote }) => id === member.id && role === 'learner' && !promote,
   );
-  if (nonVoter === undefined) return addition(member, null, current);
+  if (nonVoter === undefined) return addition(member, current, { replaces: null, promote: true });
+
   const members = current.members.map((one) => (one === nonVoter ? { ...one, promote: true } : one));
   return { kind: 'change', members: withMembers(current, members) };
 }
@@ -413,9 +435,8 @@ function promotionOrAddition(member: NewMember, current: MembersPayload): Member
  */
 function addition(
   member: NewMember,
-  replaces: NodeId | null,
   current: MembersPayload,
-  promote = true,
+  { replaces, promote }: Pick<ClusterMember, 'replaces' | 'promote'>,
 ): MembersChange {
   if (current.members.some(({ id }) => id === member.id)) {
     return { kind: 'refused', why: `${member.id} is already a member; choose another name for the new node` };
@@ -450,7 +471,8 @@ function replacement(old: NodeId, member: NewMember, current: MembersPayload): M
     };
   }
   if (!current.members.some(({ id }) => id === old)) return notAMember(old, current);
-  return addition(member, old, current);
+
+  return addition(member, current, { replaces: old, promote: true });
 }
 
 function removal(id: NodeId, current: MembersPayload): MembersChange {
@@ -505,7 +527,7 @@ export class NewFolders {
   /** Called once per tick. Returns the nodes whose new folder is still copying the log. */
   tick({ members, folders, copied, lastIndex }: Followers): ReadonlySet<NodeId> {
     const voters = members.filter(({ role }) => role === 'voter');
-    const withNewFolder = voters.filter(({ id, folderId }) => (folders.get(id) ?? folderId) !== folderId);
+    const withNewFolder = voters.filter((voter) => hasNewFolder(voter, folders));
     const delayed = voters.length % 2 === 0 ? [] : withNewFolder;
 
     // Track exactly the delayed voters. One that returns with yet another folder starts over.

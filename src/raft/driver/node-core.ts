@@ -136,11 +136,11 @@ export class NodeCore extends Raft {
   override get peers(): readonly PeerProgress[] {
     const { guests } = this;
     const peers = super.peers.map(withName).filter(({ id }) => !guests.some((guest) => guest.id === id));
+
     // Drop a removed (`leaving`) server if its node also appears as a member, or later in the list.
-    return peers.filter(
-      ({ id, leaving }, position) =>
-        !leaving || !peers.some((peer, at) => peer.id === id && (!peer.leaving || at > position)),
-    );
+    const isSuperseded = ({ id, leaving }: PeerProgress, position: number): boolean =>
+      leaving && peers.some((other, at) => other.id === id && (!other.leaving || at > position));
+    return peers.filter((peer, position) => !isSuperseded(peer, position));
   }
 
   override get guests(): readonly PeerProgress[] {
@@ -180,12 +180,12 @@ export class NodeCore extends Raft {
       case 'guests':
         // A node that is not connected has no known folder, and is left out.
         return { ...input, ids: input.ids.flatMap((id) => this.#outgoingServer(id) ?? []) };
-      case 'leader-suspected':
-        // `this.leader` is the leader's name, and `super.leader` its server ID.
-        return {
-          ...input,
-          leader: this.leader === input.leader ? (super.leader ?? input.leader) : input.leader,
-        };
+      case 'leader-suspected': {
+        // `this.leader` is the leader's name, and `super.leader` its server ID. Any other name can stay,
+        // because the core ignores a suspicion of a node that is not its leader.
+        const server = this.leader === input.leader ? super.leader : null;
+        return { ...input, leader: server ?? input.leader };
+      }
       case 'tick':
       case 'propose':
       case 'persisted':
@@ -250,9 +250,9 @@ export class NodeCore extends Raft {
   /** Returns the server to which the leader sends the log under this node name. */
   #followerServer(node: NodeId): NodeId {
     const connected = this.#outgoingServer(node);
-    return connected !== null && [...super.guests, ...super.peers].some(({ id }) => id === connected)
-      ? connected
-      : this.#memberServer(node);
+    const isFollowing =
+      connected !== null && [...super.guests, ...super.peers].some(({ id }) => id === connected);
+    return isFollowing ? connected : this.#memberServer(node);
   }
 
   /** The server that this node's frames for that name would reach, or null without a connection. */
@@ -343,10 +343,12 @@ class TermLeaders {
   /** Called at startup and after each step. */
   observe({ term, leader, log }: TermView): void {
     this.#log = log;
+
     if (leader !== null) {
-      if (this.#lastLeader?.leader !== leader || this.#lastLeader.term !== term)
-        this.#lastLeader = { term, leader };
+      const isKnown = this.#lastLeader?.leader === leader && this.#lastLeader.term === term;
+      if (!isKnown) this.#lastLeader = { term, leader };
     } else if (this.#lastLeader === null) {
+      // A restarted core knows no leader, but this term's no-op may name one.
       const named = leaderNamedIn(log, term);
       if (named !== null) this.#lastLeader = { term, leader: named };
     }
@@ -358,19 +360,26 @@ class TermLeaders {
   }
 
   /**
-   * Whether the core should receive this message. While this server has a leader, possibly itself, it ignores
-   * any other leader of that term. The leader without a majority then steps down through check-quorum.
-   * Once this server has no leader, throws `DifferentHistoryError` if its entries of that term came from
-   * another leader than the sender.
+   * Whether the core should receive this message. Throws `DifferentHistoryError` if the message proves that
+   * this server holds entries of a rival leader.
    */
   accepts(from: NodeId, message: Message, { term, leader, log }: TermView): boolean {
-    if (message.kind !== 'append-entries' && message.kind !== 'heartbeat' && message.kind !== 'timeout-now')
-      return true;
+    const claimsLeadership =
+      message.kind === 'append-entries' || message.kind === 'heartbeat' || message.kind === 'timeout-now';
+    if (!claimsLeadership) return true;
+
     const known = message.term === term ? this.leaderOf(term) : null;
-    if (known !== null && known !== from) {
+    const isSecondLeader = known !== null && known !== from;
+    if (isSecondLeader) {
+      // While this server has a leader, possibly itself, it ignores the other one. Whichever of the two lacks
+      // a majority then steps down through check-quorum.
       if (leader !== null) return false;
+
+      // The first leader is gone. This server can follow the second only if it has no entries of the first.
       if (log.lastTerm === term) throwTwoLeaders(term, known, from);
     }
+
+    // The no-ops among the entries name the leaders of their terms, which may be earlier ones.
     if (message.kind === 'append-entries' && message.term >= term) assertSameLeaders(log, message.entries);
     return true;
   }
@@ -497,12 +506,9 @@ export function recordDataLoss(
       { cause },
     );
   }
-  throw new DiskForgotError(
-    `${error.message}. ${mustDiscardLog ? RESTART_WITHOUT_LOG_ADVICE : RESTART_ADVICE}`,
-    {
-      cause: error,
-    },
-  );
+
+  const advice = mustDiscardLog ? RESTART_WITHOUT_LOG_ADVICE : RESTART_ADVICE;
+  throw new DiskForgotError(`${error.message}. ${advice}`, { cause: error });
 }
 
 /** A lost majority is reported only after this many election timeouts without a leader. */
@@ -555,11 +561,10 @@ function lostMajorityReason(
   const lost = voters.filter(({ id, folderId }) => (folderOf(id) ?? folderId) !== folderId);
   const remaining = voters.filter((voter) => !lost.includes(voter));
   if (lost.length === 0 || remaining.length >= majorityOf(voters.length)) return null;
+
   const nodeNames = (list: readonly ClusterMember[]): string => list.map(({ id }) => id).join(' and ');
-  const whoHasData =
-    remaining.length === 0
-      ? 'no node here has'
-      : `only ${nodeNames(remaining)} ${remaining.length === 1 ? 'has' : 'have'}`;
+  const verb = remaining.length === 1 ? 'has' : 'have';
+  const whoHasData = remaining.length === 0 ? 'no node here has' : `only ${nodeNames(remaining)} ${verb}`;
   return (
     `an operator: ${nodeNames(lost)} came back with other data folders, and ${whoHasData} the data of this cluster, which is not a majority of ${voters.length}. ` +
     `If a volume is not mounted, mount it and start its node again. If the data is lost, ${recoveryAdvice}: it starts a new cluster from the data of one node`

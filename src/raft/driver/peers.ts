@@ -303,7 +303,9 @@ export class ClusterMembers {
 /** Finds the membership at the core's `membershipIndex`, in the log or else in the snapshot. */
 function payloadInForce({ membership, membershipIndex: index, log, snapshot }: Raft): Uint8Array | null {
   if (membership.members.length === 0) return null;
-  const entry = index > log.baseIndex && index <= log.lastIndex ? log.entryAt(index) : null;
+
+  const isInLog = index > log.baseIndex && index <= log.lastIndex;
+  const entry = isInLog ? log.entryAt(index) : null;
   return entry?.kind === 'members' ? entry.payload : (snapshot?.members ?? null);
 }
 
@@ -337,7 +339,8 @@ export class MembershipNotifier<Result> {
   /** True if this node is not a member, according to its own log or to a peer that is further ahead. */
   get isRemoved(): boolean {
     const { core, id } = this.#parts;
-    const latest = this.#newerPeerMembership ?? (core.membershipCommitted ? this.#members.inForce : null);
+    const ownCommitted = core.membershipCommitted ? this.#members.inForce : null;
+    const latest = this.#newerPeerMembership ?? ownCommitted;
     return latest !== null && latest.members.every((member) => member.id !== id);
   }
 
@@ -439,9 +442,12 @@ export class MembershipNotifier<Result> {
     const peers = new Map<NodeId, PeerAddress>();
     for (const [id, { address }] of this.#leaving) peers.set(id, { id, address });
     for (const { id, peer } of members) {
+      if (id === self) continue;
+
+      // The log may have no address for a node. The configured one is used then, if there is one.
       const candidates = this.#candidateAddresses(id, peer);
-      if (id !== self)
-        peers.set(id, { id, address: peer === '' ? (candidates[0] ?? '') : peer, places: candidates });
+      const address = peer === '' ? (candidates[0] ?? '') : peer;
+      peers.set(id, { id, address, places: candidates });
     }
 
     // If no address is known, keep the network's own list. A cluster of one is the exception, because it
@@ -542,9 +548,11 @@ export class DiskSpace<Result> {
   trimToFit(message: Message): Message | null {
     if (message.kind !== 'append-entries') return message;
     const { term, entries } = message;
-    const count = entries.findIndex((entry) => !this.#fits(entry, term));
-    if (count === -1) return message;
-    return count === 0 ? null : { ...message, entries: entries.slice(0, count) };
+    const firstTooLarge = entries.findIndex((entry) => !this.#fits(entry, term));
+
+    const doAllFit = firstTooLarge === -1;
+    if (doAllFit) return message;
+    return firstTooLarge === 0 ? null : { ...message, entries: entries.slice(0, firstTooLarge) };
   }
 
   /** Reserves disk space for `bytes` of commands in this turn. */
@@ -586,8 +594,10 @@ export class DiskSpace<Result> {
     const hasChanged = peers.recordDiskSpace(id, status);
 
     this.#ticksSinceReport += 1;
+    const isReportDue = this.#ticksSinceReport >= REPORT_EVERY_TIMEOUTS * settings.electionTicks;
+    if (!hasChanged && !isReportDue) return;
+
     if (hasChanged) this.#parts.observer({ kind: 'disk-room', node: id, room: status });
-    else if (this.#ticksSinceReport < REPORT_EVERY_TIMEOUTS * settings.electionTicks) return;
     this.#ticksSinceReport = 0;
     for (const peer of peers.greetings.keys()) this.#runner.send(peer, { kind: 'room', room: status });
   }

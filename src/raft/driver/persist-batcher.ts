@@ -55,8 +55,10 @@ export class PersistBatcher {
   /** Removes the entries from this index on, whether they were collected here or are already stored. */
   #truncate(from: LogIndex): void {
     const first = this.#entries[0];
+    const isWithinCollected = first !== undefined && first.index < from;
+
     // After a reset, or if the cut lies within the collected entries, the store has nothing to truncate.
-    if (this.#reset !== null || (first !== undefined && first.index < from)) {
+    if (this.#reset !== null || isWithinCollected) {
       this.#entries = this.#entries.filter((entry) => entry.index < from);
       return;
     }
@@ -64,6 +66,6 @@ export class PersistBatcher {
     // All collected entries are truncated. Any earlier ones are already in the store, which must truncate
     // them. Of several cuts in one turn, the lowest counts.
     this.#entries = [];
-    this.#truncateFrom = this.#truncateFrom === null || from < this.#truncateFrom ? from : this.#truncateFrom;
+    if (this.#truncateFrom === null || from < this.#truncateFrom) this.#truncateFrom = from;
   }
 }

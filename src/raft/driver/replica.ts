@@ -298,8 +298,11 @@ export class Replica<Result> {
       this.#parts.observer({ kind: 'bad-frame', from, why: error.message });
       return;
     }
+
     // A pre-vote is no sign of life, because its sender follows no leader and serves no client.
-    if (frame.kind !== 'raft' || frame.message.kind !== 'pre-vote') this.leadership.recordContact(from);
+    const isPreVote = frame.kind === 'raft' && frame.message.kind === 'pre-vote';
+    if (!isPreVote) this.leadership.recordContact(from);
+
     switch (frame.kind) {
       case 'raft':
         this.#parts.observer({ kind: 'received', from, message: frame.message });
@@ -353,9 +356,12 @@ export class Replica<Result> {
    */
   #hasAppended(message: Message | null): boolean {
     const last = message?.kind === 'append-entries' ? message.entries.at(-1) : undefined;
+    if (last === undefined) return false;
+
+    // The log may have had an equal entry already, so only the identical object proves the append.
     const { log } = this.#core;
-    if (last === undefined || last.index <= log.baseIndex || last.index !== log.lastIndex) return false;
-    return log.entryAt(last.index) === last;
+    const isAtLogEnd = last.index > log.baseIndex && last.index === log.lastIndex;
+    return isAtLogEnd && log.entryAt(last.index) === last;
   }
 
   /** Carries out an effect that needs neither disk nor network. It runs at once, to keep effects in order. */
@@ -435,7 +441,7 @@ export class Replica<Result> {
    * On the leader, reports to a node that its commands were refused. For a `gap`, `expected` is the first
    * missing sequence number.
    */
-  refuse(to: NodeId, reason: RefusalReason, incarnation: Incarnation, expected: number): void {
+  refuse(to: NodeId, reason: RefusalReason, incarnation: Incarnation, expected = 0): void {
     const refusal = { reason, incarnation, expected };
     if (to === this.#parts.id) this.ownSession.refused(to, refusal);
     else this.runner.send(to, { kind: 'refusal', refusal });

@@ -136,6 +136,9 @@ const PROBE_SEQ = Number.MAX_SAFE_INTEGER;
 /** The initial backoff after the leader refuses this node's commands. It doubles with each refusal. */
 const FIRST_BACKOFF_TICKS = 2;
 
+/** Stands for "no gap". Sequence numbers start at 1. */
+const NO_GAP = 0;
+
 /**
  * Sends this node's commands to the leader under its current incarnation, and delivers their results to the
  * listener. Whenever a send may have been lost, it probes for the first command that the leader lacks, and
@@ -157,10 +160,10 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
   /** The last applied sequence number as of the previous tick. */
   #progressSeq = 0;
   /**
-   * The first sequence number of the last gap that was resent, or 0 for none. Late refusals for the same gap
-   * are ignored.
+   * The first sequence number of the last gap that was resent. Late refusals for the same gap are ignored.
    */
-  #lastResentGap = 0;
+  #lastResentGap = NO_GAP;
+  /** An upper bound of the bytes that were resent for that gap. */
   #resentBytes = 0;
   /** No commands are sent until a probe is answered, so that the answer covers all commands in flight. */
   #probe: 'none' | 'due' | 'sent' = 'none';
@@ -212,7 +215,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
   #startProbe(): void {
     this.#probe = 'due';
     this.#ticksWithoutProgress = 0;
-    this.#lastResentGap = 0;
+    this.#lastResentGap = NO_GAP;
   }
 
   /** Resends the commands or the incarnation request in flight, after a role change or a new connection. */
@@ -221,7 +224,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     this.#submitter.resendAll();
     this.#backoffTicks = 0;
     this.#ticksWithoutProgress = 0;
-    this.#lastResentGap = 0;
+    this.#lastResentGap = NO_GAP;
     this.#probe = 'none';
   }
 
@@ -250,28 +253,45 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
    * incarnation.
    */
   sendPending(state: 'staying' | 'leaving'): void {
-    const { core, applier, program, scheduleLater } = this.#parts;
-    const { leader } = core;
+    const { leader } = this.#parts.core;
     if (leader === null) return;
-    // A lagging replica would ask to replace an outdated incarnation. Without an incarnation, it has no
-    // commands to send either.
-    if (this.incarnation === null && (this.#mayBeBehind || state === 'leaving' || !this.#hasValidName))
-      return;
-    const nonce = this.#ownIncarnation.takeRequestNonce();
-    if (nonce !== null) {
-      const { incarnation: replaces } = applier.sessions.get(this.#id);
-      this.#replica.sendToLeader(leader, {
-        kind: 'incarnation',
-        payload: { node: this.#id, replaces, nonce },
-      });
+
+    // Without an incarnation there are no commands to send, and the node can only request one. It waits until
+    // it has caught up, because it would otherwise ask to replace an outdated incarnation.
+    if (this.incarnation === null) {
+      if (this.#mayBeBehind || state === 'leaving' || !this.#hasValidName) return;
+      this.#requestIncarnation(leader);
     }
+
+    this.#sendCommands(leader);
+  }
+
+  /** Asks the leader for a new incarnation, unless the last request may still be answered. */
+  #requestIncarnation(leader: NodeId): void {
+    const nonce = this.#ownIncarnation.takeRequestNonce();
+    if (nonce === null) return;
+
+    const { incarnation: replaces } = this.#parts.applier.sessions.get(this.#id);
+    this.#replica.sendToLeader(leader, { kind: 'incarnation', payload: { node: this.#id, replaces, nonce } });
+  }
+
+  /**
+   * Sends a probe if one is due, and otherwise the batches that are ready. Sends nothing during a backoff.
+   */
+  #sendCommands(leader: NodeId): void {
+    const { applier, program, scheduleLater } = this.#parts;
     const format = program.batches.writtenIn(applier.versions.writes);
+
+    // A probe is pointless once all commands have been applied.
     if (!this.#submitter.hasUnapplied) this.#probe = 'none';
     if (this.#probe === 'due' && this.#backoffTicks === 0) {
       this.#probe = 'sent';
-      const batch = format.encode(this.#id, this.incarnation ?? 0, PROBE_SEQ, 0, []);
-      this.#replica.sendToLeader(leader, { kind: 'commands', batch });
+      const emptyBatch = format.encode(this.#id, this.incarnation ?? 0, PROBE_SEQ, 0, []);
+      this.#replica.sendToLeader(leader, { kind: 'commands', batch: emptyBatch });
     }
+
+    // If this node is the leader, it answers within `sendToLeader`. So each batch may start a probe or a
+    // backoff.
     while (this.#probe === 'none' && this.#backoffTicks === 0) {
       const batch = this.#submitter.nextBatch(format);
       if (batch === null) return;
@@ -356,7 +376,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     switch (change) {
       case 'began':
         this.#submitter.begin(incarnation);
-        this.#lastResentGap = 0;
+        this.#lastResentGap = NO_GAP;
         this.#parts.observer({ kind: 'incarnation-began', incarnation });
         this.#listener.incarnationBegan(incarnation);
         return;
@@ -447,7 +467,7 @@ class OwnIncarnation {
    */
   onSnapshotInstalled(incarnation: Incarnation, nonce: Nonce): IncarnationChange | 'still-ours' {
     const { current } = this;
-    if (nonce === this.#nonce) return current === null ? this.changed(incarnation, nonce) : 'still-ours';
-    return current === incarnation ? 'still-ours' : this.changed(incarnation, nonce);
+    const isStillOurs = current !== null && (nonce === this.#nonce || incarnation === current);
+    return isStillOurs ? 'still-ours' : this.changed(incarnation, nonce);
   }
 }

@@ -95,16 +95,22 @@ export class SnapshotTaker {
     }
   }
 
+  /** Starts one write with the next pieces, or finishes the file if none is left. */
   #writeNext(current: SnapshotInProgress): void {
     const firstPiece = nextPiece(current);
-    if (firstPiece === undefined) this.#finish(current);
-    else
-      current.writer.add(this.#piecesFrom(firstPiece, current), (error) => {
-        current.busy = false;
-        if (current !== this.#current) return;
-        if (error === null) this.#parts.schedule();
-        else this.#fail(error);
-      });
+    if (firstPiece === undefined) {
+      this.#finish(current);
+      return;
+    }
+
+    current.writer.add(this.#piecesFrom(firstPiece, current), (error) => {
+      current.busy = false;
+      const isAbandoned = current !== this.#current;
+      if (isAbandoned) return;
+
+      if (error === null) this.#parts.schedule();
+      else this.#fail(error);
+    });
   }
 
   /** Discards the snapshot in progress, for example because the leader is sending a newer one. */
@@ -230,16 +236,22 @@ export class SnapshotLoader<Result> {
   turn(): LoadedSnapshot | null {
     const loading = this.#loading;
     if (loading === null) return null;
+
     if (loading.waiting.length === 0) {
-      const { readAhead: readResult } = loading;
-      if (readResult === null) return null;
-      if (readResult.error !== null) throw readResult.error;
-      if (readResult.pieces === null) return this.#derive(loading) === 'done' ? this.#finish(loading) : null;
+      // Nothing can be done until the disk has answered.
+      if (loading.readAhead === null) return null;
+      const { error, pieces } = loading.readAhead;
+      if (error !== null) throw error;
+
+      // At the end of the file, the state machine may need some more turns.
+      if (pieces === null) return this.#derive(loading) === 'done' ? this.#finish(loading) : null;
+
+      // Take these pieces, and read the next ones while they are processed.
       loading.readAhead = null;
-      loading.waiting = [...readResult.pieces];
-      // Read the next pieces while these are processed.
+      loading.waiting = [...pieces];
       this.#readNext(loading);
     }
+
     this.#processPieces(loading);
     if (loading.waiting.length > 0 || loading.readAhead !== null) this.#parts.schedule();
     return null;
@@ -415,15 +427,19 @@ export function* storedPieces(pieces: Iterator<Uint8Array, unknown>): Generator<
     const piece = next.value;
     if (!isUint8Array(piece))
       throw new TypeError(`takeSnapshot must yield Uint8Arrays, not ${describeValue(piece)}`);
-    if (piece.byteLength <= MAX_PIECE_BYTES && !isSplitHeader(piece)) yield piece;
-    else {
-      const header = new Uint8Array(SPLIT_HEADER_BYTES);
-      header.set(SPLIT_MAGIC);
-      putU64(viewOf(header), SPLIT_MAGIC.byteLength, piece.byteLength);
-      yield header;
-      for (let at = 0; at < piece.byteLength; at += MAX_PIECE_BYTES)
-        yield piece.subarray(at, at + MAX_PIECE_BYTES);
+
+    const mustSplit = piece.byteLength > MAX_PIECE_BYTES || isSplitHeader(piece);
+    if (!mustSplit) {
+      yield piece;
+      continue;
     }
+
+    const header = new Uint8Array(SPLIT_HEADER_BYTES);
+    header.set(SPLIT_MAGIC);
+    putU64(viewOf(header), SPLIT_MAGIC.byteLength, piece.byteLength);
+    yield header;
+    for (let at = 0; at < piece.byteLength; at += MAX_PIECE_BYTES)
+      yield piece.subarray(at, at + MAX_PIECE_BYTES);
   }
   return undefined;
 }

@@ -138,15 +138,13 @@ export class SnapshotOutbox {
   turn(isWanted: (peer: NodeId) => boolean): void {
     for (const [to, transfer] of this.#transfers) {
       if (!isWanted(to)) {
-        this.#reportSent(to, transfer);
+        this.#reportIfComplete(to, transfer);
         this.#end(to);
       } else if (transfer.sender.isOverdue) {
-        this.#end(to);
-        if (!this.#timedOut.has(to))
-          this.#parts.observer({ kind: 'snapshot-failed', why: `the transfer to ${to} timed out` });
-        this.#timedOut.add(to);
-        this.#parts.onAbandoned(to);
-      } else this.#read(to, transfer);
+        this.#abandonOverdue(to);
+      } else {
+        this.#sendNextChunk(to, transfer);
+      }
     }
   }
 
@@ -157,27 +155,41 @@ export class SnapshotOutbox {
     this.#timedOut.clear();
   }
 
-  #read(to: NodeId, transfer: Transfer): void {
+  #abandonOverdue(to: NodeId): void {
+    this.#end(to);
+    if (!this.#timedOut.has(to))
+      this.#parts.observer({ kind: 'snapshot-failed', why: `the transfer to ${to} timed out` });
+    this.#timedOut.add(to);
+    this.#parts.onAbandoned(to);
+  }
+
+  /** Reads the next chunk from disk and sends it, unless a read is in progress or no chunk is due. */
+  #sendNextChunk(to: NodeId, transfer: Transfer): void {
     if (transfer.reading) return;
     const range = transfer.sender.next();
     if (range === null) return;
+
     transfer.reading = true;
     transfer.file.read(range.offset, range.bytes, (error, bytes) => {
       transfer.reading = false;
-      if (this.#transfers.get(to) !== transfer) return;
+      const hasEnded = this.#transfers.get(to) !== transfer;
+      if (hasEnded) return;
+
       if (error !== null || bytes === null) {
         this.#end(to);
         this.#parts.onDamaged(transfer.file.stored, error?.message ?? 'it cannot be read');
         this.#parts.onAbandoned(to);
         return;
       }
+
       const { term, file } = transfer.sender;
       this.#parts.send(to, { term, file, offset: range.offset, bytes });
       this.#parts.schedule();
     });
   }
 
-  #reportSent(to: NodeId, { sender, startedMs }: Transfer): void {
+  /** If the follower has the whole file, reports that, and keeps the log for it while it catches up. */
+  #reportIfComplete(to: NodeId, { sender, startedMs }: Transfer): void {
     if (!sender.isComplete) return;
 
     this.#catchingUp.set(to, this.#parts.settings.stallTicks);
@@ -238,10 +250,13 @@ export class SnapshotSender {
 
   /** Returns the next range to send, or null if everything is sent or the window is full. */
   next(): ChunkRange | null {
-    const freeBytes = this.#settings.windowBytes - (this.#sentBytes - this.#ackedBytes);
     const bytes = Math.min(this.#settings.chunkBytes, this.file.bytes - this.#sentBytes);
+    if (bytes <= 0) return null;
+
     // One chunk may always be in flight, however small the window.
-    if (bytes <= 0 || (freeBytes < bytes && this.#sentBytes > this.#ackedBytes)) return null;
+    const inFlightBytes = this.#sentBytes - this.#ackedBytes;
+    if (inFlightBytes > 0 && inFlightBytes + bytes > this.#settings.windowBytes) return null;
+
     const range = { offset: this.#sentBytes, bytes };
     this.#sentBytes += bytes;
     return range;
@@ -383,25 +398,34 @@ export class SnapshotReceiver {
       this.#parts.sendProgress(from, { term: current.term, file, received: 0 });
       return;
     }
-    // Rule 3: write data into the snapshot file at the given offset. Only appends are accepted, so there can
-    // be no gap.
+
+    // Only the next chunk is accepted, so the file has no gaps. Any other is dropped, and so is one that the
+    // disk cannot keep up with. The reply tells the leader where to continue.
     const isNextChunk = chunk.offset === partial.nextOffset;
-    if (isNextChunk && partial.queuedBytes < MAX_QUEUED_BYTES) {
-      // Copy the bytes, because the frame is a view of the socket's buffer.
-      partial.queue.push(new Uint8Array(chunk.bytes));
-      partial.queuedBytes += chunk.bytes.length;
-      partial.nextOffset += chunk.bytes.length;
-      this.#write(partial);
-    } else this.#sendProgress(partial);
+    if (!isNextChunk || partial.queuedBytes >= MAX_QUEUED_BYTES) {
+      this.#sendProgress(partial);
+      return;
+    }
+
+    // Rule 3: write data into the snapshot file at the given offset. The bytes are copied, because the frame
+    // is a view of the socket's buffer.
+    partial.queue.push(new Uint8Array(chunk.bytes));
+    partial.queuedBytes += chunk.bytes.length;
+    partial.nextOffset += chunk.bytes.length;
+    this.#write(partial);
   }
 
   /**
    * Abandons a stalled transfer, so that a silent leader cannot keep this node from taking its own snapshots.
    */
   tick(stallTicks: number): void {
+    // The pause after a failure lasts `stallTicks` too.
+    if (this.#ticksSinceFailure !== null) {
+      this.#ticksSinceFailure += 1;
+      if (this.#ticksSinceFailure >= stallTicks) this.#ticksSinceFailure = null;
+    }
+
     this.#idleTicks += 1;
-    if (this.#ticksSinceFailure !== null) this.#ticksSinceFailure += 1;
-    if ((this.#ticksSinceFailure ?? 0) >= stallTicks) this.#ticksSinceFailure = null;
     if (this.#idleTicks >= stallTicks && this.#partial?.busy === false) this.abandon();
   }
 
@@ -417,7 +441,12 @@ export class SnapshotReceiver {
    */
   #refuseIfDiskFull({ file, offset }: SnapshotChunk): boolean {
     const isUnderWay = this.#partial !== null && isSameFile(this.#partial.file, file);
-    if (isUnderWay || offset > 0 || this.#parts.store.hasRoomFor?.(file) !== false) return false;
+    if (isUnderWay || offset > 0) return false;
+
+    // A store that cannot tell is assumed to have space.
+    const hasSpace = this.#parts.store.hasRoomFor?.(file) ?? true;
+    if (hasSpace) return false;
+
     this.abandon();
     this.#ticksSinceFailure = 0;
     return true;

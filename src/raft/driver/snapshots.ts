@@ -7,14 +7,13 @@
  */
 
 import type { NodeId } from '../../base/ordered-log.ts';
-import { logIndex, type LogIndex, type Term } from '../core/ids.ts';
+import { NO_INDEX, logIndex, type LogIndex, type Term } from '../core/ids.ts';
 import type { LogView } from '../core/log-view.ts';
 import type { SnapshotMeta } from '../core/snapshot-meta.ts';
 import { recordBytes } from '../storage/records.ts';
 import type { StoredSnapshot } from '../storage/stores.ts';
 import { unreadableEntriesError } from './backlog.ts';
 import type { AdminDone } from './membership-policy.ts';
-import type { PeerProgress } from '../core/raft.ts';
 import type { ReplicaParts } from './make-replica.ts';
 import type { Replica } from './replica.ts';
 import type { SnapshotChunk, SnapshotProgress } from './frames.ts';
@@ -60,8 +59,8 @@ export class Snapshots<Result> {
   #operatorRequests: SnapshotRequest[] = [];
   /** A stored snapshot that turned out to be damaged. It no longer matters once there is a newer one. */
   #damaged: StoredSnapshot | null = null;
-  /** Some entry up to this index cannot be read back from the log on disk. */
-  #unreadableLogAt: LogIndex | null = null;
+  /** Some entry up to this index cannot be read back from the log on disk. `NO_INDEX` if none is known. */
+  #unreadableLogAt: LogIndex = NO_INDEX;
   /**
    * After a failed snapshot, the ticks until the retry, which does not wait for the usual thresholds. Null if
    * no retry is pending.
@@ -149,7 +148,7 @@ export class Snapshots<Result> {
 
   /** The index up to which some entry could not be read from disk since this process started, or null. */
   get unreadableLogAt(): LogIndex | null {
-    return this.#unreadableLogAt;
+    return this.#unreadableLogAt === NO_INDEX ? null : this.#unreadableLogAt;
   }
 
   /**
@@ -160,7 +159,9 @@ export class Snapshots<Result> {
   replaceUnreadableLog(upTo: LogIndex): void {
     const { core, snapshots, observer, schedule } = this.#parts;
     const { newest } = snapshots;
-    if (upTo <= core.log.baseIndex || upTo <= (this.#unreadableLogAt ?? 0)) return;
+
+    // Nothing is to be done if those entries are already dropped, or known to be unreadable.
+    if (upTo <= core.log.baseIndex || upTo <= this.#unreadableLogAt) return;
 
     // Do nothing yet if the newest snapshot came from an earlier leader, and is beyond this leader's commit
     // index. The read for that follower will be retried.
@@ -233,7 +234,9 @@ export class Snapshots<Result> {
     const { beganMs, appliedMs } = this.#loadPeriod;
     const endedMs = nowMs();
     if (endedMs - beganMs >= LOAD_PERIOD_MS) {
-      const isHeavy = applier.msSinceSnapshot - appliedMs > heavyLoadShare * (endedMs - beganMs);
+      // The first period that is no longer heavy sets the end of the postponement.
+      const applyingMs = applier.msSinceSnapshot - appliedMs;
+      const isHeavy = applyingMs > heavyLoadShare * (endedMs - beganMs);
       if (isHeavy) this.#postponedUntilMs = Infinity;
       else if (this.#postponedUntilMs === Infinity) this.#postponedUntilMs = endedMs + this.#drawDelayMs();
       this.#loadPeriod = { beganMs: endedMs, appliedMs: applier.msSinceSnapshot };
@@ -264,21 +267,20 @@ export class Snapshots<Result> {
    */
   turn(): LoadedSnapshot | null {
     const { core, settings } = this.#parts;
-    if ((this.#unreadableLogAt ?? 0) > core.commitIndex) throw unreadableEntriesError(core.commitIndex);
-    // The jitter keeps apart the nodes that start together.
+    if (this.#unreadableLogAt > core.commitIndex) throw unreadableEntriesError(core.commitIndex);
+
+    // After a long start, a snapshot would be due at once. Restart its grace period for as long as the start
+    // lasts. The jitter keeps apart the nodes that start together.
     if (this.#isStarting && this.#isApplyTimeReached)
       this.#startupGraceTicks = Math.ceil((1 + this.#jitter) * settings.snapshots.stallTicks);
-    if (this.#isDue) {
-      this.#ticksUntilRetry = null;
-      this.#jitter = this.#drawJitter();
-      this.#taker.begin(() => this.#parts.applier.freeze());
-    }
+
+    this.#beginIfDue();
     this.#taker.turn();
-    const awaitsSnapshot = ({ id, progress }: PeerProgress, to: NodeId): boolean =>
-      id === to && progress === 'snapshot';
-    this.#outbox.turn((to) =>
-      [...core.guests, ...core.peers].some((follower) => awaitsSnapshot(follower, to)),
-    );
+
+    const awaitsSnapshot = (to: NodeId): boolean =>
+      [...core.guests, ...core.peers].some(({ id, progress }) => id === to && progress === 'snapshot');
+    this.#outbox.turn(awaitsSnapshot);
+
     return this.#loader.turn();
   }
 
@@ -321,37 +323,61 @@ export class Snapshots<Result> {
     this.#outbox.endAll();
   }
 
-  /**
-   * A snapshot is due if enough was applied since the last one, the last one failed or is damaged, or an
-   * operator asked. It is never due while another is being taken, received or loaded, or while an entry is
-   * partly applied.
-   */
-  get #isDue(): boolean {
+  /** Starts taking a snapshot if one is possible, useful and due. */
+  #beginIfDue(): void {
     const { applier, snapshots } = this.#parts;
-    if (this.#taker.isBusy || this.#receiver.isBusy || this.#loader.isBusy || applier.isMidEntry)
-      return false;
-    const isDamaged = this.damagedAt !== null;
-    const newestIndex = snapshots.newest?.meta.index ?? 0;
-    if (applier.appliedIndex <= newestIndex && !isDamaged) {
+
+    // Only one snapshot is handled at a time. And within an entry, the state belongs to no log index.
+    const isOtherSnapshotActive = this.#taker.isBusy || this.#receiver.isBusy || this.#loader.isBusy;
+    if (isOtherSnapshotActive || applier.isMidEntry) return;
+
+    // If an intact snapshot covers all that is applied, a new one would be the same.
+    const newestIndex = snapshots.newest?.meta.index ?? NO_INDEX;
+    if (applier.appliedIndex <= newestIndex && this.damagedAt === null) {
       this.#completeRequests(newestIndex, 'there is nothing new since the last snapshot');
-      return false;
+      return;
     }
+
+    if (!this.#isDue) return;
+    this.#ticksUntilRetry = null;
+    this.#jitter = this.#drawJitter();
+    this.#taker.begin(() => applier.freeze());
+  }
+
+  get #isDue(): boolean {
     if (this.#operatorRequests.length > 0) return true;
+
+    // After a failure, only an operator can bring the retry forward. Otherwise a full disk would be tried
+    // again in every turn.
     if (this.#ticksUntilRetry !== null) return this.#ticksUntilRetry === 0;
-    if (isDamaged) return true;
+
+    return this.#isDueForRepair || this.#isDueByLogSize || this.#isDueByApplyTime;
+  }
+
+  /** True if a new snapshot would replace a damaged one, or an unreadable part of the log. */
+  get #isDueForRepair(): boolean {
+    if (this.damagedAt !== null) return true;
+
     // A leader may be far behind with applying. A snapshot can replace the unreadable entry only once that is
     // applied.
-    if (this.#hasUncoveredLogDamage && applier.appliedIndex >= (this.#unreadableLogAt ?? 0)) return true;
+    return this.#hasUncoveredLogDamage && this.#parts.applier.appliedIndex >= this.#unreadableLogAt;
+  }
+
+  /** True if the log has grown enough since the last snapshot. A busy replica lets it grow further. */
+  get #isDueByLogSize(): boolean {
     const factor = this.#isCatchingUp || this.#isPostponed ? BUSY_BYTES_FACTOR : 1;
-    if (applier.bytesSinceSnapshot >= this.#logBytesThreshold * factor) return true;
-    return (
-      this.#isApplyTimeReached && !this.#isCatchingUp && !this.#isStarting && this.#startupGraceTicks === 0
-    );
+    return this.#parts.applier.bytesSinceSnapshot >= this.#logBytesThreshold * factor;
+  }
+
+  /** True if a restart would take too long to replay the log. This waits until the replica has settled. */
+  get #isDueByApplyTime(): boolean {
+    if (!this.#isApplyTimeReached) return false;
+    return !this.#isCatchingUp && !this.#isStarting && this.#startupGraceTicks === 0;
   }
 
   /** True if an unreadable entry is not covered by the newest snapshot. */
   get #hasUncoveredLogDamage(): boolean {
-    return (this.#unreadableLogAt ?? 0) > (this.#parts.snapshots.newest?.meta.index ?? 0);
+    return this.#unreadableLogAt > (this.#parts.snapshots.newest?.meta.index ?? NO_INDEX);
   }
 
   /**
@@ -410,16 +436,16 @@ export class Snapshots<Result> {
     const { meta, bytes } = stored;
     this.#lastTookMs = tookMs;
     this.#parts.observer({ kind: 'snapshot-taken', index: meta.index, bytes, tookMs });
+
+    // Drop the log that the snapshot covers, except for a tail for slow followers, and what transfers need.
+    // An unreadable entry is of no use to them, and is dropped anyway if the snapshot covers it.
     const { log, peers } = this.#parts.core;
-    const droppable = dropIndexKeeping(log, meta.index, this.#parts.settings.snapshots.trailingBytes);
-    const unreadable = this.#unreadableLogAt ?? 0;
-    // An unreadable entry that the snapshot covers is dropped, even if it would be kept for followers.
-    const dropUpTo = Math.max(
-      log.baseIndex,
-      this.#outbox.droppableUpTo(droppable, peers),
-      unreadable <= meta.index ? unreadable : 0,
-    );
+    const beforeTail = dropIndexKeeping(log, meta.index, this.#parts.settings.snapshots.trailingBytes);
+    const unneeded = this.#outbox.droppableUpTo(beforeTail, peers);
+    const unreadable = this.#unreadableLogAt <= meta.index ? this.#unreadableLogAt : NO_INDEX;
+    const dropUpTo = Math.max(log.baseIndex, unneeded, unreadable);
     this.#replica.enqueue({ kind: 'snapshot-taken', meta, dropUpTo: logIndex(dropUpTo) });
+
     this.#completeRequests(meta.index, `took a snapshot of ${bytes} bytes, up to entry ${meta.index}`);
   }
 

@@ -164,7 +164,10 @@ export class Submitter {
   resendFrom(expected: number): number {
     this.#sentSeq = Math.max(this.#appliedSeq, Math.min(this.#sentSeq, expected - 1));
     this.#pacing.resendAfter(this.#sentSeq);
-    return expected > this.#appliedSeq + this.#window.length ? 0 : this.#windowBytes;
+
+    const lastNumberedSeq = this.#appliedSeq + this.#window.length;
+    const lacksNothing = expected > lastNumberedSeq;
+    return lacksNothing ? 0 : this.#windowBytes;
   }
 
   /**
@@ -188,27 +191,40 @@ export class Submitter {
    */
   nextBatch(format: BatchFormat = FIRST_BATCH_FORMAT): CommandBatch | 'next-input' | null {
     if (this.#incarnation === null) return null;
+
     const pace = this.#pacing.next(this.#waiting.length, this.#waitingBytes);
-    if (pace !== 'go') return pace === 'gather' ? null : pace;
+    if (pace === 'gather') return null;
+    if (pace === 'next-input') return pace;
+
     const firstSeq = this.#sentSeq + 1;
+    const pieces = this.#fillBatch();
+    if (pieces.commands === 0) return null;
+
+    this.#pacing.sent(this.#sentSeq, pieces.commands);
+    return format.encode(this.#node, this.#incarnation, firstSeq, pieces.commands, pieces.finish());
+  }
+
+  /** Collects the commands after `#sentSeq` that fit into one batch, and counts them as sent. */
+  #fillBatch(): BatchPieces {
+    const { batchCommands, batchBytes } = this.#limits;
     const pieces = new BatchPieces();
     let bytes = 0;
-    while (
-      pieces.commands < this.#limits.batchCommands &&
-      (bytes < this.#limits.batchBytes || pieces.commands === 0)
-    ) {
-      const position = this.#sentSeq - this.#appliedSeq;
-      // Resend from the window first, then number new commands.
-      const queued = this.#window.at(position) ?? this.#moveToWindow();
+
+    while (pieces.commands < batchCommands) {
+      // The first command is taken whatever its size.
+      const isFirst = pieces.commands === 0;
+      if (!isFirst && bytes >= batchBytes) break;
+
+      // Resend from the window first, then number new commands. The window starts after `#appliedSeq`.
+      const queued = this.#window.at(this.#sentSeq - this.#appliedSeq) ?? this.#moveToWindow();
       if (queued === undefined) break;
-      if (pieces.commands > 0 && bytes + bytesOf(queued) > this.#limits.batchBytes) break;
+      if (!isFirst && bytes + bytesOf(queued) > batchBytes) break;
+
       pieces.add(queued);
       bytes += bytesOf(queued);
       this.#sentSeq += 1;
     }
-    if (pieces.commands === 0) return null;
-    this.#pacing.sent(this.#sentSeq, pieces.commands);
-    return format.encode(this.#node, this.#incarnation, firstSeq, pieces.commands, pieces.finish());
+    return pieces;
   }
 
   /**
@@ -290,10 +306,15 @@ export class BatchPacing {
   /** Decides whether to send the waiting commands now. */
   next(waitingCommands: number, waitingBytes: number): Pace {
     const { batchBytes, batchCommands } = this.#limits;
-    if (waitingBytes >= batchBytes || waitingCommands >= Math.min(ENOUGH_COMMANDS, batchCommands))
-      return 'go';
+    const isLargeEnough =
+      waitingBytes >= batchBytes || waitingCommands >= Math.min(ENOUGH_COMMANDS, batchCommands);
+    if (isLargeEnough) return 'go';
     if (this.#inFlight.length >= MAX_BATCHES_IN_FLIGHT) return 'gather';
+
+    // With no command waiting, there may still be some to resend.
     if (waitingCommands === 0 || waitingCommands >= this.#expectedCommands) return 'go';
+
+    // Fewer commands wait than expected. Wait for more, but only once.
     this.#expectedCommands = 0;
     return 'next-input';
   }

@@ -234,13 +234,19 @@ export class TapeReader {
         );
         return { kind: 'propose', proposals, awaited } as Input;
       }
-      default: {
-        if (typeof word !== 'object') throw new Error('the recording holds an unknown input');
-        const input = word as Input;
-        if (input.kind === 'change-members') return { ...input, payload: this.#readMembers() };
-        return 'meta' in input ? { ...input, meta: { ...input.meta, members: this.#readMembers() } } : input;
-      }
+      default:
+        return this.#readRareInput(word);
     }
+  }
+
+  /** Decodes an input that is stored whole as one word. If it has a membership, that is the next word. */
+  #readRareInput(word: unknown): Input {
+    if (typeof word !== 'object') throw new Error('the recording holds an unknown input');
+    const input = word as Input;
+
+    if (input.kind === 'change-members') return { ...input, payload: this.#readMembers() };
+    if ('meta' in input) return { ...input, meta: { ...input.meta, members: this.#readMembers() } };
+    return input;
   }
 
   #readMessage(): Message {

@@ -75,8 +75,10 @@ export class VersionError extends Error {
 
 /** Throws `VersionError` unless the release supports the cluster's current versions. */
 export function assertReadable({ reads, behaviour }: SupportedVersions, current: Versions): void {
-  if (current.writes >= reads.lowest && current.writes <= reads.highest && current.behaviour <= behaviour)
-    return;
+  const readsFormat = current.writes >= reads.lowest && current.writes <= reads.highest;
+  const knowsRules = current.behaviour <= behaviour;
+  if (readsFormat && knowsRules) return;
+
   throw new VersionError(
     `The cluster writes version ${current.writes} (rules ${current.behaviour}); this program reads ${formatRange(reads)} ` +
       `(rules up to ${behaviour}). Nothing was changed. Upgrade this node to a release that reads version ${current.writes}, as the other nodes do.`,
