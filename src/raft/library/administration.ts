@@ -1,6 +1,6 @@
 /*
  * `PromisedAdmin` turns a node's callbacks for membership changes and other administrative requests into
- * promises. They fail with `AdminError`.
+ * promises. They fail with `AdminError`. Each method only builds its request, and `#request` does the rest.
  */
 
 import { describeValue, whenAborted } from '../../base/arguments.ts';
@@ -171,11 +171,13 @@ const stoppedError = (inDoubt: boolean): AdminError =>
 const abortedError = (cause: unknown, inDoubt: boolean): AdminError =>
   new AdminError('REFUSED', `The signal was aborted. ${outcomeOf(inDoubt)}`, null, { inDoubt, cause });
 
+/** Converts the node's answer to an error, or to null for success. */
 function toAdminError(answer: AdminAnswer): AdminError | null {
   switch (answer.kind) {
     case 'done':
       return null;
     case 'refused':
+      // The answer serves as the error's options, because it has `inDoubt`.
       return new AdminError('REFUSED', `Refused: ${answer.why}.`, null, answer);
     case 'not-leader': {
       const { leader } = answer;

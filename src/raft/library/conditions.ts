@@ -1,4 +1,7 @@
-/* `Conditions` implements a replica's `waitFor`. */
+/*
+ * `Conditions` implements a replica's `waitFor`, which resolves once a caller's condition on the replica's
+ * status is true. The replica calls `check` after each batch of work, so nothing polls.
+ */
 
 import { describeValue, whenAborted } from '../../base/arguments.ts';
 import { HAS_STOPPED, optionsProblem, signalIn, type WaitOptions } from './promises.ts';
@@ -49,12 +52,16 @@ export class Conditions {
           ? optionsProblem(options)
           : `The condition must be a function, not ${describeValue(condition)}.`;
       if (problem !== null) throw new WaitError('BAD_ARGUMENT', problem);
+
+      // Register the waiter first, so that every outcome below removes it in the same way.
       const waiter = { condition, resolve, reject };
       const abort = (): void => {
         const message = 'The signal was aborted before the condition held.';
         this.#take(waiter).reject(new WaitError('ABORTED', message, { cause: signal?.reason }));
       };
       this.#waiters.set(waiter, whenAborted(signal, abort));
+
+      // The outcome may be known at once. After a stop, `end` rejects this waiter as it did the earlier ones.
       if (this.#hasEnded) this.end();
       else if (signal?.aborted === true) abort();
       else this.#checkOne(waiter, this.#status());
@@ -64,6 +71,7 @@ export class Conditions {
   /** Resolves the waiters whose condition holds. */
   check(): void {
     if (this.#waiters.size === 0) return;
+
     const status = this.#status();
     for (const waiter of this.#waiters.keys()) this.#checkOne(waiter, status);
   }
@@ -78,14 +86,18 @@ export class Conditions {
   /** An error of the condition rejects its own promise, and does not stop the replica. */
   #checkOne(waiter: Waiter, status: ReplicaStatus): void {
     try {
+      // A promise is truthy, so an async condition would always seem to hold.
       const holds: unknown = waiter.condition(status);
       if (holds instanceof Promise) throw new WaitError('BAD_ARGUMENT', 'The condition must not be async.');
+
+      // The copy computes the lazy fields now, while they still belong to this moment.
       if (holds) this.#take(waiter).resolve({ ...status });
     } catch (error) {
       this.#take(waiter).reject(error);
     }
   }
 
+  /** Removes the waiter and its signal's listener, and returns it to be settled. */
   #take(waiter: Waiter): Waiter {
     this.#waiters.get(waiter)?.();
     this.#waiters.delete(waiter);

@@ -70,6 +70,7 @@ export class Monitor {
   warn(code: ReplicaWarning['code'], message: string): void {
     if (this.#hasEnded || this.#lastWarnings.get(code) === message) return;
     this.#lastWarnings.set(code, message);
+
     const { onWarning } = this.#listeners;
     if (onWarning === undefined) process.emitWarning(message, { type: 'ConclaveWarning', code });
     else queueMicrotask(() => onWarning({ code, message }));
@@ -97,6 +98,8 @@ export class Monitor {
         break;
       case 'snapshot-taken':
         counters.snapshotsTaken += 1;
+
+        // After a success, the same failure deserves a new warning.
         this.#lastWarnings.delete('snapshot-failed');
         break;
       case 'snapshot-sent':
@@ -111,6 +114,7 @@ export class Monitor {
         break;
       default:
     }
+
     this.#listeners.observer?.(event);
   };
 
@@ -121,6 +125,8 @@ export class Monitor {
       this.#counters.leaderChanges += 1;
       this.#lastTermWithLeader = term;
     }
+
+    // The user is also told when the same node leads again in a later term.
     if (leader === this.#leader && !isNewLeadership) return;
     this.#leader = leader;
     queueMicrotask(() => this.#listeners.onLeaderChanged?.(leader, term));

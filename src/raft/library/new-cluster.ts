@@ -56,11 +56,14 @@ export async function recoverReplica<Result>(options: RecoverOptions<Result>): P
   assertNodes(id, nodes);
   assertReplicaFolder(options.folder);
   assertReplicaMachine(machine);
+
   // `resolve` removes a trailing slash, which would put the new folder inside the old one.
   const folder = resolve(options.folder);
   if (!existsSync(folder)) throw new ReplicaOptionsError(`There is no folder ${folder} to recover from.`);
+
   // Take the lock only as a test. It throws if a process still uses the folder.
   lockFolder(folder).release();
+
   const newFolder = `${folder}.recovered`;
   if (existsSync(newFolder))
     throw new ReplicaOptionsError(
@@ -105,9 +108,11 @@ export async function bootstrapCluster<Result>(options: RecoverOptions<Result>):
   assertNodes(id, nodes);
   assertReplicaFolder(folder);
   assertReplicaMachine(machine);
+
   if (existsSync(folder))
     throw new ReplicaOptionsError(`${folder} already exists. A new cluster needs a new folder.`);
   mkdirSync(dirname(folder), { recursive: true });
+
   // A snapshot must name the last log entry that it covers, so apply one no-op first.
   const noop = sealEntry(term(1), logIndex(1), {
     kind: 'noop',
@@ -116,6 +121,7 @@ export async function bootstrapCluster<Result>(options: RecoverOptions<Result>):
   });
   const applier = new Applier(withDefaultMethods(machine), DEFAULT_SUPPORTED_VERSIONS);
   applier.apply(noop, IGNORE_RESULTS);
+
   await bootstrapFromState(applier, newClusterOptions(resolve(folder), options));
 }
 

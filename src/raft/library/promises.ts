@@ -131,11 +131,13 @@ export class PromisedLog<Result> implements LogListener<Result> {
     const signal = signalIn(options);
     const refused = invalidCommandError(command, this.#maxCommandBytes()) ?? this.#refusalFor(options);
     if (refused !== null) return Promise.reject(refused);
+
     const answer = this.#log.submit(command);
     if (answer.kind === 'refused') {
       const why = 'why' in answer ? String(answer.why) : answer.reason;
       return Promise.reject(new ProposalError('NOT_DONE', `The command was refused: ${why}.`));
     }
+
     return this.#proposals.wait(answer.id, signal, () =>
       this.#abandon(answer.id, 'The signal was aborted', { cause: signal?.reason }),
     );
@@ -231,6 +233,7 @@ export class PromisedLog<Result> implements LogListener<Result> {
     );
   }
 
+  /** The replica has caught up, and the log has recorded this run of its process (its *incarnation*). */
   incarnationBegan(): void {
     this.#hasBeenReady = true;
   }
@@ -260,6 +263,7 @@ export class PromisedLog<Result> implements LogListener<Result> {
         this.#retryWaiters.delete(wake);
         resolve();
       };
+
       const cancel = this.#after(READ_RETRY_MS, wake);
       const stopListening = whenAborted(signal, wake);
       this.#retryWaiters.add(wake);
@@ -312,6 +316,7 @@ function invalidCommandError(command: unknown, maxBytes: number): ProposalError 
       `This network limits a command to ${maxBytes} bytes, not ${command.byteLength}.`,
     );
   }
+
   const advice = typeof command === 'string' ? '; encode it with new TextEncoder().encode(…)' : '';
   return new ProposalError(
     'BAD_ARGUMENT',

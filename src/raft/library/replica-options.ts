@@ -102,6 +102,8 @@ export interface ReplicaOptions<Result> {
 export function assertReplicaOptions<Result>(options: ReplicaOptions<Result>): void {
   if (typeof options !== 'object' || options === null)
     throw new ReplicaOptionsError(`startReplica takes an object of options, not ${describeValue(options)}.`);
+
+  // The node and its state. Callers in JavaScript may pass anything, so the types are checked too.
   const { id, nodes, folder, machine, genesis, tickMs = 1, snapshotEveryBytes = 1 } = options;
   assertNodes(id, nodes);
   assertReplicaFolder(folder);
@@ -110,6 +112,8 @@ export function assertReplicaOptions<Result>(options: ReplicaOptions<Result>): v
   assertReplicaMachine(machine);
   if (genesis !== undefined && !isUint8Array(genesis))
     throw new ReplicaOptionsError(`genesis must be a Uint8Array, not ${describeValue(genesis)}.`);
+
+  // The callbacks.
   if (typeof options.network !== 'function')
     throw new ReplicaOptionsError(
       `network must be a function that creates the network, such as tcpNetwork(…) from conclave/raft/tcp, not ${describeValue(options.network)}.`,
@@ -117,6 +121,8 @@ export function assertReplicaOptions<Result>(options: ReplicaOptions<Result>): v
   for (const name of ['observer', 'onDiskAlarm', 'onLeaderChanged', 'onWarning'] as const)
     if (options[name] !== undefined && typeof options[name] !== 'function')
       throw new ReplicaOptionsError(`${name} must be a function, not ${describeValue(options[name])}.`);
+
+  // The numbers. An omitted one passes, through the default of 1 above.
   assertAtLeastOne('tickMs', tickMs);
   if (tickMs > MAX_TICK_MS)
     throw new ReplicaOptionsError(`tickMs must be at most ${MAX_TICK_MS}, not ${tickMs}.`);
@@ -180,6 +186,7 @@ export function assertNodes(id: string, nodes: readonly string[]): void {
     );
   if (nodes.length < 1 || nodes.length > MAX_NODES)
     throw new ReplicaOptionsError(`nodes must name 1 to ${MAX_NODES} nodes, not ${nodes.length}.`);
+
   for (const name of nodes as readonly unknown[]) {
     if (typeof name !== 'string')
       throw new ReplicaOptionsError(`The name of a node must be a string, not ${describeValue(name)}.`);
@@ -188,6 +195,7 @@ export function assertNodes(id: string, nodes: readonly string[]): void {
         `The name of a node must have 1 to ${MAX_NAME_CHARACTERS} characters, not ${name.length}.`,
       );
   }
+
   if (new Set(nodes).size < nodes.length)
     throw new ReplicaOptionsError(`nodes contains a name twice: ${nodes.join(', ')}.`);
   if (!nodes.includes(id))
@@ -273,12 +281,14 @@ export function assertReplicaMachine(machine: unknown): void {
     throw new ReplicaOptionsError(
       `machine must be the state machine to replicate, an object with ${REQUIRED_METHODS.join(', ')}, not ${describeValue(machine)}.`,
     );
+
   const methods = machine as Readonly<Record<string, unknown>>;
   for (const name of REQUIRED_METHODS)
     if (typeof methods[name] !== 'function')
       throw new ReplicaOptionsError(
         `machine must have a method ${name}, but ${name} is ${describeValue(methods[name])}.`,
       );
+
   for (const name of [...OPTIONAL_METHODS, 'takeConcerned'])
     if (methods[name] !== undefined && typeof methods[name] !== 'function')
       throw new ReplicaOptionsError(`machine.${name} must be a method, not ${describeValue(methods[name])}.`);
@@ -305,6 +315,8 @@ export function withDefaultMethods<Result>(
     takeSnapshot: () => startIteration(machine.takeSnapshot()),
     beginRestore: () => machine.beginRestore(),
   };
+
+  // `takeConcerned` is optional for the node too, so it needs no default.
   return machine.takeConcerned === undefined
     ? withDefaults
     : { ...withDefaults, takeConcerned: () => machine.takeConcerned?.() ?? [] };
@@ -319,6 +331,7 @@ function startIteration(
 ): Iterator<Uint8Array, undefined> {
   if (isPromise(snapshot) || Symbol.asyncIterator in snapshot)
     throw new TypeError('takeSnapshot must not be async');
+
   const pieces: Iterator<Uint8Array, unknown> =
     Symbol.iterator in snapshot ? snapshot[Symbol.iterator]() : snapshot;
   return continueIteration(pieces, pieces.next());
@@ -364,6 +377,8 @@ export class DeferredNetwork implements PeerNetwork {
         throw new ReplicaOptionsError(
           `network must return an object with the methods send and setPeers, not ${describeValue(network)}.`,
         );
+
+    // The node may have set its peers before the network existed.
     this.#network = network;
     if (this.#peers !== null) network.setPeers(this.#peers);
   }

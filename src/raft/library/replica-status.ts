@@ -1,4 +1,7 @@
-/* `ReplicaStatus`, the result of a replica's `status()`, and how it is built from the node's own status. */
+/*
+ * `ReplicaStatus`, the result of a replica's `status()`, and how it is built from the node's own status. That
+ * one is a `NodeSnapshot`, which has older field names, and is unrelated to snapshots of the state machine.
+ */
 
 import type { RoleName } from '../core/effect.ts';
 import type { ClusterNode } from '../driver/cluster-node.ts';
@@ -79,6 +82,7 @@ export function lazyStatus<Result>(node: ClusterNode<Result>, sources: StatusSou
   const own = node.snapshot();
   const { clusterId, role, term, votedFor, leader, membershipCommitted, removed, waitingFor } = own;
   const { commitIndex, appliedIndex, firstIndex, lastIndex, durableIndex } = own;
+
   return {
     id: own.node,
     clusterId,
@@ -94,6 +98,7 @@ export function lazyStatus<Result>(node: ClusterNode<Result>, sources: StatusSou
     lastIndex,
     durableIndex,
     get stateHash() {
+      // In the library, the node's own hash leaves out the state machine, so the two are joined here.
       return node.isMidEntry ? null : sources.machineHash() + own.stateHash;
     },
     lastSnapshot: own.snapshot,

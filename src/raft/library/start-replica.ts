@@ -166,6 +166,7 @@ export async function startOn<Result>(
   options: ReplicaOptions<Result>,
 ): Promise<RunningReplica<Result>> {
   assertReplicaOptions(options);
+
   const failure = new Failure();
   const folder = await openDataFolder(platform, options, failure);
   try {
@@ -207,6 +208,7 @@ function buildNodeParts<Result>(
   { schedule, scheduleLater }: Pick<Turns, 'schedule' | 'scheduleLater'>,
 ): ClusterNodeParts<Result> {
   const { recovered, doubt, clusterId, store, snapshots, folderId, forgotCluster } = folder;
+
   return {
     self: {
       id: nodeId(options.id),
