@@ -127,6 +127,8 @@ export class SimDisk implements Disk {
   crash(keep: KeepSector): void {
     this.#dropPending(keep);
     for (const file of this.#files.values()) file.losePower(keep);
+
+    // The folder's unsynced changes may be lost too: a new file may vanish, and a removed one may return.
     for (const name of this.#unpublished) if (!keep(name, 0)) this.#files.delete(name);
     for (const [name, file] of this.#removed) {
       if (!this.#files.has(name) && keep(name, 0)) this.#files.set(name, file);
@@ -190,6 +192,7 @@ export class SimDisk implements Disk {
     const file = this.#file(name);
     if (this.copiesOnWrite && bytes.byteLength > this.freeBytes)
       throw this.#error('no-space', name, 'there is no room to write over what is there');
+
     this.#runBlocking(
       () => file.writeDurably(offset, bytes),
       (keep) => file.writeTorn(offset, bytes, keep),
@@ -246,6 +249,7 @@ export class SimDisk implements Disk {
     let read: Uint8Array | null = null;
     // The buffer's content is undefined until the read completes.
     into.fill(0xff);
+
     const finish = (): void => {
       if (this.#files.has(name)) read = this.readRange(name, offset, into);
     };
@@ -338,6 +342,7 @@ export class SimDisk implements Disk {
       complete();
       return;
     }
+
     const { keep } = this.#scheduledPowerCut;
     this.#scheduledPowerCut = null;
     cut(keep);
@@ -347,6 +352,7 @@ export class SimDisk implements Disk {
   #remove(name: string): void {
     const file = this.#files.get(name);
     if (file === undefined) return;
+
     this.#files.delete(name);
     this.#unpublished.delete(name);
     this.#removed.set(name, file);
@@ -401,10 +407,13 @@ export function writeStepByStep(
   done: DiskDone,
 ): void {
   const [part, ...rest] = parts;
+
+  // After the last part comes the sync. Whatever makes it fail is reported as an I/O error.
   if (part === undefined)
     return disk.sync(name, (error) =>
       done(error === null ? null : new DiskError('io', error.file, error.message)),
     );
+
   disk.write(name, part.offset, part.chunks, (error) => {
     if (error === null) writeStepByStep(disk, name, rest, done);
     else done(error);

@@ -125,6 +125,7 @@ export class SimFile {
       for (const piece of this.#survivingParts(write, keep))
         this.#durable = writeInto(this.#durable, piece.offset, piece.bytes);
     }
+
     this.#unsynced = [];
     this.#cached = null;
     this.#visible = this.#durable.slice();
@@ -135,6 +136,8 @@ export class SimFile {
     this.#unsynced = this.#unsynced.flatMap((write) =>
       write.completed ? [write] : this.#survivingParts(write, keep),
     );
+
+    // Rebuild what reads return, from the writes that remain.
     this.#visible = this.#cleanContent();
     for (const { offset, bytes } of this.#unsynced) this.#visible = writeInto(this.#visible, offset, bytes);
   }
@@ -153,6 +156,8 @@ export class SimFile {
   #survivingParts(write: UnsyncedWrite, keep: KeepSector): UnsyncedWrite[] {
     const pieces: UnsyncedWrite[] = [];
     const end = write.offset + write.bytes.byteLength;
+
+    // For example, a write of the bytes 500 to 1,100 has three parts, divided at 512 and 1,024.
     for (let from = write.offset; from < end;) {
       const to = Math.min(end, (Math.floor(from / SECTOR_BYTES) + 1) * SECTOR_BYTES);
       if (keep(this.#name, from)) {

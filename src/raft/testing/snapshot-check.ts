@@ -40,6 +40,8 @@ export class SnapshotCheck<Result> {
 
   constructor(parts: SnapshotCheckParts<Result>) {
     this.#parts = parts;
+
+    // Wrap the machine, to see its commands, snapshots and restores.
     const inner = withDefaultMethods(parts.machine);
     this.machine = {
       ...inner,

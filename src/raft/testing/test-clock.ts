@@ -12,6 +12,7 @@ export class TestClock {
   readonly after = (ms: number, callback: () => void): (() => void) => {
     const atMs = this.#nowMs + Math.max(0, Math.ceil(ms));
     const timers = this.#timers.get(atMs) ?? new Set();
+
     // The wrapper lets the same callback be scheduled twice for one time.
     const timer = (): void => callback();
     this.#timers.set(atMs, timers.add(timer));
@@ -33,6 +34,7 @@ export class TestClock {
       timers.delete(timer);
       timer();
     }
+
     this.#timers.delete(this.#nowMs);
     this.#nowMs += 1;
   }

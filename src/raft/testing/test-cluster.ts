@@ -124,6 +124,8 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
     const process = this.#running.get(id);
     process?.check.conclude();
     if (this.#running.delete(id)) this.#downReasons.set(id, 'it was crashed');
+
+    // The disk loses power before the replica is told, so that nothing more reaches it.
     this.disk(id).crash(() => this.random.below(2) === 0);
     await process?.replica.kill();
   }
@@ -140,6 +142,7 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
    */
   async restart(id: string, options: TestReplicaOptions = {}): Promise<void> {
     await this.crash(id);
+
     const machine = this.#options.machine(id);
     assertReplicaMachine(machine);
     const check = new SnapshotCheck({
@@ -147,6 +150,8 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
       newMachine: () => this.#options.machine(id),
       onFault: (message, cause) => (this.#failure ??= new Error(`${id}: ${message}`, { cause })),
     });
+
+    // Later fields win, so a test's options may override `joining`, but not the fields after them.
     const joining = !this.#initialNodes.includes(id);
     const replica = await startOn(this.#platformOf(this.disk(id)), {
       joining,
@@ -239,6 +244,7 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
   #process(id: string): RunningNode<Machine> {
     const process = this.#running.get(id);
     if (process !== undefined) return process;
+
     const why = this.#downReasons.get(id) ?? 'it was never started';
     throw new Error(
       `${id} does not run (running: ${this.running.join(', ')}), because ${why}. Call restart('${id}').`,
@@ -262,6 +268,7 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
     const { clock, random } = this;
     const randomBytes = (count: number): Uint8Array =>
       Uint8Array.from({ length: count }, () => random.below(256));
+
     return {
       nowMs: () => clock.nowMs,
       after: clock.after,
@@ -287,16 +294,19 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
 /** Implements the platform's scheduler of turns (units of work on the event loop) on the simulated clock. */
 function turnsOn(clock: TestClock, turn: () => void): ReturnType<Platform['turns']> {
   let state: 'idle' | 'scheduled' | 'stopped' = 'idle';
+
   const runNow = (): void => {
     if (state !== 'scheduled') return;
     state = 'idle';
     turn();
   };
+
   const schedule = (): void => {
     if (state !== 'idle') return;
     state = 'scheduled';
     clock.after(0, runNow);
   };
+
   return {
     schedule,
     scheduleLater: () => void clock.after(1, schedule),
