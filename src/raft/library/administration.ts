@@ -98,7 +98,9 @@ export class PromisedAdmin implements ReplicaAdmin {
     return this.#request(options, () => {
       if (typeof voter !== 'boolean')
         throw new AdminError('REFUSED', `voter must be true or false, not ${describeValue(voter)}.`);
-      return { kind: 'add-member', member: this.#newMember(id, address), ...(voter ? {} : { voter }) };
+
+      const request = { kind: 'add-member', member: this.#newMember(id, address) } as const;
+      return voter ? request : { ...request, voter };
     });
   }
 
@@ -128,34 +130,48 @@ export class PromisedAdmin implements ReplicaAdmin {
   /** Call this when the replica has stopped. Rejects all pending and future requests. */
   end(): void {
     this.#ended = true;
-    for (const settle of this.#pending) settle(stoppedError(true));
+    for (const settle of this.#pending) settle(stoppedError({ inDoubt: true }));
   }
 
+  /** Checks a new node's name and address, also against the network's own rules. Throws `AdminError`. */
   #newMember(id: string, peer: string): NewMember {
     const name = checkedNodeId(id);
     const problem = this.#network.nameProblem?.(name) ?? null;
     if (problem !== null) throw new AdminError('REFUSED', problem);
-    if (typeof peer !== 'string' || (peer !== '' && this.#network.takesAddress?.(name, peer) === false))
+
+    // An empty address is valid, and leaves it to the network to find the node.
+    const isValidAddress =
+      typeof peer === 'string' && (peer === '' || this.#network.takesAddress?.(name, peer) !== false);
+    if (!isValidAddress)
       throw new AdminError('REFUSED', `An address must be host:port, not ${describeValue(peer)}.`);
+
     return { id: name, peer, client: '', http: '', folderId: null };
   }
 
+  /**
+   * Passes a request to the node, and settles with its answer. `buildRequest` runs inside the promise, so an
+   * invalid argument rejects instead of throwing.
+   */
   #request(options: WaitOptions | undefined, buildRequest: () => AdminRequest): Promise<void> {
     const signal = signalIn(options);
     return new Promise((resolve, reject) => {
-      if (this.#ended) throw stoppedError(false);
-      // Programs may pass null for no options, which these calls have always accepted.
+      // Up to here the node has seen nothing, so no failure is in doubt. These calls accept null as options.
+      if (this.#ended) throw stoppedError({ inDoubt: false });
       const problem = optionsProblem(options ?? undefined);
       if (problem !== null) throw new AdminError('REFUSED', problem);
-      if (signal?.aborted === true) throw abortedError(signal.reason, false);
+      if (signal?.aborted === true) throw abortedError(signal.reason, { inDoubt: false });
       const request = buildRequest();
+
+      // The first of three events settles the promise: the signal's abort, `end`, or the node's answer.
+      const stopListening = whenAborted(signal, () =>
+        settle(abortedError(signal?.reason, { inDoubt: true })),
+      );
       const settle = (error: AdminError | null): void => {
         this.#pending.delete(settle);
         stopListening();
         if (error === null) resolve();
         else reject(error);
       };
-      const stopListening = whenAborted(signal, () => settle(abortedError(signal?.reason, true)));
       this.#pending.add(settle);
       this.#administer(request, (answer) => settle(toAdminError(answer)));
     });
@@ -165,10 +181,10 @@ export class PromisedAdmin implements ReplicaAdmin {
 const outcomeOf = (inDoubt: boolean): string =>
   inDoubt ? 'The outcome of pending requests is unknown.' : 'Nothing was done.';
 
-const stoppedError = (inDoubt: boolean): AdminError =>
+const stoppedError = ({ inDoubt }: Pick<AdminError, 'inDoubt'>): AdminError =>
   new AdminError('STOPPED', `${HAS_STOPPED} ${outcomeOf(inDoubt)}`, null, { inDoubt });
 
-const abortedError = (cause: unknown, inDoubt: boolean): AdminError =>
+const abortedError = (cause: unknown, { inDoubt }: Pick<AdminError, 'inDoubt'>): AdminError =>
   new AdminError('REFUSED', `The signal was aborted. ${outcomeOf(inDoubt)}`, null, { inDoubt, cause });
 
 /** Converts the node's answer to an error, or to null for success. */

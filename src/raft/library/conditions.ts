@@ -99,7 +99,8 @@ export class Conditions {
 
   /** Removes the waiter and its signal's listener, and returns it to be settled. */
   #take(waiter: Waiter): Waiter {
-    this.#waiters.get(waiter)?.();
+    const stopListening = this.#waiters.get(waiter);
+    stopListening?.();
     this.#waiters.delete(waiter);
     return waiter;
   }

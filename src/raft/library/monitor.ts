@@ -119,8 +119,9 @@ export class Monitor {
   };
 
   #roleChanged({ role, leader, term }: Extract<RaftEvent, { kind: 'role-changed' }>): void {
-    const isNewLeadership = leader !== null && term > this.#lastTermWithLeader;
     if (role === 'candidate') this.#counters.elections += 1;
+
+    const isNewLeadership = leader !== null && term > this.#lastTermWithLeader;
     if (isNewLeadership) {
       this.#counters.leaderChanges += 1;
       this.#lastTermWithLeader = term;

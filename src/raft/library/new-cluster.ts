@@ -69,24 +69,37 @@ export async function recoverReplica<Result>(options: RecoverOptions<Result>): P
     throw new ReplicaOptionsError(
       `${newFolder} is left over from an interrupted recovery. Remove that folder and try again.`,
     );
-  const disk = new NodeDisk(folder);
-  let recovered: Pick<RecoveredReplica, 'index' | 'problem'>;
-  try {
-    const contents = readFolder(disk);
-    if (contents === null || lastEntryPosition(contents).index === 0)
-      throw new ReplicaOptionsError(`${folder} holds no state to recover.`);
-    const applier = await replay(contents, withDefaultMethods(machine), DEFAULT_SUPPORTED_VERSIONS);
-    const problem = contents.problem?.summary ?? null;
-    recovered = { index: applier.appliedIndex, problem };
-    await bootstrapFromState(applier, newClusterOptions(newFolder, options));
-  } finally {
-    await disk.close();
-  }
+
+  const recovered = await rebuildInto(newFolder, folder, options);
+
+  // Swap the folders only now, so that a failure above leaves the old one in place.
   const oldFolder = unusedOldFolderName(folder);
   renameSync(folder, oldFolder);
   renameSync(newFolder, folder);
   syncFolder(dirname(folder));
   return { ...recovered, oldFolder };
+}
+
+/** Replays the snapshot and the log of `folder`, and bootstraps a cluster with that state in `newFolder`. */
+async function rebuildInto<Result>(
+  newFolder: string,
+  folder: string,
+  options: RecoverOptions<Result>,
+): Promise<Pick<RecoveredReplica, 'index' | 'problem'>> {
+  const disk = new NodeDisk(folder);
+  try {
+    const contents = readFolder(disk);
+    if (contents === null || lastEntryPosition(contents).index === 0)
+      throw new ReplicaOptionsError(`${folder} holds no state to recover.`);
+
+    const applier = await replay(contents, withDefaultMethods(options.machine), DEFAULT_SUPPORTED_VERSIONS);
+    const recovered = { index: applier.appliedIndex, problem: contents.problem?.summary ?? null };
+
+    await bootstrapFromState(applier, newClusterOptions(newFolder, options));
+    return recovered;
+  } finally {
+    await disk.close();
+  }
 }
 
 function unusedOldFolderName(folder: string): string {

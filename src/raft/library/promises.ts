@@ -181,8 +181,12 @@ export class PromisedLog<Result> implements LogListener<Result> {
    * is added again.
    */
   setLeftOut(isLeftOut: boolean): void {
-    // A stop is final. Otherwise any reason means "removed", so skip a call that changes nothing.
-    if (this.#refusalReason === HAS_STOPPED || isLeftOut === (this.#refusalReason !== null)) return;
+    // A stop is final.
+    if (this.#refusalReason === HAS_STOPPED) return;
+
+    const wasLeftOut = this.#refusalReason === WAS_REMOVED;
+    if (isLeftOut === wasLeftOut) return;
+
     if (isLeftOut) this.#refuseAll(WAS_REMOVED, 'The replica was removed from its cluster');
     else this.#refusalReason = null;
   }

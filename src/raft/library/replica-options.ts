@@ -139,23 +139,10 @@ export const DEFAULT_TICK_MS = 10;
  */
 export function settingsFromOptions<Result>(options: ReplicaOptions<Result>): RaftSettings {
   const { tickMs = DEFAULT_TICK_MS } = options;
-  const ticksOf = (name: 'electionTimeoutMs' | 'heartbeatMs'): number | undefined => {
-    const ms = options[name];
-    if (ms === undefined) return undefined;
-    if (typeof ms === 'number' && ms >= tickMs && ms <= MAX_TICK_MS) return Math.round(ms / tickMs);
-    throw new ReplicaOptionsError(
-      `${name} must be from tickMs (${tickMs}) to ${MAX_TICK_MS}, not ${describeValue(ms)}.`,
-    );
-  };
   const defaults = replicaSettings(options.snapshotEveryBytes);
-  // If only one of the two is given, the other follows from six heartbeats per election timeout.
-  const givenHeartbeat = ticksOf('heartbeatMs');
-  const electionTicks = ticksOf('electionTimeoutMs') ?? 6 * (givenHeartbeat ?? defaults.heartbeatTicks);
-  const heartbeatTicks = givenHeartbeat ?? Math.max(1, Math.floor(electionTicks / 6));
-  if (electionTicks < 3 * heartbeatTicks)
-    throw new ReplicaOptionsError(
-      `electionTimeoutMs must be at least three heartbeats (${3 * heartbeatTicks * tickMs}), not ${electionTicks * tickMs}.`,
-    );
+  const { electionTicks, heartbeatTicks } = timingsOf(options, tickMs, defaults.heartbeatTicks);
+
+  // With twice the default election timeout, the other waits double too. They never shrink.
   const scaled = (ticks: number): number =>
     Math.ceil(ticks * Math.max(1, electionTicks / defaults.electionTicks));
   const { silenceTicks, stopPhaseTicks, snapshots } = defaults;
@@ -172,6 +159,36 @@ export function settingsFromOptions<Result>(options: ReplicaOptions<Result>): Ra
       stallTicks: scaled(snapshots.stallTicks),
     },
   };
+}
+
+/** If only one of the two timings is given, the other follows from this ratio. */
+const HEARTBEATS_PER_TIMEOUT = 6;
+
+/** Converts the election timeout and the heartbeat interval to ticks. Throws `ReplicaOptionsError`. */
+function timingsOf(
+  options: Pick<ReplicaOptions<unknown>, 'electionTimeoutMs' | 'heartbeatMs'>,
+  tickMs: number,
+  defaultHeartbeatTicks: number,
+): Pick<RaftSettings, 'electionTicks' | 'heartbeatTicks'> {
+  const ticksOf = (name: 'electionTimeoutMs' | 'heartbeatMs'): number | undefined => {
+    const ms = options[name];
+    if (ms === undefined) return undefined;
+    if (typeof ms === 'number' && ms >= tickMs && ms <= MAX_TICK_MS) return Math.round(ms / tickMs);
+    throw new ReplicaOptionsError(
+      `${name} must be from tickMs (${tickMs}) to ${MAX_TICK_MS}, not ${describeValue(ms)}.`,
+    );
+  };
+  const givenHeartbeat = ticksOf('heartbeatMs');
+  const givenElection = ticksOf('electionTimeoutMs');
+
+  const electionTicks = givenElection ?? HEARTBEATS_PER_TIMEOUT * (givenHeartbeat ?? defaultHeartbeatTicks);
+  const heartbeatTicks = givenHeartbeat ?? Math.max(1, Math.floor(electionTicks / HEARTBEATS_PER_TIMEOUT));
+
+  if (electionTicks < 3 * heartbeatTicks)
+    throw new ReplicaOptionsError(
+      `electionTimeoutMs must be at least three heartbeats (${3 * heartbeatTicks * tickMs}), not ${electionTicks * tickMs}.`,
+    );
+  return { electionTicks, heartbeatTicks };
 }
 
 export function assertReplicaFolder(folder: unknown): void {

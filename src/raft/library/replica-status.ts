@@ -110,10 +110,16 @@ export function lazyStatus<Result>(node: ClusterNode<Result>, sources: StatusSou
   };
 }
 
+/** `address` is the one at which the network reaches the member. It defaults to the one in the log. */
 function memberStatus(own: NodeSnapshot, member: ClusterMember, address = member.peer): MemberStatus {
   const { id, role, promote, replaces } = member;
   const isSelf = id === own.node;
   const peer = own.peers.find((it) => it.id === id);
+
+  // A leader is not among its own peers. Its match index is what its own disk has.
+  const isLeaderItself = isSelf && own.role === 'leader';
+  const matchIndex = isLeaderItself ? own.durableIndex : (peer?.matchIndex ?? null);
+
   return {
     id,
     role,
@@ -121,16 +127,18 @@ function memberStatus(own: NodeSnapshot, member: ClusterMember, address = member
     connected: isSelf || peer?.connected === true,
     awaitsPromotion: promote,
     replaces,
-    matchIndex: isSelf && own.role === 'leader' ? own.durableIndex : (peer?.matchIndex ?? null),
+    matchIndex,
     lagging: own.lagging.includes(id),
     diskFull: own.shortOfRoom.includes(id),
   };
 }
 
-const problemsOf = ({ doubt, twins, damagedSnapshotAt, unreadableLogAt }: NodeSnapshot): readonly string[] =>
-  [
-    doubt,
-    damagedSnapshotAt === null ? null : `the snapshot at index ${damagedSnapshotAt} is damaged`,
-    unreadableLogAt === null ? null : `a log entry up to index ${unreadableLogAt} could not be read`,
-    ...twins,
-  ].filter((problem) => problem !== null);
+function problemsOf(own: NodeSnapshot): readonly string[] {
+  const { doubt: dataLoss, twins: duplicateProcesses, damagedSnapshotAt, unreadableLogAt } = own;
+  const problems: string[] = [];
+
+  if (dataLoss !== null) problems.push(dataLoss);
+  if (damagedSnapshotAt !== null) problems.push(`the snapshot at index ${damagedSnapshotAt} is damaged`);
+  if (unreadableLogAt !== null) problems.push(`a log entry up to index ${unreadableLogAt} could not be read`);
+  return [...problems, ...duplicateProcesses];
+}

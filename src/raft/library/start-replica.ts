@@ -26,6 +26,7 @@ import {
   assertReplicaOptions,
   settingsFromOptions,
   withDefaultMethods,
+  type ReplicaNetwork,
   type ReplicaOptions,
 } from './replica-options.ts';
 import { lazyStatus, type ReplicaStatus } from './replica-status.ts';
@@ -34,6 +35,8 @@ import { lazyStatus, type ReplicaStatus } from './replica-status.ts';
  * `startReplica`, the entry point of the Raft library. It opens the data folder, and connects a `ClusterNode`
  * (which does no I/O) to the disk, the network and timers. The node works in *turns*, short units of work on
  * the event loop, and measures time in *ticks*.
+ *
+ * `ReplicaHost` drives the node, and `publicInterfaceOf` wraps it as the `RunningReplica` that callers get.
  */
 
 /** An open data folder. `tend` runs its periodic maintenance. */
@@ -170,7 +173,10 @@ export async function startOn<Result>(
   const failure = new Failure();
   const folder = await openDataFolder(platform, options, failure);
   try {
-    return await runReplica(platform, options, folder, failure);
+    // The network needs the node as its listener, so it is created second.
+    const host = new ReplicaHost(platform, options, folder, failure);
+    host.start(await options.network(host.node));
+    return publicInterfaceOf(host, failure);
   } catch (error) {
     failure.record(asError(error));
     await folder.close();
@@ -247,111 +253,177 @@ function buildNodeParts<Result>(
   };
 }
 
-/** Connects a `ClusterNode` to its folder, network and timers, and returns the replica's public interface. */
-async function runReplica<Result>(
-  platform: Platform,
-  options: ReplicaOptions<Result>,
-  folder: Folder,
-  failure: Failure,
-): Promise<RunningReplica<Result>> {
-  let onStopped: () => void = () => undefined;
-  const stopped = new Promise<void>((resolve) => {
-    onStopped = resolve;
+/** Connects a `ClusterNode` to its folder, network and timers, and runs it until it stops. */
+class ReplicaHost<Result> {
+  readonly node: ClusterNode<Result>;
+  readonly monitor: Monitor;
+
+  // These four hold the callers' pending promises.
+  readonly requests: PromisedLog<Result>;
+  readonly admin: PromisedAdmin;
+  readonly drain = new Drain(() => this.node.pressure);
+  readonly conditions = new Conditions(() => this.status());
+
+  readonly #platform: Platform;
+  readonly #options: ReplicaOptions<Result>;
+  readonly #folder: Folder;
+  readonly #failure: Failure;
+  readonly #network = new DeferredNetwork();
+  readonly #turns: ReturnType<Platform['turns']>;
+  /** Null until `start`. A turn may run earlier, while the network is still being created. */
+  #ticker: ReturnType<Platform['ticker']> | null = null;
+  #isWorking = false;
+  #maintainedAtMs = 0;
+
+  #onStopped: () => void = () => undefined;
+  /** Resolves when a graceful stop is complete, or the replica was shut down. */
+  readonly #stopped = new Promise<void>((resolve) => {
+    this.#onStopped = resolve;
   });
-  let isWorking = false;
-  /** Runs a piece of the node's work, unless one is running. An error stops the replica. */
-  const work = (task: () => void): void => {
-    if (isWorking || failure.hasFailed) return;
-    isWorking = true;
+  #closed: Promise<void> | null = null;
+
+  constructor(platform: Platform, options: ReplicaOptions<Result>, folder: Folder, failure: Failure) {
+    this.#platform = platform;
+    this.#options = options;
+    this.#folder = folder;
+    this.#failure = failure;
+    this.#turns = platform.turns(() => {
+      this.#work(this.#turn);
+      this.conditions.check();
+    });
+
+    this.monitor = new Monitor(options);
+    for (const problem of options.nodes.map(nodeNameProblem))
+      if (problem !== null)
+        this.monitor.warn('node-name', `A node cannot propose commands, because ${problem}.`);
+
+    // The node and its listener need each other, so the node's constructor creates the listener.
+    const network = this.#network;
+    const parts = buildNodeParts(platform, options, folder, network, this.monitor, this.#turns);
+    let requests!: PromisedLog<Result>;
+    this.node = new ClusterNode<Result>(parts, (log) => {
+      requests = new PromisedLog<Result>(log, () => network.maxCommandBytes, platform.after);
+      return requests;
+    });
+    releaseRecoveredLog(folder);
+
+    this.requests = requests;
+    this.admin = new PromisedAdmin((request, done) => this.node.administer(request, done), network);
+  }
+
+  /** Attaches the network, and starts the ticks. Throws `ReplicaOptionsError` if it is no network. */
+  start(network: ReplicaNetwork): void {
+    this.#network.attach(network);
+    this.#ticker = this.#platform.ticker(
+      this.#options.tickMs ?? DEFAULT_TICK_MS,
+      () => this.#tick(),
+      () => this.node.nextTickMs,
+    );
+    this.#failure.onFailure(() => this.#shutDown());
+  }
+
+  status(): ReplicaStatus {
+    return lazyStatus(this.node, {
+      machineHash: () => this.#machineHash(),
+      addressOf: (id) => this.#network.addressOf(id),
+    });
+  }
+
+  /** Returns the status in its deprecated form. */
+  olderStatus(): NodeSnapshot {
+    // This form cannot express that there is no hash within an entry, so the entry is finished first.
+    if (this.#options.machine.stateHash !== undefined) this.#work(() => this.node.finishEntry());
+
+    const own = this.node.snapshot();
+    return { ...own, stateHash: this.#machineHash() + own.stateHash };
+  }
+
+  async stop(): Promise<void> {
+    this.node.stop();
+    await this.#stopped;
+    await this.kill();
+  }
+
+  kill(): Promise<void> {
+    this.#shutDown();
+    this.#closed ??= this.#close();
+    return this.#closed;
+  }
+
+  /**
+   * Runs a piece of the node's work. It is skipped if another is running, as when a state machine calls the
+   * replica from within `apply`. An error stops the replica.
+   */
+  #work(task: () => void): void {
+    if (this.#isWorking || this.#failure.hasFailed) return;
+
+    this.#isWorking = true;
     try {
       task();
     } catch (error) {
-      failure.record(asError(error));
+      this.#failure.record(asError(error));
     }
-    isWorking = false;
-  };
-  const turn = (): void => {
+    this.#isWorking = false;
+  }
+
+  readonly #turn = (): void => {
+    const { node, requests } = this;
     node.turn();
+
+    // Tell the waiting callers what the turn has changed.
     requests.setRemoved(node.isRemoved);
     requests.setLeftOut(node.isLeftOut);
-    drain.check();
-    if (node.stopped) onStopped();
-    maintainFolder();
+    this.drain.check();
+    if (node.stopped) this.#onStopped();
+
+    this.#maintainFolder();
     // The turn may have changed when the next tick is due, and `look` resets the timer for it.
-    ticker?.look();
+    this.#ticker?.look();
   };
-  const turns = platform.turns(() => {
-    work(turn);
-    conditions.check();
-  });
-  const network = new DeferredNetwork();
-  const monitor = new Monitor(options);
-  for (const problem of options.nodes.map(nodeNameProblem))
-    if (problem !== null) monitor.warn('node-name', `A node cannot propose commands, because ${problem}.`);
-  let log: PromisedLog<Result> | undefined;
-  const node = new ClusterNode<Result>(
-    buildNodeParts(platform, options, folder, network, monitor, turns),
-    (orderedLog) =>
-      (log = new PromisedLog<Result>(orderedLog, () => network.maxCommandBytes, platform.after)),
-  );
-  releaseRecoveredLog(folder);
-  // The node's constructor has set `log`. The fallback only satisfies the type checker.
-  const requests = log ?? new PromisedLog<Result>(node);
-  const admin = new PromisedAdmin((request, done) => node.administer(request, done), network);
-  const drain = new Drain(() => node.pressure);
-  const machineHash = (): string => options.machine.stateHash?.() ?? '';
-  const status = (): ReplicaStatus =>
-    lazyStatus(node, { machineHash, addressOf: (id) => network.addressOf(id) });
-  const conditions = new Conditions(status);
-  const snapshot = (): NodeSnapshot => {
-    // A `NodeSnapshot` cannot express that there is no hash for `appliedIndex`.
-    if (options.machine.stateHash !== undefined) work(() => node.finishEntry());
-    const own = node.snapshot();
-    return { ...own, stateHash: machineHash() + own.stateHash };
-  };
-  let maintainedAtMs = 0;
-  const maintainFolder = (): void => {
-    if (platform.nowMs() - maintainedAtMs < MAINTENANCE_INTERVAL_MS) return;
-    maintainedAtMs = platform.nowMs();
-    folder.tend();
-  };
-  const tick = (): void => {
-    node.tick();
-    turns.runNow();
-    maintainFolder();
-  };
-  // Null at first, because a turn may run while the network is still being created.
-  let ticker: Pick<Ticker, 'look' | 'stop'> | null = null;
-  network.attach(await options.network(node));
-  ticker = platform.ticker(options.tickMs ?? DEFAULT_TICK_MS, tick, () => node.nextTickMs);
-  // Stops all activity, and settles pending promises, which would otherwise wait forever.
-  const shutDown = (): void => {
-    ticker?.stop();
-    turns.stop();
-    requests.end();
-    admin.end();
-    drain.end();
-    conditions.end();
-    monitor.end();
-    onStopped();
-    // `close` reports these errors to the caller that kills or stops the replica.
-    network.close().catch(() => undefined);
-  };
-  failure.onFailure(shutDown);
-  const close = async (): Promise<void> => {
-    await folder.close();
-    await network.close();
-  };
-  let closed: Promise<void> | null = null;
-  const kill = (): Promise<void> => {
-    shutDown();
-    return (closed ??= close());
-  };
-  const stop = async (): Promise<void> => {
-    node.stop();
-    await stopped;
-    await kill();
-  };
+
+  #tick(): void {
+    this.node.tick();
+    this.#turns.runNow();
+    this.#maintainFolder();
+  }
+
+  #maintainFolder(): void {
+    if (this.#platform.nowMs() - this.#maintainedAtMs < MAINTENANCE_INTERVAL_MS) return;
+    this.#maintainedAtMs = this.#platform.nowMs();
+    this.#folder.tend();
+  }
+
+  #machineHash(): string {
+    return this.#options.machine.stateHash?.() ?? '';
+  }
+
+  /** Stops all activity, and settles pending promises, which would otherwise wait forever. */
+  #shutDown(): void {
+    this.#ticker?.stop();
+    this.#turns.stop();
+
+    this.requests.end();
+    this.admin.end();
+    this.drain.end();
+    this.conditions.end();
+    this.monitor.end();
+    this.#onStopped();
+
+    // `#close` reports these errors to the caller that kills or stops the replica.
+    this.#network.close().catch(() => undefined);
+  }
+
+  async #close(): Promise<void> {
+    await this.#folder.close();
+    await this.#network.close();
+  }
+}
+
+/** Builds what `startReplica` returns. Its functions need no `this`, so callers may destructure them. */
+function publicInterfaceOf<Result>(host: ReplicaHost<Result>, failure: Failure): RunningReplica<Result> {
+  const { node, requests, admin, drain, conditions, monitor } = host;
+  const stop = (): Promise<void> => host.stop();
+
   return {
     propose: (command, options) => requests.propose(command, options),
     read: (options) => requests.readWhenSafe(options),
@@ -359,17 +431,21 @@ async function runReplica<Result>(
       return node.pressure;
     },
     drained: () => drain.wait(),
+
     addMember: (id, address, options) => admin.addMember(id, address, options),
     replaceMember: (old, id, address, options) => admin.replaceMember(old, id, address, options),
     removeMember: (id, options) => admin.removeMember(id, options),
     transferLeadership: (to, options) => admin.transferLeadership(to, options),
     takeSnapshot: (options) => admin.takeSnapshot(options),
-    status: () => ({ ...status() }),
+
+    // The copy computes the status's lazy fields now.
+    status: () => ({ ...host.status() }),
     waitFor: (condition, options) => conditions.waitFor(condition, options),
-    snapshot,
+    snapshot: () => host.olderStatus(),
     counters: () => monitor.counters,
+
     stop,
-    kill,
+    kill: () => host.kill(),
     [Symbol.asyncDispose]: stop,
     failed: failure.promise,
   };
