@@ -96,14 +96,19 @@ export class SimDisk implements Disk {
   complete(index: number): boolean {
     const [operation] = this.#pending.splice(index, 1);
     if (operation === undefined) return false;
+
     const code = this.#failureFor(operation);
     if (code === null) {
       this.#consumeSpace(operation.spaceBytes);
       operation.finish();
-    } else if (code === 'no-space' || operation.kind === 'sync') operation.fail();
-    operation.done(
-      code === null ? null : this.#error(code, operation.file, `simulated failure of a ${operation.kind}`),
-    );
+      operation.done(null);
+      return true;
+    }
+
+    // A full disk undoes a write, and a failed sync leaves its writes only in the cache. After any other
+    // failure, a write stays unsynced, and may or may not persist.
+    if (code === 'no-space' || operation.kind === 'sync') operation.fail();
+    operation.done(this.#error(code, operation.file, `simulated failure of a ${operation.kind}`));
     return true;
   }
 
@@ -380,8 +385,11 @@ export class SimDisk implements Disk {
     const { kind, bytes, spaceBytes } = operation;
     const needed = kind === 'write' && this.copiesOnWrite ? Math.max(bytes, spaceBytes) : spaceBytes;
     if (needed > this.freeBytes) return 'no-space';
-    const failureIndex = this.#failures.findIndex(({ kind }) => kind === operation.kind);
-    return failureIndex < 0 ? null : (this.#failures.splice(failureIndex, 1)[0]?.code ?? null);
+
+    const failureIndex = this.#failures.findIndex((failure) => failure.kind === kind);
+    if (failureIndex === -1) return null;
+    const [failure] = this.#failures.splice(failureIndex, 1);
+    return failure?.code ?? null;
   }
 
   #file(name: string): SimFile {

@@ -18,9 +18,13 @@ const ADVICE =
 
 type Pieces = Iterator<Uint8Array, undefined>;
 
+/** A check in progress. Both snapshots were requested at the same moment, so they should hold one state. */
 interface OpenCheck {
-  readonly expected: readonly Uint8Array[];
-  readonly pieces: Pieces;
+  /** The first snapshot, which was read at once. */
+  readonly early: readonly Uint8Array[];
+  /** The second snapshot, which is read only after further commands. */
+  readonly unread: Pieces;
+  /** The number of commands applied since both were requested. */
   commands: number;
 }
 
@@ -47,7 +51,7 @@ export class SnapshotCheck<Result> {
       ...inner,
       apply: (command) => {
         const result = inner.apply(command);
-        if (this.#open !== null && (this.#open.commands += 1) >= MAX_COMMANDS) this.#finish();
+        this.#countCommand();
         return result;
       },
       takeSnapshot: () => this.#begin(inner),
@@ -64,25 +68,31 @@ export class SnapshotCheck<Result> {
     if (this.#open !== null && this.#open.commands > 0) this.#finish();
   }
 
-  #begin(machine: StateMachine<Result>): Pieces {
-    this.#finish();
-    const expected = readAll(machine.takeSnapshot());
-    // The replica reports an invalid piece itself.
-    if (expected.every(isUint8Array)) this.#open = { expected, pieces: machine.takeSnapshot(), commands: 0 };
-    return expected.values();
+  #countCommand(): void {
+    if (this.#open === null) return;
+    this.#open.commands += 1;
+    if (this.#open.commands >= MAX_COMMANDS) this.#finish();
   }
 
+  /** Takes both snapshots, and returns the first one's pieces for the replica to store. */
+  #begin(machine: StateMachine<Result>): Pieces {
+    this.#finish();
+
+    // A snapshot with an invalid piece is not checked, because the replica reports that itself.
+    const early = readAll(machine.takeSnapshot());
+    if (early.every(isUint8Array)) this.#open = { early, unread: machine.takeSnapshot(), commands: 0 };
+    return early.values();
+  }
+
+  /** Reads the open check's second snapshot, and reports a fault if later commands have changed it. */
   #finish(): void {
     if (this.#open === null) return;
-    const { expected, pieces, commands } = this.#open;
+    const { early, unread, commands } = this.#open;
     this.#open = null;
+
     try {
-      const actual = readAll(pieces);
-      if (commands === 0 || digestsOf(actual).join() === digestsOf(expected).join()) return;
-      // Equal states may yield different pieces. If not even one snapshot restores to the same fingerprint
-      // twice, nothing can be compared.
-      const [first, second, late] = [expected, expected, actual].map((it) => this.#fingerprintOf(it));
-      if (first === second && first !== late) this.#parts.onFault(ADVICE);
+      const late = readAll(unread);
+      if (commands > 0 && this.#holdDifferentStates(early, late)) this.#parts.onFault(ADVICE);
     } catch (error) {
       this.#parts.onFault(
         `A snapshot failed after later commands (${String(error)}). Perhaps ${ADVICE}`,
@@ -91,19 +101,42 @@ export class SnapshotCheck<Result> {
     }
   }
 
+  /** True only if the two snapshots provably hold different states. */
+  #holdDifferentStates(early: readonly Uint8Array[], late: readonly Uint8Array[]): boolean {
+    if (digestsOf(late).join() === digestsOf(early).join()) return false;
+
+    // The bytes differ, but that alone is no fault, because a machine may write one state in different
+    // orders. So restore both snapshots, and compare the states.
+    const earlyState = this.#fingerprintOf(early);
+    const earlyStateAgain = this.#fingerprintOf(early);
+    const lateState = this.#fingerprintOf(late);
+
+    // If even the same snapshot gives two fingerprints, a difference from the late one proves nothing.
+    const isRepeatable = earlyState === earlyStateAgain;
+    return isRepeatable && lateState !== earlyState;
+  }
+
   /** Restores the pieces into a new machine. Returns its `stateHash`, or else a digest of its snapshot. */
   #fingerprintOf(pieces: readonly Uint8Array[]): string {
     const machine = withDefaultMethods(this.#parts.newMachine());
     const restore = machine.beginRestore();
     for (const piece of pieces) restore.add(new Uint8Array(piece));
     restore.finish();
-    return machine.stateHash() || digestsOf(readAll(machine.takeSnapshot())).toSorted().join();
+
+    // A machine without `stateHash` gives an empty one. Its pieces are sorted, so their order does not count.
+    const hash = machine.stateHash();
+    if (hash) return hash;
+    return digestsOf(readAll(machine.takeSnapshot())).toSorted().join();
   }
 }
 
-/** Copies each piece, because it is valid only until the next one is requested. */
-const readAll = (pieces: Pieces): Uint8Array[] =>
-  Array.from({ [Symbol.iterator]: () => pieces }, (it) => (isUint8Array(it) ? new Uint8Array(it) : it));
+/** Copies each piece, because it is valid only until the next one is requested. An invalid one is kept. */
+function readAll(pieces: Pieces): Uint8Array[] {
+  const copies: Uint8Array[] = [];
+  for (let next = pieces.next(); !next.done; next = pieces.next())
+    copies.push(isUint8Array(next.value) ? new Uint8Array(next.value) : next.value);
+  return copies;
+}
 
 const digestsOf = (pieces: readonly Uint8Array[]): readonly string[] =>
   pieces.map((piece) => createHash('sha256').update(piece).digest('base64'));

@@ -7,6 +7,7 @@ import {
   type ReplicaMachine,
   type ReplicaOptions,
 } from '../library/replica-options.ts';
+import type { ReplicaStatus } from '../library/replica-status.ts';
 import { startOn, type Platform, type RunningReplica } from '../library/start-replica.ts';
 import { openFolder } from '../storage/open-folder.ts';
 import { SimDisk } from './sim-disk.ts';
@@ -145,8 +146,9 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
 
     const machine = this.#options.machine(id);
     assertReplicaMachine(machine);
+    const typedMachine = machine as ReplicaMachine<ResultOf<Machine>>;
     const check = new SnapshotCheck({
-      machine: machine as ReplicaMachine<ResultOf<Machine>>,
+      machine: typedMachine,
       newMachine: () => this.#options.machine(id),
       onFault: (message, cause) => (this.#failure ??= new Error(`${id}: ${message}`, { cause })),
     });
@@ -160,18 +162,19 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
       id,
       nodes: joining ? [id] : this.#initialNodes,
       folder: id,
-      machine:
-        this.#options.checkSnapshots === false
-          ? (machine as ReplicaMachine<ResultOf<Machine>>)
-          : check.machine,
+      machine: this.#options.checkSnapshots === false ? typedMachine : check.machine,
       network: (listener) => this.network.attach(id, listener),
     });
     this.#running.set(id, { replica, machine, check });
     this.#downReasons.delete(id);
+
     void replica.failed.then((error) => {
-      if (this.#running.get(id)?.replica !== replica) return;
+      const isStillRunning = this.#running.get(id)?.replica === replica;
+      if (!isStillRunning) return;
       this.#running.delete(id);
       this.#downReasons.set(id, `it failed: ${error.message}`);
+
+      // Tests cause disk errors on purpose. Any other failure fails the test.
       if (!(error instanceof DiskError)) this.#failure ??= error;
     });
   }
@@ -192,18 +195,19 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
     awaited: PromiseLike<T> | (() => boolean),
     withinMs = DEFAULT_TIMEOUT_MS,
   ): Promise<T | void> {
-    let isSettled = false;
-    const markSettled = (): void => void (isSettled = true);
-    if (typeof awaited !== 'function') awaited.then(markSettled, markSettled);
+    const isCondition = typeof awaited === 'function';
+    const isDone = isCondition ? awaited : watchSettled(awaited);
     const endMs = this.clock.nowMs + withinMs;
+
     for (;;) {
       // Let pending promise callbacks run.
       await setImmediate();
       this.#throwFailure();
-      if (typeof awaited === 'function' ? awaited() : isSettled)
-        return typeof awaited === 'function' ? undefined : awaited;
+      if (isDone()) return isCondition ? undefined : awaited;
       if (this.clock.nowMs >= endMs)
         throw new Error(`Still waiting after ${withinMs} simulated ms. ${this.#describeNodes()}`);
+
+      // One millisecond passes, in which each working disk completes all its calls.
       for (const id of this.running) if (!this.stalledDisks.has(id)) this.disk(id).completeAll();
       this.clock.step();
     }
@@ -216,23 +220,37 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
   async settle(withinMs?: number): Promise<void> {
     let hashes: readonly (string | null)[] = [];
     await this.until(() => {
-      const { leader } = this;
-      if (leader === null) return false;
-      const { members, lastIndex, term } = this.replica(leader).status();
-      const running = members.filter(({ id }) => this.#running.has(id));
-      const states = running.map(({ id }) => this.replica(id).status());
-      hashes = states.map(({ stateHash }) => stateHash);
-      // No learner may await promotion. Each node must be ready, unless its name prevents that.
-      return (
-        running.every(({ awaitsPromotion }) => !awaitsPromotion) &&
-        states.every((state) => state.term === term && state.appliedIndex === lastIndex) &&
-        states.every((state) => state.ready || classifyNodeName(state.id) !== 'valid')
-      );
+      const statuses = this.#statusesIfSettled();
+      if (statuses === null) return false;
+      hashes = statuses.map(({ stateHash }) => stateHash);
+      return true;
     }, withinMs);
+
     for (const { check } of this.#running.values()) check.conclude();
     this.#throwFailure();
+
     if (new Set(hashes).size > 1)
       throw new Error(`The replicas applied the same log, and their states differ: ${hashes.join(', ')}.`);
+  }
+
+  /** Returns the statuses of the running members once they all agree with a leader, and until then null. */
+  #statusesIfSettled(): readonly ReplicaStatus[] | null {
+    const { leader } = this;
+    if (leader === null) return null;
+
+    const { members, lastIndex, term } = this.replica(leader).status();
+    const running = members.filter(({ id }) => this.#running.has(id));
+    const statuses = running.map(({ id }) => this.replica(id).status());
+
+    // A pending promotion would append another entry.
+    if (running.some(({ awaitsPromotion }) => awaitsPromotion)) return null;
+
+    // A node whose name the log cannot store never becomes ready.
+    const haveCaughtUp = statuses.every(
+      (status) => status.term === term && status.appliedIndex === lastIndex,
+    );
+    const areReady = statuses.every(({ id, ready }) => ready || classifyNodeName(id) !== 'valid');
+    return haveCaughtUp && areReady ? statuses : null;
   }
 
   #throwFailure(): void {
@@ -252,15 +270,9 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
   }
 
   #describeNodes(): string {
-    const states = this.running.map((id) => this.replica(id).status());
+    const running = this.running.map((id) => describeStatus(this.replica(id).status()));
     const down = [...this.#downReasons.keys()].map((id) => `${id}: down.`);
-    return states
-      .map(
-        ({ id, role, term, appliedIndex, lastIndex, waitingFor }) =>
-          `${id}: ${role} in term ${term}, applied ${appliedIndex} of ${lastIndex}${waitingFor === null ? '' : `, waits for ${waitingFor}`}.`,
-      )
-      .concat(down)
-      .join(' ');
+    return [...running, ...down].join(' ');
   }
 
   /** Builds the simulated clock, randomness and storage that a replica runs on. */
@@ -279,16 +291,41 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
         return { ...folder, tend: () => folder.store.retryReserve(), close: async () => undefined };
       },
       turns: (turn) => turnsOn(clock, turn),
-      ticker: (_tickMs, tick, nextMs) => {
-        const poll = (): void => {
-          cancel = clock.after(1, poll);
-          if (clock.nowMs >= (nextMs() ?? 0)) tick();
-        };
-        let cancel = clock.after(1, poll);
-        return { look: () => undefined, stop: () => cancel() };
-      },
+      ticker: (_tickMs, tick, nextMs) => tickerOn(clock, tick, nextMs),
     };
   }
+}
+
+/** Returns a function that tells whether the promise has resolved or rejected. */
+function watchSettled(promise: PromiseLike<unknown>): () => boolean {
+  let isSettled = false;
+  const markSettled = (): void => {
+    isSettled = true;
+  };
+  promise.then(markSettled, markSettled);
+  return () => isSettled;
+}
+
+function describeStatus({ id, role, term, appliedIndex, lastIndex, waitingFor }: ReplicaStatus): string {
+  const waiting = waitingFor === null ? '' : `, waits for ${waitingFor}`;
+  return `${id}: ${role} in term ${term}, applied ${appliedIndex} of ${lastIndex}${waiting}.`;
+}
+
+/**
+ * Implements the platform's ticker on the simulated clock. It checks every millisecond whether a tick is due,
+ * so `look`, which announces a new due time, has nothing to do.
+ */
+function tickerOn(
+  clock: TestClock,
+  tick: () => void,
+  nextMs: () => number | null,
+): ReturnType<Platform['ticker']> {
+  let cancel = clock.after(1, poll);
+  function poll(): void {
+    cancel = clock.after(1, poll);
+    if (clock.nowMs >= (nextMs() ?? 0)) tick();
+  }
+  return { look: () => undefined, stop: () => cancel() };
 }
 
 /** Implements the platform's scheduler of turns (units of work on the event loop) on the simulated clock. */

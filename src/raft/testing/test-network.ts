@@ -69,42 +69,62 @@ export class TestNetwork {
   #send(from: string, own: Endpoint, to: string, frame: Uint8Array): void {
     const peer = own.peers.get(to);
     if (peer === undefined || this.#happens(this.loss)) return;
-    for (let copies = this.#happens(this.duplication) ? 2 : 1; copies > 0; copies -= 1)
-      this.#clock.after(this.delayMs + this.#random.below(Math.floor(this.jitterMs) + 1), () => {
-        if (own.peers.get(to) === peer && this.reaches(from, to))
-          peer.listener.received(nodeId(from), [frame]);
+
+    const copies = this.#happens(this.duplication) ? 2 : 1;
+    for (let copy = 0; copy < copies; copy += 1) {
+      const delayMs = this.delayMs + this.#random.below(Math.floor(this.jitterMs) + 1);
+      this.#clock.after(delayMs, () => {
+        // The frame is lost if its connection has ended, or a partition has begun, while it was on its way.
+        const isDeliverable = own.peers.get(to) === peer && this.reaches(from, to);
+        if (isDeliverable) peer.listener.received(nodeId(from), [frame]);
       });
+    }
   }
 
   #happens(chance: number): boolean {
     return this.#random.below(CHANCE_STEPS) < chance * CHANCE_STEPS;
   }
 
+  /** Ends a process's connections. A newer process may already be attached under the same name. */
   #detach(id: string, own: Endpoint): void {
     if (this.#endpoints.get(id) === own) this.#endpoints.delete(id);
     own.peers.clear();
-    for (const { listener, peers } of this.#endpoints.values())
-      if (peers.get(id) === own && peers.delete(id)) listener.disconnected(nodeId(id), 'its process ended');
+
+    for (const { listener, peers } of this.#endpoints.values()) {
+      if (peers.get(id) !== own) continue;
+      peers.delete(id);
+      listener.disconnected(nodeId(id), 'its process ended');
+    }
+  }
+
+  /** Periodically connects all nodes that can reach each other. */
+  #dial(): void {
+    this.#clock.after(DIAL_EVERY_MS, () => this.#dial());
+
+    for (const [from, own] of this.#endpoints)
+      for (const [to, peer] of this.#endpoints) {
+        if (own === peer || own.peers.has(to)) continue;
+        if (this.reaches(from, to) && this.reaches(to, from)) this.#connect(from, own, to, peer);
+      }
   }
 
   /**
-   * Periodically connects all nodes that can reach each other, with the same exchange of greetings
-   * (handshakes) as the real network.
+   * Opens the connection that carries frames from `own` to `peer`. As on the real network, they exchange
+   * greetings (handshakes), and each must admit the other.
    */
-  #dial(): void {
-    this.#clock.after(DIAL_EVERY_MS, () => this.#dial());
-    for (const [from, own] of this.#endpoints)
-      for (const [to, peer] of this.#endpoints) {
-        if (own === peer || own.peers.has(to) || !this.reaches(from, to) || !this.reaches(to, from)) continue;
-        const greeting = own.listener.greetingFor(nodeId(to));
-        const answer = peer.listener.greetingFor(nodeId(from));
-        const admission = peer.listener.admit(greeting);
-        if (admission.kind === 'refused') own.listener.refused(nodeId(to), admission.why);
-        else if (own.listener.admit(answer).kind === 'admitted') {
-          own.peers.set(to, peer);
-          peer.listener.accepted(nodeId(from), greeting);
-          own.listener.connected(nodeId(to), answer);
-        }
-      }
+  #connect(from: string, own: Endpoint, to: string, peer: Endpoint): void {
+    const greeting = own.listener.greetingFor(nodeId(to));
+    const answer = peer.listener.greetingFor(nodeId(from));
+
+    const admission = peer.listener.admit(greeting);
+    if (admission.kind === 'refused') {
+      own.listener.refused(nodeId(to), admission.why);
+      return;
+    }
+    if (own.listener.admit(answer).kind !== 'admitted') return;
+
+    own.peers.set(to, peer);
+    peer.listener.accepted(nodeId(from), greeting);
+    own.listener.connected(nodeId(to), answer);
   }
 }
