@@ -67,6 +67,7 @@ export class CommonClock {
   recordReading(node: NodeId, wallMs: number, source: 'greeting' | 'receipt'): void {
     const earlierReadings = source === 'greeting' ? [] : (this.#readings.get(node) ?? []);
     this.#readings.set(node, [...earlierReadings, wallMs - this.#own.monotonicMs()].slice(-MAX_READINGS));
+
     // Invalidate the cache.
     this.#cachedMedian.atMs = -Infinity;
   }
@@ -163,11 +164,13 @@ export class ClockLog {
   /** Call this periodically. */
   check(): void {
     const { errors, knownCount: knownClocks } = this.#clock;
+
     for (const error of errors) {
       if (!this.#reported.has(error.node))
         this.#logger.warn({ of: error.node }, clockWarnings([error], knownClocks)[0]);
       this.#reported.set(error.node, 0);
     }
+
     for (const [node, goodChecks] of this.#reported) {
       if (errors.some((error) => error.node === node)) continue;
       this.#reported.set(node, goodChecks + 1);

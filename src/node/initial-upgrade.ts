@@ -38,14 +38,17 @@ export class InitialUpgrade {
   /** Call this whenever the node is active. */
   poll(nowMs: number, machine: ChatMachine): void {
     if (this.#phase !== 'due') return;
+
     // Stop if another leader has done the upgrade. Repeating it would replace any limits that an operator has
     // set since with those in the file.
     const limits = machine.conversations()?.limits ?? this.#seenLimits;
     const haveLimitsChanged = limits !== this.#seenLimits && !isDeepStrictEqual(limits, this.#seenLimits);
     if (haveLimitsChanged) this.#phase = 'done';
     this.#seenLimits = limits;
+
     if (this.#phase === 'done' || this.#node.core?.role !== 'leader') return;
     if (nowMs - this.#requestedAtMs < RETRY_MS) return;
+
     this.#requestedAtMs = nowMs;
     this.#phase = 'requested';
     this.#node.administer({ kind: 'raise-version' }, ({ kind }) => {

@@ -178,16 +178,20 @@ async function openTlsListener(options: TlsListenerOptions): Promise<TlsListener
   const { address, listenHosts, context, onConnection } = options;
   const handshaking = new Set<Socket>();
   const servers: Server[] = [];
+
   const accept = (tcp: Socket): void => {
     const timer = setTimeout(() => tcp.destroy(), HANDSHAKE_TIMEOUT_MS);
     const endHandshake = (): void => {
       clearTimeout(timer);
       handshaking.delete(tcp);
     };
+
+    // A set keeps the order of insertion, so its first element is the oldest handshake.
     handshaking.add(tcp);
     const [oldest] = handshaking;
     if (handshaking.size > MAX_HANDSHAKES) oldest?.destroy();
     tcp.on('error', () => undefined).once('close', endHandshake);
+
     const socket = new TLSSocket(tcp, { isServer: true, secureContext: context() });
     // Announce the socket, so that a simulated network outage can pause it.
     channel(SECURED_SOCKET_CHANNEL).publish({ socket });
@@ -198,10 +202,13 @@ async function openTlsListener(options: TlsListenerOptions): Promise<TlsListener
       onConnection(socket, tcp);
     });
   };
+
   const close = async (): Promise<void> => {
     for (const server of servers) server.close();
     for (const tcp of handshaking) tcp.destroy();
   };
+
+  // If the port is 0, the first host picks a free one, and the other hosts use the same.
   let { port } = address;
   try {
     for (const host of listenHosts) {
@@ -245,8 +252,10 @@ interface ListenHosts {
  */
 export async function hostsToListenOn(host: string, otherHosts: readonly string[]): Promise<ListenHosts> {
   if (isIP(host) !== 0) return { hosts: [host], notice: null };
+
   const localAddresses = (await lookUp(host)).map(({ address }) => address).filter(isLocalAddress);
   if (localAddresses.length === 0) return { hosts: [host], notice: null };
+
   const isLoopbackOnly = host.toLowerCase() !== 'localhost' && localAddresses.every(isLoopback);
   if (!isLoopbackOnly || !(await includesRemoteHost(otherHosts)))
     return { hosts: localAddresses, notice: null };

@@ -126,15 +126,18 @@ export class MembershipMonitor {
   check(): void {
     const { config, self, logger, members, reportedAddresses, isCurrent, notifyClients } = this.#parts;
     const currentMembers = members();
+
     const disagreement = isCurrent()
       ? disagreementWith(config, self, currentMembers, reportedAddresses())
       : null;
     if (disagreement !== null && disagreement !== this.#disagreement) logger.warn(disagreement);
     this.#disagreement = disagreement;
+
     this.#wasCurrent ||= isCurrent();
     const { ignoredLimits } = this;
     if (ignoredLimits !== null && ignoredLimits !== this.#lastLimitsWarning) logger.warn(ignoredLimits);
     this.#lastLimitsWarning = ignoredLimits;
+
     this.warnIfRemoved();
     if (currentMembers.length > 0) notifyClients(currentMembers);
   }
@@ -215,6 +218,7 @@ function addressMismatches(
 ): readonly string[] {
   const reported = reportedAddresses.find(({ id }) => id === node.id);
   if (reported === undefined) return [];
+
   return ENDPOINTS.filter(
     (endpoint) => node[endpoint] !== '' && reported[endpoint] !== '' && node[endpoint] !== reported[endpoint],
   ).map((endpoint) => `${node.id}.${endpoint} is ${reported[endpoint]}, not ${node[endpoint]}`);
@@ -230,6 +234,7 @@ export function streamMembers(
 ): readonly StreamMember[] {
   const configured = new Map(config.nodes.map((node) => [node.id, memberAddresses(node).http]));
   if (members.length === 0) return [...configured].map(([id, http]) => ({ id, role: 'voter', http }));
+
   return members.map(({ id, role, http }) => ({
     id,
     role,

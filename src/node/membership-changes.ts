@@ -1,4 +1,11 @@
-/* The chat's conditions for membership changes: the limit on the number of nodes, and the safety of files. */
+/*
+ * The chat's conditions for membership changes: the limit on the number of nodes, and the safety of uploaded
+ * files. Those are not in the Raft log, so a member may leave only once others have copied them
+ * (`RemovalGuard`).
+ *
+ * Raft's leader asks the two `objectionTo…` methods before a change, and null means no objection.
+ * `snapshot()` returns the Raft node's status.
+ */
 
 import type { NodeId } from '../base/ordered-log.ts';
 import { TOO_MANY_NODES, growsTooLarge } from '../config/cluster-size.ts';

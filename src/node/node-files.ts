@@ -72,6 +72,8 @@ export class NodeFiles implements FileService, SurveySource {
   constructor({ self, folderPath, logger, credentials }: NodeFilesParts) {
     this.#self = self;
     this.#logger = logger;
+
+    // Until `begin` has set the context, these callbacks report an empty chat without members.
     const clusterId = (): string | null => this.#context?.snapshot().clusterId ?? null;
     const members = (): NodeSnapshot['members'] => this.#context?.snapshot().members ?? [];
     this.peers = new HttpPeers({
@@ -79,6 +81,7 @@ export class NodeFiles implements FileService, SurveySource {
       credentials,
       clusterId,
     });
+
     const folder = new FileFolder(filesFolder(folderPath));
     this.store = new FileStore({
       self,
@@ -93,6 +96,8 @@ export class NodeFiles implements FileService, SurveySource {
       onFetchFailed: (why, fault) => this.#inventory.fetchFailed(why, fault),
       checkEveryMs: IDLE_POLL_MS,
     });
+
+    // The store and its inventory need each other. The store calls `onFetchFailed` only after `begin`.
     this.#inventory = new FileInventory(
       this.store,
       folder,
@@ -116,6 +121,7 @@ export class NodeFiles implements FileService, SurveySource {
   get status(): NonNullable<NodeStatus['files']> {
     const fileView = this.#context?.views.files() ?? null;
     if (fileView === null) return { count: 0, bytes: 0, missing: 0 };
+
     const { count, bytes, limits } = fileView;
     const isCatchingUp = this.#context?.isCurrent() !== true;
     return { count, bytes, ...this.store.countMissing(), isCatchingUp, mostBytes: limits.inAll };
@@ -159,6 +165,7 @@ export class NodeFiles implements FileService, SurveySource {
         why: 'this node is not ready for files yet: try again in a moment',
         code: 'unavailable',
       });
+
     void this.store.uploadRefusal(account, bytes).then((why) => {
       const id = this.store.newFileId(account);
       const untilMs = Date.now() + SENDABLE_FOR_MS;
@@ -175,6 +182,7 @@ export class NodeFiles implements FileService, SurveySource {
     // An import that was undone and is repeated needs new IDs, because those of deleted files are refused.
     if (this.store.wasDeleted(id))
       return this.importUploadTicket(createHash('sha256').update(id).digest('hex').slice(0, 32), account);
+
     const key = this.#context?.views.files()?.uploadKey ?? null;
     const untilMs = Date.now() + SENDABLE_FOR_MS;
     return key === null ? null : signUploadTicket(key, { id, account, untilMs });

@@ -52,6 +52,7 @@ class NodeKeys {
     this.#status = keysStatusOf(keys);
     this.#operators = keys.operators;
     this.#checkPermissions(alarms);
+
     this.#watched = new WatchedFiles([file], [bytes], {
       changed: ([contents]) => {
         if (contents === undefined) return;
@@ -145,6 +146,7 @@ export function keysStatusOf(keys: ClusterKeys): KeysStatus {
   const { secrets, plainPeers, operators } = keys;
   const [newest = ''] = secrets;
   const contents = JSON.stringify([secrets, plainPeers, operators.map(({ name, id }) => [name, id])]);
+
   const fingerprint = createHmac('sha256', derive(newest, 'file')).update(contents).digest('hex').slice(0, 8);
   return { file: fingerprint, secrets: secrets.length, plainPeers };
 }

@@ -45,12 +45,15 @@ export function sharePasswordHashing(self: NodeId, { node, scrypt }: Replication
  */
 export async function hashForPeer(pool: ScryptPool, body: string): Promise<string> {
   const { job } = HashRequest.parse(JSON.parse(body));
+
+  // The key is null if there is no job, the job is declined, or the pool cannot take it.
   const key = await new Promise<Buffer | null>((resolve) => {
     if (job === undefined || !isDeepStrictEqual(job.cost, SCRYPT_COST)) return resolve(null);
     const salt = Buffer.from(job.salt, 'base64');
     if (!pool.runForPeer({ password: job.password, salt, keyBytes: HASH_BYTES, cost: SCRYPT_COST }, resolve))
       resolve(null);
   });
+
   return JSON.stringify({ threads: pool.spareThreads, key: key?.toString('base64') } satisfies HashResponse);
 }
 
@@ -91,6 +94,7 @@ export class PeerThreads implements RemoteThreads {
   /** Sends a job to a node with a free thread. Returns false if none can take it. */
   run({ password, salt, keyBytes, cost }: ScryptJob, done: OnKey): boolean {
     if (keyBytes !== HASH_BYTES || !isDeepStrictEqual(cost, SCRYPT_COST)) return false;
+
     const peer = this.#peers.find((it) => it.pending < this.#threadsOf(it));
     if (peer === undefined) return false;
     void this.#request(peer, { job: { password, salt: salt.toString('base64'), cost } }).then(done);
@@ -106,6 +110,7 @@ export class PeerThreads implements RemoteThreads {
     const nowMs = this.#options.nowMs();
     if (nowMs - this.#probedAtMs < PROBE_EVERY_MS) return;
     this.#probedAtMs = nowMs;
+
     this.#peers = this.#options
       .others()
       .map((id) => this.#peers.find((it) => it.id === id) ?? { id, offered: 0, offeredAtMs: 0, pending: 0 });
@@ -123,8 +128,10 @@ export class PeerThreads implements RemoteThreads {
       .send(peer.id, JSON.stringify(request))
       .then((text) => HashResponse.parse(JSON.parse(text)))
       .catch((): HashResponse => ({ threads: 0 }));
+
     const key = Buffer.from(response.key ?? '', 'base64');
     const hasKey = key.length === HASH_BYTES;
+
     peer.pending -= 1;
     peer.offeredAtMs = this.#options.nowMs();
     peer.offered = hasKey || request.job === undefined ? Math.min(response.threads, MAX_OFFERED_THREADS) : 0;

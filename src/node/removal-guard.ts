@@ -2,13 +2,14 @@
  * Keeps a member in the cluster until the remaining voters have its files. File contents are not in the Raft
  * log, so a new node votes long before it has copied them.
  *
- * Raft asks during a turn, and needs an answer at once. The guard answers from the last *survey*, in which
- * the leader has collected every member's inventory, and starts the next one in the background. It keeps
- * nothing on disk, because a new leader makes its own survey before it removes anybody.
+ * Raft's leader asks "may this member go?" (`objection`), and needs an answer at once. The guard answers from
+ * the last *survey*, in which it has collected every member's *inventory*: the list of the files on its disk.
+ * It keeps nothing on disk, because a new leader makes its own survey before it removes anybody.
  *
- * A *watch* is the series of surveys for one membership in one term:
+ * A *watch* is the series of surveys for one membership in one term. It has no timer. Only questions drive
+ * it, and Raft repeats its question on every tick while a replaced member waits for its removal.
  * 1. The first question starts it. The first survey begins `SETTLE_MS` later.
- * 2. After each survey and a pause, the next question starts another.
+ * 2. After each survey and a pause, the next question starts another in the background.
  * 3. A survey can allow a removal for `FRESH_MS`, and forbids it until the next one.
  * 4. The watch ends `WATCH_MS` after the last question.
  */
@@ -44,6 +45,7 @@ export interface RemovalGuardParts {
   readonly nowMs: () => number;
 }
 
+/** `files` are the chat's files, and `earlier` is the IDs of those that the watch's first survey found. */
 interface Survey extends FileSurvey {
   readonly startedAtMs: number;
   readonly endedAtMs: number;
@@ -57,6 +59,7 @@ interface Survey extends FileSurvey {
 
 /** The surveys of one membership in one term. */
 interface Watch {
+  /** The term and the members as one string, to notice when either changes. */
   readonly key: string;
   readonly members: readonly ClusterMember[];
   /** When the removal of each member was last considered. */
@@ -66,6 +69,7 @@ interface Watch {
   nextAtMs: number;
 }
 
+/** With `unknown`, the leader cannot tell yet whether files are missing. Only `allowed` lets a member go. */
 type Verdict =
   | { readonly kind: 'allowed' }
   | { readonly kind: 'unknown' | 'files-missing'; readonly removal: PostponedRemoval };
@@ -129,6 +133,8 @@ export class RemovalGuard {
     const hasFolder = members.some((member) => member.id === id && member.folderId !== '');
     if (survey === null || survey.inventories.has(id) || !hasFolder) return null;
 
+    // Count the files that no reachable node has. That number does not depend on the voters, so none are
+    // passed.
     const { unavailable } = assessRemoval(survey, []);
     return unavailable === 0 ? null : lastCopyWarning(id, unavailable);
   }
@@ -161,8 +167,10 @@ export class RemovalGuard {
     const checking = unknown(id, 'the leader is still checking which nodes have the files');
     if (survey === null) return checking;
 
+    // Judging goes through all files, and the question may come on every tick, so the verdict is cached.
     const verdict = survey.verdicts.get(id) ?? judge(survey, members, id);
     survey.verdicts.set(id, verdict);
+
     const isStale = this.#parts.nowMs() - survey.endedAtMs > FRESH_MS;
     return verdict.kind === 'allowed' && isStale ? checking : verdict;
   }
@@ -175,6 +183,7 @@ export class RemovalGuard {
     watch.nextAtMs = Infinity;
     void this.#survey(watch).then((survey) => {
       watch.survey = survey ?? watch.survey;
+
       const pauseMs = Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * (survey?.busyMs ?? 0));
       watch.nextAtMs = nowMs() + Math.min(pauseMs, MAX_PAUSE_MS);
     });
@@ -186,6 +195,7 @@ export class RemovalGuard {
     const startedAtMs = nowMs();
     if (!(await catchUp())) return null;
 
+    // Ask all members at once. The last one to answer sets `busyMs`.
     const files = source.referencedFiles();
     const inventories = new Map<NodeId, Inventory>();
     let busyMs = 0;
@@ -216,6 +226,7 @@ export class RemovalGuard {
   async #whileAlive(node: NodeId, listing: Promise<Inventory>): Promise<Inventory | null> {
     const outcome = listing.catch(() => null);
     for (;;) {
+      // The race gives undefined if the listing is still running, and null if it has failed.
       const inventory = await Promise.race([outcome, sleep(LIFE_CHECK_MS, undefined, { ref: false })]);
       if (inventory !== undefined) return inventory;
       if (!this.#parts.isAlive(node)) return null;
@@ -235,13 +246,15 @@ function judge(survey: Survey, members: readonly ClusterMember[], id: NodeId): V
     ? assessRemoval({ ...survey, files: ownFiles() }, voters)
     : risk;
 
+  // `files` counts those that could be copied, and that too few of the remaining voters have.
   if (files > 0) {
     const causes = [...lacking].map(([node, count]) => lackText(survey, node, count));
     const why = `${id} cannot be removed yet, because ${filesText(files)} must first be copied to a majority of the remaining voters (${causes.join('; ')})`;
     return { kind: 'files-missing', removal: { node: id, why, files, missingBytes } };
   }
 
-  // A node that runs may well have the files that the others lack.
+  // Some files are in no inventory. If all running members have answered, those files are lost, and waiting
+  // would not help. But a running member that has not answered may well have them.
   if (risk.unavailable > 0 && survey.silent.length > 0)
     return unknown(
       id,
@@ -250,6 +263,7 @@ function judge(survey: Survey, members: readonly ClusterMember[], id: NodeId): V
   return { kind: 'allowed' };
 }
 
+/** Explains why a voter does not count as having `count` of the files. */
 function lackText({ inventories, silent }: Survey, node: NodeId, count: number): string {
   const inventory = inventories.get(node);
   if (inventory === undefined)

@@ -128,6 +128,8 @@ export class Replication {
     this.#raftLog = new RaftLogLines(parts.self.id, parts.logger);
     const { settings, self, folder, logger, release, random, randomBytes, network } = parts;
     const config = settings.inForce;
+
+    // The server for clients. A reload updates `options` in place, so its users see the new values.
     const heapBytes = getHeapStatistics().heap_size_limit;
     const currentOptions = () => ({
       ...pipeOptions(config, parts.maxConnections(), heapBytes),
@@ -149,6 +151,9 @@ export class Replication {
       this.#shouldCheckMembers = true;
       this.#turns.schedule();
     });
+
+    // The chat's state. Many components below need each other. They get functions such as `() => this.node`,
+    // which are called only once all exist.
     this.history = new NodeHistory({
       folderPath: parts.folderPath,
       machine: () => this.machine,
@@ -159,6 +164,8 @@ export class Replication {
     this.machine = new ChatMachine({ rules: release.rules, cold: this.history.file });
     const ownClocks = { wallMs: () => Date.now(), monotonicMs: () => performance.now() };
     this.clock = new CommonClock(self.id, ownClocks, () => this.machine.lastSentMs);
+
+    // Services that reach users outside the chat.
     this.#pushNotices = new PushNotices({
       views: this.machine,
       sender: new PushSender(),
@@ -176,6 +183,8 @@ export class Replication {
       submit: (body, done) => this.#service.nodeCommands.submit(body, done),
       peers: parts.peers,
     });
+
+    // Monitoring.
     this.#clockLog = new ClockLog(this.clock, logger);
     this.events = new ClusterEvents({
       node: self.id,
@@ -190,6 +199,8 @@ export class Replication {
       members: () => streamMembers(this.node.snapshot().members, config),
       nowMs: sharedClock(ownClocks.wallMs, ownClocks.monotonicMs),
     });
+
+    // The Raft node. Its listener is the service for clients, which in turn submits commands to its log.
     this.membershipChanges = new MembershipChanges({
       node: () => this.node,
       files: parts.files,
@@ -243,6 +254,8 @@ export class Replication {
       },
     );
     releaseRecoveredLog(folder);
+
+    // Background work that needs the node.
     this.#purge = new LogPurge({ store: folder.store, node: this.node, jitter: random.below(1_000) / 1_000 });
     this.#initialUpgrade = new InitialUpgrade(this.node, () =>
       this.#service.nodeCommands.limitConversations(conversationLimits(config), () => undefined),
@@ -284,6 +297,7 @@ export class Replication {
         clearInterval(retryTimer);
         resolve(isCurrent);
       };
+
       const requestRead = (): void => {
         // A linearizable read. The first callback says whether to abandon it, and the second is called on
         // success.
@@ -292,6 +306,7 @@ export class Replication {
           () => settle(true),
         );
       };
+
       // Retry, because without a leader no response may come, and a leader change drops pending reads.
       const retryTimer = setInterval(requestRead, READ_RETRY_MS);
       const timeout = setTimeout(settle, ms, false);
@@ -328,8 +343,10 @@ export class Replication {
   async shutDown(): Promise<void> {
     this.#isShuttingDown = true;
     await handOver(this.#handoverSource(), this.#handOverTimeoutMs);
+
     this.#parts.logger.info({ connections: this.#service.connections }, 'closing connections');
     await this.pipe.close();
+
     const stopped = this.#waitUntil(() => this.node.stopped);
     this.node.stop();
     await Promise.race([stopped, this.#parts.halt.reason]);
@@ -390,18 +407,22 @@ export class Replication {
   /** Runs periodic work, at times when the node is active anyway. */
   #poll(): void {
     if (this.#parts.halt.halted) return;
+
     const nowMs = performance.now();
     this.#parts.watch.measure();
     this.#initialUpgrade.poll(nowMs, this.machine);
+
+    // At most ten times a second.
     if (nowMs - this.#fastPollAtMs < FAST_POLL_MS) return;
     this.#fastPollAtMs = nowMs;
     if (!this.#isShuttingDown) this.#pushNotices.poll();
     if (!this.#isShuttingDown) this.#service.nodeCommands.poll();
     this.#parts.files.poll();
     this.#parts.shared.poll(settingsReplica(this), nowMs);
+
+    // At most once a second. `tend` maintains the data folder.
     if (nowMs - this.#slowPollAtMs < SLOW_POLL_MS) return;
     this.#slowPollAtMs = nowMs;
-    // Maintenance of the data folder.
     this.#parts.folder.tend();
     this.history.poll(nowMs);
     this.#purge.poll(nowMs);
@@ -415,6 +436,7 @@ export class Replication {
   #turn(): void {
     const { halt } = this.#parts;
     if (halt.halted) return;
+
     try {
       this.node.turn();
       this.pipe.flush();
@@ -423,11 +445,13 @@ export class Replication {
       // startup.
       return halt.trigger(error);
     }
+
     if (this.#shouldCheckMembers) {
       this.#shouldCheckMembers = false;
       this.membershipMonitor.check();
     }
     if (this.#pendingWait?.condition() === true) this.#pendingWait.resolve();
+
     this.#poll();
     // This turn may have changed when the next tick is needed.
     this.#ticker?.look();
@@ -437,6 +461,7 @@ export class Replication {
     this.raftCounts.onEvent(event);
     this.#raftLog.onEvent(event);
     this.events.onEvent(event);
+
     switch (event.kind) {
       case 'membership-changed':
       case 'incarnation-began':

@@ -44,12 +44,16 @@ export interface NodeParts {
 export function adminSource(parts: NodeParts, folder: RaftFolder, backupNotes: BackupNotes): AdminSource {
   const { config, self, logger, replication, files, site, nodesOfSite } = parts;
   const { node, service } = replication;
+
   return {
+    // Raft.
     administer: (request, done) => replication.membershipChanges.administer(request, done),
     // The recent inputs of this node's Raft core, for `conclave replay`.
     recording: () => node.recording,
     replayPage: () => replayPage(config),
     httpAddressOf: (id) => httpAddressOf(id, node.snapshot().members, config),
+
+    // Limits and settings.
     conversationLimits: () => replication.machine.conversations()?.limits ?? null,
     limitConversations: (limits, done) => service.nodeCommands.limitConversations(limits, done),
     fileLimits: () => replication.machine.files()?.limits ?? null,
@@ -65,6 +69,8 @@ export function adminSource(parts: NodeParts, folder: RaftFolder, backupNotes: B
         heapOf: (id) => files.peers.heapOf(id),
       }),
     ...settingsSource(parts.settings, replication, parts.release),
+
+    // Single sign-on, email and backups.
     checkExternalServices: (mailTo) => replication.ssoAndMail.check(mailTo),
     signInProblems: () => replication.ssoAndMail.logins.recentProblems(),
     recordBackup: () => backupNotes.add(),
@@ -72,6 +78,8 @@ export function adminSource(parts: NodeParts, folder: RaftFolder, backupNotes: B
       const backup = await openBackup(replication, folder, onRead);
       return backup.kind === 'opened' ? backup.file : `Nothing was saved: ${backup.why}.`;
     },
+
+    // Accounts and conversations.
     people: {
       newestRules: parts.release.rules.length,
       // The URL of the chat page on this node, and on all nodes.
@@ -88,6 +96,7 @@ export function adminSource(parts: NodeParts, folder: RaftFolder, backupNotes: B
         else service.nodeCommands.operate(operatorName, command, done);
       },
     },
+
     imports: importSource(parts),
     logRequest: (operator, request) =>
       logger.info({ operator, request }, `${operator} requested: ${request}`),

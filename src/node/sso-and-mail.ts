@@ -57,6 +57,7 @@ export class SsoAndMail {
     const { views, site, wallTimeMs, submit } = parts;
     const signingKey = (): string | null => views.files()?.uploadKey ?? null;
     const nowMs = wallTimeMs;
+
     // Here and for `ProviderClient`, `undefined` selects a parameter's default.
     this.#mailer = new Mailer(undefined, site);
     this.logins = new SingleSignOn({
@@ -67,6 +68,7 @@ export class SsoAndMail {
       nowMs,
       warn: (text) => this.#warn(text, 'sign-in'),
     });
+
     this.accountMail = new AccountMail({
       views,
       server: () => views.people()?.mailServer ?? null,
@@ -77,6 +79,7 @@ export class SsoAndMail {
       warn: (reason, kind) => this.#warn(reason, kind),
       peers: parts.peers,
     });
+
     this.#missedMail = new MissedMail({
       views,
       recordMailed: (account, upTo, done) => submit({ kind: 'mailed', account, upTo }, done),
@@ -112,6 +115,7 @@ export class SsoAndMail {
   #createSigningKey(nowMs: number): void {
     // Only null means that the key is missing. Undefined means that the cluster cannot store one yet.
     if (this.#parts.views.files()?.uploadKey !== null || nowMs < this.#keyRetryAtMs) return;
+
     this.#keyRetryAtMs = nowMs + NEXT_BATCH_DELAY_MS;
     const key = randomBytes(32).toString('base64url');
     this.#parts.submit({ kind: 'sign-uploads', key }, () => undefined);
@@ -123,6 +127,7 @@ export class SsoAndMail {
       this.#parts.submit(body, done);
       return;
     }
+
     const { mail: oldAddress = '', name = '' } = this.#parts.views.people()?.at(body.account) ?? {};
     const isChanged = oldAddress !== '' && oldAddress.toLowerCase() !== body.mail.toLowerCase();
     this.#parts.submit(body, (outcome, result) => {
@@ -151,9 +156,11 @@ export class SsoAndMail {
             body: { kind: 'mailed', account, upTo: 0 } as const,
           };
     }
+
     const verified = this.accountMail.verifyAddressTicket(linkToken);
     const name = verified === null ? undefined : this.#parts.views.people()?.at(verified.account)?.name;
     if (verified === null || name === undefined) return null;
+
     const { account, mail } = verified;
     return {
       confirmText: fillPlaceholders(texts.confirmPrompt, { name, mail }),
@@ -164,13 +171,15 @@ export class SsoAndMail {
   }
 
   /**
-   * Tests the provider, the redirect URI and the mail server, and returns one sentence per problem. @param
-   * mailTo receives a test email, unless empty.
+   * Tests the provider, the redirect URI and the mail server, and returns one sentence per problem.
+   * @param mailTo receives a test email, unless empty.
    */
   async check(mailTo: string): Promise<readonly string[]> {
     const people = this.#parts.views.people();
     const { provider = null, mailServer = null } = people ?? {};
     const site = this.#parts.site() ?? '';
+
+    // The checks run at the same time. Each resolves with its problem, or with null.
     const checks: Promise<string | null>[] = [];
     if (provider !== null)
       checks.push(

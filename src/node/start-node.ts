@@ -94,6 +94,7 @@ export async function startNode(options: StartNodeOptions): Promise<RunningNode>
   const { config, nodeId, logger } = options;
   const self = config.nodes.find(({ id }) => id === nodeId);
   if (self === undefined) throw new StartError(`there is no node ${nodeId} in ${config.file}.`);
+
   const halt = new Halt();
   const alarms = new Alarms(logger);
   const folder = await openRaftFolder({
@@ -106,6 +107,8 @@ export async function startNode(options: StartNodeOptions): Promise<RunningNode>
     onFailure: (error) => halt.trigger(error),
   });
   logRecovered(logger, folder);
+
+  // If a later step fails, whatever has been opened by then is closed again.
   const eventLoopWatch = new EventLoopWatch();
   const resources: Closeable[] = [folder];
   try {
@@ -427,6 +430,7 @@ function ircContextOf({ config, self, logger, release, replication, files, site 
     send: (to, body) => files.peers.sendMessage(to, IRC_EVENTS_PATH, body),
     nowMs: () => performance.now(),
   });
+
   return {
     chat: replication.machine,
     isCurrent: () => replication.isCurrent,

@@ -71,6 +71,7 @@ export async function checkFiles(
 export const checkBackupFiles = (chat: SavedChat, backup: string): Promise<CheckedFiles> =>
   checkFiles(chat, backupFilesFolder(backup), readLostFiles(backup));
 
+/** The format of the note. `onNoNode` lists the files that no node had when the backup was made. */
 const LostFiles = z.object({ onNoNode: z.array(z.object({ id: z.string(), name: z.string() })) });
 
 type LostFile = Pick<ReferencedFile, 'id' | 'name'>;

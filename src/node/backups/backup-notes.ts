@@ -55,6 +55,8 @@ export class BackupNotes {
         mkdirSync(this.#folder, { mode: 0o700 });
         adoptPath(this.#folder);
       }
+
+      // Write under a temporary name and then rename, so that a crash leaves a complete file.
       await writeFile(`${file}${TEMP_SUFFIX}`, `${JSON.stringify(this.#notes)}\n`, {
         mode: 0o600,
         flush: true,

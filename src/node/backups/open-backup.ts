@@ -28,10 +28,12 @@ export async function openBackup(
       kind: 'refused',
       why: 'this node cannot reach a majority, so it may lack recent messages. Try again, or use another node',
     };
+
   const answer = await new Promise<AdminAnswer>((resolve) =>
     replication.node.administer({ kind: 'take-snapshot' }, resolve),
   );
   if (answer.kind === 'refused') return { kind: 'refused', why: answer.why };
+
   const { newest } = snapshots;
   if (newest === null) return { kind: 'refused', why: 'the cluster has no data yet' };
   return { kind: 'opened', file: withReadCallback(snapshots.open(newest), onRead) };

@@ -71,11 +71,13 @@ export async function readNodeFolder(path: string): Promise<FolderChat | null> {
     const contents = readFolder(disk);
     if (contents === null) return null;
     if (lastEntryPosition(contents).index === 0) return null;
-    const { entries, snapshot, problem } = contents;
+
     // The latest membership entry in the log wins. Without one, the snapshot has the members.
+    const { entries, snapshot, problem } = contents;
     const payload =
       entries.findLast(({ kind }) => kind === 'members')?.payload ?? snapshot?.stored.meta.members;
     const members = payload === undefined ? [] : decodeMembers(payload).members;
+
     return { ...(await load(contents)), members, problem: problem?.summary ?? null };
   });
 }

@@ -30,10 +30,13 @@ export class HistoryFailures {
 
   /** Returns a warning about recent failures, unless the operator has deleted the record. */
   warnings(nowMs: number): readonly string[] {
+    // A failure stops the node, so the record cannot grow while it runs. Once it is empty, it is not read
+    // again.
     if (this.#times.length > 0)
       this.#times = this.#read().filter((time) => nowMs - Date.parse(time) < WARN_FOR_MS);
     const { length } = this.#times;
     if (length === 0) return [];
+
     return [
       `this node stopped ${length === 1 ? 'once' : `${length} times`} in the last 7 days because it could not read its history file (last at ${this.#times.at(-1)}). Nothing was lost. Check the disk, and replace it if this repeats. To clear this warning, delete ${this.#path}`,
     ];

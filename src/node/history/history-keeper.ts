@@ -47,16 +47,19 @@ export class HistoryKeeper {
     const { file, messages, sweepEveryMs, isSnapshotOpen } = this.#parts;
     this.#load = load;
     file.retry();
+
     this.#sweptAtMs ??= nowMs;
     if (nowMs - this.#sweptAtMs >= sweepEveryMs && isSnapshotOpen?.() !== true) {
       this.#sweptAtMs = nowMs;
       // Mark what is still in use, and then free the rest.
       messages().retain();
       file.sweep();
+
       this.#sweeps += 1;
       // Start an erasure pass from the first slab, unless one is running.
       if (this.#sweeps % SWEEPS_BETWEEN_ERASURES === 0) this.#erasedUpTo ??= 0;
     }
+
     if (!this.#isWorking) this.#work();
   }
 
@@ -68,15 +71,18 @@ export class HistoryKeeper {
   /** Begins the work on one slab. Returns false if there is none to do now. */
   #startNextSlab(): boolean {
     const { file, messages, prepare } = this.#parts;
+
     // Erasing and preparing searches both add bytes that stay in memory until they are written.
     const { writeError, unwrittenBytes } = file.status;
     if (writeError !== null || unwrittenBytes > MAX_UNWRITTEN_BYTES) return false;
+
     const onErased = (slabNumber: number): void => {
       this.#erasedUpTo = slabNumber;
       this.#work();
     };
     // Both calls return false if no slab needs them. Otherwise their callback continues with the next slab.
     if (this.#erasedUpTo !== null && messages().eraseAfter(this.#erasedUpTo, onErased)) return true;
+
     this.#erasedUpTo = null;
     return this.#load === 'idle' && messages().prepareSearch(prepare, () => this.#work());
   }

@@ -41,8 +41,11 @@ export class LogPurge {
     const { store, node, jitter } = this.#parts;
     this.#dueAtMs ??= nowMs + HOUR_MS * (1 + jitter);
     if (nowMs < this.#dueAtMs) return;
+
     // A step that fails or never calls back is retried.
     this.#dueAtMs = nowMs + HOUR_MS;
+
+    // Step 1: end the current segment, so that all text written so far is in ended ones.
     if (this.#endedUpToIndex === null) {
       store.endSegment?.((index) => {
         this.#endedUpToIndex = index;
@@ -50,6 +53,8 @@ export class LogPurge {
       });
       return;
     }
+
+    // Step 2: take a snapshot, which lacks the deleted text, and drop those segments.
     node.administer({ kind: 'take-snapshot', dropLogUpTo: this.#endedUpToIndex }, ({ kind }) => {
       if (kind !== 'done') return;
       this.#endedUpToIndex = null;

@@ -85,6 +85,7 @@ export class NodeHistory {
 
   get status(): HistoryStatus | null {
     const machine = this.#parts.machine();
+
     // Any client can request the status, so the statistics of a large chat are recomputed only once a second,
     // or when its limits change. For a small chat, the cache key differs on every call.
     const { messages } = machine.counts();
@@ -92,6 +93,7 @@ export class NodeHistory {
       messages < LARGE_CHAT_MESSAGES ? performance.now() : Math.floor(performance.now() / SECOND_MS);
     const key = JSON.stringify([cachePeriod, machine.limits, machine.conversations()?.limits]);
     if (this.#cachedStats?.key !== key) this.#cachedStats = { key, value: machine.historyFigures() };
+
     const { fileBytes, unwrittenBytes, reads, blockingReads } = this.file.status;
     const { unpreparedBytes } = machine.coldMessages;
     const { value } = this.#cachedStats;
@@ -104,6 +106,7 @@ export class NodeHistory {
     const lastNumber = machine().conversations()?.last ?? 0;
     this.#keeper.poll(nowMs, lastNumber - this.#lastMessageNumber > BUSY_MESSAGES ? 'busy' : 'idle');
     this.#lastMessageNumber = lastNumber;
+
     const { writeError } = this.file.status;
     alarms.setHistoryAlarm(
       writeError === null
@@ -121,9 +124,11 @@ export class NodeHistory {
   #fail(error: HistoryReadError): void {
     if (this.#hasFailed) return;
     this.#hasFailed = true;
+
     // A poisoned state machine throws this error on every further use.
     this.#parts.machine().poison(error);
     this.#parts.halt(error);
+
     // Until the process has reported the error and exited, every timer and socket that uses the state throws
     // it.
     process.on('uncaughtException', () => undefined);
@@ -156,6 +161,7 @@ class SearchThread {
   #start(): Worker {
     const worker = startThread('node/history/search-thread');
     worker.unref();
+
     // An error ends the thread. Searches then read the messages of that slab one by one.
     return worker
       .on('message', (searchTexts: Uint8Array) => this.#finish(searchTexts))

@@ -126,6 +126,7 @@ function* batchesOf<List extends 'mail' | 'waiting' | 'received'>(
 ): Generator<readonly ItemOf<List>[]> {
   const batch: ItemOf<List>[] = [];
   let weight = 0;
+
   for (const list of lists)
     for (const lines of found)
       for (const item of (lines[list] ?? []) as readonly ItemOf<List>[]) {
@@ -135,6 +136,7 @@ function* batchesOf<List extends 'mail' | 'waiting' | 'received'>(
         yield batch.splice(0);
         weight = 0;
       }
+
   if (batch.length > 0) yield batch;
 }
 
@@ -159,6 +161,7 @@ export function* removalCommands(
   let messages: MessageId[] = [];
   let notices: PurgeNotice[] = [];
   let weight = 0;
+
   for (const deliveryState of ['waiting', 'received'] as const) {
     for (const lines of authored) {
       const { conversation, texts, received } = lines;
@@ -173,6 +176,7 @@ export function* removalCommands(
           const oldestId = messageId(Math.min(id, lines.waiting[0] ?? id));
           notices.push({ conversation, first: oldestId, last: newestId, isSeen: received.length > 0 });
         }
+
         if (weight < MAX_REMOVED_PER_COMMAND) continue;
         yield { kind, account, messages, ended: notices };
         messages = [];
@@ -181,5 +185,6 @@ export function* removalCommands(
       }
     }
   }
+
   if (messages.length > 0) yield { kind, account, messages, ended: notices };
 }

@@ -80,6 +80,8 @@ export class SyncTimes {
   /** The 99th percentile of the syncs in the last five to ten minutes. Null if there were too few. */
   get p99Ms(): number | null {
     this.#rotateWindow();
+
+    // Subtracting the counts from the start of the previous window leaves the recent syncs.
     const baseline = this.#previousWindow.counts;
     const recent = this.all.counts.map((count, bucket) => count - (baseline[bucket] ?? 0));
     const total = recent.reduce((sum, count) => sum + count, 0);
@@ -94,6 +96,7 @@ export class SyncTimes {
     const nowMs = this.#nowMs();
     const ageMs = nowMs - this.#window.sinceMs;
     if (ageMs < WINDOW_MS) return;
+
     const window = { sinceMs: nowMs, counts: [...this.all.counts] };
     // After a long idle period, the previous window has expired too.
     this.#previousWindow = ageMs < 2 * WINDOW_MS ? this.#window : window;

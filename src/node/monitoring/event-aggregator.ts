@@ -74,6 +74,7 @@ export class EventAggregator {
   #onAppended({ entries }: Extract<RaftEvent, { kind: 'persist' }>): void {
     const last = entries.at(-1);
     if (last === undefined) return;
+
     const { core, countCommands, nowMs } = this.#parts;
     let commands = 0;
     for (const { kind, payload } of entries) if (kind === 'commands') commands += countCommands(payload);
@@ -109,6 +110,7 @@ class Meters {
   committed(index: number, nowMs: number): void {
     this.#committed += Math.max(0, index - this.#commitIndex);
     this.#commitIndex = Math.max(this.#commitIndex, index);
+
     const nowCommitted = this.#pendingAppends.filter((append) => append.index <= index);
     if (nowCommitted.length === 0) return;
     this.#commitLatencies.push(...nowCommitted.map(({ atMs }) => nowMs - atMs));
@@ -133,6 +135,7 @@ class Meters {
       commitMs: spreadOf(this.#commitLatencies),
       syncMs: spreadOf(this.#syncLatencies),
     };
+
     this.#periodStartMs = nowMs;
     this.#commands = 0;
     this.#committed = 0;
@@ -164,12 +167,14 @@ class Traffic {
   sent(to: string, message: Message): void {
     const what = trafficKind(message);
     if (what === null) return;
+
     const key = `${what} ${to}`;
     let count = this.#counts.get(key);
     if (count === undefined) {
       count = { to, what, messages: 0, entries: 0 };
       this.#counts.set(key, count);
     }
+
     count.messages += 1;
     if (message.kind === 'append-entries') count.entries += message.entries.length;
   }

@@ -76,8 +76,11 @@ export class ClusterEvents implements EventStream {
   subscribe(listener: StreamListener): () => void {
     this.#sampling ??= this.#startSampling();
     this.#subscribers.add(listener);
+
     listener(JSON.stringify(this.#nodeInfo()), 'needed');
     for (const message of this.#recent.all) listener(JSON.stringify(message), 'needed');
+
+    // Sampling stops with the last subscriber.
     return () => {
       this.#subscribers.delete(listener);
       if (this.#subscribers.size > 0) return;
@@ -91,6 +94,8 @@ export class ClusterEvents implements EventStream {
     this.#sampling?.aggregator.measure(event);
     const details = toStreamEvent(event, () => this.#lastActivity());
     if (details !== null) this.#publish(details);
+
+    // Remember what later messages need. The first commit has no Raft event of its own, and is derived here.
     switch (event.kind) {
       case 'role-changed':
         this.#leader = event.leader ?? this.#leader;
@@ -137,11 +142,13 @@ export class ClusterEvents implements EventStream {
   #sample(aggregator: EventAggregator): void {
     if (this.#haveMembersChanged) this.#send(this.#nodeInfo(), 'needed');
     this.#haveMembersChanged = false;
+
     const { node, tickMs, uncountedMs, core, connections, files, nowMs } = this.#parts;
     const atMs = nowMs();
     const { appliedIndex, heardAtMs, traffic, meters } = aggregator;
     const measured = { appliedIndex, heardAtMs, sent: traffic.take(), meters: meters.take(atMs) };
     const timing = { tickMs, uncountedMs: uncountedMs() };
+
     this.#send(
       buildSample({
         node,
@@ -298,6 +305,7 @@ interface SampleSources {
 function buildSample(sources: SampleSources): Sample {
   const { node, atMs, core, appliedIndex, connections, tickMs, uncountedMs, sent, meters, files } = sources;
   const common = { kind: 'sample', node, atMs, connections, sent, meters, files } as const;
+
   if (core === null)
     return {
       ...common,
@@ -315,6 +323,7 @@ function buildSample(sources: SampleSources): Sample {
       logEnd: [],
       peers: [],
     };
+
   const { elapsedTicks, timeoutTicks } = core.timer;
   return {
     ...common,

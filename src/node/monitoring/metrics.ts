@@ -20,6 +20,7 @@ export async function renderMetrics(
 ): Promise<{ readonly type: string; readonly text: string }> {
   // A new registry for each scrape, so all values are from one moment and nothing is kept in between.
   const registry = new Registry();
+
   for (const definition of definitions) {
     const { name, help } = definition;
     const options = { name, help, registers: [registry] };
@@ -43,6 +44,7 @@ export async function renderMetrics(
         definition satisfies never;
     }
   }
+
   return { type: registry.contentType, text: await registry.metrics() };
 }
 
@@ -72,6 +74,7 @@ function setLabelled(
  * observations.
  */
 function histogramFromCounts(name: string, help: string, { bounds, counts, sum }: BucketCounts): Metric {
+  // In Prometheus, a bucket counts all values up to its bound (`le`), including those of earlier buckets.
   let cumulative = 0;
   const buckets = [...bounds, '+Inf'].map((le, bucket) => {
     cumulative += counts[bucket] ?? 0;
@@ -82,6 +85,7 @@ function histogramFromCounts(name: string, help: string, { bounds, counts, sum }
     { metricName: `${name}_sum`, labels: {}, value: sum },
     { metricName: `${name}_count`, labels: {}, value: cumulative },
   ];
+
   const metric = { name, get: async () => ({ name, help, type: 'histogram', values }) };
   return metric as unknown as Metric;
 }

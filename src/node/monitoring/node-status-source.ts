@@ -80,6 +80,7 @@ export function statusSource(parts: StatusParts): StatusSource {
 function statusOf(parts: StatusParts): NodeStatus {
   const raft = parts.snapshot();
   const { accounts, messages } = parts.views.counts();
+
   return {
     node: raft.node,
     version: parts.version,
@@ -89,6 +90,8 @@ function statusOf(parts: StatusParts): NodeStatus {
     startedAt,
     time: new Date(parts.clock.nowMs()).toISOString(),
     wrongClocks: parts.clock.errors,
+
+    // Raft's state. `standing` says whether the node may vote, and `doubt` why it does not trust its disk.
     clusterId: raft.clusterId,
     role: raft.clusterId === null ? 'starting' : raft.role,
     standing: raft.clusterId === null ? 'starting' : raft.standing,
@@ -105,6 +108,8 @@ function statusOf(parts: StatusParts): NodeStatus {
     versions: raft.versions,
     stateHash: raft.stateHash,
     incarnation: raft.incarnation,
+
+    // The other nodes.
     members: raft.members,
     membershipCommitted: raft.membershipCommitted,
     disagreement: parts.membershipMonitor.disagreement,
@@ -115,6 +120,8 @@ function statusOf(parts: StatusParts): NodeStatus {
       matchIndex,
       lastContactMs: ticksSinceHeard === null ? null : ticksSinceHeard * parts.tickMs,
     })),
+
+    // The chat, and this node's resources. `room` is the chat's memory, and `shortOfRoom` lists full disks.
     connections: parts.connections(),
     ircConnections: parts.ircConnections(),
     accounts,
@@ -200,6 +207,7 @@ function memoryWarning(views: ChatViews, { versions }: NodeSnapshot): readonly s
   // Before bootstrap there is no limit yet.
   const percent = limitBytes === 0 ? 0 : Math.floor((100 * usedBytes) / limitBytes);
   if (percent < NEARLY_FULL_PERCENT) return [];
+
   // `behaviour` is the version of the chat's rules. Older ones have no command that changes the limit.
   const advice =
     versions.behaviour < limitChat.sinceVersion
@@ -252,6 +260,7 @@ function readinessOf({
   if (clusterId === null) return { ready: false, why: `waiting for ${waitingFor ?? 'the cluster to start'}` };
   if (leader === null)
     return { ready: false, why: waitingFor === null ? 'no leader is known' : `waiting for ${waitingFor}` };
+
   if (standing === 'recovering')
     return { ready: false, why: 'recovering: the others have not readmitted this node yet' };
   if (appliedIndex < commitIndex)

@@ -344,6 +344,7 @@ export class RaftLogLines {
     // An incarnation is one run of a node, as recorded in the log. Entries after this run's record are new.
     if (event.kind === 'incarnation-began') this.#isReplaying = false;
     if (this.#isReplaying && REPLAYED_EVENTS.has(event.kind)) return;
+
     // This node's own full disk already has a warning.
     if (event.kind === 'disk-room' && event.node === this.#self) return;
     logRaftEvent(this.#logger, event);
@@ -374,6 +375,7 @@ export function logRecovered(
       `truncated a torn tail of ${bytes} bytes from the log. The process died during that write, so it was never acknowledged`,
     );
   }
+
   if (doubt !== null) {
     const { kind, file, offset, what: message } = doubt;
     logger.error({ doubt: kind, file, offset }, message);
@@ -383,6 +385,7 @@ export function logRecovered(
 /** Logs one Raft event, at `info` or above if it matters to an operator. */
 function logRaftEvent(logger: Logger, event: RaftEvent): void {
   switch (event.kind) {
+    // Leadership, and this node's start.
     case 'role-changed': {
       const { role, term, leader, reason } = event;
       // A change of leader matters to operators, but a failed campaign does not.
@@ -402,6 +405,8 @@ function logRaftEvent(logger: Logger, event: RaftEvent): void {
     case 'readmitted':
       logger.info('this node has caught up and is now a voter');
       return;
+
+    // Members.
     case 'member-added':
       logger.info({ member: event.node }, `${event.node} joined the cluster`);
       return;
@@ -421,6 +426,8 @@ function logRaftEvent(logger: Logger, event: RaftEvent): void {
     case 'twins-seen':
       logger.error({ of: event.node }, event.what);
       return;
+
+    // Storage.
     case 'snapshot-taken':
       logger.info(snapshotFields(event), `took a snapshot at ${event.index}`);
       return;
@@ -459,6 +466,8 @@ function logRaftEvent(logger: Logger, event: RaftEvent): void {
           : `the disk of ${event.node} has free space again`,
       );
       return;
+
+    // Connections, and the runs of the nodes' processes (incarnations).
     case 'peer-connected':
     case 'peer-disconnected':
       // `PeerLog` logs these, with more detail.
@@ -483,6 +492,8 @@ function logRaftEvent(logger: Logger, event: RaftEvent): void {
         `${event.node} has been silent for too long; ending its client sessions`,
       );
       return;
+
+    // Events that are not logged, or only at `trace`.
     case 'membership-changed':
     case 'standing-changed':
       // The `member-…` events report changes of membership. `recovering` and `readmitted` report changes of
@@ -524,6 +535,7 @@ export const reportTo =
   (logger: Logger): Reporter =>
   (report, suppressedCount) => {
     const extraFields = suppressedCount === 0 ? {} : { unwritten: suppressedCount };
+
     switch (report.kind) {
       case 'login-failed': {
         const { kind: event, address, failures } = report;

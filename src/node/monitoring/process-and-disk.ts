@@ -36,10 +36,12 @@ export class EventLoopWatch {
   measure(lateMs = 0): void {
     const nowMs = performance.now();
     if (nowMs - this.#measuredAtMs < MIN_MEASURE_INTERVAL_MS && lateMs === 0) return;
+
     const activeNowMs = activeMs();
     const pauseMs = Math.max(activeNowMs - this.#activeMs, lateMs);
     this.#measuredAtMs = nowMs;
     this.#activeMs = activeNowMs;
+
     if (nowMs - this.#window.sinceMs >= WINDOW_MS)
       this.#window = { sinceMs: nowMs, longestMs: 0, previousLongestMs: this.#window.longestMs };
     if (pauseMs > this.#window.longestMs) this.#window.longestMs = pauseMs;
@@ -86,6 +88,7 @@ interface ConnectionBounds {
  */
 export function connectionBounds(configured: number, openFiles: number | null): ConnectionBounds {
   if (openFiles === null) return { clients: configured, http: MAX_HTTP_CONNECTIONS };
+
   const http = Math.min(MAX_HTTP_CONNECTIONS, Math.floor(openFiles / 8));
   const reserved = Math.min(MAX_RESERVED_FILES, Math.floor(openFiles / 4));
   return { clients: Math.min(configured, openFiles - http - reserved), http };
@@ -225,6 +228,7 @@ export class DiskWatch {
       // A missing folder has its own warning.
       this.#newest = null;
     }
+
     if (this.#state === 'open')
       this.#timer = setTimeout(() => void this.#takeSample(), DISK_SAMPLE_EVERY_MS).unref();
   }

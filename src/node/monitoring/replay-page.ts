@@ -14,6 +14,7 @@ export function replayPage({ file, dataDir }: ClusterConfig): Promise<string> {
   const args = [programFile('bin/conclave.js'), 'replay', '-', '--config', file, '--data', dataDir];
   // An empty `CONCLAVE_KEY` makes the child use this configuration, and not an inherited operator key.
   const options = { timeout: TIMEOUT_MS, maxBuffer: MAX_BYTES, env: { ...process.env, CONCLAVE_KEY: '' } };
+
   return new Promise((resolve, reject) => {
     execFile(process.execPath, args, options, (error, page, stderr) => {
       // The command exits with an error if a recorded step violates Raft's rules, but still prints a page

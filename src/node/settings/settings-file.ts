@@ -82,10 +82,15 @@ export class SettingsFile {
     this.#logger = logger;
     this.#alarms = alarms;
     this.#lastValidText = config.text;
+
+    // Continue the comparison with the shared settings where the last run left it.
     const saved = readSaved(config.file, config.dataDir, self);
     this.#lastCompared = saved?.config ?? config;
     this.#editWarnings = [...(saved?.edits ?? [])];
+
+    // With a `fault`, the file was invalid, and the node has started from the saved copy.
     if (config.fault !== undefined) alarms.setFileAlarm(config.file, `${config.fault} ${USES_LAST_VALID}`);
+
     // A pipe, such as /dev/stdin, can be read only once.
     const isPipe = statSync(config.file, { throwIfNoEntry: false })?.isFile() === false;
     // Pass no known contents, because the file may have changed since it was loaded.
@@ -131,6 +136,7 @@ export class SettingsFile {
    */
   begin(): void {
     if (this.#watched === null) return;
+
     const savedFile = savedSettingsFile(nodeDataDir(this.started, this.#self));
     this.#timer = setInterval(() => {
       if (!this.#isSaved || !existsSync(savedFile)) this.#save();
@@ -172,6 +178,8 @@ export class SettingsFile {
     const { file } = this.inForce;
     this.#readFailures = 0;
     this.#bytesToRetry = null;
+
+    // A file with any error changes nothing.
     let fileConfig: ClusterConfig;
     try {
       fileConfig = reloadConfig(this.inForce, bytes);
@@ -184,14 +192,19 @@ export class SettingsFile {
     } catch (error) {
       return this.#alarms.setFileAlarm(file, `${(error as Error).message} ${USES_LAST_VALID}`);
     }
+
+    // The file is valid. Save it for a start that finds an invalid one.
     this.#alarms.setFileAlarm(file, null);
     if (fileConfig.text !== this.#lastValidText) {
       this.#lastValidText = fileConfig.text;
       this.#save();
     }
+
     this.#warnAboutIgnored(fileConfig);
     this.#fileConfig = fileConfig;
     this.#apply(withShared(fileConfig, this.#shared));
+
+    // The timer is set once the node has started, and only then can a restart be tested.
     this.#configAtRestart = this.#waiting.length > 0 ? fileConfig : null;
     if (this.#timer !== undefined) this.#checkRestart();
   }
@@ -203,6 +216,7 @@ export class SettingsFile {
    */
   #warnAboutIgnored(fileConfig: ClusterConfig): void {
     const shared = this.#shared;
+
     // No operator writes `joined.json`.
     if (shared === null || fileConfig.origin === 'joined') return this.#alarms.setIgnoredAlarms(new Map());
     const previouslyIgnored = ignoredSettings(this.#lastCompared, shared);
@@ -240,11 +254,13 @@ export class SettingsFile {
   #apply(fileConfig: ClusterConfig): void {
     const next = effectiveConfig(this.inForce, fileConfig, this.#self);
     const changes = differences(this.inForce, next, this.#self);
+
     // Other nodes' addresses are not reported as pending. They are only held back while a change of this
     // node's own address is pending.
     const waiting = differences(next, fileConfig, this.#self).filter(
       ({ key }) => !isOtherNodesKey(key, next, this.#self),
     );
+
     const isNewlyPending = ({ key, inFile }: WaitingSetting): boolean =>
       !this.#waiting.some((pending) => pending.key === key && pending.inFile === inFile);
     const logChanges = (): void => {
@@ -257,13 +273,16 @@ export class SettingsFile {
           `${describeEdit(setting, fileConfig.file)}. This takes effect at the next start`,
         );
     };
-    // A change of `log.level` itself is logged at the more verbose of the two levels.
+
+    // A change of `log.level` itself is logged at the more verbose of the two levels. So log before the
+    // change if the old level shows `info`, and otherwise after it.
     const logsBeforeApplying = this.#logger.isLevelEnabled('info');
     if (logsBeforeApplying) logChanges();
     this.#waiting = waiting;
     Object.assign(this.inForce, next);
     if (changes.some(({ key }) => key === 'log.level')) this.#logger.level = next.log.level;
     if (!logsBeforeApplying) logChanges();
+
     if (changes.length === 0) return;
     const keys = new Set(changes.map(({ key }) => key));
     for (const listener of this.#listeners) listener(keys);
@@ -300,9 +319,11 @@ function effectiveConfig(current: ClusterConfig, fileConfig: ClusterConfig, self
   const limits = { ...fileConfig.limits, ...peerLimits };
   // A longer line limit must wait for the restart if such a line would not fit into a frame between nodes.
   if (longestFrame(limits) > limits.peerFrameBytes) limits.lineBytes = current.limits.lineBytes;
+
   const { openAccounts, strangers: abuseLimits, log, shared } = fileConfig;
   // Enabling TLS needs a restart, because its ports are opened at startup.
   const tls = current.tls && fileConfig.tls ? fileConfig.tls : (current.tls ?? null);
+
   return {
     ...current,
     nodes: effectiveNodes(current, fileConfig, self),
@@ -330,6 +351,7 @@ function effectiveNodes(
   const isAddressPending = ENDPOINTS.some(
     (address) => addressText(own?.[address]) !== addressText(ownInFile?.[address]),
   );
+
   return fileConfig.nodes.map((node) => {
     const runningNode = current.nodes.find(({ id }) => id === node.id);
     if (runningNode === undefined || !(isAddressPending || isOwn(node))) return node;
@@ -373,12 +395,15 @@ const isOtherNodesKey = (key: string, { nodes }: ClusterConfig, self: NodeId): b
 function flattenSettings(config: ClusterConfig, self: NodeId): ReadonlyMap<string, string> {
   const { dataDir, secretFile, tls, nodes } = config;
   const { openAccounts, ...groups } = settingsOf(config);
+
+  // Of the other nodes, only the addresses that the log does not store matter here.
   const nodeSettings = nodes.flatMap((node) => [
     [`${node.id}.publicUrl`, node.publicUrl] as const,
     ...(node.id === self ? ENDPOINTS : ADVERTISED_ENDPOINTS).map(
       (key) => [`${node.id}.${key}`, addressText(node[key])] as const,
     ),
   ]);
+
   const entries: readonly (readonly [string, unknown])[] = [
     ['dataDir', dataDir],
     ['secretFile', secretFile],
@@ -390,6 +415,7 @@ function flattenSettings(config: ClusterConfig, self: NodeId): ReadonlyMap<strin
     ),
     ...nodeSettings,
   ];
+
   return new Map(
     entries
       .filter(([, value]) => value !== undefined && value !== null)

@@ -29,6 +29,7 @@ const SNAPSHOT_TRANSFER_MS = 3_600_000;
 /** Converts the configuration to Raft's settings, with milliseconds as ticks. */
 export function raftSettings({ timings, limits, storage }: ClusterConfig): RaftSettings {
   const toTicks = (ms: number): number => Math.max(1, Math.round(ms / timings.tickMs));
+
   return {
     electionTicks: toTicks(timings.electionTimeoutMs),
     heartbeatTicks: toTicks(timings.heartbeatMs),
@@ -186,6 +187,7 @@ export function limitsCommandHint(
     return inFile !== current && (inFile !== atStart[key] || isRaised);
   });
   if (keys.length === 0) return null;
+
   const changes = keys.map((key) => `${key}=${limits[key]}`).join(' ');
   return `${keys.join(', ')} in ${file} ${keys.length === 1 ? 'applies' : 'apply'} only to new clusters. To change this cluster, run npx --no conclave limits ${changes}`;
 }
@@ -252,6 +254,8 @@ export async function validateMemoryLimit(
   const unanswered = others.filter((_, index) => responses[index]?.status === 'rejected');
   if (unanswered.length > 0)
     return `every node must hold the chat in memory, but ${joinWithAnd(unanswered)} did not report how much is available. Try again when all nodes are running`;
+
+  // Every node holds the whole chat, so the smallest heap decides.
   const heaps = [
     { id: self, bytes: ownBytes },
     ...responses.flatMap((response, index) =>
@@ -259,6 +263,7 @@ export async function validateMemoryLimit(
     ),
   ];
   const smallest = heaps.reduce((min, heap) => (heap.bytes < min.bytes ? heap : min));
+
   const maxMB = Math.floor(maxChatBytes(smallest.bytes) / MEGABYTE);
   return chatBytes <= maxMB * MEGABYTE
     ? null

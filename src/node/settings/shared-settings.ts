@@ -75,16 +75,20 @@ export function settingsSource(
   replication: Replication,
   { rules }: Release,
 ): Pick<AdminSource, 'settings' | 'sharedSettings'> {
+  // Until the replica has caught up, its values may be older than the saved ones that are in force.
   const currentValues = (): SharedValues | null => {
     const replica = settingsReplica(replication);
     return replica.hasCaughtUp() ? valuesOfStored(replica.stored) : (file.inForce.shared ?? null);
   };
+
   return {
     settings() {
       const settings = comparedSettings(file.inForce);
       const shared = currentValues();
       return { ...(shared === null ? settings : reportWithShared(settings, file.written, shared)) };
     },
+
+    // A release whose rules cannot store settings omits this method.
     ...(rules.length >= VERSION_WITH_SHARED_SETTINGS && {
       sharedSettings: () => ({
         stored: currentValues(),
@@ -140,12 +144,16 @@ export class SharedSettings {
   /** Call this several times a second. */
   poll(replica: SettingsReplica, nowMs: number): void {
     if (this.#appliedJson === null && !replica.hasCaughtUp()) return;
+
     const { stored } = replica;
     const missing = this.#valuesToCopy(replica);
     if (missing !== null && nowMs >= this.#copyAtMs) this.#copyIntoLog(missing, replica, nowMs);
+
     // The file stays in force until the cluster has stored what it lacks.
     if (missing !== null && this.#awaitsFirstUse) return;
     if (stored?.has(MOVED_FROM) === true) this.#awaitsFirstUse = false;
+
+    // Put changed settings into effect, and save them for the next start.
     const storedJson = JSON.stringify([...(stored ?? [])]);
     if (storedJson !== this.#appliedJson) {
       this.#appliedJson = storedJson;
@@ -153,6 +161,7 @@ export class SharedSettings {
       this.#parts.file.applyShared(this.#values);
       this.#saveAtMs = nowMs;
     }
+
     if (nowMs >= this.#saveAtMs) this.#saveAtMs = this.#save() ? Infinity : nowMs + SAVE_RETRY_MS;
   }
 
@@ -172,6 +181,7 @@ export class SharedSettings {
   #copyIntoLog(missing: SharedValues, { operate }: SettingsReplica, nowMs: number): void {
     const { node, file, logger } = this.#parts;
     const values = Object.entries(missing).map(([name, value]) => ({ name, value: JSON.stringify(value) }));
+
     this.#copyAtMs = Infinity;
     operate(node, { kind: 'settings', values }, (outcome, result) => {
       // `ordered` is the result kind of a successful operator command.

@@ -40,9 +40,11 @@ export function movedKeyFileError(current: ClusterConfig, next: ClusterConfig): 
       return new ConfigError({ file: next.file, key, what: problem }, { cause });
     }
   };
+
   const { secretFile, tls } = next;
   const hasSecretMoved = secretFile && current.secretFile && secretFile !== current.secretFile;
   const secretError = hasSecretMoved ? errorOf('secretFile', () => readSecretFile(secretFile)) : null;
+
   const hasTlsMoved =
     tls && current.tls && (tls.certFile !== current.tls.certFile || tls.keyFile !== current.tls.keyFile);
   return secretError ?? (hasTlsMoved ? errorOf('tls', () => checkCertificate(tls)) : null);
@@ -60,14 +62,18 @@ export async function restartAlarm(
   const addressesIn = ({ nodes }: ClusterConfig): readonly Address[] =>
     ENDPOINTS.flatMap((endpoint) => nodes.find(({ id }) => id === self)?.[endpoint] ?? []);
   const ownPorts = new Set(addressesIn(started).map(({ port }) => port));
+
   const folder = nodeDataDir(started, self);
   const nextFolder = nodeDataDir(next, self);
   if (nextFolder !== folder && !existsSync(nextFolder))
     return `${DO_NOT_RESTART}: dataDir changed, so it would not find its data. Correct dataDir, or stop the node and move ${folder} to ${nextFolder}`;
+
+  // Try what a start does first: read the keys, and open the ports.
   try {
     if (next.secretFile) readSecretFile(next.secretFile);
     const { clientTls, https, ircTls } = next.nodes.find(({ id }) => id === self) ?? {};
     if (next.tls && (clientTls ?? https ?? ircTls)) checkCertificate(next.tls);
+
     // A restart frees the node's own ports, so for those only the host is tried.
     for (const { host, port } of addressesIn(next))
       await tryToListen({ host, port: ownPorts.has(port) ? 0 : port });
