@@ -15,6 +15,9 @@ interface RunningNode {
   readonly files: FilesStatus | null;
 }
 
+/** One node's counts of files. */
+type Report = FilesStatus & Pick<RunningNode, 'node' | 'appliedIndex'>;
+
 /** How well files are replicated, according to all nodes. */
 export interface Copies {
   /** How many nodes can certainly fail without losing a file. Null if there are no known files. */
@@ -34,39 +37,52 @@ export interface Copies {
  * may have been in that majority and lost its disk since. This function is pure.
  */
 export function assessCopies(nodes: readonly RunningNode[]): Copies {
-  const reports = nodes.flatMap(({ node, appliedIndex, files }) =>
+  const reports = nodes.flatMap(({ node, appliedIndex, files }): Report[] =>
     files === null ? [] : [{ node, appliedIndex, ...files }],
   );
-  const [first] = reports;
-  if (first === undefined || reports.every(({ count }) => count === 0))
-    return { spare: null, lacking: [], lost: 0 };
-  const newest = reports.reduce((one, other) => (other.appliedIndex > one.appliedIndex ? other : one), first);
-  // Counts the files that a lagging node has no record of yet, without those of the last minute.
-  const countUnknownFiles = ({ count }: FilesStatus): number =>
-    Math.max(0, newest.count - (newest.recent ?? 0) - count);
-  // A file that one node has is not lost, even if the others do not know of that copy yet.
-  const lost = Math.min(
-    Math.max(...reports.map((files) => files.lost ?? 0)),
-    ...reports.filter(({ isCatchingUp }) => isCatchingUp !== true).map(({ missing }) => missing),
-  );
-  // How many files a node lacks that could still be copied to it.
-  const countLacking = (files: FilesStatus, missing: number): number =>
-    Math.max(0, missing - lost) + countUnknownFiles(files);
-  // True if all nodes have caught up, and lack only files that are recent or lost.
-  const isSettled = reports.every((files) => {
-    const { missing, overdue = missing, lost: lostHere = 0 } = files;
-    return files.isCatchingUp !== true && countLacking(files, Math.min(missing, overdue + lostHere)) === 0;
-  });
-  const lacking = isSettled
-    ? []
-    : reports
-        .filter((files) => files.isCatchingUp === true || countLacking(files, files.missing) > 0)
-        .map((files) => ({
-          node: files.node,
-          files: files.isCatchingUp === true ? 0 : countLacking(files, files.missing),
-        }));
+  if (reports.every(({ count }) => count === 0)) return { spare: null, lacking: [], lost: 0 };
+
+  const lost = countLost(reports);
+  const lacking = findLacking(reports, lost);
+
   // All nodes that have every file can fail, except one.
-  return { spare: Math.max(0, reports.length - lacking.length - 1), lacking, lost };
+  const completeNodes = reports.length - lacking.length;
+  return { spare: Math.max(0, completeNodes - 1), lacking, lost };
+}
+
+/** Counts the files that no node has. */
+function countLost(reports: readonly Report[]): number {
+  const reportedLost = Math.max(...reports.map(({ lost }) => lost ?? 0));
+
+  // A file that one node has is not lost, even if the others do not know of that copy yet. So no more are
+  // lost than any up-to-date node is missing.
+  const upToDate = reports.filter(({ isCatchingUp }) => isCatchingUp !== true);
+  return Math.min(reportedLost, ...upToDate.map(({ missing }) => missing));
+}
+
+/** Lists the nodes that lack files which could still be copied to them. `reports` must not be empty. */
+function findLacking(reports: readonly Report[], lost: number): Copies['lacking'] {
+  // A lagging node also lacks the files that it has no record of yet. The node that has applied the most
+  // knows how many there are. Those of the last minute are left out.
+  const newest = reports.reduce((one, other) => (other.appliedIndex > one.appliedIndex ? other : one));
+  const olderFiles = newest.count - (newest.recent ?? 0);
+  const countLacking = ({ count }: Report, missing: number): number =>
+    Math.max(0, missing - lost) + Math.max(0, olderFiles - count);
+
+  // Nothing counts as lacking while all nodes have caught up, and miss only files that are recent or lost.
+  const isSettled = reports.every((report) => {
+    const { missing, overdue = missing, lost: lostHere = 0 } = report;
+    const missingAndOld = Math.min(missing, overdue + lostHere);
+    return report.isCatchingUp !== true && countLacking(report, missingAndOld) === 0;
+  });
+  if (isSettled) return [];
+
+  // Otherwise recent files count too. A node that is catching up cannot tell how many it lacks.
+  return reports.flatMap((report) => {
+    if (report.isCatchingUp === true) return [{ node: report.node, files: 0 }];
+    const files = countLacking(report, report.missing);
+    return files > 0 ? [{ node: report.node, files }] : [];
+  });
 }
 
 /** Formats the nodes that lack files, as in `n1 still lacks 1,203 files, n2 still lacks 12 files`. */
