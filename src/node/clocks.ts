@@ -79,7 +79,8 @@ export class CommonClock {
   nowMs(): number {
     const now = Math.floor(this.#own.monotonicMs() + this.#offset());
     const earliestMs = Math.max(this.#latestMs, this.#lastSentMs());
-    this.#latestMs = earliestMs - now > MAX_STALL_MS ? now : Math.max(earliestMs, now);
+    const wasEarliestWrong = earliestMs - now > MAX_STALL_MS;
+    this.#latestMs = wasEarliestWrong ? now : Math.max(earliestMs, now);
     return this.#latestMs;
   }
 
@@ -105,11 +106,14 @@ export class CommonClock {
 
   #median(nowMs: number): number {
     const offsets = [...this.#offsets().values()].toSorted((a, b) => a - b);
-    const [lower = 0, upper = lower] = offsets.slice(Math.ceil(offsets.length / 2) - 1);
-    // An even number of clocks has two medians. Use the earlier one, unless it precedes the last message.
-    const isEven = offsets.length % 2 === 0;
+    const middle = Math.ceil(offsets.length / 2) - 1;
+    const [lower = 0, upper = lower] = offsets.slice(middle);
+    if (offsets.length % 2 === 1) return lower;
+
+    // An even number of clocks has two medians. Use the earlier one, unless it is evidently behind: it shows
+    // an implausible date, or precedes the last message.
     const isBehind = nowMs + lower < Math.max(MIN_PLAUSIBLE_MS, this.#lastSentMs() - MAX_OFFSET_MS);
-    return isEven && isBehind ? upper : lower;
+    return isBehind ? upper : lower;
   }
 
   /** Returns each known clock's offset. A peer's largest reading is its least delayed one. */

@@ -12,7 +12,7 @@ import type { LookupAddress } from 'node:dns';
 import { networkInterfaces } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatAddress, isWildcardHost, type Address } from '../config/address.ts';
-import type { NodeConfig } from '../config/cluster-config.ts';
+import type { ClusterConfig, NodeConfig } from '../config/cluster-config.ts';
 import { Certificate } from '../secrets/certificate.ts';
 import { isLoopback } from '../transport/http/admin/admin-guard.ts';
 import type { HttpServer } from '../transport/http/http-server.ts';
@@ -79,73 +79,83 @@ const TLS_FILES = ['tls.certFile', 'tls.keyFile'];
 export async function openTlsListeners(
   parts: TlsListenersParts,
 ): Promise<readonly { close(): Promise<void> }[]> {
-  const { settings, self, logger, alarms, pipe, http, irc, listenHosts } = parts;
-  // The settings in force. A reload of the configuration file updates this object in place.
-  const config = settings.inForce;
+  const { settings, self, pipe, http, irc, listenHosts } = parts;
   const { clientTls, https, ircTls } = self;
-  const { tls = null } = config;
-  if (tls === null || (clientTls ?? https ?? ircTls) === undefined) return [];
-  let { certFile } = tls;
-  // The host names that clients connect to, which the certificate should cover.
-  const hostsToCover = [clientTls, ircTls].flatMap((address) =>
-    address === undefined || isWildcardHost(address.host) ? [] : address.host,
-  );
-  const certificate = new Certificate(
-    tls,
-    {
-      changed: () => {
-        logger.info(`reloaded the certificate ${certFile}`);
-        warnAboutChain();
-      },
-      onProblem: (sentence) => alarms.setFileAlarm(certFile, sentence),
-    },
-    hostsToCover,
-  );
-  settings.whenChanged((changed) => {
-    if (config.tls === null || config.tls === undefined || !TLS_FILES.some((key) => changed.has(key))) return;
-    certificate.switchFiles(config.tls);
-    ({ certFile } = config.tls);
-  });
-  const warnAboutChain = (): void => {
-    if (certificate.chainWarning !== null) logger.warn(certificate.chainWarning);
-  };
-  warnAboutChain();
-  const context = () => certificate.context;
+  const { tls = null } = settings.inForce;
+  const hasTlsPort = (clientTls ?? https ?? ircTls) !== undefined;
+  if (tls === null || !hasTlsPort) return [];
+
+  const certificate = watchCertificate(tls, parts);
   const listeners: TlsListener[] = [];
+  const context = (): SecureContext => certificate.context;
+
+  const open = async (address: Address, handlerFor: (reach: Reach) => OnConnection): Promise<void> => {
+    const hosts = await listenHosts(address);
+    const onConnection = handlerFor(hosts.every(isLoopback) ? 'loopback' : 'network');
+    listeners.push(await openTlsListener({ address, listenHosts: hosts, context, onConnection }));
+  };
+
   try {
-    if (clientTls !== undefined) {
-      const hosts = await listenHosts(clientTls);
-      const reach = hosts.every(isLoopback) ? 'loopback' : 'network';
-      const listener = { reach, framing: 'lines', by: 'tls' } as const;
-      const onConnection = (stream: Socket, tcp: Socket): void =>
-        pipe.accept({ stream, tcp, listener, remoteAddress: tcp.remoteAddress ?? 'unknown' });
-      listeners.push(
-        await openTlsListener({ address: clientTls, listenHosts: hosts, context, onConnection }),
-      );
-    }
-    if (ircTls !== undefined) {
-      const hosts = await listenHosts(ircTls);
-      const reach = hosts.every(isLoopback) ? 'loopback' : 'network';
-      const onConnection = (stream: Socket, tcp: Socket): void =>
-        irc.accept({ stream, tcp, reach, remoteAddress: tcp.remoteAddress ?? 'unknown' });
-      listeners.push(await openTlsListener({ address: ircTls, listenHosts: hosts, context, onConnection }));
-    }
-    if (https !== undefined) {
-      const onConnection = (socket: Socket): void => http.accept(socket);
-      listeners.push(
-        await openTlsListener({
-          address: https,
-          listenHosts: await listenHosts(https),
-          context,
-          onConnection,
-        }),
-      );
-    }
+    if (clientTls !== undefined) await open(clientTls, (reach) => passToPipe(pipe, reach));
+    if (ircTls !== undefined) await open(ircTls, (reach) => passToIrc(irc, reach));
+    if (https !== undefined) await open(https, () => (stream) => http.accept(stream));
   } catch (error) {
     for (const part of [certificate, ...listeners]) await part.close();
     throw error;
   }
   return [certificate, ...listeners];
+}
+
+/** Whether only this machine can reach a port, or others too. */
+type Reach = 'loopback' | 'network';
+type OnConnection = TlsListenerOptions['onConnection'];
+
+function passToPipe(pipe: PipeServer, reach: Reach): OnConnection {
+  const listener = { reach, framing: 'lines', by: 'tls' } as const;
+  return (stream, tcp) =>
+    pipe.accept({ stream, tcp, listener, remoteAddress: tcp.remoteAddress ?? 'unknown' });
+}
+
+function passToIrc(irc: IrcServer, reach: Reach): OnConnection {
+  return (stream, tcp) => irc.accept({ stream, tcp, reach, remoteAddress: tcp.remoteAddress ?? 'unknown' });
+}
+
+/** Loads the certificate, and reloads it when its files change or the configuration names other ones. */
+function watchCertificate(
+  tls: NonNullable<ClusterConfig['tls']>,
+  { settings, self, logger, alarms }: TlsListenersParts,
+): Certificate {
+  const warnAboutChain = ({ chainWarning }: Certificate): void => {
+    if (chainWarning !== null) logger.warn(chainWarning);
+  };
+
+  // The host names that clients connect to, which the certificate should cover.
+  const hostsToCover = [self.clientTls, self.ircTls].flatMap((address) =>
+    address === undefined || isWildcardHost(address.host) ? [] : address.host,
+  );
+
+  let { certFile } = tls;
+  const certificate: Certificate = new Certificate(
+    tls,
+    {
+      changed: () => {
+        logger.info(`reloaded the certificate ${certFile}`);
+        warnAboutChain(certificate);
+      },
+      onProblem: (sentence) => alarms.setFileAlarm(certFile, sentence),
+    },
+    hostsToCover,
+  );
+
+  settings.whenChanged((changed) => {
+    const { tls: next = null } = settings.inForce;
+    if (next === null || !TLS_FILES.some((key) => changed.has(key))) return;
+    certificate.switchFiles(next);
+    certFile = next.certFile;
+  });
+
+  warnAboutChain(certificate);
+  return certificate;
 }
 
 /** The time for the TLS handshake. */

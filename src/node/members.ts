@@ -191,13 +191,17 @@ export function disagreementWith(
     ...configured.flatMap((node) => addressMismatches(node, reportedAddresses)),
   ];
   if (corrections.length === 0) return null;
+
+  // A differing address may also be intended. The node then moves there at its next start.
   const mismatched = configured
     .filter((node) => addressMismatches(node, reportedAddresses).length > 0)
     .map(({ id }) => id);
+  const thoseNodes = mismatched.length === 1 ? 'that node' : 'those nodes';
   const alternative =
     mismatched.length === 0
       ? ''
-      : ` To move ${joinWithAnd(mismatched)} to the addresses in the file instead, restart ${mismatched.length === 1 ? 'that node' : 'those nodes'}.`;
+      : ` To move ${joinWithAnd(mismatched)} to the addresses in the file instead, restart ${thoseNodes}.`;
+
   return `${config.file} is out of date: ${corrections.join('; ')}. Not urgent: the node works without this change.${alternative}`;
 }
 

@@ -65,9 +65,12 @@ export class MembershipChanges implements MembershipGate {
     const node = this.#parts.node();
     const { role, members } = node.snapshot();
     const leaving = this.#memberToCheck(request);
-    if (role !== 'leader' || leaving === null || !members.some(({ id }) => id === leaving))
-      return node.administer(request, done);
 
+    // A follower, or a request about a non-member, is left to Raft to refuse.
+    const needsCheck = role === 'leader' && leaving !== null && members.some(({ id }) => id === leaving);
+    if (!needsCheck) return node.administer(request, done);
+
+    // Raft needs the guard's answer at once, so the guard first gets time to ask the members for their files.
     void this.#guard.prepare(members, leaving).then((warning) =>
       node.administer(request, (answer) => {
         if (answer.kind !== 'done' || warning === null) done(answer);
@@ -84,11 +87,10 @@ export class MembershipChanges implements MembershipGate {
     if (request.kind === 'remove-member') return request.id;
     if (request.kind !== 'replace-member') return null;
 
-    const peer = this.#parts
-      .node()
-      .snapshot()
-      .peers.find(({ id }) => id === request.old);
-    return peer?.connected === false || !this.#isAlive(request.old) ? request.old : null;
+    const { peers } = this.#parts.node().snapshot();
+    const isDisconnected = peers.find(({ id }) => id === request.old)?.connected === false;
+    const isGone = isDisconnected || !this.#isAlive(request.old);
+    return isGone ? request.old : null;
   }
 
   #isAlive(member: NodeId): boolean {

@@ -134,7 +134,8 @@ export class PeerThreads implements RemoteThreads {
 
     peer.pending -= 1;
     peer.offeredAtMs = this.#options.nowMs();
-    peer.offered = hasKey || request.job === undefined ? Math.min(response.threads, MAX_OFFERED_THREADS) : 0;
+    const hasFailedJob = request.job !== undefined && !hasKey;
+    peer.offered = hasFailedJob ? 0 : Math.min(response.threads, MAX_OFFERED_THREADS);
     return hasKey ? key : null;
   }
 }

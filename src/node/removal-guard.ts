@@ -119,19 +119,23 @@ export class RemovalGuard {
     const watch = this.#consider(members, id);
 
     while (this.#watch === watch && nowMs() - startMs < REQUEST_WAIT_MS) {
-      // A refusal should have a current count. A permission must be used before it is stale.
+      // A permission ends the wait at once, because it must be used before it is stale. A refusal ends it
+      // only if its survey began after this request, so that the operator sees a current count.
       const { kind } = this.#verdict(watch, id);
-      const isNew = (watch.survey?.startedAtMs ?? -Infinity) >= startMs;
-      if (kind === 'allowed' || (kind === 'files-missing' && isNew)) break;
+      const isSurveyNew = watch.survey !== null && watch.survey.startedAtMs >= startMs;
+      if (kind === 'allowed' || (kind === 'files-missing' && isSurveyNew)) break;
 
       this.#surveyIfDue(watch);
       await sleep(POLL_MS, undefined, { ref: false });
     }
 
-    // A member without a folder ID has never connected, and so has no files.
+    // The warning is for a member whose files are unknown, because it did not answer the survey.
     const { survey } = watch;
+    if (survey === null || survey.inventories.has(id)) return null;
+
+    // A member without a folder ID has never connected, and so has no files.
     const hasFolder = members.some((member) => member.id === id && member.folderId !== '');
-    if (survey === null || survey.inventories.has(id) || !hasFolder) return null;
+    if (!hasFolder) return null;
 
     // Count the files that no reachable node has. That number does not depend on the voters, so none are
     // passed.
@@ -155,7 +159,8 @@ export class RemovalGuard {
   #consider(members: readonly ClusterMember[], id: NodeId): Watch {
     const nowMs = this.#parts.nowMs();
     const key = [this.#parts.term(), ...members.map((it) => `${it.id} ${it.role} ${it.folderId}`)].join();
-    if (this.#watch?.key !== key || nowMs - Math.max(...this.#watch.askedAtMs.values()) > WATCH_MS)
+
+    if (this.#watch?.key !== key || hasExpired(this.#watch, nowMs))
       this.#watch = { key, members, askedAtMs: new Map(), survey: null, nextAtMs: nowMs + SETTLE_MS };
 
     this.#watch.askedAtMs.set(id, nowMs);
@@ -233,6 +238,9 @@ export class RemovalGuard {
     }
   }
 }
+
+const hasExpired = ({ askedAtMs }: Watch, nowMs: number): boolean =>
+  nowMs - Math.max(...askedAtMs.values()) > WATCH_MS;
 
 /** Decides on the removal of one member. Pure. */
 function judge(survey: Survey, members: readonly ClusterMember[], id: NodeId): Verdict {

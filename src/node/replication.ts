@@ -12,6 +12,7 @@ import { performance } from 'node:perf_hooks';
 import { getHeapStatistics } from 'node:v8';
 import type { Logger } from 'pino';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { OrderedLog } from '../base/ordered-log.ts';
 import { ChatMachine } from '../chat/chat-machine.ts';
 import { encodeGenesis } from '../chat/command-codec.ts';
 import { limitChat } from '../chat/commands/limits.ts';
@@ -24,6 +25,7 @@ import type { Random } from '../raft/core/random.ts';
 import { ClusterNode } from '../raft/driver/cluster-node.ts';
 import type { RaftEvent } from '../raft/driver/node-status.ts';
 import type { PeerNetwork } from '../raft/driver/peers.ts';
+import type { PipeOptions } from '../transport/pipe/pipe-context.ts';
 import { PipeServer } from '../transport/pipe/pipe-server.ts';
 import type { FileService } from '../transport/pipe/files.ts';
 import { PipeService } from '../transport/pipe/pipe-service.ts';
@@ -234,21 +236,7 @@ export class Replication {
         nowMs: () => performance.now(),
       },
       (log) => {
-        this.#service = new PipeService({
-          node: self.id,
-          log,
-          views: this.machine,
-          options,
-          output: this.pipe,
-          clock: { nowMs: () => performance.now(), wallTimeMs: () => this.clock.nowMs() },
-          nodes: reachableNodes(config.nodes.map(memberAddresses), config.nodes),
-          files: parts.files,
-          sso: this.ssoAndMail.logins,
-          accountMail: this.ssoAndMail.accountMail,
-          mayPushTo,
-          report: reportTo(logger),
-          onMessage: (id) => this.#pushNotices.onMessage(id),
-        });
+        this.#service = this.#createService(log, options);
         this.pipe.serve(this.#service);
         return this.#service;
       },
@@ -271,6 +259,27 @@ export class Replication {
       canLimit: () => this.chatLimits !== null,
       isCurrent: () => this.isCurrent,
       notifyClients: (members) => this.#service.nodesChanged(reachableNodes(members, config.nodes)),
+    });
+  }
+
+  #createService(log: OrderedLog, options: PipeOptions): PipeService {
+    const { settings, self, files, logger } = this.#parts;
+    const { nodes } = settings.inForce;
+
+    return new PipeService({
+      node: self.id,
+      log,
+      views: this.machine,
+      options,
+      output: this.pipe,
+      clock: { nowMs: () => performance.now(), wallTimeMs: () => this.clock.nowMs() },
+      nodes: reachableNodes(nodes.map(memberAddresses), nodes),
+      files,
+      sso: this.ssoAndMail.logins,
+      accountMail: this.ssoAndMail.accountMail,
+      mayPushTo,
+      report: reportTo(logger),
+      onMessage: (id) => this.#pushNotices.onMessage(id),
     });
   }
 

@@ -94,12 +94,18 @@ export class SsoAndMail {
   /** Call this periodically. */
   poll(role: 'leader' | 'other'): void {
     const people = this.#parts.views.people();
-    if (role === 'other' || people === null || people.mailServer === null) this.#missedMail.reset();
-    else this.#missedMail.poll();
+    const isLeader = role === 'leader';
+    const hasMail = people !== null && people.mailServer !== null;
+    const hasSso = people !== null && people.provider !== null;
+
+    if (isLeader && hasMail) this.#missedMail.poll();
+    else this.#missedMail.reset();
+
     const nowMs = performance.now();
-    if ((people?.provider ?? people?.mailServer ?? null) !== null) this.#createSigningKey(nowMs);
+    if (hasSso || hasMail) this.#createSigningKey(nowMs);
+
     // Once an hour, the leader expires old single sign-on logins. The command for that is called `rest`.
-    if (role === 'other' || people === null || people.provider === null || nowMs < this.#expireAtMs) return;
+    if (!isLeader || !hasSso || nowMs < this.#expireAtMs) return;
     this.#expireAtMs = nowMs + EXPIRE_EVERY_MS;
     if (!people.hasExpiredSsoLogins) return;
     this.#parts.submit({ kind: 'rest' }, () => {
@@ -188,21 +194,21 @@ export class SsoAndMail {
           (reason) => `single sign-on with ${provider.name || provider.issuer} fails: ${reason}`,
         ),
       );
-    if (mailServer !== null)
+
+    if (mailServer !== null) {
+      const attempt =
+        mailTo === ''
+          ? this.#mailer.check(mailServer)
+          : this.#mailer.send(mailServer, testEmail(mailTo, this.#parts.node, site), { withinMs: CHECK_MS });
       checks.push(
-        failureOf(
-          mailTo === ''
-            ? this.#mailer.check(mailServer)
-            : this.#mailer.send(mailServer, testEmail(mailTo, this.#parts.node, site), {
-                withinMs: CHECK_MS,
-              }),
-          (reason) => `cannot send email through ${mailServer.server}: ${reason}`,
-        ),
+        failureOf(attempt, (reason) => `cannot send email through ${mailServer.server}: ${reason}`),
       );
-    else if (mailTo !== '')
+    } else if (mailTo !== '') {
       checks.push(
         Promise.resolve('no mail server is configured. Set one with npx --no conclave email setup'),
       );
+    }
+
     return (await Promise.all(checks)).filter((problem) => problem !== null);
   }
 

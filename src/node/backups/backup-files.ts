@@ -62,7 +62,8 @@ export async function checkFiles(
 
   for (const file of filesOf(chat)) {
     const condition = await checkFile(join(folder, file.id), file);
-    checked[condition !== 'intact' && lostIds.has(file.id) ? 'lost' : condition].push(file);
+    const isKnownLoss = condition !== 'intact' && lostIds.has(file.id);
+    checked[isKnownLoss ? 'lost' : condition].push(file);
   }
   return checked;
 }

@@ -57,7 +57,9 @@ export interface FolderEnd {
 export async function endOfFolder(path: string): Promise<FolderEnd | null> {
   return withDisk(path, (disk) => {
     const contents = readFolder(disk);
-    const { term, index } = contents === null ? { term: 0, index: 0 } : lastEntryPosition(contents);
+    if (contents === null) return Promise.resolve(null);
+
+    const { term, index } = lastEntryPosition(contents);
     return Promise.resolve(index === 0 ? null : { term, index });
   });
 }
@@ -154,8 +156,10 @@ const MARGIN_MS = 3_600_000;
 const LONG_AGO_MS = 10 * 365 * 24 * 3_600_000;
 
 /** An upper bound on the messages that a cluster can have accepted since `atMs`. */
-const maxMessagesSince = (atMs: number | null, nowMs: number): number =>
-  MAX_MESSAGES_PER_MS * (MARGIN_MS + (atMs === null ? LONG_AGO_MS : Math.max(0, Math.ceil(nowMs - atMs))));
+function maxMessagesSince(atMs: number | null, nowMs: number): number {
+  const ageMs = atMs === null ? LONG_AGO_MS : Math.max(0, Math.ceil(nowMs - atMs));
+  return MAX_MESSAGES_PER_MS * (MARGIN_MS + ageMs);
+}
 
 async function load(saved: SavedState): Promise<SavedChat> {
   const machine = new ChatMachine({ rules: THIS_RELEASE.rules });

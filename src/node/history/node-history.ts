@@ -104,7 +104,8 @@ export class NodeHistory {
   poll(nowMs: number): void {
     const { machine, alarms, folderPath } = this.#parts;
     const lastNumber = machine().conversations()?.last ?? 0;
-    this.#keeper.poll(nowMs, lastNumber - this.#lastMessageNumber > BUSY_MESSAGES ? 'busy' : 'idle');
+    const isBusy = lastNumber - this.#lastMessageNumber > BUSY_MESSAGES;
+    this.#keeper.poll(nowMs, isBusy ? 'busy' : 'idle');
     this.#lastMessageNumber = lastNumber;
 
     const { writeError } = this.file.status;

@@ -57,29 +57,44 @@ export async function purgeMessages(
   purge: PurgeCommand,
 ): Promise<Outcome> {
   if (!(await parts.isCurrentWithin(CATCH_UP_TIMEOUT_MS))) return ['refused'];
-  let remaining = await findMessages(parts, purge);
-  const foundCount = totalOf(remaining).texts;
+
+  // Record the purge. The cluster also checks here whether it is allowed.
+  const found = await findMessages(parts, purge);
+  const foundCount = totalOf(found).texts;
   const [outcome, purgeResult] = await awaitOutcome((done) =>
     parts.service.nodeCommands.operate(operatorName, { ...purge, found: foundCount }, done),
   );
   if (outcome !== 'done' || purgeResult?.kind !== 'ordered') return [outcome, purgeResult];
+
+  // Remove what was found, and then search again for what a round had to leave.
   const account = parts.machine.people()?.byName(purgeResult.subject)?.account;
+  let remaining = found;
   let removedCount = 0;
   for (let round = 1; remaining.length > 0 && round <= MAX_ROUNDS; round += 1) {
     if (round > 1) await sleep(parts.pauseMs ?? PAUSE_MS);
-    const last = parts.machine.conversations()?.last;
-    const commands =
-      purge.kind === 'unsay'
-        ? account && removalCommands(account, remaining, { round, last })
-        : deletionCommands(purge.beforeMs, remaining);
-    for (const command of commands || []) {
+
+    for (const command of commandsOfRound(parts, purge, account, remaining, round)) {
       const removed = await remove(parts, command);
       if (removed === null) return ['in-doubt'];
       removedCount += removed;
     }
     remaining = await findMessages(parts, purge);
   }
+
   return ['done', { ...purgeResult, count: removedCount }];
+}
+
+/** The commands that remove the `remaining` lines. Only the purge of an author needs the `account`. */
+function commandsOfRound(
+  { machine }: Parts,
+  purge: PurgeCommand,
+  account: AccountIndex | undefined,
+  remaining: readonly AuthoredLines[],
+  round: number,
+): Iterable<RemovalCommand | DeletionCommand> {
+  const last = machine.conversations()?.last;
+  if (purge.kind !== 'unsay') return deletionCommands(purge.beforeMs, remaining);
+  return account === undefined ? [] : removalCommands(account, remaining, { round, last });
 }
 
 /**
@@ -166,13 +181,17 @@ export function* removalCommands(
     for (const lines of authored) {
       const { conversation, texts, received } = lines;
       const ids = lines[deliveryState].toReversed();
+      // A conversation's `received` lines come last, unless it has only `waiting` ones. A later round that
+      // only finds leftovers of in-flight messages adds no second notice.
       const isLastGroup = deliveryState === 'received' || received.length === 0;
+      const needsNotice = isLastGroup && (texts > 0 || round === 1);
+
       for (const [index, id] of ids.entries()) {
         messages.push(id);
         weight += weightOf(lines, id);
-        // Add the notice with the last of the conversation's IDs. A later round that only finds leftovers of
-        // in-flight messages adds no second notice.
-        if (isLastGroup && (texts > 0 || round === 1) && index === ids.length - 1) {
+
+        // The notice goes with the last of the conversation's IDs.
+        if (needsNotice && index === ids.length - 1) {
           const oldestId = messageId(Math.min(id, lines.waiting[0] ?? id));
           notices.push({ conversation, first: oldestId, last: newestId, isSeen: received.length > 0 });
         }

@@ -86,9 +86,15 @@ export class SyncTimes {
     const recent = this.all.counts.map((count, bucket) => count - (baseline[bucket] ?? 0));
     const total = recent.reduce((sum, count) => sum + count, 0);
     if (total < MIN_SAMPLES) return null;
+
     // Report the upper bound of the first bucket at which the running total reaches 99%.
     let runningTotal = 0;
-    const bucketIndex = recent.findIndex((count) => (runningTotal += count) >= total * 0.99);
+    const bucketIndex = recent.findIndex((count) => {
+      runningTotal += count;
+      return runningTotal >= total * 0.99;
+    });
+
+    // The last bucket has no upper bound, so the largest one stands in for it.
     return (BOUNDS_SECONDS[bucketIndex] ?? BOUNDS_SECONDS.at(-1) ?? 0) * 1_000;
   }
 

@@ -125,8 +125,9 @@ export class ClusterEvents implements EventStream {
 
   #lastActivity(): LastActivity {
     const aggregator = this.#sampling?.aggregator;
+    const leaderHeardAtMs = this.#leader === null ? undefined : aggregator?.heardAtMs.get(this.#leader);
     return {
-      leaderHeardAtMs: (this.#leader === null ? null : aggregator?.heardAtMs.get(this.#leader)) ?? null,
+      leaderHeardAtMs: leaderHeardAtMs ?? null,
       committedAtMs: aggregator?.committedAtMs ?? null,
     };
   }

@@ -137,24 +137,28 @@ function statusOf(parts: StatusParts): NodeStatus {
     ...(parts.views.integrations()?.isPushDecided === false && { pushUndecided: true }),
     ...parts.health?.(),
     waitingSettings: parts.settings?.waiting ?? [],
-    alarms: [
-      ...parts.alarms.list,
-      ...asList(parts.membershipMonitor.ignoredLimits),
-      ...asList(parts.settings?.commandHint ?? null),
-      ...removalWarning(raft),
-      ...damagedSnapshotWarning(raft),
-      ...damagedLogWarning(raft),
-      ...raft.lagging.map(laggingWarning),
-      // `twins` are warnings that two processes run under the same node ID.
-      ...raft.twins,
-      ...fullDiskWarning(raft),
-      ...memoryWarning(parts.views, raft),
-      ...suspensionWarning(parts.views),
-      ...pauseWarning(parts),
-      ...clockWarnings(parts.clock.errors, parts.clock.knownCount),
-      ...setAsideWarning(parts.folder.aside()),
-    ],
+    alarms: warningsOf(parts, raft),
   };
+}
+
+function warningsOf(parts: StatusParts, raft: NodeSnapshot): readonly string[] {
+  return [
+    ...parts.alarms.list,
+    ...asList(parts.membershipMonitor.ignoredLimits),
+    ...asList(parts.settings?.commandHint ?? null),
+    ...removalWarning(raft),
+    ...damagedSnapshotWarning(raft),
+    ...damagedLogWarning(raft),
+    ...raft.lagging.map(laggingWarning),
+    // `twins` are warnings that two processes run under the same node ID.
+    ...raft.twins,
+    ...fullDiskWarning(raft),
+    ...memoryWarning(parts.views, raft),
+    ...suspensionWarning(parts.views),
+    ...pauseWarning(parts),
+    ...clockWarnings(parts.clock.errors, parts.clock.knownCount),
+    ...setAsideWarning(parts.folder.aside()),
+  ];
 }
 
 const sumOfMeters = (field: 'bytes' | 'limitBytes'): number =>
@@ -191,14 +195,17 @@ const laggingWarning = (id: string): string =>
 function fullDiskWarning({ node, shortOfRoom, members }: NodeSnapshot): readonly string[] {
   const otherFullNodes = shortOfRoom.filter((id) => id !== node);
   if (otherFullNodes.length === 0) return [];
+
   const voters = members.filter(({ role }) => role === 'voter').map(({ id }) => id);
   const withFreeSpace = voters.filter((id) => !shortOfRoom.includes(id)).length;
-  const disks = `${otherFullNodes.length === 1 ? 'the disk' : 'the disks'} of ${joinWithAnd(otherFullNodes)}`;
-  return [
-    withFreeSpace * 2 > voters.length
-      ? `${disks} ${otherFullNodes.length === 1 ? 'is' : 'are'} full`
-      : `the disks of ${joinWithAnd(shortOfRoom)} are full. The cluster is read-only until a majority has free space`,
-  ];
+  const hasMajoritySpace = withFreeSpace * 2 > voters.length;
+  if (!hasMajoritySpace)
+    return [
+      `the disks of ${joinWithAnd(shortOfRoom)} are full. The cluster is read-only until a majority has free space`,
+    ];
+
+  const names = joinWithAnd(otherFullNodes);
+  return [otherFullNodes.length === 1 ? `the disk of ${names} is full` : `the disks of ${names} are full`];
 }
 
 /** Warns before the chat reaches its memory limit and starts to reject messages. */

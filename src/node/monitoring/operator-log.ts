@@ -237,7 +237,9 @@ export class PeerLog {
     const isRepeated = this.#lastRefusals.get(peer) === why;
     const isTracked = this.#lastRefusals.has(peer) || this.#lastRefusals.size < MAX_REFUSED;
     if (isTracked) this.#lastRefusals.set(peer, why);
-    this.#logger[isRepeated || !isTracked ? 'debug' : 'warn']({ peer }, `refused ${peer}: ${why}`);
+
+    const level = isTracked && !isRepeated ? 'warn' : 'debug';
+    this.#logger[level]({ peer }, `refused ${peer}: ${why}`);
   }
 }
 
@@ -459,12 +461,8 @@ function logRaftEvent(logger: Logger, event: RaftEvent): void {
     }
     // A node's free disk space ("room") has run out (`short`), or is back.
     case 'disk-room':
-      logger[event.room === 'short' ? 'warn' : 'info'](
-        { of: event.node },
-        event.room === 'short'
-          ? `the disk of ${event.node} is full`
-          : `the disk of ${event.node} has free space again`,
-      );
+      if (event.room === 'short') logger.warn({ of: event.node }, `the disk of ${event.node} is full`);
+      else logger.info({ of: event.node }, `the disk of ${event.node} has free space again`);
       return;
 
     // Connections, and the runs of the nodes' processes (incarnations).

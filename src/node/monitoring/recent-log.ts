@@ -20,7 +20,8 @@ export class RecentLog {
 
   add(line: string): void {
     if (line.length > MAX_LINE_LENGTH || !isAboutNode(line)) return;
-    if (this.lines.push(line.trimEnd()) > RECENT_LINES) this.lines.shift();
+    this.lines.push(line.trimEnd());
+    if (this.lines.length > RECENT_LINES) this.lines.shift();
   }
 
   /** Saves the lines in the node's data folder. Call it when the node exits. */

@@ -34,6 +34,7 @@ const USES_LAST_VALID = 'The last valid settings are in use.';
 const CHECK_EVERY_MS = 5_000;
 
 type FileAlarms = Pick<Alarms, 'setFileAlarm' | 'setRestartAlarm' | 'setIgnoredAlarms'>;
+type IgnoredSettings = ReturnType<typeof ignoredSettings>;
 
 /**
  * A node's effective configuration. The file is reloaded when it changes. Settings that can change at run
@@ -219,33 +220,57 @@ export class SettingsFile {
 
     // No operator writes `joined.json`.
     if (shared === null || fileConfig.origin === 'joined') return this.#alarms.setIgnoredAlarms(new Map());
-    const previouslyIgnored = ignoredSettings(this.#lastCompared, shared);
-    const nowIgnored = ignoredSettings(fileConfig, shared);
-    const editWarnings = new Map<string, string>();
-    const notes: string[] = [];
-    for (const setting of nowIgnored.filter(({ inFile, inForce }) => inFile !== inForce)) {
-      const { name, inFile, inForce } = setting;
-      const warning = ignoredSettingWarning(setting, fileConfig.file);
-      const isUnchanged = previouslyIgnored.some((other) => other.name === name && other.inFile === inFile);
-      const note = `${name} in ${fileConfig.file} is outdated, because the cluster stores ${inForce || 'no value'}. Remove it from the file, or a restore will bring it back`;
-      // Warn if the file was just edited, or if this edit already has a warning.
-      if (!isUnchanged || this.#editWarnings.includes(warning)) editWarnings.set(name, warning);
-      else notes.push(note);
-    }
+
+    // These lists also have settings whose value in the file equals the cluster's.
+    const before = ignoredSettings(this.#lastCompared, shared);
+    const now = ignoredSettings(fileConfig, shared);
+
+    const { editWarnings, notes } = this.#describeIgnored(before, now, fileConfig.file);
     for (const note of notes) if (!this.#loggedNotes.includes(note)) this.#logger.warn(note);
     this.#alarms.setIgnoredAlarms(editWarnings);
+
+    // The warnings are saved, so that they outlast a restart.
     const hadEdits = this.#editWarnings.length > 0;
     this.#lastCompared = fileConfig;
     this.#editWarnings = [...editWarnings.values()];
     this.#loggedNotes = notes;
     if (hadEdits || editWarnings.size > 0) this.#save();
-    // Report keys that were removed from the file, although their values stay in effect.
-    for (const { name, inFile, inForce } of previouslyIgnored)
-      if (inFile === inForce && nowIgnored.every((other) => other.name !== name))
-        this.#logger.warn(
-          { setting: name },
-          `${name} was removed from ${fileConfig.file}, but stays ${inForce}, because the cluster stores this setting. To reset it, run npx --no conclave ${settingsArguments([[name, '']])}`,
+
+    this.#logRemoved(before, now, fileConfig.file);
+  }
+
+  /** Gives each differing setting a warning if the operator has edited it, and otherwise a note. */
+  #describeIgnored(before: IgnoredSettings, now: IgnoredSettings, file: string) {
+    const editWarnings = new Map<string, string>();
+    const notes: string[] = [];
+
+    for (const setting of now) {
+      const { name, inFile, inForce } = setting;
+      if (inFile === inForce) continue;
+
+      const warning = ignoredSettingWarning(setting, file);
+      const isJustEdited = !before.some((other) => other.name === name && other.inFile === inFile);
+      const wasEditedEarlier = this.#editWarnings.includes(warning);
+      if (isJustEdited || wasEditedEarlier) editWarnings.set(name, warning);
+      else
+        notes.push(
+          `${name} in ${file} is outdated, because the cluster stores ${inForce || 'no value'}. Remove it from the file, or a restore will bring it back`,
         );
+    }
+    return { editWarnings, notes };
+  }
+
+  /** Logs the keys that were removed from the file, although their values stay in effect. */
+  #logRemoved(before: IgnoredSettings, now: IgnoredSettings, file: string): void {
+    for (const { name, inFile, inForce } of before) {
+      const isRemoved = now.every((other) => other.name !== name);
+      if (!isRemoved || inFile !== inForce) continue;
+
+      this.#logger.warn(
+        { setting: name },
+        `${name} was removed from ${file}, but stays ${inForce}, because the cluster stores this setting. To reset it, run npx --no conclave ${settingsArguments([[name, '']])}`,
+      );
+    }
   }
 
   /**
@@ -354,7 +379,9 @@ function effectiveNodes(
 
   return fileConfig.nodes.map((node) => {
     const runningNode = current.nodes.find(({ id }) => id === node.id);
-    if (runningNode === undefined || !(isAddressPending || isOwn(node))) return node;
+    const keepsAddresses = isAddressPending || isOwn(node);
+    if (runningNode === undefined || !keepsAddresses) return node;
+
     // Keep the running addresses, but take `publicUrl` from the file, because it needs no restart.
     const { publicUrl: _, ...addresses } = runningNode;
     return node.publicUrl === undefined ? addresses : { ...addresses, publicUrl: node.publicUrl };

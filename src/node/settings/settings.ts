@@ -181,10 +181,14 @@ export function limitsCommandHint(
   const keys = [...CONVERSATION_LIMITS, ...CHANGEABLE_CHAT_LIMITS].filter((key) => {
     const inFile = limits[key];
     const current = inForce[key] ?? inFile;
-    // An edit since the start differs from `atStart`. An earlier edit shows only as a value that is not a
-    // default and exceeds the limit in force.
-    const isRaised = inFile !== DEFAULT_LIMITS[key] && inFile !== EARLIER_DEFAULTS[key] && inFile > current;
-    return inFile !== current && (inFile !== atStart[key] || isRaised);
+    if (inFile === current) return false;
+
+    // The difference may also come from `conclave limits`, and then needs no hint. An edit since the start
+    // differs from `atStart`. An earlier edit shows only as a value that is not a default and exceeds the
+    // limit in force.
+    const isEditedSinceStart = inFile !== atStart[key];
+    const isDefault = inFile === DEFAULT_LIMITS[key] || inFile === EARLIER_DEFAULTS[key];
+    return isEditedSinceStart || (!isDefault && inFile > current);
   });
   if (keys.length === 0) return null;
 

@@ -171,11 +171,17 @@ export class SharedSettings {
    */
   #valuesToCopy({ stored, isLeader }: SettingsReplica): SharedValues | null {
     const { node, file } = this.#parts;
-    if (stored?.has(MOVED_FROM) === false)
+
+    const isLogWithoutSettings = stored !== null && !stored.has(MOVED_FROM);
+    if (isLogWithoutSettings)
       return isLeader ? { ...nonDefaultSharedValues(file.written), [MOVED_FROM]: node } : null;
+
     const url = file.written.nodes.find(({ id }) => id === node)?.publicUrl;
-    const values = this.#awaitsFirstUse && url !== undefined ? valuesOfStored(stored) : null;
-    return values !== null && publicUrlIn(values, node) === undefined ? { [`${node}.publicUrl`]: url } : null;
+    if (!this.#awaitsFirstUse || url === undefined) return null;
+
+    const values = valuesOfStored(stored);
+    const lacksOwnUrl = values !== null && publicUrlIn(values, node) === undefined;
+    return lacksOwnUrl ? { [`${node}.publicUrl`]: url } : null;
   }
 
   #copyIntoLog(missing: SharedValues, { operate }: SettingsReplica, nowMs: number): void {
@@ -187,9 +193,12 @@ export class SharedSettings {
       // `ordered` is the result kind of a successful operator command.
       const isRefused = outcome === 'done' && result?.kind !== 'ordered';
       this.#copyAtMs = nowMs + (isRefused ? RETRY_AFTER_REFUSAL_MS : COPY_RETRY_MS);
+      if (!isRefused) return;
+
       // If only this node's own URL was refused, use the cluster's settings without it.
-      if (isRefused && !(MOVED_FROM in missing)) this.#awaitsFirstUse = false;
-      else if (isRefused)
+      const isOnlyOwnUrl = !(MOVED_FROM in missing);
+      if (isOnlyOwnUrl) this.#awaitsFirstUse = false;
+      else
         logger.warn(
           `the lists of proxies in ${file.written.file} are too long for the log, so each node still uses its own file. Name networks instead of single addresses`,
         );
