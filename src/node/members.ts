@@ -8,6 +8,7 @@ import type { Logger } from 'pino';
 import { formatAddress, isWildcardHost, type Address } from '../config/address.ts';
 import type { ClusterConfig, NodeConfig } from '../config/cluster-config.ts';
 import { MAX_NODES } from '../config/cluster-size.ts';
+import type { ClusterNode } from '../raft/driver/cluster-node.ts';
 import type { ClusterMember, MemberAddresses } from '../raft/driver/members-payload.ts';
 import type { ReachableNode } from '../transport/pipe/redirect.ts';
 import type { ChatLimits } from '../chat/state/records.ts';
@@ -257,6 +258,10 @@ export function httpAddressOf(
   const address = member?.http ?? (configured === undefined ? '' : memberAddresses(configured).http);
   return address === '' ? null : address;
 }
+
+/** The IDs of the members in the log, without this node. */
+export const otherMembers = (node: Pick<ClusterNode<unknown>, 'snapshot'>, self: NodeId): readonly NodeId[] =>
+  node.snapshot().members.flatMap(({ id }) => (id === self ? [] : id));
 
 /** The members in the log, or the configured nodes while the log has none. */
 export const knownMembers = (

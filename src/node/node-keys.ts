@@ -31,7 +31,7 @@ import type { Alarms } from './monitoring/operator-log.ts';
  * The cluster's secret and the keys derived from it. The file is reloaded when it changes, and an invalid
  * file leaves the previous keys in use.
  */
-class NodeKeys {
+export class NodeKeys {
   readonly #file: string;
   readonly #watched: WatchedFiles;
   /** Looks up an operator's name and key by the identity that a connection presents. */

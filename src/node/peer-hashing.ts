@@ -9,6 +9,7 @@ import { z } from 'zod';
 import type { NodeId } from '../base/ordered-log.ts';
 import { HASH_BYTES, SCRYPT_COST } from '../transport/pipe/passwords/password-hasher.ts';
 import type { OnKey, RemoteThreads, ScryptJob, ScryptPool } from '../transport/pipe/passwords/scrypt-pool.ts';
+import { otherMembers } from './members.ts';
 import type { NodeFiles } from './node-files.ts';
 import type { Replication } from './replication.ts';
 
@@ -33,7 +34,7 @@ type HashResponse = z.infer<typeof HashResponse>;
 export function sharePasswordHashing(self: NodeId, { node, scrypt }: Replication, files: NodeFiles): void {
   files.peerServer.confidentialHandlers.set(SCRYPT_PATH, (body) => hashForPeer(scrypt, body));
   scrypt.remote = new PeerThreads({
-    others: () => node.snapshot().members.flatMap(({ id }) => (id === self ? [] : id)),
+    others: () => otherMembers(node, self),
     send: (to, body) => files.peers.requestConfidential(to, SCRYPT_PATH, body),
     nowMs: () => performance.now(),
   });

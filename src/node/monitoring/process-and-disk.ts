@@ -76,7 +76,7 @@ const MAX_RESERVED_FILES = 512;
 const MAX_HTTP_CONNECTIONS = 512;
 
 /** Connection limits that leave enough file descriptors for the log. */
-interface ConnectionBounds {
+export interface ConnectionBounds {
   readonly clients: number;
   readonly http: number;
 }

@@ -1,0 +1,262 @@
+/*
+ * The stage of a node's start that opens its IRC, HTTP and TLS ports. `openServers` gives the order. The
+ * other functions each connect one server, or the status, to the components that `start-node.ts` has built.
+ *
+ * `config` is updated in place when the file changes, so a getter or a function passes on a setting that can
+ * change. `node.snapshot()` returns the status of the Raft node.
+ */
+
+import { randomBytes } from 'node:crypto';
+import { formatAddress, type Address } from '../config/address.ts';
+import { Certificate } from '../secrets/certificate.ts';
+import type { StatusSource } from '../status/node-status.ts';
+import type { UploadSource } from '../transport/http/file-routes.ts';
+import { startHttpServer, type HttpServer } from '../transport/http/http-server.ts';
+import { CATCH_UP_TIMEOUT_MS } from '../transport/http/timeouts.ts';
+import { GuestList } from '../transport/irc/guest-list.ts';
+import type { IrcContext } from '../transport/irc/irc-context.ts';
+import { IrcCounts } from '../transport/irc/irc-counts.ts';
+import { applyIrcEvents } from '../transport/irc/irc-events.ts';
+import { IrcServer } from '../transport/irc/irc-server.ts';
+import { LocalClients } from '../transport/irc/local-clients.ts';
+import { OtherNodes } from '../transport/irc/other-nodes.ts';
+import { ReadMarks } from '../transport/irc/read-marks.ts';
+import { TopicSetters } from '../transport/irc/topic-setters.ts';
+import { openTlsListeners } from './listeners.ts';
+import { knownMembers, otherMembers } from './members.ts';
+import { NodeMetrics } from './monitoring/metrics.ts';
+import { statusSource } from './monitoring/node-status-source.ts';
+import { ownUnit } from './monitoring/process-and-disk.ts';
+import { adminSource, type NodeParts } from './route-sources.ts';
+import { limitsCommandHint } from './settings/settings.ts';
+import type { AssembledNode } from './start-node.ts';
+
+/** The route on the peer port through which nodes exchange IRC events. */
+const IRC_EVENTS_PATH = '/irc-news';
+
+interface Servers {
+  /** Provides `/status`. */
+  readonly source: StatusSource;
+  /** The bound addresses, with the actual ports. */
+  readonly addresses: { readonly http: Address; readonly irc?: Address };
+}
+
+/** Opens the ports for HTTP, IRC and TLS, and adds their servers to `resources`. */
+export async function openServers(parts: AssembledNode): Promise<Servers> {
+  const { ownConfig, settings, logger, alarms, replication, listenHosts, resources } = parts;
+  const ircContext = ircContextOf(parts);
+  const irc = createIrcServer(parts, ircContext);
+
+  // The status describes the certificate, which is loaded with the TLS ports at the end. Those in turn need
+  // the HTTP server that serves the status.
+  let certificate: Certificate | undefined;
+  const source = statusSourceOf(parts, irc, () => certificate);
+
+  const http = await openHttpServer(parts, source, irc, ircContext.counts);
+  resources.push(http, irc);
+
+  let addresses: Servers['addresses'] = { http: http.address };
+  if (ownConfig.irc !== undefined) {
+    const hosts = await listenHosts(ownConfig.irc);
+    addresses = { ...addresses, irc: await irc.listen(ownConfig.irc, hosts, 'loopback') };
+  }
+
+  const tlsResources = await openTlsListeners({
+    settings,
+    self: ownConfig,
+    logger,
+    alarms,
+    pipe: replication.pipe,
+    http,
+    irc,
+    listenHosts,
+  });
+  resources.push(...tlsResources);
+  certificate = tlsResources.find((part) => part instanceof Certificate);
+
+  return { source, addresses };
+}
+
+/** Creates the IRC server without opening a port, and lets it receive the IRC events of other nodes. */
+function createIrcServer({ self, config, replication, files }: NodeParts, context: IrcContext): IrcServer {
+  files.peerServer.messageHandlers.set(IRC_EVENTS_PATH, (body) => applyIrcEvents(context, body));
+
+  return new IrcServer({
+    context,
+    pipe: replication.pipe,
+    get openAccounts() {
+      return config.openAccounts;
+    },
+    isLeader: () => replication.node.leader() === self,
+  });
+}
+
+/** Creates the context that all IRC connections of this node share. */
+function ircContextOf({ config, self, logger, release, replication, files, site }: NodeParts): IrcContext {
+  const otherNodes = new OtherNodes({
+    others: () => otherMembers(replication.node, self),
+    send: (to, body) => files.peers.sendMessage(to, IRC_EVENTS_PATH, body),
+    nowMs: () => performance.now(),
+  });
+
+  return {
+    chat: replication.machine,
+    isCurrent: () => replication.isCurrent,
+    newId: () => randomBytes(16).toString('hex'),
+    clock: { nowMs: () => performance.now(), wallTimeMs: () => replication.clock.nowMs() },
+    server: `${self}.conclave`,
+    version: release.version,
+    startedAtMs: Date.now(),
+    get page() {
+      return config.nodes.find(({ id }) => id === self)?.publicUrl ?? null;
+    },
+    get site() {
+      return site();
+    },
+    guestList: new GuestList(),
+    topics: new TopicSetters(),
+    readMarks: new ReadMarks(),
+    localClients: new LocalClients(),
+    otherNodes,
+    counts: new IrcCounts(),
+    failed: (error) =>
+      logger.error({ err: error }, 'closed the connection of an IRC client because of an error in Conclave'),
+  };
+}
+
+/** Connects the status to the components, which it reads on each request. */
+function statusSourceOf(
+  parts: AssembledNode,
+  irc: IrcServer,
+  certificate: () => Certificate | undefined,
+): StatusSource {
+  const { release, alarms, folder, eventLoopWatch, peerLog, files, disk, backupNotes } = parts;
+  const { settings, config, keys, maxOpenFiles, connectionLimits, replication } = parts;
+  const { node, service } = replication;
+
+  return statusSource({
+    version: release.version,
+    unit: ownUnit(),
+    snapshot: () => node.snapshot(),
+    views: replication.machine,
+    connections: () => service.connections,
+    ircConnections: () => irc.connections,
+    alarms: {
+      get list() {
+        return [...alarms.list, ...replication.history.failures.warnings(Date.now())];
+      },
+    },
+    clock: replication.clock,
+    membershipMonitor: replication.membershipMonitor,
+    unreached: peerLog.unreached,
+    folder,
+    watch: eventLoopWatch,
+    keys: () => keys?.status ?? null,
+
+    settings: {
+      get waiting() {
+        return settings.waiting;
+      },
+      get commandHint() {
+        const inForce = { ...replication.machine.conversations()?.limits, ...replication.chatLimits };
+        return limitsCommandHint(config, settings.started.limits, inForce);
+      },
+    },
+    tickMs: config.timings.tickMs,
+    electionTimeoutMs: config.timings.electionTimeoutMs,
+
+    health: () => ({
+      disk: disk.status,
+      slowSyncMs: replication.raftCounts.syncs.p99Ms,
+      certificateEndsAt: certificate()?.expiresAt.toISOString() ?? null,
+      certificateDoubt: certificate()?.chainWarning ?? null,
+      openFiles: { limit: maxOpenFiles, clients: connectionLimits().clients },
+      backupAt: backupNotes.lastAt,
+      backupsKnownSince: backupNotes.since,
+      files: files.status,
+      postponedRemovals: replication.membershipChanges.postponedRemovals,
+      history: replication.history.status,
+    }),
+  });
+}
+
+async function openHttpServer(
+  parts: AssembledNode,
+  source: StatusSource,
+  irc: IrcServer,
+  ircCounts: IrcCounts,
+): Promise<HttpServer> {
+  const { self, ownConfig, recentLog, alarms, folder, folderKey, disk, backupNotes, files } = parts;
+  const { config, keys, connectionLimits, listenHosts, nodesOfSite, replication } = parts;
+  const { node, pipe, service } = replication;
+
+  // Both users and webhooks upload files.
+  const uploads: UploadSource = {
+    store: files.store,
+    views: () => replication.machine.files(),
+    mayUpload: (account) => replication.machine.people()?.at(account)?.ban === null,
+  };
+
+  return startHttpServer({
+    address: ownConfig.http,
+    listenHosts: await listenHosts(ownConfig.http),
+    extraHosts: ownConfig.https === undefined ? [] : await listenHosts(ownConfig.https),
+
+    // Routes for operators and monitoring.
+    source,
+    admin: {
+      ...adminSource(parts, folder, backupNotes),
+      recentLog: () => recentLog,
+    },
+    metrics: new NodeMetrics({
+      raft: replication.raftCounts,
+      pipe: service.counts,
+      irc: ircCounts,
+      passwordHashes: replication.scrypt.counts,
+      status: () => source.status(),
+      disk,
+    }),
+    events: replication.events,
+
+    // Routes for webhooks, uploads, single sign-on and the links in emails.
+    hooks: {
+      views: () => replication.machine.integrations(),
+      isCurrentWithin: (ms) => replication.isCurrentWithin(ms),
+      nodeCommands: service.nodeCommands,
+      files: {
+        ...uploads,
+        service: files,
+        publicUrl: () => nodesOfSite().find(({ id, isPublic }) => id === self && isPublic)?.url,
+      },
+    },
+    files: { ...uploads, untilCurrent: () => replication.isCurrentWithin(CATCH_UP_TIMEOUT_MS) },
+    logins: replication.ssoAndMail.logins,
+    mail: replication.ssoAndMail,
+
+    // Who may connect, and from which pages.
+    findOperator: (keys ?? folderKey)?.findOperator,
+    operatorKeySource: keys === null ? 'folder' : 'secret',
+    maxConnections: connectionLimits().http,
+    nodes: nodesOfSite,
+    origins: () => [
+      ...knownMembers(node.snapshot().members, config).map(({ http }) => `http://${http}`),
+      ...config.nodes.flatMap(({ https }) => (https === undefined ? [] : `https://${formatAddress(https)}`)),
+    ],
+
+    // The servers that take over WebSocket connections.
+    pipe,
+    irc,
+
+    proxies: {
+      get httpProxies() {
+        return config.strangers.httpProxies;
+      },
+      get publicUrls() {
+        return config.nodes.flatMap(({ publicUrl = [] }) => publicUrl);
+      },
+      isShared: () => config.shared !== undefined,
+      onTrouble: (proxy, why) => alarms.httpProxy(proxy, why),
+    },
+    onProxied: () => alarms.proxiedWithoutSecret(),
+  });
+}
