@@ -202,6 +202,8 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   /** Builds the handshake that this node sends to a peer. */
   greetingFor(peer: NodeId): Greeting {
     const { id, folderId, nodes } = this.#parts.self;
+
+    // An address that is not configured is not announced.
     const { peer: address = '', client, http } = nodes.find((node) => node.id === id) ?? {};
     return {
       versions: PEER_PROTOCOL,

@@ -86,6 +86,7 @@ export function encodeCommandBatch(
 
 /** Reads the head of a batch; the commands are read by `forEachCommand`. Throws `CodecError`. */
 export function decodeCommandBatch(payload: Uint8Array): CommandBatch {
+  // The layout is that of `encodeCommandBatch`. Byte 1 is the name's length, and 16 bytes follow the name.
   checkFormat(payload, 'commands');
   const nameEnd = 2 + (payload[1] ?? 0);
   const bodyOffset = nameEnd + 16;

@@ -143,6 +143,8 @@ function encodeRefusal({ reason, incarnation, expected }: Refusal): Uint8Array {
 
 function decodeRefusal(body: Uint8Array): Refusal {
   const bytes = Buffer.from(body.buffer, body.byteOffset, body.byteLength);
+
+  // An empty body, like an unknown code, finds no reason.
   const reason = REFUSAL_REASONS[bytes[0] ?? -1];
   if (bytes.length !== REFUSAL_BYTES || reason === undefined)
     throw new CodecError('a refusal has the wrong length or reason');

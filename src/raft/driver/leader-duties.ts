@@ -154,7 +154,8 @@ export class LeaderDuties<Result> {
     this.#changeMembers(this.#policy);
     this.#completePendingRaise();
 
-    // A scan that merely needs more turns will end soon. A blocked one waits until the log has been applied.
+    // Count the ticks for which this leader has been unready: it is loading a snapshot, or its scan of the
+    // log is blocked until entries on disk are applied. A scan that only needs more turns will end soon.
     const intake = this.#readyIntake();
     const isUnready = this.#isLoading || (intake === null && this.#logEndScan?.isBlocked === true);
     this.#ticksUnready = isUnready ? this.#ticksUnready + 1 : 0;

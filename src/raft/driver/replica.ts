@@ -130,7 +130,7 @@ export class Replica<Result> {
    * Runs one turn. Throws `RaftInvariantError` if a Raft invariant is violated, and the node must then stop.
    */
   turn(): void {
-    // Part 1: process the inputs, then send and store what they caused.
+    // Part 1: process the inputs, and let the components react to them.
     this.#core.recorder.beginTurn(this.time.begin());
     this.#processInbox();
     this.#advanceStop();
@@ -138,11 +138,14 @@ export class Replica<Result> {
       this.ownSession.sendPending(this.#stopping === null ? 'staying' : 'leaving');
     this.leadership.proposeAccepted();
 
+    // Send and store all that they caused. `hedge` first adds the entries for followers that were deferred
+    // for too long.
     this.runner.hedge();
     this.runner.flush();
     this.runner.persist();
 
-    // Evicts only entries that were committed before this turn. All messages have been sent by now.
+    // Drop old commands from memory. This takes only entries that were committed before this turn, and all
+    // messages have been sent by now.
     this.runner.evictCommands(this.#parts.backlog);
     this.diskSpace.endTurn();
 
@@ -395,6 +398,7 @@ export class Replica<Result> {
         this.snapshots.install(effect.meta);
         return;
       case 'role-changed':
+        // The leader may be another one now, which has seen neither this node's commands nor its reads.
         this.#parts.observer(effect);
         this.ownSession.resendAll();
         this.applying.failReads();
