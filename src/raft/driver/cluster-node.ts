@@ -502,11 +502,22 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   #onFrameWhileBootstrapping(from: NodeId, bytes: Uint8Array): void {
     try {
       const cluster = discoverCluster(this.#parts.self, bytes);
-      // `misfit`: this node's configuration does not match.
-      if (cluster.kind === 'misfit') this.#configMismatch = cluster.why;
-      else if (cluster.kind === 'initial-member')
-        this.#startAsInitialMember(cluster.firstEntry, cluster.clusterId, from);
-      else if (cluster.kind === 'member') this.#startAsMember(cluster.clusterId);
+      switch (cluster.kind) {
+        case 'initial-member':
+          this.#startAsInitialMember(cluster.firstEntry, cluster.clusterId, from);
+          break;
+        case 'member':
+          this.#startAsMember(cluster.clusterId);
+          break;
+        case 'misfit':
+          // The cluster lists this node, whose configuration does not match. The next turn reports that.
+          this.#configMismatch = cluster.why;
+          break;
+        case 'nothing':
+          break;
+        default:
+          cluster satisfies never;
+      }
       this.#parts.schedule();
     } catch (error) {
       if (!(error instanceof CodecError)) throw error;

@@ -366,8 +366,10 @@ export class MembershipNotifier<Result> {
   } {
     const { core, id } = this.#parts;
     const own = this.#members.inForce?.members.find((member) => member.id === id);
-    const isRemoved = this.isRemoved && (this.#wasMember || core.leader === null);
-    return { standing: core.standing, isRemoved, neverVotes: own?.role === 'learner' && !own.promote };
+    const neverVotes = own?.role === 'learner' && !own.promote;
+
+    const isJoining = !this.#wasMember && core.leader !== null;
+    return { standing: core.standing, isRemoved: this.isRemoved && !isJoining, neverVotes };
   }
 
   /** Called when the current membership changes or is committed. */
