@@ -74,8 +74,8 @@ export const resourceLimitBugs: readonly Mutant[] = [
     breaks:
       'Transient read errors (no space, too many open files) count as log damage, so a healthy node stops.',
     file: 'src/raft/driver/backlog.ts',
-    find: 'else if (transient === undefined) this.#failures += 1;',
-    replace: 'else this.#failures += 1;',
+    find: 'if (transient === undefined) this.#failures += 1;',
+    replace: 'this.#failures += 1;',
     heldBy: 'test/raft/driver/backlog.test.ts',
   },
   {
@@ -93,7 +93,7 @@ export const resourceLimitBugs: readonly Mutant[] = [
     breaks:
       'A leader with an unreadable entry takes snapshot after snapshot before applying it, so none covers the damage.',
     file: 'src/raft/driver/snapshots.ts',
-    find: 'this.#hasUncoveredLogDamage && applier.appliedIndex >= (this.#unreadableLogAt ?? 0)',
+    find: 'this.#hasUncoveredLogDamage && this.#parts.applier.appliedIndex >= this.#unreadableLogAt',
     replace: 'this.#hasUncoveredLogDamage',
     heldBy: 'test/raft/driver/backlog.test.ts',
   },
@@ -139,8 +139,8 @@ export const resourceLimitBugs: readonly Mutant[] = [
     breaks:
       "An append replaces a queued heartbeat. Its response waits for the follower's disk, so slow disks depose the leader.",
     file: 'src/raft/driver/frames.ts',
-    find: 'else if (this.#isHeldBack(to, frames) && carriesCommit(frame.message, last.message))',
-    replace: 'else if (carriesCommit(frame.message, last.message))',
+    find: 'return this.#isHeldBack(to, frames) && carriesCommit(frame.message, last.message);',
+    replace: 'return carriesCommit(frame.message, last.message);',
   },
   {
     name: 'full-disk-takes-commands',

@@ -57,8 +57,8 @@ export const serverIdentityBugs: readonly Mutant[] = [
     breaks:
       "A second process with a member's name is admitted, so the two keep replacing each other in the cluster.",
     file: 'src/raft/driver/cluster-node.ts',
-    find: 'memberFolderId === undefined || this.#peers.outgoingFolder(from) !== memberFolderId',
-    replace: 'memberFolderId === undefined || this.#peers.outgoingFolder(from) === memberFolderId',
+    find: 'isMemberConnected = this.#peers.outgoingFolder(from) === memberFolderId',
+    replace: 'isMemberConnected = this.#peers.outgoingFolder(from) !== memberFolderId',
     heldBy: 'test/raft/driver/duplicate-node.test.ts',
   },
   {
@@ -138,8 +138,8 @@ export const serverIdentityBugs: readonly Mutant[] = [
     breaks:
       'A learner that copies slowly is promoted hours late, although promoting it would not enlarge the majority.',
     file: 'src/raft/driver/membership-policy.ts',
-    find: "(hasEvenVoters &&\n        (status === 'lagging' || (replaces === null && this.#catchUp.hasWaitedOneTimeout(id))))",
-    replace: "(hasEvenVoters && status === 'lagging' && id !== replaces)",
+    find: 'return replaces === null && this.#catchUp.hasWaitedOneTimeout(id);',
+    replace: 'return false;',
     heldBy: 'test/raft/driver/unmounted-volume.test.ts',
   },
   {

@@ -128,8 +128,8 @@ export const snapshotBugs: readonly Mutant[] = [
     breaks:
       'The log is compacted up to the applied index, so it loses entries that the snapshot does not cover.',
     file: 'src/raft/driver/snapshots.ts',
-    find: '    const dropUpTo = Math.max(\n      log.baseIndex,',
-    replace: '    const dropUpTo = Math.max(\n      this.#parts.applier.appliedIndex,',
+    find: 'const dropUpTo = Math.max(log.baseIndex,',
+    replace: 'const dropUpTo = Math.max(this.#parts.applier.appliedIndex,',
   },
   {
     name: 'request-answered-by-running-snapshot',

@@ -52,7 +52,7 @@ export const transferBugs: readonly Mutant[] = [
     breaks:
       'A leader hands over although no other node is ready, so leadership rotates while all nodes apply their logs.',
     file: 'src/raft/driver/leader-duties.ts',
-    find: ' && ready.size > 0',
+    find: ' && this.#readyNodes.size > 0',
     replace: '',
     heldBy: 'test/raft/driver/long-log-start.test.ts',
   },
