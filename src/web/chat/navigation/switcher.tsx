@@ -43,12 +43,15 @@ export function SwitcherButton({ isShown, onOpen }: SwitcherButtonProps): JSX.El
       const key = shortcutKey(event);
       if (key !== 'k' && key !== '/') return;
       event.preventDefault();
+
+      // Dialogs do not stack. In the open switcher, the key selects the text, so that typing replaces it.
       if (document.querySelector('dialog[open]') === null) onOpen(key === 'k' ? 'switcher' : 'shortcuts');
       else document.querySelector<HTMLInputElement>('.switcher input')?.select();
     };
     addEventListener('keydown', onKeyDown);
     return () => removeEventListener('keydown', onKeyDown);
   }, [onOpen]);
+
   if (!isShown || !hasKeyboard()) return null;
   return (
     <button
@@ -101,16 +104,20 @@ export function Switcher(props: SwitcherProps): JSX.Element {
   const field = useRef<HTMLInputElement>(null);
   // Focuses the field even on a tablet, because the user has just used a keyboard.
   useEffect(() => field.current?.focus(), []);
+
   // The list is computed once, so that a new message cannot reorder it just before the user presses Enter.
   const [recent] = useState(() => recentConversations(state, visited, open));
   const query = typed.trim();
   usePeopleSearch(session, query, DEBOUNCE_MS);
   useEffect(() => list.current?.children[selected]?.scrollIntoView({ block: 'nearest' }), [selected]);
+
+  // The options are the conversations, followed by the search once the user has typed something.
   const people = findNames(activePeople(state.people), query.replace(/^@/, ''), MAX_SHOWN).map(
     (person) => person.name,
   );
   const names = (query === '' ? recent : conversationsMatching(state, query, people)).slice(0, MAX_SHOWN);
   const optionCount = names.length + (query === '' ? 0 : 1);
+
   const choose = (index: number): void => {
     const name = names[index];
     // The page behind an open dialog cannot take the focus.
@@ -127,6 +134,7 @@ export function Switcher(props: SwitcherProps): JSX.Element {
     else return;
     event.preventDefault();
   };
+
   const optionAttributes = (index: number) =>
     ({
       id: `${id}-${index}`,
@@ -134,6 +142,7 @@ export function Switcher(props: SwitcherProps): JSX.Element {
       'aria-selected': index === selected,
       onClick: () => choose(index),
     }) as const;
+
   return (
     <Dialog title={say('goTo')} onClose={onClose}>
       <label class="field switcher">

@@ -113,10 +113,12 @@ export class ListLoader {
       this.#set({ rooms: new Map(known.map((room) => [keyOf(room.name), room])) });
       this.#lookedUp.clear();
     }
+
     const stateAtRequest = this.#state.value;
     const chats = await this.#request('chats');
     if (chats.code === 'ok')
       this.#state.change((state) => withChats(state, chats.lines.map(readChat), stateAtRequest));
+
     // `who|on` subscribes to changes of presence and profiles. It comes first, so that no change during the
     // loading is missed.
     await this.#request('who|on');
@@ -124,11 +126,14 @@ export class ListLoader {
     await this.#people.loadAdministrators();
     const who = await this.#request('who');
     if (who.code === 'ok') this.#set({ online: byKey(who.lines) });
+
     const blocked = await this.#request('blocked');
     if (blocked.code === 'ok') this.#state.change((state) => withBlocked(state, byKey(blocked.lines)));
+
     // Older clusters do not announce their version, so this detects the feature by listing the app passwords.
     if (!supports(this.#state.value, 'loginSettings') && (await this.#request('apps')).code === 'ok')
       this.#state.change((state) => withSupportFor(state, 'loginSettings'));
+
     await this.loadOwnAccount();
     void this.#loadPreviews();
   }
@@ -143,6 +148,7 @@ export class ListLoader {
     const { code, lines } = await this.#request(`people|@${account.name}`);
     // The request fails without a majority. The known values are kept.
     if (code !== 'ok') return;
+
     const [, fields = ''] = lines[0]?.split('|') ?? [];
     const field = fieldReader(fields);
     const password = field('password') === 'none' ? 'none' : 'own';
@@ -222,6 +228,7 @@ export class HistoryLoader {
       const conversation = this.#conversation(name);
       // The user has jumped to another line.
       if (this.#jumpTargets.has(keyOf(name))) return conversation;
+
       const first = firstId(conversation.pages);
       if (
         conversation.older === 'nothing' ||
@@ -232,10 +239,12 @@ export class HistoryLoader {
           this.#change(name, (now) => ({ ...now, unread }));
         return this.#conversation(name);
       }
+
       await this.loadOlder(name);
       // An unchanged conversation means that the request failed.
       if (this.#conversation(name) === conversation) return conversation;
     }
+
     const loaded = this.#conversation(name);
     // The lines between the read mark and the loaded ones may all be comments (replies that appear only in
     // their thread).
@@ -285,6 +294,7 @@ export class HistoryLoader {
     const { pages, excerpt } = this.#conversation(name);
     if (hasLine(excerpt?.pages ?? [], id)) return;
     if (hasLine(pages, id)) return this.showNewest(name);
+
     this.#jumpTargets.set(keyOf(name), id);
     const load = async (): Promise<readonly [HistoryRange, HistoryRange] | null> => {
       const before = await this.#fetchRange(name, 'before', id + 1, CONTEXT_LINES);
@@ -293,6 +303,7 @@ export class HistoryLoader {
       const after = await this.#fetchRange(name, 'after', id, CONTEXT_LINES);
       return after && [before, after];
     };
+
     await this.#loadAndApply(name, load, (conversation, [before, after]) =>
       // Meanwhile the user may have jumped elsewhere or back to the end, or the newest lines may have arrived
       // and include this one.
@@ -336,6 +347,7 @@ export class HistoryLoader {
     const stateAtRequest = this.#state.value;
     const before = stateAtRequest.conversations.get(keyOf(name));
     const result = await load();
+
     const { account, conversations } = this.#state.value;
     const now = conversations.get(keyOf(name));
     if (
@@ -345,6 +357,7 @@ export class HistoryLoader {
     )
       return 'no-answer';
     if ((now?.gaps ?? 0) !== (before?.gaps ?? 0)) return 'outdated';
+
     this.#change(name, (conversation) => change(conversation, result));
     return 'done';
   }
