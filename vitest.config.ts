@@ -12,8 +12,10 @@ import { IS_DEEP } from './test/support/test-depth.ts';
 process.env['REGISTRY_CA_CERTS'] ??= process.env['NODE_EXTRA_CA_CERTS'] ?? '';
 delete process.env['NODE_EXTRA_CA_CERTS'];
 
-/** Whether the command line has a filter or an option, as in `npm test -- test/web`. */
-const hasArguments = process.argv.slice(2).some((word) => word !== 'run' && !word.startsWith('--reporter='));
+/** An option that only says how the results are reported. */
+const REPORT_OPTION = /^--(reporter|outputFile\.json)=/;
+/** Whether the command line has a filter or another option, as in `npm test -- test/web`. */
+const hasArguments = process.argv.slice(2).some((word) => word !== 'run' && !REPORT_OPTION.test(word));
 const leftOut = IS_DEEP || hasArguments ? [] : SLOW_FILES;
 
 /**
@@ -24,6 +26,19 @@ const filesWithMocks = readdirSync(join(import.meta.dirname, 'test'), { recursiv
   .filter((name) => name.endsWith('.test.ts'))
   .map((name) => `test/${name.replaceAll('\\', '/')}`)
   .filter((path) => /vi\.(mock|doMock)\(/.test(readFileSync(join(import.meta.dirname, path), 'utf8')));
+
+/** These import JSX or load a module a second time, which only Vite's module runner can do. */
+const WEB_FILES = 'test/web/**/*.test.ts';
+
+/**
+ * Vite's module runner turns every use of an import into a property access, which slows simulations and
+ * properties down. From version 22.18, Node strips the types and runs the sources itself.
+ */
+const RUN_BY_NODE = {
+  viteModuleRunner: !('typescript' in process.features && process.features.typescript),
+  // Only mocks need vitest's hooks in Node's loader.
+  nodeLoader: false,
+};
 
 /**
  * Files that run long or wait for processes start first, so that no worker is left alone with one at the end.
@@ -37,6 +52,7 @@ const HISTORY_FILE_PROJECT = {
   extends: true as const,
   test: {
     name: 'history-file',
+    experimental: RUN_BY_NODE,
     include: ['test/chat/**/*.test.ts', 'test/transport/pipe/**/*.test.ts'],
     // These choose their own storage.
     exclude: ['test/chat/fairness/**'],
@@ -52,8 +68,9 @@ class LongFilesFirst extends BaseSequencer {
     const rank = ({ moduleId, project }: TestSpecification): number => {
       // A worker exits when the next file belongs to another project, and its successor loads and compiles
       // all modules again. So each project runs in one piece.
-      if (project.name !== 'shared') return 0;
-      return LONGEST.test(moduleId) ? 1 : LONG.test(moduleId) ? 2 : 3;
+      if (project.name === 'web') return LONGEST.test(moduleId) ? 1 : 2;
+      if (project.name === 'shared') return LONG.test(moduleId) ? 3 : 4;
+      return 0;
     };
     return sorted.toSorted((a, b) => rank(a) - rank(b));
   }
@@ -81,9 +98,14 @@ export default defineConfig({
         test: {
           name: 'shared',
           isolate: false,
+          experimental: RUN_BY_NODE,
           include: ['test/**/*.test.ts'],
-          exclude: [...filesWithMocks, ...leftOut],
+          exclude: [...filesWithMocks, ...leftOut, WEB_FILES],
         },
+      },
+      {
+        extends: true,
+        test: { name: 'web', isolate: false, include: [WEB_FILES], exclude: [...filesWithMocks, ...leftOut] },
       },
       { extends: true, test: { name: 'mocking', include: filesWithMocks } },
       ...(IS_DEEP ? [HISTORY_FILE_PROJECT] : []),

@@ -1,4 +1,4 @@
-# Calls the same scripts as .ci/run, with one job for each version of Node.
+# Calls the same scripts as .ci/run, with one job for each version of Node, and four for the deep run.
 # This workflow passes actionlint, but has not run on GitHub.
 name: CI
 
@@ -16,15 +16,18 @@ concurrency:
 
 jobs:
   test:
-    name: Node ${{ matrix.node }}, ${{ matrix.tests }}
+    name: Node ${{ matrix.node }}, ${{ matrix.tests }} ${{ matrix.shard }}
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:
         include:
-          - { node: 20, tests: deep }
-          - { node: 24, tests: subset }
+          - { node: 20, tests: fast }
+          - { node: 24, tests: deep, shard: 1/4 }
+          - { node: 24, tests: deep, shard: 2/4 }
+          - { node: 24, tests: deep, shard: 3/4 }
+          - { node: 24, tests: deep, shard: 4/4 }
           - { node: 26, tests: subset }
     # The tests use Debian's packages. Those of the Debian package also need namespaces and control groups.
     container:
@@ -45,7 +48,7 @@ jobs:
           echo "$RUNNER_TEMP/tools" >> "$GITHUB_PATH"
       - name: Run the tests
         id: tests
-        run: .ci/test ${{ matrix.tests }} "$RUNNER_TEMP/${{ matrix.tests }}.json"
+        run: .ci/test ${{ matrix.tests }} "$RUNNER_TEMP/${{ matrix.tests }}.json" ${{ matrix.shard }}
       - name: List failed and skipped tests
         if: ${{ !cancelled() && steps.tests.conclusion != 'skipped' }}
         run: node .ci/summary.js "$RUNNER_TEMP/${{ matrix.tests }}.json"
