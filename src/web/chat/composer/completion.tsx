@@ -145,10 +145,12 @@ function useChoices(
   const [emoji, setEmoji] = useState<readonly EmojiCategory[]>(cachedEmoji() ?? []);
   const { rooms, title } = useContext(NamesContext);
   const kind = typedWord?.kind;
+
   // `people` is not a dependency. Loading re-renders the page, which may create a new function and load
   // again.
   useAsyncEffect([kind], async (isCurrent) => {
     if (kind === 'person') await people().then((found) => isCurrent() && setMentionables(found));
+
     const loadList = async (): Promise<void> => {
       const found = isCurrent() ? await loadEmoji() : null;
       if (!isCurrent()) return;
@@ -157,8 +159,11 @@ function useChoices(
     };
     if (kind === 'emoji') await loadList();
   });
+
+  // For `@Ben Ok`, the cluster is searched for `Ben`. A single letter is not searched for.
   const typedName = kind === 'person' ? wordBeforeSpace(typedWord) || (typedWord?.word ?? '') : '';
   usePeopleSearch(session, typedName.length < 2 ? '' : typedName, DEBOUNCE_MS);
+
   if (typedWord === null) return [];
   const { word } = typedWord;
   if (kind === 'command') return commandChoices(word.toLowerCase(), conversation);
@@ -187,11 +192,13 @@ export function personChoices(
   // An account's name and a space, as the list inserts them, are a finished mention.
   const first = wordBeforeSpace(typedWord);
   if (state.people.get(keyOf(first))?.name === first) return [];
+
   const note = say(isDirectOrGroup(state, conversation) ? 'notInConversation' : 'notInRoom');
   const isEveryone = ({ name }: Mentionable): boolean =>
     (name === 'all' || ALL_ALIASES.has(name)) && !state.people.has(name);
   const active = members.filter(({ name }) => !isDeactivated(state.people, name));
   const found = findMentions(active, word);
+
   const people = [
     ...found.filter((one) => !isEveryone(one)).map(personChoice),
     ...findOutsiders(state, conversation, members, word).map((one) => ({ ...personChoice(one), note })),
@@ -200,6 +207,8 @@ export function personChoices(
   const everyone = found
     .filter((one) => isEveryone(one) && one.name.startsWith(keyOf(word)))
     .map((one) => ({ ...personChoice(one), names: [] }));
+
+  // A name that is typed to its end comes first.
   const best = people.filter(({ names }) => isPrefixMatch(typedWord, names));
   return [...(best.length > 0 ? best : people), ...everyone]
     .sort((a, b) => Number(isWholeName(typedWord, b)) - Number(isWholeName(typedWord, a)))
@@ -221,10 +230,12 @@ export function findMentions(names: readonly Mentionable[], word: string): reado
   const found = findNames(names, word, MAX_SHOWN);
   const all = names.find(({ name }) => name === 'all');
   if (all === undefined || word === '') return found;
+
   const aliases = [...ALL_ALIASES].filter(
     (alias) => alias.startsWith(word.toLowerCase()) && !names.some(({ name }) => keyOf(name) === alias),
   );
   if (aliases.length === 0) return found;
+
   return [
     ...found.filter((one) => one !== all),
     ...aliases.map((name) => ({
@@ -247,6 +258,7 @@ export function findOutsiders(
   // Too few entries mean that the members are still loading, or that the request failed and only `all` is
   // listed. Everyone would then look like a non-member.
   if (members.length < Math.min(2, rooms.get(keyOf(conversation))?.members ?? 1)) return [];
+
   const memberKeys = new Set([account?.name ?? '', ...members.map(({ name }) => name)].map(keyOf));
   const others = activePeople(people).filter(({ name, isBot }) => !isBot && !memberKeys.has(keyOf(name)));
   return findNames(others, word, MAX_SHOWN);
@@ -323,6 +335,7 @@ export function partialWordAt(text: string, caret: number): PartialWord | null {
   const before = text.slice(Math.max(0, caret - MAX_UNITS), caret);
   if (caret < MAX_UNITS && /^\/[a-z]*$/i.test(before))
     return { kind: 'command', word: before.slice(1), start: 0, end: caret };
+
   for (const [kind, pattern] of PATTERNS) {
     const word = pattern.exec(before)?.[1];
     if (word === undefined || (kind === 'emoji' && SMILEY.test(word))) continue;

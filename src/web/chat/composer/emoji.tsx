@@ -39,15 +39,18 @@ export function EmojiPicker({ anchor, recentEmoji, onPick, onClose }: EmojiPicke
     });
   };
   useEffect(load, []);
+
   useEffect(() => {
     if (hasKeyboard()) search.current?.focus();
   }, []);
+
   const pick = (emoji: string): void => {
     recentEmoji.use(emoji);
     onPick(emoji);
   };
   const sections = shownEmoji(categories ?? [], query, recentEmoji);
   const firstEmoji = sections[0]?.all[0]?.emoji;
+
   return (
     <Popup label={say('chooseEmoji')} anchor={anchor} onClose={onClose}>
       <div class="emoji-picker" onKeyDown={moveInGrid}>
@@ -109,6 +112,7 @@ function shownEmoji(
     const all = findEmoji(categories, query, MAX_FOUND);
     return all.length === 0 ? [] : [{ name: say('emojiFound'), all }];
   }
+
   const byEmoji = new Map(categories.flatMap(({ all }) => all.map((one) => [one.emoji, one])));
   const recent = last.map((emoji) => byEmoji.get(emoji) ?? { emoji, names: [], words: [], label: emoji });
   return [{ name: say('recentEmoji'), all: recent }, ...categories];
@@ -223,6 +227,7 @@ function emojiByName(categories: readonly EmojiCategory[]): ReadonlyMap<string, 
  */
 export function expandEmojiCodes(text: string, categories: readonly EmojiCategory[]): string {
   if (text.search(CODE_RUN) === -1) return text;
+
   const byName = emojiByName(categories);
   const replaceCodes = (prose: string): string =>
     prose.replaceAll(CODE_RUN, (typed, at: number) => {
@@ -233,6 +238,7 @@ export function expandEmojiCodes(text: string, categories: readonly EmojiCategor
         ? typed
         : typed.replaceAll(/:([^:]+):/g, (one, name: string) => byName.get(name.toLowerCase()) ?? one);
     });
+
   // `splitProse` puts code and URLs at odd indexes.
   return splitProse(text)
     .map((part, index) => (index % 2 === 1 ? part : replaceCodes(part)))

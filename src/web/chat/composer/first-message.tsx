@@ -41,6 +41,7 @@ export function useFirstMessage(session: ChatSession, drafts: Drafts, onClose: (
   const [openCount, setOpenCount] = useState(0);
   const [text, setText, discardDraft] = useDraftText('first message', '');
   const element = useRef<HTMLTextAreaElement>(null);
+
   // Mutable state that `open` reads after it has waited. The first `sentLength` characters were submitted
   // with Enter. The rest becomes the new conversation's draft.
   const { current: typing } = useRef({ text, sentLength: 0, isBusy: false });
@@ -49,22 +50,27 @@ export function useFirstMessage(session: ChatSession, drafts: Drafts, onClose: (
   const send = (): void => {
     typing.sentLength = typing.text.length;
   };
+
   const open: FirstMessage['open'] = async (prepare) => {
     if (typing.isBusy) return;
     typing.isBusy = true;
     setOpenCount((now) => now + 1);
+
+    // The user goes on typing during this wait, so the text is read only afterwards.
     const conversation = await prepare(() => submittedText() !== '');
     typing.isBusy = false;
     const submitted = submittedText();
     const unsubmitted = typing.text.slice(typing.sentLength);
     typing.sentLength = 0;
     if (conversation === null) return;
+
     drafts.restore(conversation, unsubmitted.trimStart());
     if (submitted !== '') sendTyped(session, drafts, conversation, submitted);
     discardDraft();
     onClose();
     openConversation(conversation);
   };
+
   const field = (
     <label class="field">
       {say('firstMessage')}

@@ -36,6 +36,7 @@ export function withResolvedNames(
   const words = maySearch && !session.people.isComplete ? wordsToSearch(text, state.people) : [];
   const finish = (): void => onResolved(resolveMentions(text, session.state.value.people, choices));
   if (words.length === 0) return finish();
+
   const searches = Promise.allSettled(words.slice(0, MAX_NAMES).map((word) => session.people.find(word)));
   void Promise.race([searches, new Promise((resolve) => setTimeout(resolve, MAX_SEARCH_MS))]).then(finish);
 }
@@ -77,15 +78,19 @@ export function useNameQuestion(text: string, session: ChatSession, onChosen: ()
   const [question, setQuestion] = useState<{ readonly text: string; readonly choices: string[] } | null>(
     null,
   );
+
+  // The question and its answers hold only for the text that was asked about.
   const { people } = session.state.value;
   const isAsked = question?.text === text;
   const choices = isAsked ? question.choices : [];
   const ambiguous = isAsked ? resolveMentions(text, people, choices).ambiguous : null;
+
   const choose = (name: string): void => {
     // `onChosen` reads the choices before the next render.
     choices.push(name);
     onChosen();
   };
+
   const line = ambiguous && (
     <div class="editing" role="alert">
       <span>{say('Who is {name}? The message is not sent yet.', { name: ambiguous.typed })}</span>
@@ -99,6 +104,7 @@ export function useNameQuestion(text: string, session: ChatSession, onChosen: ()
       </button>
     </div>
   );
+
   return {
     line,
     askAbout: (asked) =>
@@ -132,17 +138,21 @@ export function NotNotified({ room, sent, session }: NotNotifiedProps): JSX.Elem
   const [missed, setMissed] = useState(NONE_MISSED);
   const [problem, setProblem] = useState('');
   const { unknown, invited, outsiders } = missed;
+
   useAsyncEffect([room, sent, session], async (isCurrent) => {
     const found = await missedIn(sent, room, session);
     if (!isCurrent()) return;
     setMissed(found);
     setProblem('');
   });
+
   const invite = async (): Promise<void> => {
     const outcomes = await Promise.all(outsiders.map((name) => session.command(`invite|${room}|${name}`)));
     setProblem(outcomes.flatMap((outcome) => (outcome.kind === 'refused' ? outcome.why : [])).join(' '));
+    // Only the people whose invitation was refused stay listed.
     setMissed({ ...NONE_MISSED, outsiders: outsiders.filter((_, at) => outcomes[at]?.kind === 'refused') });
   };
+
   const absent = [...outsiders, ...invited];
   const sentences = [
     absent.length > 0 && say('notInThisRoom', { n: absent.length, names: formatList(absent.map(shown)) }),
@@ -153,6 +163,7 @@ export function NotNotified({ room, sent, session }: NotNotifiedProps): JSX.Elem
       }),
   ].filter(Boolean);
   if (sentences.length === 0) return null;
+
   return (
     <div class="editing" role="status">
       <span>{problem || sentences.join(' ')}</span>
@@ -168,6 +179,7 @@ export function NotNotified({ room, sent, session }: NotNotifiedProps): JSX.Elem
   );
 }
 
+/** Finds the names in a message that reached nobody, by comparing them with the room's members. */
 async function missedIn(
   { text, unknown }: ResolvedText,
   room: string,
@@ -176,16 +188,21 @@ async function missedIn(
   const mentioned = [...new Set(mentionedNames(text))].filter((name) => mentions(text, name, { all: false }));
   if (!supports(session.state.value, 'profiles') || mentioned.length + unknown.length === 0)
     return NONE_MISSED;
+
   const members = new Set((await session.members(room)).map(({ name }) => keyOf(name)));
   // The user is a member, so an empty list means that the request failed.
   if (members.size === 0) return NONE_MISSED;
+
+  // A name that is no member's belongs to an absent person only if it has a profile.
   const others = mentioned.filter((name) => name !== 'all' && !members.has(name));
   await session.people.ensure(others.slice(0, MAX_NAMES));
   const { people } = session.state.value;
   const absent = others.filter((name) => people.has(name));
+
   const listed = absent.length === 0 ? [] : await session.outsiders(room);
   const isInvited = (name: string): boolean =>
     listed.some((it) => it.is === 'invited' && keyOf(it.name) === name);
+
   return {
     unknown: unknown
       .filter((word) => !people.has(keyOf(word)) && !members.has(keyOf(word)))

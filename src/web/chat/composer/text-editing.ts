@@ -8,6 +8,7 @@ import { BOLD, STRIKETHROUGH } from '../../../chat/text/slack-marks.ts';
 export function typeInto(field: HTMLTextAreaElement, start: number, end: number, text: string): void {
   field.focus();
   field.setSelectionRange(start, end);
+
   // `execCommand` is deprecated, but every browser has it, and nothing else preserves the undo history.
   if (document.execCommand('insertText', false, text)) return;
   field.setRangeText(text, start, end, 'end');
@@ -22,6 +23,7 @@ export function surround(field: HTMLTextAreaElement, marker: string): void {
   const isSurrounded =
     value.slice(Math.max(0, before), start) === marker && value.slice(end, after) === marker;
   const selected = value.slice(start, end);
+
   if (isSurrounded) {
     typeInto(field, before, after, selected);
     field.setSelectionRange(before, before + selected.length);

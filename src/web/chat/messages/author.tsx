@@ -27,6 +27,7 @@ export function MessageHeader({ line, isShown }: MessageHeaderProps): JSX.Elemen
   const { shown, isBot } = useContext(NamesContext);
   const { people, onAuthor } = useContext(MessageActionsContext);
   const status = isShown ? people.get(keyOf(from))?.status : '';
+
   return (
     <p class={isShown ? 'head' : 'for-readers'}>
       <button
@@ -75,6 +76,7 @@ interface AuthorCardProps {
 export function AuthorCard({ name, anchor, state, onClose }: AuthorCardProps): JSX.Element {
   const shown = useContext(NamesContext).shown(name);
   const person = state.people.get(keyOf(name));
+
   return (
     <Popup label={say('aboutPerson', { name: shown })} anchor={anchor} onClose={onClose}>
       <div class="author-card portrait">

@@ -35,6 +35,8 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
   const [comment, setComment] = useState('');
   const word = typed.trim().replace(/^[@#]/, '');
   usePeopleSearch(session, word, DEBOUNCE_MS);
+
+  // A person with whom the user has a conversation is in both lists, and the map keeps one entry.
   const names = new Map(
     [...listedConversations(state), ...activePeople(state.people)].map(({ name }) => [keyOf(name), name]),
   );
@@ -42,20 +44,25 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
     .filter(([key]) => state.rooms.get(key)?.mayWrite !== false)
     .map(([, name]) => ({ name, displayName: conversationName(state, name).replace(/^#/, '') }));
   const matches = findNames(targets, word, MAX_SHOWN).map(({ name }) => name);
+
   // Nothing is preselected until the user searches. Otherwise Enter would forward the message to whatever is
   // listed first.
   const preselected = word === '' ? undefined : matches[0];
   const to = matches.includes(chosen) ? chosen : preselected;
+
   /** Resolving names may wait for the cluster, and a second Enter meanwhile must not send again. */
   const isSent = useRef(false);
   const forward = (resolvedComment: string): void => {
     if (to === undefined || isSent.current) return;
     isSent.current = true;
+
     for (const text of forwardedTexts(state, line, { to, comment: resolvedComment, origin: location.origin }))
       session.send({ to, text, about: 0 });
     onClose();
     location.hash = conversationAddress(to);
   };
+
+  // If the comment has an ambiguous name, the dialog asks who is meant, and then submits again.
   const question = useNameQuestion(comment, session, () => submit());
   const submit = (event?: Event): void => {
     event?.preventDefault();
@@ -63,6 +70,7 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
       ambiguous === null ? forward(text) : question.askAbout(comment),
     );
   };
+
   return (
     <Dialog title={say('forward')} onClose={onClose}>
       <form class="stack forward" onSubmit={submit}>

@@ -60,26 +60,32 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
   const hasRepliesAndReactions = supports(session.state.value, 'repliesAndReactions');
   const { origin } = location;
   const [notice, setNotice] = useState('');
+
   const copy = (confirmation: string, text: string): void => {
     void copyText(text).then((isDone) => {
       setNotice(isDone ? confirmation : say('cannotCopy'));
       if (isDone) setTimeout(onClose, 700);
     });
   };
+
   /** Saves the message to the user's notes, which are their conversation with themselves. */
   const saveToNotes = (): void => {
+    // The menu stays open for a moment, and a second click must not save the message again.
     if (notice === say('savedToNotes')) return;
+
     for (const text of forwardedTexts(session.state.value, line, { to: me, comment: '', origin }))
       session.send({ to: me, text, about: 0 });
     setNotice(say('savedToNotes'));
     setTimeout(onClose, 700);
   };
+
   /** Returns a click handler that closes the menu and then runs the action. */
   const closeAndRun = (action: () => void) => (): void => {
     onClose();
     // Waits until the popup has released the focus.
     setTimeout(action);
   };
+
   const ownReactions = new Set(reactions.filter((one) => hasReacted(one, me)).map(({ emoji }) => emoji));
   return (
     <Popup label={say('messageActions')} anchor={anchor} onClose={onClose}>

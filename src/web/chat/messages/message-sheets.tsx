@@ -59,6 +59,7 @@ export function useMessageSheets(props: MessageSheetsProps): {
     if (!hasOwnReaction) recentEmoji.use(emoji);
     onOutcome(await session.command(`${hasOwnReaction ? 'unreact' : 'react'}|${id}|${emoji}`));
   };
+
   const actions = useMemo(
     (): MessageActions => ({
       mayReact,

@@ -368,8 +368,10 @@ const MAX_QUOTE_CHARACTERS = 160;
 export function Quote({ line }: { readonly line: QuotedLine }): JSX.Element {
   const { shown } = useContext(NamesContext);
   const textOf = useEmojiCodes([typeof line === 'string' ? null : line]);
+
   if (line === 'loading') return <span class="quote soft">{say('loading')}</span>;
   if (line === 'hidden') return <span class="quote soft">{say('hiddenMessage')}</span>;
+
   return (
     <a class={`quote tint-${tintOf(line.from)}`} href={lineAddress(line.conversation, line.id)}>
       <span class="for-readers">{say('inReplyTo')} </span>
@@ -395,6 +397,7 @@ function Reactions({
   const names = useContext(NamesContext);
   const { mayReact, onReact } = useContext(MessageActionsContext);
   if (reactions === undefined) return null;
+
   return (
     <span class="reactions">
       {reactions.map((reaction) => (
@@ -434,6 +437,7 @@ function RepliesButton({
   const replies = useContext(RepliesContext).get(id);
   const { onThread } = useContext(MessageActionsContext);
   if (replies === undefined) return null;
+
   const { count, time } = replies;
   return (
     <button class="reply-count" type="button" onClick={() => onThread(opens)}>

@@ -45,10 +45,13 @@ export function useOpenThread(): OpenThread {
     addEventListener('popstate', onPopState);
     return () => removeEventListener('popstate', onPopState);
   }, []);
+
   const open = useCallback((rootId: number, purpose: ThreadPurpose = {}): void => {
+    // A second thread takes the entry of the first, so that going back once closes it.
     if (currentThread().rootId > 0) history.replaceState({ ...threadEntry(), thread: rootId }, '');
     else history.pushState({ thread: rootId }, '');
     setThread({ rootId, purpose });
   }, []);
+
   return { ...thread, open, close: () => history.back() };
 }

@@ -23,9 +23,11 @@ export function Pinned({ pins: pinnedLines, onUnpin }: PinnedProps): JSX.Element
   const pins = useWholeTexts(pinnedLines, useContext(MessageActionsContext).loadMessage);
   const [isOpen, setIsOpen] = useState(false);
   const { shown } = useContext(NamesContext);
+
   const last = pins.at(-1);
   const textOf = useEmojiCodes([last]);
   if (last === undefined) return null;
+
   return (
     <>
       <button class="pinned" type="button" onClick={() => setIsOpen(true)}>

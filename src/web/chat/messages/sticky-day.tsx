@@ -9,19 +9,23 @@ import { countRowsAbove } from './visible-rows.ts';
  */
 export function StickyDay({ scroller }: { readonly scroller: RefObject<HTMLElement | null> }): JSX.Element {
   const [day, setDay] = useState('');
+
   useEffect(() => {
     const element = scroller.current;
     if (element === null) return undefined;
+
     const update = (): void => {
       const rows = element.querySelectorAll<HTMLElement>('[data-time]');
       const time =
         rows[countRowsAbove(rows, 'top', element.getBoundingClientRect().top) - 1]?.dataset['time'];
       setDay(time === undefined ? '' : dayName(time));
     };
+
     // New lines move the rows without a scroll event, because the position is measured from the bottom.
     const observer = new ResizeObserver(update);
     for (const observed of [element, ...element.children]) observer.observe(observed);
     element.addEventListener('scroll', update, { passive: true });
+
     return () => {
       observer.disconnect();
       element.removeEventListener('scroll', update);

@@ -41,6 +41,8 @@ function FormattedText({ text: fullText, from }: TextProps): JSX.Element {
   const { caption: text, files } = useMemo(() => parseAllFiles(fullText), [fullText]);
   const isAction = text.startsWith(ME);
   const parts = useMemo(() => markup(isAction ? text.slice(ME.length) : text), [text]);
+
+  // The caption of files is rendered above them, as a text of its own.
   const [file, secondFile] = files;
   if (file !== undefined)
     return (
@@ -112,6 +114,7 @@ function withHere(parts: readonly Markup[]): readonly Markup[] {
     mention.name === '@all' &&
     words?.type === 'words' &&
     words.text.startsWith(HERE_SUFFIX);
+
   return parts.map((part, at) => {
     if (isHere(part, parts[at + 1])) return { type: 'mention', name: HERE };
     return part.type === 'words' && isHere(parts[at - 1], part)
@@ -213,6 +216,7 @@ function Table({ columns, rows }: Extract<Markup, { readonly type: 'table' }>): 
       </tr>
     );
   });
+
   return (
     // Like a block of code, it can be scrolled with the keyboard.
     <div class="table" tabIndex={0}>
@@ -252,6 +256,7 @@ function Name({ name }: { readonly name: string }): JSX.Element {
         @{name === HERE ? 'here' : shown(person)}
       </mark>
     );
+
   if (!isPerson(person)) return <>{name}</>;
   return (
     <a class="mention" translate={false} href={conversationAddress(person)} title={person}>

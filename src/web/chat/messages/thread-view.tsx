@@ -305,9 +305,11 @@ function useThread(
   const [loaded, setLoaded] = useState(() => [loadedLine(state, conversation.name, rootId) ?? []].flat());
   const [isLoaded, setIsLoaded] = useState(false);
   const isConnected = state.connection.kind === 'connected';
+
   // Reloads after a reconnection or a gap, because lines may have been missed.
   useAsyncEffect([rootId, session, isConnected, conversation.gaps], async (isCurrent) => {
     if (!isConnected) return;
+
     const lines: ConversationLine[] = [];
     const addLines = (page: readonly ConversationLine[]): void => {
       const tracked = page.map((line) => [line.id, line] as const);
@@ -315,6 +317,7 @@ function useThread(
       lines.push(...page);
       setLoaded([...lines]);
     };
+
     // `cursor` is empty for the first page, `|ID` for later ones, and undefined after the last.
     let cursor: string | undefined = '';
     while (cursor !== undefined) {
@@ -325,12 +328,14 @@ function useThread(
       addLines(reply.lines.flatMap((fields) => parseConversationLine(fields) ?? []));
       cursor = /^more(\|\d+)/.exec(reply.text)?.[1];
     }
+
     // The other files of the first message are not replies, so the cluster does not list them.
     const parts = lines[0] === undefined ? [] : partsOf(await loadMessage(session, lines[0]));
     if (!isCurrent()) return;
     addLines(parts.filter(({ id }) => id !== rootId));
     setIsLoaded(true);
   });
+
   // Prefers the copies in `state.quoted`, which receive edits and deletions even if the room has not loaded
   // these lines.
   const fetchedLines = useMemo(

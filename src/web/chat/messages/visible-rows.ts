@@ -36,6 +36,7 @@ export function useVisibleRows(
   onSeen: (seen: VisibleRange) => void,
 ): VisibleRows {
   const [from, setFrom] = useState<number | null>(null);
+  // One object for all renders. Its `check` is replaced at each render, so that a timer calls the newest.
   const { current: tracker } = useRef({
     /** The range that the last check found. */
     before: NOTHING_VISIBLE,
@@ -43,19 +44,24 @@ export function useVisibleRows(
     timer: undefined as ReturnType<typeof setTimeout> | undefined,
     check: (): void => undefined,
   });
+
   const checkSoon = (): void => {
     tracker.timer ??= setTimeout(() => {
       tracker.timer = undefined;
       tracker.check();
     }, CHECK_AFTER_MS);
   };
+
   tracker.check = (): void => {
     if (!isEnabled || scroller.current === null) return;
+
+    // Keeps checking, to notice when the messages are uncovered.
     if (isCovered(scroller.current)) {
       tracker.before = NOTHING_VISIBLE;
       checkSoon();
       return onSeen(NOTHING_VISIBLE);
     }
+
     const { first, last } = rowsOnScreen(scroller.current);
     // The seen range continues if the user scrolled, or if the top row is the same. It restarts if new lines
     // pushed the rows up, which does not change the scroll position (measured from the bottom).
@@ -68,9 +74,11 @@ export function useVisibleRows(
       isAtEnd: false,
     };
     tracker.scrollTop = scrollTop;
+
     setFrom(tracker.before.from);
     onSeen(tracker.before);
   };
+
   useLayoutEffect(
     () => () => {
       // Checks once more on unmounting, because the user may leave right after a message has arrived.
@@ -79,6 +87,7 @@ export function useVisibleRows(
     },
     [],
   );
+
   return {
     from,
     check: () => tracker.check(),

@@ -12,8 +12,10 @@ export function useWholeTexts(
   lines: readonly ConversationLine[],
   load: (line: ConversationLine) => Promise<WholeLine>,
 ): readonly ConversationLine[] {
+  // The texts are stored by the line's ID and own text, so that an edited message is loaded again.
   const [texts, setTexts] = useState<ReadonlyMap<string, string>>(new Map());
   const versionOf = ({ id, text }: ConversationLine): string => `${id}|${text}`;
+
   useAsyncEffect([lines.map(versionOf).join()], async (isCurrent) => {
     for (const line of lines.filter((one) => !texts.has(versionOf(one)))) {
       const message = await load(line);
@@ -21,5 +23,6 @@ export function useWholeTexts(
       setTexts((known) => new Map(known).set(versionOf(line), wholeText(message)));
     }
   });
+
   return lines.map((line) => ({ ...line, text: texts.get(versionOf(line)) ?? line.text }));
 }
