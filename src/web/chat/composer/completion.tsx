@@ -58,62 +58,113 @@ interface CompletionProps {
 const RETRY_AFTER_MS = 2_000;
 const DEBOUNCE_MS = 200;
 
+/** The index of the active option if there is none, so that Enter sends the message. */
+const NO_OPTION = -1;
+
 /** The autocomplete list above the composer for `@name`, `#room`, `:emoji:` and `/command`. */
 export function useCompletion(props: CompletionProps): Completion {
-  const { field, text, caret } = props;
+  const { field, text, caret, session } = props;
   const typedWord = partialWordAt(text, caret);
-  /**
-   * The option that the user has selected with the arrow keys, and the word that was being completed then.
-   */
-  const [selection, setSelection] = useState<{ readonly wordKey: string; readonly index: number } | null>(
-    null,
-  );
+  const choices = useChoices(typedWord, props);
+  const { activeIndex, isSelectedByUser, select } = useActiveOption(typedWord, choices, session.state.value);
+
   /** The offset of the word for which the user has closed the list. */
   const [closedAt, setClosedAt] = useState<number | null>(null);
-  const choices = useChoices(typedWord, props);
-  const isOpen = typedWord !== null && typedWord.start !== closedAt && choices.length > 0;
-  const [best] = choices;
-  // `@Ben ok` may be a whole message to the account `ben`, so Enter does not make it `@Ben Okafor`.
-  const followsAccount = props.session.state.value.people.has(keyOf(wordBeforeSpace(typedWord)));
-  const isPreselected = typedWord !== null && !followsAccount && isPrefixMatch(typedWord, best?.names ?? []);
-  const defaultIndex = isPreselected ? 0 : -1;
-  const wordKey = `${typedWord?.start} ${typedWord?.word}`;
-  const selectedIndex = selection?.wordKey === wordKey ? selection.index : null;
-  const move = (to: number): void => setSelection({ wordKey, index: (to + choices.length) % choices.length });
-  /** The index of the option that Enter picks; -1 if Enter sends the message. */
-  const activeIndex = selectedIndex === null ? defaultIndex : Math.min(selectedIndex, choices.length - 1);
   useEffect(() => {
     if (typedWord === null) setClosedAt(null);
   }, [typedWord === null]);
+  const isOpen = typedWord !== null && typedWord.start !== closedAt && choices.length > 0;
+
+  useAriaAttributes(field, isOpen, activeIndex);
+  if (!isOpen) return { list: null, handleKey: () => false };
 
   const choose = (choice: Choice | undefined): void => {
-    if (field.current === null || typedWord === null || choice === undefined) return;
+    if (field.current === null || choice === undefined) return;
+
     const next = applyCompletion(text, typedWord, choice.text);
     typeInto(field.current, typedWord.start, typedWord.end, next.text.slice(typedWord.start, next.caret));
     field.current.setSelectionRange(next.caret, next.caret);
   };
-  const handleKey = ({ key, shiftKey, ctrlKey, metaKey }: KeyboardEvent): boolean => {
-    if (!isOpen || ctrlKey || metaKey || (shiftKey && (key === 'Enter' || key === 'Escape'))) return false;
+
+  const handleKey = (event: KeyboardEvent): boolean => {
+    if (isComposerShortcut(event)) return false;
+
     // A name that was typed to its end needs no second Enter.
-    const isFullyTyped = selectedIndex === null && best !== undefined && isWholeName(typedWord, best);
-    if (key === 'ArrowDown') move(activeIndex + 1);
-    else if (key === 'ArrowUp') move(Math.max(activeIndex, 0) - 1);
-    else if (key === 'Tab') choose(choices[Math.max(activeIndex, 0)]);
-    else if (key === 'Enter' && activeIndex !== -1 && !isFullyTyped) choose(choices[activeIndex]);
+    const [best] = choices;
+    const isFullyTyped = !isSelectedByUser && best !== undefined && isWholeName(typedWord, best);
+    const activeOrFirst = Math.max(activeIndex, 0);
+
+    const { key } = event;
+    if (key === 'ArrowDown') select(activeIndex + 1);
+    else if (key === 'ArrowUp') select(activeOrFirst - 1);
+    else if (key === 'Tab') choose(choices[activeOrFirst]);
+    else if (key === 'Enter' && activeIndex !== NO_OPTION && !isFullyTyped) choose(choices[activeIndex]);
     else if (key === 'Escape') setClosedAt(typedWord.start);
     else return false;
     return true;
   };
-  // Sets the field's ARIA attributes for screen readers.
+
+  return { list: <ChoiceList choices={choices} activeIndex={activeIndex} onChoose={choose} />, handleKey };
+}
+
+/** Whether a key keeps its usual meaning while the list is open, as Shift+Enter does. */
+const isComposerShortcut = ({ key, shiftKey, ctrlKey, metaKey }: KeyboardEvent): boolean =>
+  ctrlKey || metaKey || (shiftKey && (key === 'Enter' || key === 'Escape'));
+
+interface ActiveOption {
+  /** The index of the option that Enter picks, or `NO_OPTION`. */
+  readonly activeIndex: number;
+  /** Whether the user has moved to it with the arrow keys. */
+  readonly isSelectedByUser: boolean;
+  /** Selects an option. An index beyond either end wraps around. */
+  readonly select: (index: number) => void;
+}
+
+function useActiveOption(
+  typedWord: PartialWord | null,
+  choices: readonly Choice[],
+  { people }: ChatState,
+): ActiveOption {
+  // A selection holds only for the word at which it was made, so that typing on resets it.
+  const wordKey = `${typedWord?.start} ${typedWord?.word}`;
+  const [selection, setSelection] = useState<{ readonly wordKey: string; readonly index: number } | null>(
+    null,
+  );
+  const select = (index: number): void =>
+    setSelection({ wordKey, index: (index + choices.length) % choices.length });
+  if (selection?.wordKey === wordKey)
+    return { activeIndex: Math.min(selection.index, choices.length - 1), isSelectedByUser: true, select };
+
+  // Without a selection, the first option is active if it begins with the word. But `@Ben ok` may be a whole
+  // message to the account `ben`, so Enter does not make it `@Ben Okafor`.
+  const followsAccount = people.has(keyOf(wordBeforeSpace(typedWord)));
+  const isPreselected =
+    typedWord !== null && !followsAccount && isPrefixMatch(typedWord, choices[0]?.names ?? []);
+  return { activeIndex: isPreselected ? 0 : NO_OPTION, isSelectedByUser: false, select };
+}
+
+/** Tells screen readers about the list and its active option, and scrolls that option into view. */
+function useAriaAttributes(field: CompletionProps['field'], isOpen: boolean, activeIndex: number): void {
   useLayoutEffect(() => {
     const setAttribute = (name: string, value: string): void =>
       value === '' ? field.current?.removeAttribute(name) : field.current?.setAttribute(name, value);
+    const activeId = `${LIST_ID}-${activeIndex}`;
+
     setAttribute('aria-autocomplete', 'list');
     setAttribute('aria-controls', isOpen ? LIST_ID : '');
-    setAttribute('aria-activedescendant', isOpen && activeIndex !== -1 ? `${LIST_ID}-${activeIndex}` : '');
-    document.getElementById(`${LIST_ID}-${activeIndex}`)?.scrollIntoView({ block: 'nearest' });
+    setAttribute('aria-activedescendant', isOpen && activeIndex !== NO_OPTION ? activeId : '');
+    document.getElementById(activeId)?.scrollIntoView({ block: 'nearest' });
   }, [isOpen, activeIndex]);
-  const list = (
+}
+
+interface ChoiceListProps {
+  readonly choices: readonly Choice[];
+  readonly activeIndex: number;
+  readonly onChoose: (choice: Choice) => void;
+}
+
+function ChoiceList({ choices, activeIndex, onChoose }: ChoiceListProps): JSX.Element {
+  return (
     <ul id={LIST_ID} class="completion" role="listbox" aria-label={say('suggestions')}>
       {choices.map((choice, index) => (
         <li
@@ -123,7 +174,7 @@ export function useCompletion(props: CompletionProps): Completion {
           aria-selected={index === activeIndex}
           // The field keeps the focus.
           onMouseDown={(event) => event.preventDefault()}
-          onClick={() => choose(choice)}
+          onClick={() => onChoose(choice)}
         >
           {choice.picture}
           <span class="name">{choice.name}</span>
@@ -133,7 +184,6 @@ export function useCompletion(props: CompletionProps): Completion {
       ))}
     </ul>
   );
-  return { list: isOpen ? list : null, handleKey };
 }
 
 /** Returns the options for the word that is being typed, and loads the people or emoji that they need. */

@@ -30,7 +30,6 @@ export function EmojiPicker({ anchor, recentEmoji, onPick, onClose }: EmojiPicke
   const [categories, setCategories] = useState(cachedEmoji());
   const [hasFailed, setHasFailed] = useState(false);
   const [query, setQuery] = useState('');
-  const search = useRef<HTMLInputElement>(null);
   const load = (): void => {
     setHasFailed(false);
     void loadEmoji().then((found) => {
@@ -40,6 +39,7 @@ export function EmojiPicker({ anchor, recentEmoji, onPick, onClose }: EmojiPicke
   };
   useEffect(load, []);
 
+  const search = useRef<HTMLInputElement>(null);
   useEffect(() => {
     if (hasKeyboard()) search.current?.focus();
   }, []);

@@ -41,11 +41,11 @@ export function useFirstMessage(session: ChatSession, drafts: Drafts, onClose: (
   const [openCount, setOpenCount] = useState(0);
   const [text, setText, discardDraft] = useDraftText('first message', '');
   const element = useRef<HTMLTextAreaElement>(null);
+  useLayoutEffect(() => element.current?.focus(), [openCount]);
 
   // Mutable state that `open` reads after it has waited. The first `sentLength` characters were submitted
   // with Enter. The rest becomes the new conversation's draft.
   const { current: typing } = useRef({ text, sentLength: 0, isBusy: false });
-  useLayoutEffect(() => element.current?.focus(), [openCount]);
   const submittedText = (): string => typing.text.slice(0, typing.sentLength).trim();
   const send = (): void => {
     typing.sentLength = typing.text.length;
@@ -84,8 +84,12 @@ export function useFirstMessage(session: ChatSession, drafts: Drafts, onClose: (
           setText(typing.text);
         }}
         onKeyDown={(event) => {
-          if (event.key !== 'Enter' || event.shiftKey || !isHardwareKey(event) || isImeKey(event)) return;
+          const isSendKey =
+            event.key === 'Enter' && !event.shiftKey && isHardwareKey(event) && !isImeKey(event);
+          if (!isSendKey) return;
           if (typing.text.trim() === '') return event.preventDefault();
+
+          // If the last attempt has ended without a conversation, Enter starts another.
           send();
           if (!typing.isBusy) event.currentTarget.form?.requestSubmit();
         }}

@@ -64,17 +64,20 @@ export function sendTyped(
   });
 }
 
-interface NameQuestion {
-  /** The line above the composer; null unless the text was stopped by an ambiguous name. */
-  readonly line: JSX.Element | null;
+export interface NameQuestion {
+  /**
+   * Returns the line above the composer; null unless the text was stopped by an ambiguous name.
+   * @param onChosen submits the text again, after the user has chosen a person.
+   */
+  readonly renderLine: (onChosen: () => void) => JSX.Element | null;
   /** Asks about the ambiguous names in this text, for as long as it is in the field. Null closes the line. */
   readonly askAbout: (text: string | null) => void;
   /** The accounts that the user has chosen for the text in the field. */
   readonly choices: readonly string[];
 }
 
-/** Asks which person an ambiguous name means. `onChosen` submits the text again. */
-export function useNameQuestion(text: string, session: ChatSession, onChosen: () => void): NameQuestion {
+/** Asks which person an ambiguous name in the field's `text` means. */
+export function useNameQuestion(text: string, session: ChatSession): NameQuestion {
   const [question, setQuestion] = useState<{ readonly text: string; readonly choices: string[] } | null>(
     null,
   );
@@ -85,28 +88,31 @@ export function useNameQuestion(text: string, session: ChatSession, onChosen: ()
   const choices = isAsked ? question.choices : [];
   const ambiguous = isAsked ? resolveMentions(text, people, choices).ambiguous : null;
 
-  const choose = (name: string): void => {
-    // `onChosen` reads the choices before the next render.
-    choices.push(name);
-    onChosen();
+  const renderLine = (onChosen: () => void): JSX.Element | null => {
+    if (ambiguous === null) return null;
+
+    const choose = (name: string): void => {
+      // The list is changed in place, because `onChosen` reads the choices before the next render.
+      choices.push(name);
+      onChosen();
+    };
+    return (
+      <div class="editing" role="alert">
+        <span>{say('Who is {name}? The message is not sent yet.', { name: ambiguous.typed })}</span>
+        {ambiguous.names.slice(0, MAX_NAMES).map((name) => (
+          <button key={name} type="button" onClick={() => choose(name)}>
+            {displayName(people, name) === name ? name : `${displayName(people, name)} (${name})`}
+          </button>
+        ))}
+        <button type="button" data-closes onClick={() => setQuestion(null)}>
+          {say('cancel')}
+        </button>
+      </div>
+    );
   };
 
-  const line = ambiguous && (
-    <div class="editing" role="alert">
-      <span>{say('Who is {name}? The message is not sent yet.', { name: ambiguous.typed })}</span>
-      {ambiguous.names.slice(0, MAX_NAMES).map((name) => (
-        <button key={name} type="button" onClick={() => choose(name)}>
-          {displayName(people, name) === name ? name : `${displayName(people, name)} (${name})`}
-        </button>
-      ))}
-      <button type="button" data-closes onClick={() => setQuestion(null)}>
-        {say('cancel')}
-      </button>
-    </div>
-  );
-
   return {
-    line,
+    renderLine,
     askAbout: (asked) =>
       setQuestion(asked === null ? null : { text: asked, choices: asked === text ? choices : [] }),
     choices,

@@ -34,7 +34,7 @@ interface SlashCommandsProps {
 /** The status line above the composer, with an optional button. */
 interface Feedback {
   readonly text: string;
-  readonly button?: readonly [label: string, onUse: () => void];
+  readonly button?: { readonly label: string; readonly onClick: () => void };
   /**
    * If set, the feedback is shown only while the field contains exactly this text. With `''`, it disappears
    * when the user types.
@@ -50,7 +50,7 @@ export function useSlashCommands(props: SlashCommandsProps): {
   readonly submit: () => void;
   readonly statusLine: JSX.Element | null;
 } {
-  const { text, isEdit, conversation, session, onPost, onPostTo, onType, onRestore } = props;
+  const { text, isEdit, conversation, session, onPost, onType } = props;
   const { isPerson } = useContext(NamesContext);
   const [feedback, setFeedback] = useState<Feedback | null>(null);
 
@@ -58,85 +58,34 @@ export function useSlashCommands(props: SlashCommandsProps): {
     setFeedback(null);
     onPost(typed);
   };
-  const fail = (reason: string): void => {
-    onRestore(text);
-    setFeedback({ text: reason });
-  };
-  /**
-   * Sends protocol lines. On success, it goes to the conversation `open`, if given. `''` is the list of
-   * conversations.
-   */
-  const sendCommands = async (lines: readonly string[], open?: string): Promise<void> => {
-    setFeedback({ text: say('oneMoment') });
-    const outcomes = await Promise.all(lines.map((line) => session.command(line)));
-    const refusals = new Set(outcomes.flatMap((outcome) => (outcome.kind === 'refused' ? outcome.why : [])));
-    if (refusals.size > 0) return fail([...refusals].join(' '));
-    if (lines[0]?.startsWith('profile|') === true) void session.lists.load();
-    setFeedback({ text: say('done'), forText: '' });
-    if (open !== undefined) location.hash = conversationAddress(open);
-  };
-  const sendDirectMessage = async (typed: string, words: string): Promise<void> => {
-    await session.lists.findRenamedRooms([typed]);
-    const { rooms, conversations } = session.state.value;
-    const [to = typed] = resolverFor(rooms)(typed);
-    const isKnown = rooms.has(keyOf(to)) || conversations.has(keyOf(to)) || isPerson(to);
-    if (!isKnown && !(await session.exists(to))) return fail(say('noSuchConversation', { name: to }));
-    if (words !== '') onPostTo(to, words);
-    location.hash = conversationAddress(to);
-  };
-  const run = (effect: Effect): void => {
-    if (effect.kind === 'help') onType('/');
-    else if (effect.kind === 'send') void sendCommands(effect.lines, effect.open);
-    else if (effect.kind === 'message') void sendDirectMessage(effect.to, effect.text);
-    else if (effect.kind === 'search') search(effect.words);
-    else if (effect.kind === 'leave') {
-      /** Its `talk` is null for a named room, and set for a group conversation. */
-      const room = session.state.value.rooms.get(keyOf(conversation));
-      setFeedback({
-        text: room?.talk === null ? leaveWarning(room, session.state.value.rooms) : say('leavingGroup'),
-        button: [say('leave'), () => void sendCommands([`leave|${conversation}`], '')],
-      });
-    }
-  };
-  /** Runs the submitted command, after the field has been cleared. */
-  const runCommand = async (): Promise<void> => {
-    // Looks up the people that the command names, because the page may not have their profiles. Without a
-    // working connection, it uses those that it has.
-    const words = session.state.value.connection.kind === 'connected' ? personWordsIn(text) : [];
-    if (words.length > 0) await Promise.all(words.map((word) => session.findPeople(word)));
-    const command = readSlashCommand(text, conversation, session.state.value);
-    if (command === null) return;
-    if (command.kind === 'ambiguous')
-      return fail(say('ambiguousName', { name: command.typed, names: OR_LIST.format(command.candidates) }));
-    // Only a `CommandError` has a `name`.
-    if ('name' in command) fail(commandErrorText(command));
-    else run(command);
-  };
-  /** Shows a command's error at once, unless the command names people, whose lookup may resolve it. */
+
   const submit = (): void => {
     const command = isEdit ? null : readSlashCommand(text, conversation, session.state.value);
-    if (command === null) post(text);
-    else if (command.kind === 'post') post(command.text);
-    else if ('name' in command && personWordsIn(text).length === 0)
-      setFeedback({
+    if (command === null) return post(text);
+    if (command.kind === 'post') return post(command.text);
+
+    // An error is shown at once, unless the command names people, whose lookup may resolve it.
+    if (isCommandError(command) && personWordsIn(text).length === 0)
+      return setFeedback({
         text: commandErrorText(command),
-        button: [say('sendAsMessage'), () => post(text)],
+        button: { label: say('sendAsMessage'), onClick: () => post(text) },
         forText: text,
       });
-    else {
-      setFeedback(null);
-      onType('');
-      void runCommand();
-    }
+
+    setFeedback(null);
+    onType('');
+    void runCommand({ ...props, isPerson, setFeedback });
   };
 
-  if (feedback === null || (feedback.forText ?? text) !== text) return { submit, statusLine: null };
+  const isFeedbackShown = feedback !== null && (feedback.forText === undefined || feedback.forText === text);
+  if (!isFeedbackShown) return { submit, statusLine: null };
+
   const statusLine = (
     <div class="editing" role="status">
       <span>{feedback.text}</span>
       {feedback.button !== undefined && (
-        <button type="button" onClick={feedback.button[1]}>
-          {feedback.button[0]}
+        <button type="button" onClick={feedback.button.onClick}>
+          {feedback.button.label}
         </button>
       )}
       <button type="button" data-closes onClick={() => setFeedback(null)}>
@@ -146,6 +95,99 @@ export function useSlashCommands(props: SlashCommandsProps): {
   );
   return { submit, statusLine };
 }
+
+/** What a running command needs. Its `text` is the command as it was submitted. */
+interface Submission extends SlashCommandsProps {
+  readonly isPerson: (name: string) => boolean;
+  readonly setFeedback: (feedback: Feedback) => void;
+}
+
+/** Runs the submitted command, after the field has been cleared. */
+async function runCommand(submission: Submission): Promise<void> {
+  const { text, conversation, session } = submission;
+
+  // Looks up the people that the command names, because the page may not have their profiles. Without a
+  // working connection, it uses those that it has.
+  const words = session.state.value.connection.kind === 'connected' ? personWordsIn(text) : [];
+  if (words.length > 0) await Promise.all(words.map((word) => session.findPeople(word)));
+
+  const command = readSlashCommand(text, conversation, session.state.value);
+  if (command === null) return;
+
+  if (command.kind === 'ambiguous')
+    fail(
+      submission,
+      say('ambiguousName', { name: command.typed, names: OR_LIST.format(command.candidates) }),
+    );
+  else if (isCommandError(command)) fail(submission, commandErrorText(command));
+  else runEffect(submission, command);
+}
+
+function runEffect(submission: Submission, effect: Effect): void {
+  // A lone slash opens the list of commands.
+  if (effect.kind === 'help') submission.onType('/');
+  else if (effect.kind === 'send') void sendCommands(submission, effect.lines, effect.open);
+  else if (effect.kind === 'message') void sendDirectMessage(submission, effect.to, effect.text);
+  else if (effect.kind === 'search') search(effect.words);
+  else if (effect.kind === 'leave') confirmLeaving(submission);
+}
+
+/**
+ * Sends protocol lines. On success, it goes to the conversation `open`, if given. `''` is the list of
+ * conversations.
+ */
+async function sendCommands(submission: Submission, lines: readonly string[], open?: string): Promise<void> {
+  const { session, setFeedback } = submission;
+  setFeedback({ text: say('oneMoment') });
+
+  const outcomes = await Promise.all(lines.map((line) => session.command(line)));
+  const refusals = new Set(outcomes.flatMap((outcome) => (outcome.kind === 'refused' ? outcome.why : [])));
+  if (refusals.size > 0) return fail(submission, [...refusals].join(' '));
+
+  if (lines[0]?.startsWith('profile|') === true) void session.lists.load();
+  setFeedback({ text: say('done'), forText: '' });
+  if (open !== undefined) location.hash = conversationAddress(open);
+}
+
+/** Opens the conversation that the user has typed, and sends `words` to it unless they are empty. */
+async function sendDirectMessage(submission: Submission, typed: string, words: string): Promise<void> {
+  const { session, isPerson, onPostTo } = submission;
+  await session.lists.findRenamedRooms([typed]);
+  const { rooms, conversations } = session.state.value;
+  const [to = typed] = resolverFor(rooms)(typed);
+
+  const isKnown = rooms.has(keyOf(to)) || conversations.has(keyOf(to)) || isPerson(to);
+  if (!isKnown && !(await session.exists(to)))
+    return fail(submission, say('noSuchConversation', { name: to }));
+
+  if (words !== '') onPostTo(to, words);
+  location.hash = conversationAddress(to);
+}
+
+/** Explains what leaving means, and offers the button that does it. */
+function confirmLeaving(submission: Submission): void {
+  const { conversation, session, setFeedback } = submission;
+  const { rooms } = session.state.value;
+  const room = rooms.get(keyOf(conversation));
+
+  // A room's `talk` is null for a named room, and set for a group conversation.
+  setFeedback({
+    text: room?.talk === null ? leaveWarning(room, rooms) : say('leavingGroup'),
+    button: {
+      label: say('leave'),
+      onClick: () => void sendCommands(submission, [`leave|${conversation}`], ''),
+    },
+  });
+}
+
+/** Puts the command back into the field, and shows why it failed. */
+function fail({ text, onRestore, setFeedback }: Submission, reason: string): void {
+  onRestore(text);
+  setFeedback({ text: reason });
+}
+
+/** Only an error has a `name`, which is that of its command. */
+const isCommandError = (command: object): command is CommandError => 'name' in command;
 
 function commandErrorText(error: CommandError): string {
   const command = `/${error.name}`;

@@ -41,17 +41,26 @@ export function linkOver(text: string, start: number, end: number, pasted: strin
   const selected = text.slice(start, end);
   const words = selected.trim();
   if (words === '' || !/^https?:\/\/\S+$/.test(pasted.trim())) return null;
-  // The selection must lie within one stretch of prose. `splitProse` puts prose at even indexes, and code and
-  // URLs at odd ones. The search finds the part in which the selection starts, and leaves that part's end in
-  // `partEnd`.
-  let partEnd = 0;
-  const partIndex = splitProse(text).findIndex(({ length }) => (partEnd += length) > start);
+
   const isInLinkLabel = /^[^[\n]*\]\(http/.test(text.slice(end));
-  if (partIndex % 2 === 1 || partEnd < end || isInLinkLabel) return null;
+  if (!isWithinProse(text, start, end) || isInLinkLabel) return null;
+
+  // A parenthesis in the URL would end the link.
   const link = `[${words}](${pasted.trim().replaceAll('(', '%28').replaceAll(')', '%29')})`;
   const [first, second] = markup(link);
   const parsesAsOneLink = first?.type === 'link' && second === undefined;
   return parsesAsOneLink ? selected.replace(words, () => link) : null;
+}
+
+/** Whether a range lies within one stretch of prose, and so has no code or URL in it. */
+function isWithinProse(text: string, start: number, end: number): boolean {
+  // Finds the part in which the range starts. `splitProse` puts prose at even indexes.
+  let partEnd = 0;
+  for (const [index, part] of splitProse(text).entries()) {
+    partEnd += part.length;
+    if (partEnd > start) return index % 2 === 0 && partEnd >= end;
+  }
+  return partEnd >= end;
 }
 
 /** Handles a paste. If a URL is pasted over selected words, they become a link. */

@@ -1,18 +1,26 @@
 /*
- * The main panel, which shows the open conversation. A line is one item of its history, and a line's `about`
- * is the ID of the message that it replies to, or 0. A comment is a reply that appears only in its thread. Of
- * a room, `role` says whether the user is a member, and `rank` also distinguishes room operators.
+ * The main panel, which shows the open conversation. `ConversationView` holds its state and arranges its
+ * parts, which follow below it: the hooks first, then the history, the composer and the details dialog.
+ *
+ * A line is one item of the history, and a line's `about` is the ID of the message that it replies to, or 0.
+ * A comment is a reply that appears only in its thread. An excerpt is a range of older history, which is
+ * shown instead of the newest lines after a jump.
  */
 
 import type { JSX } from 'preact';
 import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { parseFileText } from '../../../chat/text/file-address.ts';
-import { roomEventIn } from '../../../chat/text/room-events.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
-import { Composer, useComposerTarget, useTargetProps } from '../composer/composer.tsx';
-import { useFiles } from '../files/file-field.tsx';
+import {
+  useComposerTarget,
+  useTargetProps,
+  type ComposerTarget,
+  type TargetProps,
+} from '../composer/composer-target.ts';
+import { Composer } from '../composer/composer.tsx';
+import { useFiles, type FileField } from '../files/file-field.tsx';
 import { Gallery } from '../files/gallery.tsx';
-import { say, sayWith } from '../i18n/say.ts';
+import { say } from '../i18n/say.ts';
 import { pendingEdits, unconfirmedIn, type ChatState } from '../model/chat-state.ts';
 import {
   hasComments,
@@ -24,16 +32,15 @@ import {
   lineAddress,
   linesOf,
   newConversation,
-  groupMembersOf,
   type Route,
   type Conversation,
 } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import { summarizeReplies } from '../model/history.ts';
-import { isMemberOf } from '../model/membership.ts';
-import { displayName, groupInitials, conversationName } from '../model/names.ts';
+import { isMemberOf, isRoomOperator } from '../model/membership.ts';
+import { conversationName } from '../model/names.ts';
 import type { VisibleRange } from '../model/reading.ts';
-import { isDeactivated } from '../model/roles.ts';
+import { threadDraftKey } from '../model/threads.ts';
 import { JoinRoom, ReadOnlyNotice } from '../navigation/join-room.tsx';
 import { PersonDialog, RoomDialog } from '../rooms/conversation-dialogs.tsx';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
@@ -41,14 +48,15 @@ import type { Drafts, RecentEmoji } from '../session/drafts.ts';
 import { usePreview } from '../session/preview.ts';
 import { threadRootOf } from '../session/related-lines.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
-import { Lock } from '../ui/badges.tsx';
-import { Avatar, Icon, IconButton, Problem } from '../ui/elements.tsx';
+import { Problem } from '../ui/elements.tsx';
+import { ConversationHeader, ConversationIntro, type DetailsTab } from './conversation-header.tsx';
 import { useMessageSheets } from './message-sheets.tsx';
-import { MessageActionsContext } from './message-actions.ts';
+import { MessageActionsContext, type MessageActions } from './message-actions.ts';
 import { RepliesContext } from './message.tsx';
-import { Messages, useReadPosition } from './messages.tsx';
-import { useOpenThread } from './open-thread.ts';
+import { Messages } from './messages.tsx';
+import { useOpenThread, type OpenThread } from './open-thread.ts';
 import { Pinned } from './pinned.tsx';
+import { useReadPosition, type ReadPosition } from './read-position.ts';
 import { ThreadView } from './thread-view.tsx';
 import type { Refusals } from './unsent-messages.tsx';
 
@@ -64,143 +72,53 @@ interface ConversationViewProps {
   readonly onSeen: (seen: VisibleRange) => void;
 }
 
+/** What the parts of the view get: its props, and the conversation that `name` stands for. */
+interface View extends ConversationViewProps {
+  readonly conversation: Conversation;
+  /** The user's account. */
+  readonly me: string;
+}
+
 /** The open conversation, with its header, messages and composer. An open thread is shown beside it. */
 export function ConversationView(props: ConversationViewProps): JSX.Element {
-  const { name, route, state, session, drafts, recentEmoji, onSeen } = props;
+  const { name, route, state, session, drafts, recentEmoji } = props;
   const conversation = state.conversations.get(keyOf(name)) ?? newConversation(name);
   const room = state.rooms.get(keyOf(name));
   const me = state.account?.name ?? '';
+  const view: View = { ...props, conversation, me };
+  const [problem, setProblem] = useState('');
+  /** The tab on which the details dialog opens; null while it is closed. */
+  const [detailsTab, setDetailsTab] = useState<DetailsTab | null>(null);
+
   // The message that the user is replying to or editing, if any.
   const target = useComposerTarget(conversation, session, drafts);
-  const { replyingTo, editing } = target;
-  const [problem, setProblem] = useState('');
-  // The tab on which the details dialog opens; null while it is closed.
-  const [detailsTab, setDetailsTab] = useState<'about' | 'people' | null>(null);
-  const isOtherPerson = !isRoom(name) && keyOf(name) !== keyOf(me);
-  // Runs a `join` or `create` command. Commands keep their order, so the user can already write while it is
-  // pending.
-  const [isJoining, setIsJoining] = useState(false);
-  const joinOrCreate = async (command: string): Promise<void> => {
-    setProblem('');
-    setIsJoining(true);
-    const outcome = await session.command(command);
-    setIsJoining(false);
-    if (outcome.kind === 'refused') setProblem(outcome.why);
-  };
-  // A user who is not a member sees a prompt to join. It replaces the messages, unless they can be previewed.
-  const isNonMember = isRoom(name) && state.isLoaded && !isMemberOf(room) && !isJoining;
-  const preview = usePreview(name, state, session);
-  const showsMessages = !isNonMember || preview === 'shown';
-  const isReadOnly = room !== undefined && (isJoining ? room.writes !== 'all' : !room.mayWrite);
-  const edits = useMemo(() => pendingEdits(state), [state.outgoing]);
-  const { history, annotations } = session;
-  const readPosition = useReadPosition(conversation, history, me, state.isLoaded);
-  const onOlder = useCallback(() => void history.loadOlder(name), [history, name]);
-  const onNewer = useCallback(() => void history.loadNewer(name), [history, name]);
-  const people = useCallback(() => session.mentionable(name), [session, name]);
   const showOutcome = (outcome: Outcome): void =>
     setProblem(outcome.kind === 'done' ? '' : say('editFailed', { why: outcome.why }));
   const targetProps = useTargetProps(target, conversation.name, session, showOutcome);
-  const thread = useOpenThread();
-  const replyInThread = useCallback(
-    (line: ConversationLine): void =>
-      void threadRootOf(session, line).then(({ id }) => thread.open(id, { shouldFocusComposer: true })),
-    [session],
-  );
-  /** `sheet` is the open popup of a message, such as its menu. */
-  const { actions, sheet } = useMessageSheets({
-    conversation,
-    state,
-    session,
-    recentEmoji,
-    onReply: hasComments(state, name) ? replyInThread : target.replyTo,
-    onEdit: target.edit,
-    onThread: thread.open,
-    onOutcome: (outcome) => setProblem(outcome.kind === 'done' ? '' : outcome.why),
-  });
+
+  // A user who is not a member sees a prompt to join. It replaces the messages, unless they can be previewed.
+  const { isNonMember, isReadOnly, joinOrCreate } = useMembership(view, setProblem);
+  const preview = usePreview(name, state, session);
+  const showsMessages = !isNonMember || preview === 'shown';
+
+  const readPosition = useReadPosition(conversation, session.history, me, state.isLoaded);
   // Runs only on opening. A conversation that is marked as unread while it is open must stay unread.
   useLayoutEffect(() => {
     if (readPosition.isKnown) session.marks.setOpen(conversation);
   }, [readPosition.isKnown]);
-  const jumpToUnread = async (): Promise<void> => {
-    const addressBefore = location.hash;
-    const id = await history.findUnread(name);
-    if (id > 0 && location.hash === addressBefore) location.replace(lineAddress(name, id));
-  };
-  /**
-   * Set after a link to a comment has opened its thread. While the route is `from`, the room scrolls to `to`,
-   * the thread's first message, instead.
-   */
-  const [redirect, setRedirect] = useState<{ readonly from: Route; readonly to: Route } | null>(null);
-  // The route that has been followed. A link into a room may have to wait for the preview, or for the join.
-  const followed = useRef<Route | null>(null);
-  useAsyncEffect([route, showsMessages], async (isCurrent) => {
-    const id = route.line;
-    if (id === null || !showsMessages || followed.current === route) return;
-    await history.open(name, id);
-    const line = loadedLine(session.state.value, name, id);
-    if (line !== undefined) followed.current = route;
-    const root = line?.isComment === true ? await threadRootOf(session, line) : null;
-    if (root === null || !isCurrent()) return;
-    thread.open(root.id, { replyId: id });
-    setRedirect({
-      from: route,
-      to: { conversation: name, line: root.isComment === true ? null : root.id },
-    });
-    if (root.isComment !== true) await history.open(name, root.id);
-  });
-  // An excerpt is a range of older history, which is shown instead of the newest lines after a jump.
-  const { pages } = conversation.excerpt ?? conversation;
-  const replies = useMemo(() => summarizeReplies(pages), [pages]);
-  useEffect(() => {
-    annotations.load(name);
-    const authors = pages.flatMap(({ lines }) => lines.map(({ from }) => from));
-    void session.people.ensure(isOtherPerson ? [name, ...authors] : authors);
-    if (state.isLoaded)
-      void session.lists.findRenamedRooms(pages.flatMap(({ lines }) => lines.map(({ text }) => text)));
-  }, [session, name, pages, state.rules, state.isLoaded]);
+
+  const thread = useOpenThread();
+  const { actions, sheet } = useSheets(view, target, thread, setProblem);
+  const shownRoute = useLinkedLine(view, showsMessages, thread);
+  useDetailsOfLines(view);
   // After leaving the conversation, it opens with the newest lines again.
-  useEffect(() => () => history.showNewest(name), [history, name]);
+  useEffect(() => () => session.history.showNewest(name), [session.history, name]);
+
   const files = useFiles(conversation.name, session, supports(state, 'files') && !isNonMember, setProblem);
-  const send = (text: string): void => {
-    history.showNewest(name);
-    target.replyTo(null);
-    target.stopEditing('done');
-    const hasFiles = files.field?.hasFiles === true;
-    const replyTo = replyingTo === null ? null : { id: replyingTo.id, to: conversation.name };
-    if (hasFiles && (replyTo === null || supports(state, 'fileReplies')))
-      return session.files.send(conversation.name, text, replyTo);
-    // An older cluster cannot store a file as a reply. The text is then sent as the reply, and the files
-    // follow.
-    const isReply = replyTo !== null && text.trim() !== '';
-    if (!hasFiles || isReply) session.send({ to: conversation.name, text, about: replyTo?.id ?? 0 });
-    if (hasFiles) session.files.send(conversation.name, isReply ? '' : text);
-  };
-  const refusals: Refusals = {
-    all: state.refused.filter(({ to }) => keyOf(to) === keyOf(name)),
-    onRetry: (message) => {
-      session.dismiss(message);
-      session.send(message);
-    },
-    onEdit: (message) => {
-      session.dismiss(message);
-      const text = parseFileText(message.text)?.caption ?? message.text;
-      // A refused comment returns to its thread's composer, whose draft key is `/` and the ID of the thread's
-      // first message.
-      const threadRootId = message.isComment === true ? message.about : 0;
-      drafts.restore(threadRootId > 0 ? `/${threadRootId}` : conversation.name, text);
-      if (threadRootId > 0) thread.open(threadRootId, { shouldFocusComposer: true });
-    },
-    onDismiss: (message) => session.dismiss(message),
-  };
-  /** Starts editing the user's last message, or the one before the message that is being edited. */
-  const editPrevious = (): void => {
-    const mine = linesOf(conversation).filter((line) => isCountable(line) && keyOf(line.from) === keyOf(me));
-    const previous = mine.findLast(({ id }) => id < (editing?.id ?? Infinity));
-    if (previous !== undefined) target.edit(previous);
-  };
-  const mayPin = isDirectOrGroup(state, name) || room?.rank === 'owner' || room?.rank === 'operator';
+  const refusals = refusalsIn(view, thread);
+  const mayPin = isDirectOrGroup(state, name) || isRoomOperator(room);
   const unpin = ({ id }: ConversationLine): void => void session.command(`unpin|${id}`).then(showOutcome);
+
   const joinPrompt = isNonMember ? (
     <JoinRoom
       name={name}
@@ -215,95 +133,56 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
     />
   ) : null;
 
-  const panel = (
-    <section
-      class={`conversation ${files.isDropping ? 'dropping' : ''} ${thread.rootId > 0 ? 'beside-thread' : ''}`}
-      aria-label={say('conversationWith', { name: conversationName(state, name) })}
-      data-conversation={name}
-      data-drop={say('dropFiles')}
-      {...files.dropping}
-    >
-      <ConversationHeader
-        conversation={conversation}
-        state={state}
-        session={session}
-        onDetails={isMemberOf(room) || isOtherPerson ? setDetailsTab : null}
-      />
-      {!showsMessages ? (
-        preview === 'none' && joinPrompt
-      ) : (
-        <MessageActionsContext.Provider value={actions}>
-          <Pinned pins={conversation.pins} onUnpin={mayPin ? unpin : null} />
-          <Gallery lines={linesOf(conversation).filter(({ isComment }) => isComment !== true)}>
-            <RepliesContext.Provider value={replies}>
-              <Messages
-                conversation={conversation}
-                me={me}
-                readPosition={readPosition}
-                waiting={unconfirmedIn(state, conversation).filter(({ isComment }) => isComment !== true)}
-                edits={edits}
-                refusals={refusals}
-                intro={<ConversationIntro conversation={conversation} state={state} />}
-                route={redirect?.from === route ? redirect.to : route}
-                quoted={state.quoted}
-                onMenu={actions.onMenu}
-                onOlder={onOlder}
-                onNewer={onNewer}
-                onNewest={() => history.showNewest(name)}
-                onSeen={onSeen}
-                onUnread={() => void jumpToUnread()}
-                onReadAll={() => session.marks.readAll(name)}
-              />
-            </RepliesContext.Provider>
-          </Gallery>
-          {!isNonMember && <Problem text={problem} />}
-          {isNonMember ? (
-            joinPrompt
-          ) : isReadOnly ? (
-            <ReadOnlyNotice room={room} draft={drafts.of(conversation.name)} />
-          ) : (
-            <Composer
-              draftKey={conversation.name}
-              room={isDirectOrGroup(state, name) ? null : conversation.name}
-              session={session}
-              label={say('messageTo', { name: conversationName(state, conversation.name) })}
-              drafts={drafts}
-              recentEmoji={recentEmoji}
-              people={people}
-              files={files.field}
-              {...targetProps}
-              onSend={send}
-              onEditPrevious={editPrevious}
-            />
-          )}
-          {sheet}
-        </MessageActionsContext.Provider>
-      )}
-      {detailsTab !== null && isOtherPerson && (
-        <PersonDialog
-          conversation={conversation}
-          state={state}
-          session={session}
-          onClose={() => setDetailsTab(null)}
+  /** Returns the composer, or what replaces it for a user who cannot write here. */
+  const renderFooter = (): JSX.Element => {
+    if (joinPrompt !== null) return joinPrompt;
+    if (room !== undefined && isReadOnly)
+      return <ReadOnlyNotice room={room} draft={drafts.of(conversation.name)} />;
+    return <ConversationComposer view={view} target={target} targetProps={targetProps} files={files.field} />;
+  };
+
+  const renderBody = (): JSX.Element | null => {
+    // The prompt appears only once it is known that there is no preview.
+    if (!showsMessages) return preview === 'none' ? joinPrompt : null;
+
+    return (
+      <MessageActionsContext.Provider value={actions}>
+        <Pinned pins={conversation.pins} onUnpin={mayPin ? unpin : null} />
+        <History
+          view={view}
+          route={shownRoute}
+          readPosition={readPosition}
+          refusals={refusals}
+          onMenu={actions.onMenu}
         />
-      )}
-      {detailsTab !== null && room !== undefined && (
-        <RoomDialog
-          room={room}
-          conversation={conversation}
-          state={state}
-          session={session}
-          drafts={drafts}
-          section={detailsTab}
-          onClose={() => setDetailsTab(null)}
-        />
-      )}
-    </section>
-  );
+        {!isNonMember && <Problem text={problem} />}
+        {renderFooter()}
+        {sheet}
+      </MessageActionsContext.Provider>
+    );
+  };
+
+  const hasDetails = isMemberOf(room) || isOtherPerson(view);
+  const isThreadOpen = thread.rootId > 0;
   return (
     <>
-      {panel}
-      {thread.rootId > 0 && showsMessages && (
+      <section
+        class={`conversation ${files.isDropping ? 'dropping' : ''} ${isThreadOpen ? 'beside-thread' : ''}`}
+        aria-label={say('conversationWith', { name: conversationName(state, name) })}
+        data-conversation={name}
+        data-drop={say('dropFiles')}
+        {...files.dropping}
+      >
+        <ConversationHeader
+          conversation={conversation}
+          state={state}
+          session={session}
+          onDetails={hasDetails ? setDetailsTab : null}
+        />
+        {renderBody()}
+        <DetailsDialog view={view} tab={detailsTab} onClose={() => setDetailsTab(null)} />
+      </section>
+      {isThreadOpen && showsMessages && (
         <ThreadView
           key={thread.rootId}
           rootId={thread.rootId}
@@ -322,123 +201,258 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   );
 }
 
-/** Whether the page came from a loopback address, which other people cannot open. */
-const isLoopback = /^(localhost|127\.|\[::1\])/.test(location.hostname);
+/** Whether this is a direct conversation, other than the user's own notes. */
+const isOtherPerson = ({ name, me }: View): boolean => !isRoom(name) && keyOf(name) !== keyOf(me);
 
-/**
- * The introduction above the first message. It names the conversation, and suggests next steps while the user
- * is alone.
- */
-function ConversationIntro({
-  conversation,
-  state,
-}: Pick<ConversationHeaderProps, 'conversation' | 'state'>): JSX.Element {
-  const { name, excerpt } = conversation;
-  const isAlone = state.people.size < 2 && state.online.size < 2;
-  // Earlier lines may exist but be hidden, if the room does not show its history to new members.
-  const hidesEarlierLines = isRoom(name) && state.rooms.get(keyOf(name))?.past !== 'shown';
-  // Showing the history does not uncover what was hidden before. An excerpt may lack the line that says so.
-  const mayHaveHidden = isRoom(name) && (excerpt !== null || linesOf(conversation).some(opensHistory));
-  const beginning = mayHaveHidden ? say('Earlier messages may be hidden from you.') : say('noEarlier');
-  const nextSteps = isLoopback
-    ? say('firstUserHint')
-    : sayWith('inviteOthersHint', { address: <b>{location.origin}</b> });
-  return (
-    <>
-      <strong dir="auto" aria-hidden="true">
-        {conversationName(state, name)}
-      </strong>
-      <p>{isAlone ? nextSteps : hidesEarlierLines ? say('historySinceJoining') : beginning}</p>
-    </>
-  );
+interface Membership {
+  /** Whether this is a room that the user has not joined, and is not joining. */
+  readonly isNonMember: boolean;
+  /** Whether this is a room in which the user may not write. */
+  readonly isReadOnly: boolean;
+  /** Runs a `join` or `create` command. */
+  readonly joinOrCreate: (command: string) => Promise<void>;
 }
 
-/** Whether a line records a change of settings, after which newcomers can read only the later messages. */
-const opensHistory = ({ kind, text }: ConversationLine): boolean =>
-  kind === 'room' && ['opened', 'shows-all'].includes(roomEventIn(text)?.kind ?? '');
+/** What the user may do in the room. Commands keep their order, so they can write while a join is pending. */
+function useMembership({ name, state, session }: View, setProblem: (why: string) => void): Membership {
+  const [isJoining, setIsJoining] = useState(false);
+  const joinOrCreate = async (command: string): Promise<void> => {
+    setProblem('');
+    setIsJoining(true);
+    const outcome = await session.command(command);
+    setIsJoining(false);
+    if (outcome.kind === 'refused') setProblem(outcome.why);
+  };
 
-interface ConversationHeaderProps {
-  readonly conversation: Conversation;
-  readonly state: ChatState;
-  readonly session: ChatSession;
-  /** Opens the details dialog on the given tab; null if there is no such dialog. */
-  readonly onDetails: ((tab: 'about' | 'people') => void) | null;
-}
-
-/**
- * The header of a conversation, with the name and status of the other person, or the name, member count and
- * topic of the room.
- */
-function ConversationHeader({
-  conversation,
-  state,
-  session,
-  onDetails,
-}: ConversationHeaderProps): JSX.Element {
-  const { name } = conversation;
-  const shown = conversationName(state, name);
-  const groupMembers = groupMembersOf(state, name);
-  // The account name is always shown beside the title.
-  const title = isRoom(name) ? shown : displayName(state.people, name);
-  const roomLabel = say(groupMembers === null ? 'aboutRoom' : 'aboutConversation');
-  const detailsLabel = isRoom(name) ? roomLabel : say('aboutPerson', { name: shown });
-  const isUnknown = useIsUnknownAccount(conversation, session);
   const room = state.rooms.get(keyOf(name));
-  return (
-    <header>
-      <a class="back" href="#" aria-label={say('allConversations')}>
-        <Icon name="back" />
-      </a>
-      <Avatar
-        name={name}
-        shown={shown}
-        letters={groupInitials(state, name)}
-        presence={state.online.has(keyOf(name)) ? 'online' : 'offline'}
-      />
-      <div class="who">
-        <h2 dir="auto">
-          {title}
-          {groupMembers === null && room?.entry === 'invited' && <Lock />}
-          {title !== name && !isRoom(name) && <span class="soft"> {name}</span>}
-        </h2>
-        <p class="soft" dir="auto">
-          {room !== undefined && (
-            <button type="button" disabled={onDetails === null} onClick={() => onDetails?.('people')}>
-              {say('members', { n: room.members })}
-            </button>
-          )}
-          {isUnknown ? say('unknownAccount') : subtitleOf(name, state)}
-        </p>
-      </div>
-      {onDetails !== null && (
-        <IconButton icon="more" label={detailsLabel} onClick={() => onDetails('about')} />
-      )}
-    </header>
-  );
+  return {
+    isNonMember: isRoom(name) && state.isLoaded && !isMemberOf(room) && !isJoining,
+    // Until the join is done, only the room's setting says whether a new member may write.
+    isReadOnly: room !== undefined && (isJoining ? room.writes !== 'all' : !room.mayWrite),
+    joinOrCreate,
+  };
 }
 
-/** Returns the text below the title, which is a room's topic or a person's presence and status. */
-function subtitleOf(name: string, { account, rooms, people, online, blocked }: ChatState): string {
-  const key = keyOf(name);
-  const topic = rooms.get(key)?.topic ?? '';
-  if (isRoom(name)) return topic === '' ? '' : ` · ${topic}`;
-  if (key === keyOf(account?.name ?? '')) return say('notes');
-  if (isDeactivated(people, name)) return say('deactivated');
-  if (blocked.has(key)) return say('youBlocked');
-  const { away = '', status = '' } = people.get(key) ?? {};
-  const presence = say(online.has(key) ? 'online' : 'offlineDeliveredLater');
-  return [away === '' ? presence : say('away', { why: away }), status].filter(Boolean).join(' · ');
+/** Returns the actions of the messages, and the popup (`sheet`) that one of them has opened, such as a menu. */
+function useSheets(
+  { name, conversation, state, session, recentEmoji }: View,
+  target: ComposerTarget,
+  thread: OpenThread,
+  setProblem: (why: string) => void,
+): ReturnType<typeof useMessageSheets> {
+  const replyInThread = useCallback(
+    (line: ConversationLine): void =>
+      void threadRootOf(session, line).then(({ id }) => thread.open(id, { shouldFocusComposer: true })),
+    [session],
+  );
+
+  return useMessageSheets({
+    conversation,
+    state,
+    session,
+    recentEmoji,
+    onReply: hasComments(state, name) ? replyInThread : target.replyTo,
+    onEdit: target.edit,
+    onThread: thread.open,
+    onOutcome: (outcome) => setProblem(outcome.kind === 'done' ? '' : outcome.why),
+  });
 }
 
 /**
- * Whether no account has this name, because it was mistyped or the link is outdated. `last` is the ID of the
- * newest line, so above 0 it proves that the account exists.
+ * Loads the line that the route names, and returns the route that the history should scroll to.
+ *
+ * The two differ for a link to a comment, which the room does not show. If line 20 is a comment on message
+ * 17, a link to 20 opens the thread at 20, and the room scrolls to 17.
  */
-function useIsUnknownAccount({ name, last }: Conversation, session: ChatSession): boolean {
-  const [isUnknown, setIsUnknown] = useState(false);
-  useAsyncEffect([name, last, session], async (isCurrent) => {
-    if (last > 0) setIsUnknown(false);
-    else if (!isRoom(name)) await session.exists(name).then((exists) => isCurrent() && setIsUnknown(!exists));
+function useLinkedLine({ name, route, session }: View, showsMessages: boolean, thread: OpenThread): Route {
+  const [redirect, setRedirect] = useState<{ readonly from: Route; readonly to: Route } | null>(null);
+  // The route that has been followed. A link into a room may have to wait for the preview, or for the join.
+  const followed = useRef<Route | null>(null);
+
+  useAsyncEffect([route, showsMessages], async (isCurrent) => {
+    const id = route.line;
+    if (id === null || !showsMessages || followed.current === route) return;
+
+    await session.history.open(name, id);
+    const line = loadedLine(session.state.value, name, id);
+    if (line === undefined) return;
+    followed.current = route;
+    if (line.isComment !== true) return;
+
+    const root = await threadRootOf(session, line);
+    if (!isCurrent()) return;
+    thread.open(root.id, { replyId: id });
+
+    // If the user cannot see the thread's first message, `root` is a comment too, and has no row in the room.
+    const isRootShown = root.isComment !== true;
+    setRedirect({ from: route, to: { conversation: name, line: isRootShown ? root.id : null } });
+    if (isRootShown) await session.history.open(name, root.id);
   });
-  return isUnknown;
+
+  return redirect?.from === route ? redirect.to : route;
+}
+
+/** Loads what the shown lines need: their reactions and quotes, their authors, and the rooms that they name. */
+function useDetailsOfLines(view: View): void {
+  const { name, conversation, state, session } = view;
+  const { pages } = conversation.excerpt ?? conversation;
+
+  useEffect(() => {
+    session.annotations.load(name);
+
+    const lines = pages.flatMap((page) => page.lines);
+    const authors = lines.map(({ from }) => from);
+    void session.people.ensure(isOtherPerson(view) ? [name, ...authors] : authors);
+    if (state.isLoaded) void session.lists.findRenamedRooms(lines.map(({ text }) => text));
+  }, [session, name, pages, state.rules, state.isLoaded]);
+}
+
+/** Returns the messages of this conversation that the cluster refused, with what the user can do about them. */
+function refusalsIn({ name, conversation, state, session, drafts }: View, thread: OpenThread): Refusals {
+  return {
+    all: state.refused.filter(({ to }) => keyOf(to) === keyOf(name)),
+    onRetry: (message) => {
+      session.dismiss(message);
+      session.send(message);
+    },
+    onEdit: (message) => {
+      session.dismiss(message);
+      const text = parseFileText(message.text)?.caption ?? message.text;
+
+      // A refused comment returns to its thread's composer.
+      if (message.isComment === true && message.about > 0) {
+        drafts.restore(threadDraftKey(message.about), text);
+        thread.open(message.about, { shouldFocusComposer: true });
+      } else {
+        drafts.restore(conversation.name, text);
+      }
+    },
+    onDismiss: (message) => session.dismiss(message),
+  };
+}
+
+interface HistoryProps {
+  readonly view: View;
+  /** The route whose line, if any, is scrolled to. */
+  readonly route: Route;
+  readonly readPosition: ReadPosition;
+  readonly refusals: Refusals;
+  readonly onMenu: MessageActions['onMenu'];
+}
+
+/** The list of messages, connected to the session that loads them. */
+function History({ view, route, readPosition, refusals, onMenu }: HistoryProps): JSX.Element {
+  const { name, conversation, me, state, session, onSeen } = view;
+  const { history } = session;
+  const { pages } = conversation.excerpt ?? conversation;
+  const replies = useMemo(() => summarizeReplies(pages), [pages]);
+  const edits = useMemo(() => pendingEdits(state), [state.outgoing]);
+
+  const onOlder = useCallback(() => void history.loadOlder(name), [history, name]);
+  const onNewer = useCallback(() => void history.loadNewer(name), [history, name]);
+  const jumpToUnread = async (): Promise<void> => {
+    const addressBefore = location.hash;
+    const id = await history.findUnread(name);
+    // The user may have gone elsewhere during the search.
+    if (id > 0 && location.hash === addressBefore) location.replace(lineAddress(name, id));
+  };
+
+  return (
+    <Gallery lines={linesOf(conversation).filter(({ isComment }) => isComment !== true)}>
+      <RepliesContext.Provider value={replies}>
+        <Messages
+          conversation={conversation}
+          me={me}
+          readPosition={readPosition}
+          waiting={unconfirmedIn(state, conversation).filter(({ isComment }) => isComment !== true)}
+          edits={edits}
+          refusals={refusals}
+          intro={<ConversationIntro conversation={conversation} state={state} />}
+          route={route}
+          quoted={state.quoted}
+          onMenu={onMenu}
+          onOlder={onOlder}
+          onNewer={onNewer}
+          onNewest={() => history.showNewest(name)}
+          onSeen={onSeen}
+          onUnread={() => void jumpToUnread()}
+          onReadAll={() => session.marks.readAll(name)}
+        />
+      </RepliesContext.Provider>
+    </Gallery>
+  );
+}
+
+interface ConversationComposerProps {
+  readonly view: View;
+  readonly target: ComposerTarget;
+  readonly targetProps: TargetProps;
+  readonly files: FileField | null;
+}
+
+/** The composer below the messages, which sends to the conversation itself and not to a thread. */
+function ConversationComposer({ view, target, targetProps, files }: ConversationComposerProps): JSX.Element {
+  const { name, conversation, me, state, session, drafts, recentEmoji } = view;
+  const { replyingTo, editing } = target;
+  const people = useCallback(() => session.mentionable(name), [session, name]);
+
+  const send = (text: string): void => {
+    session.history.showNewest(name);
+    target.replyTo(null);
+    target.stopEditing('done');
+
+    const to = conversation.name;
+    if (files?.hasFiles !== true) return session.send({ to, text, about: replyingTo?.id ?? 0 });
+    if (replyingTo === null) return session.files.send(to, text, null);
+    if (supports(state, 'fileReplies')) return session.files.send(to, text, { id: replyingTo.id, to });
+
+    // An older cluster cannot store a file as a reply. The text is then sent as the reply, and the files
+    // follow.
+    const hasText = text.trim() !== '';
+    if (hasText) session.send({ to, text, about: replyingTo.id });
+    session.files.send(to, hasText ? '' : text);
+  };
+
+  /** Starts editing the user's last message, or the one before the message that is being edited. */
+  const editPrevious = (): void => {
+    const mine = linesOf(conversation).filter((line) => isCountable(line) && keyOf(line.from) === keyOf(me));
+    const previous = mine.findLast(({ id }) => id < (editing?.id ?? Infinity));
+    if (previous !== undefined) target.edit(previous);
+  };
+
+  return (
+    <Composer
+      draftKey={conversation.name}
+      room={isDirectOrGroup(state, name) ? null : conversation.name}
+      session={session}
+      label={say('messageTo', { name: conversationName(state, conversation.name) })}
+      drafts={drafts}
+      recentEmoji={recentEmoji}
+      people={people}
+      files={files}
+      {...targetProps}
+      onSend={send}
+      onEditPrevious={editPrevious}
+    />
+  );
+}
+
+interface DetailsDialogProps {
+  readonly view: View;
+  /** Null while the dialog is closed. */
+  readonly tab: DetailsTab | null;
+  readonly onClose: () => void;
+}
+
+/** The dialog about the other person, or about the room. */
+function DetailsDialog({ view, tab, onClose }: DetailsDialogProps): JSX.Element | null {
+  if (tab === null) return null;
+
+  const { name, conversation, state, session, drafts } = view;
+  const common = { conversation, state, session, onClose };
+  if (isOtherPerson(view)) return <PersonDialog {...common} />;
+
+  const room = state.rooms.get(keyOf(name));
+  if (room === undefined) return null;
+  return <RoomDialog {...common} room={room} drafts={drafts} section={tab} />;
 }

@@ -63,7 +63,7 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
   };
 
   // If the comment has an ambiguous name, the dialog asks who is meant, and then submits again.
-  const question = useNameQuestion(comment, session, () => submit());
+  const question = useNameQuestion(comment, session);
   const submit = (event?: Event): void => {
     event?.preventDefault();
     withResolvedNames(session, comment.trim(), question.choices, ({ text, ambiguous }) =>
@@ -97,7 +97,7 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
           value={comment}
           onText={setComment}
         />
-        {question.line}
+        {question.renderLine(submit)}
         <Button variant="primary" type="submit" disabled={to === undefined}>
           {say('forward')}
         </Button>

@@ -20,6 +20,8 @@ import { ConfirmButton, Popup, moveInGrid } from '../ui/dialog-parts.tsx';
 import { Icon, type IconName } from '../ui/elements.tsx';
 
 const MAX_EMOJI = 6;
+/** How long a confirmation such as "Copied" is shown before the menu closes. */
+const CONFIRMATION_MS = 700;
 
 interface MessageMenuProps {
   readonly line: WholeLine;
@@ -64,7 +66,7 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
   const copy = (confirmation: string, text: string): void => {
     void copyText(text).then((isDone) => {
       setNotice(isDone ? confirmation : say('cannotCopy'));
-      if (isDone) setTimeout(onClose, 700);
+      if (isDone) setTimeout(onClose, CONFIRMATION_MS);
     });
   };
 
@@ -76,7 +78,7 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
     for (const text of forwardedTexts(session.state.value, line, { to: me, comment: '', origin }))
       session.send({ to: me, text, about: 0 });
     setNotice(say('savedToNotes'));
-    setTimeout(onClose, 700);
+    setTimeout(onClose, CONFIRMATION_MS);
   };
 
   /** Returns a click handler that closes the menu and then runs the action. */

@@ -12,8 +12,8 @@ import { EmojiPicker } from '../composer/emoji.tsx';
 import type { ChatState } from '../model/chat-state.ts';
 import { hasReacted, keyOf, type Conversation, isDirectOrGroup } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
-import { mayPreview } from '../model/membership.ts';
-import { loadedMessage } from '../model/rows.ts';
+import { isRoomOperator, mayPreview } from '../model/membership.ts';
+import { loadedMessage, type WholeLine } from '../model/rows.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { RecentEmoji } from '../session/drafts.ts';
 import { deleteMessage, loadMessage, threadRootOf } from '../session/related-lines.ts';
@@ -47,11 +47,12 @@ export function useMessageSheets(props: MessageSheetsProps): {
   readonly actions: MessageActions;
   readonly sheet: JSX.Element | null;
 } {
-  const { conversation, state, session, recentEmoji, onReply, onEdit, onThread, onOutcome } = props;
+  const { conversation, state, session, recentEmoji, onReply, onThread, onOutcome } = props;
   const [open, setOpen] = useState<Sheet | null>(null);
-  const isPreview = mayPreview(state, conversation.name);
-  const mayReact = supports(state, 'repliesAndReactions') && !isPreview;
+  const mayReact = supports(state, 'repliesAndReactions') && !mayPreview(state, conversation.name);
   const me = state.account?.name ?? '';
+
+  /** Adds the user's reaction, or removes it. It reads the newest state, because `actions` is memoized. */
   const react = async ({ id }: ConversationLine, emoji: string): Promise<void> => {
     const reactions =
       session.state.value.conversations.get(keyOf(conversation.name))?.reactions.get(id) ?? [];
@@ -80,64 +81,104 @@ export function useMessageSheets(props: MessageSheetsProps): {
   const line = loadedMessage(state, open.line);
   // Leaves the state alone if another sheet has already replaced this one.
   const onClose = (): void => setOpen((current) => (current === open ? null : current));
-  if (kind === 'author')
-    return {
-      actions,
-      sheet: <AuthorCard name={line.from} anchor={anchor} state={state} onClose={onClose} />,
-    };
-  if (kind === 'forward')
-    return {
-      actions,
-      sheet: <ForwardDialog line={line} state={state} session={session} onClose={onClose} />,
-    };
-  if (kind === 'emoji') {
-    const onPick = (emoji: string): void => {
-      onClose();
-      void react(line, emoji);
-    };
-    return {
-      actions,
-      sheet: <EmojiPicker anchor={anchor} recentEmoji={recentEmoji} onPick={onPick} onClose={onClose} />,
-    };
-  }
+  const onReact = (emoji: string): void => void react(line, emoji);
 
-  // Other clients can pin any line of a message.
-  const pinned = partsOf(line).find((part) => conversation.pins.some(({ id }) => id === part.id));
-  const pinCommand = pinned === undefined ? `pin|${line.id}` : `unpin|${pinned.id}`;
-  const { rank, mayWrite = true } = state.rooms.get(keyOf(conversation.name)) ?? {};
-  const isOperator = rank === 'owner' || rank === 'operator';
+  const renderSheet = (): JSX.Element => {
+    switch (kind) {
+      case 'author':
+        return <AuthorCard name={line.from} anchor={anchor} state={state} onClose={onClose} />;
+      case 'forward':
+        return <ForwardDialog line={line} state={state} session={session} onClose={onClose} />;
+      case 'emoji': {
+        const onPick = (emoji: string): void => {
+          onClose();
+          onReact(emoji);
+        };
+        return <EmojiPicker anchor={anchor} recentEmoji={recentEmoji} onPick={onPick} onClose={onClose} />;
+      }
+      case 'menu':
+        return (
+          <MenuSheet
+            {...props}
+            line={line}
+            anchor={anchor}
+            me={me}
+            onReact={mayReact ? onReact : null}
+            onOpen={(next) => setOpen({ kind: next, line, anchor })}
+            onClose={onClose}
+          />
+        );
+      default:
+        return kind satisfies never;
+    }
+  };
+  return { actions, sheet: renderSheet() };
+}
+
+interface MenuSheetProps extends MessageSheetsProps {
+  readonly line: WholeLine;
+  readonly anchor: Element;
+  readonly me: string;
+  /** Null if the user may not react here. */
+  readonly onReact: ((emoji: string) => void) | null;
+  /** Replaces the menu with another sheet for the same message. */
+  readonly onOpen: (kind: Sheet['kind']) => void;
+  readonly onClose: () => void;
+}
+
+/** The menu of a message, with the actions that the user may take. */
+function MenuSheet(props: MenuSheetProps): JSX.Element {
+  const { conversation, state, session, recentEmoji, line, anchor, me } = props;
+  const { onReply, onEdit, onThread, onOutcome, onReact, onOpen, onClose } = props;
+  const room = state.rooms.get(keyOf(conversation.name));
+  const isOperator = isRoomOperator(room);
   const isMine = keyOf(line.from) === keyOf(me);
+  const isPreview = mayPreview(state, conversation.name);
+
+  // A direct conversation has no `room`, and the user may always write in it.
+  const mayWrite = room?.mayWrite ?? true;
+  const mayDelete = (isMine && !isPreview) || (supports(state, 'deletionByOperators') && isOperator);
   const mayPin = supports(state, 'pins') && (isDirectOrGroup(state, conversation.name) || isOperator);
-  const menu = (
+  const mayMarkUnread = supports(state, 'markAsUnread') && line.isComment !== true && !isPreview;
+
+  const runCommand = (command: string): void => void session.command(command).then(onOutcome);
+  const openThread =
+    line.about > 0 && onThread !== null
+      ? () => void threadRootOf(session, line).then((first) => onThread(first.id))
+      : null;
+
+  return (
     <MessageMenu
       line={line}
       anchor={anchor}
       isMine={isMine}
-      mayDelete={(isMine && !isPreview) || (supports(state, 'deletionByOperators') && isOperator)}
+      mayDelete={mayDelete}
       me={me}
       recentEmoji={recentEmoji}
       reactions={conversation.reactions.get(line.id) ?? []}
-      pin={mayPin ? { isPinned: pinned !== undefined, command: pinCommand } : null}
-      onReact={mayReact ? (emoji) => void react(line, emoji) : null}
-      onPickEmoji={() => setOpen({ kind: 'emoji', line, anchor })}
+      pin={mayPin ? pinOf(line, conversation) : null}
+      onReact={onReact}
+      onPickEmoji={() => onOpen('emoji')}
       onReply={mayWrite ? () => onReply(line) : null}
-      onThread={
-        line.about > 0 && onThread !== null
-          ? () => void threadRootOf(session, line).then((first) => onThread(first.id))
-          : null
-      }
+      onThread={openThread}
       onEdit={mayWrite ? () => onEdit(line) : null}
-      onForward={() => setOpen({ kind: 'forward', line, anchor })}
+      onForward={() => onOpen('forward')}
       onDelete={() => void deleteMessage(session, line).then(onOutcome)}
       session={session}
-      onUnread={
-        supports(state, 'markAsUnread') && line.isComment !== true && !isPreview
-          ? () => void session.command(`unread|${line.id}`).then(onOutcome)
-          : null
-      }
-      onCommand={(command) => void session.command(command).then(onOutcome)}
+      onUnread={mayMarkUnread ? () => runCommand(`unread|${line.id}`) : null}
+      onCommand={runCommand}
       onClose={onClose}
     />
   );
-  return { actions, sheet: menu };
+}
+
+/** Returns whether a message is pinned, and the command that changes that. */
+function pinOf(
+  line: WholeLine,
+  { pins }: Conversation,
+): { readonly isPinned: boolean; readonly command: string } {
+  // A message with several files has one line for each, and other clients can pin any of them.
+  const pinned = partsOf(line).find((part) => pins.some(({ id }) => id === part.id));
+  if (pinned === undefined) return { isPinned: false, command: `pin|${line.id}` };
+  return { isPinned: true, command: `unpin|${pinned.id}` };
 }

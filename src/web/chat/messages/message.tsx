@@ -1,251 +1,32 @@
 /*
- * Renders a conversation's history. A `MessagePage` holds rows, a `Row` holds one `Message` or several as
- * tiles, and the smaller parts of a message follow.
+ * Renders one `Message`, and its smaller parts: the gutter, the quote, the reactions and the toolbar.
+ *
  * A line is one item of the history, either a message or an event. Its `about` is the ID of the message that
- * it replies to, or 0. A message with several files is stored as one line per file, and `further` holds those
- * after the first. `shown` returns an account's display name.
+ * it replies to, or 0. A message with several files is stored as one line per file, which `partsOf` returns.
+ * `shown` returns an account's display name.
  */
 
-import { Fragment, createContext, type JSX, type ComponentChildren } from 'preact';
-import { useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { parseFileText } from '../../../chat/text/file-address.ts';
+import { Fragment, createContext, type JSX } from 'preact';
+import { useContext, useState } from 'preact/hooks';
 import { firstGraphemes } from '../../../chat/text/letters.ts';
-import { contentOf, partsOf, wholeMessages } from '../../../chat/text/whole-message.ts';
+import { contentOf, partsOf } from '../../../chat/text/whole-message.ts';
 import type { Reaction } from '../../../client/messages.ts';
-import { type ConversationLine, clearingIn } from '../../../client/server-line.ts';
+import type { ConversationLine } from '../../../client/server-line.ts';
 import { useEmojiCodes } from '../composer/emoji.tsx';
 import { FileTiles } from '../files/files.tsx';
-import { formatDateTime, formatTime, dayName, isSameDay, shortDay } from '../i18n/dates.ts';
-import { displayNameText, roomEventText } from '../i18n/room-events.ts';
-import { formatList, say, sayWith } from '../i18n/say.ts';
+import { formatDateTime, formatTime, isSameDay, shortDay } from '../i18n/dates.ts';
+import { formatList, say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
-import {
-  hasReacted,
-  isRoom,
-  isText,
-  keyOf,
-  lineAddress,
-  conversationAddress,
-  type Conversation,
-} from '../model/conversation.ts';
-import type { ReplySummaries, Page } from '../model/history.ts';
+import { hasReacted, isRoom, isText, keyOf, lineAddress, type Conversation } from '../model/conversation.ts';
+import type { ReplySummaries } from '../model/history.ts';
 import { plainTextWithNames } from '../model/mentions.ts';
-import {
-  isLineShown,
-  groupIntoRows,
-  sharesQuote,
-  shownText,
-  type RowMessages,
-  type WholeLine,
-  joinTexts,
-  continuesGroup,
-} from '../model/rows.ts';
-import type { RootlessThread } from '../model/threads.ts';
+import { shownText, type WholeLine } from '../model/rows.ts';
 import { Avatar, Icon, tintOf } from '../ui/elements.tsx';
 import { NamesContext, type Names } from '../ui/names-context.ts';
 import { MessageHeader } from './author.tsx';
+import { EventText } from './event-text.tsx';
 import { MessageActionsContext } from './message-actions.ts';
 import { RawText, ErrorBoundary, Text } from './text.tsx';
-
-/** Observes whether an element is near the viewport. Returns a function that stops observing. */
-export type Watch = (element: Element, onMove: (near: boolean, height: number) => void) => () => void;
-
-interface MessagePageProps {
-  readonly page: Page;
-  /** The line before the page's first line. */
-  readonly before: ConversationLine | undefined;
-  readonly me: string;
-  /** Messages up to this ID have been delivered. */
-  readonly receivedUpTo: number;
-  /** ID of the first line that was unread when the conversation was opened; 0 if none. */
-  readonly firstUnread: number;
-  /** ID of the line to scroll to; null once that is done. */
-  readonly targetId: number | null;
-  /** ID of a line that is shown even if it was deleted: the target of a link, or the start of a thread. */
-  readonly keptId: number | null;
-  /** Set in the thread panel. Comments (replies that were not also sent to the room) are shown only there. */
-  readonly isThread?: true;
-  /** The threads without a first message, by the ID of the comment in whose place a link is shown. */
-  readonly rootless?: ReadonlyMap<number, RootlessThread>;
-  readonly watch: Watch;
-  /** The messages that replies quote. */
-  readonly quoted: ChatState['quoted'];
-  /** The new texts of pending edits, by message ID. */
-  readonly edits: ReadonlyMap<number, string>;
-  readonly reactions: Conversation['reactions'];
-  /** Called when the row of `targetId` has been rendered. */
-  readonly onFound: (row: Element, line: ConversationLine) => void;
-}
-
-/**
- * One page of a conversation's lines. While it is far from the viewport, only an empty placeholder of the
- * same height is rendered.
- */
-export function MessagePage(props: MessagePageProps): JSX.Element {
-  const { page, before, me, receivedUpTo, firstUnread, targetId, watch, onFound } = props;
-  const { keptId, isThread, rootless, quoted, edits, reactions } = props;
-  const replies = useContext(RepliesContext);
-  const lines = wholeMessages(page.lines).flatMap((line): WholeLine | [] => {
-    // An unknown kind keeps the link from being grouped with the messages around it.
-    if (rootless?.has(line.id)) return { ...line, kind: 'link' };
-    const isShown =
-      (isThread ?? line.isComment !== true) && (line.id === keptId || isLineShown(line, replies));
-    return isShown ? line : [];
-  });
-  // A thread whose first message is missing begins with a reply.
-  const firstReplyId = isThread && lines[0]?.about === 0 ? lines[1]?.id : undefined;
-  const element = useRef<HTMLOListElement>(null);
-  /** The height of the placeholder; null while the rows are rendered. */
-  const [height, setHeight] = useState<number | null>(null);
-  useEffect(
-    () =>
-      element.current === null
-        ? undefined
-        : watch(element.current, (near, measured) => setHeight(near ? null : measured)),
-    [watch],
-  );
-  // A different preceding line changes the layout of the first row. The measured height is then stale, and
-  // would shift the viewport.
-  useLayoutEffect(() => setHeight(null), [before?.id]);
-  const lastLineId = page.lines.at(-1)?.id ?? 0;
-  const received = Math.min(receivedUpTo, lastLineId);
-  const firstUnreadHere = page.lines.some(({ id }) => id === firstUnread) ? firstUnread : 0;
-  const isPlaceholder = height !== null;
-  const { shown } = useContext(NamesContext);
-  const joinSentences = useMemo(() => joinTexts(page.lines, shown), [page.lines, shown]);
-  // Memoized rows let Preact skip diffing them.
-  const rows = useMemo(
-    () =>
-      isPlaceholder
-        ? null
-        : groupIntoRows(lines, firstReplyId ?? firstUnreadHere).map((messages, index, allRows) => (
-            <Row
-              key={messages[0].id}
-              messages={messages}
-              before={allRows[index - 1]?.at(-1) ?? before}
-              isFirstUnread={messages[0].id === firstUnreadHere}
-              isFirstReply={messages[0].id === firstReplyId}
-              rootless={rootless?.get(messages[0].id)}
-              joinSentences={joinSentences}
-              shared={{ me, received, edits, quoted, reactions }}
-            />
-          )),
-    [
-      isPlaceholder,
-      page.lines,
-      lines.map(({ id }) => id).join(),
-      before,
-      me,
-      received,
-      firstUnreadHere,
-      quoted,
-      edits,
-      reactions,
-      joinSentences,
-    ],
-  );
-  const targetLine = page.lines.find(({ id }) => id === targetId);
-  useLayoutEffect(() => {
-    if (targetLine === undefined) return;
-    const row = element.current?.querySelector(`[data-id="${targetLine.id}"]`) ?? null;
-    if (row === null) setHeight(null);
-    else onFound(row, targetLine);
-  }, [targetLine, isPlaceholder]);
-  return (
-    <ol class="lines" ref={element} style={height === null ? { height: '' } : { height: `${height}px` }}>
-      {rows}
-    </ol>
-  );
-}
-
-interface RowProps {
-  /** The row's messages. There are several if files or pictures are shown together as tiles. */
-  readonly messages: RowMessages;
-  readonly before: ConversationLine | undefined;
-  readonly isFirstUnread: boolean;
-  /** Whether this is a thread's first reply, which is never grouped with the message above it. */
-  readonly isFirstReply: boolean;
-  /** Set if the row is the link to this thread. */
-  readonly rootless: RootlessThread | undefined;
-  /** The sentences for join events, by line ID. Consecutive joins share one, which the last of them shows. */
-  readonly joinSentences: ReadonlyMap<number, string | null>;
-  readonly shared: Pick<MessagePageProps, 'me' | 'edits' | 'quoted' | 'reactions'> & {
-    /** Messages up to this ID have been delivered. */
-    readonly received: number;
-  };
-}
-
-function Row(props: RowProps): JSX.Element {
-  const { messages, before, isFirstUnread, isFirstReply, rootless, joinSentences, shared } = props;
-  const [first] = messages;
-  const joinSentence = joinSentences.get(first.id);
-  const isTiled = messages.length > 1;
-  const isReply = first.about > 0;
-  const isNewDay = before === undefined || !isSameDay(before.time, first.time);
-  const follows =
-    !isNewDay &&
-    !isFirstUnread &&
-    !isFirstReply &&
-    continuesGroup(before, first.from, Date.parse(first.time));
-  const author = keyOf(first.from) === keyOf(shared.me) ? 'me' : 'other';
-  const position = follows ? 'follows' : 'first';
-  const repeatsQuote = !isNewDay && !isFirstUnread && sharesQuote(before, first.about);
-  const caption = isTiled ? (parseFileText(shared.edits.get(first.id) ?? first.text)?.caption ?? '') : '';
-  const items = messages.map((line) => {
-    const pendingText = shared.edits.get(line.id);
-    const savedState = line.id <= shared.received ? 'delivered' : 'saved';
-    return (
-      <Message
-        key={line.id}
-        line={pendingText === undefined ? line : { ...line, text: pendingText }}
-        author={author}
-        position={isTiled ? 'tile' : position}
-        state={pendingText === undefined ? savedState : 'sending'}
-        quoted={quotedBy(line, shared.quoted)}
-        repeatsQuote={repeatsQuote}
-        reactions={shared.reactions}
-      />
-    );
-  });
-  return (
-    <>
-      {isFirstReply && <li class="day replies">{say('replies')}</li>}
-      {isNewDay && (
-        <li class="day" data-time={first.time}>
-          <span>{dayName(first.time)}</span>
-        </li>
-      )}
-      {isFirstUnread && (
-        <li class="day unread">
-          <span>{say('new')}</span>
-        </li>
-      )}
-      {isTiled && (
-        <li class={`tiles ${position}`}>
-          <Gutter line={first} position={position} />
-          <div class={isReply ? 'body reply' : 'body'}>
-            {position === 'first' && <MessageHeader line={first} isShown />}
-            {isReply && !repeatsQuote && <Quote line={quotedBy(first, shared.quoted)} />}
-            {caption !== '' && <Text text={caption} from={first.from} />}
-            <ol>{items}</ol>
-          </div>
-        </li>
-      )}
-      {rootless && (
-        <li class="event rootless" data-time={first.time}>
-          <Quote line="hidden" />
-          <RepliesButton id={rootless.rootId} opens={rootless.replyId} />
-        </li>
-      )}
-      {!isTiled && !rootless && first.kind !== 'joined' && items}
-      {joinSentence && (
-        <li class="event" data-time={first.time}>
-          {joinSentence}
-        </li>
-      )}
-    </>
-  );
-}
 
 /** False on touch screens, where each message always shows the button for its menu. */
 const CAN_HOVER = matchMedia('(hover: hover)').matches;
@@ -267,7 +48,7 @@ interface MessageProps {
 }
 
 /** One line of a conversation. If rendering fails, the raw text is shown. */
-const Message = (props: MessageProps): JSX.Element => (
+export const Message = (props: MessageProps): JSX.Element => (
   <ErrorBoundary
     value={props.line}
     fallback={
@@ -289,17 +70,34 @@ function MessageContent(props: MessageProps): JSX.Element {
   const [isHovered, setIsHovered] = useState(false);
   const { shown } = useContext(NamesContext);
   const textOf = useEmojiCodes([line]);
-  if (!isText(line) && line.kind !== 'deleted')
+
+  const isDeleted = line.kind === 'deleted';
+  if (!isText(line) && !isDeleted)
     return (
       <li class="event" data-time={line.time}>
         <EventText line={line} />
       </li>
     );
-  // Rooms do not report who has received a message, so they show only that it is being sent.
-  const showsState = state === 'sending' || !isRoom(line.conversation);
-  const isReply = line.about > 0 && line.kind !== 'deleted' && position !== 'tile';
+
   const parts = partsOf(line);
-  const text = parts.length > 1 ? contentOf(line).caption : shownText({ ...line, text: textOf(line) });
+  const hasSeveralFiles = parts.length > 1;
+  const renderText = (): JSX.Element | null => {
+    // The text of a deleted line is empty, or names the account that deleted it.
+    if (isDeleted)
+      return (
+        <p class="text deleted">
+          {line.text === '' ? say('deletedMessage') : say('deletedBy', { name: shown(line.text) })}
+        </p>
+      );
+
+    const text = hasSeveralFiles ? contentOf(line).caption : shownText({ ...line, text: textOf(line) });
+    return text === '' ? null : <Text text={text} from={line.from} />;
+  };
+
+  const isReply = line.about > 0 && !isDeleted && position !== 'tile';
+  // Rooms do not report who has received a message, so they show only that it is being sent.
+  const showsState = author === 'me' && !isDeleted && (state === 'sending' || !isRoom(line.conversation));
+  const showsTools = !isDeleted && (isHovered || !CAN_HOVER);
   return (
     <li
       class={`message ${author} ${position}`}
@@ -313,14 +111,8 @@ function MessageContent(props: MessageProps): JSX.Element {
       <div class={isReply ? 'body reply' : 'body'}>
         <MessageHeader line={line} isShown={position === 'first'} />
         {isReply && !repeatsQuote && <Quote line={quoted} />}
-        {line.kind === 'deleted' ? (
-          <p class="text deleted">
-            {line.text === '' ? say('deletedMessage') : say('deletedBy', { name: shown(line.text) })}
-          </p>
-        ) : (
-          text !== '' && <Text text={text} from={line.from} />
-        )}
-        {parts.length > 1 && <FileTiles lines={parts} />}
+        {renderText()}
+        {hasSeveralFiles && <FileTiles lines={parts} />}
         {/* Each file is a line of its own, which other clients can react and reply to. */}
         {parts.map((part) => (
           <Fragment key={part.id}>
@@ -331,9 +123,9 @@ function MessageContent(props: MessageProps): JSX.Element {
       </div>
       <span class="meta">
         {line.kind === 'edited' && <span>{say('edited')}</span>}
-        {author === 'me' && line.kind !== 'deleted' && showsState && <MessageState name={state} />}
+        {showsState && <MessageState name={state} />}
       </span>
-      {line.kind !== 'deleted' && (isHovered || !CAN_HOVER) && <MessageTools line={line} />}
+      {showsTools && <MessageTools line={line} />}
     </li>
   );
 }
@@ -345,7 +137,7 @@ interface GutterProps extends Pick<MessageProps, 'line'> {
 /**
  * The gutter beside a message. It shows the author's avatar or, for follow-up messages, the time on hover.
  */
-function Gutter({ line: { from, time }, position }: GutterProps): JSX.Element {
+export function Gutter({ line: { from, time }, position }: GutterProps): JSX.Element {
   const { shown } = useContext(NamesContext);
   if (position === 'first') return <Avatar name={from} shown={shown(from)} />;
   return (
@@ -359,8 +151,10 @@ function Gutter({ line: { from, time }, position }: GutterProps): JSX.Element {
 type QuotedLine = ConversationLine | 'loading' | 'hidden';
 
 /** Looks up the message that a line replies to. */
-const quotedBy = ({ about }: ConversationLine, quoted: ChatState['quoted']): QuotedLine =>
-  quoted.has(about) ? (quoted.get(about) ?? 'hidden') : 'loading';
+export function quotedBy({ about }: ConversationLine, quoted: ChatState['quoted']): QuotedLine {
+  if (!quoted.has(about)) return 'loading';
+  return quoted.get(about) ?? 'hidden';
+}
 
 const MAX_QUOTE_CHARACTERS = 160;
 
@@ -427,7 +221,7 @@ function reactorNames({ by, count }: Reaction, { me, shown }: Names): string {
 export const RepliesContext = createContext<ReplySummaries>(new Map());
 
 /** The button that counts the replies to the message `id`, and opens the thread at the message `opens`. */
-function RepliesButton({
+export function RepliesButton({
   id,
   opens = id,
 }: {
@@ -498,45 +292,4 @@ export function MessageState({ name }: { readonly name: keyof typeof ICONS }): J
       <span class="for-readers">{say(name)}</span>
     </span>
   );
-}
-
-/** The text of a line that is not a message, such as a topic change. */
-function EventText({ line }: { readonly line: ConversationLine }): JSX.Element {
-  return <>{eventText(line, useContext(NamesContext))}</>;
-}
-
-/**
- * Returns the sentence for an event. Depending on the kind, the line's `text` is an account, a room or the
- * topic. A `clearing` records that an operator purged a user's messages.
- */
-function eventText(line: ConversationLine, { shown, title }: Names): ComponentChildren {
-  const { kind, text, conversation } = line;
-  const name = shown(line.from);
-  const room = <a href={conversationAddress(text)}>{title(text)}</a>;
-  // A direct conversation is named after the other person, so this is true if they caused the event.
-  const isFromThem = conversation === line.from;
-  switch (kind) {
-    case 'left':
-      return text === '' ? say('left', { name }) : say('removed', { name: shown(text), other: name });
-    case 'topic':
-      return text === '' ? say('clearedTopic', { name }) : say('setTopic', { name, topic: text });
-    case 'owner':
-      return say('ownsRoom', { name: shown(text) });
-    case 'invitation':
-      return isFromThem
-        ? sayWith('invitedYou', { name, room })
-        : sayWith('youInvited', { name: shown(conversation), room });
-    case 'removal':
-      return isFromThem
-        ? say('removedYou', { name, room: title(text) })
-        : say('youRemoved', { name: shown(conversation), room: title(text) });
-    case 'clearing': {
-      const purgedUser = clearingIn(line)?.name;
-      return purgedUser === undefined ? text : say('messagesPurged', { name: shown(purgedUser) });
-    }
-    case 'room':
-      return displayNameText(name, text, conversation) ?? roomEventText(name, text, shown);
-    default:
-      return text;
-  }
 }

@@ -8,7 +8,7 @@ export interface ThreadPurpose {
   readonly shouldFocusComposer?: true;
 }
 
-interface OpenThread {
+export interface OpenThread {
   /** The ID of the thread's first message; 0 if no thread is open. */
   readonly rootId: number;
   readonly purpose: ThreadPurpose;

@@ -16,8 +16,8 @@ export function StickyDay({ scroller }: { readonly scroller: RefObject<HTMLEleme
 
     const update = (): void => {
       const rows = element.querySelectorAll<HTMLElement>('[data-time]');
-      const time =
-        rows[countRowsAbove(rows, 'top', element.getBoundingClientRect().top) - 1]?.dataset['time'];
+      const rowsAbove = countRowsAbove(rows, 'top', element.getBoundingClientRect().top);
+      const time = rows[rowsAbove - 1]?.dataset['time'];
       setDay(time === undefined ? '' : dayName(time));
     };
 

@@ -61,13 +61,15 @@ function FormattedText({ text: fullText, from }: TextProps): JSX.Element {
         )}
       </>
     );
+
+  const isOnlyEmoji = countOnlyEmoji(text.trim(), MAX_LARGE_EMOJI) > 0;
   return (
     // A browser's translator replaces the text nodes, so an edit needs a new element. The rest of the page
     // opts out of translation.
     <div
       key={text}
       translate
-      class={`text ${countOnlyEmoji(text.trim(), MAX_LARGE_EMOJI) > 0 ? 'only-emoji' : ''} ${isAction ? 'action' : ''}`}
+      class={`text ${isOnlyEmoji ? 'only-emoji' : ''} ${isAction ? 'action' : ''}`}
       dir="auto"
     >
       {isAction && <Actor name={from} />}
@@ -239,9 +241,8 @@ function linkAttributes(url: string): {
 } {
   const hash = clusterLinkHash(url) ?? '';
   const { conversation, line, displayName } = parseRoute(hash);
-  return conversation === null && line === null && displayName === undefined
-    ? { href: url, target: '_blank', rel: 'noopener noreferrer nofollow' }
-    : { href: hash };
+  const isExternal = conversation === null && line === null && displayName === undefined;
+  return isExternal ? { href: url, target: '_blank', rel: 'noopener noreferrer nofollow' } : { href: hash };
 }
 
 /** Renders `@ann` or `#lobby` as a mention or link, if that account or room exists. */
@@ -249,8 +250,10 @@ function Name({ name }: { readonly name: string }): JSX.Element {
   const { me, shown, isPerson, isRoom, title } = useContext(NamesContext);
   if (name.startsWith('#'))
     return isRoom(name) ? <a href={conversationAddress(name)}>{title(name)}</a> : <>{name}</>;
+
   const person = name.slice(1);
-  if (name === HERE || ['all', keyOf(me)].includes(keyOf(person)))
+  const includesUser = name === HERE || ['all', keyOf(me)].includes(keyOf(person));
+  if (includesUser)
     return (
       <mark class="mention" translate={false}>
         @{name === HERE ? 'here' : shown(person)}

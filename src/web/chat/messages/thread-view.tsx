@@ -4,11 +4,12 @@
  * appears only in the thread, and not in the room.
  */
 
-import type { JSX } from 'preact';
+import type { JSX, RefObject } from 'preact';
 import { useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { partsOf } from '../../../chat/text/whole-message.ts';
 import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
-import { Composer, useComposerTarget, useTargetProps } from '../composer/composer.tsx';
+import { useComposerTarget, useTargetProps } from '../composer/composer-target.ts';
+import { Composer } from '../composer/composer.tsx';
 import { useFiles } from '../files/file-field.tsx';
 import { Gallery } from '../files/gallery.tsx';
 import { say } from '../i18n/say.ts';
@@ -27,7 +28,7 @@ import type { Page } from '../model/history.ts';
 import { mayPreview, readRequest } from '../model/membership.ts';
 import { conversationName } from '../model/names.ts';
 import { sharesQuote, continuesGroup } from '../model/rows.ts';
-import { currentThreadLines } from '../model/threads.ts';
+import { currentThreadLines, threadDraftKey } from '../model/threads.ts';
 import { MuteThread } from '../navigation/activity.tsx';
 import { ReadOnlyNotice } from '../navigation/join-room.tsx';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
@@ -37,11 +38,13 @@ import { hasUserFocus } from '../session/tab.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
 import { hasKeyboard, IconButton, Problem } from '../ui/elements.tsx';
 import { NamesContext } from '../ui/names-context.ts';
-import { MessageActionsContext } from './message-actions.ts';
+import { MessageActionsContext, type MessageActions } from './message-actions.ts';
+import { MessagePage } from './message-page.tsx';
 import { useMessageSheets } from './message-sheets.tsx';
-import { RepliesContext, MessagePage } from './message.tsx';
-import { moveAmongMessages, highlight, openRowMenu, onLongPress } from './messages.tsx';
+import { RepliesContext } from './message.tsx';
 import { threadEntry, type ThreadPurpose } from './open-thread.ts';
+import { moveAmongMessages, openRowMenu, onLongPress } from './row-events.ts';
+import { highlight } from './scroll-position.ts';
 import { StickyDay } from './sticky-day.tsx';
 import { RefusedMessages, type Refusals, WaitingMessage } from './unsent-messages.tsx';
 import { useVisibleRows } from './visible-rows.ts';
@@ -65,53 +68,36 @@ const NO_REPLIES = new Map();
 /** A `Watch` that does nothing. A thread is always rendered in full, because few threads are long. */
 const watchNothing = () => (): void => undefined;
 
+/** The loaded part of a thread. */
+interface Thread {
+  /** The first message and the replies, oldest first. */
+  readonly lines: readonly ConversationLine[];
+  /** The same lines as a page to render. */
+  readonly page: Page;
+  /** The IDs of the lines. The first message is among them even if it is missing. */
+  readonly ids: ReadonlySet<number>;
+  readonly isLoaded: boolean;
+}
+
 /** The thread panel beside the conversation. It shows a message, all its replies, and a composer. */
 export function ThreadView(props: ThreadViewProps): JSX.Element {
-  const { rootId, purpose, conversation, state, session, drafts, recentEmoji, refusals, onClose } = props;
+  const { rootId, purpose, conversation, state, session, drafts, recentEmoji } = props;
   const { shown, me } = useContext(NamesContext);
-  const { fetchedLines, isLoaded } = useThread(rootId, conversation, state, session);
-  const { pages, excerpt } = conversation;
-  const lines = useMemo(
-    () => currentThreadLines(fetchedLines, [...(excerpt?.pages ?? []), ...pages]),
-    [fetchedLines, pages, excerpt],
-  );
-  const page = useMemo(
-    (): Page => ({ key: -rootId, lines: lines.map((line) => withoutRootQuote(line, rootId)) }),
-    [lines],
-  );
-  const lineIds = new Set([rootId, ...lines.map(({ id }) => id)]);
-  const isInThread = ({ about }: { readonly about: number }): boolean => lineIds.has(about);
-  const edits = useMemo(() => pendingEdits(state), [state.outgoing]);
+  const thread = useThread(props);
+  const { lines, page, isLoaded } = thread;
   const [problem, setProblem] = useState('');
   const showOutcome = (outcome: Outcome): void => setProblem(outcome.kind === 'done' ? '' : outcome.why);
-  // The thread has its own draft key, so that its draft and files are separate from the conversation's.
-  const draftKey = `/${rootId}`;
+
+  const draftKey = threadDraftKey(rootId);
   const target = useComposerTarget({ ...conversation, name: draftKey }, session, drafts);
-  const { replyingTo } = target;
   const targetProps = useTargetProps(target, conversation.name, session, showOutcome);
   const isPreview = mayPreview(state, conversation.name);
   const files = useFiles(draftKey, session, supports(state, 'fileReplies') && !isPreview, setProblem);
+
   // Whether replies are sent as comments by default. A checkbox also sends one to the room.
   const staysInThread = useHasComments(rootId, conversation.name, state);
   const [alsoSendsToRoom, setAlsoSendsToRoom] = useState(false);
-  const send = (text: string): void => {
-    const about = replyingTo?.id ?? rootId;
-    const destination = {
-      to: conversation.name,
-      ...(staysInThread && !alsoSendsToRoom && ({ isComment: true } as const)),
-    };
-    if (files.field?.hasFiles === true) session.files.send(draftKey, text, { ...destination, id: about });
-    else session.send({ ...destination, text, about });
-    target.replyTo(null);
-    setAlsoSendsToRoom(false);
-    scroller.current?.scrollTo({ top: 0, behavior: 'instant' });
-  };
-  const editPrevious = (): void => {
-    const mine = lines.filter((line) => isText(line) && !line.isContinued && keyOf(line.from) === keyOf(me));
-    const previous = mine.findLast(({ id }) => id < (target.editing?.id ?? Infinity));
-    if (previous !== undefined) target.edit(previous);
-  };
-  const room = state.rooms.get(keyOf(conversation.name));
+
   const { actions, sheet } = useMessageSheets({
     conversation,
     state,
@@ -122,37 +108,67 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
     onThread: null,
     onOutcome: showOutcome,
   });
+
   useEffect(() => {
     // The reactions of a page are requested only once, so this waits until the whole thread is loaded.
     if (isLoaded) session.annotations.loadPages(conversation.name, [page]);
     void session.people.ensure(lines.map(({ from }) => from));
   }, [session, page, isLoaded]);
+
   const scroller = useRef<HTMLDivElement>(null);
-  // Marks the visible replies as read in Activity, the user's list of mentions and replies. They stay unread
-  // in the room, which stores only the last line read.
-  const visibleRows = useVisibleRows(scroller, true, ({ first: top, last }) => {
-    if (hasUserFocus()) session.activity.markRead(({ id }) => lineIds.has(id) && id >= top && id <= last);
-  });
-  useEffect(() => {
-    visibleRows.checkSoon();
-    addEventListener('focus', visibleRows.checkSoon);
-    return () => removeEventListener('focus', visibleRows.checkSoon);
-  }, [lines, state.activity?.lines]);
-  const panel = useRef<HTMLElement>(null);
-  // Records the focused element before the field takes the focus, to restore it on closing.
-  const [focusedBefore] = useState(() => document.activeElement);
-  useLayoutEffect(() => {
-    if (!hasKeyboard()) panel.current?.focus();
-    return () => {
-      if (focusedBefore instanceof HTMLElement) focusedBefore.focus();
-    };
-  }, []);
-  useLayoutEffect(() => {
-    if (purpose.shouldFocusComposer === true) panel.current?.querySelector('textarea')?.focus();
-  }, [purpose]);
-  /** The last `purpose` whose target reply has been scrolled to, so that it is scrolled to only once. */
-  const [scrolledFor, setScrolledFor] = useState<ThreadPurpose | null>(null);
-  const openMenu = (row: HTMLElement): void => openRowMenu(row, lines, actions.onMenu);
+  const onScroll = useReadInActivity(props, thread, scroller);
+  const panel = usePanelFocus(purpose);
+
+  const send = (text: string): void => {
+    const about = target.replyingTo?.id ?? rootId;
+    const to = conversation.name;
+    const destination = staysInThread && !alsoSendsToRoom ? { to, isComment: true as const } : { to };
+    if (files.field?.hasFiles === true) session.files.send(draftKey, text, { ...destination, id: about });
+    else session.send({ ...destination, text, about });
+
+    target.replyTo(null);
+    setAlsoSendsToRoom(false);
+    scroller.current?.scrollTo({ top: 0, behavior: 'instant' });
+  };
+
+  /** Starts editing the user's last message, or the one before the message that is being edited. */
+  const editPrevious = (): void => {
+    const previous = ownMessageBefore(lines, me, target.editing);
+    if (previous !== undefined) target.edit(previous);
+  };
+
+  /** Returns the composer, or what replaces it for a user who cannot write here. */
+  const renderFooter = (): JSX.Element => {
+    if (props.joinPrompt) return props.joinPrompt;
+    const room = state.rooms.get(keyOf(conversation.name));
+    if (room?.mayWrite === false) return <ReadOnlyNotice room={room} draft={drafts.of(draftKey)} />;
+
+    return (
+      <Composer
+        draftKey={draftKey}
+        room={isDirectOrGroup(state, conversation.name) ? null : conversation.name}
+        session={session}
+        label={say('yourReply')}
+        drafts={drafts}
+        recentEmoji={recentEmoji}
+        people={() => session.mentionable(conversation.name)}
+        files={files.field}
+        {...targetProps}
+        onSend={send}
+        onEditPrevious={editPrevious}
+      >
+        {staysInThread && target.editing === null && (
+          <AlsoSendToRoom
+            room={conversationName(state, conversation.name)}
+            isChecked={alsoSendsToRoom}
+            panel={panel}
+            onChange={setAlsoSendsToRoom}
+          />
+        )}
+      </Composer>
+    );
+  };
+
   const author = lines[0] === undefined ? '' : shown(lines[0].from);
   return (
     <section
@@ -163,118 +179,225 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
       data-drop={say('dropFiles')}
       {...files.dropping}
     >
-      <header>
-        <div class="who">
-          <h2 dir="auto">{say('replies')}</h2>
-          <p class="soft" dir="auto">
-            {isRoom(conversation.name) && `${conversationName(state, conversation.name)} · `}
-            {say('toPerson', { name: author })}
-          </p>
-        </div>
-        {isRoom(conversation.name) && !isPreview && (
-          <MuteThread first={rootId} state={state} session={session} />
-        )}
-        <IconButton icon="close" label={say('closeReplies')} onClick={onClose} />
-      </header>
+      <ThreadHeader {...props} author={author} isPreview={isPreview} />
       <MessageActionsContext.Provider value={actions}>
         <RepliesContext.Provider value={NO_REPLIES}>
           <Gallery lines={lines}>
-            <div class="messages">
-              <div
-                class="scroller"
-                ref={scroller}
-                onScroll={visibleRows.checkSoon}
-                tabIndex={0}
-                role="region"
-                aria-label={say('replies')}
-                onKeyDown={(event) => {
-                  if (event.key === 'Escape') onClose();
-                  else moveAmongMessages(event, openMenu);
-                }}
-                onContextMenu={(event) => onLongPress(event, openMenu)}
-              >
-                <div class="content">
-                  <MessagePage
-                    page={page}
-                    before={undefined}
-                    me={me}
-                    receivedUpTo={conversation.receivedUpTo}
-                    firstUnread={0}
-                    targetId={isLoaded && scrolledFor !== purpose ? (purpose.replyId ?? null) : null}
-                    isThread
-                    keptId={rootId}
-                    watch={watchNothing}
-                    quoted={state.quoted}
-                    edits={edits}
-                    reactions={conversation.reactions}
-                    onFound={(row) => {
-                      highlight(row);
-                      setScrolledFor(purpose);
-                    }}
-                  />
-                  <ol class="lines">
-                    {unconfirmedIn(state, conversation)
-                      .filter(isInThread)
-                      .map(({ text, about }, at) => (
-                        // A direct reply to the first message does not quote it.
-                        <WaitingMessage
-                          key={at}
-                          text={text}
-                          quoted={about === rootId ? null : state.quoted.get(about)}
-                          repeatsQuote={at === 0 && sharesQuote(lines.at(-1), about)}
-                          follows={
-                            at > 0 ||
-                            (lines.at(-1)?.about !== 0 && continuesGroup(lines.at(-1), me, Date.now()))
-                          }
-                        />
-                      ))}
-                    <RefusedMessages refusals={{ ...refusals, all: refusals.all.filter(isInThread) }} />
-                  </ol>
-                </div>
-              </div>
-              <StickyDay scroller={scroller} />
-            </div>
+            <ThreadMessages
+              {...props}
+              thread={thread}
+              me={me}
+              scroller={scroller}
+              onScroll={onScroll}
+              onMenu={actions.onMenu}
+            />
           </Gallery>
         </RepliesContext.Provider>
         <Problem text={problem} />
-        {props.joinPrompt ??
-          (room?.mayWrite === false ? (
-            <ReadOnlyNotice room={room} draft={drafts.of(draftKey)} />
-          ) : (
-            <Composer
-              draftKey={draftKey}
-              room={isDirectOrGroup(state, conversation.name) ? null : conversation.name}
-              session={session}
-              label={say('yourReply')}
-              drafts={drafts}
-              recentEmoji={recentEmoji}
-              people={() => session.mentionable(conversation.name)}
-              files={files.field}
-              {...targetProps}
-              onSend={send}
-              onEditPrevious={editPrevious}
-            >
-              {staysInThread && target.editing === null && (
-                <label class="also">
-                  <input
-                    type="checkbox"
-                    checked={alsoSendsToRoom}
-                    onChange={({ currentTarget }) => {
-                      setAlsoSendsToRoom(currentTarget.checked);
-                      // After a click, Enter must still send the text.
-                      if (currentTarget.closest('.also:hover') !== null && hasKeyboard())
-                        panel.current?.querySelector('textarea')?.focus();
-                    }}
-                  />
-                  {say('alsoSendTo', { room: conversationName(state, conversation.name) })}
-                </label>
-              )}
-            </Composer>
-          ))}
+        {renderFooter()}
         {sheet}
       </MessageActionsContext.Provider>
     </section>
   );
+}
+
+/** Finds the user's last message before `line`, or their very last one if that is null. */
+function ownMessageBefore(
+  lines: readonly ConversationLine[],
+  me: string,
+  line: ConversationLine | null,
+): ConversationLine | undefined {
+  // A continued line only holds a further file of the message before it.
+  const mine = lines.filter((one) => isText(one) && !one.isContinued && keyOf(one.from) === keyOf(me));
+  return mine.findLast(({ id }) => id < (line?.id ?? Infinity));
+}
+
+interface ThreadHeaderProps extends ThreadViewProps {
+  /** The display name of the first message's author. */
+  readonly author: string;
+  /** Whether the user is reading the room without having joined it. */
+  readonly isPreview: boolean;
+}
+
+function ThreadHeader(props: ThreadHeaderProps): JSX.Element {
+  const { rootId, conversation, state, session, author, isPreview, onClose } = props;
+  return (
+    <header>
+      <div class="who">
+        <h2 dir="auto">{say('replies')}</h2>
+        <p class="soft" dir="auto">
+          {isRoom(conversation.name) && `${conversationName(state, conversation.name)} · `}
+          {say('toPerson', { name: author })}
+        </p>
+      </div>
+      {isRoom(conversation.name) && !isPreview && (
+        <MuteThread first={rootId} state={state} session={session} />
+      )}
+      <IconButton icon="close" label={say('closeReplies')} onClick={onClose} />
+    </header>
+  );
+}
+
+interface ThreadMessagesProps extends ThreadViewProps {
+  readonly thread: Thread;
+  readonly me: string;
+  readonly scroller: RefObject<HTMLDivElement | null>;
+  readonly onScroll: () => void;
+  readonly onMenu: MessageActions['onMenu'];
+}
+
+/** The scrolling list of the thread's messages, followed by the user's pending and refused replies. */
+function ThreadMessages(props: ThreadMessagesProps): JSX.Element {
+  const { rootId, purpose, conversation, state, refusals, thread, me, scroller, onScroll, onMenu, onClose } =
+    props;
+  const edits = useMemo(() => pendingEdits(state), [state.outgoing]);
+  const openMenu = (row: HTMLElement): void => openRowMenu(row, thread.lines, onMenu);
+
+  /** The last `purpose` whose target reply has been scrolled to, so that it is scrolled to only once. */
+  const [scrolledFor, setScrolledFor] = useState<ThreadPurpose | null>(null);
+  const mayScroll = thread.isLoaded && scrolledFor !== purpose;
+
+  const isInThread = ({ about }: { readonly about: number }): boolean => thread.ids.has(about);
+  const waiting = unconfirmedIn(state, conversation).filter(isInThread);
+  const lastLine = thread.lines.at(-1);
+  // A reply is never grouped with the first message, whose `about` is 0.
+  const followsOwnReply = lastLine?.about !== 0 && continuesGroup(lastLine, me, Date.now());
+
+  return (
+    <div class="messages">
+      <div
+        class="scroller"
+        ref={scroller}
+        onScroll={onScroll}
+        tabIndex={0}
+        role="region"
+        aria-label={say('replies')}
+        onKeyDown={(event) => {
+          if (event.key === 'Escape') onClose();
+          else moveAmongMessages(event, openMenu);
+        }}
+        onContextMenu={(event) => onLongPress(event, openMenu)}
+      >
+        <div class="content">
+          <MessagePage
+            page={thread.page}
+            before={undefined}
+            me={me}
+            receivedUpTo={conversation.receivedUpTo}
+            firstUnread={0}
+            targetId={mayScroll ? (purpose.replyId ?? null) : null}
+            isThread
+            keptId={rootId}
+            watch={watchNothing}
+            quoted={state.quoted}
+            edits={edits}
+            reactions={conversation.reactions}
+            onFound={(row) => {
+              highlight(row);
+              setScrolledFor(purpose);
+            }}
+          />
+          <ol class="lines">
+            {waiting.map(({ text, about }, at) => (
+              // A direct reply to the first message does not quote it.
+              <WaitingMessage
+                key={at}
+                text={text}
+                quoted={about === rootId ? null : state.quoted.get(about)}
+                repeatsQuote={at === 0 && sharesQuote(lastLine, about)}
+                follows={at > 0 || followsOwnReply}
+              />
+            ))}
+            <RefusedMessages refusals={{ ...refusals, all: refusals.all.filter(isInThread) }} />
+          </ol>
+        </div>
+      </div>
+      <StickyDay scroller={scroller} />
+    </div>
+  );
+}
+
+interface AlsoSendToRoomProps {
+  readonly room: string;
+  readonly isChecked: boolean;
+  readonly panel: RefObject<HTMLElement | null>;
+  readonly onChange: (isChecked: boolean) => void;
+}
+
+/** The checkbox that makes the next reply appear in the room, too. */
+function AlsoSendToRoom({ room, isChecked, panel, onChange }: AlsoSendToRoomProps): JSX.Element {
+  return (
+    <label class="also">
+      <input
+        type="checkbox"
+        checked={isChecked}
+        onChange={({ currentTarget }) => {
+          onChange(currentTarget.checked);
+
+          // After a click, Enter must still send the text.
+          const isByMouse = currentTarget.closest('.also:hover') !== null;
+          if (isByMouse && hasKeyboard()) panel.current?.querySelector('textarea')?.focus();
+        }}
+      />
+      {say('alsoSendTo', { room })}
+    </label>
+  );
+}
+
+/**
+ * Marks the visible replies as read in Activity, the user's list of mentions and replies. They stay unread in
+ * the room, which stores only the last line read. Returns the handler for scroll events.
+ */
+function useReadInActivity(
+  { state, session }: ThreadViewProps,
+  { lines, ids }: Thread,
+  scroller: RefObject<HTMLElement | null>,
+): () => void {
+  const visibleRows = useVisibleRows(scroller, true, ({ first, last }) => {
+    if (hasUserFocus()) session.activity.markRead(({ id }) => ids.has(id) && id >= first && id <= last);
+  });
+
+  useEffect(() => {
+    visibleRows.checkSoon();
+    addEventListener('focus', visibleRows.checkSoon);
+    return () => removeEventListener('focus', visibleRows.checkSoon);
+  }, [lines, state.activity?.lines]);
+  return visibleRows.checkSoon;
+}
+
+/** Moves the focus into the panel while it is open. Returns the ref for the panel. */
+function usePanelFocus(purpose: ThreadPurpose): RefObject<HTMLElement | null> {
+  const panel = useRef<HTMLElement>(null);
+
+  // Records the focused element before the field takes the focus, to restore it on closing.
+  const [focusedBefore] = useState(() => document.activeElement);
+  useLayoutEffect(() => {
+    if (!hasKeyboard()) panel.current?.focus();
+    return () => {
+      if (focusedBefore instanceof HTMLElement) focusedBefore.focus();
+    };
+  }, []);
+
+  useLayoutEffect(() => {
+    if (purpose.shouldFocusComposer === true) panel.current?.querySelector('textarea')?.focus();
+  }, [purpose]);
+  return panel;
+}
+
+/** Returns the thread as the cluster sent it, with the changes that have arrived in the conversation since. */
+function useThread({ rootId, conversation, state, session }: ThreadViewProps): Thread {
+  const { fetchedLines, isLoaded } = useFetchedThread(rootId, conversation, state, session);
+
+  const { pages, excerpt } = conversation;
+  const lines = useMemo(
+    () => currentThreadLines(fetchedLines, [...(excerpt?.pages ?? []), ...pages]),
+    [fetchedLines, pages, excerpt],
+  );
+  const page = useMemo(
+    (): Page => ({ key: -rootId, lines: lines.map((line) => withoutRootQuote(line, rootId)) }),
+    [lines],
+  );
+  return { lines, page, ids: new Set([rootId, ...lines.map(({ id }) => id)]), isLoaded };
 }
 
 /** Removes the quote from a direct reply to the thread's first message. */
@@ -286,8 +409,10 @@ const withoutRootQuote = (line: ConversationLine, rootId: number): ConversationL
  * written offline after a reload does not go to the room.
  */
 function useHasComments(rootId: number, name: string, state: ChatState): boolean {
+  // The saved value counts only until the room is loaded.
   const stored = state.rooms.has(keyOf(name)) ? undefined : threadEntry().hasComments;
   const staysInThread = stored ?? hasComments(state, name);
+
   useLayoutEffect(() => {
     if (threadEntry().thread === rootId)
       history.replaceState({ thread: rootId, hasComments: staysInThread }, '');
@@ -296,13 +421,16 @@ function useHasComments(rootId: number, name: string, state: ChatState): boolean
 }
 
 /** Loads a thread from the cluster, page by page. Until then, returns its first message if that is loaded. */
-function useThread(
+function useFetchedThread(
   rootId: number,
   conversation: Conversation,
   state: ChatState,
   session: ChatSession,
 ): { readonly fetchedLines: readonly ConversationLine[]; readonly isLoaded: boolean } {
-  const [loaded, setLoaded] = useState(() => [loadedLine(state, conversation.name, rootId) ?? []].flat());
+  const [loaded, setLoaded] = useState(() => {
+    const root = loadedLine(state, conversation.name, rootId);
+    return root === undefined ? [] : [root];
+  });
   const [isLoaded, setIsLoaded] = useState(false);
   const isConnected = state.connection.kind === 'connected';
 
@@ -337,9 +465,13 @@ function useThread(
   });
 
   // Prefers the copies in `state.quoted`, which receive edits and deletions even if the room has not loaded
-  // these lines.
+  // these lines. Null there means that the user can no longer see the line.
   const fetchedLines = useMemo(
-    () => loaded.flatMap((line) => (state.quoted.has(line.id) ? (state.quoted.get(line.id) ?? []) : line)),
+    () =>
+      loaded.flatMap((line) => {
+        if (!state.quoted.has(line.id)) return [line];
+        return state.quoted.get(line.id) ?? [];
+      }),
     [loaded, state.quoted],
   );
   return { fetchedLines, isLoaded };

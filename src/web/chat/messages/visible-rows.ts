@@ -13,7 +13,7 @@ import { NOTHING_VISIBLE, type VisibleRange } from '../model/reading.ts';
  */
 const CHECK_AFTER_MS = 300;
 
-interface VisibleRows {
+export interface VisibleRows {
   /**
    * ID of the first message of the range that the user has scrolled through without a jump
    * (`VisibleRange.from`); null before the first check.

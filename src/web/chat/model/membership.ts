@@ -7,6 +7,10 @@ import { keyOf } from './conversation.ts';
 export const isMemberOf = (room: Room | undefined): boolean =>
   room?.role === 'owner' || room?.role === 'member';
 
+/** Whether the user is the room's owner or one of its operators, which the page calls moderators. */
+export const isRoomOperator = (room: Room | undefined): boolean =>
+  room?.rank === 'owner' || room?.rank === 'operator';
+
 /**
  * Whether this is an open room that shows its history, and that the user has not joined. A node still refuses
  * the preview if it would refuse the join.

@@ -3,6 +3,9 @@ import type { ChatState } from './chat-state.ts';
 import { isText, type Conversation } from './conversation.ts';
 import { firstId, isReply, type Page } from './history.ts';
 
+/** The key of a thread's draft and files, which keeps them apart from those of its conversation. */
+export const threadDraftKey = (rootId: number): string => `/${rootId}`;
+
 /**
  * Returns the current lines (messages) of a thread, with later replies, edits and purges applied. A purge is
  * an operator's removal of a user's messages.
@@ -53,15 +56,25 @@ export function rootlessThreads(
   const loadedFrom = older === 'nothing' ? 0 : (firstId(pages) ?? 0);
   /** The thread of each loaded line; null if it is in no rootless thread. */
   const threads = new Map<number, RootlessThread | null>();
-  const byRoot = new Map<number, readonly [number, RootlessThread]>();
+  const threadOf = (line: ConversationLine): RootlessThread | null => {
+    if (!isReply(line)) return null;
+
+    // Lines are visited in order, so a loaded parent has been visited, and the reply is in the same thread.
+    const { id, about: parentId } = line;
+    const parentThread = threads.get(parentId);
+    if (parentThread !== undefined) return parentThread;
+
+    // The parent is gone if it should be among the loaded lines, or if the cluster did not return it.
+    const isParentGone = parentId > loadedFrom || quoted.get(parentId) === null;
+    return isParentGone ? { rootId: parentId, replyId: id } : null;
+  };
+
+  const byRoot = new Map<number, readonly [firstCommentId: number, RootlessThread]>();
   for (const line of pages.flatMap(({ lines }) => lines)) {
-    const { id, about } = line;
-    const lacksParent = !threads.has(about) && (about > loadedFrom || quoted.get(about) === null);
-    const ofParent = lacksParent ? { rootId: about, replyId: id } : threads.get(about);
-    const thread = isReply(line) ? (ofParent ?? null) : null;
-    threads.set(id, thread);
+    const thread = threadOf(line);
+    threads.set(line.id, thread);
     if (thread !== null && line.isComment && isText(line) && !byRoot.has(thread.rootId))
-      byRoot.set(thread.rootId, [id, thread]);
+      byRoot.set(thread.rootId, [line.id, thread]);
   }
   return new Map(byRoot.values());
 }

@@ -1,0 +1,197 @@
+/*
+ * Tracks the composer's target, which is the message that the user is replying to or editing. A
+ * `ConversationLine` is one stored message.
+ */
+
+import { useCallback, useEffect, useMemo, useState } from 'preact/hooks';
+import { captionEdits, contentOf } from '../../../chat/text/whole-message.ts';
+import type { ConversationLine } from '../../../client/server-line.ts';
+import { linesOf, type Conversation } from '../model/conversation.ts';
+import { loadedMessage } from '../model/rows.ts';
+import type { ChatSession, Outcome } from '../session/chat-session.ts';
+import type { Drafts, Edit } from '../session/drafts.ts';
+import { deleteMessage } from '../session/related-lines.ts';
+import { useAsyncEffect } from '../ui/async-effect.ts';
+
+/** A message that is being edited. Its `text` is only the caption, without the addresses of its files. */
+export type EditedMessage = ConversationLine & { readonly hasFiles: boolean };
+
+/** The composer's target, if any: the message being replied to, or the user's own message being edited. */
+export interface ComposerTarget {
+  readonly replyingTo: ConversationLine | null;
+  readonly editing: ConversationLine | null;
+  /** Whether the user has left an edit unfinished. */
+  readonly hasUnfinishedEdit: boolean;
+  readonly replyTo: (line: ConversationLine | null) => void;
+  readonly edit: (line: ConversationLine) => void;
+  /** Resumes the unfinished edit. */
+  readonly resumeEdit: () => void;
+  /** Ends the edit. With `unfinished`, the typed text is kept so that it can be resumed. */
+  readonly stopEditing: (how: 'unfinished' | 'done') => void;
+}
+
+/** Tracks the message being replied to or edited in a conversation. Like the draft, it survives a reload. */
+export function useComposerTarget(
+  conversation: Conversation,
+  session: ChatSession,
+  drafts: Drafts,
+): ComposerTarget {
+  const { name } = conversation;
+  const { replyingTo, editing, setRepliedTo, setEdited } = useSavedTarget(conversation, session, drafts);
+  const [pausedEdit, setPausedEdit] = useState<(Edit & { readonly line: ConversationLine }) | null>(null);
+
+  /** Keeps a changed edit in memory, so that the user can resume it. */
+  const pauseEdit = (): void => {
+    const savedEdit = drafts.editIn(name);
+    const isChanged =
+      savedEdit !== null && editing !== null && savedEdit.text !== asEdited(session, editing).text;
+    if (isChanged) setPausedEdit({ ...savedEdit, line: editing });
+    drafts.saveEdit(name, null);
+  };
+
+  const replyTo = useCallback(
+    (line: ConversationLine | null): void => {
+      drafts.saveReply(name, line?.id ?? 0);
+      setRepliedTo(line);
+    },
+    [drafts, name],
+  );
+
+  return {
+    replyingTo,
+    editing,
+    hasUnfinishedEdit: pausedEdit !== null && editing === null,
+    replyTo,
+    edit: (line) => {
+      if (line.id !== editing?.id) pauseEdit();
+      setEdited(line);
+    },
+    resumeEdit: () => {
+      if (pausedEdit === null) return;
+      drafts.saveEdit(name, pausedEdit);
+      setEdited(pausedEdit.line);
+      setPausedEdit(null);
+    },
+    stopEditing: (how) => {
+      if (how === 'unfinished') pauseEdit();
+      else setPausedEdit(null);
+      drafts.saveEdit(name, null);
+      setEdited(null);
+    },
+  };
+}
+
+interface SavedTarget extends Pick<ComposerTarget, 'replyingTo' | 'editing'> {
+  readonly setRepliedTo: (line: ConversationLine | null) => void;
+  readonly setEdited: (line: ConversationLine | null) => void;
+}
+
+/** Holds the target. It restores the one that is saved with the draft, and drops one that has been deleted. */
+function useSavedTarget(conversation: Conversation, session: ChatSession, drafts: Drafts): SavedTarget {
+  const { name } = conversation;
+  const [repliedTo, setRepliedTo] = useState<ConversationLine | null>(null);
+  const [edited, setEdited] = useState<ConversationLine | null>(null);
+
+  // Either message may have been deleted on another device.
+  const editing = edited !== null && isNotDeleted(conversation, edited) ? edited : null;
+  const replyingTo = repliedTo !== null && isNotDeleted(conversation, repliedTo) ? repliedTo : null;
+
+  /** Moves the typed text into the draft when the message being edited is gone. */
+  const moveEditToDraft = (): void => {
+    const text = drafts.editIn(name)?.text ?? '';
+    drafts.saveEdit(name, null);
+    drafts.restore(name, text);
+  };
+
+  useAsyncEffect([name], async (isCurrent) => {
+    const find = async (id: number): Promise<ConversationLine | null> => {
+      const line = linesOf(conversation).find((one) => one.id === id) ?? (await session.annotations.find(id));
+      return line?.kind === 'deleted' ? null : line;
+    };
+
+    // Restores the saved reply. An ID of 0 means that there is none.
+    const replyId = drafts.replyIn(name);
+    const edit = drafts.editIn(name);
+    if (replyId > 0) void find(replyId).then((line) => isCurrent() && setRepliedTo(line));
+
+    // Restores the saved edit.
+    if (edit === null) return;
+    const line = await find(edit.id);
+    if (!isCurrent()) return;
+    if (line === null) moveEditToDraft();
+    else setEdited(line);
+  });
+
+  useEffect(() => {
+    const isEditedMessageDeleted = edited !== null && editing === null;
+    if (!isEditedMessageDeleted) return;
+
+    setEdited(null);
+    moveEditToDraft();
+  }, [edited, editing]);
+
+  return { replyingTo, editing, setRepliedTo, setEdited };
+}
+
+/**
+ * Whether a message can still be edited or replied to. It searches the newest pages and the `excerpt` of
+ * older history. A message that is not loaded is assumed to exist.
+ */
+const isNotDeleted = ({ pages, excerpt }: Conversation, { id }: ConversationLine): boolean =>
+  ![...pages, ...(excerpt?.pages ?? [])].some(({ lines }) =>
+    lines.some((line) => line.id === id && line.kind === 'deleted'),
+  );
+
+function asEdited(session: ChatSession, line: ConversationLine): EditedMessage {
+  const { caption, files } = contentOf(loadedMessage(session.state.value, line));
+  return { ...line, text: caption, hasFiles: files.length > 0 };
+}
+
+/** The composer's props for replying and editing. */
+export interface TargetProps {
+  /** The conversation of the messages, even in a thread view. */
+  readonly conversation: string;
+  /** The message that is being replied to. */
+  readonly replyingTo: ConversationLine | null;
+  readonly onCancelReply: () => void;
+  readonly editing: EditedMessage | null;
+  readonly onSaveEdit: (text: string) => void;
+  readonly onDelete: () => void;
+  readonly onStopEditing: () => void;
+  /** Resumes an unfinished edit; null if there is none. */
+  readonly onResumeEdit: (() => void) | null;
+}
+
+/** Turns a target into props for the composer. `onOutcome` receives the outcome of a deletion. */
+export function useTargetProps(
+  target: ComposerTarget,
+  conversation: string,
+  session: ChatSession,
+  onOutcome: (outcome: Outcome) => void,
+): TargetProps {
+  const { replyingTo, editing } = target;
+  const edited = useMemo(() => editing && asEdited(session, editing), [editing]);
+
+  const onSaveEdit = (caption: string): void => {
+    target.stopEditing('done');
+    if (editing === null) return;
+
+    // An edit is sent like a message that is no reply (`about: 0`), with the edited line's ID in `changes`.
+    const edits = captionEdits(loadedMessage(session.state.value, editing), caption);
+    for (const { id, text } of edits) session.send({ to: conversation, text, about: 0, changes: id });
+  };
+
+  return {
+    conversation,
+    replyingTo,
+    onCancelReply: () => target.replyTo(null),
+    editing: edited,
+    onSaveEdit,
+    onDelete: () => {
+      target.stopEditing('done');
+      if (editing !== null) void deleteMessage(session, editing).then(onOutcome);
+    },
+    onStopEditing: () => target.stopEditing('unfinished'),
+    onResumeEdit: target.hasUnfinishedEdit ? target.resumeEdit : null,
+  };
+}
