@@ -40,9 +40,11 @@ interface ActivityEntryProps {
 export function ActivityEntry({ state, isOpen }: ActivityEntryProps): JSX.Element | null {
   const { activity } = state;
   if (activity === null) return null;
+
   const newCount = newActivity(state).length;
   // If all loaded entries are new and older ones exist, the count is only a lower bound.
   const mayBeMore = activity.downTo > 0 && newCount === entriesOf(state).length && newCount > 0;
+
   return (
     <a
       class={`entry room ${newCount > 0 ? 'unread' : ''}`}
@@ -172,8 +174,10 @@ function useThreads(
     const found = shouldLoad ? await session.activity.threads() : null;
     if (isCurrent() && found !== null) setThreadPage(found);
   });
+
   const loadOlder = async (): Promise<void> => {
     const older = await session.activity.threads(threadPage.downTo);
+    // The older lines are dropped if the list was loaded again in the meantime.
     if (older !== null)
       setThreadPage((now) =>
         now === threadPage ? { ...older, lines: [...now.lines, ...older.lines] } : now,
@@ -228,6 +232,7 @@ function ActivityRow({ group, quote, unread, state, session }: ActivityRowProps)
     event.preventDefault();
     openThread(newest);
   };
+
   return (
     <a class={`entry ${isNew ? 'unread' : ''}`} href={`./${lineAddress(conversation, id)}`} onClick={open}>
       <Avatar name={from} shown={shown(from)} />
@@ -260,6 +265,7 @@ function ActivityRow({ group, quote, unread, state, session }: ActivityRowProps)
 function openThread({ conversation, id, thread, isComment }: Entry): void {
   // The link to a comment opens its thread, even if the first message is hidden from the user.
   location.hash = isComment === true ? lineAddress(conversation, id) : conversationAddress(conversation);
+
   // On a narrow screen the thread covers the room (see thread.css), so Back returns to Activity.
   if (matchMedia('(max-width: 68rem)').matches) history.replaceState({ thread }, '');
   else if (isComment !== true) history.pushState({ thread }, '');

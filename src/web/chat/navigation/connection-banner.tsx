@@ -19,9 +19,11 @@ export function ConnectionBanner({
   readonly connection: ConnectionState;
   readonly waiting: number;
 }): JSX.Element {
+  // A short election or switch is normal. Only one that lasts gets the more serious text.
   const isElecting = connection.kind === 'held' && connection.trouble.kind === 'electing';
   const hasLastedLong = useHasLastedLong(isElecting || connection.kind === 'moving');
   const text = bannerText(connection, waiting, hasLastedLong);
+
   return (
     <div
       class={`link-line ${connection.kind}`}
@@ -52,6 +54,7 @@ export function useHasLastedLong(condition: boolean): boolean {
  */
 function bannerText(connection: ConnectionState, waiting: number, hasLastedLong: boolean): string | null {
   const sendLaterText = waiting === 0 ? say('willSendLater') : say('pendingWillSendLater', { n: waiting });
+
   switch (connection.kind) {
     case 'connecting':
     case 'connected':

@@ -50,10 +50,12 @@ export function Directory({ kind, state, session, onClose }: DirectoryProps): JS
     const timer = setTimeout(() => void session.people.find(query.trim()), DEBOUNCE_MS);
     return () => clearTimeout(timer);
   }, [kind, query, session]);
+
   const label = say(kind === 'people' ? 'findPeople' : 'findRooms');
   const administrators = kind === 'people' ? administratorNames(state.people) : '';
   const entries =
     kind === 'people' ? personEntries(state, query, onClose) : roomEntries(state, query, onClose);
+
   return (
     <Dialog title={say(kind)} onClose={onClose}>
       <InputField label={label} type="search" autocapitalize="none" value={query} onText={setQuery} />
@@ -70,6 +72,7 @@ export function Directory({ kind, state, session, onClose }: DirectoryProps): JS
 }
 
 function personEntries(state: ChatState, query: string, onOpen: () => void): readonly JSX.Element[] {
+  // Someone who is online is listed even if their profile is not loaded.
   const known = new Map([...state.online].map(([key, name]) => [key, { name, displayName: '' }]));
   for (const [key, person] of state.people) known.set(key, person);
   known.delete(keyOf(state.account?.name ?? ''));
@@ -78,6 +81,7 @@ function personEntries(state: ChatState, query: string, onOpen: () => void): rea
   const all = [...known.values()].sort(
     (a, b) => presenceRank(a) - presenceRank(b) || sortName(a).localeCompare(sortName(b)),
   );
+
   return findNames(all, query.trim(), MAX_SHOWN).map(({ name }) => (
     <li key={name}>
       <PersonEntry
@@ -116,6 +120,8 @@ export function roomsMatching(state: ChatState, query: string): readonly Room[] 
   const rooms = [...state.rooms.values()]
     .filter(({ name }) => !isDirectOrGroup(state, name))
     .sort((a, b) => rank(a) - rank(b) || roomTitle(a).localeCompare(roomTitle(b)));
+
+  // The topic is searched as if it were part of the display name.
   const wanted = query.trim().replace(/^#/, '');
   const found = findNames(
     rooms.map((room) => ({
@@ -126,6 +132,7 @@ export function roomsMatching(state: ChatState, query: string): readonly Room[] 
     wanted,
     rooms.length,
   );
+
   return found
     .map(({ room }) => room)
     .sort((a, b) => exactness(state, a.name, wanted) - exactness(state, b.name, wanted))
@@ -157,6 +164,7 @@ export function bestFirst(
       (words.some((word) => word.startsWith(wanted)) ? 0 : 2) + (groupMembersOf(state, name) === null ? 0 : 1)
     );
   };
+
   return names
     .map((name) => ({ name, exact: exactness(state, name, query), rank: rank(name) }))
     .sort((a, b) => a.exact - b.exact || a.rank - b.rank)
@@ -176,6 +184,8 @@ export function conversationsMatching(
     [name, conversationName(state, name)].some((label) =>
       foldForSearch(label).includes(foldForSearch(query)),
     );
+
+  // A name may come from several of these lists, and the map keeps it once.
   const names = new Map(
     [...listedConversations(state), ...state.rooms.values()]
       .map(({ name }) => name)
@@ -204,6 +214,7 @@ export function Suggestions({
   const people = [...state.online.values()]
     .filter((name) => !known.has(keyOf(name)))
     .slice(0, MAX_SUGGESTIONS);
+
   return (
     <div class="suggestions">
       {rooms.length > 0 && <h2>{say('openRooms')}</h2>}
@@ -238,6 +249,7 @@ interface PersonEntryProps {
 export function PersonEntry({ name, state, fallbackText = '', onOpen }: PersonEntryProps): JSX.Element {
   const shown = isRoom(name) ? conversationName(state, name) : displayName(state.people, name);
   const isOnline = state.online.has(keyOf(name));
+
   const person = state.people.get(keyOf(name));
   const { away = '', status = '' } = person?.isDeactivated ? {} : (person ?? {});
   const details = [
@@ -248,6 +260,7 @@ export function PersonEntry({ name, state, fallbackText = '', onOpen }: PersonEn
   ]
     .filter(Boolean)
     .join(' · ');
+
   return (
     <a class="entry" href={`./${conversationAddress(name)}`} onClick={onOpen}>
       <Avatar
@@ -285,6 +298,7 @@ function RoomEntry({ room, state, onOpen }: RoomEntryProps): JSX.Element {
     say('members', { n: members }),
     topic,
   ];
+
   return (
     <a class="entry" href={`./${conversationAddress(name)}`} onClick={onOpen}>
       <Avatar name={name} />

@@ -54,8 +54,11 @@ function useRoomLookup(
   state: ChatState,
   session: ChatSession,
 ): readonly string[] | null {
+  // A `|` would end the field of the request.
   const name = `#${typedName(typed).replaceAll('|', ' ')}`;
   const mayBePerson = !typed.startsWith('#');
+
+  /** The rooms that the node has found for the name; null until it replies. */
   const [fromNode, setFromNode] = useState<readonly string[] | null>(null);
   useEffect(() => {
     // The room may be new, and only the node knows the former address of a room that the user is not in.

@@ -221,6 +221,7 @@ function useSearch(route: Route, showsList: boolean): Search {
 function moveInList(event: KeyboardEvent & { readonly currentTarget: HTMLElement }): void {
   const { key, target, currentTarget } = event;
   if (!['ArrowDown', 'ArrowUp', 'Enter'].includes(key) || isImeKey(event)) return;
+
   const showsResults = currentTarget.matches('.shows-results');
   const list = showsResults ? '.results' : '.sidebar';
   const focusable = [...currentTarget.querySelectorAll<HTMLElement>(`.sidebar input, ${list} a.entry`)];
@@ -246,6 +247,8 @@ function useStatusExpiry(people: ChatState['people'], session: ChatSession): voi
       if (endMs <= nowMs) session.state.change((state) => withoutEndedStatuses(state, nowMs));
       else timer = setTimeout(check, Math.min(endMs - nowMs, LONGEST_WAIT_MS));
     };
+
+    // `endMs` is infinite if no status has an end.
     if (endMs < Infinity) check();
     return () => clearTimeout(timer);
   }, [people, session]);
@@ -262,6 +265,7 @@ function useMessageLink(
 ): string | null {
   const [missingId, setMissingId] = useState<number | null>(null);
   const id = conversation === null ? line : null;
+
   useAsyncEffect([id, session, isSignedIn], async (isCurrent) => {
     if (id === null || !isSignedIn) return;
     const found = await session.annotations.find(id);
@@ -269,6 +273,7 @@ function useMessageLink(
     if (found === null) setMissingId(id);
     else location.replace(lineAddress(found.conversation, found.id));
   });
+
   if (id === null) return null;
   return say(missingId === id ? 'messageGone' : 'lookingForMessage');
 }
@@ -278,6 +283,7 @@ function useUnreadBadge({ alerts, others }: UnreadTotals): void {
   useEffect(() => {
     const plainTitle = others > 0 ? '• Conclave' : 'Conclave';
     document.title = alerts > 0 ? `(${alerts}) Conclave` : plainTitle;
+
     const icon = document.querySelector<HTMLLinkElement>('link[rel="icon"]');
     icon?.setAttribute('href', alerts > 0 ? '/icon-new.svg' : '/icon.svg');
     // Not all browsers support app badges, and some reject the call in private windows.
@@ -296,6 +302,7 @@ function useRoute(): Route {
     addEventListener('hashchange', onHashChange);
     return () => removeEventListener('hashchange', onHashChange);
   }, []);
+
   useEffect(() => {
     // Drops the line from the address, so that the same link works again and a reload shows the newest lines.
     if (route.conversation !== null && route.line !== null)

@@ -37,6 +37,7 @@ export function SearchDialog({
   onSearch,
   onClose,
 }: SearchDialogProps): JSX.Element {
+  // The form starts with the filters that are already in the search field.
   const initial = parseSearch(resolveFilters(searchText, state).text);
   const [fields, setFields] = useState<SearchFields>({
     ...initial,
@@ -48,16 +49,19 @@ export function SearchDialog({
     setFields({ ...fields, ...change });
     setProblem('');
   };
+
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     const typed = fields.from.trim();
     const author = typed === '' ? null : await resolvePerson(session, typed);
     if (author?.kind === 'unclear') return setProblem(author.why);
+
     const search = formatSearch({ ...fields, from: author?.name ?? '' });
     if (search === '') return setProblem(say('fillInOne'));
     onSearch(search);
     onClose();
   };
+
   const people = [...state.people.values()].map(({ name }) => shownName(state.people, name));
   return (
     <Dialog title={say('findTitle')} onClose={onClose}>
@@ -283,6 +287,7 @@ export async function search(session: ChatSession, typed: string, below = 0): Pr
   currentSearch = typed;
   const set = (change: Partial<ChatState>): void => state.change((now) => ({ ...now, ...change }));
   if (typed === '') return set({ found: null });
+
   // The page may not have the profiles of the people in the filters.
   for (const [, word = ''] of typed.matchAll(/(?<!\S)from:["“„«@]*([^\s"“”»]+)/gi))
     await session.findPeople(word);

@@ -42,16 +42,22 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
   const [people, setPeople] = useState({ query, names: [] as readonly string[] });
   /** The query of the results that are shown. They stay while the next ones are loading. */
   const [searched, setSearched] = useState('');
+
+  // The messages that were found; null until the first results arrive.
   const lines = state.found?.filter(({ kind }) => kind !== 'deleted') ?? null;
   const messages = useWholeTexts(lines ?? [], (line) => loadMessage(session, line));
   const textOf = useEmojiCodes(messages);
+
   useDebouncedEffect([query, session], DEBOUNCE_MS, async (isCurrent) => {
     const found = query.length >= MIN_QUERY_LENGTH ? await session.findPeople(query) : [];
     if (!isCurrent()) return;
     setPeople({ query, names: found.map(({ name }) => name) });
+
     await search(session, query);
     if (isCurrent()) setSearched(query);
   });
+
+  // Closing the results ends the search.
   useEffect(() => () => void search(session, ''), [session]);
 
   const shown = (name: string): string => shownName(state.people, name);

@@ -256,6 +256,7 @@ function useVisited(open: string | null): readonly string[] {
 function Invitations({ state }: { readonly state: ChatState }): JSX.Element | null {
   const invitations = [...state.rooms.values()].filter(({ role }) => role === 'invited');
   if (invitations.length === 0) return null;
+
   return (
     <ul class="invitations">
       {invitations.map(({ name, invitedBy }) => (
@@ -312,10 +313,12 @@ function ConversationList({
     browserStorage('localStorage').setItem(COLLAPSED_KEY + name, isCollapsed ? 'no' : 'yes');
     setIsCollapsed(!isCollapsed);
   };
+
   const hasUnread = ({ unread, notify }: Conversation): boolean => unread > 0 && notify !== 'none';
   const shown = isCollapsed
     ? conversations.filter((conversation) => isOpen(conversation) || hasUnread(conversation))
     : conversations;
+
   return (
     <>
       <div class="heading">
@@ -382,6 +385,7 @@ const PersonLink = memo(
     const { name } = conversation;
     const preview = previewOf(conversation);
     const time = lastMessageTime(conversation);
+
     return (
       <a
         class={`entry person ${unreadClass(conversation)}`}
