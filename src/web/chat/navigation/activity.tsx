@@ -6,7 +6,7 @@
  * exist. A comment is a reply that appears only in its thread.
  */
 
-import { Fragment, type JSX } from 'preact';
+import { Fragment, type ComponentChildren, type JSX } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { mentions } from '../../../chat/text/mentions.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
@@ -79,30 +79,13 @@ export function ActivityView({ state, session }: ChatProps): JSX.Element {
   const { activity } = state;
   const [view, setView] = useState<'activity' | 'threads'>('activity');
   const threads = useThreads(state, session, view === 'threads');
-  const me = state.account?.name ?? '';
-  const unread = unreadEntries(state);
-  const showsThreads = view === 'threads' && threads.lines.length > 0;
-  const groups = useMemo(() => {
-    const lines = showsThreads ? threads.lines.filter(({ id, thread }) => id !== thread) : entriesOf(state);
-    // Sorts by time, because an import assigns IDs room by room.
-    const sorted = lines.toSorted((a, b) => Date.parse(b.time) - Date.parse(a.time) || b.id - a.id);
-    return groupsOf(sorted, showsThreads ? null : me);
-  }, [showsThreads, threads.lines, activity?.lines, activity?.muted, me]);
-  /**
-   * Returns the message that a row quotes, which is the first of a thread, or the one that a mention replies
-   * to.
-   */
-  const quoteOf = ({ kind, newest }: Group): ConversationLine | null | undefined => {
-    const id = kind === 'replies' ? newest.thread : newest.about;
-    return state.quoted.get(id) ?? threads.lines.find((line) => line.id === id);
-  };
-  useEffect(() => {
-    void session.people.ensure(groups.flatMap(({ lines }) => lines.map(({ from }) => from)));
-    for (const { kind, newest } of showsThreads ? [] : groups) {
-      const about = kind === 'replies' ? newest.thread : newest.about;
-      void session.annotations.loadQuote({ kind: 'text', about, conversation: newest.conversation });
-    }
-  }, [session, groups, state.rules]);
+  const hasThreads = threads.lines.length > 0;
+  const showsThreads = view === 'threads' && hasThreads;
+  const groups = useGroups({ state, session }, threads, showsThreads);
+
+  const downTo = showsThreads ? threads.downTo : (activity?.downTo ?? 0);
+  const loadOlder = (): void => void (showsThreads ? threads.loadOlder() : session.activity.loadOlder());
+
   return (
     <section class="conversation" aria-label={say('activity')}>
       <header>
@@ -120,7 +103,7 @@ export function ActivityView({ state, session }: ChatProps): JSX.Element {
         )}
       </header>
       <div class="activity">
-        {threads.lines.length > 0 && (
+        {hasThreads && (
           <div class="views">
             <button type="button" aria-pressed={!showsThreads} onClick={() => setView('activity')}>
               {say('activityAll')}
@@ -132,33 +115,86 @@ export function ActivityView({ state, session }: ChatProps): JSX.Element {
         )}
         {activity === null && <p class="soft hint">{say('loading')}</p>}
         {activity !== null && groups.length === 0 && <p class="soft hint">{say('activityEmpty')}</p>}
-        <ol>
-          {groups.map((group, at) => {
-            const { id, time, thread } = group.newest;
-            return (
-              <Fragment key={group.kind === 'replies' ? thread : -id}>
-                {!isSameDay(groups[at - 1]?.newest.time ?? '', time) && <li class="date">{dayName(time)}</li>}
-                <li>
-                  <ActivityRow
-                    group={group}
-                    quote={quoteOf(group)}
-                    unread={unread}
-                    state={state}
-                    session={session}
-                  />
-                  {group.kind === 'replies' && <MuteThread first={thread} state={state} session={session} />}
-                </li>
-              </Fragment>
-            );
-          })}
-        </ol>
-        {(showsThreads ? threads.downTo : (activity?.downTo ?? 0)) > 0 && (
-          <Button onClick={() => void (showsThreads ? threads.loadOlder() : session.activity.loadOlder())}>
-            {say('activityOlder')}
-          </Button>
-        )}
+        <ActivityRows groups={groups} threadLines={threads.lines} state={state} session={session} />
+        {downTo > 0 && <Button onClick={loadOlder}>{say('activityOlder')}</Button>}
       </div>
     </section>
+  );
+}
+
+/**
+ * Returns the ID of the message that a row quotes, which is the first of a thread, or the one that a mention
+ * replies to.
+ */
+const quotedIdOf = ({ kind, newest }: Group): number => (kind === 'replies' ? newest.thread : newest.about);
+
+/** Returns the entries to show, grouped into rows, and loads their authors and quotes. */
+function useGroups(
+  { state, session }: ChatProps,
+  threads: EntryPage,
+  showsThreads: boolean,
+): readonly Group[] {
+  const { activity } = state;
+  const me = state.account?.name ?? '';
+  const groups = useMemo(() => {
+    // A thread's first message (`id === thread`) is quoted, and is not one of the row's replies.
+    const lines = showsThreads ? threads.lines.filter(({ id, thread }) => id !== thread) : entriesOf(state);
+    // Sorts by time, because an import assigns IDs room by room.
+    const sorted = lines.toSorted((a, b) => Date.parse(b.time) - Date.parse(a.time) || b.id - a.id);
+    return groupsOf(sorted, showsThreads ? null : me);
+  }, [showsThreads, threads.lines, activity?.lines, activity?.muted, me]);
+
+  useEffect(() => {
+    void session.people.ensure(groups.flatMap(({ lines }) => lines.map(({ from }) => from)));
+
+    // The list of threads comes with their first messages.
+    if (showsThreads) return;
+    for (const group of groups) {
+      const { conversation } = group.newest;
+      void session.annotations.loadQuote({ kind: 'text', about: quotedIdOf(group), conversation });
+    }
+  }, [session, groups, state.rules]);
+
+  return groups;
+}
+
+interface ActivityRowsProps extends ChatProps {
+  readonly groups: readonly Group[];
+  /** The lines of the user's threads, among which a quoted message may be found. */
+  readonly threadLines: readonly Entry[];
+}
+
+/** The rows, with the date above the first row of each day. */
+function ActivityRows({ groups, threadLines, state, session }: ActivityRowsProps): JSX.Element {
+  const unread = unreadEntries(state);
+  const quoteOf = (group: Group): ConversationLine | undefined => {
+    const id = quotedIdOf(group);
+    return state.quoted.get(id) ?? threadLines.find((line) => line.id === id);
+  };
+
+  return (
+    <ol>
+      {groups.map((group, at) => {
+        const { id, time, thread } = group.newest;
+        const isNewDay = !isSameDay(groups[at - 1]?.newest.time ?? '', time);
+        // A message may be both a mention and the first of a thread, so a mention's key is negative.
+        return (
+          <Fragment key={group.kind === 'replies' ? thread : -id}>
+            {isNewDay && <li class="date">{dayName(time)}</li>}
+            <li>
+              <ActivityRow
+                group={group}
+                quote={quoteOf(group)}
+                unread={unread}
+                state={state}
+                session={session}
+              />
+              {group.kind === 'replies' && <MuteThread first={thread} state={state} session={session} />}
+            </li>
+          </Fragment>
+        );
+      })}
+    </ol>
   );
 }
 
@@ -198,36 +234,25 @@ interface ActivityRowProps extends ChatProps {
  */
 function ActivityRow({ group, quote, unread, state, session }: ActivityRowProps): JSX.Element {
   const { kind, newest, lines } = group;
-  const { id, conversation, from, time, text, thread } = newest;
+  const { id, conversation, from, time, thread } = newest;
   const me = state.account?.name ?? '';
   const shown = (name: string): string => shownName(state.people, name);
-  const isMe = (name: string): boolean => keyOf(name) === keyOf(me);
+
   const isInRow = (line: Entry): boolean => (kind === 'mention' ? line.id === id : line.thread === thread);
   const isNew = unread.some(isInRow);
+
   const textOf = useEmojiCodes([quote, ...lines]);
+  const hasOneAuthor = lines.every((line) => line.from === from);
   const withAuthor = (line: ConversationLine): string =>
-    say(isMe(line.from) ? 'youSaid' : 'someoneSaid', {
+    say(keyOf(line.from) === keyOf(me) ? 'youSaid' : 'someoneSaid', {
       name: shown(line.from),
       text: plainTextWithNames(textOf(line), shown),
     });
-  const writers = [...new Set(lines.map((line) => line.from).toReversed())].filter((name) => !isMe(name));
-  const hasOneAuthor = lines.every((line) => line.from === from);
-  const unnamedCount = writers.length - MAX_NAMED;
-  const names = writers.slice(0, MAX_NAMED).map(shown);
-  const name = (
-    <span class="name">
-      {formatList(unnamedCount > 0 ? [...names, say('others', { n: unnamedCount })] : names)}
-    </span>
-  );
-  const room = conversationName(state, conversation);
-  const headline = () => {
-    if (kind === 'mention')
-      return sayWith(mentions(text, me, { all: false }) ? 'mentionedYou' : 'mentionedAll', { name, room });
-    if (writers.length === 0) return say('youRepliedIn', { room });
-    return sayWith('repliedIn', { n: writers.length, name, room });
-  };
+
   const open = (event: MouseEvent): void => {
     session.activity.markRead(isInRow);
+
+    // Without a thread, or to open a new tab or window, the browser follows the link itself.
     if (thread === 0 || event.ctrlKey || event.metaKey || event.shiftKey) return;
     event.preventDefault();
     openThread(newest);
@@ -237,7 +262,7 @@ function ActivityRow({ group, quote, unread, state, session }: ActivityRowProps)
     <a class={`entry ${isNew ? 'unread' : ''}`} href={`./${lineAddress(conversation, id)}`} onClick={open}>
       <Avatar name={from} shown={shown(from)} />
       <span class="about">
-        <span class="soft">{headline()}</span>
+        <span class="soft">{headlineOf(group, state)}</span>
         {thread > 0 && (
           <span class="quote" dir="auto">
             {quote && (quote.kind === 'deleted' ? say('deletedMessage') : withAuthor(quote))}
@@ -256,6 +281,27 @@ function ActivityRow({ group, quote, unread, state, session }: ActivityRowProps)
       {isNew && <span class="for-readers"> {say('unreadCounted')}</span>}
     </a>
   );
+}
+
+/** Returns a row's first line, which says who mentioned the user or replied, and where. */
+function headlineOf({ kind, newest, lines }: Group, state: ChatState): ComponentChildren {
+  const me = state.account?.name ?? '';
+  const room = conversationName(state, newest.conversation);
+
+  // The other authors, the latest first.
+  const authors = [...new Set(lines.map(({ from }) => from).toReversed())].filter(
+    (name) => keyOf(name) !== keyOf(me),
+  );
+  const names = authors.slice(0, MAX_NAMED).map((name) => shownName(state.people, name));
+  if (authors.length > MAX_NAMED) names.push(say('others', { n: authors.length - MAX_NAMED }));
+  const name = <span class="name">{formatList(names)}</span>;
+
+  if (kind === 'mention') {
+    const isByName = mentions(newest.text, me, { all: false });
+    return sayWith(isByName ? 'mentionedYou' : 'mentionedAll', { name, room });
+  }
+  if (authors.length === 0) return say('youRepliedIn', { room });
+  return sayWith('repliedIn', { n: authors.length, name, room });
 }
 
 /**

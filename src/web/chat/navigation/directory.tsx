@@ -76,10 +76,15 @@ function personEntries(state: ChatState, query: string, onOpen: () => void): rea
   const known = new Map([...state.online].map(([key, name]) => [key, { name, displayName: '' }]));
   for (const [key, person] of state.people) known.set(key, person);
   known.delete(keyOf(state.account?.name ?? ''));
-  const presenceRank = ({ name }: { readonly name: string }): number =>
-    state.online.has(keyOf(name)) ? 0 : 1 + Number(isDeactivated(state.people, name));
+
+  // People who are online come first, and deactivated accounts last.
+  const isOnline = (name: string): boolean => state.online.has(keyOf(name));
+  const rank = (name: string): number => {
+    if (isOnline(name)) return 0;
+    return isDeactivated(state.people, name) ? 2 : 1;
+  };
   const all = [...known.values()].sort(
-    (a, b) => presenceRank(a) - presenceRank(b) || sortName(a).localeCompare(sortName(b)),
+    (a, b) => rank(a.name) - rank(b.name) || sortName(a).localeCompare(sortName(b)),
   );
 
   return findNames(all, query.trim(), MAX_SHOWN).map(({ name }) => (
@@ -87,7 +92,7 @@ function personEntries(state: ChatState, query: string, onOpen: () => void): rea
       <PersonEntry
         name={name}
         state={state}
-        fallbackText={say(presenceRank({ name }) === 0 ? 'online' : 'offlineNow')}
+        fallbackText={say(isOnline(name) ? 'online' : 'offlineNow')}
         onOpen={onOpen}
       />
     </li>
@@ -160,9 +165,9 @@ export function bestFirst(
     const words = [name, conversationName(state, name)].flatMap((label) =>
       foldForSearch(label).split(/[\s_.#-]+/),
     );
-    return (
-      (words.some((word) => word.startsWith(wanted)) ? 0 : 2) + (groupMembersOf(state, name) === null ? 0 : 1)
-    );
+    const isPrefixMatch = words.some((word) => word.startsWith(wanted));
+    const isGroup = groupMembersOf(state, name) !== null;
+    return (isPrefixMatch ? 0 : 2) + (isGroup ? 1 : 0);
   };
 
   return names
@@ -172,8 +177,8 @@ export function bestFirst(
 }
 
 /**
- * Returns the conversations and visible rooms whose names contain the query, the best match first. @param
- * people accounts that are known to match.
+ * Returns the conversations and visible rooms whose names contain the query, the best match first.
+ * @param people accounts that are known to match.
  */
 export function conversationsMatching(
   state: ChatState,

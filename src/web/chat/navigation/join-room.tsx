@@ -67,18 +67,24 @@ function useRoomLookup(
       setFromNode(lines.map((fields) => readRoom(fields).name)),
     );
   }, [session, name]);
-  const namedRooms = fromNode?.length ? fromNode : resolverFor(state.rooms)(name);
-  // A room comes first, and all people with the name are known only after the lookup.
-  const rooms =
-    namedRooms.length === 0 && mayBePerson && fromNode !== null
-      ? resolverFor(state.people)(typed)
-      : namedRooms;
-  const found = rooms.length === 1 ? rooms[0] : undefined;
+
+  const findCandidates = (): readonly string[] => {
+    if (fromNode !== null && fromNode.length > 0) return fromNode;
+
+    // A room comes first, and all people with the name are known only after the lookup.
+    const knownRooms = resolverFor(state.rooms)(name);
+    if (knownRooms.length > 0 || !mayBePerson || fromNode === null) return knownRooms;
+    return resolverFor(state.people)(typed);
+  };
+  const candidates = findCandidates();
+
+  const found = candidates.length === 1 ? candidates[0] : undefined;
   useLayoutEffect(() => {
     if (found === undefined || keyOf(found) === keyOf(typed)) return;
     location.replace(line === null ? conversationAddress(found) : lineAddress(found, line));
   }, [found, typed]);
-  return fromNode !== null && state.isLoaded ? rooms : null;
+
+  return fromNode !== null && state.isLoaded ? candidates : null;
 }
 
 interface RoomByDisplayNameProps {
@@ -92,13 +98,15 @@ export function RoomByDisplayName({ typed, state, session }: RoomByDisplayNamePr
   const candidates = useRoomLookup(typed, null, state, session);
   // A display name has at most 64 characters, so a link cannot put a long text on the page.
   const room = `#${firstGraphemes(typedName(typed), 64)}`;
+  const status = (): string => {
+    if (candidates === null || candidates.length === 1) return say('lookingFor', { room });
+    if (candidates.length === 0) return say('noSuchRoom', { room });
+    return say('{name} can mean several conversations.', { name: room.slice(1) });
+  };
+
   return (
     <div class="placeholder">
-      <p role="status">
-        {candidates !== null && candidates.length > 1
-          ? say('{name} can mean several conversations.', { name: room.slice(1) })
-          : say(candidates?.length === 0 ? 'noSuchRoom' : 'lookingFor', { room })}
-      </p>
+      <p role="status">{status()}</p>
       {candidates?.map((name) => (
         <a key={name} href={conversationAddress(name)}>
           {conversationName(state, name)}
@@ -137,28 +145,25 @@ export function JoinRoom(props: JoinRoomProps): JSX.Element {
   const isListLoaded = useRoomLookup(name, line, state, session) !== null;
   const room = state.rooms.get(keyOf(name));
   const title = conversationName(state, name);
-  const mayJoin = room?.rank !== 'banned' && (room?.entry === 'open' || room?.role === 'invited');
+  const mayJoin = isJoinable(room);
   const mayCreate = isListLoaded && room === undefined && problem === '' && nameFault(name.slice(1)) === null;
+
   const element = useRef<HTMLDivElement>(null);
   useEffect(() => {
     if (mayJoin && !isBelowMessages) element.current?.querySelector('button')?.focus();
   }, [mayJoin]);
-  const explanation = (): string => {
-    if (room?.rank === 'banned') return say('bannedFrom', { room: title });
-    if (!mayJoin) return say(isListLoaded ? 'noSuchRoom' : 'lookingFor', { room: title });
-    if (room.role !== 'invited') return say('notInYet', { room: title });
-    if (room.invitedBy === undefined) return say('invitedTo', { room: title });
-    return say('invitedToBy', { name: shownName(state.people, room.invitedBy), room: title });
-  };
+
   const decline = (): void => {
     // `leave` declines an invitation. If that fails, the invitation stays in the list.
     void session.command(`leave|${name}`);
     location.hash = '';
   };
+
+  const topic = room?.topic ?? '';
   return (
     <div class={isBelowMessages ? 'join-bar' : 'join-prompt'} ref={element}>
-      <p>{explanation()}</p>
-      {mayJoin && !isBelowMessages && room.topic !== '' && <p dir="auto">{room.topic}</p>}
+      <p>{explanationFor(name, state, isListLoaded)}</p>
+      {mayJoin && !isBelowMessages && topic !== '' && <p dir="auto">{topic}</p>}
       <div class="buttons">
         {mayJoin && (
           <Button variant="primary" onClick={() => onEnter(`join|${name}`)}>
@@ -177,4 +182,22 @@ export function JoinRoom(props: JoinRoomProps): JSX.Element {
       {draft !== '' && <ReadOnlyDraft text={draft} />}
     </div>
   );
+}
+
+function isJoinable(room: Room | undefined): boolean {
+  if (room === undefined || room.rank === 'banned') return false;
+  return room.entry === 'open' || room.role === 'invited';
+}
+
+/** Says why the user is not in the room, or that they are invited to it. */
+function explanationFor(name: string, state: ChatState, isListLoaded: boolean): string {
+  const room = state.rooms.get(keyOf(name));
+  const title = conversationName(state, name);
+  if (room?.rank === 'banned') return say('bannedFrom', { room: title });
+  if (room === undefined || !isJoinable(room))
+    return say(isListLoaded ? 'noSuchRoom' : 'lookingFor', { room: title });
+
+  if (room.role !== 'invited') return say('notInYet', { room: title });
+  if (room.invitedBy === undefined) return say('invitedTo', { room: title });
+  return say('invitedToBy', { name: shownName(state.people, room.invitedBy), room: title });
 }

@@ -44,21 +44,19 @@ export interface LayoutProps {
 export function Layout({ tab, state }: LayoutProps): JSX.Element {
   const { session } = tab;
   useEffect(listenForShortcuts, []);
-  // The incoming message to announce to screen readers.
+  /** The incoming message to announce to screen readers. */
   const announcement = useStore(tab.announced);
-  const route = useRoute();
-  const openName = route.conversation;
-  const showsActivity = route === ACTIVITY;
   const [showsAccount, setShowsAccount] = useState(false);
   const accountName = state.account?.name ?? '';
   const drafts = useMemo(() => tab.draftsOf(accountName), [tab, accountName]);
+
+  const route = useRoute();
+  const openName = route.conversation;
+  const showsActivity = route === ACTIVITY;
   const linkStatus = useMessageLink(route, session, state.account !== null);
-  // If the address has a message ID, that ID decides, and a room's display name in it is ignored.
-  const displayName = linkStatus === null ? route.displayName : undefined;
-  const showsList = openName === null && linkStatus === null && displayName === undefined && !showsActivity;
+  const showsList = isListRoute(route);
   const search = useSearch(route, showsList);
-  /** The conversation on the screen. Search results take its place. */
-  const onScreen = search.isShown ? null : openName;
+
   const names = useMemo(() => namesOf(state), [state.account, state.people, state.online, state.rooms]);
   const portrait = useCallback(
     (account: string) => {
@@ -70,41 +68,49 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
 
   useStatusExpiry(state.people, session);
   useUnreadBadge(unreadTotals(state));
-  // If the open room is renamed, the address follows.
-  const newName = openName === null ? undefined : state.renamed.get(keyOf(openName));
-  useEffect(() => {
-    if (newName !== undefined) location.replace(conversationAddress(newName));
-  }, [newName]);
-  // On a wide screen, the page reopens the last conversation, unless a link points elsewhere.
-  const hasRestored = useRef(false);
-  useEffect(() => {
-    if (!state.isLoaded || hasRestored.current) return;
-    hasRestored.current = true;
-    // Skips conversations marked as unread, which only the user should open.
-    const conversations = listedConversations(state).filter(({ unreadFrom }) => unreadFrom === 0);
-    const last =
-      conversations.find((conversation) => keyOf(conversation.name) === keyOf(tab.lastOpen ?? '')) ??
-      conversations[0];
-    const isWideScreen = matchMedia('(min-width: 46.01rem)').matches;
-    // Reads the current address, because the user may have just followed a link.
-    const currentRoute = parseRoute(location.hash);
-    if (
-      currentRoute !== ACTIVITY &&
-      currentRoute.conversation === null &&
-      currentRoute.line === null &&
-      currentRoute.displayName === undefined &&
-      last !== undefined &&
-      search.query === '' &&
-      isWideScreen
-    )
-      location.replace(conversationAddress(last.name));
-  }, [state.isLoaded]);
-  // Reports which conversation is open. Its view then reports the visible lines through `onSeen`.
+  useFollowRename(state, openName);
+  useReopenLast(tab, state, search.query);
+
+  // Reports which conversation is on the screen, unless search results take its place. Its view then reports
+  // the visible lines through `onSeen`.
+  const onScreen = search.isShown ? null : openName;
   useLayoutEffect(() => tab.setView(onScreen, NOTHING_VISIBLE), [tab, onScreen]);
   const onSeen = useCallback(
     (seen: VisibleRange) => tab.setView(openName, seen),
     [tab, openName, state.isLoaded],
   );
+
+  const renderMainPanel = (): JSX.Element => {
+    if (showsActivity) return <ActivityView state={state} session={session} />;
+
+    // If the address has a message ID, that ID decides, and a room's display name in it is ignored.
+    const { displayName } = route;
+    if (displayName !== undefined && linkStatus === null)
+      return <RoomByDisplayName key={displayName} typed={displayName} state={state} session={session} />;
+
+    if (openName === null)
+      return (
+        <div class="placeholder">
+          <p role="status">{linkStatus ?? say('chooseConversation')}</p>
+          {linkStatus !== null && <a href="#">{say('allConversations')}</a>}
+        </div>
+      );
+
+    return (
+      <NamesContext.Provider value={names}>
+        <ConversationView
+          key={keyOf(openName)}
+          name={openName}
+          route={route}
+          state={state}
+          session={session}
+          drafts={drafts}
+          recentEmoji={tab.recentEmoji}
+          onSeen={onSeen}
+        />
+      </NamesContext.Provider>
+    );
+  };
 
   const routeClass = showsList ? 'shows-list' : 'shows-conversation';
   const app = (
@@ -131,29 +137,7 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
             onOpenMessage={search.hide}
           />
         )}
-        {search.isShown ? null : showsActivity ? (
-          <ActivityView state={state} session={session} />
-        ) : displayName !== undefined ? (
-          <RoomByDisplayName key={displayName} typed={displayName} state={state} session={session} />
-        ) : openName === null ? (
-          <div class="placeholder">
-            <p role="status">{linkStatus ?? say('chooseConversation')}</p>
-            {linkStatus !== null && <a href="#">{say('allConversations')}</a>}
-          </div>
-        ) : (
-          <NamesContext.Provider value={names}>
-            <ConversationView
-              key={keyOf(openName)}
-              name={openName}
-              route={route}
-              state={state}
-              session={session}
-              drafts={drafts}
-              recentEmoji={tab.recentEmoji}
-              onSeen={onSeen}
-            />
-          </NamesContext.Provider>
-        )}
+        {!search.isShown && renderMainPanel()}
       </main>
       <p class="for-readers" aria-live="polite">
         {announcement !== null && (
@@ -179,11 +163,44 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
       )}
     </div>
   );
+
   return (
     <IsBotContext.Provider value={names.isBot}>
       <PortraitContext.Provider value={portrait}>{app}</PortraitContext.Provider>
     </IsBotContext.Provider>
   );
+}
+
+/** Whether a route leads to the list of conversations, because it names nothing else. */
+const isListRoute = (route: Route): boolean =>
+  route !== ACTIVITY && route.conversation === null && route.line === null && route.displayName === undefined;
+
+/** If the open room is renamed, the address follows. */
+function useFollowRename({ renamed }: ChatState, openName: string | null): void {
+  const newName = openName === null ? undefined : renamed.get(keyOf(openName));
+  useEffect(() => {
+    if (newName !== undefined) location.replace(conversationAddress(newName));
+  }, [newName]);
+}
+
+/** On a wide screen, reopens the last conversation once the lists are loaded, unless the user is elsewhere. */
+function useReopenLast(tab: Tab, state: ChatState, query: string): void {
+  const hasRestored = useRef(false);
+  useEffect(() => {
+    if (!state.isLoaded || hasRestored.current) return;
+    hasRestored.current = true;
+
+    // Reads the current address, because the user may have just followed a link.
+    const isAtList = isListRoute(parseRoute(location.hash)) && query === '';
+    const isWideScreen = matchMedia('(min-width: 46.01rem)').matches;
+    if (!isAtList || !isWideScreen) return;
+
+    // Skips conversations marked as unread, which only the user should open.
+    const conversations = listedConversations(state).filter(({ unreadFrom }) => unreadFrom === 0);
+    const last =
+      conversations.find(({ name }) => keyOf(name) === keyOf(tab.lastOpen ?? '')) ?? conversations[0];
+    if (last !== undefined) location.replace(conversationAddress(last.name));
+  }, [state.isLoaded]);
 }
 
 interface Search {
@@ -227,10 +244,16 @@ function moveInList(event: KeyboardEvent & { readonly currentTarget: HTMLElement
   const focusable = [...currentTarget.querySelectorAll<HTMLElement>(`.sidebar input, ${list} a.entry`)];
   const index = focusable.indexOf(target as HTMLElement);
   if (index === -1) return;
-  if (key !== 'Enter') focusable[key === 'ArrowDown' ? index + 1 : index - 1]?.focus();
-  else if (index === 0 && showsResults && focusable[1]?.closest('[aria-busy=true]') === null)
-    focusable[1].click();
-  else return;
+
+  if (key === 'Enter') {
+    // The search field comes first. The results of an earlier query are marked as busy.
+    const firstResult = focusable[1];
+    const isCurrentResult = showsResults && firstResult?.closest('[aria-busy=true]') === null;
+    if (index !== 0 || !isCurrentResult) return;
+    firstResult.click();
+  } else {
+    focusable[key === 'ArrowDown' ? index + 1 : index - 1]?.focus();
+  }
   event.preventDefault();
 }
 

@@ -31,44 +31,24 @@ interface NewMessageDialogProps {
  */
 export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
   const { state, session, drafts, members = [], onClose } = props;
-  const [typed, setTyped] = useState('');
-  const [chosen, setChosen] = useState(members);
-  const [problem, setProblem] = useState('');
   const me = state.account?.name ?? '';
-  /** Adds people, and replaces the typed text with `remaining`. @returns all chosen people. */
-  const add = (names: readonly string[], remaining = ''): readonly string[] => {
-    const withNames = (current: readonly string[]): readonly string[] => [
-      ...new Map([...current, ...names].map((name) => [keyOf(name), name])).values(),
-    ];
-    // Uses an updater, because the user may have picked another person from the list during the lookup.
-    setChosen(withNames);
-    // The user may have started typing the next name during the lookup.
-    setTyped((current) => (current.startsWith(typed) ? remaining + current.slice(typed.length) : current));
-    return withNames(chosen);
-  };
-  // Commas separate names, unless the whole text is a name such as `Lee, Kim`.
-  const parts =
-    resolverFor(state.people)(typed).length > 0 ? [typed] : typed.split(',').map((it) => it.trim());
-  /** @returns all chosen people; null if a typed name does not identify one person. It stays in the field. */
-  const addTyped = async (): Promise<readonly string[] | null> => {
-    const wanted = parts.filter((part) => part !== '');
-    if (wanted.length === 0) return chosen;
-    const people = await Promise.all(wanted.map((part) => resolvePerson(session, part)));
-    const unclear = wanted.filter((_, at) => people[at]?.kind === 'unclear');
-    setProblem(people.flatMap((it) => ('why' in it ? it.why : [])).join(' '));
-    const all = add(
-      people.flatMap((it) => ('name' in it ? it.name : [])),
-      unclear.join(', '),
-    );
-    return unclear.length > 0 ? null : all;
-  };
+  const [problem, setProblem] = useState('');
+  const { typed, setTyped, chosen, add, addTyped, remove } = useRecipients(props, setProblem);
+  const isFieldEmpty = typed.trim() === '';
+  const hasRecipients = chosen.length > 0 || !isFieldEmpty;
+
   /** Lets the user type the first message in this dialog, before the conversation is open. */
   const firstMessage = useFirstMessage(session, drafts, onClose);
+
   /** Resolves with the name of the conversation to open; null if there is none. */
   const prepare = async (hasMessage: () => boolean): Promise<string | null> => {
     const recipients = await addTyped();
-    const others = recipients?.filter((name) => keyOf(name) !== keyOf(me)) ?? [];
-    if (others.length <= 1) return others[0] ?? recipients?.[0] ?? null;
+    if (recipients === null) return null;
+
+    // One other person is a direct conversation. If the user is the only recipient, their notes open.
+    const others = recipients.filter((name) => keyOf(name) !== keyOf(me));
+    if (others.length <= 1) return others[0] ?? recipients[0] ?? null;
+
     // The others see a group conversation as soon as it exists, so the `talk` command creates it only with
     // its first message.
     if (!hasMessage()) return findGroupConversation(session.state.value, others);
@@ -77,13 +57,16 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
       setProblem(session.explain(text));
       return null;
     }
+
     await session.lists.load();
     return /^room=(.+)$/m.exec(lines.join('\n'))?.[1] ?? null;
   };
+
   const submit = (event: Event): void => {
     event.preventDefault();
-    if (chosen.length > 0 || typed.trim() !== '') void firstMessage.open(prepare);
+    if (hasRecipients) void firstMessage.open(prepare);
   };
+
   return (
     <Dialog title={say('newMessage')} onClose={onClose}>
       <form class="stack" onSubmit={submit}>
@@ -99,32 +82,17 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
             session={session}
             exclude={[me, ...chosen]}
             onChoose={({ name }) => add([name])}
-            onEnter={typed.trim() === '' ? undefined : () => void addTyped()}
+            onEnter={isFieldEmpty ? undefined : () => void addTyped()}
           />
           <Button
             variant={firstMessage.field === null ? 'primary' : 'plain'}
             type="submit"
-            disabled={chosen.length === 0 && typed.trim() === ''}
+            disabled={!hasRecipients}
           >
             {say('startWriting')}
           </Button>
         </div>
-        {chosen.length > 0 && (
-          <ul class="members">
-            {chosen.map((name) => (
-              <li key={name}>
-                <Avatar name={name} shown={shownName(state.people, name)} />
-                <span class="grows">{shownName(state.people, name)}</span>
-                <span class="actions">
-                  <button type="button" onClick={() => setChosen(chosen.filter((one) => one !== name))}>
-                    {say('remove')}
-                    <span class="for-readers"> {shownName(state.people, name)}</span>
-                  </button>
-                </span>
-              </li>
-            ))}
-          </ul>
-        )}
+        {chosen.length > 0 && <RecipientList names={chosen} people={state.people} onRemove={remove} />}
         {firstMessage.field}
         <Problem text={problem} />
         {firstMessage.field !== null && (
@@ -137,11 +105,89 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
   );
 }
 
+interface Recipients {
+  /** The text of the field. */
+  readonly typed: string;
+  readonly setTyped: (typed: string) => void;
+  readonly chosen: readonly string[];
+  /** Adds people, and replaces the typed text with `remaining`. Returns all chosen people. */
+  readonly add: (names: readonly string[], remaining?: string) => readonly string[];
+  /**
+   * Looks up the typed names, and adds them. Resolves with all chosen people, or with null if a name does not
+   * identify one person. That name stays in the field.
+   */
+  readonly addTyped: () => Promise<readonly string[] | null>;
+  readonly remove: (name: string) => void;
+}
+
+function useRecipients(
+  { state, session, members = [] }: NewMessageDialogProps,
+  setProblem: (why: string) => void,
+): Recipients {
+  const [typed, setTyped] = useState('');
+  const [chosen, setChosen] = useState(members);
+
+  const add: Recipients['add'] = (names, remaining = '') => {
+    // The map keeps each person once.
+    const withNames = (current: readonly string[]): readonly string[] => [
+      ...new Map([...current, ...names].map((name) => [keyOf(name), name])).values(),
+    ];
+
+    // Both use an updater, because during a lookup the user may have picked another person from the list, or
+    // have started typing the next name.
+    setChosen(withNames);
+    setTyped((current) => (current.startsWith(typed) ? remaining + current.slice(typed.length) : current));
+    return withNames(chosen);
+  };
+
+  const addTyped: Recipients['addTyped'] = async () => {
+    // Commas separate names, unless the whole text is a name such as `Lee, Kim`.
+    const isOneName = resolverFor(state.people)(typed).length > 0;
+    const parts = isOneName ? [typed] : typed.split(',').map((it) => it.trim());
+    const wanted = parts.filter((part) => part !== '');
+    if (wanted.length === 0) return chosen;
+
+    const people = await Promise.all(wanted.map((part) => resolvePerson(session, part)));
+    const found = people.flatMap((it) => ('name' in it ? it.name : []));
+    const unclear = wanted.filter((_, at) => people[at]?.kind === 'unclear');
+    setProblem(people.flatMap((it) => ('why' in it ? it.why : [])).join(' '));
+
+    const all = add(found, unclear.join(', '));
+    return unclear.length > 0 ? null : all;
+  };
+
+  const remove = (name: string): void => setChosen(chosen.filter((one) => one !== name));
+  return { typed, setTyped, chosen, add, addTyped, remove };
+}
+
+interface RecipientListProps {
+  readonly names: readonly string[];
+  readonly people: ChatState['people'];
+  readonly onRemove: (name: string) => void;
+}
+
+const RecipientList = ({ names, people, onRemove }: RecipientListProps): JSX.Element => (
+  <ul class="members">
+    {names.map((name) => (
+      <li key={name}>
+        <Avatar name={name} shown={shownName(people, name)} />
+        <span class="grows">{shownName(people, name)}</span>
+        <span class="actions">
+          <button type="button" onClick={() => onRemove(name)}>
+            {say('remove')}
+            <span class="for-readers"> {shownName(people, name)}</span>
+          </button>
+        </span>
+      </li>
+    ))}
+  </ul>
+);
+
 /** Returns the name of the user's group conversation with exactly these people; null if there is none. */
 function findGroupConversation({ rooms }: ChatState, others: readonly string[]): string | null {
   const keysOf = (names: readonly string[]): string => names.map(keyOf).sort().join();
-  return (
-    [...rooms.values()].find(({ talk: members }) => members !== null && keysOf(members) === keysOf(others))
-      ?.name ?? null
+  const room = [...rooms.values()].find(
+    ({ talk: members }) => members !== null && keysOf(members) === keysOf(others),
   );
+  return room?.name ?? null;
 }

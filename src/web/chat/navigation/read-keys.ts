@@ -15,25 +15,43 @@ export const listenForReadKeys = (session: ChatSession): void =>
   addEventListener('keydown', (event) => onKey(event, session));
 
 function onKey(event: KeyboardEvent, session: ChatSession): void {
-  const { key, shiftKey, altKey, ctrlKey, metaKey, repeat, target } = event;
-  // A key that is held down to close a dialog must not go on to mark the conversation behind it.
-  if (key !== 'Escape' || altKey || ctrlKey || metaKey || repeat || isImeKey(event)) return;
-  if (event.defaultPrevented || document.querySelector('dialog[open]') !== null) return;
-  if (shiftKey) {
+  if (!isUnusedEscape(event)) return;
+
+  if (event.shiftKey) {
     // Chromium would open its task manager.
     event.preventDefault();
     return markAllRead(session);
   }
-  // The browser clears a search field, and a thread's list and composer handle the key themselves.
-  if (target instanceof HTMLInputElement && target.type === 'search' && target.value !== '') return;
-  if (target instanceof Element && target.closest('.thread :is(.scroller, textarea)') !== null) return;
+
+  if (handlesEscapeItself(event.target)) return;
+
+  // Esc first closes what is open: a reply or an edit, and then a thread, which has its own entry in the
+  // browser's history.
   const cancelButton = document.querySelector<HTMLElement>('.composer [data-closes]');
   if (cancelButton !== null) return cancelButton.click();
-  // An open thread has its own entry in the browser's history.
   if (document.querySelector('.conversation.thread') !== null) return history.back();
+
   // Search results may cover the conversation.
-  if (!document.querySelector('main .conversation')?.getClientRects().length) return;
+  const isConversationShown = Boolean(document.querySelector('main .conversation')?.getClientRects().length);
+  if (!isConversationShown) return;
+
   const route = parseRoute(location.hash);
   if (route === ACTIVITY) session.activity.readAll();
   else if (route.conversation !== null) session.marks.readAll(route.conversation);
+}
+
+/** Whether this is Esc or Shift+Esc, and neither an element nor a dialog has a use for it. */
+function isUnusedEscape(event: KeyboardEvent): boolean {
+  const { key, altKey, ctrlKey, metaKey, repeat } = event;
+  if (key !== 'Escape' || altKey || ctrlKey || metaKey || isImeKey(event)) return false;
+
+  // A key that is held down to close a dialog must not go on to mark the conversation behind it.
+  if (repeat) return false;
+  return !event.defaultPrevented && document.querySelector('dialog[open]') === null;
+}
+
+/** The browser clears a search field, and a thread's list and composer handle the key themselves. */
+function handlesEscapeItself(target: EventTarget | null): boolean {
+  if (target instanceof HTMLInputElement && target.type === 'search' && target.value !== '') return true;
+  return target instanceof Element && target.closest('.thread :is(.scroller, textarea)') !== null;
 }

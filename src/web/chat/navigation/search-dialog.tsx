@@ -166,19 +166,25 @@ export const formatSearch = ({ words, from, within, after, before, hasFile }: Se
 
 /** Parses the search field's text into its parts. Anything that is not a filter is a search word. */
 export function parseSearch(typed: string): SearchFields {
-  const fields = { words: [] as string[], from: '', in: '', after: '', before: '', has: '' };
+  const words: string[] = [];
+  const filters = { from: '', in: '', after: '', before: '', has: '' };
   for (const word of typed.split(/\s+/)) {
     const [, name = '', value = ''] = FILTER.exec(word) ?? [];
-    const key = name.toLowerCase() as 'from' | 'in' | 'after' | 'before' | 'has';
-    const isDayValid = !['after', 'before'].includes(key) || DAY.test(value);
-    const isValid = key === 'has' ? value === 'file' : isDayValid;
+    const key = name.toLowerCase() as keyof typeof filters;
     // Each filter counts only once. A repeated one is a search word.
-    const isFilter = name !== '' && fields[key] === '' && isValid;
-    if (isFilter) fields[key] = value;
-    else fields.words.push(word);
+    const isFilter = name !== '' && filters[key] === '' && isValidValue(key, value);
+    if (isFilter) filters[key] = value;
+    else words.push(word);
   }
-  const { words, from, in: within, after, before, has } = fields;
+
+  const { from, in: within, after, before, has } = filters;
   return { words: words.join(' ').trim(), from, within, after, before, hasFile: has !== '' };
+}
+
+function isValidValue(filter: string, value: string): boolean {
+  if (filter === 'has') return value === 'file';
+  if (filter === 'after' || filter === 'before') return DAY.test(value);
+  return true;
 }
 
 type SearchState = Pick<ChatState, 'conversations' | 'people' | 'account' | 'rooms'>;
@@ -209,16 +215,25 @@ function readFilterName(
   state: SearchState,
 ): ReturnType<typeof readLeadingName> {
   const resolve = filterNames(filter, state);
-  const [all = '', typed = all] = QUOTED.exec(text) ?? /^\S*/.exec(text) ?? [];
-  const leading = all === typed ? readLeadingName(text, resolve) : null;
-  if (leading?.kind === 'ambiguous' || (leading !== null && resolve(leading.name).length > 0)) return leading;
+  // For `"Ann Lee" tea`, `matched` is `"Ann Lee"` and `typed` is `Ann Lee`. Without quotation marks, both are
+  // the first word.
+  const [matched = '', typed = matched] = QUOTED.exec(text) ?? /^\S*/.exec(text) ?? [];
+  const isQuoted = matched !== typed;
+
+  // An unquoted name may go on for several words.
+  const leading = isQuoted ? null : readLeadingName(text, resolve);
+  if (leading?.kind === 'ambiguous') return leading;
+  if (leading !== null && resolve(leading.name).length > 0) return leading;
+
+  // Otherwise `typed` is a whole name, or else a part of a person's name.
   let names = resolve(typed);
-  if (names.length === 0 && !typed.startsWith('#'))
-    names = findNames([...state.people.values()], typed.replace(/^@/, ''), MAX_CANDIDATES).map(
-      (it) => it.name,
-    );
+  if (names.length === 0 && !typed.startsWith('#')) {
+    const people = findNames([...state.people.values()], typed.replace(/^@/, ''), MAX_CANDIDATES);
+    names = people.map(({ name }) => name);
+  }
+
   if (names.length > 1) return ambiguousName(typed, names);
-  return names[0] === undefined ? null : { kind: 'name', name: names[0], rest: text.slice(all.length) };
+  return names[0] === undefined ? null : { kind: 'name', name: names[0], rest: text.slice(matched.length) };
 }
 
 /** Replaces the names in `from:` and `in:` with addresses. Unknown and ambiguous names stay as typed. */
@@ -228,12 +243,18 @@ function resolveFilters(
 ): { text: string; ambiguous: AmbiguousName | null } {
   let text = typed;
   let ambiguous: AmbiguousName | null = null;
+
   // Goes backwards, so that a replacement does not move the remaining matches.
-  for (const { index, 0: start, 1: filter } of [...typed.matchAll(PHRASE_OR_FILTER)].toReversed()) {
-    const end = index + start.length;
-    const found = filter === undefined ? null : readFilterName(filter.toLowerCase(), text.slice(end), state);
-    if (found?.kind === 'name') text = `${text.slice(0, end)}${found.name} ${found.rest.trim()}`.trimEnd();
-    else ambiguous = found ?? ambiguous;
+  for (const match of [...typed.matchAll(PHRASE_OR_FILTER)].toReversed()) {
+    // A quoted phrase is matched only so that a `from:` inside it is not taken for a filter.
+    const [matched, filter] = match;
+    if (filter === undefined) continue;
+
+    const nameStart = match.index + matched.length;
+    const found = readFilterName(filter.toLowerCase(), text.slice(nameStart), state);
+    if (found?.kind === 'name')
+      text = `${text.slice(0, nameStart)}${found.name} ${found.rest.trim()}`.trimEnd();
+    else if (found !== null) ambiguous = found;
   }
   return { text, ambiguous };
 }
@@ -256,22 +277,21 @@ export function searchArguments(typed: string, state: SearchState): string {
     mayPreview(state, name)
       ? name
       : [name, `#${name}`].map((it) => state.conversations.get(keyOf(it))?.name).find(Boolean);
+
+  const words = resolveFilters(typed, state).text.replaceAll('|', ' ').split(/\s+/);
+  const terms: string[] = [];
   let within = '';
-  const terms = resolveFilters(typed, state)
-    .text.replaceAll('|', ' ')
-    .split(/\s+/)
-    .flatMap((term) => {
-      const [, name = '', value = ''] = FILTER.exec(term) ?? [];
-      const conversation = name.toLowerCase() === 'in' ? searchedIn(value) : undefined;
-      if (conversation !== undefined && within === '') {
-        within = conversation;
-        return [];
-      }
-      const day = /^(after|before)$/i.test(name) ? DAY.exec(value) : null;
-      return day === null
-        ? term
-        : `${name}:${beginningOfDay(Number(day[1]), Number(day[2]), Number(day[3]))}`;
-    });
+  for (const word of words) {
+    const [, name = '', value = ''] = FILTER.exec(word) ?? [];
+    const conversation = name.toLowerCase() === 'in' ? searchedIn(value) : undefined;
+    const day = /^(after|before)$/i.test(name) ? DAY.exec(value) : null;
+
+    if (conversation !== undefined && within === '') within = conversation;
+    else if (day !== null)
+      terms.push(`${name}:${beginningOfDay(Number(day[1]), Number(day[2]), Number(day[3]))}`);
+    else terms.push(word);
+  }
+
   return within === '' ? terms.join(' ') : `${terms.join(' ')}|${within}`;
 }
 
@@ -296,16 +316,21 @@ export async function search(session: ChatSession, typed: string, below = 0): Pr
   );
   if (currentSearch !== typed) return;
   if (searchProblem(typed, state.value) !== '') return set({ found: [], foundDownTo: 0 });
-  const query = searchArguments(typed, state.value);
+
   // The request is `search|words|conversation|below`, so an empty conversation field must be added before
   // `below`.
-  const pagingFields = below === 0 ? '' : `${query.includes('|') ? '' : '|'}|${below}`;
-  const { lines, text } = await requestWithOpenRooms(request, `search|${query}${pagingFields}`);
+  const query = searchArguments(typed, state.value);
+  const withConversationField = query.includes('|') ? query : `${query}|`;
+  const fields = below === 0 ? query : `${withConversationField}|${below}`;
+  const { lines, text } = await requestWithOpenRooms(request, `search|${fields}`);
   // Drops the reply if the user has started another search.
   if (currentSearch !== typed) return;
-  const found = lines.flatMap((fields) => parseConversationLine(fields) ?? []);
+
+  // A reply that ends in `more|ID` continues below that ID.
+  const found = lines.flatMap((line) => parseConversationLine(line) ?? []);
   const earlierResults = below === 0 ? [] : (state.value.found ?? []);
-  set({ found: [...earlierResults, ...found], foundDownTo: Number(/^more\|(\d+)/.exec(text)?.[1] ?? 0) });
+  const foundDownTo = Number(/^more\|(\d+)/.exec(text)?.[1] ?? 0);
+  set({ found: [...earlierResults, ...found], foundDownTo });
 }
 
 /** Formats local midnight of a day with its UTC offset: `2026-03-01T00:00+01:00`. */

@@ -39,6 +39,7 @@ interface SearchResultsProps {
 /** Lists the people, rooms and messages that match a query. */
 export function SearchResults(props: SearchResultsProps): JSX.Element {
   const { query, state, session, isHidden, onClose, onOpenMessage } = props;
+  /** The accounts that the cluster has found, and the query for which it found them. */
   const [people, setPeople] = useState({ query, names: [] as readonly string[] });
   /** The query of the results that are shown. They stay while the next ones are loading. */
   const [searched, setSearched] = useState('');
@@ -60,6 +61,12 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
   // Closing the results ends the search.
   useEffect(() => () => void search(session, ''), [session]);
 
+  // While the user types on, the people found for the start of the query stay listed.
+  const conversations = conversationsMatching(
+    state,
+    query,
+    query.startsWith(people.query) ? people.names : [],
+  );
   const shown = (name: string): string => shownName(state.people, name);
   return (
     <section class="conversation results" aria-label={say('searchResults')} hidden={isHidden}>
@@ -69,13 +76,11 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
       </header>
       <div class="activity">
         <ul>
-          {conversationsMatching(state, query, query.startsWith(people.query) ? people.names : []).map(
-            (name) => (
-              <li key={name}>
-                <PersonEntry name={name} state={state} onOpen={onClose} />
-              </li>
-            ),
-          )}
+          {conversations.map((name) => (
+            <li key={name}>
+              <PersonEntry name={name} state={state} onOpen={onClose} />
+            </li>
+          ))}
         </ul>
         <h3 class="date">{say('messages')}</h3>
         {lines === null && <p class="soft hint">{say('searching')}</p>}
@@ -127,29 +132,34 @@ const MAX_MATCH_OFFSET = 60;
 
 /** A text with the search terms highlighted. */
 function HighlightedText({ text, query }: { readonly text: string; readonly query: string }): JSX.Element {
-  const words = Array.from(
-    foldForSearch(query).matchAll(TERM),
-    ([word, phrase]) => phrase?.trim() ?? word,
-  ).filter((word) => word !== '' && !FILTER.test(word));
+  const terms = Array.from(foldForSearch(query).matchAll(TERM), ([word, phrase]) => phrase?.trim() ?? word);
+  const words = terms.filter((word) => word !== '' && !FILTER.test(word));
+
+  // The words are searched for in the folded text, which has no case or accents, and the same offsets are
+  // marked in the original. That works only if folding has kept the length.
   const folded = foldForSearch(text);
-  // If folding changed the length, the offsets of matches do not apply to the original text.
   if (words.length === 0 || folded.length !== text.length) return <>{text}</>;
+
   const pattern = new RegExp(`(${words.map((word) => word.replaceAll(REGEX_SPECIALS, '\\$&')).join('|')})`);
   const firstMatch = folded.search(pattern);
   const start =
     firstMatch > MAX_MATCH_OFFSET ? text.lastIndexOf(' ', firstMatch - MAX_MATCH_OFFSET / 2) + 1 : 0;
+
+  // The pattern has one group, so `split` keeps the matches, at odd indexes.
   let at = start;
+  const parts = folded
+    .slice(start)
+    .split(pattern)
+    .map((part, index) => {
+      const original = text.slice(at, at + part.length);
+      at += part.length;
+      return index % 2 === 1 ? <mark key={index}>{original}</mark> : original;
+    });
+
   return (
     <>
       {start > 0 && '… '}
-      {folded
-        .slice(start)
-        .split(pattern)
-        .map((part, index) => {
-          const shown = text.slice(at, at + part.length);
-          at += part.length;
-          return index % 2 === 1 ? <mark key={index}>{shown}</mark> : shown;
-        })}
+      {parts}
     </>
   );
 }

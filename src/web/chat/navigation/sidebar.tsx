@@ -3,8 +3,8 @@
  * Archived. `open` is the name of the open conversation. A room in which `nobody` writes is archived.
  */
 
-import type { ComponentChildren, JSX } from 'preact';
-import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import type { ComponentChildren, JSX, RefObject } from 'preact';
+import { useEffect, useLayoutEffect, useRef, useState, type Dispatch, type StateUpdater } from 'preact/hooks';
 import { NotificationOffer } from '../account/notification-offer.tsx';
 import { SsoReminder } from '../account/single-sign-on.tsx';
 import { AdministrationDialog } from '../administration/administration-dialog.tsx';
@@ -39,6 +39,8 @@ import { SearchDialog } from './search-dialog.tsx';
 import { ShortcutList, Switcher, SwitcherButton } from './switcher.tsx';
 
 const BY_NAME = new Intl.Collator(locale);
+/** A user with fewer conversations than this gets suggestions for more. */
+const SUGGEST_BELOW = 4;
 
 type SidebarDialog =
   'new-room' | 'new-message' | 'rooms' | 'people' | 'search' | 'switcher' | 'shortcuts' | 'administration';
@@ -58,65 +60,28 @@ interface SidebarProps {
 
 /** The list of conversations, with the search. New messages do not reorder the rooms. */
 export function Sidebar(props: SidebarProps): JSX.Element {
-  const { state, tab, open, showsActivity, drafts, query, onSearch, onAccount } = props;
-  const { session } = tab;
+  const { state, tab, open, showsActivity, query, onSearch, onAccount } = props;
+  const me = state.account?.name ?? '';
   const hasPushStopped = useStore(tab.push.hasStopped);
-  const [dialog, setDialog] = useState<SidebarDialog | null>(null);
   const visited = useVisited(open);
-  const conversations = listedConversations(state);
-  const isOpen = ({ name }: Conversation): boolean => open !== null && keyOf(open) === keyOf(name);
-  const starred = conversations.filter(({ isStarred }) => isStarred);
-  const isArchived = ({ name }: Conversation): boolean => state.rooms.get(keyOf(name))?.writes === 'nobody';
-  const rooms = conversations
-    .filter(({ name, isStarred }) => !isDirectOrGroup(state, name) && !isStarred)
-    .sort((a, b) => BY_NAME.compare(conversationName(state, a.name), conversationName(state, b.name)));
-  const archived = rooms.filter(isArchived);
-  const people = conversations
-    .filter(({ name, isStarred }) => isDirectOrGroup(state, name) && !isStarred)
-    // The newest message first.
-    .sort(
-      (a, b) =>
-        Number(lastMessageTime(a) < lastMessageTime(b)) - Number(lastMessageTime(a) > lastMessageTime(b)),
-    );
-  const searchField = useRef<HTMLInputElement>(null);
+
   const list = useRef<HTMLDivElement>(null);
   useEffect(() => {
     list.current?.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest' });
   }, [open, state.isLoaded]);
-  const hasDraft = (conversation: Conversation): boolean =>
-    !isOpen(conversation) && drafts.hasDraft(conversation.name);
-  const renderLink = (conversation: Conversation): JSX.Element => (
-    <li key={keyOf(conversation.name)}>
-      {!isDirectOrGroup(state, conversation.name) ? (
-        <RoomLink
-          conversation={conversation}
-          shown={conversationName(state, conversation.name)}
-          isPrivate={state.rooms.get(keyOf(conversation.name))?.entry === 'invited'}
-          isOpen={isOpen(conversation)}
-          hasDraft={hasDraft(conversation)}
-        />
-      ) : (
-        <PersonLink
-          conversation={conversation}
-          shown={conversationName(state, conversation.name)}
-          letters={groupInitials(state, conversation.name)}
-          isOnline={state.online.has(keyOf(conversation.name))}
-          people={state.people}
-          isOpen={isOpen(conversation)}
-          hasDraft={hasDraft(conversation)}
-        />
-      )}
-    </li>
-  );
+
+  const searchField = useRef<HTMLInputElement>(null);
   useLayoutEffect(() => {
     if (open === null && !showsActivity && hasKeyboard()) searchField.current?.focus();
   }, []);
-  const me = state.account?.name ?? '';
-  const close = (): void => setDialog(null);
+
+  // The administration dialog closes if the user loses that role.
+  const [dialog, setDialog] = useState<SidebarDialog | null>(null);
   const mayAdminister = isAdministrator(state);
   useLayoutEffect(() => {
-    if (dialog === 'administration' && !mayAdminister) close();
+    if (dialog === 'administration' && !mayAdminister) setDialog(null);
   }, [dialog, mayAdminister]);
+
   return (
     <>
       <nav class="sidebar" aria-label={say('conversations')}>
@@ -163,60 +128,43 @@ export function Sidebar(props: SidebarProps): JSX.Element {
             </button>
           )}
           <NotificationOffer tab={tab} account={me} />
-          <SsoReminder state={state} session={session} />
+          <SsoReminder state={state} session={tab.session} />
           <Invitations state={state} />
-          {starred.length > 0 && (
-            <>
-              <h2>{say('favourites')}</h2>
-              <ul>{starred.map(renderLink)}</ul>
-            </>
-          )}
-          <ConversationList
-            name="Rooms"
-            title={say('rooms')}
-            conversations={rooms.filter((room) => !isArchived(room))}
-            isOpen={isOpen}
-            renderLink={renderLink}
-          >
-            <IconButton icon="list" label={say('allRooms')} onClick={() => setDialog('rooms')} />
-            <IconButton icon="plus" label={say('newRoom')} onClick={() => setDialog('new-room')} />
-          </ConversationList>
-          <ConversationList
-            name="People"
-            title={say('people')}
-            conversations={people}
-            isOpen={isOpen}
-            renderLink={renderLink}
-          >
-            <IconButton icon="person" label={say('allPeople')} onClick={() => setDialog('people')} />
-            {supports(state, 'groupConversations') && (
-              <IconButton icon="plus" label={say('newMessage')} onClick={() => setDialog('new-message')} />
-            )}
-          </ConversationList>
-          {archived.length > 0 && (
-            <ConversationList
-              name="Archived"
-              title={say('archived')}
-              conversations={archived}
-              isOpen={isOpen}
-              renderLink={renderLink}
-            />
-          )}
-          {state.isLoaded && conversations.length < 4 && (
-            <Suggestions state={state} conversations={conversations} />
-          )}
-          {!state.isLoaded && conversations.length === 0 && (
-            <p class="soft hint">{say('loadingConversations')}</p>
-          )}
+          <ConversationSections {...props} onDialog={setDialog} />
         </div>
       </nav>
-      {dialog === 'search' && (
-        <SearchDialog state={state} session={session} query={query} onSearch={onSearch} onClose={close} />
+      {dialog !== null && (
+        <OpenDialog
+          {...props}
+          dialog={dialog}
+          setDialog={setDialog}
+          visited={visited}
+          searchField={searchField}
+        />
       )}
-      {dialog === 'switcher' && (
+    </>
+  );
+}
+
+interface OpenDialogProps extends SidebarProps {
+  readonly dialog: SidebarDialog;
+  readonly setDialog: Dispatch<StateUpdater<SidebarDialog | null>>;
+  readonly visited: readonly string[];
+  readonly searchField: RefObject<HTMLInputElement | null>;
+}
+
+/** The dialog that one of the sidebar's buttons has opened. */
+function OpenDialog(props: OpenDialogProps): JSX.Element {
+  const { state, tab, open, drafts, query, onSearch, dialog, setDialog, visited, searchField } = props;
+  const common = { state, session: tab.session, onClose: () => setDialog(null) };
+
+  switch (dialog) {
+    case 'search':
+      return <SearchDialog {...common} query={query} onSearch={onSearch} />;
+    case 'switcher':
+      return (
         <Switcher
-          state={state}
-          session={session}
+          {...common}
           visited={visited}
           open={open}
           onSearch={(words) => {
@@ -225,21 +173,128 @@ export function Sidebar(props: SidebarProps): JSX.Element {
             requestAnimationFrame(() => searchField.current?.focus());
           }}
           onShortcuts={() => setDialog('shortcuts')}
+          // The list of shortcuts may already have replaced the switcher, and must stay open.
           onClose={() => setDialog((now) => (now === 'switcher' ? null : now))}
         />
+      );
+    case 'administration':
+      return <AdministrationDialog {...common} />;
+    case 'shortcuts':
+      return <ShortcutList onClose={common.onClose} />;
+    case 'new-message':
+      return <NewMessageDialog {...common} drafts={drafts} />;
+    case 'new-room':
+      return <NewRoomDialog {...common} drafts={drafts} />;
+    case 'rooms':
+    case 'people':
+      return <Directory {...common} kind={dialog} />;
+    default:
+      return dialog satisfies never;
+  }
+}
+
+/** Sorts conversations into the sidebar's sections. A favourite appears only among the favourites. */
+function sectionsOf(
+  state: ChatState,
+  conversations: readonly Conversation[],
+): Record<'starred' | 'rooms' | 'people' | 'archived', readonly Conversation[]> {
+  const others = conversations.filter(({ isStarred }) => !isStarred);
+  const rooms = others
+    .filter(({ name }) => !isDirectOrGroup(state, name))
+    .sort((a, b) => BY_NAME.compare(conversationName(state, a.name), conversationName(state, b.name)));
+  const isArchived = ({ name }: Conversation): boolean => state.rooms.get(keyOf(name))?.writes === 'nobody';
+
+  return {
+    starred: conversations.filter(({ isStarred }) => isStarred),
+    rooms: rooms.filter((room) => !isArchived(room)),
+    people: others.filter(({ name }) => isDirectOrGroup(state, name)).sort(byNewestMessage),
+    archived: rooms.filter(isArchived),
+  };
+}
+
+/** Puts the conversation with the newer message first. The times are ISO strings, which sort as text. */
+function byNewestMessage(a: Conversation, b: Conversation): number {
+  if (lastMessageTime(a) === lastMessageTime(b)) return 0;
+  return lastMessageTime(a) > lastMessageTime(b) ? -1 : 1;
+}
+
+interface ConversationSectionsProps extends SidebarProps {
+  readonly onDialog: (dialog: SidebarDialog) => void;
+}
+
+function ConversationSections({ state, open, drafts, onDialog }: ConversationSectionsProps): JSX.Element {
+  const conversations = listedConversations(state);
+  const { starred, rooms, people, archived } = sectionsOf(state, conversations);
+  const isOpen = ({ name }: Conversation): boolean => open !== null && keyOf(open) === keyOf(name);
+
+  const renderLink = (conversation: Conversation): JSX.Element => {
+    const { name } = conversation;
+    const link: RoomLinkProps = {
+      conversation,
+      shown: conversationName(state, name),
+      isOpen: isOpen(conversation),
+      hasDraft: !isOpen(conversation) && drafts.hasDraft(name),
+    };
+    return (
+      <li key={keyOf(name)}>
+        {isDirectOrGroup(state, name) ? (
+          <PersonLink
+            {...link}
+            letters={groupInitials(state, name)}
+            isOnline={state.online.has(keyOf(name))}
+            people={state.people}
+          />
+        ) : (
+          <RoomLink {...link} isPrivate={state.rooms.get(keyOf(name))?.entry === 'invited'} />
+        )}
+      </li>
+    );
+  };
+
+  return (
+    <>
+      {starred.length > 0 && (
+        <>
+          <h2>{say('favourites')}</h2>
+          <ul>{starred.map(renderLink)}</ul>
+        </>
       )}
-      {dialog === 'administration' && (
-        <AdministrationDialog state={state} session={session} onClose={close} />
+      <ConversationList
+        name="Rooms"
+        title={say('rooms')}
+        conversations={rooms}
+        isOpen={isOpen}
+        renderLink={renderLink}
+      >
+        <IconButton icon="list" label={say('allRooms')} onClick={() => onDialog('rooms')} />
+        <IconButton icon="plus" label={say('newRoom')} onClick={() => onDialog('new-room')} />
+      </ConversationList>
+      <ConversationList
+        name="People"
+        title={say('people')}
+        conversations={people}
+        isOpen={isOpen}
+        renderLink={renderLink}
+      >
+        <IconButton icon="person" label={say('allPeople')} onClick={() => onDialog('people')} />
+        {supports(state, 'groupConversations') && (
+          <IconButton icon="plus" label={say('newMessage')} onClick={() => onDialog('new-message')} />
+        )}
+      </ConversationList>
+      {archived.length > 0 && (
+        <ConversationList
+          name="Archived"
+          title={say('archived')}
+          conversations={archived}
+          isOpen={isOpen}
+          renderLink={renderLink}
+        />
       )}
-      {dialog === 'shortcuts' && <ShortcutList onClose={close} />}
-      {dialog === 'new-message' && (
-        <NewMessageDialog drafts={drafts} state={state} session={session} onClose={close} />
+      {state.isLoaded && conversations.length < SUGGEST_BELOW && (
+        <Suggestions state={state} conversations={conversations} />
       )}
-      {dialog === 'new-room' && (
-        <NewRoomDialog drafts={drafts} state={state} session={session} onClose={close} />
-      )}
-      {(dialog === 'rooms' || dialog === 'people') && (
-        <Directory kind={dialog} state={state} session={session} onClose={close} />
+      {!state.isLoaded && conversations.length === 0 && (
+        <p class="soft hint">{say('loadingConversations')}</p>
       )}
     </>
   );
@@ -304,11 +359,10 @@ function ConversationList({
   renderLink,
   children,
 }: ConversationListProps): JSX.Element {
-  const [isCollapsed, setIsCollapsed] = useState(
-    () =>
-      (browserStorage('localStorage').getItem(COLLAPSED_KEY + name) ??
-        (name === 'Archived' ? 'yes' : 'no')) === 'yes',
-  );
+  const [isCollapsed, setIsCollapsed] = useState(() => {
+    const stored = browserStorage('localStorage').getItem(COLLAPSED_KEY + name);
+    return stored === null ? name === 'Archived' : stored === 'yes';
+  });
   const toggle = (): void => {
     browserStorage('localStorage').setItem(COLLAPSED_KEY + name, isCollapsed ? 'no' : 'yes');
     setIsCollapsed(!isCollapsed);
