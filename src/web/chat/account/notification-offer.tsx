@@ -15,12 +15,14 @@ export function NotificationOffer({ tab, account }: NotificationOfferProps): JSX
   const { notifier, push } = tab;
   const [isAnswered, setIsAnswered] = useState(false);
   if (isAnswered || !notifier.isUndecided) return null;
+
   const choose = async (wanted: 'on' | 'off'): Promise<void> => {
     setIsAnswered(true);
     const isOn = (await notifier.toggle(wanted)) === 'on';
     // The same permission covers push notifications, if the operator has enabled them.
     if (isOn && (await push.state(account)) === 'off') await push.turnOn(account);
   };
+
   return (
     <div class="notice offer">
       <button class="as-link" type="button" onClick={() => void choose('on')}>

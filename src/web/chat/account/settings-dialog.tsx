@@ -53,6 +53,7 @@ export function SettingsDialog(props: SettingsDialogProps): JSX.Element {
       </>
     ),
   };
+
   const sections: readonly Section[] = [
     ...(supports(state, 'profiles') ? [profile] : []),
     {
@@ -86,6 +87,7 @@ export function SettingsDialog(props: SettingsDialogProps): JSX.Element {
       ),
     },
   ];
+
   return (
     <Dialog title={shownName(state.people, state.account?.name ?? '')} onClose={onClose}>
       <Sections sections={sections} />
@@ -226,6 +228,7 @@ function AccountSettings({ state, session, drafts, onSignOut }: AccountSettingsP
   // The number of texts that signing out would discard: unconfirmed and refused messages, drafts, and the
   // unsent messages of other tabs.
   const unsentCount = state.outgoing.length + state.refused.length + drafts + session.unsentElsewhere;
+
   const { connection } = state;
   return (
     <>
@@ -309,8 +312,10 @@ function DoNotDisturbSettings({ state, session }: ChatProps): JSX.Element {
     setProblem(outcome.kind === 'done' ? '' : outcome.why);
     await session.lists.load();
   };
+
   /** The value of the date and time input, such as `2026-12-24T08:00`. */
   const [customEnd, setCustomEnd] = useState('');
+
   return (
     <>
       <h3>{say('quiet')}</h3>
@@ -378,6 +383,7 @@ function PushSettings({ push, account }: PushSettingsProps): JSX.Element {
   const [problem, setProblem] = useState('');
   const [isBusy, setIsBusy] = useState(false);
   useEffect(() => void push.state(account).then(setState), [push, account]);
+
   const toggle = async (): Promise<void> => {
     setIsBusy(true);
     const outcome = state === 'on' ? await push.turnOff() : await push.turnOn(account);
@@ -385,6 +391,7 @@ function PushSettings({ push, account }: PushSettingsProps): JSX.Element {
     setState(await push.state(account));
     setIsBusy(false);
   };
+
   return (
     <>
       <h3>{say('whileClosed')}</h3>

@@ -32,6 +32,7 @@ export function SsoButton({ provider, variant = 'primary', label }: SsoButtonPro
     addEventListener('pageshow', onPageShow);
     return () => removeEventListener('pageshow', onPageShow);
   }, []);
+
   if (!isSecureContext) return <p class="soft">{say('ssoInsecure', { name: provider })}</p>;
   const startLogin = (): void => {
     setIsRedirecting(true);
@@ -82,6 +83,8 @@ function isRenewalDue({ lastSsoLogin, ssoExpiry }: OwnAccount): boolean {
 export function SsoReminder({ state, session }: ChatProps): JSX.Element | null {
   const [result, setResult] = useState<StatusMessage | null>(null);
   const provider = ssoProviderName();
+
+  // A ticket in the address means that the user has just come back from the provider.
   useEffect(() => {
     if (provider === null || !hasSsoTicket()) return;
     void completeSsoLogin(session).then((outcome) =>
@@ -92,6 +95,7 @@ export function SsoReminder({ state, session }: ChatProps): JSX.Element | null {
       ),
     );
   }, []);
+
   if (provider === null) return null;
   return (
     <>

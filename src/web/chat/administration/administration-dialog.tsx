@@ -18,9 +18,12 @@ import { Webhooks } from './webhooks.tsx';
 
 export function AdministrationDialog(props: ChatProps & { readonly onClose: () => void }): JSX.Element {
   const { state, session, onClose } = props;
+
+  // An action on any tab may change the number of rooms without an owner, so each one reloads that list.
   const [changes, setChanges] = useState(0);
   const ownerless = useList(session, 'rooms', changes).lines?.length ?? 0;
   const tab = { state, session, onChange: () => setChanges((count) => count + 1) };
+
   return (
     <Dialog title={say('administration')} onClose={onClose}>
       <div class="administration">

@@ -6,6 +6,7 @@ import { say } from '../i18n/say.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { List, Summary, useList, type Entry } from './parts.tsx';
 
+/** Turns a line of the audit log into its row, and the text by which the search field finds it. */
 function entryOf(line: string): Entry {
   const { number, time, sentence, note } = readAuditEntry(line);
   const details = [formatDateTime(time), note];

@@ -15,6 +15,7 @@ export function Invite(tab: TabProps): JSX.Element {
   const [isOpen, setIsOpen] = useState(false);
   const [link, setLink] = useState('');
   const { run, outcome } = useAction(tab);
+
   const invite = (note: string): void => {
     const code = randomName();
     setLink('');
@@ -26,6 +27,7 @@ export function Invite(tab: TabProps): JSX.Element {
         : say('invitationNotEmailed');
     });
   };
+
   return (
     <div class="stack">
       <Button onClick={() => setIsOpen(!isOpen)}>{say('inviteColleague')}</Button>
@@ -51,11 +53,14 @@ export function Invite(tab: TabProps): JSX.Element {
 
 /** The Invitations tab. A line is `7|left=1;until=TIME;by=ann|note`, and has no `by` for an operator. */
 export function Invitations(tab: TabProps): JSX.Element {
+  // Only a new invitation reloads the list. A revoked one stays in it, to show the outcome.
   const [created, setCreated] = useState(0);
   const list = useList(tab.session, 'invitations', created);
+
   const entryOf = (line: string): Entry => {
     const [number = '', fields = '', ...note] = line.split('|');
     const field = fieldReader(fields);
+
     const title = [say('invitationNumber', { number }), note.join('|')].filter(Boolean).join(': ');
     const details = [
       field('by') === ''
@@ -63,9 +68,11 @@ export function Invitations(tab: TabProps): JSX.Element {
         : say('invitedBy', { name: shownName(tab.state.people, field('by')) }),
       say('usesLeft', { n: Number(field('left')), time: formatDateTime(field('until')) }),
     ];
+
     const row = { title, details, question: say('confirmRevokeInvitation'), action: `revoke|${number}` };
     return { text: [title, ...details].join(' '), row: <RevocableRow key={number} {...row} {...tab} /> };
   };
+
   return (
     <>
       <Invite {...tab} onChange={() => setCreated((count) => count + 1)} />

@@ -57,6 +57,7 @@ export function RoomsOwnedBy({ name, ...tab }: TabProps & { readonly name: strin
   return rows.length === 0 ? null : <FollowUp text={say('roomsNeedOwner', { n: rows.length })} rows={rows} />;
 }
 
+/** A room, with the button that opens the form for its new owner. */
 function RoomRow({ room, ...tab }: TabProps & { readonly room: OwnerlessRoom }): JSX.Element {
   const { name, title, members, owner } = room;
   const { people } = tab.state;
@@ -64,6 +65,7 @@ function RoomRow({ room, ...tab }: TabProps & { readonly room: OwnerlessRoom }):
   const { run, isDone, outcome } = useAction(tab);
   const choose = (member: string): void =>
     run(`owner|${name}|${member}`, () => say('ownsRoom', { name: shownName(people, member) }));
+
   const formerOwner = owner !== '' && say('formerOwner', { name: shownName(people, owner) });
   return (
     <li>
@@ -82,6 +84,7 @@ function RoomRow({ room, ...tab }: TabProps & { readonly room: OwnerlessRoom }):
   );
 }
 
+/** Chooses the new owner among the room's members. Each line of that list is an account name. */
 function OwnerForm(
   props: TabProps & { readonly room: OwnerlessRoom; readonly onChoose: (member: string) => void },
 ): JSX.Element {
@@ -89,12 +92,15 @@ function OwnerForm(
   const { lines, problem } = useList(session, `members|${room.name}`);
   const [chosen, setChosen] = useState('');
   useEffect(() => void session.people.ensure(lines?.slice(0, MAX_PROFILES) ?? []), [session, lines]);
+
   if (lines === null) return <NotLoaded problem={problem} />;
   if (lines.length === 0) return <p role="status">{say('noOwnerCandidates')}</p>;
+
   const submit = (event: Event): void => {
     event.preventDefault();
     onChoose(chosen);
   };
+
   return (
     <form class="field-form" onSubmit={submit}>
       <label class="field">

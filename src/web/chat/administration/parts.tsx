@@ -112,6 +112,7 @@ interface Action {
   readonly outcome: JSX.Element;
 }
 
+/** Runs an administrator's actions, one at a time, and keeps the outcome of the last one. */
 export function useAction({ session, onChange }: TabProps): Action {
   const [message, setMessage] = useState<StatusMessage | null>(null);
   const isBusy = useRef(false);
@@ -134,6 +135,7 @@ export function useAction({ session, onChange }: TabProps): Action {
     isBusy.current = false;
     if (code === 'ok') onChange();
   };
+
   return {
     run: (action, onDone) => void send(action, onDone),
     clearOutcome: () => setMessage(null),
@@ -171,12 +173,15 @@ interface NoteFormProps {
 export function NoteForm(props: NoteFormProps): JSX.Element {
   const { question, label, button, variant, onSubmit, onCancel } = props;
   const [note, setNote] = useState('');
+
+  // The button that opened the form still has the focus during the first render.
   const [opener] = useState(document.activeElement as HTMLElement | null);
   const form = useRef<HTMLFormElement>(null);
   useLayoutEffect(() => {
     form.current?.querySelector<HTMLElement>(hasKeyboard() ? 'input' : '.plain')?.focus();
     form.current?.scrollIntoView({ block: 'nearest' });
   }, []);
+
   const submit = (event: Event): void => {
     event.preventDefault();
     onSubmit(note.trim());
@@ -185,6 +190,7 @@ export function NoteForm(props: NoteFormProps): JSX.Element {
     opener?.focus();
     onCancel();
   };
+
   return (
     <form ref={form} class="stack" aria-label={question} onSubmit={submit}>
       <p>{question}</p>
@@ -202,7 +208,9 @@ export function NoteForm(props: NoteFormProps): JSX.Element {
 interface RevocableRowProps extends TabProps {
   readonly title: string;
   readonly details: readonly (string | false)[];
+  /** The confirmation prompt. */
   readonly question: string;
+  /** The part of the command after `admin|`, such as `revoke|7`. */
   readonly action: string;
 }
 

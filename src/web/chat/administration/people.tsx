@@ -20,6 +20,7 @@ export function People(tab: TabProps): JSX.Element {
   const [query, setQuery] = useState('');
   const wanted = query.trim().replace(/^@/, '');
   usePeopleSearch(session, wanted, DEBOUNCE_MS);
+
   const sorted = useMemo(
     () =>
       [...state.people.values()].sort((a, b) =>

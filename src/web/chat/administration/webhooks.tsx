@@ -10,18 +10,22 @@ import { say } from '../i18n/say.ts';
 import { conversationName, shownName } from '../model/names.ts';
 import { FollowUp, List, RevocableRow, useList, type Entry, type TabProps } from './parts.tsx';
 
+/** Reads the webhook of a line, which follows the room and a `|`. */
 export const hookIn = (line: string): Hook => readHook(line.slice(line.indexOf('|') + 1));
 
+/** Turns a line into its row, and the text by which the search field finds it. */
 function entryOf(line: string, tab: TabProps): Entry {
   const [room = ''] = line.split('|');
   const { name, by: creator, used } = hookIn(line);
   const by = shownName(tab.state.people, creator);
   const names = { name, room: conversationName(tab.state, room) };
+
   const title = say('saidIn', names);
   const details = [
     used === null ? say('hookNeverUsed', { by }) : say('hookLastUsed', { by, time: formatDateTime(used) }),
     line.includes(';disabled=yes') && say('deactivated'),
   ];
+
   const row = {
     title,
     details,

@@ -27,8 +27,10 @@ export function FileView({ file }: { readonly file: SentFile }): JSX.Element {
   const openInGallery = useContext(GalleryContext);
   /** The playback position, to resume a video after its node fails. */
   const playbackTime = useRef(0);
+
   if (file.isGone) return <FileLink file={file} address="" />;
   if (status !== 'shown') return <FileLink file={file} address={address} status={status} />;
+
   if (isPicture(file)) {
     const { width, height } = displaySize(file);
     return (
@@ -53,6 +55,7 @@ export function FileView({ file }: { readonly file: SentFile }): JSX.Element {
       </button>
     );
   }
+
   if (!MEDIA.test(file.type)) return <FileLink file={file} address={address} />;
   const Player = file.type.startsWith('video/') ? 'video' : 'audio';
   return (
@@ -116,6 +119,7 @@ function FileLink({ file, address, status = 'shown' }: FileLinkProps): JSX.Eleme
       </small>
     </>
   );
+
   return isGone ? (
     <p class="file gone">{content}</p>
   ) : (
@@ -138,6 +142,8 @@ export function sizeText(bytes: number): string {
     value /= 1_000;
     power += 1;
   }
+
+  // Only megabytes and gigabytes get a decimal.
   const digits = power < 2 || value >= 99.5 ? 0 : 1;
   return new Intl.NumberFormat(locale, {
     style: 'unit',
@@ -180,12 +186,16 @@ interface Source {
  */
 export function useSource(file: Pick<SentFile, 'id' | 'name'>): Source {
   const addresses = addressesOf(file);
+  // Each failure moves on to the next address. With three nodes, failures 3 and 6 end a round.
   const [failures, setFailures] = useState(0);
   const [status, setStatus] = useState<Source['status']>('shown');
+
   useEffect(() => {
     setFailures(0);
     setStatus('shown');
   }, [file.id]);
+
+  // An unreachable file is tried again after a while, or as soon as the page connects to a node.
   useEffect(() => {
     if (status !== 'unreachable') return undefined;
     const retry = (): void => setStatus('shown');
@@ -196,6 +206,7 @@ export function useSource(file: Pick<SentFile, 'id' | 'name'>): Source {
       stopListening();
     };
   }, [status]);
+
   const onError = async (): Promise<void> => {
     const next = failures + 1;
     if (next % addresses.length !== 0) return setFailures(next);
@@ -206,6 +217,7 @@ export function useSource(file: Pick<SentFile, 'id' | 'name'>): Source {
     if (!isServed) setStatus('unreachable');
     else if (next >= 2 * addresses.length) setStatus('unknown');
   };
+
   return {
     address: addresses[failures % addresses.length] ?? '',
     status,

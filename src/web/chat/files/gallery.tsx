@@ -19,10 +19,13 @@ interface GalleryProps {
 export function Gallery({ lines, children }: GalleryProps): JSX.Element {
   const [shown, setShown] = useState<SentFile | null>(null);
   const open = useCallback((file: SentFile) => setShown(file), []);
+
+  // The lines are searched for pictures only while one is open.
   const pictures = (shown === null ? [] : lines).flatMap(({ text }) => {
     const { caption, files } = parseAllFiles(text);
     return files.map((file) => ({ ...file, caption })).filter(isPicture);
   });
+
   return (
     <GalleryContext.Provider value={open}>
       {children}
@@ -43,6 +46,7 @@ interface LightboxProps {
 /** A full-size picture above the page. The arrow keys show the previous and next one. */
 function Lightbox({ shown: picture, pictures, onShow, onClose }: LightboxProps): JSX.Element {
   const dialog = useModal(onClose);
+
   const index = pictures.findIndex(({ id }) => id === picture.id);
   const previous = pictures[index - 1];
   const next = pictures[index + 1];
@@ -50,6 +54,7 @@ function Lightbox({ shown: picture, pictures, onShow, onClose }: LightboxProps):
   const show = (to: SentFile | undefined): void => {
     if (to !== undefined) onShow(to);
   };
+
   return (
     <dialog
       ref={dialog}
@@ -60,6 +65,7 @@ function Lightbox({ shown: picture, pictures, onShow, onClose }: LightboxProps):
         else if (key === 'ArrowRight') show(next);
       }}
       onClick={({ target }) => {
+        // A click anywhere but on the picture or a control closes it.
         if (!(target instanceof Element) || target.closest('img, a, button') === null)
           dialog.current?.close();
       }}

@@ -52,9 +52,11 @@ interface RoomDialogProps {
 export function RoomDialog(props: RoomDialogProps): JSX.Element {
   const { room, conversation, state, session, drafts, section, onClose } = props;
   const [isAdding, setIsAdding] = useState(false);
+
   // Adding people to a group conversation starts a new one.
   if (isAdding)
     return <NewMessageDialog {...{ state, session, drafts, onClose }} members={room.talk ?? []} />;
+
   const me = state.account?.name ?? '';
   const isOperator = isOperatorIn(room);
   const sections: Section[] = [
@@ -87,6 +89,7 @@ export function RoomDialog(props: RoomDialogProps): JSX.Element {
       },
       { title: say('webhooks'), content: <RoomHooks room={room} state={state} session={session} /> },
     );
+
   return (
     <Dialog title={conversationName(state, room.name)} onClose={onClose}>
       <Sections sections={sections} first={section === 'people' ? 1 : 0} />
@@ -164,6 +167,7 @@ export function leaveWarning(room: Room, rooms: ChatState['rooms']): string {
   const { members, entry, role, past } = room;
   const name = roomTitle(room, rooms);
   if (members === 1) return say('leavingAsLastMember', { room: name });
+
   return [
     past === 'shown' ? say('leavingKeepsHistory', { room: name }) : say('leavingLosesHistory'),
     entry === 'open' ? '' : say('leavingPrivateRoom'),
@@ -195,6 +199,7 @@ function RoomSettings({ room, session, hasPostingRights }: RoomSettingsProps): J
     const outcome = await session.command(`room|${name}|${setting}|${value}`);
     setProblem({ ...NO_PROBLEMS, [setting]: outcome.kind === 'done' ? '' : outcome.why });
   };
+
   return (
     <>
       <RoomNameSettings room={room} session={session} />
@@ -379,10 +384,12 @@ export function PersonDialog({ conversation, state, session, onClose }: PersonDi
   const isBlocked = state.blocked.has(keyOf(name));
   const person = state.people.get(keyOf(name));
   const shown = shownName(state.people, name);
+
   const toggleBlock = async (): Promise<void> => {
     const outcome = await session.command(`${isBlocked ? 'unblock' : 'block'}|${name}`);
     setProblem(outcome.kind === 'done' ? '' : outcome.why);
   };
+
   return (
     <Dialog title={shown} onClose={onClose}>
       {person?.picture !== undefined && (
@@ -415,12 +422,14 @@ function StarChoice({ conversation, session }: NotifyChoiceProps): JSX.Element {
   const [problem, setProblem] = useState('');
   /** The optimistic value, until the cluster replies. */
   const [chosen, setChosen] = useState<boolean | null>(null);
+
   const choose = async (isStarred: boolean): Promise<void> => {
     setChosen(isStarred);
     const outcome = await session.command(`star|${conversation.name}|${isStarred ? 'yes' : 'no'}`);
     setProblem(outcome.kind === 'done' ? '' : outcome.why);
     setChosen(null);
   };
+
   return (
     <label class="check">
       <input
@@ -448,6 +457,7 @@ function NotifyChoice({ conversation, session }: NotifyChoiceProps): JSX.Element
     const outcome = await session.command(`notify|${conversation.name}|${level}`);
     setProblem(outcome.kind === 'done' ? '' : outcome.why);
   };
+
   return (
     <RadioGroup
       legend={say('notifyMeOf')}

@@ -154,6 +154,8 @@ type ResolvedPerson =
 export async function resolvePerson(session: ChatSession, typed: string): Promise<ResolvedPerson> {
   const word = withoutAtSign(typed);
   const people = await findActivePeople(session, word);
+
+  // The search has loaded the matching profiles. First, the word may be someone's whole name.
   const [name, ...others] = resolverFor(session.state.value.people)(word);
   if (others.length > 0)
     return {
@@ -161,11 +163,15 @@ export async function resolvePerson(session: ChatSession, typed: string): Promis
       why: say('severalCalled', { name: word, names: [name, ...others].join(', ') }),
     };
   if (name !== undefined) return { kind: 'one', name, shown: word };
+
+  // Otherwise it may be a part of just one person's name.
   const [only, other] = people;
   if (only !== undefined && other === undefined)
     return { kind: 'perhaps', name: only.name, shown: only.displayName || only.name };
+
   // The account may exist although the search did not return it.
   if (await session.exists(word)) return { kind: 'one', name: word, shown: word };
+
   const names = people
     .slice(0, MAX_SHOWN)
     .map(({ name }) => name)
@@ -194,19 +200,23 @@ interface PersonFormProps extends Pick<PersonFieldProps, 'label' | 'session' | '
  */
 export function PersonForm(props: PersonFormProps): JSX.Element {
   const { label, button, scope, accepts, session, exclude, onSubmit, onDone } = props;
+
   const [typed, setTyped] = useDraftText(`${scope} ${label}`, '');
   const [result, setResult] = useState<Outcome | null>(null);
   /** Mutable state, which `submit` reads again after it has waited. */
   const { current: form } = useRef({ typed, isBusy: false });
   form.typed = typed;
+
   const parts = accepts === 'one' ? [typed] : typed.split(',').map((part) => part.trim());
   // A display name with a comma would be split, so the list uses the account name instead.
   const listed = (shown: string, name: string): string => (shown.includes(',') ? name : shown);
+
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     const wanted = [...new Set(parts.map(withoutAtSign))].filter((part) => part !== '');
     if (wanted.length === 0 || form.isBusy) return;
     form.isBusy = true;
+
     const remaining: string[] = [];
     const problems: string[] = [];
     for (const part of wanted) {
@@ -218,9 +228,11 @@ export function PersonForm(props: PersonFormProps): JSX.Element {
       if ('why' in outcome) problems.push(outcome.why);
     }
     form.isBusy = false;
+
     // The user may have begun another name meanwhile.
     const typedSince = form.typed.startsWith(typed) ? form.typed.slice(typed.length) : form.typed;
     setTyped([...remaining, typedSince].filter((part) => part !== '').join(', '));
+
     if (problems.length > 0) setResult({ kind: 'refused', why: problems.join(' ') });
     else setResult(remaining.length === 0 ? { kind: 'done' } : null);
     onDone();

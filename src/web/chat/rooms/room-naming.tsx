@@ -62,6 +62,7 @@ export function NewRoomDialog({ state, session, drafts, onClose }: NewRoomDialog
   const hasDisplayNames = supports(state, 'roomDisplayNames');
   const [entry, setEntry] = useState<Room['entry']>('open');
   const firstMessage = useFirstMessage(session, drafts, onClose);
+
   /** The address that the user has typed for a display name without a Latin spelling. */
   const [address, setAddress] = useState('');
   /**
@@ -85,21 +86,28 @@ export function NewRoomDialog({ state, session, drafts, onClose }: NewRoomDialog
       />
     );
   };
+
   const create = async (typed: string): Promise<Outcome> => {
     const refusal = hasDisplayNames ? validateDisplayName(typed) : null;
     if (refusal !== null) return refusal;
+
     const wanted = hasDisplayNames ? `#${typedName(typed)}` : roomName(typed);
     // `all` lets new members read the earlier history.
     const options = entry === 'open' ? 'all' : 'invited|all';
     const chosenAddress = addressFor(typed);
     const nameOption = chosenAddress === null ? '' : `|name=${roomName(chosenAddress)}`;
+
+    // `open` returns no result, so its callback leaves the outcome here. If a room is already being created,
+    // the callback does not run, and the form shows nothing.
     let outcome: Outcome = { kind: 'refused', why: '' };
     await firstMessage.open(async () => {
       const { code, text, lines } = await session.request(`create|${wanted}|${options}${nameOption}`);
       outcome = code === 'ok' ? { kind: 'done' } : { kind: 'refused', why: session.explain(text) };
       if (code !== 'ok') return null;
+
       // The cluster adds a suffix to an address that is taken.
       const name = fieldReader(lines[0] ?? '')('room') || wanted;
+
       // Updates the state at once, as if these commands had succeeded.
       const equivalentCommands = [
         `create|${name}|${options}`,
@@ -111,6 +119,7 @@ export function NewRoomDialog({ state, session, drafts, onClose }: NewRoomDialog
     });
     return outcome;
   };
+
   return (
     <Dialog title={say('newRoom')} onClose={onClose}>
       <FieldForm
@@ -148,6 +157,7 @@ interface RoomNameSettingsProps {
 export function RoomNameSettings({ room, session }: RoomNameSettingsProps): JSX.Element {
   const { name, displayName = '' } = room;
   const hasDisplayNames = supports(session.state.value, 'roomDisplayNames');
+
   /**
    * Changes the room's address. That clears its display name, so this sets `oldDisplayName` again, if
    * given.
@@ -155,20 +165,24 @@ export function RoomNameSettings({ room, session }: RoomNameSettingsProps): JSX.
   const rename = async (next: string, oldDisplayName = ''): Promise<Outcome> => {
     const outcome = await session.command(`room|${name}|name|${next}`);
     if (outcome.kind === 'refused') return outcome;
+
     location.replace(conversationAddress(next));
     return oldDisplayName === '' ? outcome : session.command(`room|${next}|display|${oldDisplayName}`);
   };
+
   /**
    * The current address clears the display name, another valid one renames the room, and any other text
    * becomes the display name.
    */
   const setName = async (typed: string): Promise<Outcome> => {
     if (!hasDisplayNames) return rename(roomName(typed));
+
     const next = typedName(typed);
     if (`#${next}` === name) return session.command(`room|${name}|display|`);
     if (nameFault(next) === null) return rename(`#${next}`);
     return validateDisplayName(typed) ?? session.command(`room|${name}|display|${next}`);
   };
+
   return (
     <>
       <FieldForm

@@ -62,6 +62,7 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
   const listed = findNames(members ?? [], query.trim(), MAX_SHOWN);
   // In a large chat, not all profiles are loaded in advance.
   useEffect(() => void session.people.ensure(listed.map((one) => one.name)), [session, members, query]);
+
   return (
     <>
       {room.talk !== null ? (
@@ -156,6 +157,7 @@ function MemberRow({ member, room, me, onChange, onOpen }: MemberRowProps): JSX.
     rank === 'member' && member.isSpeaker && room.writes === 'operators' ? say('speaker') : '',
     isOnline ? say('online').toLowerCase() : '',
   ];
+
   return (
     <li>
       <Avatar name={name} shown={displayName || name} presence={isOnline ? 'online' : 'offline'} />
@@ -189,6 +191,7 @@ function MemberActions({
   const names = useContext(NamesContext);
   const shown = names.shown(name);
   const title = names.title(room.name);
+
   return (
     <div class="actions member-actions">
       {room.writes === 'operators' && rank === 'member' && (

@@ -29,6 +29,7 @@ interface ConfirmButtonProps {
 export function ConfirmButton(props: ConfirmButtonProps): JSX.Element {
   const { children, question, yes, no = say('cancel'), variant = 'danger', onYes } = props;
   const [isConfirming, setIsConfirming] = useState(false);
+
   const button = useRef<HTMLButtonElement>(null);
   const cancelButton = useRef<HTMLButtonElement>(null);
   const wasConfirming = useRef(false);
@@ -38,6 +39,7 @@ export function ConfirmButton(props: ConfirmButtonProps): JSX.Element {
     else if (wasConfirming.current) button.current?.focus();
     wasConfirming.current ||= isConfirming;
   }, [isConfirming]);
+
   if (!isConfirming)
     return (
       <button ref={button} type="button" class={variant} onClick={() => setIsConfirming(true)}>
@@ -108,15 +110,19 @@ export function FieldForm({
 }: FieldFormProps): JSX.Element {
   const [text, setText, discardDraft] = useDraftText(`${scope} ${label}`, value);
   const [outcome, setOutcome] = useState<Outcome | null>(null);
+
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     if (text.trim() === '' && empty === 'not-sent') return;
+
     const result = await onSubmit(text.trim());
     setOutcome(result);
     if (result.kind === 'refused') return;
+
     discardDraft();
     if (empty === 'not-sent') setText('');
   };
+
   return (
     <form class="field-form" onSubmit={(event) => void submit(event)}>
       <label class="field">
@@ -234,6 +240,7 @@ export function Sections({
   const [chosen, setChosen] = useState(sections[first]?.title);
   const id = useId();
   const open = sections.find(({ title }) => title === chosen) ?? sections[0];
+
   const panel = useRef<HTMLDivElement>(null);
   const isByMouse = useRef(false);
   useEffect(() => {
@@ -242,6 +249,7 @@ export function Sections({
     if (isByMouse.current && hasKeyboard())
       panel.current?.querySelector<HTMLElement>(TEXT_FIELD_SELECTOR)?.focus();
   }, [chosen]);
+
   const move = (event: KeyboardEvent & { readonly currentTarget: HTMLElement }): void => {
     const step = { ArrowRight: 1, ArrowLeft: -1 }[event.key];
     if (step === undefined || open === undefined) return;
@@ -249,6 +257,7 @@ export function Sections({
     setChosen(sections[next]?.title);
     event.currentTarget.querySelectorAll('button')[next]?.focus();
   };
+
   return (
     <>
       <div class="choice" role="tablist" onKeyDown={move}>
@@ -323,6 +332,7 @@ export function Popup({ label, anchor, onClose, children }: PopupProps): JSX.Ele
       class="popup"
       aria-label={label}
       onClick={({ target }) => {
+        // A click on the backdrop has the dialog itself as its target.
         if (target === element.current) element.current?.close();
       }}
     >
@@ -337,7 +347,9 @@ export function moveInGrid(event: KeyboardEvent & { readonly currentTarget: HTML
   const elements = [...currentTarget.querySelectorAll<HTMLElement>('input, button')];
   const at = elements.indexOf(target as HTMLElement);
   const from = elements[at];
+  // In the field, the other arrow keys move the caret.
   if (from === undefined || (from.tagName === 'INPUT' && key !== 'ArrowDown')) return;
+
   const next = nextElement(elements, at, from, key);
   if (next === undefined) return;
   event.preventDefault();
@@ -357,6 +369,8 @@ function nextElement(
   if (key === 'ArrowRight') return elements[at + 1];
   if (key === 'ArrowLeft') return elements[at - 1];
   if (key !== 'ArrowDown' && key !== 'ArrowUp') return undefined;
+
+  // The adjacent row begins with the first element, in that direction, that is at another height.
   const here = from.getBoundingClientRect();
   const ahead = key === 'ArrowDown' ? elements.slice(at + 1) : elements.slice(0, at).toReversed();
   const isInOtherRow = (element: HTMLElement): boolean =>
@@ -364,6 +378,7 @@ function nextElement(
   const rowStart = ahead.findIndex(isInOtherRow);
   const rowTop = ahead[rowStart]?.getBoundingClientRect().top;
   const inRow = ahead.slice(rowStart).filter((element) => element.getBoundingClientRect().top === rowTop);
+
   const distance = (element: HTMLElement): number =>
     Math.abs(element.getBoundingClientRect().left - here.left);
   return inRow.sort((a, b) => distance(a) - distance(b))[0];

@@ -188,6 +188,7 @@ export function Dialog({ title, onClose, children }: DialogProps): JSX.Element {
     const field = hasKeyboard() ? card?.querySelector<HTMLElement>(TEXT_FIELD_SELECTOR) : null;
     (field ?? card)?.focus();
   }, []);
+
   return (
     <dialog
       ref={element}
