@@ -9,25 +9,19 @@ import { useEffect, useState } from 'preact/hooks';
 import { Button } from '../../shared/controls.tsx';
 import { say, LANGUAGES, chooseLanguage, chosenLanguage, type LanguageCode } from '../i18n/say.ts';
 import { isQuiet, unreadTotals, type ChatState } from '../model/chat-state.ts';
-import { keyOf } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import { shownName } from '../model/names.ts';
 import { markAllRead } from '../navigation/read-keys.ts';
-import type { ChatSession, Outcome, ChatProps } from '../session/chat-session.ts';
+import type { ChatSession, ChatProps } from '../session/chat-session.ts';
 import type { Drafts } from '../session/drafts.ts';
 import type { Notifier, PushNotifications, PushState } from '../session/notifications.ts';
 import { chooseTheme, chosenTheme, type Theme } from '../session/theme.ts';
-import {
-  type StatusMessage,
-  ConfirmButton,
-  Sections,
-  useDraftText,
-  type Section,
-} from '../ui/dialog-parts.tsx';
-import { Avatar, Dialog, Field, Problem, InputField } from '../ui/elements.tsx';
+import { ConfirmButton, Sections, type Section } from '../ui/dialog-parts.tsx';
+import { Avatar, Dialog, Problem, InputField } from '../ui/elements.tsx';
 import { LoginSettings } from './account-settings.tsx';
 import { PictureSettings } from './picture-settings.tsx';
-import { QuietHoursSettings, StatusEndChoice, expiryText, expiryTime, type StatusEnd } from './schedules.tsx';
+import { ProfileForm } from './profile-form.tsx';
+import { QuietHoursSettings, expiryText } from './schedules.tsx';
 
 interface SettingsDialogProps {
   readonly state: ChatState;
@@ -92,86 +86,6 @@ export function SettingsDialog(props: SettingsDialogProps): JSX.Element {
     <Dialog title={shownName(state.people, state.account?.name ?? '')} onClose={onClose}>
       <Sections sections={sections} />
     </Dialog>
-  );
-}
-
-/** The text fields of a profile, as the `profile` command names them. */
-const PROFILE_FIELDS = ['name', 'status'] as const;
-
-/** The user's display name and status. An away message, which IRC clients set, can only be cleared. */
-function ProfileForm({ state, session }: ChatProps): JSX.Element {
-  const account = state.account?.name ?? '';
-  const person = state.people.get(keyOf(account));
-  const saved = { name: person?.displayName ?? '', status: person?.status ?? '' };
-  const away = person?.away ?? '';
-  // Each value is a tuple of the text, its setter, and a function that discards the unsaved draft.
-  const inputs = {
-    name: useDraftText('profile name', saved.name),
-    status: useDraftText('profile status', saved.status),
-  };
-  const [expiryChoice, setExpiryChoice] = useState<StatusEnd>('same');
-  const savedExpiry = person?.statusUntil ?? '';
-  const status = inputs.status[0].trim();
-  const [result, setResult] = useState<StatusMessage | null>(null);
-  const save = async (event: Event): Promise<void> => {
-    event.preventDefault();
-    setResult(null);
-    for (const name of PROFILE_FIELDS) {
-      const [typed, , discardDraft] = inputs[name];
-      const text = typed.trim();
-      const outcome: Outcome =
-        text === saved[name] ? { kind: 'done' } : await session.command(`profile|${name}|${text}`);
-      if (outcome.kind === 'refused') return setResult({ kind: 'refused', text: outcome.why });
-      discardDraft();
-    }
-    const newExpiry = status === '' ? '' : expiryTime(expiryChoice, savedExpiry);
-    // Changing the status clears its expiry time. A command is needed only if the chosen time differs from
-    // what is stored now.
-    if (newExpiry !== (status === saved.status ? savedExpiry : '')) {
-      const outcome = await session.command(`profile|until|${newExpiry}`);
-      if (outcome.kind === 'refused') return setResult({ kind: 'refused', text: outcome.why });
-    }
-    await session.people.refresh(account);
-    setExpiryChoice('same');
-    setResult({ kind: 'done', text: say('savedNow') });
-  };
-  const clearAway = async (): Promise<void> => {
-    const outcome = await session.command('profile|away|');
-    if (outcome.kind === 'refused') setResult({ kind: 'refused', text: outcome.why });
-    await session.people.refresh(account);
-  };
-  const field = (name: (typeof PROFILE_FIELDS)[number], label: string, maxLength: number): JSX.Element => (
-    <Field
-      label={label}
-      autocomplete={name === 'name' ? 'name' : 'off'}
-      maxLength={maxLength}
-      value={inputs[name][0]}
-      onInput={inputs[name][1]}
-    />
-  );
-  return (
-    <form class="stack" onSubmit={(event) => void save(event)}>
-      {field('name', say('nameField'), 64)}
-      {field('status', say('statusField'), 100)}
-      {supports(state, 'statusExpiry') && status !== '' && (
-        <StatusEndChoice chosen={expiryChoice} current={savedExpiry} onChoose={setExpiryChoice} />
-      )}
-      {away !== '' && (
-        <p dir="auto">
-          {say('away', { why: away })}{' '}
-          <button class="as-link" type="button" onClick={() => void clearAway()}>
-            {say('Clear away message')}
-          </button>
-        </p>
-      )}
-      <p class={result?.kind === 'refused' ? 'problem' : 'soft'} role="status">
-        {result?.text}
-      </p>
-      <Button variant="primary" type="submit">
-        {say('save')}
-      </Button>
-      <p class="soft">{say('yourAccountIs', { name: account })}</p>
-    </form>
   );
 }
 

@@ -15,6 +15,7 @@ export function Invite(tab: TabProps): JSX.Element {
   const [isOpen, setIsOpen] = useState(false);
   const [link, setLink] = useState('');
   const { run, outcome } = useAction(tab);
+  const canSendEmail = pageSetting('mail') !== null;
 
   const invite = (note: string): void => {
     const code = randomName();
@@ -33,8 +34,8 @@ export function Invite(tab: TabProps): JSX.Element {
       <Button onClick={() => setIsOpen(!isOpen)}>{say('inviteColleague')}</Button>
       {isOpen && (
         <NoteForm
-          question={say(pageSetting('mail') === null ? 'inviteByLink' : 'inviteByEmail')}
-          label={say(pageSetting('mail') === null ? 'invitationNote' : 'invitationAddress')}
+          question={say(canSendEmail ? 'inviteByEmail' : 'inviteByLink')}
+          label={say(canSendEmail ? 'invitationAddress' : 'invitationNote')}
           button={say('invite')}
           variant="primary"
           onSubmit={invite}

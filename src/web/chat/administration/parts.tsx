@@ -1,4 +1,7 @@
-/* What the tabs of Administration share: loading a list, showing a long one, and a row with an action. */
+/*
+ * What the tabs of Administration share: loading a list, showing a long one, and a row with an action. A list
+ * is the reply to the query `administration|LIST`, with one line of text for each item.
+ */
 
 import type { JSX } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
@@ -84,10 +87,15 @@ interface ListProps {
 export function List({ list, entryOf, empty }: ListProps): JSX.Element {
   const [query, setQuery] = useState('');
   if (list.lines === null) return <NotLoaded problem={list.problem} />;
+
   const wanted = foldForSearch(query.trim());
+  const matches = ({ text }: Entry): boolean => wanted === '' || foldForSearch(text).includes(wanted);
   const rows = list.lines
     .map(entryOf)
-    .flatMap(({ text, row }) => (wanted === '' || foldForSearch(text).includes(wanted) ? row : []));
+    .filter(matches)
+    .map(({ row }) => row);
+
+  // The key of `Rows` makes each search begin with the first page.
   return (
     <>
       {(list.lines.length > SEARCH_ABOVE_ROWS || query !== '') && (
@@ -103,9 +111,13 @@ export function List({ list, entryOf, empty }: ListProps): JSX.Element {
   );
 }
 
+/** Gets the text of the cluster's reply to a successful action, and returns the sentence to show. */
+type OnDone = (reply: string) => string | Promise<string>;
+
 interface Action {
-  /** Sends `admin|ACTION`, unless another action is pending. `onDone` returns the sentence for a success. */
-  readonly run: (action: string, onDone: (reply: string) => string | Promise<string>) => void;
+  /** Sends `admin|ACTION`, unless another action is pending. */
+  readonly run: (action: string, onDone: OnDone) => void;
+  /** Whether the last action has succeeded. */
   readonly isDone: boolean;
   readonly clearOutcome: () => void;
   /** The outcome of the last action, to show where it was taken. */
@@ -115,23 +127,26 @@ interface Action {
 /** Runs an administrator's actions, one at a time, and keeps the outcome of the last one. */
 export function useAction({ session, onChange }: TabProps): Action {
   const [message, setMessage] = useState<StatusMessage | null>(null);
-  const isBusy = useRef(false);
+
   const element = useRef<HTMLParagraphElement>(null);
   useLayoutEffect(() => {
+    if (message === null) return;
+
     // The focused button may have been removed, which would send keyboard users back to the top.
-    if (message !== null && document.activeElement === document.body) element.current?.focus();
-    if (message !== null) element.current?.scrollIntoView({ block: 'nearest' });
+    if (document.activeElement === document.body) element.current?.focus();
+    element.current?.scrollIntoView({ block: 'nearest' });
   }, [message]);
-  const send = async (...[action, onDone]: Parameters<Action['run']>): Promise<void> => {
+
+  const isBusy = useRef(false);
+  const send = async (action: string, onDone: OnDone): Promise<void> => {
     if (isBusy.current) return;
     isBusy.current = true;
     setMessage(null);
+
     const { code, text } = await session.request(`admin|${action}`);
-    setMessage(
-      code === 'ok'
-        ? { kind: 'done', text: await onDone(text) }
-        : { kind: 'refused', text: session.explain(text) },
-    );
+    if (code === 'ok') setMessage({ kind: 'done', text: await onDone(text) });
+    else setMessage({ kind: 'refused', text: session.explain(text) });
+
     isBusy.current = false;
     if (code === 'ok') onChange();
   };

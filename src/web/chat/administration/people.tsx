@@ -29,9 +29,13 @@ export function People(tab: TabProps): JSX.Element {
     [state.people],
   );
   const found = useMemo(() => findNames(sorted, wanted, Infinity), [sorted, wanted]);
-  // A webhook's bot cannot be deactivated, but other bots can. A new bot may belong to a new webhook.
-  const { lines } = useList(session, 'webhooks', sorted.filter((it) => it.isBot).length);
+
+  // A webhook's bot cannot be deactivated, but other bots can. A new bot may belong to a new webhook, so the
+  // webhooks are loaded again when the number of bots changes.
+  const botCount = sorted.filter((it) => it.isBot).length;
+  const { lines } = useList(session, 'webhooks', botCount);
   const webhookBots = useMemo(() => lines && new Set(lines.map((it) => hookIn(it).bot)), [lines]);
+
   return (
     <>
       <Invite {...tab} />
@@ -58,28 +62,38 @@ interface PersonRowProps extends TabProps {
   readonly isWebhook: boolean | undefined;
 }
 
+/** An account, with the buttons that send a password link, and that deactivate or reactivate it. */
 function PersonRow({ person, isWebhook, ...tab }: PersonRowProps): JSX.Element | null {
   const { name, displayName, isBot, isAdministrator, isDeactivated } = person;
   const shown = shownName(tab.state.people, name);
-  const [isAsking, setIsAsking] = useState(false);
   const { run, isDone, outcome, clearOutcome } = useAction(tab);
+
+  /** Whether the form that confirms a deactivation is open. */
+  const [isAsking, setIsAsking] = useState(false);
+  const ask = (): void => {
+    clearOutcome();
+    setIsAsking(!isAsking);
+  };
+
+  /** Runs `ban` or `unban`, which are the protocol's words for deactivating and reactivating. */
   const change = (action: string, sentence: 'nowDeactivated' | 'nowActive'): void =>
     run(action, async () => {
       await tab.session.people.refresh(name);
       setIsAsking(false);
       return say(sentence, { name: shown });
     });
-  const ask = (): void => {
-    clearOutcome();
-    setIsAsking(!isAsking);
-  };
-  // A webhook's bot is deleted with its last room, but the page still has its profile.
+
+  // A webhook's bot is deleted with its last room, but the page still has its profile. So for a bot without a
+  // webhook, the cluster is asked whether the account still exists.
   const [isDeleted, setIsDeleted] = useState(false);
   useAsyncEffect([isWebhook], async () => {
-    if (isBot && isWebhook === false)
-      setIsDeleted((await tab.session.linesOf(`people|@${name}`))?.length === 0);
+    if (!isBot || isWebhook !== false) return;
+    const accounts = await tab.session.linesOf(`people|@${name}`);
+    setIsDeleted(accounts?.length === 0);
   });
   if (isDeleted) return null;
+
+  const hasActions = !isAdministrator && isWebhook === false;
   const forReaders = <span class="for-readers"> {shown}</span>;
   return (
     <li>
@@ -92,7 +106,7 @@ function PersonRow({ person, isWebhook, ...tab }: PersonRowProps): JSX.Element |
           accountLabel(person),
         ]}
       />
-      {!isAdministrator && isWebhook === false && (
+      {hasActions && (
         <span class="actions">
           {!isDeactivated && (
             <button

@@ -209,7 +209,9 @@ export function useSource(file: Pick<SentFile, 'id' | 'name'>): Source {
 
   const onError = async (): Promise<void> => {
     const next = failures + 1;
-    if (next % addresses.length !== 0) return setFailures(next);
+    const isRoundOver = next % addresses.length === 0;
+    if (!isRoundOver) return setFailures(next);
+
     const isServed = await isServedByAny(addresses);
     setFailures(next);
     // Every node has failed once more. The format is blamed only after two full rounds, because the nodes may

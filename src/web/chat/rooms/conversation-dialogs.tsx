@@ -7,33 +7,25 @@
  */
 
 import type { JSX } from 'preact';
-import { useCallback, useContext, useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { escapeText } from '../../../chat/text/visible-text.ts';
-import { readHook, type Hook, type NotifyLevel, type Room } from '../../../client/rooms.ts';
+import type { NotifyLevel, Room } from '../../../client/rooms.ts';
 import { Button } from '../../shared/controls.tsx';
-import { formatDateTime } from '../i18n/dates.ts';
 import { say } from '../i18n/say.ts';
 import { aboutPerson } from '../messages/author.tsx';
 import type { ChatState } from '../model/chat-state.ts';
 import { isRoom, keyOf, conversationAddress, type Conversation } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
+import { isRoomOperator } from '../model/membership.ts';
 import { roomTitle, shownName, conversationName } from '../model/names.ts';
 import { NewMessageDialog } from '../navigation/new-message.tsx';
-import type { ChatSession, Outcome } from '../session/chat-session.ts';
-import { randomName } from '../session/connection.ts';
+import type { ChatSession } from '../session/chat-session.ts';
 import type { Drafts } from '../session/drafts.ts';
-import {
-  FieldForm,
-  ConfirmButton,
-  Copyable,
-  RadioGroup,
-  Sections,
-  type Section,
-} from '../ui/dialog-parts.tsx';
-import { Avatar, Dialog, InputField, Problem } from '../ui/elements.tsx';
-import { NamesContext } from '../ui/names-context.ts';
+import { FieldForm, ConfirmButton, RadioGroup, Sections, type Section } from '../ui/dialog-parts.tsx';
+import { Avatar, Dialog, Problem } from '../ui/elements.tsx';
 import { RoomNameSettings } from './room-naming.tsx';
 import { RoomPeople } from './room-people.tsx';
+import { RoomHooks } from './room-webhooks.tsx';
 
 interface RoomDialogProps {
   readonly room: Room;
@@ -58,7 +50,6 @@ export function RoomDialog(props: RoomDialogProps): JSX.Element {
     return <NewMessageDialog {...{ state, session, drafts, onClose }} members={room.talk ?? []} />;
 
   const me = state.account?.name ?? '';
-  const isOperator = isOperatorIn(room);
   const sections: Section[] = [
     {
       title: say('about'),
@@ -79,7 +70,7 @@ export function RoomDialog(props: RoomDialogProps): JSX.Element {
       ),
     },
   ];
-  if (isOperator && supports(state, 'roomSettings'))
+  if (isRoomOperator(room) && supports(state, 'roomSettings'))
     sections.push(
       {
         title: say('settings'),
@@ -96,8 +87,6 @@ export function RoomDialog(props: RoomDialogProps): JSX.Element {
     </Dialog>
   );
 }
-
-const isOperatorIn = ({ rank }: Room): boolean => rank === 'owner' || rank === 'operator';
 
 interface RoomAboutProps {
   readonly room: Room;
@@ -120,9 +109,12 @@ function RoomAbout({ room, conversation, session, state, onClose }: RoomAboutPro
     location.hash = '';
     onClose();
   };
+
+  const maySetTopic = (room.topics === 'all' && room.mayWrite) || isRoomOperator(room);
+  const isGroup = room.talk !== null;
   return (
     <>
-      {(room.topics === 'all' && room.mayWrite) || isOperatorIn(room) ? (
+      {maySetTopic ? (
         <FieldForm
           label={say('topic')}
           button={say('set')}
@@ -150,12 +142,12 @@ function RoomAbout({ room, conversation, session, state, onClose }: RoomAboutPro
       )}
       <ConfirmButton
         variant="button danger"
-        question={room.talk === null ? leaveWarning(room, state.rooms) : say('leavingGroup')}
+        question={isGroup ? say('leavingGroup') : leaveWarning(room, state.rooms)}
         yes={say('leave')}
         no={say('stay')}
         onYes={() => void leave()}
       >
-        {room.talk === null ? say('leaveRoom', { room: roomTitle(room, state.rooms) }) : say('leaveGroup')}
+        {isGroup ? say('leaveGroup') : say('leaveRoom', { room: roomTitle(room, state.rooms) })}
       </ConfirmButton>
       <Problem text={problem} />
     </>
@@ -250,120 +242,6 @@ function RoomSettings({ room, session, hasPostingRights }: RoomSettingsProps): J
         </>
       )}
     </>
-  );
-}
-
-type RoomHooksProps = Pick<RoomDialogProps, 'room' | 'state' | 'session'>;
-
-/** Matches a webhook's code, alone or at the end of its URL. */
-const HOOK_CODE = /(?<=^|\/hooks\/)[\w-]{16,128}(?=\/?$)/;
-
-/** Manages a room's webhooks. For its owner and operators. */
-function RoomHooks({ room, state, session }: RoomHooksProps): JSX.Element {
-  const { shown } = useContext(NamesContext);
-  const [hooks, setHooks] = useState<readonly Hook[] | null>(null);
-  const [created, setCreated] = useState<CreatedHook | null>(null);
-  const [problem, setProblem] = useState('');
-  const [existingUrl, setExistingUrl] = useState('');
-  const load = useCallback(async () => {
-    setHooks(((await session.linesOf(`hooks|${room.name}`)) ?? []).map(readHook));
-  }, [session, room.name]);
-  useEffect(() => void load(), [load]);
-  const sendAndReload = async (line: string): Promise<Outcome> => {
-    const outcome = await session.command(line);
-    setProblem('');
-    await load();
-    return outcome;
-  };
-  const showProblem = (outcome: Outcome): void => setProblem(outcome.kind === 'done' ? '' : outcome.why);
-  /** Creates a webhook or replaces its code. The name and code of another room's webhook add this room. */
-  const createHook = async (name: string, existingCode?: string): Promise<Outcome> => {
-    const code = existingCode ?? randomName();
-    const outcome = await sendAndReload(`hook|${room.name}|${name}|${code}`);
-    // Without a channel, a post goes to the webhook's first room.
-    const body = existingCode === undefined ? 'Hello' : JSON.stringify({ channel: room.name, text: 'Hello' });
-    setCreated(outcome.kind === 'done' ? { name, address: `${location.origin}/hooks/${code}`, body } : null);
-    return outcome;
-  };
-  const submit = async (name: string): Promise<Outcome> => {
-    const code = HOOK_CODE.exec(existingUrl.trim())?.[0];
-    if (code === undefined && existingUrl.trim() !== '')
-      return { kind: 'refused', why: say('badWebhookUrl') };
-    const outcome = await createHook(name.replaceAll(' ', '-'), code);
-    if (outcome.kind === 'done') setExistingUrl('');
-    return outcome;
-  };
-  const existingUrlField = supports(state, 'multiRoomWebhooks') && (
-    <details onToggle={({ currentTarget }) => currentTarget.open || setExistingUrl('')}>
-      <summary>{say('useExistingUrl')}</summary>
-      <p class="soft">{say('existingUrlHelp')}</p>
-      <InputField label={say('existingUrl')} autocomplete="off" value={existingUrl} onText={setExistingUrl} />
-    </details>
-  );
-  return (
-    <>
-      <p class="soft">{say('webhookHelp')}</p>
-      <FieldForm
-        label={say('programName')}
-        button={say('generate')}
-        scope={room.name}
-        maxLength={28}
-        fieldFor={() => existingUrlField}
-        onSubmit={submit}
-      />
-      {created !== null && <NewWebhookUrl key={created.address} {...created} />}
-      <Problem text={problem} />
-      <ul class="members webhooks">
-        {hooks?.map((hook) => (
-          <li key={hook.name}>
-            <span class="grows">{hook.name}</span>
-            <span class="soft">
-              {hook.used === null
-                ? say('hookNeverUsed', { by: shown(hook.by) })
-                : say('hookLastUsed', { by: shown(hook.by), time: formatDateTime(hook.used) })}
-            </span>
-            <span class="actions">
-              <ConfirmButton
-                variant=""
-                question={say('confirmReplaceWebhook', { name: hook.name })}
-                yes={say('hookReplaceYes')}
-                onYes={() => void createHook(hook.name).then(showProblem)}
-              >
-                {say('hookReplace')}
-                <span class="for-readers"> {hook.name}</span>
-              </ConfirmButton>
-              <ConfirmButton
-                question={say('confirmDeleteWebhook', { name: hook.name })}
-                yes={say('deleteWebhook')}
-                onYes={() => void sendAndReload(`unhook|${room.name}|${hook.name}`).then(showProblem)}
-              >
-                {say('revoke')}
-                <span class="for-readers"> {hook.name}</span>
-              </ConfirmButton>
-            </span>
-          </li>
-        ))}
-      </ul>
-      {hooks?.length === 0 && <p class="soft">{say('noHooks')}</p>}
-    </>
-  );
-}
-
-interface CreatedHook {
-  readonly name: string;
-  readonly address: string;
-  /** The body of a sample post. */
-  readonly body: string;
-}
-
-/** Shows a new webhook's URL, which cannot be retrieved later. */
-function NewWebhookUrl({ name, address, body }: CreatedHook): JSX.Element {
-  return (
-    <div class="new-address" role="status">
-      <Copyable label={say('webhookUrlFor', { name })} text={address} />
-      <p class="soft">{say('tryIt')}</p>
-      <pre>{`curl -d '${body}' ${address}`}</pre>
-    </div>
   );
 }
 

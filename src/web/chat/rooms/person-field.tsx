@@ -17,6 +17,8 @@ import { Avatar, isImeKey } from '../ui/elements.tsx';
 
 const MAX_SHOWN = 6;
 const DEBOUNCE_MS = 150;
+/** The highlighted index while the arrow keys have selected no suggestion. */
+const NONE = -1;
 
 interface PersonFieldProps {
   readonly label: string;
@@ -42,52 +44,55 @@ interface PersonFieldProps {
 /** A field for a person's account name or display name, with suggestions below it. */
 export function PersonField(props: PersonFieldProps): JSX.Element {
   const { label, typed, current = typed, onType, session, exclude, onChoose, onEnter } = props;
-  const [people, setPeople] = useState<readonly Mentionable[]>([]);
-  /** The index of the suggestion that the arrow keys have selected; -1 for none. */
-  const [highlighted, setHighlighted] = useState(-1);
+  const [highlighted, setHighlighted] = useState(NONE);
   const [isOpen, setIsOpen] = useState(false);
   const id = useId();
+
   const word = withoutAtSign(current);
-  useEffect(() => {
-    if (word === '') setPeople([]);
-  }, [word]);
-  useDebouncedEffect([word, session], DEBOUNCE_MS, async (isCurrent) => {
-    if (word !== '') await findActivePeople(session, word).then((found) => isCurrent() && setPeople(found));
-  });
-  const suggestions =
-    isOpen && word !== ''
-      ? findNames(
-          people.filter(({ name }) => !exclude.includes(name)),
-          word,
-          MAX_SHOWN,
-        )
-      : [];
-  /**
-   * The suggestion that Enter chooses if none is highlighted. There is none if the text is already a person's
-   * full name.
-   */
-  const best = onEnter !== undefined && nameResolver(people)(word).length === 0 ? suggestions[0] : undefined;
+  const people = useFoundPeople(session, word);
+  const candidates = people.filter(({ name }) => !exclude.includes(name));
+  const suggestions = isOpen && word !== '' ? findNames(candidates, word, MAX_SHOWN) : [];
+
   const choose = (person: Mentionable): void => {
     // The display name may be shared, or be another person's account name.
     const isUnique = resolverFor(session.state.value.people)(person.displayName).join() === person.name;
     setIsOpen(false);
     onChoose(person, isUnique ? person.displayName : person.name);
   };
+
+  /** Returns whether the key was used. Otherwise it submits the form. */
+  const handleEnter = (): boolean => {
+    // With `onEnter`, a partial name chooses the first suggestion, even if that is not highlighted.
+    const choosesFirst = onEnter !== undefined && nameResolver(people)(word).length === 0;
+    const person = suggestions[highlighted] ?? (choosesFirst ? suggestions[0] : undefined);
+
+    if (person !== undefined) choose(person);
+    else if (onEnter !== undefined) onEnter();
+    else return false;
+    return true;
+  };
+
+  /** Returns whether the key was used. The arrow keys wrap around. */
+  const handleListKey = (key: string): boolean => {
+    const count = suggestions.length;
+    if (count === 0) return false;
+
+    if (key === 'ArrowDown') setHighlighted((highlighted + 1) % count);
+    else if (key === 'ArrowUp') setHighlighted((Math.max(highlighted, 0) + count - 1) % count);
+    else if (key === 'Escape') setIsOpen(false);
+    else return false;
+    return true;
+  };
+
   const onKeyDown = (event: KeyboardEvent): void => {
     if (isImeKey(event)) return;
-    const { key } = event;
-    const person = suggestions[highlighted] ?? (key === 'Enter' ? best : undefined);
-    if (key === 'Enter' && person !== undefined) choose(person);
-    else if (key === 'Enter' && onEnter !== undefined) onEnter();
-    else if (suggestions.length === 0) return;
-    else if (key === 'ArrowDown') setHighlighted((highlighted + 1) % suggestions.length);
-    else if (key === 'ArrowUp')
-      setHighlighted((Math.max(highlighted, 0) + suggestions.length - 1) % suggestions.length);
-    else if (key === 'Escape') setIsOpen(false);
-    else return;
+    const isUsed = event.key === 'Enter' ? handleEnter() : handleListKey(event.key);
+    if (!isUsed) return;
+
     event.preventDefault();
     event.stopPropagation();
   };
+
   return (
     <>
       <label class="field">
@@ -105,7 +110,7 @@ export function PersonField(props: PersonFieldProps): JSX.Element {
           value={typed}
           onInput={({ currentTarget }) => {
             onType(currentTarget.value);
-            setHighlighted(-1);
+            setHighlighted(NONE);
             setIsOpen(true);
           }}
           onKeyDown={onKeyDown}
@@ -136,6 +141,18 @@ export function PersonField(props: PersonFieldProps): JSX.Element {
       </ul>
     </>
   );
+}
+
+/** Searches the cluster while the user types. The last results stay until the next ones arrive. */
+function useFoundPeople(session: ChatSession, word: string): readonly Mentionable[] {
+  const [people, setPeople] = useState<readonly Mentionable[]>([]);
+  useEffect(() => {
+    if (word === '') setPeople([]);
+  }, [word]);
+  useDebouncedEffect([word, session], DEBOUNCE_MS, async (isCurrent) => {
+    if (word !== '') await findActivePeople(session, word).then((found) => isCurrent() && setPeople(found));
+  });
+  return people;
 }
 
 /** A deactivated person is not suggested, and is chosen only by a whole name. */
@@ -221,11 +238,16 @@ export function PersonForm(props: PersonFormProps): JSX.Element {
     const problems: string[] = [];
     for (const part of wanted) {
       const person = await resolvePerson(session, part);
-      /** It has a `why` if the name is unclear or the command is refused, and none for a partial match. */
-      const outcome = person.kind === 'one' ? await onSubmit(person.name) : person;
+      if (person.kind === 'perhaps') {
+        // The completed name is put into the field, for the user to confirm.
+        remaining.push(listed(person.shown, person.name));
+        continue;
+      }
+
+      const outcome = person.kind === 'unclear' ? person : await onSubmit(person.name);
       if (outcome.kind === 'done') continue;
-      remaining.push('why' in outcome ? part : listed(outcome.shown, outcome.name));
-      if ('why' in outcome) problems.push(outcome.why);
+      remaining.push(part);
+      problems.push(outcome.why);
     }
     form.isBusy = false;
 
@@ -237,6 +259,13 @@ export function PersonForm(props: PersonFormProps): JSX.Element {
     else setResult(remaining.length === 0 ? { kind: 'done' } : null);
     onDone();
   };
+
+  /** Replaces the name that is being typed. In a list, a comma follows, ready for the next name. */
+  const complete = ({ name }: Mentionable, uniqueName: string): void => {
+    if (accepts === 'one') setTyped(uniqueName);
+    else setTyped([...parts.slice(0, -1), listed(uniqueName, name), ''].join(', '));
+  };
+
   return (
     <form class="field-form" onSubmit={(event) => void submit(event)}>
       <PersonField
@@ -249,11 +278,7 @@ export function PersonForm(props: PersonFormProps): JSX.Element {
         }}
         session={session}
         exclude={exclude}
-        onChoose={({ name }, uniqueName) =>
-          setTyped(
-            accepts === 'one' ? uniqueName : [...parts.slice(0, -1), listed(uniqueName, name), ''].join(', '),
-          )
-        }
+        onChoose={complete}
       />
       <Button type="submit">{button}</Button>
       <p class={result?.kind === 'refused' ? 'problem' : 'soft'} role="status">

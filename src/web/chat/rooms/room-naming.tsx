@@ -27,8 +27,11 @@ const MAX_DISPLAY_NAME = 65;
  */
 function nameHint(typed: string): string {
   const room = roomName(typed);
-  if (nameFault(room.slice(1)) !== null) return room === '#' ? '' : (answerText('bad-room-name') ?? '');
-  return [room, room.slice(1)].includes(typed.trim()) ? '' : say('roomWillBe', { room });
+  if (room === '#') return '';
+  if (nameFault(room.slice(1)) !== null) return answerText('bad-room-name') ?? '';
+
+  const isAsTyped = [room, room.slice(1)].includes(typed.trim());
+  return isAsTyped ? '' : say('roomWillBe', { room });
 }
 
 /**
@@ -69,13 +72,17 @@ export function NewRoomDialog({ state, session, drafts, onClose }: NewRoomDialog
    * Returns the address for a display name; null if the typed name is empty, or is a valid address as it
    * is. (`nameFault` returns null for a valid name.)
    */
-  const addressFor = (typed: string): string | null =>
-    hasDisplayNames && typedName(typed) !== '' && nameFault(typedName(typed)) !== null
-      ? suggestedName(typed) || address
-      : null;
+  const addressFor = (typed: string): string | null => {
+    const name = typedName(typed);
+    if (!hasDisplayNames || name === '' || nameFault(name) === null) return null;
+    return suggestedName(typed) || address;
+  };
+
+  /** Asks for the address, if one is needed and none can be derived from the display name. */
   const addressField = (typed: string): JSX.Element | null => {
     const value = addressFor(typed);
-    return value === null || suggestedName(typed) !== '' ? null : (
+    if (value === null || suggestedName(typed) !== '') return null;
+    return (
       <Field
         label={say('shortName')}
         autocomplete="off"

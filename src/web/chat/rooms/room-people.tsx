@@ -10,6 +10,7 @@ import type { Member, Outsider, Room } from '../../../client/rooms.ts';
 import { Button } from '../../shared/controls.tsx';
 import { say } from '../i18n/say.ts';
 import { keyOf, conversationAddress } from '../model/conversation.ts';
+import { isRoomOperator } from '../model/membership.ts';
 import { findNames } from '../model/names.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { ConfirmButton } from '../ui/dialog-parts.tsx';
@@ -42,23 +43,26 @@ function memberCountText(members: readonly Member[], isBot: (name: string) => bo
  * or banned).
  */
 export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProps): JSX.Element {
-  const { name, rank } = room;
-  const { shown, isBot } = useContext(NamesContext);
+  const { name } = room;
+  const isOperator = isRoomOperator(room);
+  const { isBot } = useContext(NamesContext);
+
   const [members, setMembers] = useState<readonly Member[] | null>(null);
   const [outsiders, setOutsiders] = useState<readonly Outsider[]>([]);
-  const [query, setQuery] = useState('');
-  const [problem, setProblem] = useState('');
   const load = useCallback(async () => {
     setMembers(await session.members(name));
     setOutsiders(await session.outsiders(name));
   }, [session, name]);
   useEffect(() => void load(), [load, room.members]);
+
+  const [problem, setProblem] = useState('');
   const run = async (line: string): Promise<void> => {
     const outcome = await session.command(line);
     setProblem(outcome.kind === 'done' ? '' : outcome.why);
     await load();
   };
-  const isOperator = rank === 'owner' || rank === 'operator';
+
+  const [query, setQuery] = useState('');
   const listed = findNames(members ?? [], query.trim(), MAX_SHOWN);
   // In a large chat, not all profiles are loaded in advance.
   useEffect(() => void session.people.ensure(listed.map((one) => one.name)), [session, members, query]);
@@ -99,22 +103,12 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
       {outsiders.length > 0 && <h3>{say('notInRoom')}</h3>}
       <ul class="members">
         {outsiders.map((outsider) => (
-          <li key={outsider.name}>
-            <span class="grows">{shown(outsider.name)}</span>
-            <span class="soft">
-              {outsider.invitedBy === undefined
-                ? say(outsider.is === 'removed' ? 'isRemoved' : outsider.is)
-                : say('isInvitedBy', { name: shown(outsider.invitedBy) })}
-            </span>
-            {(outsider.is === 'invited' || isOperator) && (
-              <span class="actions">
-                <button type="button" onClick={() => void run(`rank|${name}|${outsider.name}|none`)}>
-                  {say(outsider.is === 'invited' ? 'withdraw' : 'liftBan')}
-                  <span class="for-readers"> {shown(outsider.name)}</span>
-                </button>
-              </span>
-            )}
-          </li>
+          <OutsiderRow
+            key={outsider.name}
+            outsider={outsider}
+            isOperator={isOperator}
+            onClear={() => void run(`rank|${name}|${outsider.name}|none`)}
+          />
         ))}
       </ul>
       {isOperator && (
@@ -133,6 +127,37 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
   );
 }
 
+interface OutsiderRowProps {
+  readonly outsider: Outsider;
+  /** Whether the user is an operator. Any member can withdraw an invitation, but only they can lift a ban. */
+  readonly isOperator: boolean;
+  /** Withdraws the invitation, or lifts the ban or removal. */
+  readonly onClear: () => void;
+}
+
+function OutsiderRow({ outsider, isOperator, onClear }: OutsiderRowProps): JSX.Element {
+  const { shown } = useContext(NamesContext);
+  const { name, is, invitedBy } = outsider;
+  const label = is === 'removed' ? 'isRemoved' : is;
+
+  return (
+    <li>
+      <span class="grows">{shown(name)}</span>
+      <span class="soft">
+        {invitedBy === undefined ? say(label) : say('isInvitedBy', { name: shown(invitedBy) })}
+      </span>
+      {(is === 'invited' || isOperator) && (
+        <span class="actions">
+          <button type="button" onClick={onClear}>
+            {say(is === 'invited' ? 'withdraw' : 'liftBan')}
+            <span class="for-readers"> {shown(name)}</span>
+          </button>
+        </span>
+      )}
+    </li>
+  );
+}
+
 interface MemberRowProps {
   readonly member: Member;
   readonly room: Room;
@@ -146,8 +171,11 @@ interface MemberRowProps {
 function MemberRow({ member, room, me, onChange, onOpen }: MemberRowProps): JSX.Element {
   const { name, displayName, rank, isOnline } = member;
   const [isOpen, setIsOpen] = useState(false);
-  const mayManage =
-    keyOf(name) !== keyOf(me) && (room.rank === 'owner' || (room.rank === 'operator' && rank === 'member'));
+
+  // The owner manages everyone else, and an operator manages plain members.
+  const outranksMember = room.rank === 'owner' || (room.rank === 'operator' && rank === 'member');
+  const mayManage = keyOf(name) !== keyOf(me) && outranksMember;
+
   const { isBot, label } = useContext(NamesContext);
   const labels = [
     isBot(name) ? say('bot') : '',

@@ -294,7 +294,10 @@ export function Sections({
   );
 }
 
+/** The least distance between a popup and the edge of the window. */
 const MARGIN_PX = 8;
+/** The distance between a popup and its anchor. */
+const GAP_PX = 4;
 
 interface PopupProps {
   readonly label: string;
@@ -311,21 +314,9 @@ interface PopupProps {
 export function Popup({ label, anchor, onClose, children }: PopupProps): JSX.Element {
   const element = useModal(onClose);
   useEffect(() => {
-    const popup = element.current;
-    if (popup === null) return;
-    const anchorBox = anchor.getBoundingClientRect();
-    const popupBox = popup.getBoundingClientRect();
-    const opensAbove = anchorBox.bottom + popupBox.height + MARGIN_PX > innerHeight;
-    const top = opensAbove ? anchorBox.top - popupBox.height - 4 : anchorBox.bottom + 4;
-    const left =
-      anchorBox.left + anchorBox.width / 2 > innerWidth / 2
-        ? anchorBox.right - popupBox.width
-        : anchorBox.left;
-    const clamp = (position: number, size: number, available: number): string =>
-      `${Math.max(MARGIN_PX, Math.min(position, available - size - MARGIN_PX))}px`;
-    popup.style.setProperty('--top', clamp(top, popupBox.height, innerHeight));
-    popup.style.setProperty('--left', clamp(left, popupBox.width, innerWidth));
+    if (element.current !== null) placeBeside(element.current, anchor);
   }, []);
+
   return (
     <dialog
       ref={element}
@@ -339,6 +330,23 @@ export function Popup({ label, anchor, onClose, children }: PopupProps): JSX.Ele
       {children}
     </dialog>
   );
+}
+
+/** Positions a popup below its anchor, or above it if it does not fit there. */
+function placeBeside(popup: HTMLElement, anchor: Element): void {
+  const anchorBox = anchor.getBoundingClientRect();
+  const popupBox = popup.getBoundingClientRect();
+  const opensAbove = anchorBox.bottom + popupBox.height + MARGIN_PX > innerHeight;
+  const top = opensAbove ? anchorBox.top - popupBox.height - GAP_PX : anchorBox.bottom + GAP_PX;
+
+  // It extends from the anchor towards the middle of the window.
+  const isInRightHalf = anchorBox.left + anchorBox.width / 2 > innerWidth / 2;
+  const left = isInRightHalf ? anchorBox.right - popupBox.width : anchorBox.left;
+
+  const clamp = (position: number, size: number, available: number): string =>
+    `${Math.max(MARGIN_PX, Math.min(position, available - size - MARGIN_PX))}px`;
+  popup.style.setProperty('--top', clamp(top, popupBox.height, innerHeight));
+  popup.style.setProperty('--left', clamp(left, popupBox.width, innerWidth));
 }
 
 /** Moves the focus with the arrow keys through a grid of buttons and the field above it. */

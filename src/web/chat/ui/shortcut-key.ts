@@ -7,8 +7,12 @@ type KeyPress = Pick<KeyboardEvent, 'key' | 'code' | 'ctrlKey' | 'metaKey' | 'al
 export function shortcutKey({ key, code, ctrlKey, metaKey, altKey, shiftKey }: KeyPress): string {
   // Windows reports AltGr, with which people type letters such as `ę`, as Ctrl+Alt.
   if (!(ctrlKey || metaKey) || altKey) return '';
+
+  // `code` names the physical key, such as `KeyK`. It counts only if `key` is not a printable ASCII character.
   const inEnglish = code === 'Slash' ? '/' : (/^Key([A-Z])$/.exec(code)?.[1] ?? '');
-  const typed = (/^[!-~]$/.test(key) ? key : inEnglish).toLowerCase();
+  const isAscii = /^[!-~]$/.test(key);
+  const typed = (isAscii ? key : inEnglish).toLowerCase();
+
   // Browsers use Ctrl+Shift with letters, but many layouts need Shift for `/`.
   return shiftKey && /[a-z]/.test(typed) ? '' : typed;
 }

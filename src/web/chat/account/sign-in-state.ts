@@ -1,0 +1,230 @@
+/*
+ * The state of the sign-in screen, and the requests that it sends. Two cases skip the form: the return from
+ * single sign-on (SSO), and a new tab that shares the login of another open tab.
+ */
+
+import { useEffect, useState } from 'preact/hooks';
+import { nameFault } from '../../../chat/text/visible-text.ts';
+import { say } from '../i18n/say.ts';
+import { conversationAddress } from '../model/conversation.ts';
+import { nextAccountName, deriveAccountName } from '../model/names.ts';
+import { useHasLastedLong } from '../navigation/connection-banner.tsx';
+import type { SignInOutcome } from '../session/chat-session.ts';
+import { pageSetting, resetLink, hasSsoTicket } from '../session/page-parameters.ts';
+import { completeSsoLogin } from '../session/sso-login.ts';
+import { useStore } from '../session/store.ts';
+import type { Tab } from '../session/tab.ts';
+
+/**
+ * The form that the card shows.
+ * - `create`, `sign-in`: the two usual forms.
+ * - `replace-password`: the user replaces a one-time password from an operator.
+ * - `request-reset`: the user requests a password reset link by email.
+ * - `reset-password`: the user has opened that link, and sets a new password.
+ */
+export type Mode = 'create' | 'sign-in' | 'replace-password' | 'reset-password' | 'request-reset';
+
+/** Who may create an account, according to the page that the server sent. */
+type Registration = 'open' | 'invited' | 'closed';
+
+/** The texts of the form's fields. They are kept when the mode changes. */
+interface Typed {
+  readonly invitation: string;
+  /** An account name, or a display name such as `Ann Lee` from which one is derived. */
+  readonly name: string;
+  /** The account name, in an extra field if none can be derived from `name`, or if the derived one is taken. */
+  readonly account: string;
+  readonly password: string;
+  readonly newPassword: string;
+}
+
+export interface SignInState {
+  readonly mode: Mode;
+  readonly switchMode: (mode: Mode) => void;
+  readonly registration: Registration;
+  /** The account whose password reset link was opened, if any. */
+  readonly resetName: string | undefined;
+
+  readonly typed: Typed;
+  readonly type: (change: Partial<Typed>) => void;
+  /** The account name and display name that `typed.name` stands for. */
+  readonly parsedName: ReturnType<typeof deriveAccountName>;
+  readonly needsAccountField: boolean;
+
+  /** The sign-in that is running without the form; null if there is none. */
+  readonly automatic: 'sso' | 'shared-login' | null;
+  readonly isBusy: boolean;
+  /** Whether the pending request has been waiting for long. */
+  readonly isSlow: boolean;
+  readonly problem: string;
+  readonly submit: (event: Event) => void;
+  /** Runs a request that signs in, and shows its outcome. */
+  readonly attempt: (request: () => Promise<SignInOutcome>) => Promise<void>;
+}
+
+export function useSignIn(tab: Tab): SignInState {
+  const { session, lastAccountName, signedInTab } = tab;
+  const reset = useStore(resetLink);
+  const [typed, setTyped] = useState<Typed>(() => ({
+    invitation: invitationFromUrl(),
+    name: reset?.name ?? lastAccountName ?? '',
+    account: '',
+    password: '',
+    newPassword: '',
+  }));
+  const type = (change: Partial<Typed>): void => setTyped((now) => ({ ...now, ...change }));
+
+  const [isBusy, setIsBusy] = useState(false);
+  const isSlow = useHasLastedLong(isBusy);
+  const [problem, setProblem] = useState('');
+
+  const [registration, setRegistration] = useState(registrationFromPage);
+  useEffect(() => {
+    if (registration !== 'open') void fetchRegistration().then(setRegistration);
+  }, []);
+
+  const start: Start = { isReset: reset !== null, isInvited: typed.invitation !== '', registration };
+  const [mode, setMode] = useState(() => firstMode(tab, start));
+  const switchMode = (next: Mode): void => {
+    setMode(next);
+    setProblem('');
+  };
+
+  /** The account name that the cluster last rejected as taken. */
+  const [takenAccount, setTakenAccount] = useState<string | null>(null);
+  const parsedName = deriveAccountName(typed.name);
+  const isDerivedNameUnusable = parsedName.account === '' || parsedName.account === takenAccount;
+  const needsAccountField = mode === 'create' && typed.name.trim() !== '' && isDerivedNameUnusable;
+  const newName = needsAccountField ? { ...parsedName, account: typed.account.trim() } : parsedName;
+
+  const showOutcome = (outcome: SignInOutcome): void => {
+    switch (outcome.kind) {
+      case 'done':
+        resetLink.change(() => null);
+        return forgetInvitation();
+      case 'welcomed':
+        forgetInvitation();
+        // The new account has joined the default room. Opens it, unless the URL already names a target.
+        if (location.hash === '') location.hash = conversationAddress(outcome.room);
+        return;
+      case 'refused':
+        return setProblem(outcome.why);
+      case 'needs-invitation':
+        setRegistration('invited');
+        return setProblem(say('invitationNeeded'));
+      case 'taken':
+        setTakenAccount(parsedName.account);
+        type({ account: nextAccountName(newName.account) });
+        return setProblem(say('accountExists', { name: newName.account }));
+      case 'needs-own-password':
+        return setMode('replace-password');
+      default:
+        return outcome satisfies never;
+    }
+  };
+
+  const attempt: SignInState['attempt'] = async (request) => {
+    setIsBusy(true);
+    setProblem('');
+    const outcome = await request();
+    setIsBusy(false);
+    showOutcome(outcome);
+  };
+
+  /** To set a new password while signing in, the password that is sent is `OLD|NEW` or `RESET_TOKEN|NEW`. */
+  const sendForm = (): Promise<SignInOutcome> => {
+    const { invitation, password, newPassword } = typed;
+    if (mode === 'create') return session.createAccount(newName, password, invitation.trim());
+    if (mode === 'reset-password' && reset !== null)
+      return session.signIn(reset.name, `${reset.ticket}|${newPassword}`);
+    if (mode === 'replace-password') return session.signIn(parsedName.account, `${password}|${newPassword}`);
+    return session.signIn(parsedName.account, password);
+  };
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    if (mode === 'reset-password' || nameFault(newName.account) === null) void attempt(sendForm);
+    else setProblem(say('nameRule'));
+  };
+
+  // If an automatic sign-in fails, the form appears with the problem.
+  const [automatic, setAutomatic] = useState(() => automaticSignIn(tab, start));
+  useEffect(() => {
+    const showForm = (): void => setAutomatic(null);
+    if (automatic === 'sso') void attempt(() => completeSsoLogin(session)).then(showForm);
+    else if (automatic === 'shared-login' && signedInTab !== null)
+      void attempt(() => tab.shareLoginOf(signedInTab)).then(showForm);
+  }, []);
+
+  return {
+    mode,
+    switchMode,
+    registration,
+    resetName: reset?.name,
+    typed,
+    type,
+    parsedName,
+    needsAccountField,
+    automatic,
+    isBusy,
+    isSlow,
+    problem,
+    submit,
+    attempt,
+  };
+}
+
+/** How the screen was opened. */
+interface Start {
+  /** Whether it was through a password reset link. */
+  readonly isReset: boolean;
+  /** Whether it was through a link with an invitation code. */
+  readonly isInvited: boolean;
+  readonly registration: Registration;
+}
+
+function firstMode({ lastAccountName }: Tab, { isReset, isInvited, registration }: Start): Mode {
+  if (isReset) return 'reset-password';
+  if (isInvited) return 'create';
+
+  // Someone who has never signed in here probably needs an account, if anybody may create one.
+  return lastAccountName === null && registration === 'open' ? 'create' : 'sign-in';
+}
+
+function automaticSignIn(tab: Tab, { isReset, isInvited }: Start): SignInState['automatic'] {
+  if (hasSsoTicket()) return 'sso';
+
+  // A link may be meant for another account than that of the other tab.
+  return tab.shouldShareLogin && !isInvited && !isReset ? 'shared-login' : null;
+}
+
+const TIMEOUT_MS = 5_000;
+
+function registrationFromPage(): Registration {
+  const status = pageSetting('registration');
+  return status === 'invited' || status === 'closed' ? status : 'open';
+}
+
+/**
+ * Fetches the page again and reads the registration mode from its `<meta>` tag, because the browser may be
+ * showing a cached page.
+ */
+async function fetchRegistration(): Promise<Registration> {
+  try {
+    const page = await (await fetch('/', { signal: AbortSignal.timeout(TIMEOUT_MS) })).text();
+    return (/"conclave-registration" content="(invited|closed|open)"/.exec(page)?.[1] ??
+      registrationFromPage()) as Registration;
+  } catch {
+    return registrationFromPage();
+  }
+}
+
+/** Matches a URL fragment with an invitation code, such as `#invitation=w3nd-8kfa-m2xq`. */
+const INVITATION = /^#invitation=([\w-]+)$/;
+
+/** The invitation in the page's address; empty if there is none. */
+const invitationFromUrl = (): string => INVITATION.exec(location.hash)?.[1] ?? '';
+
+/** Removes a used invitation from the page's address. */
+function forgetInvitation(): void {
+  if (INVITATION.test(location.hash)) history.replaceState(null, '', location.pathname);
+}

@@ -1,0 +1,156 @@
+/*
+ * The Webhooks tab of a room's dialog. A webhook has a name and a secret code, which ends its URL. The command
+ * `hook|ROOM|NAME|CODE` creates one, and `unhook|ROOM|NAME` removes it from the room.
+ */
+
+import type { JSX } from 'preact';
+import { useCallback, useContext, useEffect, useState } from 'preact/hooks';
+import { readHook, type Hook, type Room } from '../../../client/rooms.ts';
+import { formatDateTime } from '../i18n/dates.ts';
+import { say } from '../i18n/say.ts';
+import { supports } from '../model/features.ts';
+import type { ChatProps, Outcome } from '../session/chat-session.ts';
+import { randomName } from '../session/connection.ts';
+import { FieldForm, ConfirmButton, Copyable } from '../ui/dialog-parts.tsx';
+import { InputField, Problem } from '../ui/elements.tsx';
+import { NamesContext } from '../ui/names-context.ts';
+
+/** Matches a webhook's code, alone or at the end of its URL. */
+const HOOK_CODE = /(?<=^|\/hooks\/)[\w-]{16,128}(?=\/?$)/;
+
+/** Manages a room's webhooks. For its owner and operators. */
+export function RoomHooks({ room, state, session }: ChatProps & { readonly room: Room }): JSX.Element {
+  const [created, setCreated] = useState<CreatedHook | null>(null);
+  const [problem, setProblem] = useState('');
+  const showProblem = (outcome: Outcome): void => setProblem(outcome.kind === 'done' ? '' : outcome.why);
+
+  const [hooks, setHooks] = useState<readonly Hook[] | null>(null);
+  const load = useCallback(async () => {
+    setHooks(((await session.linesOf(`hooks|${room.name}`)) ?? []).map(readHook));
+  }, [session, room.name]);
+  useEffect(() => void load(), [load]);
+
+  const sendAndReload = async (line: string): Promise<Outcome> => {
+    const outcome = await session.command(line);
+    setProblem('');
+    await load();
+    return outcome;
+  };
+
+  /** Creates a webhook or replaces its code. The name and code of another room's webhook add this room. */
+  const createHook = async (name: string, existingCode?: string): Promise<Outcome> => {
+    const code = existingCode ?? randomName();
+    const outcome = await sendAndReload(`hook|${room.name}|${name}|${code}`);
+
+    // Without a channel, a post goes to the webhook's first room.
+    const body = existingCode === undefined ? 'Hello' : JSON.stringify({ channel: room.name, text: 'Hello' });
+    setCreated(outcome.kind === 'done' ? { name, address: `${location.origin}/hooks/${code}`, body } : null);
+    return outcome;
+  };
+
+  /** The URL of another room's webhook, which is to post here too; empty for a new webhook. */
+  const [existingUrl, setExistingUrl] = useState('');
+  const submit = async (name: string): Promise<Outcome> => {
+    const code = HOOK_CODE.exec(existingUrl.trim())?.[0];
+    if (code === undefined && existingUrl.trim() !== '')
+      return { kind: 'refused', why: say('badWebhookUrl') };
+
+    const outcome = await createHook(name.replaceAll(' ', '-'), code);
+    if (outcome.kind === 'done') setExistingUrl('');
+    return outcome;
+  };
+
+  // Closing the field clears it, so that a hidden URL is not used.
+  const existingUrlField = supports(state, 'multiRoomWebhooks') && (
+    <details onToggle={({ currentTarget }) => currentTarget.open || setExistingUrl('')}>
+      <summary>{say('useExistingUrl')}</summary>
+      <p class="soft">{say('existingUrlHelp')}</p>
+      <InputField label={say('existingUrl')} autocomplete="off" value={existingUrl} onText={setExistingUrl} />
+    </details>
+  );
+
+  return (
+    <>
+      <p class="soft">{say('webhookHelp')}</p>
+      <FieldForm
+        label={say('programName')}
+        button={say('generate')}
+        scope={room.name}
+        maxLength={28}
+        fieldFor={() => existingUrlField}
+        onSubmit={submit}
+      />
+      {created !== null && <NewWebhookUrl key={created.address} {...created} />}
+      <Problem text={problem} />
+      <ul class="members webhooks">
+        {hooks?.map((hook) => (
+          <HookRow
+            key={hook.name}
+            hook={hook}
+            onReplace={() => void createHook(hook.name).then(showProblem)}
+            onDelete={() => void sendAndReload(`unhook|${room.name}|${hook.name}`).then(showProblem)}
+          />
+        ))}
+      </ul>
+      {hooks?.length === 0 && <p class="soft">{say('noHooks')}</p>}
+    </>
+  );
+}
+
+interface HookRowProps {
+  readonly hook: Hook;
+  /** Gives the webhook a new code. */
+  readonly onReplace: () => void;
+  readonly onDelete: () => void;
+}
+
+function HookRow({ hook, onReplace, onDelete }: HookRowProps): JSX.Element {
+  const { shown } = useContext(NamesContext);
+  return (
+    <li>
+      <span class="grows">{hook.name}</span>
+      <span class="soft">
+        {hook.used === null
+          ? say('hookNeverUsed', { by: shown(hook.by) })
+          : say('hookLastUsed', { by: shown(hook.by), time: formatDateTime(hook.used) })}
+      </span>
+      <span class="actions">
+        <ConfirmButton
+          variant=""
+          question={say('confirmReplaceWebhook', { name: hook.name })}
+          yes={say('hookReplaceYes')}
+          onYes={onReplace}
+        >
+          {say('hookReplace')}
+          <span class="for-readers"> {hook.name}</span>
+        </ConfirmButton>
+        <ConfirmButton
+          question={say('confirmDeleteWebhook', { name: hook.name })}
+          yes={say('deleteWebhook')}
+          onYes={onDelete}
+        >
+          {say('revoke')}
+          <span class="for-readers"> {hook.name}</span>
+        </ConfirmButton>
+      </span>
+    </li>
+  );
+}
+
+interface CreatedHook {
+  readonly name: string;
+  readonly address: string;
+  /** The body of a sample post. */
+  readonly body: string;
+}
+
+/** Shows a new webhook's URL, which cannot be retrieved later. */
+function NewWebhookUrl({ name, address, body }: CreatedHook): JSX.Element {
+  return (
+    <div class="new-address" role="status">
+      <Copyable label={say('webhookUrlFor', { name })} text={address} />
+      <p class="soft">{say('tryIt')}</p>
+      <pre>{`curl -d '${body}' ${address}`}</pre>
+    </div>
+  );
+}
