@@ -29,10 +29,12 @@ export function readAuditEntry(line: string): AuditEntry {
   const field = fieldReader(fields);
   const note = rest.join('|');
   const subject = decodeURIComponent(field('subject'));
+
   const isByAdministrator = field('role') === 'administrator';
   const name = decodeURIComponent(field('by'));
   const operator = name === UNNAMED_OPERATOR ? say('anOperator') : say('namedOperator', { name });
   const by = isByAdministrator ? say('namedAdministrator', { name }) : operator;
+
   const action = auditActionOf(field('action'), subject, isByAdministrator);
   // A setting such as `off` can have its own sentence. A newer node may record an unknown action.
   const key = [`audit:${action}:${subject}`, `audit:${action}`].find(isAuditKey) ?? 'audit:other';

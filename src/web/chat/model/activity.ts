@@ -76,8 +76,10 @@ export const newActivity = (state: ChatState): readonly Entry[] =>
 export function withEntryRead({ lines, downTo, done }: Omit<Activity, 'muted'>, id: number): ReadEntries {
   if (id <= done.upTo || done.also.includes(id)) return done;
   const updated = mergeReadEntries(done, { upTo: 0, also: [id] });
+
   // `upTo` must not skip entries that are not loaded yet.
   if (downTo > done.upTo) return updated;
+
   const oldestUnread = lines.findLast((line) => isUnread(line, NOTHING_READ, updated));
   const upTo = oldestUnread === undefined ? (lines[0]?.id ?? 0) : oldestUnread.id - 1;
   return mergeReadEntries(updated, { upTo, also: [] });
@@ -136,6 +138,8 @@ export const hasUnloadedMentions = ({ downTo, done }: Activity, room: Conversati
 export function withMentionCounts(state: ChatState): ChatState {
   const { activity } = state;
   if (activity === null) return state;
+
+  // The room of each unread entry. Comments (replies that appear only in their thread) count in no room.
   const inRooms = unreadEntries(state).flatMap((line) =>
     line.isComment === true ? [] : keyOf(line.conversation),
   );
@@ -145,6 +149,7 @@ export function withMentionCounts(state: ChatState): ChatState {
     const mentions = hasUnloadedMentions(activity, room) ? Math.max(loaded, room.mentions) : loaded;
     return mentions === room.mentions ? [] : [[key, { ...room, mentions }]];
   });
+
   return changed.length === 0
     ? state
     : { ...state, conversations: new Map([...state.conversations, ...changed]) };

@@ -165,14 +165,19 @@ export function withNewLine(
 ): ChatState {
   const isMine = keyOf(line.from) === keyOf(state.account?.name ?? '');
   if (isMine && line.kind === 'left') return withMembership(state, line.conversation, 'none');
+
+  // The user's own message may arrive before its confirmation, while it is still shown as being sent.
   const isUnconfirmed =
     isMine &&
     state.outgoing.some(({ to, text }) => text === line.text && keyOf(to) === keyOf(line.conversation));
   const pushedEarly = isUnconfirmed ? new Set([...state.pushedEarly, line.id]) : state.pushedEarly;
+
+  // The line may change the room, and an edit or a deletion also changes search results and quotes.
   const next = withRoomChange(isAccountDeletion(line) ? withGoneAuthor(state, line) : state, line);
   const found =
     state.found && applyChange([{ key: 0, lines: state.found }], line).flatMap(({ lines }) => lines);
   const quoted = withQuotesChanged(state.quoted, line);
+
   const isMention = isForMe(state, line);
   return withConversation({ ...next, pushedEarly, found, quoted }, line.conversation, (conversation) => {
     const unread = unreadAfter(conversation, line, { isMine, where });
@@ -205,6 +210,7 @@ function unreadAfter(
   if (isMine) return marksAllRead(conversation, line, line.from) ? 0 : unread;
   if (isCountable(line))
     return unread + (line.id > Math.max(last, readUpTo) && where === 'elsewhere' ? 1 : 0);
+
   // Only a new deletion of an unread message lowers the count.
   if (line.kind !== 'deletion' || line.id <= last || line.about <= readUpTo) return unread;
   const deleted = linesOf(conversation).findLast(({ id }) => id === line.about);
@@ -224,12 +230,14 @@ export function withChats(state: ChatState, chats: readonly Chat[], stateAtReque
       { ...withChat(state.conversations.get(keyOf(chat.name)), chat, me), isPreview: undefined },
     ]),
   );
+
   for (const [key, conversation] of state.conversations) {
     const isNewer = conversation.last > (stateAtRequest.conversations.get(key)?.last ?? 0);
     if (!conversations.has(key) && (isNewer || conversation.isPreview)) conversations.set(key, conversation);
   }
   for (const { to } of [...state.outgoing, ...state.refused])
     if (!conversations.has(keyOf(to))) conversations.set(keyOf(to), newConversation(to));
+
   return withMentionCounts({ ...state, conversations, isLoaded: true });
 }
 
@@ -244,6 +252,7 @@ function withChat(local: Conversation = newConversation(''), summary: Chat, me: 
     const marked = { ...local, ...summary, last, time, readUpTo: summary.unreadFrom - 1 };
     return { ...marked, unread: Math.max(summary.unread, unreadIn(marked, me) ?? 0) };
   }
+
   const readUpTo = Math.max(local.readUpTo, summary.readUpTo);
   const receivedUpTo = Math.max(local.receivedUpTo, summary.receivedUpTo);
   const isSummaryBehind = local.last > summary.last;
@@ -303,6 +312,7 @@ export function unconfirmedIn(state: ChatState, { name, pages }: Conversation): 
   const { outgoing, pushedEarly } = state;
   const waiting = outgoing.filter((one) => one.changes === undefined && isTo(one, name, state));
   if (waiting.length === 0 || pushedEarly.size === 0) return waiting;
+  // Each pushed line hides one message with its text, so that the same text sent twice still appears twice.
   const arrived = pages.slice(-2).flatMap(({ lines }) => lines.filter(({ id }) => pushedEarly.has(id)));
   return waiting.filter(({ text }) => {
     const index = arrived.findIndex((line) => line.text === text);
@@ -325,6 +335,7 @@ function withMembership(state: ChatState, name: string, role: 'member' | 'none')
   const mayWrite = role === 'member' && room?.writes === 'all';
   const rooms = room ? new Map(state.rooms).set(key, { ...room, role, rank: role, mayWrite }) : state.rooms;
   if (role === 'member') return { ...state, rooms };
+
   const conversations = new Map(state.conversations);
   conversations.delete(key);
   const found = state.found && state.found.filter(({ conversation }) => keyOf(conversation) !== key);
@@ -337,6 +348,7 @@ function withMembership(state: ChatState, name: string, role: 'member' | 'none')
 export function withBlocked(state: ChatState, blocked: ChatState['blocked']): ChatState {
   const { size } = state.blocked;
   if (blocked.size === size && [...blocked.keys()].every((key) => state.blocked.has(key))) return state;
+
   const conversations = [...state.conversations].map(([key, conversation]): [string, Conversation] => [
     key,
     isRoom(key) ? withGap(conversation) : conversation,
@@ -354,6 +366,7 @@ function withRename(state: ChatState, from: string, to: string): ChatState {
   const conversation = conversations.get(keyOf(from));
   const room = rooms.get(keyOf(from));
   if (conversation === undefined && room === undefined) return state;
+
   conversations.delete(keyOf(from));
   rooms.delete(keyOf(from));
   if (conversation !== undefined) conversations.set(keyOf(to), { ...conversation, name: to });
@@ -364,6 +377,7 @@ function withRename(state: ChatState, from: string, to: string): ChatState {
       displayName: '',
       ...(keyOf(from) !== keyOf(to) && { formerName: from }),
     });
+
   const refused = state.refused.map((message) =>
     keyOf(message.to) === keyOf(from) ? { ...message, to } : message,
   );
@@ -381,13 +395,16 @@ function withRoomChange(state: ChatState, line: ConversationLine): ChatState {
   const { conversation, kind, from, text } = line;
   const event = kind === 'room' ? roomEventIn(text) : null;
   if (event?.kind === 'renamed') return withRename(state, event.from, event.to);
+
   const room = state.rooms.get(keyOf(conversation));
   if (room === undefined) return state;
+
   const members = room.members + Number(kind === 'joined') - Number(kind === 'left');
   const topic = kind === 'topic' ? text : room.topic;
   const isMine = keyOf(from) === keyOf(state.account?.name ?? '');
   const role = kind === 'joined' && isMine && room.role !== 'owner' ? 'member' : room.role;
   if (members === room.members && topic === room.topic && role === room.role) return state;
+
   const rank = role === room.role ? room.rank : role;
   const changed = { ...room, members, topic, role, rank };
   return { ...state, rooms: new Map(state.rooms).set(keyOf(room.name), changed) };

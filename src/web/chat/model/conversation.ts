@@ -170,8 +170,11 @@ export function isForMe(state: ChatState, line: ConversationLine): boolean {
   const me = state.account?.name ?? '';
   if (!isText(line) || keyOf(line.from) === keyOf(me)) return false;
   if (mentions(line.text, me)) return true;
+
   if (line.about === 0 || isInMutedThread(state, line)) return false;
   if (state.activity?.lines.some(({ id }) => id === line.id) === true) return true;
+
+  // Activity may not have the reply yet, so the author of the message that it replies to decides.
   const conversation = state.conversations.get(keyOf(line.conversation));
   const repliedTo =
     state.quoted.get(line.about) ??
@@ -244,6 +247,7 @@ export function parseRoute(hash: string): Route {
   if (hash === ACTIVITY_ADDRESS) return ACTIVITY;
   const [, address = '', id] = ADDRESS.exec(hash) ?? [];
   if (address === '' && id !== undefined) return { conversation: null, line: Number(id) };
+
   try {
     const conversation = decodeURIComponent(address);
     const line = id === undefined ? null : Number(id);

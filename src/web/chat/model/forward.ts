@@ -53,16 +53,21 @@ export function forwardedTexts(
 ): readonly string[] {
   const { caption } = contentOf(line);
   const author = shownName(state.people, line.from);
+
   // The page does not recognize quoted mentions, so it would show their account names.
   const withDisplayNames = withNames(caption, (name) => shownName(state.people, name));
   const body = withDisplayNames.startsWith(ME)
     ? `${author} ${withDisplayNames.slice(ME.length)}`
     : withDisplayNames;
+
+  // The quote's first line looks like `**Ann** · #lobby · [time](link)`.
   const room =
     groupMembersOf(state, line.conversation) === null ? state.rooms.get(keyOf(line.conversation)) : undefined;
   const mayNameRoom = room?.entry === 'open' || keyOf(to) === keyOf(state.account?.name ?? '');
   const roomSuffix = room !== undefined && mayNameRoom ? ` · ${room.name}` : '';
   const source = `**${author}**${roomSuffix} · [${formatDateTime(line.time)}](${origin}${messageAddress(line.id)})`;
+
+  // The quote gets the space that the comment and the files leave.
   const [files = '', ...moreFiles] = fileAddresses(line, origin);
   const maxBytes = Math.min(MAX_QUOTE_BYTES, MAX_TEXT_BYTES - encodedBytes(comment + files));
   const quote = quoteOf(body === '' ? source : `${source}\n${body}`, maxBytes);

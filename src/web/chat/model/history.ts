@@ -155,6 +155,7 @@ function concatPages(older: readonly Page[], newer: readonly Page[]): readonly P
   const end = lines.findIndex(({ isContinued }) => isContinued !== true);
   const continuation = end === -1 ? lines : lines.slice(0, end);
   if (last === undefined || continuation.length === 0) return [...older, ...newer];
+
   const extendedPage = { ...last, lines: [...last.lines, ...continuation] };
   return [...older.slice(0, -1), extendedPage, ...pagesAfter(newer, lastId([extendedPage]) ?? 0)];
 }
@@ -202,6 +203,7 @@ function insert(pages: readonly Page[], line: ConversationLine): readonly Page[]
   if (page === undefined || (line.id > newest && maySplit(page.lines.length, line)))
     return [...pages, { key: line.id, lines: [line] }];
   if (line.id > newest) return pages.with(lastPageIndex, { ...page, lines: [...page.lines, line] });
+
   // A later line has arrived first. Inserts this one among the newest lines, unless it is there already.
   const first = page.lines[0]?.id ?? 0;
   if (line.id < first || page.lines.some(({ id }) => id === line.id)) return pages;
@@ -217,6 +219,7 @@ function insert(pages: readonly Page[], line: ConversationLine): readonly Page[]
 export function applyChange(pages: readonly Page[], change: ConversationLine): readonly Page[] {
   const { kind, about, text, conversation } = change;
   const clearing = clearingIn(change);
+
   if (clearing !== null)
     return pages.flatMap((page) => {
       const lines = page.lines.filter(
@@ -225,11 +228,14 @@ export function applyChange(pages: readonly Page[], change: ConversationLine): r
       if (lines.length === page.lines.length) return page;
       return lines.length === 0 ? [] : { ...page, lines };
     });
+
   if (kind === 'left') return withFormerAuthor(pages, change);
   if (kind !== 'edit' && kind !== 'deletion') return pages;
+
   const index = pages.findLastIndex(({ lines }) => lines.some(({ id }) => id === about));
   const page = pages[index];
   if (page === undefined) return pages;
+
   const edited = (line: ConversationLine): ConversationLine => ({
     ...line,
     // An edited notice keeps its kind.
@@ -268,6 +274,7 @@ function paginate(history: readonly ConversationLine[]): readonly Page[] {
   const lines = history
     .filter(hasRow)
     .map((line) => (line.kind === 'deleted' ? { ...line, text: deletedBy.get(line.id) ?? '' } : line));
+
   const pages: Page[] = [];
   let end = lines.length;
   for (let start = end - 1; start >= 0; start -= 1) {
@@ -307,7 +314,9 @@ export function summarizeReplies(pages: readonly Page[]): ReplySummaries {
   const summaries = new Map<number, ReplySummary>();
   /** For each message whose only reply is directly below it: the last line of that reply. */
   const adjacentReplies = new Map<number, ConversationLine>();
+  /** The last message so far that the room shows. */
   let previousId = 0;
+
   for (const line of pages.flatMap(({ lines }) => lines)) {
     const rootId = rootById.get(line.about) ?? line.about;
     if (isReply(line)) rootById.set(line.id, rootId);
@@ -325,6 +334,7 @@ export function summarizeReplies(pages: readonly Page[]): ReplySummaries {
     }
     if (line.isComment !== true) previousId = line.id;
   }
+
   for (const rootId of adjacentReplies.keys()) summaries.delete(rootId);
   return summaries;
 }

@@ -120,6 +120,7 @@ export function findNames<Person extends Mentionable>(
     if (names.some((name) => name.startsWith(word))) return [{ person, rank: 0 }];
     return [{ person, rank: startsAWord ? 1 : 2 }];
   });
+
   return ranked
     .sort((a, b) => a.rank - b.rank)
     .slice(0, limit)
@@ -144,6 +145,7 @@ export interface AccountNames {
 export function deriveAccountName(typed: string): AccountNames {
   const name = typed.normalize('NFC').trim().replaceAll(/\s+/g, ' ');
   if (name === '' || nameFault(name) === null) return { account: name, displayName: '' };
+
   const plain = foldForSearch(name);
   // A name in two scripts would lose half of its letters.
   const hasOtherScript = /[^\p{Script=Latin}\p{N}\p{P}\p{S}\s]/u.test(plain);

@@ -62,8 +62,11 @@ export const sendsFiles = (line: string): boolean => /^(?:files?|answer)\|/.test
 export function readSendLine(line: string, conversationById: ConversationsById): Outgoing | undefined {
   const [, command, kind = command, target = '', rest = ''] = SEND_LINE.exec(line) ?? [];
   if (command === undefined) return undefined;
+
   const text = decodeDeviceText(sendsFiles(line) ? rest.slice(rest.indexOf('|') + 1) : rest);
   if (kind === '3' || kind === 'file' || kind === 'files') return { to: target, text, about: 0 };
+
+  // The other commands name a message instead of a conversation.
   const id = Number(target);
   const to = conversationById[id];
   if (to === undefined) return undefined;

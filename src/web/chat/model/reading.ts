@@ -50,6 +50,7 @@ export function hasUnreadBefore(conversation: Conversation, id: number, me: stri
   const unread = othersMessagesAfter(conversation, lastRead, me);
   if (id < oldestLoadedId || (unread[0]?.id ?? Infinity) < id) return true;
   if (older === 'nothing' || oldestLoadedId <= lastRead) return false;
+
   // The line at the read mark is not loaded, so unread messages may precede the loaded ones. The cluster's
   // unread count rules that out only if it is exact, and no higher than the loaded count.
   const isCountExact = conversation.excerpt === null && older === 'more' && conversation.unread < MAX_COUNTED;

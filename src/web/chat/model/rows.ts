@@ -97,6 +97,7 @@ function belongsToRow(last: WholeLine, line: WholeLine, isAdjacent: boolean): bo
   // A caption that holds a file itself belongs to a forwarded message with several files, which has its own
   // grid.
   if (parseFileText(last.file.caption) !== null) return false;
+
   const arePictures = last.file.width !== null && line.file.width !== null;
   const withinMs = isAdjacent && arePictures ? GROUPING_MS : ONE_MESSAGE_MS;
   return line.about === last.about && Date.parse(line.time) - Date.parse(last.time) < withinMs;

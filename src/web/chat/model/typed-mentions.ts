@@ -25,8 +25,10 @@ export interface ResolvedText {
 
 /** An `@` with the text in which its name is looked for. A forwarded quote has a joiner after each `@`. */
 const CANDIDATE = /@[^\s@\p{Cf}](?:[^@\n]|@(?= ))*/gu;
+/** These two test whether a mention can start or end at the offset `lastIndex`. See `matchesAt`. */
 const CAN_START = new RegExp(MENTION_START, 'uy');
 const CAN_END = new RegExp(MENTION_END, 'uy');
+/** The word after an `@`, in any alphabet. */
 const WORD = new RegExp(String.raw`^@(\p{L}(?:[.-]?[\p{L}\p{M}\p{N}_]){0,31})${MENTION_END}`, 'u');
 
 function matchesAt(pattern: RegExp, text: string, offset: number): boolean {
@@ -40,6 +42,7 @@ function peopleAtStart(typed: string, people: People): readonly NamePrefix[] {
   // Display names can be in any alphabet, such as Arabic, whose letters do not continue an account's name.
   const mayEndAt = (end: number): boolean =>
     end === `@${token?.name}`.length || (matchesAt(CAN_END, typed, end) && !isWordChar(charAt(typed, end)));
+
   return namePrefixes(typed, resolverFor(people), mayEndAt).flatMap(({ end, names }) => {
     const words = foldName(typed.slice(1, end));
     // Accents may be left out, but `@Tomáš` is not Tomas.

@@ -67,6 +67,7 @@ export class ActivityLoader {
     this.#state = state;
     this.#request = request;
     this.#markStorage = new MarkStorage(storage, request);
+
     // Reloads the entries whenever the page becomes ready.
     let lastState = state.value;
     state.listen(() => {
@@ -77,6 +78,7 @@ export class ActivityLoader {
       this.#nodePushesEntries = true;
       void this.load();
     });
+
     // Picks up the marks that another tab has stored.
     globalThis.addEventListener?.('storage', ({ key }) => isMarksKey(key) && this.#mergeStoredMarks());
   }

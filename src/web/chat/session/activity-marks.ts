@@ -60,8 +60,11 @@ export class MarkStorage {
     const { done, muted } = marks;
     const before = this.#clusterMarks;
     if (before === null) return this.#writeToBrowser(account, JSON.stringify({ ...done, muted }));
+
+    // The cluster has the marks from now on, so the browser's copy is removed.
     this.#clusterMarks = { done, muted };
     this.forget(account);
+
     if (done.upTo > before.done.upTo) this.#send(`activity-read|${done.upTo}`);
     for (const id of done.also) if (!before.done.also.includes(id)) this.#send(`activity-read|${id}|only`);
     for (const id of muted) if (!before.muted.includes(id)) this.#send(`mute|${id}|yes`);

@@ -102,11 +102,14 @@ export class AnnotationLoader {
     const newPages = pages.filter(({ key }) => this.#markRequested(`${keyOf(name)} ${key}`));
     let from = firstId(newPages);
     const to = lastId(newPages) ?? 0;
+
     while (from !== undefined) {
       const query = readRequest(this.#state.value, name, `reactions|${name}|${from}|${to}`);
       const reply: ClientReply = await this.#request(query);
       // The user may have left the room, or closed its preview.
       if (reply.code !== 'ok' || !this.#state.value.conversations.has(keyOf(name))) return;
+
+      // Each line of the reply is a message's ID, a `|`, and its reactions.
       const found = reply.lines.map((fields) => {
         const [id = ''] = fields.split('|', 1);
         return [Number(id), readReactions(fields.slice(id.length + 1))] as const;
@@ -114,6 +117,7 @@ export class AnnotationLoader {
       this.#state.change((state) =>
         withConversation(state, name, (conversation) => withReactions(conversation, found)),
       );
+
       const next = /^more\|(\d+)/.exec(reply.text)?.[1];
       from = next === undefined ? undefined : Number(next);
     }

@@ -159,11 +159,13 @@ export class Attachments {
     await this.#prepared.get(key);
     const [, file] = this.#find(key);
     if (file?.state.kind !== 'waiting') return;
+
     const content = contentOf(file);
     const controller = new AbortController();
     this.#uploads.set(key, controller);
     const setState = (state: Attachment['state']): void => this.#change(key, { state });
     setState({ kind: 'on-its-way', part: 0 });
+
     try {
       const ticket = await requestUploadTicket(this.#session, content.size);
       // The upload would miss an `abort` event that was sent during the request.
@@ -189,6 +191,7 @@ export class Attachments {
     const files = keys.flatMap((key) => this.#find(key)[1] ?? []);
     const hasFailedPermanently = ({ state }: Attachment): boolean => state.kind === 'failed' && state.isFinal;
     if (!files.every((file) => file.state.kind === 'uploaded' || hasFailedPermanently(file))) return;
+
     // All commands are queued at once, so that the user's next message follows them, and they survive a
     // reload.
     const uploaded = files.filter((file) => !hasFailedPermanently(file));
@@ -203,20 +206,25 @@ export class Attachments {
     const [conversation] = this.#find(key);
     const keys = files.map((file) => file.key);
     const ids = files.flatMap(({ state }) => (state.kind === 'uploaded' ? state.id : []));
+
     for (const fileKey of keys) {
       this.#change(fileKey, { state: { kind: 'being-saved' } });
       // If the command is refused, only its files are retried.
       this.#messageKeys.set(fileKey, keys);
     }
+
     const command = commandFor(conversation, replyTo, ids.length);
     const reply = this.#session.request(`${command}|${ids.join()}|${escapeText(caption)}`, replyTo);
     // From here on, the client library stores the caption.
     this.#releaseCaption(key);
+
     const { code, text } = await reply;
     if (code === 'ok') {
       for (const fileKey of keys) this.#drop(fileKey);
       return;
     }
+
+    // After a refusal, the caption is kept with the drafts again, until the files are retried or removed.
     this.#holdCaption(conversation, key, caption);
     const reason = this.#session.explain(text);
     for (const fileKey of keys)
@@ -236,6 +244,8 @@ export class Attachments {
       const { original, smaller } = await this.#tools.prepare(file);
       const current = this.#find(key)[1];
       if (current === undefined) return;
+
+      // If the user has pressed Send meanwhile, the file keeps that state.
       const preview = PREVIEWED.test(file.type) ? URL.createObjectURL(smaller ?? original) : null;
       const state = current.state.kind === 'being-prepared' ? ({ kind: 'ready' } as const) : current.state;
       this.#change(key, { original, smaller, preview, state });
@@ -252,6 +262,8 @@ export class Attachments {
   async #checkSize(conversation: string, key: number): Promise<void> {
     const file = this.of(conversation).find((attachment) => attachment.key === key);
     if (file?.state.kind !== 'ready') return;
+
+    // The reply counts only if the user has not sent the file, or chosen its other version, in the meantime.
     const { code, text } = await this.#session.request(`upload|${contentOf(file).size}`);
     const current = this.#find(key)[1];
     if (code !== 'ok' && current?.state.kind === 'ready' && current.version === file.version)
@@ -352,6 +364,8 @@ export async function prepare(file: File): Promise<Prepared> {
   const type = file.type === '' && /\.hei[cf]$/i.test(file.name) ? 'image/heic' : file.type;
   if (VIDEOS.test(type)) return { original: await withoutVideoLocation(file), smaller: null };
   if (!PICTURES.test(type) || type === 'image/svg+xml') return { original: file, smaller: null };
+
+  // `removePhotoLocation` changes the bytes in place, and returns whether it did.
   const bytes = new Uint8Array(await file.arrayBuffer());
   const original = removePhotoLocation(bytes) || file.type !== type ? new Blob([bytes], { type }) : file;
   return { original, smaller: PHOTOS.has(type) && !isAnimated(bytes) ? await scaleDown(original) : null };
@@ -376,6 +390,7 @@ async function scaleDown(photo: Blob): Promise<Blob | null> {
     // Most browsers cannot read HEIC.
     return null;
   }
+
   const { width, height } = picture;
   const scale = Math.min(1, LONGEST_SIDE / Math.max(width, height));
   // HEIC is always converted to JPEG here, because most other browsers cannot decode it.
@@ -384,11 +399,13 @@ async function scaleDown(photo: Blob): Promise<Blob | null> {
     picture.close();
     return null;
   }
+
   const canvas = document.createElement('canvas');
   canvas.width = Math.round(width * scale);
   canvas.height = Math.round(height * scale);
   canvas.getContext('2d')?.drawImage(picture, 0, 0, canvas.width, canvas.height);
   picture.close();
+
   const smaller = await new Promise<Blob | null>((resolve) => canvas.toBlob(resolve, 'image/jpeg', QUALITY));
   return smaller !== null && (isHeic || smaller.size < 0.8 * photo.size) ? smaller : null;
 }
@@ -476,9 +493,11 @@ function postFile(
   return new Promise((resolve, reject) => {
     const request = new XMLHttpRequest();
     const fail = (reason: string, isFinal: boolean): void => reject(new UploadFailure(reason, isFinal));
+
     request.open('POST', url);
     request.responseType = 'json';
     request.setRequestHeader('content-type', 'application/octet-stream');
+
     request.upload.addEventListener('progress', ({ loaded, total }) =>
       onProgress(total === 0 ? 1 : loaded / total),
     );
@@ -491,6 +510,7 @@ function postFile(
       // cluster.
       else fail(say(UPLOAD_REFUSALS.get(code) ?? 'serverRefused'), request.status < 500);
     });
+
     signal.addEventListener('abort', () => request.abort(), { once: true });
     request.send(content);
   });

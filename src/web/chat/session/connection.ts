@@ -54,9 +54,11 @@ export interface WebNode {
 export function webNodes(): readonly WebNode[] {
   const { origin, protocol } = location;
   const known = siteNodes().filter(({ url }) => protocol !== 'https:' || url.startsWith('https:'));
+
   const own = known.find(({ url }) => normalizeOrigin(url) === normalizeOrigin(origin));
   const others = known.filter(({ url }) => normalizeOrigin(url) !== normalizeOrigin(origin));
   const unique = others.filter(({ url }, index) => others.findIndex((other) => other.url === url) === index);
+
   return [{ id: own?.id ?? location.host, url: origin }, ...unique].map(({ id, url }) => {
     const { hostname, port, protocol: scheme } = new URL(url);
     return { url, node: { id, host: hostname, port: Number(port) || (scheme === 'https:' ? 443 : 80) } };
@@ -94,6 +96,7 @@ class WebSocketConnection implements Connection {
   constructor(node: string, listener: ConnectionListener) {
     this.#listener = listener;
     this.#socket = openSocket(`${node.replace(/^http/, 'ws')}/pipe`);
+
     const encoder = new TextEncoder();
     this.#socket.addEventListener('open', () => {
       this.#listener?.opened();

@@ -89,11 +89,13 @@ export class DeviceStorage {
    */
   save(name: string, account: Account | null, saved: SavedState, conversationById: ConversationsById): void {
     if (!this.holds(name)) throw new ClientError('STATE_FILE', say('otherTab'));
+
     const state: SavedState = {
       ...saved,
       unanswered: saved.unanswered.filter(({ line }) => !holdsPassword(line)),
       waiting: saved.waiting.filter((line) => !holdsPassword(line)),
     };
+
     try {
       this.#storage.setItem(
         DEVICE_KEY + name,

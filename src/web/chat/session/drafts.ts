@@ -96,6 +96,8 @@ export class Drafts {
   changedElsewhere(key: string, before: string): void {
     const name = key.slice(this.#prefix.length);
     if (!key.startsWith(this.#prefix) || name.includes('|') || this.#heldPrefix(name) !== '') return;
+
+    // If this tab last wrote something else than what the other tab replaced, the user has typed here.
     if ((this.#written.get(name) ?? before) !== before) return;
     this.#written.delete(name);
     this.revision.change((times) => times + 1);

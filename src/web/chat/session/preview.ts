@@ -67,6 +67,7 @@ export class Preview {
     const { state } = this.#session;
     const key = keyOf(this.#name);
     if (isMemberOf(state.value.rooms.get(key))) return;
+
     this.#generation += 1;
     this.#last = null;
     if (state.value.conversations.get(key)?.isPreview)
@@ -84,6 +85,8 @@ function withMissedLines(
   missed: readonly ConversationLine[],
 ): Conversation {
   if (missed.length === 0) return conversation;
+
+  // Takes the later lines off the pages, and then adds them again, in order with the missed ones.
   const later = conversation.pages.flatMap(({ lines }) => lines.filter(({ id }) => id > after));
   const pages = conversation.pages.flatMap((page) => {
     const lines = page.lines.filter(({ id }) => id <= after);
@@ -107,8 +110,11 @@ export function usePreview(
   const isShown = state.conversations.get(keyOf(name))?.isPreview === true;
   const isMember = isMemberOf(state.rooms.get(keyOf(name)));
   const isConnected = state.connection.kind === 'connected';
+
+  // Polls while the page is visible.
   useEffect(() => {
     if (!isWanted || !isConnected) return undefined;
+
     const poll = async (): Promise<void> => {
       const isAllowed = await preview.poll();
       setIsRefused(!isAllowed);
@@ -127,6 +133,7 @@ export function usePreview(
   useEffect(() => void (isMember && preview.finishAfterJoin()), [preview, isMember]);
   // Pins and reactions may have changed since an earlier preview, or before the join.
   useEffect(() => (isShown ? () => session.annotations.reload() : undefined), [session, isShown]);
+
   if (!isWanted || isRefused) return 'none';
   return isShown ? 'shown' : 'loading';
 }

@@ -51,9 +51,11 @@ export class ReadMarks {
   markRead(name: string, { from, last }: VisibleRange): void {
     const conversation = this.#conversation(name);
     if (conversation === undefined || !this.#state.value.isLoaded) return;
+
     const staysUnread = conversation.unreadFrom > 0 && this.#reopened !== keyOf(name);
     if (staysUnread || last <= conversation.readUpTo || hasUnreadBefore(conversation, from, this.#me)) return;
     if (conversation.unreadFrom === 0) return this.#moveMark(conversation, last, `read|${name}|${last}`);
+
     // The conversation was marked as unread, so the cluster's read mark is further on. This moves the marking
     // to the next unseen message, and clears it if there is none (0). In an excerpt of older history, that
     // message may not be loaded, so the marking stays at `last`.
@@ -81,6 +83,7 @@ export class ReadMarks {
     const conversation = this.#conversation(name);
     // The read mark does not cover messages that were marked as unread again.
     if (conversation === undefined || conversation.unreadFrom > 0) return;
+
     this.#state.change((state) =>
       withMentionCounts(withConversation(state, name, () => withRead(conversation, id, this.#me))),
     );
@@ -113,6 +116,7 @@ export class ReadMarks {
     const forMe = (line: ConversationLine): boolean => isForMe(this.#state.value, line);
     const hasEntries = isRoom(name) && this.#state.value.activity !== null;
     const mentions = Math.min(unread, hasEntries ? conversation.mentions : lines.filter(forMe).length);
+
     if (unread !== conversation.unread || mentions !== conversation.mentions)
       this.#state.change((state) =>
         withMentionCounts(withConversation(state, name, () => ({ ...conversation, unread, mentions }))),
@@ -128,6 +132,7 @@ export class ReadMarks {
       ),
     );
     this.recount(name);
+
     const isInFlight = this.#queuedCommands.has(name);
     this.#queuedCommands.set(name, command);
     if (!isInFlight) void this.#send(name);

@@ -34,6 +34,7 @@ export function forceSsoPrompt(isWanted: boolean): void {
 export async function redirectToProvider(): Promise<void> {
   const code = newSecretCode();
   sessionStorage.setItem(CODE_KEY, code);
+
   const hash = new Uint8Array(await crypto.subtle.digest('SHA-256', new TextEncoder().encode(code)));
   const base64 = btoa(String.fromCharCode(...hash));
   const promptParameter = browserStorage('localStorage').getItem(PROMPT_KEY) === null ? '' : '&ask=who';
