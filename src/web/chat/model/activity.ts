@@ -96,11 +96,17 @@ export function withChange(activity: Activity, line: ConversationLine): Activity
 
 /** Settles the entries that a message by the user answers, as far as its thread is known. */
 export function withOwnMessage(activity: Activity, { id, conversation, about }: ConversationLine): Activity {
+  // The message is in the thread of the entry that it replies to. If that is unknown, or starts a thread
+  // itself (`thread` is 0), the message that it replies to is taken for the thread's first.
   const thread = activity.lines.find((entry) => entry.id === about)?.thread || about;
-  const isAnswered = (entry: Entry): boolean =>
-    entry.id < id &&
-    keyOf(entry.conversation) === keyOf(conversation) &&
-    (about === 0 ? entry.isComment !== true : (entry.thread || entry.id) === thread);
+  const isAnswered = (entry: Entry): boolean => {
+    if (entry.id >= id || keyOf(entry.conversation) !== keyOf(conversation)) return false;
+
+    // A post in the room answers everything that the room shows. A reply answers only its own thread.
+    if (about === 0) return entry.isComment !== true;
+    return (entry.thread || entry.id) === thread;
+  };
+
   const lines = activity.lines.map((entry): Entry =>
     isAnswered(entry) ? { ...entry, isSettled: true } : entry,
   );
@@ -114,17 +120,25 @@ export function withOwnMessage(activity: Activity, { id, conversation, about }: 
 export function mayAffectActivity(state: ChatState, line: ConversationLine, isPushed: boolean): boolean {
   // Entries name their room, which may have been renamed.
   if (line.kind === 'room') return true;
-  if (keyOf(line.from) === keyOf(state.account?.name ?? '')) {
-    // Only the node knows the thread of every reply.
-    const mayBeAnswered = ({ conversation }: Entry): boolean =>
+
+  // The user's own line: leaving removes a room's entries, and a reply may settle some. Only the node knows
+  // the thread of every reply.
+  const me = state.account?.name ?? '';
+  if (keyOf(line.from) === keyOf(me)) {
+    if (line.kind === 'left') return true;
+    const isInSameRoom = ({ conversation }: Entry): boolean =>
       keyOf(conversation) === keyOf(line.conversation);
-    return (
-      line.kind === 'left' || (isText(line) && line.about > 0 && unreadEntries(state).some(mayBeAnswered))
-    );
+    return isText(line) && line.about > 0 && unreadEntries(state).some(isInSameRoom);
   }
-  if (line.kind !== 'edit') return !isPushed && isText(line) && (line.about > 0 || isForMe(state, line));
-  const isListed = state.activity?.lines.some(({ id }) => id === line.about) ?? false;
-  return mentions(line.text, state.account?.name ?? '') !== isListed;
+
+  // An edit may add a mention to a message, or remove it.
+  if (line.kind === 'edit') {
+    const isListed = state.activity?.lines.some(({ id }) => id === line.about) ?? false;
+    return mentions(line.text, me) !== isListed;
+  }
+
+  // A new reply or mention may be an entry.
+  return !isPushed && isText(line) && (line.about > 0 || isForMe(state, line));
 }
 
 /** Whether unread mentions in this room may lie below the loaded entries. */

@@ -258,19 +258,22 @@ function withChat(local: Conversation = newConversation(''), summary: Chat, me: 
   const isSummaryBehind = local.last > summary.last;
   const { last, time } = isSummaryBehind ? local : summary;
   const conversation: Conversation = { ...local, ...summary, last, time, readUpTo, receivedUpTo };
-  if (!isSummaryBehind && readUpTo === summary.readUpTo)
-    // The summary is current. Its count is capped at `MAX_COUNTED`, so at the cap the loaded lines may give a
-    // higher one.
-    return summary.unread < MAX_COUNTED
-      ? conversation
-      : { ...conversation, unread: Math.max(summary.unread, unreadIn(conversation, me) ?? 0) };
+
+  // A current summary has the right count. But that is capped at `MAX_COUNTED`, so at the cap the loaded
+  // lines may give a higher one.
+  const hasReadFurther = readUpTo > summary.readUpTo;
+  if (!isSummaryBehind && !hasReadFurther) {
+    if (summary.unread < MAX_COUNTED) return conversation;
+    return { ...conversation, unread: Math.max(summary.unread, unreadIn(conversation, me) ?? 0) };
+  }
+
   if (readUpTo >= last) return { ...conversation, unread: 0, mentions: 0 };
+
   // The summary is stale. Counts the loaded lines if all unread ones are there, and otherwise estimates the
   // count.
   const newLines = linesOf(local).filter(
     (line) => line.id > summary.last && isCountable(line) && keyOf(line.from) !== keyOf(me),
   );
-  const hasReadFurther = readUpTo > summary.readUpTo;
   const estimate = hasReadFurther ? local.unread : summary.unread + newLines.length;
   const unread = unreadIn(conversation, me) ?? estimate;
   return {

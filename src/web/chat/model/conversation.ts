@@ -274,10 +274,13 @@ const HAS_NAMED_SUBJECT =
  */
 export function refusalSentence(text: string, shown = (name: string): string => name): string {
   const refusal = refusalIn(text);
-  const shownSubject = refusal &&
-    HAS_NAMED_SUBJECT.test(refusal.reason) && { subject: shown(refusal.subject ?? '') };
-  const translation = refusal && answerText(refusal.reason, { ...refusal, ...shownSubject });
-  if (translation !== null) return translation;
+  if (refusal !== null) {
+    const hasName = HAS_NAMED_SUBJECT.test(refusal.reason);
+    const values = hasName ? { ...refusal, subject: shown(refusal.subject ?? '') } : { ...refusal };
+    const translation = answerText(refusal.reason, values);
+    if (translation !== null) return translation;
+  }
+
   const plain = reasonText(text);
   return `${plain.charAt(0).toUpperCase()}${plain.slice(1)}${/[.!?]$/.test(plain) ? '' : '.'}`;
 }

@@ -119,19 +119,17 @@ export function extendExcerptForward(
 ): Conversation {
   const { excerpt } = conversation;
   if (excerpt === null) return conversation;
+
   const last = lastId(excerpt.pages) ?? 0;
   const firstNewest = firstId(conversation.pages) ?? Infinity;
   const between = lines.filter(({ id }) => id > last && id < firstNewest);
   const pages = concatPages(excerpt.pages, paginate(between));
-  const isJoined = beyond === 'nothing' || (lines.at(-1)?.id ?? last) >= firstNewest;
-  return isJoined
-    ? {
-        ...conversation,
-        pages: concatPages(pages, pagesAfter(conversation.pages, last)),
-        older: excerpt.older,
-        excerpt: null,
-      }
-    : { ...conversation, excerpt: { ...excerpt, pages } };
+
+  const reachesNewest = beyond === 'nothing' || (lines.at(-1)?.id ?? last) >= firstNewest;
+  if (!reachesNewest) return { ...conversation, excerpt: { ...excerpt, pages } };
+
+  const allPages = concatPages(pages, pagesAfter(conversation.pages, last));
+  return { ...conversation, pages: allPages, older: excerpt.older, excerpt: null };
 }
 
 /**
@@ -318,21 +316,25 @@ export function summarizeReplies(pages: readonly Page[]): ReplySummaries {
   let previousId = 0;
 
   for (const line of pages.flatMap(({ lines }) => lines)) {
+    // A reply to a reply belongs to the same thread as that one.
     const rootId = rootById.get(line.about) ?? line.about;
     if (isReply(line)) rootById.set(line.id, rootId);
     if (!isText(line) || line.isContinued === true) continue;
+
+    const isShownInRoom = line.isComment !== true;
     if (line.about > 0) {
       const count = (summaries.get(rootId)?.count ?? 0) + 1;
       summaries.set(rootId, { count, time: line.time });
-      const adjacentReply = adjacentReplies.get(rootId);
+
       // A file without a caption, directly after the same author's reply, is part of that reply.
+      const adjacentReply = adjacentReplies.get(rootId);
       const extendsReply =
         adjacentReply?.id === previousId && adjacentReply.from === line.from && line.file?.caption === '';
-      if (line.isComment !== true && (extendsReply || (count === 1 && previousId === rootId)))
-        adjacentReplies.set(rootId, line);
+      const isOnlyReplyBelowRoot = count === 1 && previousId === rootId;
+      if (isShownInRoom && (isOnlyReplyBelowRoot || extendsReply)) adjacentReplies.set(rootId, line);
       else adjacentReplies.delete(rootId);
     }
-    if (line.isComment !== true) previousId = line.id;
+    if (isShownInRoom) previousId = line.id;
   }
 
   for (const rootId of adjacentReplies.keys()) summaries.delete(rootId);

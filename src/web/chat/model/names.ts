@@ -19,7 +19,14 @@ type NameMap = ReadonlyMap<string, Named>;
 /** Computes a value once for each map. */
 function oncePerMap<Value>(compute: (known: Iterable<Named>) => Value): (map: NameMap) => Value {
   const values = new WeakMap<NameMap, Value>();
-  return (map) => values.get(map) ?? (values.set(map, compute(map.values())).get(map) as Value);
+  return (map) => {
+    const known = values.get(map);
+    if (known !== undefined) return known;
+
+    const value = compute(map.values());
+    values.set(map, value);
+    return value;
+  };
 }
 
 const lookAlikesIn = oncePerMap(lookAlikes);
@@ -115,10 +122,11 @@ export function findNames<Person extends Mentionable>(
   const ranked = people.flatMap((person) => {
     const names = [person.name, person.displayName].map(foldForSearch);
     if (!names.some((name) => name.includes(word))) return [];
+
+    if (word !== '' && names.includes(word)) return [{ person, rank: 0 }];
+    if (names.some((name) => name.startsWith(word))) return [{ person, rank: 1 }];
     const startsAWord = names.some((name) => name.split(/[\s_.-]/).some((part) => part.startsWith(word)));
-    if (word !== '' && names.includes(word)) return [{ person, rank: -1 }];
-    if (names.some((name) => name.startsWith(word))) return [{ person, rank: 0 }];
-    return [{ person, rank: startsAWord ? 1 : 2 }];
+    return [{ person, rank: startsAWord ? 2 : 3 }];
   });
 
   return ranked

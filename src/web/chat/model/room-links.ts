@@ -5,7 +5,7 @@
 
 import type { Markup } from '../../../chat/text/inline-markup.ts';
 import { CONTINUES_WORD } from '../../../chat/text/letters.ts';
-import { namePrefixes, type Named } from '../../../chat/text/names.ts';
+import { namePrefixes, type Named, type NamePrefix } from '../../../chat/text/names.ts';
 import { keyOf } from './conversation.ts';
 import { resolverFor } from './names.ts';
 
@@ -29,13 +29,24 @@ function roomAt(
   rooms: ReadonlyMap<string, Named>,
 ): { name: string; end: number; isContested: boolean } | null {
   const prefixes = namePrefixes(text, resolverFor(rooms), (end) => !IN_WORD.test(text.slice(end, end + 3)));
-  const address = prefixes.findLast(({ end, names: [name = ''] }) =>
-    [name, rooms.get(keyOf(name))?.formerName ?? ''].map(keyOf).includes(keyOf(text.slice(0, end))),
-  );
-  const { end = 0, names: [name, other] = [] } =
-    prefixes.findLast(({ names }) => address === undefined || names.join() === address.names.join()) ?? {};
+  const isAddress = ({ end, names: [name = ''] }: NamePrefix): boolean => {
+    const typed = keyOf(text.slice(0, end));
+    return typed === keyOf(name) || typed === keyOf(rooms.get(keyOf(name))?.formerName ?? '');
+  };
+  const address = prefixes.findLast(isAddress);
+
+  // The prefixes come shortest first. After an address, the link may still cover a longer name of the same
+  // room: all of `#sales Europe`, if that is the display name of `#sales`.
+  const namesSameRoom = ({ names }: NamePrefix): boolean => names.join() === address?.names.join();
+  const chosen = address === undefined ? prefixes.at(-1) : prefixes.findLast(namesSameRoom);
+  if (chosen === undefined) return null;
+
+  // A display name that several rooms share links to none.
+  const [name, other] = chosen.names;
+  if (name === undefined || other !== undefined) return null;
+
   const isContested = address === undefined && prefixes.some(({ names }) => names[0] !== name);
-  return name === undefined || other !== undefined ? null : { name, end, isContested };
+  return { name, end: chosen.end, isContested };
 }
 
 /**
@@ -43,29 +54,36 @@ function roomAt(
  * and the text `üro`. The linker joins such parts and splits them again at the names.
  */
 export function roomLinker(rooms: ReadonlyMap<string, Named>): RoomLinker {
-  const split = (text: string): Markup[] => {
-    const parts: Markup[] = [];
-    let done = 0;
-    for (const { index, 1: candidate = '' } of text.matchAll(ROOM_START)) {
-      const room = index < done ? null : roomAt(candidate, rooms);
-      if (room === null) continue;
-      parts.push({ type: 'words', text: text.slice(done, index) }, { type: 'room', name: room.name });
-      if (room.isContested) parts.push({ type: 'words', text: ` (${room.name})` });
-      done = index + room.end;
-    }
-    return [...parts, { type: 'words', text: text.slice(done) }];
-  };
   return (parts) => {
+    // Collects each run of words and rooms in `text`, and splits it when another kind of part ends it.
     const linked: (readonly Markup[])[] = [];
     let text = '';
     for (const part of parts) {
       if (part.type === 'words') text += part.text;
       else if (part.type === 'room') text += part.name;
       else {
-        linked.push(split(text), [part]);
+        linked.push(splitAtRooms(text, rooms), [part]);
         text = '';
       }
     }
-    return [...linked, split(text)].flat().filter((part) => part.type !== 'words' || part.text !== '');
+    linked.push(splitAtRooms(text, rooms));
+
+    return linked.flat().filter((part) => part.type !== 'words' || part.text !== '');
   };
+}
+
+/** Splits a text into words and rooms. A contested display name is followed by the room's address. */
+function splitAtRooms(text: string, rooms: ReadonlyMap<string, Named>): Markup[] {
+  const parts: Markup[] = [];
+  /** The text up to this offset is in `parts`. A `#` before it is inside the last room's name. */
+  let done = 0;
+  for (const { index, 1: candidate = '' } of text.matchAll(ROOM_START)) {
+    const room = index < done ? null : roomAt(candidate, rooms);
+    if (room === null) continue;
+
+    parts.push({ type: 'words', text: text.slice(done, index) }, { type: 'room', name: room.name });
+    if (room.isContested) parts.push({ type: 'words', text: ` (${room.name})` });
+    done = index + room.end;
+  }
+  return [...parts, { type: 'words', text: text.slice(done) }];
 }

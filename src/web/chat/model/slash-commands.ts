@@ -144,20 +144,17 @@ export function readSlashCommand(
   const [start, slashes, name = ''] = COMMAND_START.exec(text) ?? [];
   if (start === undefined) return null;
   const command = commandNamed(name);
+
   if (slashes === '//') {
+    if (command === undefined) return null;
     // The space keeps `/me` from being shown as an action.
     const literal = text.slice(1);
-    return command === undefined
-      ? null
-      : { kind: 'post', text: literal.startsWith(ME) ? ` ${literal}` : literal };
+    return { kind: 'post', text: literal.startsWith(ME) ? ` ${literal}` : literal };
   }
+
   if (command === undefined) return { kind: 'unknown', name };
   if ('needsRoom' in command && !isRoom(conversation)) return { kind: 'needs-room', name };
-  return (
-    command.read(text.slice(start.length).trim(), conversation, knownNames(known)) ?? {
-      kind: 'usage',
-      name,
-      help: command.help,
-    }
-  );
+
+  const effect = command.read(text.slice(start.length).trim(), conversation, knownNames(known));
+  return effect ?? { kind: 'usage', name, help: command.help };
 }

@@ -53,19 +53,24 @@ function peopleAtStart(typed: string, people: People): readonly NamePrefix[] {
 }
 
 /**
- * Returns the accounts that a text may mean at its start, each with the offset at which its name ends. In
- * `@Ben Okafor`, the whole name beats the account `ben` only if it is typed exactly as the page shows it.
+ * Returns the accounts that a text may mean at its start, each with the offset at which its name ends. If it
+ * starts with several names, as `@Ben Okafor` does with `Ben` and `Ben Okafor`, all of them are candidates,
+ * unless the longest is clearly meant.
  */
 function candidatesIn(typed: string, people: People): ReadonlyMap<string, number> {
   const prefixes = peopleAtStart(typed, people);
+  const longest = prefixes.at(-1);
+  if (longest === undefined) return new Map();
+
+  // It is clear if it ends with its account, as in `@Ben Okafor (ben2)`.
+  const endsWithAccount = longest.names.some((name) => typed.endsWith(`(${name})`, longest.end));
+
+  // It is also clear if it is typed exactly as the page shows it, and no account's name is typed exactly.
   const isAsShown = (name: string): boolean =>
     typed.normalize().startsWith(displayName(people, name).normalize(), 1);
-  const isAddress = ({ end, names }: NamePrefix): boolean => names.includes(typed.slice(1, end));
-  const longest = prefixes.at(-1);
-  const hasAccount = (name: string): boolean => typed.endsWith(`(${name})`, longest?.end);
-  const isClear =
-    longest !== undefined &&
-    (longest.names.some(hasAccount) || (longest.names.some(isAsShown) && !prefixes.some(isAddress)));
+  const isAccountName = ({ end, names }: NamePrefix): boolean => names.includes(typed.slice(1, end));
+  const isClear = endsWithAccount || (longest.names.some(isAsShown) && !prefixes.some(isAccountName));
+
   return new Map((isClear ? [longest] : prefixes).flatMap(({ end, names }) => names.map((it) => [it, end])));
 }
 
@@ -75,39 +80,62 @@ function candidatesIn(typed: string, people: People): ReadonlyMap<string, number
  */
 export function resolveMentions(text: string, people: People, choices: readonly string[] = []): ResolvedText {
   if (!text.includes('@')) return { text, unknown: [], ambiguous: null };
-  const isProse = proseCursor(text);
+
   const unusedChoices = choices.values();
   const unknown = new Set<string>();
   let ambiguous: ResolvedText['ambiguous'] = null;
-  // The previous candidate and its replacement. `@Ann Lee/@Bob` is no path once Ann's name is replaced.
-  let previous = { end: 0, text: '' };
-  const resolve = (typed: string): string => {
+
+  const resolved = replaceCandidates(text, (typed) => {
     const token = keyOf(mentionAt(typed, 0)?.name ?? '');
     if (token === 'all' || ALL_ALIASES.has(token)) return typed;
+
+    // A word that is nobody's name is reported as unknown.
     const candidates = candidatesIn(typed, people);
     const names = [...candidates.keys()];
+    if (names.length === 0) {
+      const word = WORD.exec(typed)?.[1];
+      if (word !== undefined) unknown.add(word);
+      return typed;
+    }
+
+    // If it can mean several people, the user's next choice decides. Without one, it stays ambiguous.
     const name = (names.length > 1 ? unusedChoices.next().value : names[0]) ?? '';
     const end = candidates.get(name);
-    if (end !== undefined) {
-      const isAccountName = keyOf(name) === token && foldName(typed.slice(1, end)) === token;
-      return isAccountName ? typed : `@${name}${typed.slice(end)}`;
+    if (end === undefined) {
+      ambiguous ??= { typed: typed.slice(0, Math.max(...candidates.values())), names };
+      return typed;
     }
-    const word = WORD.exec(typed)?.[1];
-    if (names.length > 0) ambiguous ??= { typed: typed.slice(0, Math.max(...candidates.values())), names };
-    else if (word !== undefined) unknown.add(word);
-    return typed;
-  };
-  const resolved = text.replaceAll(CANDIDATE, (typed, start: number) => {
-    const before = (previous.end === start ? previous.text : text.slice(previous.end, start)) + '@';
-    const isMention = isProse(start) && matchesAt(CAN_START, before, before.length - 1);
-    previous = { end: start + typed.length, text: isMention ? resolve(typed) : typed };
-    return previous.text;
+
+    // An account name stays as it was typed, even in another case.
+    const isAccountName = keyOf(name) === token && foldName(typed.slice(1, end)) === token;
+    return isAccountName ? typed : `@${name}${typed.slice(end)}`;
   });
+
   return {
     text: normalizeAllMentions(resolved, (name) => people.has(name)),
     ambiguous,
     unknown: [...unknown],
   };
+}
+
+/**
+ * Calls `replace` for each `@` that can start a mention, with the text from there to the next `@` or line
+ * break. It skips code, URLs, and an `@` inside a word or a path.
+ */
+function replaceCandidates(text: string, replace: (typed: string) => string): string {
+  const isProse = proseCursor(text);
+  /** Where the previous candidate ended, and what replaced it. */
+  let previous = { end: 0, text: '' };
+
+  return text.replaceAll(CANDIDATE, (typed, start: number) => {
+    // The text before the `@` decides, as it will be sent. In `@Ann Lee/@Bob`, `Lee/` looks like a path, but
+    // no longer does once Ann's name is replaced.
+    const textBefore = previous.end === start ? previous.text : text.slice(previous.end, start);
+    const isMention = isProse(start) && matchesAt(CAN_START, `${textBefore}@`, textBefore.length);
+
+    previous = { end: start + typed.length, text: isMention ? replace(typed) : typed };
+    return previous.text;
+  });
 }
 
 /**

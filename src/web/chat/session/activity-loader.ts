@@ -180,46 +180,39 @@ export class ActivityLoader {
 
   /**
    * Loads the page of entries below a message ID, or the newest page if `below` is 0, and merges it with the
-   * known entries. `page` is a string if the request was refused, and `invalid` if the node does not know it.
+   * known entries.
    */
   async #loadPage(below: number): Promise<void> {
     const stateAtRequest = this.#state.value;
+
+    // A refused request gives its code instead of a page. `invalid` means that the node lacks the command.
     let page = this.#nodePushesEntries
       ? await this.#fetchPage('activity|watch', below, readEntry)
       : 'invalid';
     if (page === 'invalid') {
-      // The node does not support `activity|watch`.
       this.#nodePushesEntries = false;
       page = await this.#fetchPage('activity', below, parseLegacyEntry);
     }
+
     // Stops if the request was refused, as by a cluster without Activity, or if the account has changed
     // meanwhile.
     if (typeof page === 'string' || this.#state.value.account?.id !== stateAtRequest.account?.id) return;
-    const { lines: pageLines, downTo: pageDownTo } = page;
+
     const isFirstLoad = this.#state.value.activity === null;
-    const newestIdAtRequest = stateAtRequest.activity?.lines[0]?.id ?? 0;
+    const loaded: LoadedPage = {
+      ...page,
+      below,
+      newestIdAtRequest: stateAtRequest.activity?.lines[0]?.id ?? 0,
+    };
     this.#state.change((state) => {
-      const known = state.activity;
-      // Keeps the entries above this page. For the newest page, those are the ones pushed during the request.
-      const newer = known?.lines.filter(({ id }) => id >= (below || newestIdAtRequest + 1)) ?? [];
-      // Keeps the entries below this page only if they connect to it. After a long absence, there may be a
-      // gap between them.
-      const older =
-        newestIdAtRequest >= pageDownTo ? (known?.lines.filter(({ id }) => id < pageDownTo) ?? []) : [];
-      const lines = mergeEntries(pageLines, [...newer, ...older]);
-      const downTo = older.length > 0 ? (known?.downTo ?? 0) : pageDownTo;
-      const { done, muted } = known ?? this.#markStorage.load(this.#account);
+      const { lines, downTo } = withPage(state.activity ?? NO_ENTRIES, loaded);
+      const { done, muted } = state.activity ?? this.#markStorage.load(this.#account);
       return withMentionCounts({ ...state, activity: { lines, downTo, done, muted } });
     });
+
     // Moves the marks that the browser has stored to the cluster.
     if (isFirstLoad) this.#updateMarks(noChange);
-    const { activity, conversations } = this.#state.value;
-    if (activity === null || activity.lines.length >= MAX_PRELOADED) return;
-    // Unread comments count in no room, so a page that ends with an unread entry suggests more of them.
-    const endsUnread =
-      activity.downTo > 0 && unreadEntries(this.#state.value).at(-1) === activity.lines.at(-1);
-    if (endsUnread || [...conversations.values()].some((room) => hasUnloadedMentions(activity, room)))
-      await this.loadOlder();
+    if (shouldPreloadOlder(this.#state.value)) await this.loadOlder();
   }
 
   /**
@@ -262,6 +255,42 @@ export class ActivityLoader {
   get #account(): string {
     return this.#state.value.account?.name ?? '';
   }
+}
+
+const NO_ENTRIES: EntryPage = { lines: [], downTo: 0 };
+
+interface LoadedPage extends EntryPage {
+  /** The page was requested below this message ID; 0 for the newest page. */
+  readonly below: number;
+  /** The ID of the newest entry that was known when it was requested; 0 if none was. */
+  readonly newestIdAtRequest: number;
+}
+
+/** Merges a page with the known entries. Within its own range of IDs, the page replaces them. */
+function withPage(known: EntryPage, page: LoadedPage): EntryPage {
+  // Keeps the entries above this page. For the newest page, those are the ones pushed during the request.
+  const firstIdAbove = page.below === 0 ? page.newestIdAtRequest + 1 : page.below;
+  const newer = known.lines.filter(({ id }) => id >= firstIdAbove);
+
+  // Keeps the entries below this page only if they connect to it. After a long absence, the known ones may
+  // end at ID 100 while the page begins at 500, and the entries between them would never be loaded.
+  const isConnected = page.newestIdAtRequest >= page.downTo;
+  const older = isConnected ? known.lines.filter(({ id }) => id < page.downTo) : [];
+
+  return {
+    lines: mergeEntries(page.lines, [...newer, ...older]),
+    downTo: older.length > 0 ? known.downTo : page.downTo,
+  };
+}
+
+/** Whether unread entries may lie below the loaded ones, so that another page is needed to count them. */
+function shouldPreloadOlder(state: ChatState): boolean {
+  const { activity, conversations } = state;
+  if (activity === null || activity.lines.length >= MAX_PRELOADED) return false;
+
+  // Unread comments count in no room, so a page that ends with an unread entry suggests more of them.
+  const endsUnread = activity.downTo > 0 && unreadEntries(state).at(-1) === activity.lines.at(-1);
+  return endsUnread || [...conversations.values()].some((room) => hasUnloadedMentions(activity, room));
 }
 
 /** Makes `#updateMarks` save the marks as they are. */

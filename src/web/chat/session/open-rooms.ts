@@ -10,5 +10,6 @@ export async function requestWithOpenRooms(
   query: string,
 ): Promise<ClientReply> {
   const reply = await request(`preview|${query}`);
-  return reply.code === 'invalid' && refusalIn(reply.text)?.reason === 'no-command' ? request(query) : reply;
+  const lacksPreview = reply.code === 'invalid' && refusalIn(reply.text)?.reason === 'no-command';
+  return lacksPreview ? request(query) : reply;
 }

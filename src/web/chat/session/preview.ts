@@ -35,19 +35,29 @@ export class Preview {
   /** Starts the preview, or loads its new lines. Returns false if the room cannot be previewed. */
   async poll(): Promise<boolean> {
     const { state, request } = this.#session;
-    const [last, generation] = [this.#last, this.#generation];
+    const last = this.#last;
+    const generation = this.#generation;
+
+    // The first poll asks only for the newest line, to learn where later polls begin.
     const range = last === null ? '1' : `after|${last}|${MAX_LINES}`;
     const reply = await request(`preview|history|${this.#name}|${range}`);
-    if (generation !== this.#generation) return true;
-    const room = state.value.rooms.get(keyOf(this.#name));
+    const hasEndedMeanwhile = generation !== this.#generation;
+    if (hasEndedMeanwhile) return true;
+
     // A running preview survives a temporary failure, such as an election.
+    const room = state.value.rooms.get(keyOf(this.#name));
     if (reply.code !== 'ok' && !isMemberOf(room)) return last !== null && !REFUSALS.has(reply.code);
+
+    // The reply says `end` if it has all lines since the last poll. Otherwise some are missing, so the loaded
+    // lines are discarded (`withGap`) for the view to load them again, and the next poll starts over.
     const lines = conversationLinesOf(reply);
-    const isContinued = last !== null && reply.text === 'end';
-    this.#last = isContinued || last === null ? (lines.at(-1)?.id ?? last ?? 0) : null;
+    const hasAllNewLines = last !== null && reply.text === 'end';
+    const startsOver = last !== null && !hasAllNewLines;
+    this.#last = startsOver ? null : (lines.at(-1)?.id ?? last ?? 0);
+
     state.change((now) =>
       withConversation(now, room?.name ?? this.#name, (conversation) => ({
-        ...(isContinued ? withMissedLines(conversation, last, lines) : withGap(conversation)),
+        ...(hasAllNewLines ? withMissedLines(conversation, last, lines) : withGap(conversation)),
         isPreview: isMemberOf(room) ? conversation.isPreview : true,
       })),
     );
@@ -90,7 +100,8 @@ function withMissedLines(
   const later = conversation.pages.flatMap(({ lines }) => lines.filter(({ id }) => id > after));
   const pages = conversation.pages.flatMap((page) => {
     const lines = page.lines.filter(({ id }) => id <= after);
-    return lines.length === 0 ? [] : lines.length === page.lines.length ? page : { ...page, lines };
+    if (lines.length === 0) return [];
+    return lines.length === page.lines.length ? page : { ...page, lines };
   });
   return [...missed, ...later].sort((a, b) => a.id - b.id).reduce(withLine, { ...conversation, pages });
 }
@@ -120,7 +131,10 @@ export function usePreview(
       setIsRefused(!isAllowed);
       if (!isAllowed) preview.end();
     };
-    const pollIfVisible = (): void => void (document.visibilityState === 'visible' && poll());
+    const pollIfVisible = (): void => {
+      if (document.visibilityState === 'visible') void poll();
+    };
+
     void poll();
     const timer = setInterval(pollIfVisible, POLL_MS);
     addEventListener('focus', pollIfVisible);
@@ -129,8 +143,12 @@ export function usePreview(
       removeEventListener('focus', pollIfVisible);
     };
   }, [preview, isWanted, isConnected]);
+
+  // Ends the preview when the user leaves the room's view, or may no longer read it.
   useEffect(() => (isWanted ? () => preview.end() : undefined), [preview, isWanted]);
-  useEffect(() => void (isMember && preview.finishAfterJoin()), [preview, isMember]);
+  useEffect(() => {
+    if (isMember) void preview.finishAfterJoin();
+  }, [preview, isMember]);
   // Pins and reactions may have changed since an earlier preview, or before the join.
   useEffect(() => (isShown ? () => session.annotations.reload() : undefined), [session, isShown]);
 

@@ -59,15 +59,12 @@ export class ReadMarks {
     // The conversation was marked as unread, so the cluster's read mark is further on. This moves the marking
     // to the next unseen message, and clears it if there is none (0). In an excerpt of older history, that
     // message may not be loaded, so the marking stays at `last`.
-    const nextId =
-      othersMessagesAfter(conversation, last, this.#me)[0]?.id ?? (conversation.excerpt === null ? 0 : last);
-    if (nextId === 0) this.#reopened = null;
-    this.#moveMark(
-      conversation,
-      last,
-      nextId === 0 ? `read|${name}|${last}|seen` : `unread|${nextId}`,
-      nextId,
-    );
+    const nextUnseen = othersMessagesAfter(conversation, last, this.#me)[0];
+    const nextId = nextUnseen?.id ?? (conversation.excerpt === null ? 0 : last);
+    if (nextId !== 0) return this.#moveMark(conversation, last, `unread|${nextId}`, nextId);
+
+    this.#reopened = null;
+    this.#moveMark(conversation, last, `read|${name}|${last}|seen`);
   }
 
   /** Marks the whole conversation as read, unless it is already. */
@@ -108,9 +105,10 @@ export class ReadMarks {
    */
   recount(name: string, when: 'after-check' | 'other' = 'other'): boolean {
     const conversation = this.#conversation(name);
-    const lines =
-      conversation === undefined || !this.#state.value.isLoaded ? null : unreadLines(conversation, this.#me);
-    if (conversation === undefined || lines === null) return false;
+    if (conversation === undefined || !this.#state.value.isLoaded) return false;
+    const lines = unreadLines(conversation, this.#me);
+    if (lines === null) return false;
+
     const unread = when === 'after-check' ? lines.length : Math.min(lines.length, conversation.unread);
     // Activity counts a room's mentions, unless the cluster is too old for it.
     const forMe = (line: ConversationLine): boolean => isForMe(this.#state.value, line);

@@ -44,17 +44,21 @@ export async function loadMessage(
   // Only an edit can remove the file from a line of such a message.
   if (!supports(state.value, 'multiFileMessages') || (line.file === undefined && line.kind !== 'edited'))
     return line;
+
+  // `messageAround` looks up the neighbouring lines synchronously. So it runs repeatedly, and each round
+  // loads the first line that it lacked. A line that does not exist is stored as undefined.
   const lines = new Map<number, ConversationLine | undefined>();
-  // Each round loads the first line that `messageAround` lacks.
   for (;;) {
     const missing: number[] = [];
-    const message = messageAround(line, (id) => (lines.has(id) ? lines.get(id) : void missing.push(id)));
+    const message = messageAround(line, (id) => {
+      if (!lines.has(id)) missing.push(id);
+      return lines.get(id);
+    });
+
     const [id] = missing;
     if (id === undefined) return message;
-    lines.set(
-      id,
-      loadedLine(state.value, line.conversation, id) ?? (await annotations.find(id)) ?? undefined,
-    );
+    const found = loadedLine(state.value, line.conversation, id) ?? (await annotations.find(id));
+    lines.set(id, found ?? undefined);
   }
 }
 
