@@ -32,7 +32,7 @@ interface Typed {
   readonly invitation: string;
   /** An account name, or a display name such as `Ann Lee` from which one is derived. */
   readonly name: string;
-  /** The account name, in an extra field if none can be derived from `name`, or if the derived one is taken. */
+  /** The account name, in an extra field if none can be derived from `name`, or if that one is taken. */
   readonly account: string;
   readonly password: string;
   readonly newPassword: string;

@@ -86,7 +86,7 @@ interface SavedTarget extends Pick<ComposerTarget, 'replyingTo' | 'editing'> {
   readonly setEdited: (line: ConversationLine | null) => void;
 }
 
-/** Holds the target. It restores the one that is saved with the draft, and drops one that has been deleted. */
+/** Holds the target. It restores the one that is saved with the draft, and drops one that was deleted. */
 function useSavedTarget(conversation: Conversation, session: ChatSession, drafts: Drafts): SavedTarget {
   const { name } = conversation;
   const [repliedTo, setRepliedTo] = useState<ConversationLine | null>(null);

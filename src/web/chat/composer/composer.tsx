@@ -111,9 +111,8 @@ export function Composer(props: ComposerProps): JSX.Element {
   const files = editing === null ? props.files : null;
   const hasFiles = files?.hasFiles === true;
   const bytesLeft = bytesLeftAfter(text, hasFiles);
-  const hasContent = text.trim() !== '' || (editing?.hasFiles ?? hasFiles);
   const isUnchangedEdit = editing?.text === text;
-  const isSendable = hasContent && bytesLeft >= 0 && !isUnchangedEdit;
+  const isSendable = hasContent(text, editing, hasFiles) && bytesLeft >= 0 && !isUnchangedEdit;
   const submit = (): void => {
     if (isSendable) commands.submit();
   };
@@ -256,6 +255,12 @@ function usePosting(props: ComposerProps, { field, text, changeText, question }:
     field.current?.focus();
   };
   return { post, sent };
+}
+
+/** Whether there is something to send. A message with files needs no text, also when it is edited. */
+function hasContent(text: string, editing: ComposerProps['editing'], hasAttachedFiles: boolean): boolean {
+  if (text.trim() !== '') return true;
+  return editing === null ? hasAttachedFiles : editing.hasFiles;
 }
 
 /** Returns how many more bytes fit into the message. It is negative if the text is too long. */

@@ -10,6 +10,7 @@
 import type { JSX } from 'preact';
 import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { parseFileText } from '../../../chat/text/file-address.ts';
+import type { Room } from '../../../client/rooms.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import {
   useComposerTarget,
@@ -97,7 +98,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   const targetProps = useTargetProps(target, conversation.name, session, showOutcome);
 
   // A user who is not a member sees a prompt to join. It replaces the messages, unless they can be previewed.
-  const { isNonMember, isReadOnly, joinOrCreate } = useMembership(view, setProblem);
+  const { isNonMember, readOnlyRoom, joinOrCreate } = useMembership(view, setProblem);
   const preview = usePreview(name, state, session);
   const showsMessages = !isNonMember || preview === 'shown';
 
@@ -116,8 +117,6 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
 
   const files = useFiles(conversation.name, session, supports(state, 'files') && !isNonMember, setProblem);
   const refusals = refusalsIn(view, thread);
-  const mayPin = isDirectOrGroup(state, name) || isRoomOperator(room);
-  const unpin = ({ id }: ConversationLine): void => void session.command(`unpin|${id}`).then(showOutcome);
 
   const joinPrompt = isNonMember ? (
     <JoinRoom
@@ -136,8 +135,8 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   /** Returns the composer, or what replaces it for a user who cannot write here. */
   const renderFooter = (): JSX.Element => {
     if (joinPrompt !== null) return joinPrompt;
-    if (room !== undefined && isReadOnly)
-      return <ReadOnlyNotice room={room} draft={drafts.of(conversation.name)} />;
+    if (readOnlyRoom !== null)
+      return <ReadOnlyNotice room={readOnlyRoom} draft={drafts.of(conversation.name)} />;
     return <ConversationComposer view={view} target={target} targetProps={targetProps} files={files.field} />;
   };
 
@@ -147,7 +146,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
 
     return (
       <MessageActionsContext.Provider value={actions}>
-        <Pinned pins={conversation.pins} onUnpin={mayPin ? unpin : null} />
+        <Pins view={view} onOutcome={showOutcome} />
         <History
           view={view}
           route={shownRoute}
@@ -207,8 +206,8 @@ const isOtherPerson = ({ name, me }: View): boolean => !isRoom(name) && keyOf(na
 interface Membership {
   /** Whether this is a room that the user has not joined, and is not joining. */
   readonly isNonMember: boolean;
-  /** Whether this is a room in which the user may not write. */
-  readonly isReadOnly: boolean;
+  /** The room, if the user may not write in it; otherwise null. */
+  readonly readOnlyRoom: Room | null;
   /** Runs a `join` or `create` command. */
   readonly joinOrCreate: (command: string) => Promise<void>;
 }
@@ -225,15 +224,16 @@ function useMembership({ name, state, session }: View, setProblem: (why: string)
   };
 
   const room = state.rooms.get(keyOf(name));
+  // Until the join is done, only the room's setting says whether a new member may write.
+  const isReadOnly = room !== undefined && (isJoining ? room.writes !== 'all' : !room.mayWrite);
   return {
     isNonMember: isRoom(name) && state.isLoaded && !isMemberOf(room) && !isJoining,
-    // Until the join is done, only the room's setting says whether a new member may write.
-    isReadOnly: room !== undefined && (isJoining ? room.writes !== 'all' : !room.mayWrite),
+    readOnlyRoom: isReadOnly ? room : null,
     joinOrCreate,
   };
 }
 
-/** Returns the actions of the messages, and the popup (`sheet`) that one of them has opened, such as a menu. */
+/** Returns the actions of the messages, and the popup (`sheet`) that one has opened, such as a menu. */
 function useSheets(
   { name, conversation, state, session, recentEmoji }: View,
   target: ComposerTarget,
@@ -292,7 +292,7 @@ function useLinkedLine({ name, route, session }: View, showsMessages: boolean, t
   return redirect?.from === route ? redirect.to : route;
 }
 
-/** Loads what the shown lines need: their reactions and quotes, their authors, and the rooms that they name. */
+/** Loads what the shown lines need: their reactions, quotes and authors, and the rooms that they name. */
 function useDetailsOfLines(view: View): void {
   const { name, conversation, state, session } = view;
   const { pages } = conversation.excerpt ?? conversation;
@@ -307,7 +307,7 @@ function useDetailsOfLines(view: View): void {
   }, [session, name, pages, state.rules, state.isLoaded]);
 }
 
-/** Returns the messages of this conversation that the cluster refused, with what the user can do about them. */
+/** Returns this conversation's messages that the cluster refused, with what the user can do about them. */
 function refusalsIn({ name, conversation, state, session, drafts }: View, thread: OpenThread): Refusals {
   return {
     all: state.refused.filter(({ to }) => keyOf(to) === keyOf(name)),
@@ -329,6 +329,18 @@ function refusalsIn({ name, conversation, state, session, drafts }: View, thread
     },
     onDismiss: (message) => session.dismiss(message),
   };
+}
+
+interface PinsProps {
+  readonly view: View;
+  readonly onOutcome: (outcome: Outcome) => void;
+}
+
+/** The pinned messages. In a room, only its operators can unpin one. */
+function Pins({ view: { name, conversation, state, session }, onOutcome }: PinsProps): JSX.Element {
+  const mayUnpin = isDirectOrGroup(state, name) || isRoomOperator(state.rooms.get(keyOf(name)));
+  const unpin = ({ id }: ConversationLine): void => void session.command(`unpin|${id}`).then(onOutcome);
+  return <Pinned pins={conversation.pins} onUnpin={mayUnpin ? unpin : null} />;
 }
 
 interface HistoryProps {

@@ -95,8 +95,6 @@ function MessageContent(props: MessageProps): JSX.Element {
   };
 
   const isReply = line.about > 0 && !isDeleted && position !== 'tile';
-  // Rooms do not report who has received a message, so they show only that it is being sent.
-  const showsState = author === 'me' && !isDeleted && (state === 'sending' || !isRoom(line.conversation));
   const showsTools = !isDeleted && (isHovered || !CAN_HOVER);
   return (
     <li
@@ -121,12 +119,22 @@ function MessageContent(props: MessageProps): JSX.Element {
           </Fragment>
         ))}
       </div>
-      <span class="meta">
-        {line.kind === 'edited' && <span>{say('edited')}</span>}
-        {showsState && <MessageState name={state} />}
-      </span>
+      <Marks line={line} author={author} state={state} />
       {showsTools && <MessageTools line={line} />}
     </li>
+  );
+}
+
+/** The small marks beside a message: whether it was edited, and how far the user's own has got. */
+function Marks({ line, author, state }: Pick<MessageProps, 'line' | 'author' | 'state'>): JSX.Element {
+  // Rooms do not report who has received a message, so they show only that it is being sent.
+  const hasState = state === 'sending' || !isRoom(line.conversation);
+
+  return (
+    <span class="meta">
+      {line.kind === 'edited' && <span>{say('edited')}</span>}
+      {author === 'me' && line.kind !== 'deleted' && hasState && <MessageState name={state} />}
+    </span>
   );
 }
 

@@ -204,7 +204,7 @@ interface ListEnds {
   readonly loadMoreControl: JSX.Element | string;
 }
 
-/** Loads older lines while the top is near. In an excerpt, also loads newer lines while the bottom is near. */
+/** Loads older lines while the top is near and, in an excerpt, newer lines while the bottom is near. */
 function useLoadingNearEnds({ conversation, onOlder, onNewer }: MessagesProps, watch: Watch): ListEnds {
   const { pages, older } = conversation.excerpt ?? conversation;
   const isExcerpt = conversation.excerpt !== null;

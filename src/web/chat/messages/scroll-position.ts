@@ -78,7 +78,8 @@ export function useScrollPosition(scroller: Scroller, inputs: ScrollInputs): Scr
   const [reached, setReached] = useState<{ readonly route: Route; readonly id: number } | null>(null);
   const pendingLinkId = reached?.route === route ? null : route.line;
 
-  // The second target: the first unread message. `isPositioned` is set once the view is there, or need not be.
+  // The second target: the first unread message. `isPositioned` is set once the view is there, or once it is
+  // known that it need not go there.
   const [isPositioned, setIsPositioned] = useState(false);
   const isSeekingUnread = readPosition.isKnown && !isPositioned && firstUnread > 0 && route.line === null;
   const { hasScrolled, markScrolled, onScrollEvent, scrollToUnread } = useUnreadScroll(

@@ -384,7 +384,7 @@ function usePanelFocus(purpose: ThreadPurpose): RefObject<HTMLElement | null> {
   return panel;
 }
 
-/** Returns the thread as the cluster sent it, with the changes that have arrived in the conversation since. */
+/** Returns the thread as the cluster sent it, with the conversation's later changes. */
 function useThread({ rootId, conversation, state, session }: ThreadViewProps): Thread {
   const { fetchedLines, isLoaded } = useFetchedThread(rootId, conversation, state, session);
 

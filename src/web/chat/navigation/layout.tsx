@@ -183,7 +183,7 @@ function useFollowRename({ renamed }: ChatState, openName: string | null): void 
   }, [newName]);
 }
 
-/** On a wide screen, reopens the last conversation once the lists are loaded, unless the user is elsewhere. */
+/** On a wide screen, reopens the last conversation after loading, unless the user is already elsewhere. */
 function useReopenLast(tab: Tab, state: ChatState, query: string): void {
   const hasRestored = useRef(false);
   useEffect(() => {

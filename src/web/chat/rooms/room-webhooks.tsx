@@ -1,6 +1,6 @@
 /*
- * The Webhooks tab of a room's dialog. A webhook has a name and a secret code, which ends its URL. The command
- * `hook|ROOM|NAME|CODE` creates one, and `unhook|ROOM|NAME` removes it from the room.
+ * The Webhooks tab of a room's dialog. A webhook has a name and a secret code, which ends its URL. The
+ * command `hook|ROOM|NAME|CODE` creates one, and `unhook|ROOM|NAME` removes it from the room.
  */
 
 import type { JSX } from 'preact';

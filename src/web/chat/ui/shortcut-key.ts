@@ -8,7 +8,7 @@ export function shortcutKey({ key, code, ctrlKey, metaKey, altKey, shiftKey }: K
   // Windows reports AltGr, with which people type letters such as `ę`, as Ctrl+Alt.
   if (!(ctrlKey || metaKey) || altKey) return '';
 
-  // `code` names the physical key, such as `KeyK`. It counts only if `key` is not a printable ASCII character.
+  // `code` names the physical key, such as `KeyK`. It counts only if `key` is not printable ASCII.
   const inEnglish = code === 'Slash' ? '/' : (/^Key([A-Z])$/.exec(code)?.[1] ?? '');
   const isAscii = /^[!-~]$/.test(key);
   const typed = (isAscii ? key : inEnglish).toLowerCase();
