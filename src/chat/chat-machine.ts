@@ -12,15 +12,7 @@ import { countEntries } from '../base/work.ts';
 import type { CommittedCommand, IncarnationChange, StateMachine, StateRestore } from '../base/ordered-log.ts';
 import { decodeCommand, decodeGenesis } from './command-codec.ts';
 import type { ClientRequest } from './rules/command.ts';
-import {
-  replayResult,
-  RULES,
-  UnknownRulesError,
-  VERSION_WITH_CONVERSATIONS,
-  VERSION_WITH_METADATA,
-  VERSION_WITH_PEOPLE,
-  type Rules,
-} from './versions.ts';
+import { replayResult, RULES, UnknownRulesError, type Rules } from './versions.ts';
 import { sharedSettingChange } from './operator/settings.ts';
 import {
   EXPIRED_FLOOR,
@@ -43,6 +35,7 @@ import { setClock } from './state/conversation-tables.ts';
 import { snapshotPieces } from './snapshot/encode-snapshot.ts';
 import { SnapshotRestore } from './snapshot/snapshot-restore.ts';
 import type { ColdStore } from '../base/cold-store.ts';
+import { VERSION_WITH } from './version-table.ts';
 import type { ColdMessages } from './state/messages/cold-messages.ts';
 import { applyChange } from './state/changes/change.ts';
 import { ChatState, recomputeHash, type FrozenState } from './state/chat-state.ts';
@@ -275,9 +268,9 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     const activeRules = new Set(this.#rules.slice(0, version));
     const hasFeaturesOf = (featureVersion: number): boolean =>
       RULES.slice(featureVersion - 1).some((rules) => activeRules.has(rules));
-    const withPeople = hasFeaturesOf(VERSION_WITH_PEOPLE);
-    const withConversations = hasFeaturesOf(VERSION_WITH_CONVERSATIONS);
-    const withMetadata = hasFeaturesOf(VERSION_WITH_METADATA);
+    const withPeople = hasFeaturesOf(VERSION_WITH.people);
+    const withConversations = hasFeaturesOf(VERSION_WITH.conversations);
+    const withMetadata = hasFeaturesOf(VERSION_WITH.messageMetadata);
 
     applyChange(this.#state, {
       kind: 'setRules',

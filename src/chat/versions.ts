@@ -1,8 +1,8 @@
 /*
  * The "rules" are the code that decides commands. Every replica must decide an old log in the same way, so
- * the rules have numbered versions, and a released one never changes. This file builds each version from the
- * commands' declarations, and wraps each command's own rule in the shared checks: who may send it, and that a
- * client's numbered request takes effect only once.
+ * the rules have numbered versions (`version-table.ts`), and a released one never changes. This file builds
+ * each version from the commands' declarations, and wraps each command's own rule in the shared checks: who
+ * may send it, and that a client's numbered request takes effect only once.
  */
 
 import { LOGGED_COMMANDS, type ChatCommand, type CommandBody } from './commands/index.ts';
@@ -25,7 +25,7 @@ import {
 import { hideRoomInRefusal } from './rules/rooms.ts';
 import type { ChatState } from './state/chat-state.ts';
 import type { ConnectionRef, Client, StoredResult } from './state/records.ts';
-import { NEWEST } from './newest-version.ts';
+import { NEWEST, VERSION_WITH } from './version-table.ts';
 import { NO_MAIL, type ChatResult } from './state/result.ts';
 import { heldMail } from './state/messages/message-codec.ts';
 
@@ -57,7 +57,8 @@ export function rulesOfVersion(version: number): Rules {
     const rule = command.rules.get(ruleVersion);
     if (rule === undefined) continue;
 
-    const decide = withSenderChecks(command, version < VERSION_WITH_METADATA ? rule : hidePrivateRooms(rule));
+    const hidesRooms = version >= VERSION_WITH.hiddenRooms;
+    const decide = withSenderChecks(command, hidesRooms ? hidePrivateRooms(rule) : rule);
     deciders.set(command.kind, rejectNewerFields(command, version, decide));
   }
 
@@ -129,19 +130,6 @@ function withSenderChecks({ sender, needsSpaceFor }: Command, rule: AnyRule): De
       return sender satisfies never;
   }
 }
-
-/** The version that introduced rooms, history and devices. */
-export const VERSION_WITH_CONVERSATIONS = 2;
-/**
- * The version that introduced registration, password changes, operator commands, and a quota of unread
- * messages per sender.
- */
-export const VERSION_WITH_PEOPLE = 3;
-/**
- * The version that introduced display names, reactions, replies, pins, ranks, notification levels, files,
- * webhooks and push notifications.
- */
-export const VERSION_WITH_METADATA = 4;
 
 /**
  * Every version of the rules, oldest first. A replica applies an old entry by the version that was in force

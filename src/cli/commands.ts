@@ -7,11 +7,7 @@ import { readFileSync } from 'node:fs';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import type { ReplayOptions } from './replay/replay.ts';
 import type { DeclaredOperatorCommand } from '../chat/operator/operator-command.ts';
-import {
-  NEWEST,
-  VERSION_WITH_ADMINISTRATORS,
-  VERSION_WITH_DELETION_BY_DATE,
-} from '../chat/newest-version.ts';
+import { NEWEST, VERSION_WITH } from '../chat/version-table.ts';
 import { programFile } from '../config/folders.ts';
 import type { Release } from '../node/release.ts';
 import type { LimitsOptions } from './admin/limits.ts';
@@ -75,7 +71,7 @@ export function buildProgram(
   release?: Release,
 ): Command {
   const newestRules = release?.rules.length ?? NEWEST;
-  const hasAdministrators = newestRules >= VERSION_WITH_ADMINISTRATORS;
+  const hasAdministrators = newestRules >= VERSION_WITH.administrators;
   const program = new Command('conclave')
     .description(
       'A chat server that keeps running when a machine dies. No database or other service to install.',
@@ -232,7 +228,7 @@ export function buildProgram(
 
   const supported = operatorCommands.filter(({ sinceVersion }) => sinceVersion <= newestRules);
   addPeople(program, finish, withCluster, supported);
-  if (newestRules >= VERSION_WITH_DELETION_BY_DATE) addMessages(program, finish, withCluster);
+  if (newestRules >= VERSION_WITH.deletionByDate) addMessages(program, finish, withCluster);
 
   program
     .command('demo')

@@ -5,9 +5,8 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { LOGGED_COMMANDS } from '../../src/chat/commands/index.ts';
-import { NEWEST } from '../../src/chat/newest-version.ts';
+import { NEWEST } from '../../src/chat/version-table.ts';
 import { OPERATOR_COMMANDS } from '../../src/chat/operator/index.ts';
 import { RULES } from '../../src/chat/versions.ts';
 import { NEXT, NEXT_RULES } from '../support/next-rules.ts';
@@ -24,16 +23,6 @@ describe('the next, unreleased version of the rules', () => {
       ({ sinceVersion }) => sinceVersion > NEXT,
     );
     expect(tooNew).toEqual([]);
-  });
-
-  it('writes the snapshot format of version 7, while versions 5 to 7 keep formats 7 to 9', () => {
-    const formats = [5, 6, 7, NEXT].map((version) => {
-      const { machine } = new Chat({}, new ChatMachine({ rules: NEXT_RULES }));
-      machine.behaviourChanged(version);
-      // The format is the third byte, after the first item's length and kind.
-      return machine.takeSnapshot().next().value?.[2];
-    });
-    expect(formats).toEqual([7, 8, 9, 9]);
   });
 
   it('restores the same state from its own snapshot', () => {

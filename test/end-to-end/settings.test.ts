@@ -12,7 +12,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { sendOperatorCommand } from '../../src/cli/admin/people.ts';
-import { NEWEST } from '../../src/chat/newest-version.ts';
+import { NEWEST } from '../../src/chat/version-table.ts';
 import { resolveConfig } from '../../src/config/load-config.ts';
 import { nonDefaultSharedValues } from '../../src/config/shared-settings.ts';
 import { launchWithVersion5Rules } from '../releases/version-5-cluster.ts';

@@ -10,7 +10,6 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { createCommandClient, type CommandClient } from '../../src/client/create-client.ts';
 import type { PushedMessage } from '../../src/client/server-line.ts';
 import { requestHttp } from '../../src/cli/api/query-node.ts';
-import { VERSION_WITH_PEOPLE } from '../../src/chat/versions.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { THIS_RELEASE } from '../../src/node/release.ts';
 import { Command } from '../support/command.ts';
@@ -24,6 +23,7 @@ import { expectStoredData } from '../releases/expect-stored-data.ts';
 import { GIF } from '../releases/recording/version-6.ts';
 import { startAndListen } from '../releases/start-and-listen.ts';
 import { contentsOf, RELEASES, unpackData, unpackProgram } from '../releases/stored-release.ts';
+import { VERSION_WITH } from '../../src/chat/version-table.ts';
 
 const LISTENER = 'listener';
 /**
@@ -128,7 +128,7 @@ describe.runIf(IS_DEEP).each(RELEASES)('upgrade from release %s', (version) => {
     // Until `conclave upgrade` is run, the cluster keeps the old release's rules, which may lack `password`.
     const client = await cluster.connect('n1');
     const supportsPasswordChange =
-      ((await cluster.status('n1'))?.versions.behaviour ?? 0) >= VERSION_WITH_PEOPLE;
+      ((await cluster.status('n1'))?.versions.behaviour ?? 0) >= VERSION_WITH.people;
     expect(await client.ask('password|old|new')).toContain(
       supportsPasswordChange ? 'Please create or login your account first' : '"password" is no command',
     );

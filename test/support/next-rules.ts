@@ -1,5 +1,5 @@
 import { RULES, rulesOfVersion, type Rules } from '../../src/chat/versions.ts';
-import { NEWEST } from '../../src/chat/newest-version.ts';
+import { NEWEST } from '../../src/chat/version-table.ts';
 
 /** The unreleased version of the chat rules that is in development. Real nodes don't use it yet. */
 export const NEXT = NEWEST + 1;

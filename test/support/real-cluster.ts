@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { NEWEST } from '../../src/chat/newest-version.ts';
+import { NEWEST } from '../../src/chat/version-table.ts';
 import { queryNode, checkReady } from '../../src/cli/api/query-node.ts';
 import { LocalCluster, type NodeExit, type NodeProcess } from '../../src/cli/local/local-cluster.ts';
 import type { ClientNode } from '../../src/client/client-types.ts';

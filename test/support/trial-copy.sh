@@ -9,5 +9,5 @@ cd "$(dirname "$0")/../.."
 [ "$target" != "$(pwd)" ] || { echo 'DIR must not be the clone itself.' >&2; exit 2; }
 git ls-files -z --cached --others --exclude-standard | tar -c --null --ignore-failed-read -T - | tar -x -C "$target"
 [ -e "$target/node_modules" ] || ln -s "$(pwd)/node_modules" "$target/node_modules"
-sed 's/^\(export const NEWEST = [0-9]*\);/\1 + 1;/' src/chat/newest-version.ts >"$target/src/chat/newest-version.ts"
+sed 's/isReleased: false,/isReleased: true,/' src/chat/version-table.ts >"$target/src/chat/version-table.ts"
 echo "Start a trial cluster with: node $target/bin/conclave.js up"

@@ -13,7 +13,7 @@ import { PassThrough, Readable } from 'node:stream';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { FileFolder } from '../../src/uploads/file-folder.ts';
 import type { Upload } from '../../src/uploads/upload.ts';
-import { NEWEST } from '../../src/chat/newest-version.ts';
+import { NEWEST } from '../../src/chat/version-table.ts';
 import { NamedUsers } from '../chat/conversations/named-users.ts';
 import { until } from '../support/until.ts';
 import { FileStoreCluster } from './file-store-cluster.ts';

@@ -2,13 +2,14 @@ import { changeNothing, defineCommand, type Decision, type CommandSource } from 
 import { message } from '../schema/field.ts';
 import { messageId, type ClientKey, type MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /** Acknowledges that the client has received this message and all earlier ones. */
 export const acknowledge = defineCommand('acknowledge', {
   code: 9,
   fields: { message },
   sender: 'anyone',
-  sinceVersion: 1,
+  sinceVersion: VERSION_WITH.clients,
   decide: (state, source, { message: id }) =>
     // Only a device (a client that follows all its account's conversations) has a `receivedUpTo`.
     source.client === undefined || source.client.receivedUpTo === null

@@ -9,6 +9,7 @@ import { flag, message } from '../schema/field.ts';
 import { fault, isFault, lineReader } from '../schema/line.ts';
 import { messageId, type MessageId } from '../ids.ts';
 import { activityMarksOf } from '../state/activity-marks-and-pictures.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { findVisibleMessage } from './visible-message.ts';
 
 /**
@@ -41,7 +42,7 @@ export const activityRead = defineCommand('activity-read', {
   code: 88,
   fields: { message, only: flag },
   sender: 'account',
-  sinceVersion: 6,
+  sinceVersion: VERSION_WITH.activityMarks,
   decide(state, caller, { message: requested, only }) {
     const marks = activityMarksOf(state, caller.index);
 
@@ -89,7 +90,7 @@ export const mute = defineCommand('mute', {
   code: 89,
   fields: { message, muted: flag },
   sender: 'account',
-  sinceVersion: 6,
+  sinceVersion: VERSION_WITH.activityMarks,
   decide(state, caller, { message: id, muted: isMuted }) {
     const visible = isMuted ? findVisibleMessage(state, caller, id) : null;
     if (visible !== null && isRefusal(visible)) return visible;

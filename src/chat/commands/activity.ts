@@ -15,6 +15,7 @@ import {
   type Answer,
   type QueryContext,
 } from '../views/query.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 const POSITIVE_INTEGER = /^[1-9][0-9]{0,15}$/;
 
@@ -63,7 +64,7 @@ export const activity = defineQuery<'activity', { readonly below: number; readon
         ? fault('activity takes a message below which to go on, as in activity|17')
         : { below, watch };
     },
-    sinceVersion: 5,
+    sinceVersion: VERSION_WITH.activity,
     help: null,
     slashCommand: null,
     answer(ctx, { below, watch }) {
@@ -83,7 +84,7 @@ export const threads = defineQuery<'threads', { readonly below: number }>('threa
       ? fault('threads takes a message below which to go on, as in threads|17')
       : { below };
   },
-  sinceVersion: 5,
+  sinceVersion: VERSION_WITH.activity,
   help: null,
   slashCommand: null,
   answer: (ctx, { below }) => listPage(ctx, { of: 'threads', below }, true),

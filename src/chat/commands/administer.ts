@@ -4,7 +4,6 @@
  * administrator from becoming another user, or from reading more than before (SECURITY.md).
  */
 
-import { VERSION_WITH_ADMINISTRATORS } from '../newest-version.ts';
 import { withRoomPrefix } from '../operator/hook.ts';
 import { OPERATOR_COMMANDS, decideOperatorCommand, type OperatorCommand } from '../operator/index.ts';
 import { DAY_MS } from '../operator/operator-command.ts';
@@ -32,6 +31,7 @@ import { findAccount } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
 import { operatorResult } from '../state/result.ts';
 import { refusalText } from '../text/refusals.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { CODE_PATTERN, MAX_USER_INVITATIONS, VALID_MS, invitationsOfUsers } from './invitation.ts';
 
 /** The operator commands that an administrator may send. Their order is stored. */
@@ -60,7 +60,7 @@ export const administer = defineCommand('administer', {
   code: 97,
   fields: { action: actionCodec },
   sender: 'account',
-  sinceVersion: VERSION_WITH_ADMINISTRATORS,
+  sinceVersion: VERSION_WITH.administrators,
   decide(state, caller, { action }, source) {
     if (!state.people.personOf(caller.index).isAdministrator) return refuse('not-an-administrator', '');
     const refusal =

@@ -1,8 +1,8 @@
-import { VERSION_WITH_ADMINISTRATORS } from '../newest-version.ts';
 import { withRoomPrefix } from '../operator/hook.ts';
 import { fault, firstField } from '../schema/line.ts';
 import { ADMINISTRATION_LISTS, type AdministrationQuery } from '../views/administration.ts';
 import { defineQuery, listAnswer } from '../views/query.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /**
  * Lists the administrators, for everybody. The other lists are for administrators, and not for their app
@@ -22,7 +22,7 @@ export const administration = defineQuery<'administration', AdministrationQuery>
 
     return { list, room: room === null ? '' : withRoomPrefix(room.trim()) };
   },
-  sinceVersion: VERSION_WITH_ADMINISTRATORS,
+  sinceVersion: VERSION_WITH.administrators,
   help: 'list the administrators; for them also invitations, webhooks, rooms, members|#room and audit',
   slashCommand: null,
   *answer({ views, account, appPassword = '' }, query) {

@@ -14,6 +14,7 @@ import { accountWithId, appKey, MAX_APPS } from '../state/people.ts';
 import { normalText, profileFault } from '../text/visible-text.ts';
 import { appLine } from '../views/format-lines.ts';
 import { listAnswer, defineQuery } from '../views/query.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /**
  * The code is typed in place of a password, so it must not contain `|` or `:`, which end a password in some
@@ -30,7 +31,7 @@ export const app = defineCommand('app', {
   /** `key` is a digest of the code. */
   fields: { name: text, key: digest },
   sender: 'account',
-  sinceVersion: 5,
+  sinceVersion: VERSION_WITH.loginSettings,
   decide(state, account, { name, key }, source) {
     const refusal = refuseIfAppPassword(source) ?? refuseIfFull(state);
     if (refusal !== null) return refusal;
@@ -79,7 +80,7 @@ export const unapp = defineCommand('unapp', {
   code: 76,
   fields: { name: text },
   sender: 'account',
-  sinceVersion: 5,
+  sinceVersion: VERSION_WITH.loginSettings,
   decide(state, account, { name }, source) {
     const refusal = refuseIfAppPassword(source);
     if (refusal !== null) return refusal;
@@ -105,7 +106,7 @@ export const unapp = defineCommand('unapp', {
 /** Lists the account's app passwords. */
 export const apps = defineQuery('apps', {
   syntax: 'apps',
-  sinceVersion: 5,
+  sinceVersion: VERSION_WITH.loginSettings,
   help: { coveredBy: 'app|name|code' },
   slashCommand: { usage: '/apps', line: 'apps', help: 'list your app passwords', helpPage: 'people' },
   answer: ({ views, account, reader }) =>
@@ -120,7 +121,7 @@ export const logInApp = defineInternalCommand('log-in-app', {
   code: 81,
   fields: { id: text, key: digest, after: messageOrNone },
   sender: 'anyone',
-  sinceVersion: 5,
+  sinceVersion: VERSION_WITH.loginSettings,
   decide(state, source, { id, key, after }) {
     const account = accountWithId(state, id);
     if (account === undefined) return changeNothing({ kind: 'not-recognized', id });

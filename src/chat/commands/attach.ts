@@ -1,6 +1,7 @@
 import { defineInternalCommand } from '../rules/command.ts';
 import { logInByPassword, loginProof } from '../rules/logins.ts';
 import { messageOrNone, text } from '../schema/field.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { decideLogin } from './login.ts';
 
 /**
@@ -15,7 +16,7 @@ export const attach = defineInternalCommand('attach', {
   code: 67,
   fields: { id: text, proof: loginProof, after: messageOrNone },
   sender: 'anyone',
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.loginWithPosition,
   decide(state, source, { id, proof, after }) {
     const { result, changes } = decideLogin(state, source, { id, proof }, logInByPassword);
     return {

@@ -1,13 +1,14 @@
 import { defineCommand } from '../rules/command.ts';
 import { setBlock } from '../rules/messages.ts';
 import { text } from '../schema/field.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /** Blocks a user, so that their direct messages are refused and their lines in rooms are hidden. */
 export const block = defineCommand('block', {
   code: 20,
   fields: { name: text },
   sender: 'account',
-  sinceVersion: 2,
+  sinceVersion: VERSION_WITH.blocks,
   decide: (state, caller, { name }) => setBlock(state, caller, name, 'blocked'),
 
   syntax: 'block|name',

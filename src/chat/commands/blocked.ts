@@ -1,9 +1,10 @@
 import { namesAnswer, defineQuery } from '../views/query.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /** Lists the users that the account has blocked. */
 export const blocked = defineQuery('blocked', {
   syntax: 'blocked',
-  sinceVersion: 2,
+  sinceVersion: VERSION_WITH.blocks,
   help: { coveredBy: 'block|name' }, // Explained in that command's help.
   slashCommand: {
     usage: '/blocked',

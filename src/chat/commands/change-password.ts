@@ -2,6 +2,7 @@ import { changeNothing, defineCommand, done, refuse } from '../rules/command.ts'
 import { endLogins, checkProof, loginProof, refuseIfAppPassword } from '../rules/logins.ts';
 import { text } from '../schema/field.ts';
 import { fault } from '../schema/line.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /**
  * Changes the account's own password. All its other logins end, as one of them may be an intruder. `proof` is
@@ -11,7 +12,7 @@ export const changePassword = defineCommand('change-password', {
   code: 26,
   fields: { proof: loginProof, passwordHash: text },
   sender: 'account',
-  sinceVersion: 3,
+  sinceVersion: VERSION_WITH.passwordChanges,
   decide(_state, account, { proof, passwordHash }, source) {
     const refusal = refuseIfAppPassword(source);
     if (refusal !== null) return refusal;

@@ -2,6 +2,7 @@ import { newestFirst, type ChatSummary } from '../views/conversation-types.ts';
 import { chatLine } from '../views/format-lines.ts';
 import { counted, formatLazily, defineQuery } from '../views/query.ts';
 import { sortInSteps } from '../views/in-steps.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /** Sorts starred conversations first, and then by recency. */
 const starredFirst = (a: ChatSummary, b: ChatSummary): number =>
@@ -13,7 +14,7 @@ const starredFirst = (a: ChatSummary, b: ChatSummary): number =>
  */
 export const chats = defineQuery('chats', {
   syntax: 'chats',
-  sinceVersion: 2,
+  sinceVersion: VERSION_WITH.conversations,
   help: { coveredBy: 'search|words' }, // Explained in that command's help.
   slashCommand: {
     usage: '/chats',

@@ -4,6 +4,7 @@ import { text } from '../schema/field.ts';
 import { isSsoExpired, providerOf } from '../state/login-and-mail.ts';
 import { accountWithId } from '../state/people.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /**
  * Logs in with a one-time password from an operator, and replaces it with a new password. A node derives it
@@ -14,7 +15,7 @@ export const choosePassword = defineInternalCommand('choose-password', {
   code: 27,
   fields: { id: text, proof: loginProof, passwordHash: text },
   sender: 'anyone',
-  sinceVersion: 3,
+  sinceVersion: VERSION_WITH.passwordChanges,
   decide(state, source, { id, proof, passwordHash }) {
     const account = accountWithId(state, id);
     if (account === undefined) return changeNothing({ kind: 'not-recognized', id });

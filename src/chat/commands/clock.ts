@@ -1,5 +1,6 @@
 import { defineInternalCommand } from '../rules/command.ts';
 import { whole } from '../schema/field.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { clockChange } from './send.ts';
 
 /**
@@ -10,7 +11,7 @@ export const clock = defineInternalCommand('clock', {
   code: 23,
   fields: { wallTimeMs: whole },
   sender: 'node',
-  sinceVersion: 2,
+  sinceVersion: VERSION_WITH.conversations,
   decide(state, { node }, { wallTimeMs }) {
     const change = clockChange(state, node, wallTimeMs);
     return { result: { kind: 'noted' }, changes: change === null ? [] : [change] };

@@ -4,6 +4,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import { text } from '../schema/field.ts';
 import { accountWithId, idOfName } from '../state/people.ts';
 import { StoredMail } from '../state/messages/message-codec.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /**
  * Returns the messages in an account's mailbox, which holds the direct messages that it has not received yet.
@@ -12,10 +13,10 @@ export const collect = defineCommand('collect', {
   code: 5,
   fields: { id: text },
   sender: 'anyone',
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.bansWithoutLogin,
   decide: unlessBanned(collectMailbox),
-  // The rules that `decide` replaced in version 4, keyed by the first version that used each.
-  olderRules: { 1: collectMailbox },
+  // The rules that `decide` replaced, keyed by the first version that used each.
+  olderRules: { [VERSION_WITH.mailboxes]: collectMailbox },
 
   // The line that clients send. `4` is the command word.
   syntax: '4|id',

@@ -2,6 +2,7 @@ import { defineCommand, done } from '../rules/command.ts';
 import { refuseIfAppPassword } from '../rules/logins.ts';
 import { digest } from '../schema/field.ts';
 import { fault } from '../schema/line.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /** Long enough for another device, or another page of the same browser, to log in. */
 const CODE_VALID_MS = 60_000;
@@ -17,7 +18,7 @@ export const createLoginCode = defineCommand('make-pass', {
   /** `key`: a digest of the code. */
   fields: { key: digest },
   sender: 'account',
-  sinceVersion: 3,
+  sinceVersion: VERSION_WITH.people,
   decide: (state, account, { key }, source) =>
     refuseIfAppPassword(source) ??
     done('pass-made', { subject: account.name }, [

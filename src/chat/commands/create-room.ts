@@ -3,13 +3,13 @@ import { NO_LINE_MS, doneInRoom, roomLine, addMember, refuseIfTooManyRooms } fro
 import { enforceQuotas } from '../rules/limits.ts';
 import { text, word } from '../schema/field.ts';
 import { added } from '../schema/group.ts';
-import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
 import { fault, isFault, lineReader, type Fault } from '../schema/line.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { RoomEntry, HistoryVisibility } from '../state/conversation.ts';
 import type { Account } from '../state/records.ts';
 import { refusalIn, refusalText } from '../text/refusals.ts';
 import { quoteInput, nameFault, normalText, displayNameFault, roomNameFor } from '../text/visible-text.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 interface NewRoom {
   readonly room: string;
@@ -44,13 +44,13 @@ export const createRoom = defineCommand('found', {
     displayName: added(text),
   },
   sender: 'account',
-  sinceVersion: 3,
+  sinceVersion: VERSION_WITH.quotas,
   needsSpaceFor: 'line', // Refused while the history has no space for another entry.
   decide: (state, caller, body) => enforceQuotas(state, caller, decideCreateRoom(state, caller, body)),
-  // The rules that `decide` replaced in version 3, keyed by the first version that used each.
-  olderRules: { 2: decideCreateRoom },
+  // The rules that `decide` replaced, keyed by the first version that used each.
+  olderRules: { [VERSION_WITH.rooms]: decideCreateRoom },
   extensions: {
-    sinceVersion: VERSION_WITH_COMMENTS,
+    sinceVersion: VERSION_WITH.roomDisplayNames,
     isUsedBy: ({ displayName }) => displayName !== undefined,
     ifUnsupported: ({ displayName = '' }) =>
       refusalText('bad-room-name', { subject: quoteInput(displayName) }),
@@ -103,7 +103,7 @@ function parseWithDisplayName(
 
   // Before display names existed, such a line failed with `nameError`. Clusters with older rules must still
   // reply with it, in place of each of the errors below.
-  const extension = { sinceVersion: VERSION_WITH_COMMENTS, ifUnsupported: nameError };
+  const extension = { sinceVersion: VERSION_WITH.roomDisplayNames, ifUnsupported: nameError };
   const displayNameError = displayNameFault(displayName);
   if (displayNameError !== null) return fault(displayNameError, extension);
 

@@ -4,16 +4,20 @@ import { optional, text } from '../schema/field.ts';
 import { fault, firstField } from '../schema/line.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { nameFault } from '../text/visible-text.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /** Creates an account, and logs the connection in. */
 export const create = defineCommand('create', {
   code: 1,
   fields: { name: text, passwordHash: optional(text) },
   sender: 'anyone',
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.reservedNameAll,
   decide: (state, source, account) => refuseNameAll(createIfRegistrationOpen(state, source, account)),
-  // The rules that `decide` replaced in version 4, keyed by the first version that used each.
-  olderRules: { 1: createAccount, 3: createIfRegistrationOpen },
+  // The rules that `decide` replaced, keyed by the first version that used each.
+  olderRules: {
+    [VERSION_WITH.accounts]: createAccount,
+    [VERSION_WITH.registration]: createIfRegistrationOpen,
+  },
 
   // The line that clients send. `1` is the command word.
   syntax: '1|name|password',

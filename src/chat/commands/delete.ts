@@ -6,6 +6,7 @@ import type { InFlightEntry } from '../state/containers/message-lists.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { accountWithId } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /**
  * Deletes an account, which leaves its rooms first. It is refused while the account has unread direct
@@ -15,10 +16,10 @@ export const deleteAccount = defineCommand('delete', {
   code: 7,
   fields: { id: text },
   sender: 'anyone',
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.bansWithoutLogin,
   decide: unlessBanned(decideDeletion),
-  // The rules that `decide` replaced in version 4, keyed by the first version that used each.
-  olderRules: { 1: decideDeletion },
+  // The rules that `decide` replaced, keyed by the first version that used each.
+  olderRules: { [VERSION_WITH.accounts]: decideDeletion },
 
   // The line that clients send. `5` is the command word.
   syntax: '5|id',

@@ -1,5 +1,6 @@
 import { changeNothing, defineInternalCommand } from '../rules/command.ts';
 import { whole } from '../schema/field.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /**
  * Records that TCP has acknowledged the connection's messages up to the sequence number (`ordinal`) `upTo`.
@@ -10,7 +11,7 @@ export const delivered = defineInternalCommand('delivered', {
   code: 6,
   fields: { upTo: whole },
   sender: 'connection',
-  sinceVersion: 1,
+  sinceVersion: VERSION_WITH.mailboxes,
   decide(_state, source, { upTo }) {
     const oldest = source.connection?.inFlight.first;
     if (oldest === undefined || oldest.ordinal > upTo) return changeNothing({ kind: 'noted' });

@@ -1,6 +1,6 @@
 import { defineInternalCommand } from '../rules/command.ts';
 import { leaveSomeRooms } from '../rules/departures.ts';
-import { VERSION_WITH_DEPARTURES } from '../newest-version.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /**
  * A deleted account leaves its rooms a few at a time, so that no command takes long. This command does the
@@ -10,7 +10,7 @@ export const depart = defineInternalCommand('depart', {
   code: 95,
   fields: {},
   sender: 'node',
-  sinceVersion: VERSION_WITH_DEPARTURES,
+  sinceVersion: VERSION_WITH.departures,
   decide(state) {
     const [next] = state.people.departures.ascending();
     const changes = next === undefined ? [] : leaveSomeRooms(state, { index: next.account, name: next.name });

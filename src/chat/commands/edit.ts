@@ -4,6 +4,7 @@ import { message, text, type ValueOf } from '../schema/field.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { MessageMetadata } from '../state/message-metadata.ts';
 import type { Account } from '../state/records.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { seesMessage } from './visible-message.ts';
 
 interface Edit {
@@ -19,7 +20,7 @@ export const edit = defineCommand('edit', {
   code: 17,
   fields: { message, text },
   sender: 'account',
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.messageMetadata,
   needsSpaceFor: 'line', // Refused while the history has no space for another entry.
   decide(state, caller, body) {
     const decision = decideEdit(state, caller, body, seesMessage);
@@ -39,8 +40,8 @@ export const edit = defineCommand('edit', {
       changes: [rewritten, { kind: 'setMetadata', metadata }, ...notifications],
     };
   },
-  // The rules that `decide` replaced in version 4, keyed by the first version that used each.
-  olderRules: { 2: (state, caller, body) => decideEdit(state, caller, body) },
+  // The rules that `decide` replaced, keyed by the first version that used each.
+  olderRules: { [VERSION_WITH.edits]: (state, caller, body) => decideEdit(state, caller, body) },
 
   // The line that clients send. `17` stands for a message ID.
   syntax: 'edit|17|text',

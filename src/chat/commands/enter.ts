@@ -3,6 +3,7 @@ import { logIn } from '../rules/logins.ts';
 import { digest, text } from '../schema/field.ts';
 import { fault, firstField } from '../schema/line.ts';
 import { accountWithId } from '../state/people.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /**
  * Logs in with a one-time login code (see `createLoginCode`), which the protocol calls a `pass`. `key` is the
@@ -12,7 +13,7 @@ export const enter = defineCommand('enter', {
   code: 31,
   fields: { id: text, key: digest },
   sender: 'anyone',
-  sinceVersion: 3,
+  sinceVersion: VERSION_WITH.people,
   decide(state, source, { id, key }) {
     const account = accountWithId(state, id);
     if (account === undefined) return refuse('no-pass', '');

@@ -17,6 +17,7 @@ import type { Account } from '../state/records.ts';
 import { sees, viewerIn } from '../views/visibility.ts';
 import { seesMessage } from './visible-message.ts';
 import { isText } from '../state/messages/message-codec.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /**
  * Deletes a message's text, reactions, file and pin. Users delete their own messages, and room operators also
@@ -26,13 +27,14 @@ export const erase = defineCommand('erase', {
   code: 18,
   fields: { message },
   sender: 'account',
-  sinceVersion: 5,
+  sinceVersion: VERSION_WITH.deletionByOperators,
   decide: (state, caller, { message: id }) =>
     withUnpin(state, id, deleteAsOperator(state, caller, id) ?? deleteOwn(state, caller, id, seesMessage)),
-  // The rules that `decide` replaced in version 5, keyed by the first version that used each.
+  // The rules that `decide` replaced, keyed by the first version that used each.
   olderRules: {
-    2: (state, caller, { message: id }) => deleteOwn(state, caller, id),
-    4: (state, caller, { message: id }) => withUnpin(state, id, deleteOwn(state, caller, id, seesMessage)),
+    [VERSION_WITH.edits]: (state, caller, { message: id }) => deleteOwn(state, caller, id),
+    [VERSION_WITH.pins]: (state, caller, { message: id }) =>
+      withUnpin(state, id, deleteOwn(state, caller, id, seesMessage)),
   },
 
   // The line that clients send. `17` stands for a message ID.

@@ -27,6 +27,7 @@ import { fileWithId } from '../state/activity-marks-and-pictures.ts';
 import type { Account } from '../state/records.ts';
 import { NOT_A_REPLY, sendDirect } from './send.ts';
 import type { AccountIndex, MessageId } from '../ids.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { replyTo } from './reply.ts';
 
 const MEGABYTE = 2 ** 20;
@@ -42,7 +43,7 @@ export const file = defineCommand('file', {
   code: 46,
   fields: { to: name, text: textInPlace, file: storedFile, ticket: uploadTicket },
   sender: 'account',
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.files,
   extensions: TICKET_EXTENSION,
   needsSpaceFor: 'line', // Refused while the history has no space for another entry.
   decide: (state, caller, { to, text, file: attachment, ticket }) =>
@@ -157,7 +158,7 @@ export const answer = defineCommand('answer', {
   code: 74,
   fields: { message, text: textInPlace, file: storedFile, ticket: uploadTicket },
   sender: 'account',
-  sinceVersion: 5,
+  sinceVersion: VERSION_WITH.fileReplies,
   extensions: TICKET_EXTENSION,
   needsSpaceFor: 'line',
   decide: (state, caller, { message: replyTarget, text, file, ticket }) =>

@@ -16,6 +16,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import { MessageMetadata, storedFile } from '../state/message-metadata.ts';
 import { FLAG } from '../state/messages/message-codec.ts';
 import type { Account } from '../state/records.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { FILE_ID, claimFiles, sendTo } from './file.ts';
 import { replyTo } from './reply.ts';
 
@@ -46,7 +47,7 @@ export const files = defineCommand('files', {
     ticket: uploadTicket,
   },
   sender: 'account',
-  sinceVersion: 6,
+  sinceVersion: VERSION_WITH.multiFileMessages,
   extensions: TICKET_EXTENSION,
   needsSpaceFor: 'line', // Refused while the history has no space for another entry.
   decide(state, caller, { target: to, parts, ticket }) {

@@ -1,5 +1,6 @@
 import { defineInternalCommand } from '../rules/command.ts';
 import { client as clientField, whole } from '../schema/field.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { helloAs } from './hello.ts';
 
 /**
@@ -10,6 +11,6 @@ export const helloDevice = defineInternalCommand('hello-device', {
   code: 22,
   fields: { client: clientField, floor: whole },
   sender: 'connection',
-  sinceVersion: 2,
+  sinceVersion: VERSION_WITH.devices,
   decide: (state, source, { client, floor }) => helloAs('device', state, source, client, floor),
 });

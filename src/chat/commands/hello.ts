@@ -7,6 +7,7 @@ import type { ClientKey } from '../ids.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { EXPIRED_FLOOR, type Client } from '../state/records.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /** The usage error for a malformed `hello`. */
 export const HELLO_USAGE =
@@ -29,7 +30,7 @@ export const hello = defineCommand('hello', {
   code: 8,
   fields: { client: clientField, floor: whole },
   sender: 'connection',
-  sinceVersion: 1,
+  sinceVersion: VERSION_WITH.clients,
   decide: (state, source, { client, floor }) => helloAs('program', state, source, client, floor),
 
   syntax: 'hello|clientId|1',

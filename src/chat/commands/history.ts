@@ -1,6 +1,7 @@
 import { counted, linesFor, defineQuery, nextRequest } from '../views/query.ts';
 import { fault } from '../schema/line.ts';
 import type { PageQuery } from '../views/conversation-types.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 const DEFAULT_LINES = 20;
 const MAX_LINES = 100;
@@ -20,7 +21,7 @@ export const history = defineQuery('history', {
       return fault('history takes a conversation, a message and a number, as in history|#room|before|17|50');
     return { conversation, query };
   },
-  sinceVersion: 2,
+  sinceVersion: VERSION_WITH.conversations,
   help: 'read what was said before, with somebody or in a #room',
   // The terminal client replaces WHERE with the named or the open conversation.
   slashCommand: {

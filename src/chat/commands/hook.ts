@@ -5,6 +5,7 @@ import { digest, text } from '../schema/field.ts';
 import { fault, isFault, lineReader } from '../schema/line.ts';
 import { HOOK_CODE, hookOf, isHookName } from '../state/settings-and-hooks.ts';
 import { refusalText } from '../text/refusals.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 const parseHook = lineReader('hook|#room|name');
 
@@ -17,7 +18,7 @@ export const hook = defineCommand('hook', {
   /** `key`: a digest of the code. */
   fields: { room: text, name: text, key: digest },
   sender: 'account',
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.webhooks,
   needsSpaceFor: 'line', // Refused while the history has no space for another entry.
   decide(state, caller, body) {
     const room = roomOfOperator(state, caller, body.room);

@@ -1,10 +1,11 @@
 import { hookLine } from '../views/format-lines.ts';
 import { listAnswer, defineQuery } from '../views/query.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /** Lists the webhooks of a room. Only its members may see them. */
 export const hooks = defineQuery<'hooks', { readonly room: string }>('hooks', {
   syntax: 'hooks|#room',
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.webhooks,
   help: { coveredBy: 'hook|#room|name|code' }, // Explained in that command's help.
   slashCommand: {
     usage: '/hooks',

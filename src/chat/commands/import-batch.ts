@@ -32,7 +32,6 @@ import {
 } from '../schema/field.ts';
 import { added, group, oneOf } from '../schema/group.ts';
 import { accountIndex, messageId, type AccountIndex, type ConversationIndex } from '../ids.ts';
-import { VERSION_WITH_IMPORT_UPDATES } from '../newest-version.ts';
 import { importedEnd, type ImportedEnd, type ImportedLine } from '../state/changes/imported.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -42,6 +41,7 @@ import { fileLimits, storedFile } from '../state/message-metadata.ts';
 import { nameKey } from '../state/people.ts';
 import { fileWithId } from '../state/activity-marks-and-pictures.ts';
 import { HISTORY_SHARE, IMPORT_SHARE } from '../state/retention.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { groupName } from './talk.ts';
 
 /** The owner of a room that has none yet, and the sender of a line whose author has no account. */
@@ -118,9 +118,9 @@ export const importBatch = defineInternalCommand('bring', {
     comments: added(list(whole)),
   },
   sender: 'node',
-  sinceVersion: 5,
+  sinceVersion: VERSION_WITH.imports,
   extensions: {
-    sinceVersion: VERSION_WITH_IMPORT_UPDATES,
+    sinceVersion: VERSION_WITH.importUpdates,
     isUsedBy: ({ isLate, displayName, comments }) => (isLate ?? displayName ?? comments) !== undefined,
     ifUnsupported: 'this cluster does not support that part of an import yet',
   },

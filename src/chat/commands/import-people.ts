@@ -10,6 +10,7 @@ import { Person, idOfName, isTaken, nameKey } from '../state/people.ts';
 import { MAX_DATE_MS } from '../text/search-terms.ts';
 import { operatorResult } from '../state/result.ts';
 import { auditChange } from '../rules/audit.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 const importedUser = group('importedUser', {
   /** The source chat, and the user's ID there. */
@@ -37,7 +38,7 @@ export const importPeople = defineInternalCommand('bring-people', {
   /** `operator` names the operator, and `from` the export, for the audit log. */
   fields: { operator: text, from: text, people: list(importedUser) },
   sender: 'node',
-  sinceVersion: 5,
+  sinceVersion: VERSION_WITH.imports,
   decide(state, _node, { operator, from: exportName, people: users }) {
     const { accounts, people, limits } = state;
     const importedOrigins = new Set(Array.from(people.persons.values(), ({ origin }) => origin));

@@ -8,6 +8,7 @@ import { DAY_MS } from '../operator/operator-command.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { MAX_INVITATIONS, type Invitation } from '../state/people.ts';
 import { invitationsPerUser } from '../state/settings-and-hooks.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 export const CODE_PATTERN = /^[A-Za-z0-9]{16,128}$/;
 export const VALID_MS = 7 * DAY_MS;
@@ -28,7 +29,7 @@ export const invitation = defineCommand('invitation', {
   /** `key` is a digest of the code. */
   fields: { key: digest },
   sender: 'account',
-  sinceVersion: 6,
+  sinceVersion: VERSION_WITH.userInvitations,
   decide(state, { index: inviter, name }, { key }, source) {
     const refusal = refuseIfAppPassword(source) ?? refuseIfFull(state);
     if (refusal !== null) return refusal;

@@ -7,12 +7,12 @@ import {
   roomOfMember,
 } from '../rules/rooms.ts';
 import { text } from '../schema/field.ts';
-import { VERSION_WITH_COMMENTS, VERSION_WITH_WITHDRAWALS } from '../newest-version.ts';
 import type { AccountIndex } from '../ids.ts';
 import { isBlocked, membershipIn, type RoomMembership } from '../state/conversation.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { findAccount } from '../state/people.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /**
  * Invites a user to a room. Any member may invite, even a user who was removed before. A banned user must be
@@ -22,7 +22,7 @@ export const invite = defineCommand('invite', {
   code: 13,
   fields: { room: text, name: text },
   sender: 'account',
-  sinceVersion: 2,
+  sinceVersion: VERSION_WITH.rooms,
   needsSpaceFor: 'line', // Refused while the history has no space for another entry.
   decide(state, caller, { room: roomName, name }) {
     const room = roomOfMember(state, caller, roomName);
@@ -86,8 +86,8 @@ function invitationBy(
   // Each field is stored only from the version of the rules that introduced it.
   return {
     kind: 'invited',
-    ...(state.rules >= VERSION_WITH_COMMENTS && { by: inviter }),
+    ...(state.rules >= VERSION_WITH.roomInviters && { by: inviter }),
     ...(liftedBans > 0 && { inviterLiftedBans: liftedBans }),
-    ...(state.rules >= VERSION_WITH_WITHDRAWALS && wasBarred === true && { wasBarred }),
+    ...(state.rules >= VERSION_WITH.withdrawals && wasBarred === true && { wasBarred }),
   };
 }

@@ -2,13 +2,14 @@ import { defineCommand, isRefusal } from '../rules/command.ts';
 import { NO_LINE_MS, doneInRoom, latestLineMs, roomLine, addMember, roomToJoin } from '../rules/rooms.ts';
 import { text } from '../schema/field.ts';
 import { memberOf } from '../state/conversation.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /** Joins a room. A user who was removed from it (`barred`) needs an invitation, even if the room is open. */
 export const join = defineCommand('join', {
   code: 11,
   fields: { room: text },
   sender: 'account',
-  sinceVersion: 2,
+  sinceVersion: VERSION_WITH.rooms,
   needsSpaceFor: 'line', // Refused while the history has no space for another entry.
   decide(state, caller, { room: name }) {
     const room = roomToJoin(state, caller, name);

@@ -4,13 +4,14 @@ import { text } from '../schema/field.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { membershipIn } from '../state/conversation.ts';
 import type { Account } from '../state/records.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /** Leaves a room, or declines an invitation to it. */
 export const leave = defineCommand('leave', {
   code: 12,
   fields: { room: text },
   sender: 'account',
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.declinedInvitations,
   decide(state, caller, body) {
     const room = findRoom(state, body.room);
     const isInvited = room !== null && membershipIn(state, room, caller.index)?.kind === 'invited';
@@ -20,8 +21,8 @@ export const leave = defineCommand('leave', {
       { kind: 'setMembership', room: room.index, account: caller.index, membership: null },
     ]);
   },
-  // The rules that `decide` replaced in version 4, keyed by the first version that used each.
-  olderRules: { 2: leaveRoom },
+  // The rules that `decide` replaced, keyed by the first version that used each.
+  olderRules: { [VERSION_WITH.rooms]: leaveRoom },
 
   syntax: 'leave|#room',
   help: { coveredBy: 'create|#room' }, // Explained in that command's help.

@@ -8,13 +8,14 @@ import { conversationLimits } from '../state/conversation.ts';
 import { optional, whole } from '../schema/field.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { ChatLimits } from '../state/records.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /** Sets the limits of conversations, for an operator. */
 export const configure = defineInternalCommand('configure', {
   code: 25,
   fields: { limits: conversationLimits },
   sender: 'node',
-  sinceVersion: 2,
+  sinceVersion: VERSION_WITH.conversations,
   decide: (_state, _node, { limits }) => ({
     result: { kind: 'noted' },
     changes: [{ kind: 'setConversationLimits', limits }],
@@ -29,7 +30,7 @@ export const limitFiles = defineInternalCommand('limit-files', {
   code: 47,
   fields: { file: whole, inAll: whole, ofSender: whole },
   sender: 'node',
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.files,
   decide: (_state, _node, { file, inAll, ofSender }) => ({
     result: { kind: 'noted' },
     changes: [{ kind: 'setFileLimits', limits: { file, inAll, ofSender } }],
@@ -80,7 +81,7 @@ export const limitChat = defineInternalCommand('limit-chat', {
     mailboxMessages: optional(whole),
   },
   sender: 'node',
-  sinceVersion: 5,
+  sinceVersion: VERSION_WITH.changeableLimits,
   decide(state, _node, requested) {
     for (const name of CHAT_LIMITS) {
       const limit = requested[name];

@@ -1,4 +1,5 @@
 import { defineQuery } from '../views/query.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /**
  * Lists the accounts that match `pattern`, or all if it is null. The pattern is compiled only when the list
@@ -8,7 +9,7 @@ export const list = defineQuery('list', {
   // The line that clients send. `2` is the command word.
   syntax: '2',
   parse: (rest) => ({ pattern: rest === null || rest.trim() === '' ? null : rest.trim() }),
-  sinceVersion: 1,
+  sinceVersion: VERSION_WITH.accounts,
   help: 'list all accounts; 2|pattern lists those that match, as in 2|J.*',
   slashCommand: {
     usage: '/list [PATTERN]',

@@ -6,6 +6,7 @@ import { logInWithoutPerson } from '../rules/older-rules.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { accountWithId } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 export interface Login {
   readonly id: string;
@@ -20,10 +21,12 @@ export const login = defineCommand('login', {
   code: 2,
   fields: { id: text, proof: loginProof },
   sender: 'anyone',
-  sinceVersion: 3,
+  sinceVersion: VERSION_WITH.people,
   decide: (state, source, body) => decideLogin(state, source, body, logInByPassword),
-  // The rules that `decide` replaced in version 3, keyed by the first version that used each.
-  olderRules: { 1: (state, source, body) => decideLogin(state, source, body, logInWithoutPerson) },
+  // The rules that `decide` replaced, keyed by the first version that used each.
+  olderRules: {
+    [VERSION_WITH.accounts]: (state, source, body) => decideLogin(state, source, body, logInWithoutPerson),
+  },
 
   // The line that clients send. `0` is the command word.
   syntax: '0|id|password',

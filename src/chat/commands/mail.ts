@@ -15,6 +15,7 @@ import { asciiAddress, isMailAddress, providerOf } from '../state/login-and-mail
 import { wallTimeNow } from '../state/conversation-tables.ts';
 import { refusalText } from '../text/refusals.ts';
 import { operatorResult } from '../state/result.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /**
  * Removes the account's email address. For a new address, the node emails a confirmation link instead (see
@@ -24,7 +25,7 @@ export const mail = defineCommand('mail', {
   code: 78,
   fields: {},
   sender: 'account',
-  sinceVersion: 5,
+  sinceVersion: VERSION_WITH.loginSettings,
   decide: (state, { index }, _body, source) =>
     refuseIfAppPassword(source) ??
     done('mail-removed', { subject: '' }, [
@@ -66,7 +67,7 @@ export const setMail = defineInternalCommand('set-mail', {
   code: 84,
   fields: { account: accountField, mail: text },
   sender: 'node',
-  sinceVersion: 5,
+  sinceVersion: VERSION_WITH.loginSettings,
   decide(state, _node, { account, mail }) {
     const name = state.accounts.get(account)?.name;
     if (name === undefined) return refuse('link-used', '');
@@ -91,7 +92,7 @@ export const mailed = defineInternalCommand('mailed', {
   code: 80,
   fields: { account: accountField, upTo: messageOrNone },
   sender: 'node',
-  sinceVersion: 5,
+  sinceVersion: VERSION_WITH.loginSettings,
   decide(state, _node, { account, upTo }) {
     const person = state.people.personOf(account);
     const hasNoAddress = state.accounts.get(account) === undefined || person.mail === '';
@@ -118,7 +119,7 @@ export const renewPassword = defineInternalCommand('renew-password', {
   code: 83,
   fields: { account: accountField, credentialVersion: whole, passwordHash: text },
   sender: 'anyone',
-  sinceVersion: 5,
+  sinceVersion: VERSION_WITH.loginSettings,
   decide(state, source, { account: index, credentialVersion, passwordHash }) {
     const account = state.accounts.get(index);
     if (account === undefined || account.credentialVersion !== credentialVersion)

@@ -1,10 +1,11 @@
 import { memberLine } from '../views/format-lines.ts';
 import { listAnswer, defineQuery } from '../views/query.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /** Lists the members of a room. */
 export const members = defineQuery<'members', { readonly room: string }>('members', {
   syntax: 'members|#room',
-  sinceVersion: 2,
+  sinceVersion: VERSION_WITH.rooms,
   help: 'list who is in a room; 3|#room|text says something there',
   slashCommand: {
     usage: '/members',

@@ -1,6 +1,7 @@
 import { defineCommand } from '../rules/command.ts';
 import { addLineTo } from '../rules/messages.ts';
 import { text, textInPlace } from '../schema/field.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /**
  * Sends a text that bots must never answer, like IRC's NOTICE. It goes only to devices (clients that receive
@@ -11,7 +12,7 @@ export const notice = defineCommand('notice', {
   code: 41,
   fields: { to: text, text: textInPlace },
   sender: 'account',
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.notices,
   needsSpaceFor: 'line', // Refused while the history has no space for another entry.
   decide: (state, caller, { to, text: words }) =>
     addLineTo(state, caller, to, { kind: 'notice', text: words }, 'noticed'),

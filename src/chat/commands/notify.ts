@@ -9,6 +9,7 @@ import { flag, text, word } from '../schema/field.ts';
 import { fault, isFault, lineReader } from '../schema/line.ts';
 import { findConversation } from '../state/conversation-tables.ts';
 import { LEVELS, isStarred, levelOf } from '../state/conversation.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /** The stored outcome word for each notification level. */
 const OUTCOMES = { all: 'rings-always', mentions: 'rings-for-mentions', none: 'muted' } as const;
@@ -20,7 +21,7 @@ export const notify = defineCommand('notify', {
   code: 51,
   fields: { conversation: text, level: word(...LEVELS) },
   sender: 'account',
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.notificationLevels,
   decide(state, caller, { conversation: conversationName, level }) {
     const target = findConversation(state, caller.index, conversationName);
     if (typeof target === 'string') return refuse(target, conversationName);
@@ -74,7 +75,7 @@ export const star = defineCommand('star', {
   code: 72,
   fields: { conversation: text, star: flag },
   sender: 'account',
-  sinceVersion: 5,
+  sinceVersion: VERSION_WITH.favourites,
   decide(state, caller, { conversation: conversationName, star: isStarred }) {
     const target = findConversation(state, caller.index, conversationName);
     if (typeof target === 'string') return refuse(target, conversationName);

@@ -1,5 +1,6 @@
 import { fieldIf } from '../views/format-lines.ts';
 import { listAnswer, defineQuery } from '../views/query.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /**
  * Lists the users who are invited to a room but not in it yet. Room operators also see removed and banned
@@ -7,7 +8,7 @@ import { listAnswer, defineQuery } from '../views/query.ts';
  */
 export const outsiders = defineQuery<'outsiders', { readonly room: string }>('outsiders', {
   syntax: 'outsiders|#room',
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.ranks,
   help: null,
   slashCommand: {
     usage: '/outsiders',

@@ -5,6 +5,7 @@ import { optional } from '../schema/field.ts';
 import { fault } from '../schema/line.ts';
 import { fileLimits, storedFile } from '../state/message-metadata.ts';
 import { fileWithId } from '../state/activity-marks-and-pictures.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { FILE_ID } from './file.ts';
 
 const MAX_KIB = 256;
@@ -25,7 +26,7 @@ export const picture = defineCommand('picture', {
   code: 90,
   fields: { file: optional(storedFile), ticket: uploadTicket },
   sender: 'account',
-  sinceVersion: 6,
+  sinceVersion: VERSION_WITH.profilePictures,
   extensions: TICKET_EXTENSION,
   decide(state, caller, { file, ticket }) {
     const subject = caller.name;

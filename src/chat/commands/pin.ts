@@ -4,6 +4,7 @@ import { message } from '../schema/field.ts';
 import type { AccountIndex } from '../ids.ts';
 import { isOperatorOf, type Room } from '../state/conversation.ts';
 import { MAX_PINS, pinsOf } from '../state/message-metadata.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { findReactableMessage } from './visible-message.ts';
 
 /** Room operators may pin. In a group conversation, as in direct messages, every member may. */
@@ -15,7 +16,7 @@ export const pin = defineCommand('pin', {
   code: 44,
   fields: { message },
   sender: 'account',
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.pins,
   decide(state, caller, { message: id }) {
     const target = findReactableMessage(state, caller, id);
     if (isRefusal(target)) return target;

@@ -1,6 +1,6 @@
 /*
  * To add a query (a read-only request that a node answers from its own state), copy this file:
- * 1. Set `sinceVersion` to today's `NEWEST` (`chat/newest-version.ts`), because a query changes nothing. Set
+ * 1. Set `sinceVersion` to today's `NEWEST` (`chat/version-table.ts`), because a query changes nothing. Set
  *    `slashCommand` to null, because the slash commands are frozen.
  * 2. `answer` returns the reply's lines and its last line (a summary for people, `end` for clients), or a
  *    refusal from `state/result.ts`. `listAnswer` and `namesAnswer` build the usual lists, and `formatLazily`
@@ -11,12 +11,13 @@
  *    `transport/pipe/answers.ts` handles ReadIndex and fair scheduling.
  */
 import { counted, linesFor, defineQuery } from '../views/query.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /** Lists the pinned messages of a conversation. */
 export const pins = defineQuery<'pins', { readonly conversation: string }>('pins', {
   // The line that clients send. `with` stands for a room or a user.
   syntax: 'pins|with',
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.pins,
   help: { coveredBy: 'pin|17' }, // Explained in that command's help.
   // The terminal client replaces WITH with the open conversation.
   slashCommand: {

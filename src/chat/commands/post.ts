@@ -1,4 +1,3 @@
-import { VERSION_WITH_RICH_POSTS } from '../newest-version.ts';
 import {
   done,
   defineInternalCommand,
@@ -20,6 +19,7 @@ import type { Account } from '../state/records.ts';
 import { FLAG } from '../state/messages/message-codec.ts';
 import { busyAfterPost, hookRoomKey, MAX_BURST, servesRoom, type Hook } from '../state/settings-and-hooks.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { claimFiles } from './file.ts';
 import { MAX_FILES, fileLines, fileParts } from './files.ts';
 import { NOT_A_REPLY } from './send.ts';
@@ -43,9 +43,9 @@ export const post = defineInternalCommand('post', {
     ticket: uploadTicket,
   },
   sender: 'node',
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.webhooks,
   extensions: {
-    sinceVersion: VERSION_WITH_RICH_POSTS,
+    sinceVersion: VERSION_WITH.richPosts,
     isUsedBy: ({ roomIndex, thread, parts, ticket }) =>
       (roomIndex ?? thread ?? parts ?? ticket) !== undefined,
     ifUnsupported: 'webhooks of this cluster post only text, to one room',

@@ -1,5 +1,6 @@
 import { fault, firstField, isFault } from '../schema/line.ts';
 import { defineQuery, type Query } from '../views/query.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { history } from './history.ts';
 import { pins } from './pins.ts';
 import { reactions } from './reactions.ts';
@@ -28,7 +29,7 @@ export const preview = defineQuery<'preview', { readonly query: Query; readonly 
     const args = query.protocol.parse(fields) as object;
     return isFault(args) ? args : { query, args };
   },
-  sinceVersion: 6,
+  sinceVersion: VERSION_WITH.roomPreviews,
   help: 'read an open room without joining it; also before search, show, thread, pins and reactions',
   slashCommand: null,
   answer(context, { query: { answer }, args }) {

@@ -6,11 +6,11 @@
 import { defineCommand, done, refuse } from '../rules/command.ts';
 import { text, word } from '../schema/field.ts';
 import { fault, type Fault } from '../schema/line.ts';
-import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
 import { findAccount, type Profile } from '../state/people.ts';
 import { isValidQuietHours } from '../text/quiet-hours.ts';
 import { MAX_DATE_MS, isoTime, parseUtcTime } from '../text/search-terms.ts';
 import { normalText, profileFault } from '../text/visible-text.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 const PARTS = ['name', 'status', 'away', 'bot', 'quiet', 'until', 'hours'] as const;
 
@@ -21,7 +21,7 @@ interface ProfileUpdate {
 
 /** When notification pauses were added, and the error that older versions return for them. */
 const PAUSE_EXTENSION = {
-  sinceVersion: 5,
+  sinceVersion: VERSION_WITH.doNotDisturb,
   ifUnsupported:
     'profile takes name, status, away or bot, as in profile|name|Anna Müller; profile|name| clears it',
 };
@@ -29,7 +29,7 @@ const PAUSE_EXTENSION = {
 const USAGE =
   'profile takes name, status, away, bot or quiet, as in profile|name|Anna Müller; profile|name| clears it';
 /** When status expiry and quiet hours were added, and the error that older versions return for them. */
-const SCHEDULE_EXTENSION = { sinceVersion: VERSION_WITH_COMMENTS, ifUnsupported: USAGE };
+const SCHEDULE_EXTENSION = { sinceVersion: VERSION_WITH.quietHours, ifUnsupported: USAGE };
 
 /**
  * Parses a time in milliseconds since 1970, as `parseValue` put it into the command. Returns 0 if there is
@@ -47,7 +47,7 @@ export const profile = defineCommand('profile', {
   code: 50,
   fields: { part: word(...PARTS), words: text },
   sender: 'account',
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.profiles,
   decide(state, caller, { part, words }) {
     const action = words === '' ? (`${part}-cleared` as const) : (`${part}-set` as const);
     const setProfile = (update: Profile, subject = words) =>

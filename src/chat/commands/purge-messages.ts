@@ -17,7 +17,7 @@ import { isAuthoredBy } from '../views/visibility.ts';
 import type { ConversationIndex, MessageId } from '../ids.ts';
 import { operatorResult } from '../state/result.ts';
 import { isText } from '../state/messages/message-codec.ts';
-import { VERSION_WITH_DELETION_BY_DATE } from '../newest-version.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /** A conversation whose purge is complete. */
 const purgedRange = group('purgedRange', {
@@ -39,7 +39,7 @@ export const purgeMessages = defineInternalCommand('unsay', {
   code: 70,
   fields: { account, messages: list(message), ended: list(purgedRange) },
   sender: 'node',
-  sinceVersion: 5,
+  sinceVersion: VERSION_WITH.purges,
   decide(state, _node, { account: index, messages, ended }) {
     const author = state.accounts.get(index);
     if (author === undefined) return changeNothing(operatorResult('', 0));
@@ -83,7 +83,7 @@ export const deleteBefore = defineInternalCommand('delete-before', {
   code: 98,
   fields: { beforeMs: whole, messages: list(message), mail: list(group('mail', { account, message })) },
   sender: 'node',
-  sinceVersion: VERSION_WITH_DELETION_BY_DATE,
+  sinceVersion: VERSION_WITH.deletionByDate,
   decide(state, _node, { beforeMs, messages, mail }) {
     const isOld = (id: MessageId): boolean => (state.messages.get(id)?.wallTimeMs ?? Infinity) < beforeMs;
     const found = groupByDelivery(state, messages.filter(isOld));

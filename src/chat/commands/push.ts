@@ -6,6 +6,7 @@ import { fault } from '../schema/line.ts';
 import type { Change } from '../state/changes/change.ts';
 import { MAX_SUBSCRIPTIONS, isPushOn } from '../state/settings-and-hooks.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /** The URL of a push service: printable ASCII without `|`. */
 const ADDRESS = /^https:\/\/[\x21-\x7b\x7d\x7e]{1,1000}$/;
@@ -23,7 +24,7 @@ export const push = defineCommand('push', {
   code: 63,
   fields: { address: text, key: text, auth: text },
   sender: 'account',
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.pushNotifications,
   decide(state, { index, name }, { address, key, auth }, source) {
     if (!isPushOn(state)) return refuse('push-off', '');
     // An app password must not subscribe, because the notifications would continue after it is revoked.

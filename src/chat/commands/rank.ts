@@ -25,6 +25,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import { isOperatorOf, memberOf, membershipIn, type Member, type Room } from '../state/conversation.ts';
 import { findAccount } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 const RANKS = ['operator', 'member', 'banned', 'none', 'speaker'] as const;
 type RequestedRank = (typeof RANKS)[number];
@@ -33,7 +34,7 @@ type RequestedRank = (typeof RANKS)[number];
  * The version of the rules that added the rank `speaker`, and the error that older versions return for it.
  */
 const SPEAKER_EXTENSION = {
-  sinceVersion: 5,
+  sinceVersion: VERSION_WITH.postingRights,
   ifUnsupported: 'a rank is operator, member, banned or none, as in rank|#room|name|operator',
 };
 
@@ -44,11 +45,11 @@ export const rank = defineCommand('rank', {
   code: 53,
   fields: { room: text, name: text, rank: word(...RANKS) },
   sender: 'account',
-  sinceVersion: 5,
+  sinceVersion: VERSION_WITH.ranksByOperators,
   decide: (state, caller, body) => decideRank(state, caller, body, rankRefusal),
   /** In version 4, only the owner changes the rank of members. */
   olderRules: {
-    4: (state, caller, body) =>
+    [VERSION_WITH.ranks]: (state, caller, body) =>
       decideRank(state, caller, body, (room, account) =>
         room.owner === account ? null : refuse('not-the-owner', room.name),
       ),

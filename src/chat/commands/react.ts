@@ -2,6 +2,7 @@ import { defineCommand, done, isRefusal, refuse } from '../rules/command.ts';
 import { refuseIfFull } from '../rules/limits.ts';
 import { message, text } from '../schema/field.ts';
 import { MessageMetadata } from '../state/message-metadata.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { findReactableMessage } from './visible-message.ts';
 
 /** The maximum number of different emoji on one message. */
@@ -17,7 +18,7 @@ export const react = defineCommand('react', {
   code: 42,
   fields: { message, emoji: text },
   sender: 'account',
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.repliesAndReactions,
   decide(state, caller, { message: id, emoji }) {
     const target = findReactableMessage(state, caller, id);
     if (isRefusal(target)) return target;

@@ -1,6 +1,7 @@
 import { reactionFields, reactionLine } from '../views/format-lines.ts';
 import { counted, formatLazily, defineQuery } from '../views/query.ts';
 import { fault } from '../schema/line.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 const POSITIVE_INTEGER = /^[1-9][0-9]{0,15}$/;
 
@@ -22,7 +23,7 @@ export const reactions = defineQuery('reactions', {
       return fault('reactions takes a conversation and two messages, as in reactions|#room|17|116');
     return { conversation, between: first === '' ? null : { first: Number(first), last: Number(last) } };
   },
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.repliesAndReactions,
   help: { coveredBy: 'react|17|emoji' }, // Explained in that command's help.
   // The terminal client replaces WITH with the open conversation.
   slashCommand: {

@@ -10,6 +10,7 @@ import { isFault, lineReader } from '../schema/line.ts';
 import { messageId, type MessageId } from '../ids.ts';
 import { memberOf, sideOf } from '../state/conversation.ts';
 import { findConversation, nameFor } from '../state/conversation-tables.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { findVisibleMessage } from './visible-message.ts';
 
 const parseReadLine = lineReader('read|with|17');
@@ -27,7 +28,7 @@ export const read = defineCommand('read', {
     seen: addedWithDefault(false, flag),
   },
   sender: 'account',
-  sinceVersion: 2,
+  sinceVersion: VERSION_WITH.conversations,
   decide(state, caller, { conversation, message: id, seen }) {
     const target = findConversation(state, caller.index, conversation);
     if (typeof target === 'string') return refuse(target, conversation);
@@ -43,7 +44,7 @@ export const read = defineCommand('read', {
   },
   // Before version 5 of the rules, the node drops `seen` instead of refusing the command.
   extensions: {
-    sinceVersion: 5,
+    sinceVersion: VERSION_WITH.seenMarks,
     isUsedBy: ({ seen }) => seen,
     ifUnsupported: (typed) => ({ ...typed, seen: false }),
   },
@@ -69,7 +70,7 @@ export const unread = defineCommand('unread', {
   code: 73,
   fields: { message },
   sender: 'account',
-  sinceVersion: 5,
+  sinceVersion: VERSION_WITH.markAsUnread,
   decide(state, caller, { message: from }) {
     const target = findVisibleMessage(state, caller, from);
     if (isRefusal(target)) return target;

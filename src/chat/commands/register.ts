@@ -6,6 +6,7 @@ import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { Invitation } from '../state/people.ts';
 import { nameFault } from '../text/visible-text.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /**
  * Creates an account with an invitation. If registration is open, a valid code is not needed, but is still
@@ -16,10 +17,10 @@ export const register = defineCommand('register', {
   /** `invitation` is a digest of the invitation's code. */
   fields: { invitation: digest, name: text, passwordHash: optional(text) },
   sender: 'anyone',
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.reservedNameAll,
   decide: (state, source, body) => refuseNameAll(registerInvited(state, source, body)),
-  // The rules that `decide` replaced in version 4, keyed by the first version that used each.
-  olderRules: { 3: registerInvited },
+  // The rules that `decide` replaced, keyed by the first version that used each.
+  olderRules: { [VERSION_WITH.registration]: registerInvited },
 
   syntax: 'register|code|name|password',
   parse(rest) {

@@ -4,6 +4,7 @@ import { text } from '../schema/field.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { Room } from '../state/conversation.ts';
 import type { Account } from '../state/records.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /**
  * Removes a member from a room, for a room operator. The member is then `barred`, and can only come back by
@@ -13,15 +14,15 @@ export const remove = defineCommand('remove', {
   code: 14,
   fields: { room: text, name: text },
   sender: 'account',
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.ranks,
   decide(state, caller, body) {
     const found = memberToRemove(state, caller, body);
     return isRefusal(found) ? found : decideRemoval(state, caller, found);
   },
-  // The rules that `decide` replaced in version 4, keyed by the first version that used each.
+  // The rules that `decide` replaced, keyed by the first version that used each.
   olderRules: {
     /** Before version 4, only the owner removes members, and may also remove themselves. */
-    2(state, caller, body) {
+    [VERSION_WITH.rooms](state, caller, body) {
       const found = memberForOwner(state, caller, body);
       return isRefusal(found) ? found : decideRemoval(state, caller, found);
     },

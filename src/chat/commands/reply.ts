@@ -20,6 +20,7 @@ import type { Account } from '../state/records.ts';
 import { timeOfLine } from '../state/changes/lines.ts';
 import { otherSide } from '../state/conversation.ts';
 import { FLAG } from '../state/messages/message-codec.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { sendDirect } from './send.ts';
 import { findVisibleMessage } from './visible-message.ts';
 
@@ -31,7 +32,7 @@ export const reply = defineCommand('reply', {
   code: 40,
   fields: { message, text: textInPlace },
   sender: 'account',
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.repliesAndReactions,
   needsSpaceFor: 'line', // Refused while the history has no space for another entry.
   decide: (state, caller, { message: replyTarget, text }) => replyTo(state, caller, replyTarget, text),
 
@@ -56,7 +57,7 @@ export const comment = defineCommand('comment', {
   code: 86,
   fields: { message, text: textInPlace },
   sender: 'account',
-  sinceVersion: 6,
+  sinceVersion: VERSION_WITH.comments,
   needsSpaceFor: 'line',
   decide: (state, caller, { message: replyTarget, text }) =>
     withSharedReply(replyTo(state, caller, replyTarget, text, FLAG.thread)),

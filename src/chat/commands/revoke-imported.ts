@@ -8,7 +8,6 @@ import { roomLine, withdrawInvitations } from '../rules/rooms.ts';
 import { account, flag, list, text, word, type ValueOf } from '../schema/field.ts';
 import { group } from '../schema/group.ts';
 import { accountIndex, type AccountIndex } from '../ids.ts';
-import { VERSION_WITH_IMPORT_UPDATES } from '../newest-version.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import {
@@ -22,6 +21,7 @@ import {
 import { roomEventText, type RoomEvent } from '../text/room-events.ts';
 import { operatorResult } from '../state/result.ts';
 import { auditChange } from '../rules/audit.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /** The maximum number of members in one command. Further ones are ignored. */
 export const MAX_REVOKED = 100;
@@ -49,7 +49,7 @@ export const revokeImported = defineInternalCommand('revoke-imported', {
     archives: flag,
   },
   sender: 'node',
-  sinceVersion: VERSION_WITH_IMPORT_UPDATES,
+  sinceVersion: VERSION_WITH.importUpdates,
   decide(state, _node, { operator, origin, members, closes, archives }) {
     const index = state.conversations.findByOrigin(origin);
     const room = index === undefined ? undefined : state.conversations.table.get(index);

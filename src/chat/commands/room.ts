@@ -13,13 +13,13 @@ import { doneInRoom, latestLineMs, roomLine, roomOfOperator } from '../rules/roo
 import { roomEventText } from '../text/room-events.ts';
 import { text, word } from '../schema/field.ts';
 import { fault, isFault, lineReader, type Fault } from '../schema/line.ts';
-import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { TOPIC_SETTERS, WRITERS, type Room, type RoomSettings } from '../state/conversation.ts';
 import { nameKey } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
 import { displayNameFault, nameFault, normalText } from '../text/visible-text.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 const SETTINGS = ['name', 'entry', 'shows', 'writes', 'topics', 'display'] as const;
 type Setting = (typeof SETTINGS)[number];
@@ -36,17 +36,14 @@ type RoomOutcome =
 
 /** When the settings `writes` and `topics` were added, and the error that older versions return for them. */
 const POSTING_EXTENSION = {
-  sinceVersion: 5,
+  sinceVersion: VERSION_WITH.postingRights,
   ifUnsupported: 'room changes name, entry or shows, as in room|#room|name|#new, room|#room|entry|invited',
 };
 
 const USAGE =
   'room changes name, entry, shows, writes or topics, as in room|#room|name|#new, room|#room|writes|operators';
-/**
- * When the setting `display` was added, and the error that older versions return for it. It came with version
- * 6, whose constant is named after another of its features.
- */
-const DISPLAY_EXTENSION = { sinceVersion: VERSION_WITH_COMMENTS, ifUnsupported: USAGE };
+/** When the setting `display` was added, and the error that older versions return for it. */
+const DISPLAY_EXTENSION = { sinceVersion: VERSION_WITH.roomDisplayNames, ifUnsupported: USAGE };
 
 /** Stands in for the text of the announcement if the setting already has the value. */
 const ALREADY_SET = '';
@@ -61,7 +58,7 @@ export const room = defineCommand('room', {
   code: 52,
   fields: { room: text, setting: word(...SETTINGS), to: text },
   sender: 'account',
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.roomSettings,
   needsSpaceFor: 'line', // Refused while the history has no space for another entry.
   decide(state, caller, { room: roomName, setting, to }) {
     const target = roomOfOperator(state, caller, roomName);

@@ -2,21 +2,13 @@ import { changeNothing, defineInternalCommand } from '../rules/command.ts';
 import { isMentionAllName } from '../rules/logins.ts';
 import { text } from '../schema/field.ts';
 import { OPERATOR_COMMANDS, decideOperatorCommand, operatorCommandCodec } from '../operator/index.ts';
+import { VERSIONS, VERSION_WITH } from '../version-table.ts';
 
-/**
- * Returns the rule as it was in an older version of the rules, which rejects the operator commands of later
- * versions as unreadable.
- */
-const ruleOfVersion =
-  (version: number): typeof decideOperatorCommand =>
-  (state, ref, body, source) =>
-    OPERATOR_COMMANDS[body.command.kind].sinceVersion > version
-      ? changeNothing({ kind: 'unreadable' })
-      : decideOperatorCommand(state, ref, body, source);
+type OperatorRule = typeof decideOperatorCommand;
 
 /** Wraps a rule so that it refuses to add an account called `all`, because `@all` mentions everyone. */
 const rejectingNameAll =
-  (rule: typeof decideOperatorCommand): typeof decideOperatorCommand =>
+  (rule: OperatorRule): OperatorRule =>
   (state, ref, body, source) => {
     const { command } = body;
     const decision = rule(state, ref, body, source);
@@ -27,28 +19,36 @@ const rejectingNameAll =
       : decision;
   };
 
+/** The rule of one version. It rejects the operator commands of later versions as unreadable. */
+function ruleOfVersion(version: number): OperatorRule {
+  const rule: OperatorRule = (state, ref, body, source) =>
+    OPERATOR_COMMANDS[body.command.kind].sinceVersion > version
+      ? changeNothing({ kind: 'unreadable' })
+      : decideOperatorCommand(state, ref, body, source);
+
+  return version >= VERSION_WITH.reservedNameAll ? rejectingNameAll(rule) : rule;
+}
+
+/** Any version can add operator commands, so each has a rule of its own. */
+const versions = VERSIONS.map((it) => it.version).filter((it) => it >= VERSION_WITH.operatorCommands);
+const lastVersion = Math.max(...versions);
+const olderVersions = versions.filter((it) => it < lastVersion);
+
 /**
  * The log entry that carries an operator command, such as adding or banning a user (see `chat/operator`). Its
- * stored kind is `operate`. It exists from version 3 of the rules on, and `decide` is its rule from version 7
- * on.
+ * stored kind is `operate`.
  */
 export const runOperatorCommand = defineInternalCommand('operate', {
   code: 29,
   /** `operator` is the operator's name, for the audit log. */
   fields: { operator: text, command: operatorCommandCodec },
   sender: 'node',
-  sinceVersion: 7,
-  decide: rejectingNameAll(decideOperatorCommand),
-  // The rules that `decide` replaced in version 7, keyed by the first version that used each.
-  olderRules: {
-    3: ruleOfVersion(3),
-    4: rejectingNameAll(ruleOfVersion(4)),
-    5: rejectingNameAll(ruleOfVersion(5)),
-    6: rejectingNameAll(ruleOfVersion(6)),
-  },
-  // Version 6 added the field `inviter` to the operator command `invite`.
+  sinceVersion: lastVersion,
+  decide: ruleOfVersion(lastVersion),
+  olderRules: Object.fromEntries(olderVersions.map((it) => [it, ruleOfVersion(it)])),
+  // The field `inviter` is newer than the operator command `invite`.
   extensions: {
-    sinceVersion: 6,
+    sinceVersion: VERSION_WITH.userInvitations,
     isUsedBy: ({ command }) => command.kind === 'invite' && command.inviter !== undefined,
     ifUnsupported: 'an invitation cannot name a user yet',
   },

@@ -1,6 +1,7 @@
 import { linesFor, defineQuery } from '../views/query.ts';
 import { fault } from '../schema/line.ts';
 import { searchTerms } from '../text/search-terms.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 const POSITIVE_INTEGER = /^[1-9][0-9]{0,15}$/;
 
@@ -28,7 +29,7 @@ export const search = defineQuery('search', {
       below: below === '' ? Number.MAX_SAFE_INTEGER : Number(below),
     };
   },
-  sinceVersion: 2,
+  sinceVersion: VERSION_WITH.conversations,
   help: 'find something in your conversations, also with from:ann after:2026-03-01 before:2026-04-01 has:file; chats lists them',
   slashCommand: {
     usage: '/search WORDS',

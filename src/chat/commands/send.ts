@@ -28,6 +28,7 @@ import { onlineConnection } from '../state/presence.ts';
 import { findAccount } from '../state/people.ts';
 import type { Account, ConnectionRef } from '../state/records.ts';
 import { wallClockOffset, withClock } from '../state/conversation-tables.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 export interface Send {
   /** A name, an account ID, or a room. */
@@ -46,11 +47,11 @@ export const send = defineCommand('send', {
   code: 4,
   fields: { to: name, wallTimeMs: whole, text: textInPlace },
   sender: 'account',
-  sinceVersion: 3,
+  sinceVersion: VERSION_WITH.quotas,
   decide: (state, sender, body, source) =>
     enforceQuotas(state, sender, sendToUserOrRoom(state, sender, body, source)),
-  // The rules that `decide` replaced in version 3, keyed by the first version that used each.
-  olderRules: { 1: sendByVersion1, 2: sendToUserOrRoom },
+  // The rules that `decide` replaced, keyed by the first version that used each.
+  olderRules: { [VERSION_WITH.mailboxes]: sendByVersion1, [VERSION_WITH.conversations]: sendToUserOrRoom },
 
   // The line that clients send. `3` is the command word.
   syntax: '3|name|text',

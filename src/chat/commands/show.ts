@@ -1,11 +1,12 @@
 import { linesFor, defineQuery } from '../views/query.ts';
 import type { MessageId } from '../ids.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /** Returns one message by its ID. */
 export const show = defineQuery<'show', { readonly message: MessageId }>('show', {
   // The line that clients send. `17` stands for a message ID.
   syntax: 'show|17',
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.repliesAndReactions,
   help: { coveredBy: 'reply|17|text' }, // Explained in that command's help.
   slashCommand: null,
   *answer(context, { message }) {

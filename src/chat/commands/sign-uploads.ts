@@ -1,6 +1,7 @@
 import { defineInternalCommand } from '../rules/command.ts';
 import { text } from '../schema/field.ts';
 import { UPLOAD_KEY } from '../state/message-metadata.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /**
  * Stores the key with which nodes sign and verify upload tickets, the tokens that authorize an upload. A node
@@ -10,7 +11,7 @@ export const signUploads = defineInternalCommand('sign-uploads', {
   code: 55,
   fields: { key: text },
   sender: 'node',
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.files,
   decide: (state, _node, { key }) => ({
     result: { kind: 'noted' },
     changes: state.settings.has(UPLOAD_KEY)

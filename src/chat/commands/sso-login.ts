@@ -32,6 +32,7 @@ import type { Account } from '../state/records.ts';
 import { NO_PASSWORD } from '../state/settings-and-hooks.ts';
 import type { Change } from '../state/changes/change.ts';
 import { operatorResult } from '../state/result.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /** A user's identity, as the node received it from the single sign-on provider. */
 interface VerifiedIdentity {
@@ -53,7 +54,7 @@ export const ssoLogin = defineCommand('vouch', {
   code: 77,
   fields: { company: digest, mail: text, name: text, displayName: text },
   sender: 'anyone',
-  sinceVersion: 5,
+  sinceVersion: VERSION_WITH.loginSettings,
   decide(state, source, identity) {
     if (providerOf(state) === null) return refuse('no-provider', '');
 
@@ -197,7 +198,7 @@ export const expireSsoLogins = defineInternalCommand('rest', {
   code: 79,
   fields: {},
   sender: 'node',
-  sinceVersion: 5,
+  sinceVersion: VERSION_WITH.loginSettings,
   decide(state) {
     const changes: Change[] = [];
     let loggedOutCount = 0;

@@ -22,6 +22,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import { isBlocked, memberOf, type Room } from '../state/conversation.ts';
 import { findAccount } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 type ReadonlyAccount = Readonly<Account>;
 
@@ -37,7 +38,7 @@ export const openGroup = defineCommand('talk', {
   code: 71,
   fields: { names: list(text) },
   sender: 'account',
-  sinceVersion: 5,
+  sinceVersion: VERSION_WITH.groupConversations,
   needsSpaceFor: 'line', // Refused while the history has no space for another entry.
   decide(state, caller, { names }) {
     const people = findParticipants(state, caller, names);

@@ -2,6 +2,7 @@ import { fault } from '../schema/line.ts';
 import { messageId } from '../ids.ts';
 import type { ThreadQuery } from '../views/thread-views.ts';
 import { counted, linesFor, defineQuery, nextRequest } from '../views/query.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 const POSITIVE_INTEGER = /^[1-9][0-9]{0,15}$/;
 
@@ -25,7 +26,7 @@ export const thread = defineQuery<'thread', ThreadQuery>('thread', {
 
     return { message: messageId(Number(message)), after: Number(after) };
   },
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.repliesAndReactions,
   help: { coveredBy: 'reply|17|text' }, // Explained in that command's help.
   // The terminal client replaces MESSAGE with the ID of the chosen message.
   slashCommand: {

@@ -3,7 +3,7 @@
  * declaration.
  * 1. Take the next free `code`, which a test title in `test/chat/commands/declarations.test.ts` names. Set
  *    `slashCommand` to null, because the slash commands are frozen.
- * 2. Set `sinceVersion` to `NEWEST` + 1 (`chat/newest-version.ts`), so that it stays off until that version
+ * 2. Set `sinceVersion` to `NEWEST` + 1 (`chat/version-table.ts`), so that it stays off until that version
  *    is released. Tests use `chatWithNextRules()`; to try it on a new cluster, raise `NEWEST`. Additions to a
  *    released command go in its `extensions`, and a replaced rule goes in its `olderRules`.
  * 3. List it in `index.ts`, in the order of `help`. Its `help` is a line, or `{ coveredBy }` if another
@@ -25,6 +25,7 @@ import { text } from '../schema/field.ts';
 import { fault, isFault, lineReader } from '../schema/line.ts';
 import { isOperatorOf } from '../state/conversation.ts';
 import { refusalText } from '../text/refusals.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 const MAX_TOPIC_LENGTH = 250;
 const parseRoom = lineReader('topic|#room');
@@ -34,7 +35,7 @@ export const topic = defineCommand('topic', {
   code: 16,
   fields: { room: text, topic: text },
   sender: 'account',
-  sinceVersion: 2,
+  sinceVersion: VERSION_WITH.rooms,
   needsSpaceFor: 'line', // Refused while the history has no space for another entry.
   decide(state, caller, { room: name, topic: newTopic }) {
     const room = roomOfMember(state, caller, name);

@@ -1,13 +1,14 @@
 import { defineCommand, isRefusal } from '../rules/command.ts';
 import { doneInRoom, latestLineMs, memberForOwner, roomLine } from '../rules/rooms.ts';
 import { text } from '../schema/field.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /** Transfers a room from its owner to another member. The stored kind is `hand-on`. */
 export const transferOwnership = defineCommand('hand-on', {
   code: 15,
   fields: { room: text, name: text },
   sender: 'account',
-  sinceVersion: 2,
+  sinceVersion: VERSION_WITH.rooms,
   decide(state, caller, body) {
     const found = memberForOwner(state, caller, body);
     if (isRefusal(found)) return found;

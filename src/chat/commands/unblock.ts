@@ -1,13 +1,14 @@
 import { defineCommand } from '../rules/command.ts';
 import { setBlock } from '../rules/messages.ts';
 import { text } from '../schema/field.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /** Ends a block against a user. Lines that they wrote while blocked stay hidden. */
 export const unblock = defineCommand('unblock', {
   code: 21,
   fields: { name: text },
   sender: 'account',
-  sinceVersion: 2,
+  sinceVersion: VERSION_WITH.blocks,
   decide: (state, caller, { name }) => setBlock(state, caller, name, 'unblocked'),
 
   syntax: 'unblock|name',

@@ -8,6 +8,7 @@ import { operatorResult } from '../state/result.ts';
 import { removalOf } from '../rules/rooms.ts';
 import { hooksOfRoom } from '../state/settings-and-hooks.ts';
 import { auditChange } from '../rules/audit.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /**
  * The maximum number of lines that one command removes from direct conversations. Rooms do not count, because
@@ -31,7 +32,7 @@ export const undoImport = defineInternalCommand('unbring', {
     origins: list(text),
   },
   sender: 'node',
-  sinceVersion: 5,
+  sinceVersion: VERSION_WITH.imports,
   decide(state, _node, { operator, from: exportName, origins }) {
     const { conversations } = state;
     const changes: Change[] = [];

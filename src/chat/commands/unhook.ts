@@ -4,6 +4,7 @@ import { roomOfOperator } from '../rules/rooms.ts';
 import { text } from '../schema/field.ts';
 import { isFault, lineReader } from '../schema/line.ts';
 import { hookOf } from '../state/settings-and-hooks.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 const parseHook = lineReader('unhook|#room|name');
 
@@ -12,7 +13,7 @@ export const unhook = defineCommand('unhook', {
   code: 61,
   fields: { room: text, name: text },
   sender: 'account',
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.webhooks,
   decide(state, caller, { room: roomName, name }) {
     const room = roomOfOperator(state, caller, roomName);
     return isRefusal(room) ? room : deleteHook(state, room, caller, name);

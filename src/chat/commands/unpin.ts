@@ -1,6 +1,7 @@
 import { defineCommand, done, isRefusal, refuse } from '../rules/command.ts';
 import { message } from '../schema/field.ts';
 import { isPinned } from '../state/message-metadata.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { mayPin } from './pin.ts';
 import { findReactableMessage } from './visible-message.ts';
 
@@ -9,7 +10,7 @@ export const unpin = defineCommand('unpin', {
   code: 45,
   fields: { message },
   sender: 'account',
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.pins,
   decide(state, caller, { message: id }) {
     const target = findReactableMessage(state, caller, id);
     if (isRefusal(target)) return target;

@@ -1,13 +1,14 @@
 import { defineCommand, done } from '../rules/command.ts';
 import { text } from '../schema/field.ts';
 import { fault } from '../schema/line.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /** Removes a browser's push subscription. */
 export const unpush = defineCommand('unpush', {
   code: 64,
   fields: { address: text },
   sender: 'account',
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.pushNotifications,
   decide: (state, { index, name }, { address }) =>
     done(
       'push-ended',

@@ -1,5 +1,6 @@
 import { defineCommand, done, isRefusal } from '../rules/command.ts';
 import { message, text } from '../schema/field.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { findVisibleMessage } from './visible-message.ts';
 
 /**
@@ -10,7 +11,7 @@ export const unreact = defineCommand('unreact', {
   code: 43,
   fields: { message, emoji: text },
   sender: 'account',
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.repliesAndReactions,
   decide(state, caller, { message: id, emoji }) {
     const target = findVisibleMessage(state, caller, id);
     if (isRefusal(target)) return target;

@@ -1,5 +1,6 @@
 import { defineQuery } from '../views/query.ts';
 import { fault } from '../schema/line.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 const BYTES = /^(?:0|[1-9][0-9]{0,14})$/;
 
@@ -14,7 +15,7 @@ export const upload = defineQuery<'upload', { readonly bytes: number }>('upload'
     rest !== null && BYTES.test(rest.trim())
       ? { bytes: Number(rest) }
       : fault('upload takes the size of the file in bytes, as in upload|81234'),
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.files,
   help: { coveredBy: 'file|#lobby|ID|caption' }, // Explained in that command's help.
   slashCommand: null,
   answer: 'by-node',

@@ -8,6 +8,7 @@ import { membershipIn, type Room } from '../state/conversation.ts';
 import { nameKey } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
 import { WELCOME, welcomeRooms } from '../state/settings-and-hooks.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /**
  * Joins a new account to the welcome rooms. Interactive clients send this after creating an account, and bots
@@ -17,7 +18,7 @@ export const welcome = defineCommand('welcome', {
   code: 54,
   fields: {},
   sender: 'account',
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.welcomeRooms,
   needsSpaceFor: 'line', // Refused while the history has no space for another entry.
   decide(state, caller) {
     const names = state.people.personOf(caller.index).isBot ? [] : welcomeRooms(state);

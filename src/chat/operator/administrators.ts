@@ -1,17 +1,17 @@
 /* The operator commands that grant and revoke an administrator's role. `commands/administer.ts` uses it. */
 
-import { VERSION_WITH_ADMINISTRATORS } from '../newest-version.ts';
 import { changeNothing, refuse } from '../rules/command.ts';
 import { refuseHookBot } from '../rules/rooms.ts';
 import { text } from '../schema/field.ts';
 import { operatorResult } from '../state/result.ts';
 import { NO_PASSWORD } from '../state/settings-and-hooks.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { revokeInvitationsBy } from './invite.ts';
 import { defineOperatorCommand, withAccount } from './operator-command.ts';
 
 /** Grants the role. Anybody can log in to an account without a password, so such an account is refused. */
 export const grantAdmin = defineOperatorCommand('grant-admin', {
-  sinceVersion: VERSION_WITH_ADMINISTRATORS,
+  sinceVersion: VERSION_WITH.administrators,
   fields: { name: text },
   decide: withAccount((state, account) => {
     const { index, name, passwordHash } = account;
@@ -38,7 +38,7 @@ export const grantAdmin = defineOperatorCommand('grant-admin', {
 
 /** Revokes the role, and the user's open invitations to sign up. */
 export const revokeAdmin = defineOperatorCommand('revoke-admin', {
-  sinceVersion: VERSION_WITH_ADMINISTRATORS,
+  sinceVersion: VERSION_WITH.administrators,
   fields: { name: text },
   decide: withAccount((state, { index, name }) => {
     const person = state.people.personOf(index);

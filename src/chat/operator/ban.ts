@@ -1,6 +1,6 @@
-import { VERSION_WITH_ADMINISTRATORS, VERSION_WITH_WITHDRAWALS } from '../newest-version.ts';
 import { endLogins } from '../rules/logins.ts';
 import { text } from '../schema/field.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { revokeInvitationsBy } from './invite.ts';
 import {
   withAccount,
@@ -21,7 +21,7 @@ export const ban = defineOperatorCommand('ban', {
       isAdministrator: false,
     };
 
-    const revoked = state.rules < VERSION_WITH_WITHDRAWALS ? [] : revokeInvitationsBy(state, account.index);
+    const revoked = state.rules < VERSION_WITH.withdrawals ? [] : revokeInvitationsBy(state, account.index);
     return {
       changes: [{ kind: 'setPerson', person }, ...revoked, ...endLogins(account, 'operator', null)],
       note,
@@ -37,7 +37,7 @@ export const ban = defineOperatorCommand('ban', {
   toFields: ({ name, reason }) => ({ name, note: reason }),
   formatReply: ({ subject, webhooks, ownedRooms, rules }) => {
     const remedy =
-      rules < VERSION_WITH_ADMINISTRATORS
+      rules < VERSION_WITH.administrators
         ? 'Deleting the account passes them to other members.'
         : 'To choose a new owner: npx --no conclave rooms owner ROOM NAME';
     return (

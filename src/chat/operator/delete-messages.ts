@@ -1,8 +1,8 @@
-import { VERSION_WITH_DELETION_BY_DATE } from '../newest-version.ts';
 import { refuse } from '../rules/command.ts';
 import { whole } from '../schema/field.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 import { isoTime } from '../text/search-terms.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { defineOperatorCommand, time } from './operator-command.ts';
 
 /** A time as an operator types it: only the day, if it is midnight in UTC. */
@@ -16,7 +16,7 @@ export const messageCount = (count: number): string => (count === 1 ? '1 message
  * `found`.
  */
 export const deleteMessages = defineOperatorCommand('delete-messages', {
-  sinceVersion: VERSION_WITH_DELETION_BY_DATE,
+  sinceVersion: VERSION_WITH.deletionByDate,
   fields: { beforeMs: whole, found: whole },
   decide(state, { beforeMs, found }) {
     const day = dayOf(beforeMs);

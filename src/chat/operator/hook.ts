@@ -4,6 +4,7 @@ import { findRoom } from '../rules/rooms.ts';
 import { digest, text } from '../schema/field.ts';
 import { isBeingImported } from '../state/conversation.ts';
 import { hookOf } from '../state/settings-and-hooks.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { toOperatorOutcome, defineOperatorCommand, requiredText } from './operator-command.ts';
 
 /**
@@ -11,7 +12,7 @@ import { toOperatorOutcome, defineOperatorCommand, requiredText } from './operat
  * webhook's URL. `key` is the digest of that code.
  */
 export const hook = defineOperatorCommand('hook', {
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.webhooks,
   fields: { room: text, name: text, key: digest },
   decide(state, { room: roomName, name, key }, _source, operator) {
     const room = findRoom(state, roomName);

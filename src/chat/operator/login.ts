@@ -4,7 +4,6 @@
  * stays empty, and `switchService` reuses the stored settings, or returns null if there are none.
  */
 
-import { VERSION_WITH_ADMINISTRATORS } from '../newest-version.ts';
 import { refuse } from '../rules/command.ts';
 import { refuseHookBot } from '../rules/rooms.ts';
 import { text, whole, word } from '../schema/field.ts';
@@ -19,6 +18,7 @@ import {
   secretInFile,
 } from './operator-command.ts';
 import { mailKey } from '../state/people.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 const STATES = ['on', 'off'] as const;
 /** An https URL without credentials, query or fragment. */
@@ -54,7 +54,7 @@ function redirectAdvice(pages: readonly string[]): string {
  * client secret is stored in the replicated state, like the secrets for push notifications.
  */
 export const login = defineOperatorCommand('login', {
-  sinceVersion: 5,
+  sinceVersion: VERSION_WITH.loginSettings,
   fields: {
     login: word(...STATES),
     issuer: text,
@@ -115,7 +115,7 @@ export const login = defineOperatorCommand('login', {
 
 /** Sets whether accounts that are linked to the provider may still log in with a password. */
 export const requireSso = defineOperatorCommand('require-sso', {
-  sinceVersion: VERSION_WITH_ADMINISTRATORS,
+  sinceVersion: VERSION_WITH.requiredSso,
   fields: { required: word(...STATES) },
   decide: (state, { required }) =>
     required === 'on' && !isOn(state, 'login')
@@ -151,7 +151,7 @@ const serverParameter: Parameter<string> = {
 
 /** Sets the mail server that nodes use, or turns email off. */
 export const mail = defineOperatorCommand('mail', {
-  sinceVersion: 5,
+  sinceVersion: VERSION_WITH.loginSettings,
   fields: { mail: word(...STATES), server: text, from: text, user: text, password: text },
   decide(state, { mail, ...details }) {
     const { server, from } = details;
@@ -191,7 +191,7 @@ export const mail = defineOperatorCommand('mail', {
 
 /** Assigns an email address to an account. The first single sign-on with this address gets the account. */
 export const address = defineOperatorCommand('address', {
-  sinceVersion: 5,
+  sinceVersion: VERSION_WITH.loginSettings,
   fields: { name: text, mail: text },
   decide: withAccount((state, account, { mail }) => {
     const { index } = account;

@@ -12,6 +12,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import { findAccount, type AuditKind } from '../state/people.ts';
 import type { OwnedRooms, PeopleViews } from '../views/people-views.ts';
 import type { Account } from '../state/records.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /** The outcome of a successful operator command. It is recorded in the audit log. */
 export interface OperatorOutcome {
@@ -116,8 +117,8 @@ interface OperatorCommandSpec<F extends Codecs, Path extends string, Params exte
   ) => OperatorOutcome | Decision<never>;
 
   /**
-   * The version of the rules that introduced the command. Defaults to `FIRST_VERSION`. Operators are not
-   * offered the command before that version is released.
+   * The version of the rules that introduced the command. Defaults to the first with operator commands.
+   * Operators are not offered the command before that version is released.
    */
   readonly sinceVersion?: number;
   /** The HTTP method of the command's route. */
@@ -173,9 +174,6 @@ interface OperatorCommandSpec<F extends Codecs, Path extends string, Params exte
   ) => string;
 }
 
-/** The first version of the rules that has operator commands. */
-const FIRST_VERSION = 3;
-
 /**
  * A declared operator command. Its argument types are erased, so that different commands fit in one table.
  */
@@ -209,7 +207,7 @@ export const defineOperatorCommand = <
 >(
   kind: Kind,
   declared: OperatorCommandSpec<F, Path, Params>,
-): DeclaredOperatorCommand<Kind, F> => ({ kind, sinceVersion: FIRST_VERSION, ...declared });
+): DeclaredOperatorCommand<Kind, F> => ({ kind, sinceVersion: VERSION_WITH.operatorCommands, ...declared });
 
 /**
  * Wraps the rule of an operator command that names an account, and refuses the command if the account does

@@ -1,14 +1,14 @@
-import { VERSION_WITH_ADMINISTRATORS } from '../newest-version.ts';
 import { refuse } from '../rules/command.ts';
 import { findRoom, refuseAsOwner, roomLine } from '../rules/rooms.ts';
 import { text } from '../schema/field.ts';
 import { isBeingImported } from '../state/conversation.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { withRoomPrefix } from './hook.ts';
 import { defineOperatorCommand, requiredText, withAccount } from './operator-command.ts';
 
 /** The operator command that makes a member the owner of a room. */
 export const owner = defineOperatorCommand('owner', {
-  sinceVersion: VERSION_WITH_ADMINISTRATORS,
+  sinceVersion: VERSION_WITH.administrators,
   fields: { room: text, name: text },
   decide: withAccount((state, account, { room: roomName }) => {
     const room = findRoom(state, roomName);

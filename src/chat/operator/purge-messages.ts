@@ -5,6 +5,7 @@ import { isoTime } from '../text/search-terms.ts';
 import { withRoomPrefix } from './hook.ts';
 import { withAccount, optionalText, defineOperatorCommand, time } from './operator-command.ts';
 import { operatorResult } from '../state/result.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /**
  * The operator command to purge an account's messages. Its stored kind is `unsay`. It
@@ -12,7 +13,7 @@ import { operatorResult } from '../state/result.ts';
  * the matching messages first, and passes the count as `found`.
  */
 export const purgeMessages = defineOperatorCommand('unsay', {
-  sinceVersion: 5,
+  sinceVersion: VERSION_WITH.purges,
   fields: { name: text, room: text, sinceMs: whole, found: whole },
   decide: withAccount((state, account, { room: roomName, sinceMs, found }) => {
     const room = roomName === '' ? null : findRoom(state, roomName);

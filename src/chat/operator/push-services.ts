@@ -1,6 +1,7 @@
 import { refuse } from '../rules/command.ts';
 import { text } from '../schema/field.ts';
 import { PUSH_SERVICES } from '../state/settings-and-hooks.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { defineOperatorCommand, type Parameter } from './operator-command.ts';
 
 const MAX_SERVICES = 10;
@@ -17,7 +18,7 @@ const servicesParameter: Parameter<string> = {
  * private addresses.
  */
 export const pushServices = defineOperatorCommand('push-services', {
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.pushNotifications,
   fields: { services: text },
   decide(_state, { services }) {
     const names = services.split(/[ ,]+/).filter((it) => it !== '');

@@ -1,6 +1,7 @@
 import { refuse } from '../rules/command.ts';
 import { text, word } from '../schema/field.ts';
 import { PUSH, PUSH_CONTACT } from '../state/settings-and-hooks.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { optionalText, oneOfWords, defineOperatorCommand } from './operator-command.ts';
 
 const STATES = ['on', 'off'] as const;
@@ -9,7 +10,7 @@ const CONTACT = /^(mailto:[^\s@]{1,64}@[^\s@]{1,250}|https:\/\/\S{1,250})$/;
 
 /** Turns push notifications on or off. `contact` is where push services can report problems. */
 export const push = defineOperatorCommand('push', {
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.pushNotifications,
   fields: { push: word(...STATES), contact: text },
   decide(_state, { push, contact }) {
     if (contact !== '' && !CONTACT.test(contact)) return refuse('no-contact', contact);

@@ -1,12 +1,12 @@
 import { changeNothing } from '../rules/command.ts';
 import { text } from '../schema/field.ts';
-import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
 import { withAccount, defineOperatorCommand } from './operator-command.ts';
 import { operatorResult } from '../state/result.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /** Removes an account's picture. The user can set another one, unless the account is banned. */
 export const removePicture = defineOperatorCommand('remove-picture', {
-  sinceVersion: VERSION_WITH_COMMENTS,
+  sinceVersion: VERSION_WITH.profilePictures,
   fields: { name: text },
   decide: withAccount((state, { index, name }) =>
     state.pictures.has(index)

@@ -1,7 +1,6 @@
 import { changeNothing } from '../rules/command.ts';
 import { list, optional, text } from '../schema/field.ts';
 import { group } from '../schema/group.ts';
-import { VERSION_WITH_SHARED_SETTINGS } from '../newest-version.ts';
 import type { Change } from '../state/changes/change.ts';
 import {
   MAX_SHARED,
@@ -12,6 +11,7 @@ import {
 } from '../state/settings-and-hooks.ts';
 import { defineOperatorCommand } from './operator-command.ts';
 import { operatorResult } from '../state/result.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /** The longest note for the audit log, in characters. */
 const MAX_NOTE_LENGTH = 500;
@@ -36,7 +36,7 @@ export const sharedSettingChange = ({
  * `transport/http/admin/settings-routes.ts` validates them.
  */
 export const settings = defineOperatorCommand('settings', {
-  sinceVersion: VERSION_WITH_SHARED_SETTINGS,
+  sinceVersion: VERSION_WITH.sharedSettings,
   fields: { values: list(group('sharedSetting', { name: text, value: optional(text) })) },
   decide(state, { values }) {
     const updated = new Map(sharedSettings(state));

@@ -1,5 +1,5 @@
-import { VERSION_WITH_WITHDRAWALS } from '../newest-version.ts';
 import { text } from '../schema/field.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { revokeInvitationsBy } from './invite.ts';
 import { withAccount, defineOperatorCommand } from './operator-command.ts';
 
@@ -9,7 +9,7 @@ export const unban = defineOperatorCommand('unban', {
   decide: withAccount((state, { index }) => {
     const before = state.people.personOf(index);
     // The ban voided the user's invitations to rooms. They stay void, because they hold the old count.
-    const isCounted = before.ban !== null && state.rules >= VERSION_WITH_WITHDRAWALS;
+    const isCounted = before.ban !== null && state.rules >= VERSION_WITH.withdrawals;
     const liftedBans = before.liftedBans + (isCounted ? 1 : 0);
     const person = { ...before, ban: null, isBanByAdministrator: false, liftedBans };
 

@@ -3,12 +3,13 @@ import { CLUSTER_OPERATOR, deleteHook } from '../rules/hooks.ts';
 import { findRoom } from '../rules/rooms.ts';
 import { text } from '../schema/field.ts';
 import { hookOf } from '../state/settings-and-hooks.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { withRoomPrefix } from './hook.ts';
 import { toOperatorOutcome, defineOperatorCommand } from './operator-command.ts';
 
 /** The operator command that deletes a webhook in any room. Its messages stay. */
 export const unhook = defineOperatorCommand('unhook', {
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.webhooks,
   fields: { room: text, name: text },
   decide(state, { room: roomName, name }, _source, operator) {
     const room = findRoom(state, roomName);

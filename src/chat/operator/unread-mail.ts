@@ -6,10 +6,10 @@
 
 import { otherSide } from '../state/conversation.ts';
 import type { ConversationIndex } from '../ids.ts';
-import { VERSION_WITH_DEPARTURES } from '../newest-version.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { Account } from '../state/records.ts';
 import type { MailboxEntry } from '../state/changes/mailbox.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /**
  * Selects an account's undelivered direct messages: those in its mailbox (`kept`), or those that it sent to
@@ -20,7 +20,7 @@ export type UnreadMail = (typeof UNREAD_MAIL)[number];
 
 /** The maximum number of messages that one command removes. The command is repeated to remove more. */
 export const MAX_CLEARED = 5_000;
-/** The smaller limit that replaces `MAX_CLEARED` from the rules version `VERSION_WITH_DEPARTURES` on. */
+/** The smaller limit that replaces `MAX_CLEARED` from the rules version `VERSION_WITH.departures` on. */
 const MAX_CLEARED_IN_STEPS = 500;
 /** A command scans no further conversation once it has scanned this many lines. */
 const MAX_SCANNED = 50_000;
@@ -32,7 +32,7 @@ export function unreadOf(
   account: Readonly<Account>,
   direction: UnreadMail,
 ): readonly MailboxEntry[] {
-  const max = state.rules < VERSION_WITH_DEPARTURES ? MAX_CLEARED : MAX_CLEARED_IN_STEPS;
+  const max = state.rules < VERSION_WITH.departures ? MAX_CLEARED : MAX_CLEARED_IN_STEPS;
   if (direction === 'kept')
     return account.mailbox.after(0, max).map((message) => ({ account: account.index, message }));
 

@@ -1,6 +1,7 @@
 import { refuse } from '../rules/command.ts';
 import { text } from '../schema/field.ts';
 import { MAX_WELCOME_ROOMS, WELCOME } from '../state/settings-and-hooks.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { defineOperatorCommand, type Parameter } from './operator-command.ts';
 
 const ROOM = /^#[A-Za-z0-9_.-]{1,32}$/;
@@ -14,7 +15,7 @@ const roomsIn = (text: string): readonly string[] => text.split(/[ ,]+/).filter(
 
 /** Sets the rooms that new accounts join. */
 export const welcome = defineOperatorCommand('welcome', {
-  sinceVersion: 4,
+  sinceVersion: VERSION_WITH.welcomeRooms,
   fields: { rooms: text },
   decide(_state, { rooms }) {
     const names = roomsIn(rooms);

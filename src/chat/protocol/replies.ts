@@ -10,7 +10,6 @@
  */
 
 import type { AccountIndex, MessageId, NodeId } from '../ids.ts';
-import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
 import type { ActivityMarks } from '../state/activity-marks-and-pictures.ts';
 import type { ConversationViews } from '../views/conversation-views.ts';
 import { type ChatResult, type Done, type Message, type Refused } from '../state/result.ts';
@@ -25,6 +24,7 @@ import { counted } from '../views/query.ts';
 import type { LoggedOutBecause } from '../state/records.ts';
 import { ACCOUNT_CREATED, LOGGED_IN, SENDS, inBrackets } from '../text/read-replies.ts';
 import { REASON_PREFIX, REFUSALS, refusalText, type ReplyCode } from '../text/refusals.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /**
  * The machine-readable outcome of sending a message. `state` is part of the protocol: `pushed` to its
@@ -376,7 +376,7 @@ export const historyNotice = ({ historyDays, historyLines }: ConversationLimits)
  * at login, and when the device may have missed a change.
  */
 export const statusNotices = (account: AccountIndex, views: ConversationViews): string =>
-  views.rules < VERSION_WITH_COMMENTS
+  views.rules < VERSION_WITH.reportedVersion
     ? ''
     : `!rules|${views.rules}\n${activityMarksNotice(views.activityMarks(account))}`;
 /**

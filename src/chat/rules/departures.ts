@@ -3,11 +3,11 @@
  * "departure" record for the account, and the leader submits `depart` commands.
  */
 
-import { VERSION_WITH_DEPARTURES } from '../newest-version.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { memberOf } from '../state/conversation.ts';
 import type { Account } from '../state/records.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { leaveChanges } from './rooms.ts';
 
 type DeletedAccount = Pick<Account, 'index' | 'name'>;
@@ -29,7 +29,7 @@ export function leaveSomeRooms(state: ChatState, deleted: DeletedAccount): reado
   const { conversations } = state;
   const roomsPerStep = Math.max(1, Math.ceil(conversations.limits.roomsOfAccount / STEPS_FOR_ALL_ROOMS));
   const maxRooms = Math.min(MAX_ROOMS_PER_STEP, roomsPerStep);
-  const isInSteps = state.rules >= VERSION_WITH_DEPARTURES;
+  const isInSteps = state.rules >= VERSION_WITH.departures;
 
   let roomCount = 0;
   let membershipCount = 0;

@@ -4,7 +4,6 @@
  */
 
 import type { AccountIndex } from '../ids.ts';
-import { VERSION_WITH_RICH_POSTS } from '../newest-version.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 import type { Room } from '../state/conversation.ts';
@@ -19,6 +18,7 @@ import {
   isHookName,
   servesRoom,
 } from '../state/settings-and-hooks.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { changeNothing, refuse, type Decision } from './command.ts';
 import { refuseIfFull } from './limits.ts';
 import { NO_LINE_MS, addMember, deleteHookChanges, doneInRoom, latestLineMs, roomLine } from './rooms.ts';
@@ -68,7 +68,7 @@ export function makeHook(
   const inThisRoom = named !== null && servesRoom(state, named.hook, room.index) ? named : null;
 
   const isFromAnotherRoom = inThisRoom === null && named?.hook.key === key;
-  if (isFromAnotherRoom && state.rules >= VERSION_WITH_RICH_POSTS)
+  if (isFromAnotherRoom && state.rules >= VERSION_WITH.multiRoomWebhooks)
     return refuseUnlessCreator(caller, named.hook, name) ?? addRoom(state, room, named.bot);
 
   // A post finds its webhook by the code alone, so no other webhook may have the code.

@@ -9,9 +9,9 @@ import type { ChatState } from '../state/chat-state.ts';
 import type { ChatResult } from '../state/result.ts';
 import { changeNothing, refuse, type Decision } from './command.ts';
 import type { AccountIndex } from '../ids.ts';
-import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
 import type { Account } from '../state/records.ts';
 import { needsTrimming } from '../state/retention.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /**
  * The fraction by which the state may exceed its limit, so that commands that free space can still store
@@ -159,7 +159,8 @@ export function checkGroupQuota(
 
   const createdCount = conversations.groupsCreatedBy(account);
   const isAtLimit =
-    rules >= VERSION_WITH_COMMENTS && createdCount >= GROUPS_PER_ROOM * conversations.limits.roomsOfAccount;
+    rules >= VERSION_WITH.groupLimitByCreator &&
+    createdCount >= GROUPS_PER_ROOM * conversations.limits.roomsOfAccount;
 
   return isAtLimit || isUsedUp(createdCount, quota(limit - conversations.groupCount, limit, ROOMS_FACTOR))
     ? refuse('too-many-talks-begun', '', createdCount)

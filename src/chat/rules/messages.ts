@@ -29,7 +29,7 @@ import {
 } from './rooms.ts';
 import { messageId, type AccountIndex, type MessageId } from '../ids.ts';
 import type { Change } from '../state/changes/change.ts';
-import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { mayReadBeforeVersion4 } from './older-rules.ts';
 
 /**
@@ -196,7 +196,7 @@ export function setBlock<const Action extends 'blocked' | 'unblocked'>(
   if (action === 'unblocked') updated = endBlocks(state, oldBlocks, (account) => account === person.index);
 
   // From version 6 on, ended blocks are not dropped to stay within the limit. A new block is refused instead.
-  const keepsEndedBlocks = state.rules >= VERSION_WITH_COMMENTS;
+  const keepsEndedBlocks = state.rules >= VERSION_WITH.lastingBlocks;
   const blocks = pruneBlocks(state, updated, keepsEndedBlocks ? Infinity : limit);
   const refusal = keepsEndedBlocks && isNewBlock ? refuseIfTooManyBlocks(state, blocks.length, limit) : null;
   if (refusal !== null) return refusal;

@@ -9,7 +9,6 @@
  */
 
 import { messageId, type AccountIndex, type MessageId } from '../ids.ts';
-import { VERSION_WITH_COMMENTS, VERSION_WITH_WITHDRAWALS } from '../newest-version.ts';
 import { timeOfLine } from '../state/changes/lines.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -29,6 +28,7 @@ import type { Account } from '../state/records.ts';
 import { done, isRefusal, refuse, type Decision, type CommandSource } from './command.ts';
 import { isRoomVisible } from '../state/conversation-tables.ts';
 import { hooksOfRoom, type Hook } from '../state/settings-and-hooks.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { GROUPS_PER_ROOM } from './limits.ts';
 
 type ReadonlyAccount = Readonly<Account>;
@@ -149,7 +149,7 @@ export function withdrawInvitations(
   { index: room, memberships }: Readonly<Room>,
   inviters: ReadonlySet<AccountIndex>,
 ): readonly Change[] {
-  if (rules < VERSION_WITH_WITHDRAWALS) return [];
+  if (rules < VERSION_WITH.withdrawals) return [];
 
   const changes: Change[] = [];
   for (const [account, it] of memberships) {
@@ -173,7 +173,7 @@ export function makeSpaceForOutsider(
   if (outsiders < roomMembers || membershipIn(state, room, outsider) !== undefined) return [];
 
   // There is no space. An invitation whose sender was banned or deleted is void, so its record can go.
-  const accounts = state.rules < VERSION_WITH_WITHDRAWALS ? [] : Array.from(room.memberships.keys());
+  const accounts = state.rules < VERSION_WITH.withdrawals ? [] : Array.from(room.memberships.keys());
   const voided = accounts.filter((it) => membershipIn(state, room, it) === undefined);
   if (outsiders - voided.length >= roomMembers) return refuse('room-full', room.name, roomMembers);
   return voided.map((account) => ({ kind: 'setMembership', room: room.index, account, membership: null }));
@@ -356,7 +356,7 @@ export function refuseIfTooManyRooms(
 ): Decision<never> | null {
   // From version 6 on, only the group conversations that the account created count. Otherwise others could
   // use up its limit.
-  if (kind === 'groups' && state.rules >= VERSION_WITH_COMMENTS) return null;
+  if (kind === 'groups' && state.rules >= VERSION_WITH.groupLimitByCreator) return null;
 
   // Group conversations are counted apart from rooms, and have a higher limit.
   const { roomsOfAccount } = state.conversations.limits;

@@ -9,7 +9,7 @@ import type { AccountIndex } from '../ids.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { StoredFile } from '../state/message-metadata.ts';
-import { VERSION_WITH_SPENT_UPLOADS } from '../state/spent-uploads.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { refuse, type Decision } from './command.ts';
 
 /** The uploader of a command's files, and the cluster time at which their oldest upload ticket was issued. */
@@ -17,7 +17,7 @@ export const uploadTicket = added(group('ticket', { account, clusterMs: whole })
 export type CommandTicket = ValueOf<typeof uploadTicket>;
 
 export const TICKET_EXTENSION = {
-  sinceVersion: VERSION_WITH_SPENT_UPLOADS,
+  sinceVersion: VERSION_WITH.spentUploads,
   isUsedBy: ({ ticket }: { readonly ticket?: CommandTicket }) => ticket !== undefined,
   ifUnsupported: 'this cluster does not record upload tickets yet',
 };
@@ -32,7 +32,7 @@ export function spendTicket(
   files: readonly StoredFile[],
   ticket: CommandTicket,
 ): readonly Change[] | Decision<never> {
-  if (rules < VERSION_WITH_SPENT_UPLOADS) return [];
+  if (rules < VERSION_WITH.spentUploads) return [];
 
   const spent = files.find(({ id }) => spentUploads.has(sender, id));
   if (spent !== undefined) return refuse('file-sent', spent.name);

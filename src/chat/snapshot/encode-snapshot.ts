@@ -13,21 +13,8 @@ import { NO_MESSAGE, type MessageId } from '../ids.ts';
 import type { FrozenState } from '../state/chat-state.ts';
 import type { FrozenMessages } from '../state/messages/message-store.ts';
 import { chatResult } from '../state/result.ts';
-import {
-  FIRST_WITH_APPS,
-  FIRST_WITH_METADATA,
-  FORMAT,
-  ITEM_TARGET_BYTES,
-  ITEM,
-  PIECE_BYTES,
-  WITH_ADMINISTRATORS,
-  WITH_APPS,
-  WITH_CONVERSATIONS,
-  WITH_FLAGS,
-  WITH_METADATA,
-  WITH_PEOPLE,
-} from './snapshot-format.ts';
-import { VERSION_WITH_ADMINISTRATORS, VERSION_WITH_COMMENTS } from '../newest-version.ts';
+import { ITEM_TARGET_BYTES, ITEM, PIECE_BYTES } from './snapshot-format.ts';
+import { snapshotFormatOf } from '../version-table.ts';
 import { signed } from '../schema/field.ts';
 import { Pair, Room, block, membershipField } from '../state/conversation.ts';
 import { ConversationScalars, Hour, type FrozenConversations } from '../state/conversation-tables.ts';
@@ -184,19 +171,9 @@ function beginItem(writer: ByteWriter, kind: number): void {
   writer.byte(kind);
 }
 
-/** The oldest snapshot format that can represent this state, so that older releases can still read it. */
-function oldestFormatFor({ rules, conversations, people }: FrozenState): number {
-  if (people.countedFrom === NO_MESSAGE)
-    return conversations.firstLine === NO_MESSAGE ? FORMAT : WITH_CONVERSATIONS;
-  if (rules < FIRST_WITH_METADATA) return WITH_PEOPLE;
-  if (rules < FIRST_WITH_APPS) return WITH_METADATA;
-  if (rules < VERSION_WITH_COMMENTS) return WITH_APPS;
-  return rules < VERSION_WITH_ADMINISTRATORS ? WITH_FLAGS : WITH_ADMINISTRATORS;
-}
-
 function writeHead(writer: ByteWriter, state: FrozenState): void {
   const { rules, limits: chatLimits, nameList, messages, clientUses, hash } = state;
-  writer.byte(oldestFormatFor(state));
+  writer.byte(snapshotFormatOf(rules));
   writer.whole(rules);
   limits.write(writer, chatLimits);
   writer.whole(nameList.length);

@@ -1,14 +1,6 @@
 /*
- * The layout of the chat's snapshots, their format numbers from the oldest (`FORMAT`) to the newest, and
- * `ItemSplitter`, which finds the items in a snapshot that is being read.
- */
-
-import { ConversationScalars, Hour } from '../state/conversation-tables.ts';
-import { Pair, Room } from '../state/conversation.ts';
-import { PeopleScalars } from '../state/people.ts';
-import { Account, Client, Connection } from '../state/records.ts';
-
-/**
+ * The layout of the chat's snapshots, and `ItemSplitter`, which finds the items in one that is being read.
+ *
  * A snapshot is a stream of items, cut into pieces of 32 KiB regardless of item boundaries. An item is its
  * length in bytes, a kind, and the fields of that kind. Derived data (sessions, indexes, counts) is left out,
  * so that a snapshot can hardly contradict itself. The items come in this order:
@@ -27,32 +19,16 @@ import { Account, Client, Connection } from '../state/records.ts';
  * The head holds the hash of the frozen state, which the restored state must match. A message enters that
  * hash with the digest stored in its record. Its text is covered by the checksums of the pieces.
  */
-export const FORMAT = 3;
 
-/** The format of a state that has conversations. Each message records which conversation it belongs to. */
-export const WITH_CONVERSATIONS = 4;
+import { ConversationScalars, Hour } from '../state/conversation-tables.ts';
+import { Pair, Room } from '../state/conversation.ts';
+import { PeopleScalars } from '../state/people.ts';
+import { Account, Client, Connection } from '../state/records.ts';
+import { VERSIONS } from '../version-table.ts';
 
-/** The format of a state that also has `Person` records. */
-export const WITH_PEOPLE = 5;
-
-/** The format that adds message metadata, and the other records of the same version of the rules. */
-export const WITH_METADATA = 6;
-/** The version of the rules that introduced these items. */
-export const FIRST_WITH_METADATA = 4;
-
-/**
- * The format that adds group conversations, app passwords, single sign-on, email, and the data of imports and
- * room operators.
- */
-export const WITH_APPS = 7;
-/** The version of the rules that introduced the data of `WITH_APPS`. */
-export const FIRST_WITH_APPS = 5;
-
-/** The format that adds flags on lines, and the records and fields of version 6 of the rules. */
-export const WITH_FLAGS = 8;
-
-/** The format that adds the records and fields of version 7 of the rules. */
-export const WITH_ADMINISTRATORS = 9;
+/** The formats that this program reads. Each version of the rules has one. */
+export const OLDEST_FORMAT = Math.min(...VERSIONS.map((it) => it.snapshotFormat));
+export const NEWEST_FORMAT = Math.max(...VERSIONS.map((it) => it.snapshotFormat));
 
 /** Half of the largest piece that Raft accepts, so that writing or reading one takes a millisecond or two. */
 export const PIECE_BYTES = 32 * 1_024;

@@ -10,7 +10,7 @@ import { ByteReader, UnreadableBytesError } from '../bytes/byte-reader.ts';
 import { UnknownRulesError } from '../versions.ts';
 import { nodeId, type StateRestore } from '../../base/ordered-log.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { FORMAT, ITEM, ItemSplitter, SnapshotError, WITH_ADMINISTRATORS } from './snapshot-format.ts';
+import { ITEM, ItemSplitter, NEWEST_FORMAT, OLDEST_FORMAT, SnapshotError } from './snapshot-format.ts';
 import { limits, newNodeRecord, nodeFact } from '../state/records.ts';
 import { AccountBuilder, ClientBuilder, ConnectionBuilder } from './restored-accounts.ts';
 import { ConversationBuilder, MessageBuilder } from './restored-conversations.ts';
@@ -273,9 +273,9 @@ class StateBuilder {
 
   #readHead(reader: ByteReader): void {
     const format = reader.byte();
-    if (format < FORMAT || format > WITH_ADMINISTRATORS) {
+    if (format < OLDEST_FORMAT || format > NEWEST_FORMAT) {
       throw new SnapshotError(
-        `its format is ${format}, and this program reads formats ${FORMAT} to ${WITH_ADMINISTRATORS}`,
+        `its format is ${format}, and this program reads formats ${OLDEST_FORMAT} to ${NEWEST_FORMAT}`,
       );
     }
 

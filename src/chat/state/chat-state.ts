@@ -65,8 +65,8 @@ import { Level, blockFact, conversationFact, levelKey, membershipFact } from './
 import { MessageStore, type FrozenMessages } from './messages/message-store.ts';
 import { StateHash } from '../schema/state-hash.ts';
 import type { ColdStore } from '../../base/cold-store.ts';
-import { VERSION_WITH_HISTORY_ON_DISK } from '../newest-version.ts';
 import { asBytes } from '../bytes/byte-writer.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /** The limits before the cluster is created, which allow nothing. */
 const NO_LIMITS: ChatLimits = {
@@ -251,7 +251,7 @@ export class ChatState {
    * keep on disk. The index of history and the messages' metadata always count.
    */
   get exemptBytes(): number {
-    if (this.rules < VERSION_WITH_HISTORY_ON_DISK) return 0;
+    if (this.rules < VERSION_WITH.historyOnDisk) return 0;
     return Math.min(this.conversations.history.lineBytes, MAX_EXEMPT_FACTOR * this.limits.stateBytes);
   }
 
@@ -363,7 +363,7 @@ export function recomputeHash(state: FrozenState): string {
 export function recomputeBytes(state: FrozenState): number {
   const { messages, conversations, rules } = state;
   const bytes = sumOfFacts(state).bytes + messages.chunkBytes + state.nameList.chunkBytes;
-  if (rules < VERSION_WITH_HISTORY_ON_DISK || conversations.firstLine === NO_MESSAGE) return bytes;
+  if (rules < VERSION_WITH.historyOnDisk || conversations.firstLine === NO_MESSAGE) return bytes;
 
   let historyBytes = 0;
   for (const { id, start, end } of messages.records())

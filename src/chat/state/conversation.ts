@@ -35,9 +35,9 @@ import {
   type MessageId,
   type MessageIdOrNone,
 } from '../ids.ts';
-import { VERSION_WITH_WITHDRAWALS } from '../newest-version.ts';
 import { version } from './records.ts';
 import type { Fact } from '../schema/state-hash.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import type { ChatState } from './chat-state.ts';
 
 /** A direct conversation or a room. */
@@ -297,7 +297,7 @@ export function membershipIn(
   account: AccountIndex,
 ): RoomMembership | undefined {
   const membership = room.memberships.get(account);
-  if (membership?.kind !== 'invited' || membership.by === undefined || rules < VERSION_WITH_WITHDRAWALS)
+  if (membership?.kind !== 'invited' || membership.by === undefined || rules < VERSION_WITH.withdrawals)
     return membership;
 
   // A ban voids the invitation even after it is lifted. The sender's count of lifted bans then differs from

@@ -5,14 +5,14 @@
  */
 
 import { messageId, type ConversationIndex, type MessageId } from '../ids.ts';
-import { VERSION_WITH_WHOLE_PINS } from '../newest-version.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import type { ChatState } from './chat-state.ts';
 import { pinsOf } from './message-metadata.ts';
 import { FLAG } from './messages/message-codec.ts';
 
 /** The lines that a pin on this line would protect, ascending. A removed line splits its message. */
 export function linesPinnedWith({ rules, messages }: ChatState, id: MessageId): readonly MessageId[] {
-  if (rules < VERSION_WITH_WHOLE_PINS) return [id];
+  if (rules < VERSION_WITH.wholePins) return [id];
 
   const isContinued = (line: number): boolean => {
     const flags = messages.lineHead(messageId(line))?.flags ?? 0;
@@ -39,7 +39,7 @@ export function isProtected(state: ChatState, conversation: ConversationIndex, i
  */
 export function protectedLines(state: ChatState, conversation: ConversationIndex): readonly MessageId[] {
   const pinned = pinsOf(state, conversation);
-  if (pinned.length === 0 || state.rules < VERSION_WITH_WHOLE_PINS) return pinned;
+  if (pinned.length === 0 || state.rules < VERSION_WITH.wholePins) return pinned;
 
   // The key is the list of pins itself. Each change of the pins replaces that list, and so misses the cache.
   const cache = state.conversations.protectedByPins;

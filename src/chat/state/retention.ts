@@ -16,7 +16,6 @@ import { Hour } from './conversation-tables.ts';
 import { dropExpired, dropLine, trimToLineLimit } from './changes/lines.ts';
 import { dropPin, hasTooManyFiles, evictFiles } from './message-metadata.ts';
 import { isProtected, linesPinnedWith } from './pinned-lines.ts';
-import { VERSION_WITH_FLOODERS, VERSION_WITH_WHOLE_PINS } from '../newest-version.ts';
 import {
   NO_MESSAGE,
   conversationIndex,
@@ -25,6 +24,7 @@ import {
   type ConversationIndex,
   type MessageId,
 } from '../ids.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import type { ChatState } from './chat-state.ts';
 import type { SenderUsage } from './sender-usage.ts';
 
@@ -92,7 +92,7 @@ export function trim(state: ChatState): void {
   const exceeded = exceededLimit(state);
   if (exceeded === null) return;
   const maxDrops = isNearlyFull(state) ? MAX_DROPS : GRADUAL_DROPS;
-  if (state.rules >= VERSION_WITH_FLOODERS && trimFlooders(state, exceeded, maxDrops)) return;
+  if (state.rules >= VERSION_WITH.flooders && trimFlooders(state, exceeded, maxDrops)) return;
 
   // Take from a flooded conversation if there is one, and otherwise the oldest lines of all.
   if (trimFloodedConversation(state, exceeded, maxDrops) === 0)
@@ -231,7 +231,7 @@ export function unpin(
   dropPin(state, conversation, message);
   const parts = linesPinnedWith(state, message);
   dropExpired(state, parts);
-  if (state.rules >= VERSION_WITH_WHOLE_PINS)
+  if (state.rules >= VERSION_WITH.wholePins)
     trimToLineLimit(state, conversation, state.conversations.limits.historyLines, parts.length);
 }
 

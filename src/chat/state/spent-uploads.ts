@@ -14,7 +14,6 @@ import type { AccountIndex } from '../ids.ts';
 import type { ChatState } from './chat-state.ts';
 import type { StoredTables } from './containers/stored-tables.ts';
 
-export const VERSION_WITH_SPENT_UPLOADS = 7;
 /** A ticket permits an upload for 12 hours, and the upload can be sent for 12 more. */
 export const SPENT_FOR_MS = 24 * 3_600_000;
 /** The most IDs that are kept for one account. Each new one rehashes them all. */

@@ -15,11 +15,6 @@ import {
   type ConversationIndex,
   type MessageId,
 } from '../ids.ts';
-import {
-  VERSION_WITH_HISTORY_ON_DISK,
-  VERSION_WITH_IMPORTS,
-  VERSION_WITH_IMPORT_UPDATES,
-} from '../newest-version.ts';
 import { importedEnd } from '../state/changes/imported.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import {
@@ -35,6 +30,7 @@ import {
 import { UPLOAD_KEY, fileLimits, isPinned, type MessageMetadata } from '../state/message-metadata.ts';
 import { isText, type StoredLine } from '../state/messages/message-codec.ts';
 import { roomEventIn, type RoomEvent } from '../text/room-events.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /** An account in an export. */
 export interface PersonForExport {
@@ -266,12 +262,12 @@ export class ExportViews {
   }
 
   get supportsImports(): boolean {
-    return this.#state.rules >= VERSION_WITH_IMPORTS;
+    return this.#state.rules >= VERSION_WITH.imports;
   }
 
   /** Whether a repeated import can revoke rights and append newer messages. */
   get supportsImportUpdates(): boolean {
-    return this.#state.rules >= VERSION_WITH_IMPORT_UPDATES;
+    return this.#state.rules >= VERSION_WITH.importUpdates;
   }
 
   /** Everything that an import needs to know before it begins. */
@@ -290,7 +286,7 @@ export class ExportViews {
 
     return {
       takes: this.supportsImports,
-      ...(this.#state.rules >= VERSION_WITH_HISTORY_ON_DISK && { isTextExempt: true }),
+      ...(this.#state.rules >= VERSION_WITH.historyOnDisk && { isTextExempt: true }),
       ...(this.supportsImportUpdates && { takesUpdates: true }),
       history: conversations.history.messages,
       fileBytes: this.#state.files.bytes,

@@ -8,7 +8,7 @@ import {
   type FileChanges,
   type StoredFile,
 } from '../state/message-metadata.ts';
-import { VERSION_WITH_SPENT_UPLOADS } from '../state/spent-uploads.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { creatorOf } from './hook-view.ts';
 
 /**
@@ -33,7 +33,7 @@ export class FileViews {
 
   /** The cluster time for a new upload ticket. Undefined while the rules do not check tickets. */
   get ticketClusterMs(): number | undefined {
-    return this.#state.rules < VERSION_WITH_SPENT_UPLOADS ? undefined : Math.floor(this.#state.atMs);
+    return this.#state.rules < VERSION_WITH.spentUploads ? undefined : Math.floor(this.#state.atMs);
   }
 
   /** Whether the rules refuse this upload ticket for good, because its file was sent or may have been. */

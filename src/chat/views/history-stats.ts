@@ -4,9 +4,9 @@
  */
 
 import { conversationIndex } from '../ids.ts';
-import { VERSION_WITH_HISTORY_ON_DISK } from '../newest-version.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { HISTORY_SHARE, MAX_EXEMPT_FACTOR, NEARLY_FULL } from '../state/retention.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 const HOUR_MS = 3_600_000;
 const HOURS_A_DAY = 24;
@@ -104,7 +104,7 @@ function spaceLeft(state: ChatState): Pick<HistoryStats, 'linesLeft' | 'limitedB
   const { limits, messages, exemptBytes } = state;
   const { messages: lines, bytes } = state.conversations.history;
   const isMeasurable = lines >= MIN_LINES_TO_MEASURE;
-  const isExempt = state.rules >= VERSION_WITH_HISTORY_ON_DISK;
+  const isExempt = state.rules >= VERSION_WITH.historyOnDisk;
 
   // What one more line counts against the memory limit. Once history is on disk, its text is exempt.
   const assumed = isExempt ? { line: 0, index: USUAL_INDEX_BYTES } : { line: USUAL_LINE_BYTES, index: 0 };

@@ -1,8 +1,8 @@
 import { NO_MESSAGE, messageId, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
-import { VERSION_WITH_RICH_POSTS } from '../newest-version.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { isText } from '../state/messages/message-codec.ts';
 import { servesRoom, type Hook } from '../state/settings-and-hooks.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { MessageReader } from './message-reader.ts';
 
 /** What a node looks up for the holder of a webhook's code. It has no texts, because a code cannot read. */
@@ -29,7 +29,7 @@ export const hookView = (state: ChatState, hook: Hook): HookView => ({
   bot: { index: hook.account, name: state.accounts.get(hook.account)?.name ?? '' },
   creator: creatorOf(hook),
   ban: state.people.personOf(hook.account).ban,
-  hasRichPosts: state.rules >= VERSION_WITH_RICH_POSTS,
+  hasRichPosts: state.rules >= VERSION_WITH.richPosts,
   firstRoom: hook.room,
   hasSeveralRooms: state.hookRoomsOf.count(hook.account) > 0,
   findRoom: (name, index) => findServedRoom(state, hook, name, index as ConversationIndex),

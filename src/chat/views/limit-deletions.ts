@@ -4,10 +4,10 @@
  */
 
 import { conversationIndex } from '../ids.ts';
-import { VERSION_WITH_HISTORY_ON_DISK } from '../newest-version.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { pinsOf } from '../state/message-metadata.ts';
 import { HISTORY_SHARE, MAX_EXEMPT_FACTOR, NEARLY_FULL } from '../state/retention.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 const HOUR_MS = 3_600_000;
 const MEGABYTE = 2 ** 20;
@@ -91,7 +91,7 @@ function* sendersOverQuota({ accounts, files }: ChatState, limitBytes: number): 
 function shareThatFits(state: ChatState, limitBytes: number): number {
   const { bytes, lineBytes } = state.conversations.history;
   // Text that is stored on disk is exempt from the limit, up to `MAX_EXEMPT_FACTOR` times the limit.
-  const exemptBytes = state.rules >= VERSION_WITH_HISTORY_ON_DISK ? lineBytes : 0;
+  const exemptBytes = state.rules >= VERSION_WITH.historyOnDisk ? lineBytes : 0;
   const fittingShare = (total: number, space: number): number =>
     Math.min(space / (total - exemptBytes), (space + MAX_EXEMPT_FACTOR * limitBytes) / total);
 

@@ -5,7 +5,6 @@
  */
 
 import type { Pausing } from '../../base/cold-store.ts';
-import { VERSION_WITH_SHARED_SETTINGS } from '../newest-version.ts';
 import { logOut } from '../rules/logins.ts';
 import { NO_MESSAGE, accountIndex, conversationIndex, type AccountIndex } from '../ids.ts';
 import { SCAN_COMPLETE, Turn } from '../state/budgets.ts';
@@ -43,6 +42,7 @@ import type { HookSummary } from './conversation-types.ts';
 import { hookSummary } from './room-views.ts';
 import { endOfQuietHours } from '../text/quiet-hours.ts';
 import { foldForSearch } from '../text/search-terms.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { writtenBy, type AuthoredLines, type WrittenQuery } from './authored-lines.ts';
 
 /** A webhook, for an operator. */
@@ -128,7 +128,7 @@ export class PeopleViews {
 
   /** The cluster-wide settings. Null if the cluster's version of the rules does not support them. */
   get sharedSettings(): ReadonlyMap<string, string> | null {
-    return this.rules < VERSION_WITH_SHARED_SETTINGS ? null : sharedSettings(this.#state);
+    return this.rules < VERSION_WITH.sharedSettings ? null : sharedSettings(this.#state);
   }
 
   get registration(): Registration {

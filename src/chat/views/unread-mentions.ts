@@ -11,10 +11,10 @@
 
 import type { Pausing } from '../../base/cold-store.ts';
 import { NO_MESSAGE, type ConversationIndex, type MessageId } from '../ids.ts';
-import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
 import { budgets } from '../state/budgets.ts';
 import { FLAG } from '../state/messages/message-codec.ts';
 import { isUnread, type ReadEntries } from '../text/unread.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import type { ActivityIndex, ActivityIndexer } from './activity-index.ts';
 import { asReceived, isSettled, readEntriesOf, visibleText } from './activity.ts';
 import type { ChatSummary, Line } from './conversation-types.ts';
@@ -61,7 +61,7 @@ export function* withUnreadMentions(
   if (notifications === null || state.conversations.table.get(room)?.kind !== 'room') return summary;
 
   const isForEmail = counts === 'unseen';
-  const addsComments = isForEmail && state.rules >= VERSION_WITH_COMMENTS;
+  const addsComments = isForEmail && state.rules >= VERSION_WITH.comments;
   const query = { room, summary, entries: readEntriesOf(reader), isForEmail, addsComments };
 
   // Most summaries are right, and must not wait for the index.

@@ -4,7 +4,6 @@
  * checks: small functions that return one sentence per problem, and nothing if all is well.
  */
 
-import { VERSION_WITH_ADMINISTRATORS } from '../../chat/newest-version.ts';
 import type { UnlinkedAccounts, WebhookSummary } from '../../chat/views/people-views.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
 import type { ConfigError } from '../../config/config-error.ts';
@@ -30,6 +29,7 @@ import { unreportedFaults } from './status.ts';
 import { compareSecrets, restartHints, secretHints, upgradeHints } from './status-hints.ts';
 import { filesText, lackingText } from '../../status/file-copies.ts';
 import { joinWithAnd } from '../../base/join-with-and.ts';
+import { VERSION_WITH } from '../../chat/version-table.ts';
 
 /** Long, because the node itself waits for external services. */
 const EXTERNAL_TIMEOUT_MS = 30_000;
@@ -158,7 +158,7 @@ async function fetchUnlinked(
   options: ClusterOptions,
 ): Promise<UnlinkedAccounts | null> {
   const isSupported = answers.some(
-    (answer) => answer.kind === 'up' && answer.status.versions.behaviour >= VERSION_WITH_ADMINISTRATORS,
+    (answer) => answer.kind === 'up' && answer.status.versions.behaviour >= VERSION_WITH.administrators,
   );
   return isSupported ? readAsOperator<UnlinkedAccounts>(options, '/login/unlinked').catch(() => null) : null;
 }

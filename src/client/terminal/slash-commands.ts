@@ -15,7 +15,7 @@ import {
   type SlashCommand,
 } from '../../chat/rules/command.ts';
 import { commandWordOf } from '../../chat/schema/line.ts';
-import { NEWEST } from '../../chat/newest-version.ts';
+import { NEWEST, VERSION_WITH } from '../../chat/version-table.ts';
 import { namesInList } from '../../chat/text/read-replies.ts';
 import { escapeText } from '../../chat/text/visible-text.ts';
 import type { ClientReply } from '../client-types.ts';
@@ -66,7 +66,7 @@ const FORMS: readonly KnownForm[] = [
   ...PROTOCOL_REQUESTS.flatMap(({ sinceVersion, protocol }) =>
     slashCommandsOf(protocol.slashCommand).map((it) => ({ sinceVersion, ...it })),
   ),
-  ...LOCAL_COMMANDS.map((it) => ({ ...it, sinceVersion: 1 })),
+  ...LOCAL_COMMANDS.map((it) => ({ ...it, sinceVersion: VERSION_WITH.accounts })),
 ].filter(({ sinceVersion }) => sinceVersion <= NEWEST);
 
 /** Returns the command word, such as `/invite` for `/invite NAME`. */
@@ -86,7 +86,8 @@ export function findForm(verb: string, rest: string): KnownForm | undefined {
 
 const CONVERSATION_COMMANDS: ReadonlySet<string> = new Set(
   PROTOCOL_REQUESTS.filter(
-    ({ sinceVersion, protocol }) => sinceVersion > 1 && protocol.scope === 'conversations',
+    ({ sinceVersion, protocol }) =>
+      sinceVersion >= VERSION_WITH.conversations && protocol.scope === 'conversations',
   ).map(({ protocol }) => commandWordOf(protocol.syntax)),
 );
 
@@ -127,10 +128,10 @@ const HELP_FOOTER = 'Tab completes names. Pasted text is sent as one message. //
  * @param as the kind of client, which is `program` if the cluster supports neither rooms nor history.
  */
 export function helpFor(as: 'program' | 'device', requestedPage = ''): string {
-  if (as === 'program')
-    return [...FORMS.filter(({ sinceVersion }) => sinceVersion === 1).map(helpLine), '', HELP_FOOTER].join(
-      '\n',
-    );
+  if (as === 'program') {
+    const forms = FORMS.filter(({ sinceVersion }) => sinceVersion < VERSION_WITH.conversations);
+    return [...forms.map(helpLine), '', HELP_FOOTER].join('\n');
+  }
 
   const page = HELP_PAGES.find((it) => it === requestedPage.toLowerCase()) ?? 'talk';
   const others = HELP_PAGES.filter((it) => it !== page).flatMap((it) => ['', ...pageSummary(it)]);

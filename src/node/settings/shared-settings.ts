@@ -9,7 +9,6 @@ import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Logger } from 'pino';
 import { z } from 'zod';
-import { VERSION_WITH_SHARED_SETTINGS } from '../../chat/newest-version.ts';
 import type { OperatorCommand } from '../../chat/operator/index.ts';
 import { MOVED_FROM } from '../../chat/state/settings-and-hooks.ts';
 import { comparedSettings } from '../../config/load-config.ts';
@@ -26,6 +25,7 @@ import type { AdminSource } from '../../transport/http/admin/admin-source.ts';
 import type { TaskDone } from '../../transport/pipe/submissions.ts';
 import type { Release } from '../release.ts';
 import type { Replication } from '../replication.ts';
+import { VERSION_WITH } from '../../chat/version-table.ts';
 import type { SettingsFile } from './settings-file.ts';
 
 const COPY_RETRY_MS = 1_000;
@@ -89,7 +89,7 @@ export function settingsSource(
     },
 
     // A release whose rules cannot store settings omits this method.
-    ...(rules.length >= VERSION_WITH_SHARED_SETTINGS && {
+    ...(rules.length >= VERSION_WITH.sharedSettings && {
       sharedSettings: () => ({
         stored: currentValues(),
         nodes: replication.node.snapshot().members.map(({ id }) => id),

@@ -2,7 +2,7 @@ import { accountIndex, messageId } from '../../chat/ids.ts';
 import type { ShortResult } from '../../chat/protocol/replies.ts';
 import type { Request } from '../../chat/protocol/requests.ts';
 import { refused, type Refusal } from '../../chat/state/result.ts';
-import { VERSION_WITH_METADATA } from '../../chat/versions.ts';
+import { VERSION_WITH } from '../../chat/version-table.ts';
 import type { Connection } from './connection.ts';
 import type { PipeContext } from './pipe-context.ts';
 
@@ -28,7 +28,7 @@ export function hidePrivateRooms(
 
   // A client can fetch a stored result after it was logged out. Newer rules have stored a refusal that hides
   // what the user could not see. For older rules, such a client counts as an outsider of every room.
-  const loggedOutAs = views.rulesVersion < VERSION_WITH_METADATA ? NO_ACCOUNT : undefined;
+  const loggedOutAs = views.rulesVersion < VERSION_WITH.hiddenRooms ? NO_ACCOUNT : undefined;
   const account = views.connection(node, connection.number)?.account?.index ?? loggedOutAs;
 
   if (OUTSIDER_REFUSALS.has(result.why)) {

@@ -9,7 +9,7 @@ import { describe, expect, it } from 'vitest';
 import { COMMANDS, LOGGED_COMMANDS, PROTOCOL_REQUESTS } from '../../../src/chat/commands/index.ts';
 import { slashCommandsOf } from '../../../src/chat/rules/command.ts';
 import { commandWordOf } from '../../../src/chat/schema/line.ts';
-import { NEWEST } from '../../../src/chat/newest-version.ts';
+import { NEWEST } from '../../../src/chat/version-table.ts';
 import { helpFor as pipeHelpFor, parseLine } from '../../../src/chat/protocol/requests.ts';
 import { LINE_KINDS } from '../../../src/chat/state/messages/message-codec.ts';
 import { REFUSALS } from '../../../src/chat/state/result.ts';

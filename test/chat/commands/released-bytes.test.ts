@@ -4,7 +4,7 @@ import { ByteWriter } from '../../../src/chat/bytes/byte-writer.ts';
 import { decodeCommand, encodeCommand } from '../../../src/chat/command-codec.ts';
 import { LOGGED_COMMANDS } from '../../../src/chat/commands/index.ts';
 import { connectionNumber, messageId } from '../../../src/chat/ids.ts';
-import { NEWEST } from '../../../src/chat/newest-version.ts';
+import { NEWEST } from '../../../src/chat/version-table.ts';
 import { NO_MAIL, REFUSALS, chatResult, type ChatResult } from '../../../src/chat/state/result.ts';
 import { plainly } from '../../support/plain-command.ts';
 import { ALL_COMMANDS, AT_MS, KEY } from './released-commands.ts';

@@ -1,6 +1,6 @@
 /*
- * The message features of version 4 of the rules (`VERSION_WITH_METADATA`): replies, notices, reactions, pins
- * and files. `VERSION_WITH_PEOPLE` is version 3, and `behaviourChanged(n)` upgrades to version n.
+ * The message features of version 4 of the rules: replies, notices, reactions, pins and files.
+ * `behaviourChanged(n)` upgrades to version n.
  *
  * `users.do(name, command)` applies a command as that user, and `users.history(name)` returns the lines that
  * they see in #hall. A reply has its parent's ID in `about`. The command `found` creates a room, and `erase`
@@ -10,7 +10,7 @@
 import { describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { messageId } from '../../../src/chat/ids.ts';
-import { RULES, VERSION_WITH_METADATA, VERSION_WITH_PEOPLE } from '../../../src/chat/versions.ts';
+import { RULES } from '../../../src/chat/versions.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { send, type Chat, type TestConnection } from '../harness.ts';
@@ -18,6 +18,7 @@ import { copyOf } from '../snapshot/snapshot-helpers.ts';
 import { NamedUsers } from './named-users.ts';
 import { searchAll } from '../views/search-all.ts';
 import { withoutYielding } from '../../../src/base/work.ts';
+import { VERSION_WITH } from '../../../src/chat/version-table.ts';
 
 const DAY_MS = 86_400_000;
 /** Connection number 0 stands for the node itself, which submits operator and maintenance commands. */
@@ -39,7 +40,7 @@ const block = (name: string): CommandBody => ({ kind: 'block', name });
 
 /** Ann owns #hall, bob is a member, and cleo is in no room. Every command also checks the state hash. */
 class HallUsers extends NamedUsers {
-  constructor(version = VERSION_WITH_METADATA, limits: Partial<ChatLimits> = {}) {
+  constructor(version = VERSION_WITH.messageMetadata, limits: Partial<ChatLimits> = {}) {
     super(['ann', 'bob', 'cleo'], { version, limits: { storedMessages: 10_000, ...limits } });
     this.do('ann', { kind: 'found', room: '#hall', entry: 'open', shows: 'joining' });
     this.do('bob', { kind: 'join', room: '#hall' });
@@ -76,11 +77,11 @@ const MORE_PEOPLE = ['dora', 'emil', 'finn', 'gina', 'hugo', 'ida'];
 
 describe('an upgrade to version 4', () => {
   it('counts mentions in messages that were already unread', () => {
-    const users = new HallUsers(VERSION_WITH_PEOPLE);
+    const users = new HallUsers(VERSION_WITH.people);
     users.do('ann', send('#hall', '@bob tea?'));
     const hall = () => users.views.chatByName(users.account('bob'), '#hall');
     expect(hall()).toMatchObject({ unread: 1, notifications: null });
-    users.chat.machine.behaviourChanged(VERSION_WITH_METADATA);
+    users.chat.machine.behaviourChanged(VERSION_WITH.messageMetadata);
     expect(hall()).toMatchObject({ unread: 1, notifications: { mentions: 1 } });
   });
 });
@@ -296,7 +297,7 @@ describe('message metadata', () => {
   });
 
   it('counts toward the memory for history, also after restoring a snapshot', () => {
-    const users = new HallUsers(VERSION_WITH_METADATA, { stateBytes: 300_000 });
+    const users = new HallUsers(VERSION_WITH.messageMetadata, { stateBytes: 300_000 });
     const sendAndReact = (chat: Chat, count: number): void => {
       for (let n = 0; n < count; n += 1) {
         chat.do(users.connectionOf('ann'), send('#hall', 'cake'));
@@ -312,11 +313,11 @@ describe('message metadata', () => {
   });
 
   it('hides a message that a blocked user edited, even if the edit predates version 4', () => {
-    const users = new HallUsers(VERSION_WITH_PEOPLE);
+    const users = new HallUsers(VERSION_WITH.people);
     const [first, second] = [users.say('bob', send('#hall', 'one')), users.say('bob', send('#hall', 'two'))];
     users.do('ann', block('bob'));
     users.do('bob', edit(first, 'worse'));
-    users.chat.machine.behaviourChanged(VERSION_WITH_METADATA);
+    users.chat.machine.behaviourChanged(VERSION_WITH.messageMetadata);
     users.do('bob', edit(second, 'worse'));
     const editedLines = () => users.history('ann').filter(({ id }) => id === first || id === second);
     expect(editedLines()).toMatchObject([{ kind: 'deleted' }, { kind: 'deleted' }]);
@@ -329,7 +330,7 @@ describe('message metadata', () => {
 it.each([reply(4, 'x'), notice('#hall', 'x'), react(4), unreact(4), pin(4), unpin(4)])(
   '$kind is unreadable under version 3 of the rules',
   (body) => {
-    const users = new HallUsers(VERSION_WITH_PEOPLE);
+    const users = new HallUsers(VERSION_WITH.people);
     const hash = users.chat.machine.stateHash();
     expect(users.do('ann', body)).toEqual({ kind: 'unreadable' });
     expect(users.chat.machine.stateHash()).toBe(hash);

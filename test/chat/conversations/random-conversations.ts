@@ -6,9 +6,10 @@ import { Chat, n1, n2, type TestConnection } from '../harness.ts';
 import { randomPeople } from '../people/random-people.ts';
 import { randomLog, TIGHT_LIMITS, type RawStep, type Step } from '../random-log.ts';
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
-import { RULES, VERSION_WITH_METADATA, VERSION_WITH_PEOPLE, type Rules } from '../../../src/chat/versions.ts';
+import { RULES, type Rules } from '../../../src/chat/versions.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
+import { VERSION_WITH } from '../../../src/chat/version-table.ts';
 import { ModelChecker } from './model-checker.ts';
 
 /** Conversation limits that are low enough for random logs to reach. */
@@ -198,7 +199,7 @@ export class ModelCheckedChat {
 
   /** Upgrades from version 3 to 4. */
   upgradeToVersion4(): void {
-    this.chat.machine.behaviourChanged(VERSION_WITH_METADATA);
+    this.chat.machine.behaviourChanged(VERSION_WITH.messageMetadata);
     this.checker.model.enableVersion4();
   }
 
@@ -211,7 +212,7 @@ export class ModelCheckedChat {
 
   /** Upgrades from version 2 to 3. */
   upgradeToVersion3(): void {
-    this.chat.machine.behaviourChanged(VERSION_WITH_PEOPLE);
+    this.chat.machine.behaviourChanged(VERSION_WITH.people);
     this.checker.model.enableVersion3();
   }
 }

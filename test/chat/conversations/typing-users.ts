@@ -4,7 +4,7 @@ import { conversationReply } from '../../../src/chat/protocol/replies.ts';
 import { parseLine } from '../../../src/chat/protocol/requests.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { n1 } from '../harness.ts';
-import { NEWEST } from '../../../src/chat/newest-version.ts';
+import { NEWEST } from '../../../src/chat/version-table.ts';
 import { withTicket } from '../../support/with-ticket.ts';
 import { NamedUsers } from './named-users.ts';
 

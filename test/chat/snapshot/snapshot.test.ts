@@ -13,6 +13,7 @@ import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { messageId } from '../../../src/chat/ids.ts';
 import { RULES } from '../../../src/chat/versions.ts';
 import { snapshotPieces } from '../../../src/chat/snapshot/encode-snapshot.ts';
+import { NEWEST_FORMAT } from '../../../src/chat/snapshot/snapshot-format.ts';
 import { Chat, collect, create, hello, loggedInClient, login, n1, n2, send, textsOf } from '../harness.ts';
 import { copyOf, concatPieces, piecesOf, restore, drainSnapshot } from './snapshot-helpers.ts';
 
@@ -97,9 +98,9 @@ describe('ChatMachine restore', () => {
 
   it('refuses an unknown format, and reports its number', () => {
     const bytes = emptySnapshot();
-    bytes[2] = 10; // the format
+    bytes[2] = NEWEST_FORMAT + 1; // the format
     expect(() => restore(new ChatMachine(), [bytes])).toThrowError(
-      'the snapshot of the chat cannot be restored: its format is 10, and this program reads formats 3 to 9',
+      `the snapshot of the chat cannot be restored: its format is ${NEWEST_FORMAT + 1}, and this program reads formats 3 to ${NEWEST_FORMAT}`,
     );
   });
 

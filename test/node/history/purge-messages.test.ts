@@ -25,7 +25,7 @@ import { checkConversations } from '../../chat/conversations/conversation-invari
 import { checkedLogin, delivered, n1, type TestConnection } from '../../chat/harness.ts';
 import { copyOf } from '../../chat/snapshot/snapshot-helpers.ts';
 import { withoutYielding } from '../../../src/base/work.ts';
-import { NEWEST } from '../../../src/chat/newest-version.ts';
+import { NEWEST } from '../../../src/chat/version-table.ts';
 
 type PurgeCommand = Extract<OperatorCommand, { readonly kind: 'unsay' }>;
 const START_MS = 1_700_000_000_000;

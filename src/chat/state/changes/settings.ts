@@ -4,11 +4,11 @@
  */
 
 import { NO_MESSAGE } from '../../ids.ts';
-import { VERSION_WITH_COMMENTS } from '../../newest-version.ts';
 import type { ChatState } from '../chat-state.ts';
 import type { ConversationLimits } from '../conversation.ts';
 import type { ChatLimits } from '../records.ts';
 import type { Hook, HookRoom, Setting, Subscription } from '../settings-and-hooks.ts';
+import { VERSION_WITH } from '../../version-table.ts';
 
 /**
  * Switches to a version of the rules (the code that decides commands). For each newly enabled feature, it
@@ -23,7 +23,7 @@ export function setRules(
   const { conversations, people } = state;
   state.rules = change.version;
   // From version 6 on, clients are sent the version along with the history limits.
-  if (change.version >= VERSION_WITH_COMMENTS) state.pendingChanges.historyLimits();
+  if (change.version >= VERSION_WITH.reportedVersion) state.pendingChanges.historyLimits();
 
   if (change.withMetadata && conversations.metadataFrom === NO_MESSAGE)
     conversations.metadataFrom = state.nextMessage;

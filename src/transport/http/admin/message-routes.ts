@@ -3,7 +3,7 @@
 import type { FastifyInstance } from 'fastify';
 import { z } from 'zod';
 import { runView } from '../../../base/run-view.ts';
-import { NEWEST } from '../../../chat/newest-version.ts';
+import { NEWEST } from '../../../chat/version-table.ts';
 import { dayOf, deleteMessages, messageCount } from '../../../chat/operator/delete-messages.ts';
 import { refuse } from '../../../chat/rules/command.ts';
 import { parseUtcTime } from '../../../chat/text/search-terms.ts';

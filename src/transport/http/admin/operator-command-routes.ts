@@ -8,7 +8,7 @@
 import { randomBytes, randomInt } from 'node:crypto';
 import type { FastifyInstance } from 'fastify';
 import { z } from 'zod';
-import { NEWEST } from '../../../chat/newest-version.ts';
+import { NEWEST } from '../../../chat/version-table.ts';
 import { OPERATOR_COMMANDS, type OperatorCommand } from '../../../chat/operator/index.ts';
 import type { DeclaredOperatorCommand, Parameter } from '../../../chat/operator/operator-command.ts';
 import { HOOK_CODE } from '../../../chat/state/settings-and-hooks.ts';

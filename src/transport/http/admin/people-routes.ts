@@ -8,7 +8,7 @@ import { Readable } from 'node:stream';
 import type { FastifyInstance } from 'fastify';
 import { z } from 'zod';
 import { runView } from '../../../base/run-view.ts';
-import { NEWEST, VERSION_WITH_ADMINISTRATORS } from '../../../chat/newest-version.ts';
+import { NEWEST, VERSION_WITH } from '../../../chat/version-table.ts';
 import { shownAuditEntry } from '../../../chat/views/audit-entries.ts';
 import { badRequest } from './admin-bodies.ts';
 import { admits } from './admin-guard.ts';
@@ -90,7 +90,7 @@ function addListRoutes(app: FastifyInstance, requests: PeopleRequests): void {
 
 /** Adds the reads of the accounts that are not linked to single sign-on, and of one account. */
 function addAccountReads(app: FastifyInstance, requests: PeopleRequests, source: PeopleSource): void {
-  if ((source.newestRules ?? NEWEST) >= VERSION_WITH_ADMINISTRATORS)
+  if ((source.newestRules ?? NEWEST) >= VERSION_WITH.administrators)
     app.get('/login/unlinked', admits('operators'), (_request, reply) =>
       requests.handleRead(reply, (views) => runView(views.unlinkedAccounts())),
     );

@@ -1,6 +1,5 @@
 import type { FastifyInstance } from 'fastify';
 import { z } from 'zod';
-import { VERSION_WITH_SHARED_SETTINGS } from '../../../chat/newest-version.ts';
 import { MAX_SHARED } from '../../../chat/state/settings-and-hooks.ts';
 import { visibleText } from '../../../chat/text/visible-text.ts';
 import {
@@ -11,6 +10,7 @@ import {
   withDefaults,
   type SharedValues,
 } from '../../../config/shared-settings.ts';
+import { VERSION_WITH } from '../../../chat/version-table.ts';
 import type { AdminSource } from './admin-source.ts';
 import { send, type AdminReply } from './admin-replies.ts';
 import { admits } from './admin-guard.ts';
@@ -20,7 +20,7 @@ const SettingsBody = z.record(z.string().max(100), z.unknown());
 
 const UPGRADE_NEEDED: AdminReply = {
   code: 'refused',
-  message: `The nodes still take these settings from their files. Once all nodes support version ${VERSION_WITH_SHARED_SETTINGS} of the chat rules, run npx --no conclave upgrade.`,
+  message: `The nodes still take these settings from their files. Once all nodes support version ${VERSION_WITH.sharedSettings} of the chat rules, run npx --no conclave upgrade.`,
 };
 
 /**

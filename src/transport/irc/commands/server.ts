@@ -13,6 +13,7 @@ import { profileOf } from '../conversation-lines.ts';
 import { run } from '../flow.ts';
 import { HOST, NETWORK } from '../irc-context.ts';
 import { MAX_WATCHED } from '../room-list.ts';
+import { VERSION_WITH } from '../../../chat/version-table.ts';
 
 /** Commands for login and capabilities. */
 export const loginCommands: Commands = {
@@ -127,13 +128,13 @@ const NAME_CHARACTERS = 32;
 export const REAL_NAME_CHARACTERS = 64;
 
 /**
- * The mode letters and member prefixes for a version of the rules. Version 5 added `m`, `t` and `v`.
+ * The mode letters and member prefixes for a version of the rules. Posting rights added `m`, `t` and `v`.
  * `withParameter` lists the modes that take a nick or mask.
  */
 const modesForVersion = (
   version: number,
 ): Readonly<Record<'rooms' | 'all' | 'withParameter' | 'prefixes', string>> =>
-  version < 5
+  version < VERSION_WITH.postingRights
     ? { rooms: 'ins', all: 'bions', withParameter: 'bo', prefixes: '(o)@' }
     : { rooms: 'imnst', all: 'bimnostv', withParameter: 'bov', prefixes: '(ov)@+' };
 

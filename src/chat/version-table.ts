@@ -1,0 +1,173 @@
+/*
+ * The table of all versions of the "rules", the code that decides commands (`versions.ts`). A cluster uses
+ * one version at a time, and `conclave upgrade` raises it. Nodes and the chat page both read this table, and
+ * ask for a feature by name: `rules >= VERSION_WITH.pins`.
+ *
+ * To add a version:
+ * 1. Append a row with `isReleased: false` and the next snapshot format. If such a row exists, add your
+ *    feature to it instead. A released version is supported for ever, so features share one.
+ * 2. Make every change in behavior depend on a feature of that row. `commands/topic.ts` shows how.
+ * 3. Test it with `chatWithNextRules()`. Nodes refuse the row's features, and omit them from the help. To try
+ *    them, start a new cluster from `test/support/trial-copy.sh`, whose data may become unreadable later.
+ *
+ * To release it, set `isReleased`. From then on, the row's numbers and rules never change.
+ * 1. Add it to `RELEASED` in `test/chat/version-table.test.ts`, and pin a snapshot of its records, as
+ *    `test/chat/snapshot/golden-version-7.test.ts` does.
+ * 2. Finish the steps "at its release" of each new command and query.
+ * 3. Describe it under "What came with which version" in docs/reference/protocol.md, in
+ *    docs/guides/upgrading.md, and in docs/decisions. Then follow "Releasing" in CONTRIBUTING.md.
+ */
+
+interface Row {
+  readonly version: number;
+  /** The first byte in the head of the version's snapshots (`snapshot/snapshot-format.ts`). */
+  readonly snapshotFormat: number;
+  readonly isReleased: boolean;
+  /** What the version introduced. Later versions keep it. */
+  readonly features: readonly string[];
+}
+
+/** Oldest first. */
+export const VERSIONS = [
+  {
+    version: 1,
+    snapshotFormat: 3,
+    isReleased: true,
+    features: [
+      'accounts',
+      'mailboxes', // Direct messages, which wait there until they are received.
+      'clients', // Programs that send `hello`, and number their commands.
+    ],
+  },
+  {
+    version: 2,
+    snapshotFormat: 4,
+    isReleased: true,
+    features: [
+      'conversations', // Messages stay in a history, and have times and read marks.
+      'rooms',
+      'devices', // Clients that receive all conversations of their account.
+      'edits', // Users edit and delete their own messages.
+      'blocks',
+      'presence',
+    ],
+  },
+  {
+    version: 3,
+    snapshotFormat: 5,
+    isReleased: true,
+    features: [
+      'people', // An account has a `Person`, with its ban and its login code.
+      'registration', // It can be closed, or by invitation.
+      'passwordChanges',
+      'operatorCommands',
+      'quotas', // One account cannot use up a limit that all share.
+    ],
+  },
+  {
+    version: 4,
+    snapshotFormat: 6,
+    isReleased: true,
+    features: [
+      'messageMetadata', // A message's reactions, last edit and file are stored beside it.
+      'repliesAndReactions',
+      'notices', // Messages that bots must not answer.
+      'pins',
+      'files',
+      'profiles',
+      'ranks',
+      'roomSettings',
+      'welcomeRooms',
+      'declinedInvitations',
+      'hiddenRooms', // A refusal does not reveal a room that the caller may not see.
+      'notificationLevels',
+      'pushNotifications',
+      'webhooks',
+      'loginWithPosition', // A device's login says where it goes on reading.
+      'reservedNameAll', // No account can be called `all`, because `@all` mentions everyone.
+      'bansWithoutLogin', // The rules enforce a ban also on an account that needs no login.
+    ],
+  },
+  {
+    version: 5,
+    snapshotFormat: 7,
+    isReleased: true,
+    features: [
+      'groupConversations',
+      'fileReplies',
+      'activity', // The lists of a user's mentions and threads.
+      'markAsUnread',
+      'seenMarks', // `read` can say that the user has seen the messages.
+      'favourites',
+      'doNotDisturb',
+      'postingRights', // Rooms in which only operators and speakers post, or set the topic.
+      'ranksByOperators',
+      'deletionByOperators',
+      'purges', // An operator of the cluster deletes an account's messages.
+      'loginSettings', // App passwords, email and single sign-on.
+      'imports',
+      'changeableLimits', // The chat's limits can change after the cluster was created.
+    ],
+  },
+  {
+    // See docs/decisions/0008-version-6-of-the-rules.md.
+    version: 6,
+    snapshotFormat: 8,
+    isReleased: true,
+    features: [
+      'comments', // Replies that appear only in their thread.
+      'multiFileMessages',
+      'activityMarks', // What a user has read in Activity, and which threads they have muted.
+      'profilePictures',
+      'statusExpiry',
+      'quietHours',
+      'roomDisplayNames',
+      'roomPreviews',
+      'roomInviters', // An invitation to a room stores who sent it.
+      'userInvitations', // Users invite others to sign up.
+      'groupLimitByCreator', // Only the group conversations that an account created count against its limit.
+      'lastingBlocks', // An ended block is never dropped to make space for a new one.
+      'departures', // Deleting an account or its unread messages takes several short commands.
+      'historyOnDisk', // The text of history does not count against the memory limit.
+      'sharedSettings', // The log has the settings that all nodes share.
+      'importUpdates', // Importing a newer export can revoke rights, and append lines after those of users.
+      'reportedVersion', // Nodes tell devices the version of the rules.
+    ],
+  },
+  {
+    // See docs/decisions/0010-version-7-of-the-rules.md.
+    version: 7,
+    snapshotFormat: 9,
+    isReleased: true,
+    features: [
+      'administrators',
+      'requiredSso',
+      'withdrawals', // Banning or removing a user withdraws their invitations.
+      'deletionByDate', // An operator of the cluster deletes the messages from before a day.
+      'wholePins', // A pin protects all lines of a message with several files.
+      'flooders', // The size limits remove a flooder's own lines first.
+      'spentUploads', // An upload can be sent only once.
+      'multiRoomWebhooks',
+      'richPosts', // A webhook can reply in threads, and post files.
+    ],
+  },
+] as const satisfies readonly Row[];
+
+export type Feature = (typeof VERSIONS)[number]['features'][number];
+
+/** The version that introduced each feature. */
+export const VERSION_WITH = Object.fromEntries(
+  VERSIONS.flatMap(({ version, features }) => features.map((feature) => [feature, version])),
+) as Readonly<Record<Feature, number>>;
+
+/** The newest released version. Versions count from 1, and only the last one can be unreleased. */
+export const NEWEST: number = VERSIONS.filter(({ isReleased }) => isReleased).length;
+
+/**
+ * The format of the snapshots that are written under this version. A cluster that is not upgraded thus keeps
+ * writing what its older nodes can read. A version without a row, as tests invent them, gets the last format.
+ */
+export function snapshotFormatOf(version: number): number {
+  const row = VERSIONS.findLast((it) => it.version <= version) ?? VERSIONS[0];
+  return row.snapshotFormat;
+}
