@@ -1,7 +1,7 @@
-import { VERSION_WITH_COMMENTS } from '../../chat/newest-version.ts';
 import { mentions } from '../../chat/text/mentions.ts';
 import { MAX_READ_ENTRIES, NOTHING_READ, isUnread } from '../../chat/text/unread.ts';
 import type { Line } from '../../chat/views/conversation-types.ts';
+import { VERSION_WITH } from '../../chat/version-table.ts';
 import type { IrcSession } from './session.ts';
 
 /** The shortest interval between two receipt PINGs. */
@@ -69,7 +69,7 @@ export class Receipts {
     // A reply has the ID of the message that it answers in `about`.
     const isReplyInRoom = about !== 0 && conversation.startsWith('#');
     if (!isReplyInRoom || session.isMe(from)) return;
-    if (views.rules < VERSION_WITH_COMMENTS) return;
+    if (views.rules < VERSION_WITH.activityMarks) return;
 
     const { readUpTo: upTo, opened: also } = views.activityMarks(account);
     if (!isUnread({ id, isComment: true }, NOTHING_READ, { upTo, also })) return;

@@ -10,6 +10,7 @@ import type { AccountIndex, ClientKey, MessageId } from '../../chat/ids.ts';
 import { replyTo, type ShortResult } from '../../chat/protocol/replies.ts';
 import type { ParsedLine, Request } from '../../chat/protocol/requests.ts';
 import type { LoginProof } from '../../chat/rules/logins.ts';
+import { VERSION_WITH } from '../../chat/version-table.ts';
 import { clientKeyOf } from './secret-hashes.ts';
 import type { Connection, PendingRequest, Steps } from './connection.ts';
 import { guestClientKeyOf } from './guest-ids.ts';
@@ -116,8 +117,8 @@ export class DeviceLogins {
 
   #loginCommand(id: string, proof: LoginProof | AppProof, receivedUpTo: MessageId | 0): CommandBody {
     if (proof.kind === 'app') return { kind: 'log-in-app', id, key: proof.key, after: receivedUpTo };
-    // Before version 4 of the rules (the cluster's feature level), a login cannot carry a position.
-    return this.#service.context.views.rulesVersion < 4
+    // Only `attach` carries a position, and a cluster that is not upgraded may lack that command.
+    return this.#service.context.views.rulesVersion < VERSION_WITH.loginWithPosition
       ? { kind: 'login', id, proof }
       : { kind: 'attach', id, proof, after: receivedUpTo };
   }

@@ -32,7 +32,7 @@ import {
   shownChatLimits,
   type ChatLimitName,
 } from '../../../chat/commands/limits.ts';
-import { NEWEST } from '../../../chat/newest-version.ts';
+import { NEWEST } from '../../../chat/version-table.ts';
 import type { FileLimits } from '../../../chat/state/message-metadata.ts';
 import type { ChatLimitChanges, TaskDone } from '../../pipe/submissions.ts';
 

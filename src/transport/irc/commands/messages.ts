@@ -23,6 +23,7 @@ import { serviceNamed, runService } from './services.ts';
 import { readView, splitList, type Commands, type IrcJob } from './command.ts';
 import type { Line, PageQuery } from '../../../chat/views/conversation-types.ts';
 import type { MessageId } from '../../../chat/ids.ts';
+import { VERSION_WITH } from '../../../chat/version-table.ts';
 
 /** Commands for messages and reactions. */
 export const messageCommands: Commands = {
@@ -48,12 +49,6 @@ export const messageCommands: Commands = {
 
 type Command = 'PRIVMSG' | 'NOTICE';
 type Tags = ReadonlyMap<string, string>;
-
-/**
- * The first version of the chat's rules (the versioned logic of the cluster) with notices, replies and
- * reactions.
- */
-const NOTICES_SINCE_VERSION = 4;
 
 /** Handles `PRIVMSG` and `NOTICE`. */
 function handleMessage(
@@ -92,7 +87,7 @@ function handleMessage(
 
   // Older rules have no notices. Sent as normal messages, they could make two bots reply to each other
   // forever.
-  if (command === 'NOTICE' && session.context.chat.rulesVersion < NOTICES_SINCE_VERSION) return;
+  if (command === 'NOTICE' && session.context.chat.rulesVersion < VERSION_WITH.notices) return;
 
   for (const target of recipients.slice(0, MAX_TARGETS))
     sendTo(session, command, target, chatText, tags, refuse);
@@ -186,7 +181,7 @@ function replyTargetOf(session: IrcSession, target: string, tags: Tags): number 
   const id = Number.parseInt(tags.get('+reply') ?? tags.get('+draft/reply') ?? '', 10);
   if (Number.isNaN(id) || id <= 0) return null;
   session.hasReplied = true;
-  if (session.context.chat.rulesVersion < NOTICES_SINCE_VERSION) return null;
+  if (session.context.chat.rulesVersion < VERSION_WITH.repliesAndReactions) return null;
 
   const line = session.views.line(session.account, id as MessageId);
   const name = session.rooms.find(target)?.name ?? target;

@@ -25,6 +25,7 @@ import { actions, shareReason } from '../reasons.ts';
 import { isOperator } from '../room-list.ts';
 import { splitList, matcherOf, refuse, type Commands, type IrcJob } from './command.ts';
 import type { IrcSession } from '../session.ts';
+import { VERSION_WITH } from '../../../chat/version-table.ts';
 import { MAX_MODES } from './server.ts';
 
 const ROOM_NAME = /^#[A-Za-z0-9_.-]{1,32}$/;
@@ -262,8 +263,8 @@ const UNSUPPORTED_MODES: Readonly<Record<string, string>> = {
   k: 'Room keys are not supported. Use +i to require an invitation',
   l: 'Member limits are not supported. Use +i to require an invitation',
 };
-/** The modes that need version 5 of the chat's rules, which is the versioned logic of the cluster. */
-const VERSION_5_MODES = /[mtv]/;
+/** The modes that say who may post or set the topic. A cluster that is not upgraded may lack them. */
+const POSTING_MODES = /[mtv]/;
 
 /**
  * The modes that a room has, as in `+int`: `i` invitation only, `m` moderated, `n` only members post (always
@@ -319,7 +320,7 @@ function requireSupportedMode(session: IrcSession, room: string, letter: string)
     return false;
   }
 
-  if (VERSION_5_MODES.test(letter) && session.context.chat.rulesVersion < 5) {
+  if (POSTING_MODES.test(letter) && session.context.chat.rulesVersion < VERSION_WITH.postingRights) {
     session.reply('696', room, letter, '*', 'This mode needs a cluster upgrade');
     return false;
   }

@@ -11,6 +11,7 @@ import { invite, kick, mode, topic } from './rooms.ts';
 import { MAX_MODES } from './server.ts';
 import { idOfName } from '../../../chat/state/people.ts';
 import { parseFields } from '../../../client/rooms.ts';
+import { VERSION_WITH } from '../../../chat/version-table.ts';
 
 /*
  * Emulates NickServ and ChanServ, which IRC users and bots expect. Their commands map to chat commands, or
@@ -375,10 +376,16 @@ const CHANSERV_COMMANDS: readonly ServiceCommand[] = [
     words: ['VOICE'],
     usage: '#room [nick]',
     does: 'lets a member post despite +m',
-    since: 5,
+    since: VERSION_WITH.postingRights,
     run: modeCommand('+v'),
   },
-  { words: ['DEVOICE'], usage: '#room [nick]', does: 'undoes VOICE', since: 5, run: modeCommand('-v') },
+  {
+    words: ['DEVOICE'],
+    usage: '#room [nick]',
+    does: 'undoes VOICE',
+    since: VERSION_WITH.postingRights,
+    run: modeCommand('-v'),
+  },
   {
     words: ['KICK'],
     usage: '#room nick [why]',
@@ -398,7 +405,7 @@ const CHANSERV_COMMANDS: readonly ServiceCommand[] = [
     words: ['TALK'],
     usage: 'nick nick',
     does: 'starts a group conversation',
-    since: 5,
+    since: VERSION_WITH.groupConversations,
     run: startGroupConversation,
   },
   { words: ['INFO', 'STATUS'], usage: '#room', does: 'shows the owner and settings', run: roomInfo },
