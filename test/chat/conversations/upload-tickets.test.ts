@@ -7,12 +7,8 @@ import { describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { messageId } from '../../../src/chat/ids.ts';
 import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
-import {
-  VERSION_WITH_SPENT_UPLOADS,
-  MAX_SPENT,
-  SPENT_FOR_MS,
-} from '../../../src/chat/state/spent-uploads.ts';
-import { NEWEST } from '../../../src/chat/newest-version.ts';
+import { MAX_SPENT, SPENT_FOR_MS } from '../../../src/chat/state/spent-uploads.ts';
+import { NEWEST, VERSION_WITH } from '../../../src/chat/version-table.ts';
 import { n1 } from '../harness.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 import { NamedUsers } from './named-users.ts';
@@ -66,7 +62,7 @@ class Uploaders extends NamedUsers {
   /** Sends a file as ann, and deletes it. Returns its ticket. */
   sendAndDelete(kind: Kind, id: string): Ticket {
     const ticket =
-      this.chat.machine.rulesVersion < VERSION_WITH_SPENT_UPLOADS ? undefined : this.ticket('ann');
+      this.chat.machine.rulesVersion < VERSION_WITH.spentUploads ? undefined : this.ticket('ann');
     expect(this.send('ann', kind, id, ticket)).toBe('sent');
     this.do(
       'ann',

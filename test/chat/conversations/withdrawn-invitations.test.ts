@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
-import { NEWEST } from '../../../src/chat/newest-version.ts';
+import { NEWEST } from '../../../src/chat/version-table.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 import { TypingUsersOnVersion5, type TypingUsers } from './typing-users.ts';
 

@@ -6,7 +6,7 @@ import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { accountIndex, messageId } from '../../../src/chat/ids.ts';
 import { totalOf } from '../../../src/chat/views/authored-lines.ts';
 import { purgeMessages } from '../../../src/node/history/purge-messages.ts';
-import { NEWEST } from '../../../src/chat/newest-version.ts';
+import { NEWEST } from '../../../src/chat/version-table.ts';
 import { checkConversations } from '../conversations/conversation-invariants.ts';
 import { collect, delivered, logout, textsOf } from '../harness.ts';
 import { DAY_MS, RetentionChat, START_MS } from './retention-chat.ts';

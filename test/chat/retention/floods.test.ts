@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { workDone } from '../../../src/base/work.ts';
 import { accountIndex, type MessageId } from '../../../src/chat/ids.ts';
 import { SenderUsage } from '../../../src/chat/state/sender-usage.ts';
-import { NEWEST } from '../../../src/chat/newest-version.ts';
+import { NEWEST } from '../../../src/chat/version-table.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 import { delivered } from '../harness.ts';
 import { RetentionChat } from './retention-chat.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { workDone } from '../../../src/base/work.ts';
 import { conversationIndex } from '../../../src/chat/ids.ts';
-import { NEWEST } from '../../../src/chat/newest-version.ts';
+import { NEWEST } from '../../../src/chat/version-table.ts';
 import { delivered } from '../harness.ts';
 import { DAY_MS, RetentionChat } from './retention-chat.ts';
 

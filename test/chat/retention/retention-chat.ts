@@ -4,8 +4,7 @@ import { messageId, type MessageId } from '../../../src/chat/ids.ts';
 import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
-import { VERSION_WITH_SPENT_UPLOADS } from '../../../src/chat/state/spent-uploads.ts';
-import { NEWEST } from '../../../src/chat/newest-version.ts';
+import { NEWEST, VERSION_WITH } from '../../../src/chat/version-table.ts';
 import { NamedUsers } from '../conversations/named-users.ts';
 import { n1 } from '../harness.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
@@ -51,7 +50,7 @@ export class RetentionChat extends NamedUsers {
       file: { id: `f${++this.#files}`, name: text, type: 'text/plain', bytes: 10, checksum: '' },
     }));
     const ticket = { account: this.account(name), clusterMs: this.chat.nowMs };
-    const hasTickets = this.chat.machine.rulesVersion >= VERSION_WITH_SPENT_UPLOADS;
+    const hasTickets = this.chat.machine.rulesVersion >= VERSION_WITH.spentUploads;
     const last = this.views.last + parts.length;
     this.do(name, {
       kind: 'files',

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { PROTOCOL_REQUESTS } from '../../../src/chat/commands/index.ts';
-import { NEWEST } from '../../../src/chat/newest-version.ts';
+import { NEWEST } from '../../../src/chat/version-table.ts';
 import { buildHttpApp, routesOf, type HttpServerOptions } from '../../../src/transport/http/http-server.ts';
 import { COMMANDS as IRC_COMMANDS } from '../../../src/transport/irc/commands/index.ts';
 import { ITINERARY } from './itinerary.ts';

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { SPENT_FOR_MS } from '../../../src/chat/state/spent-uploads.ts';
 import type { FileService } from '../../../src/transport/pipe/files.ts';
 import { RULES } from '../../../src/chat/versions.ts';
-import { NEWEST } from '../../../src/chat/newest-version.ts';
+import { NEWEST } from '../../../src/chat/version-table.ts';
 import { PipeHarness } from './pipe-harness.ts';
 
 const NOW_MS = 2 * SPENT_FOR_MS;
