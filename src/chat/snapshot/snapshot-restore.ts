@@ -15,17 +15,8 @@ import { limits, newNodeRecord, nodeFact } from '../state/records.ts';
 import { AccountBuilder, ClientBuilder, ConnectionBuilder } from './restored-accounts.ts';
 import { ConversationBuilder, MessageBuilder } from './restored-conversations.ts';
 import { Level, memberOf } from '../state/conversation.ts';
-import { Hook, HookRoom, Subscription } from '../state/settings-and-hooks.ts';
-import { ActivityMarks, Picture } from '../state/activity-marks-and-pictures.ts';
-import {
-  AppPassword,
-  AuditEntry,
-  Departure,
-  Invitation,
-  MAX_AUDIT_ENTRIES,
-  PeopleScalars,
-  Person,
-} from '../state/people.ts';
+import { Hook, HookRoom } from '../state/settings-and-hooks.ts';
+import { AuditEntry, Departure, Invitation, MAX_AUDIT_ENTRIES, PeopleScalars } from '../state/people.ts';
 
 /**
  * Builds a new state from the pieces of a snapshot, next to the live one. All the work is done in small
@@ -317,13 +308,9 @@ function readPeople({ people, messages, conversations }: ChatState, reader: Byte
 
 /**
  * Checks that a record is consistent with the rest of the state, by item code. Records that refer to nothing
- * else need no check.
+ * but their owner need no entry, because `isConsistent` checks the owner that their table declares.
  */
 const RECORD_CHECKS: Readonly<Record<number, (state: ChatState, record: never) => boolean>> = {
-  [Person.item]: ({ accounts }, { account }: Person) => accounts.get(account) !== undefined,
-  [AppPassword.item]: ({ accounts }, { account }: AppPassword) => accounts.get(account) !== undefined,
-  [ActivityMarks.item]: ({ accounts }, { account }: ActivityMarks) => accounts.get(account) !== undefined,
-  [Picture.item]: ({ accounts }, { account }: Picture) => accounts.get(account) !== undefined,
   [Departure.item]: ({ accounts }, { account }: Departure) => accounts.get(account) === undefined,
   [Invitation.item]: ({ people }, { number }: Invitation) => number <= people.invitationsEver,
   [AuditEntry.item]: ({ people }, { number }: AuditEntry) =>
@@ -332,27 +319,29 @@ const RECORD_CHECKS: Readonly<Record<number, (state: ChatState, record: never) =
   [Level.item]: ({ accounts, people, conversations }, { account, conversation }: Level) =>
     (accounts.get(account) !== undefined || people.departures.has(account)) &&
     conversations.of(account).includes(conversation),
-  [Hook.item]: ({ accounts, conversations, hooksByKey }, { account, room, key }: Hook) => {
+  [Hook.item]: ({ conversations, hooksByKey }, { account, room, key }: Hook) => {
     const conversation = conversations.table.get(room);
-    return (
-      accounts.get(account) !== undefined &&
-      conversation?.kind === 'room' &&
-      memberOf(conversation, account) !== null &&
-      hooksByKey.count(key) === 1
-    );
+    const isInRoom = conversation?.kind === 'room' && memberOf(conversation, account) !== null;
+    return isInRoom && hooksByKey.count(key) === 1;
   },
   [HookRoom.item]: ({ conversations, hooks }, { account, room }: HookRoom) => {
     const conversation = conversations.table.get(room);
     const isFurtherRoom = (hooks.get(account)?.room ?? room) !== room;
     return isFurtherRoom && conversation?.kind === 'room' && memberOf(conversation, account) !== null;
   },
-  [Subscription.item]: ({ accounts }, { account }: Subscription) => accounts.get(account) !== undefined,
 };
 
 /** Reads a record of one of the state's `StoredTables`. */
 function readRecord(state: ChatState, item: number, reader: ByteReader): void {
-  const table = state.tables.withItem(item);
-  const record = table?.read(reader) ?? null;
-  if (record === null || RECORD_CHECKS[item]?.(state, record as never) === false)
+  const record = state.tables.withItem(item)?.read(reader) ?? null;
+  if (record === null || !isConsistent(state, item, record))
     throw new SnapshotError(`a record of kind ${item} cannot be, or is in it twice`);
+}
+
+/** Whether the record fits the state that was read so far. All accounts precede the records. */
+function isConsistent(state: ChatState, item: number, record: unknown): boolean {
+  const owner = state.tables.withItem(item)?.requiredOwnerOf(record) ?? null;
+  if (owner !== null && state.accounts.get(owner) === undefined) return false;
+
+  return RECORD_CHECKS[item]?.(state, record as never) ?? true;
 }

@@ -117,7 +117,10 @@ export class ChatState {
   /** A logical clock that counts the uses of clients, so that clients can be ordered by their last use. */
   clientUses = 0;
   readonly conversations = new ConversationTables();
-  /** The tables whose hashing and snapshot encoding follow from their record declarations. */
+  /**
+   * The tables whose hashing and snapshot encoding follow from their record declarations. Those with
+   * `ownedByAccount` or `indexedByOwner` lose an account's records when it is deleted.
+   */
   readonly tables = new StoredTables(this.hash);
   readonly people = new PeopleTables(this.tables);
   /** The reactions, last edit and file of each message that has any. */
@@ -127,25 +130,28 @@ export class ChatState {
   /** Derived: the files of messages. */
   readonly files = new FileIndex();
   readonly pins = this.tables.of(Pins, (it) => it.conversation);
-  /** Notification levels and stars, per conversation and account. */
+  /**
+   * Notification levels and stars, per conversation and account. They go when the account leaves the
+   * conversation, which can be later than its deletion, so it does not own them.
+   */
   readonly levels = this.tables.of(Level, (it) => levelKey(it.conversation, it.account));
   /** Webhooks, by their bot accounts. The next two index them by first room and by their code's digest. */
-  readonly hooks = this.tables.of(Hook, (it) => it.account);
+  readonly hooks = this.tables.ownedByAccount(Hook);
   readonly hooksIn = this.hooks.indexedBy((it) => it.room);
   readonly hooksByKey = this.hooks.indexedBy((it) => it.key);
   /** The further rooms of webhooks. */
   readonly hookRooms = this.tables.of(HookRoom, (it) => hookRoomKey(it));
-  readonly hookRoomsOf = this.hookRooms.indexedBy((it) => it.account);
+  readonly hookRoomsOf = this.hookRooms.indexedByOwner((it) => it.account);
   readonly hookRoomsIn = this.hookRooms.indexedBy((it) => it.room);
   /** Browsers' subscriptions to push notifications. */
   readonly subscriptions = this.tables.of(Subscription, (it) => it.address);
-  readonly subscriptionsOf = this.subscriptions.indexedBy((it) => it.account);
+  readonly subscriptionsOf = this.subscriptions.indexedByOwner((it) => it.account);
   readonly settings = this.tables.of(Setting, (it) => it.name);
   /** App passwords. */
   readonly apps = this.tables.of(AppPassword, appKey);
-  readonly appsOf = this.apps.indexedBy((it) => it.account);
-  readonly activityMarks = this.tables.of(ActivityMarks, (it) => it.account);
-  readonly pictures = this.tables.of(Picture, (it) => it.account);
+  readonly appsOf = this.apps.indexedByOwner((it) => it.account);
+  readonly activityMarks = this.tables.ownedByAccount(ActivityMarks);
+  readonly pictures = this.tables.ownedByAccount(Picture);
   readonly picturesByFile = this.pictures.indexedBy((it) => it.file.id);
   readonly spentUploads = new SpentUploads(this.tables);
   /** Derived: who is online. */

@@ -281,12 +281,18 @@ export class PeopleTables implements PeopleScalars {
   readonly unreadBySender = new UnreadBySender();
 
   constructor(tables: StoredTables) {
-    this.persons = tables.of(Person, (it) => it.account);
+    this.persons = tables.ownedByAccount(Person);
     this.bySsoIdentity = this.persons.indexedBy((it) => (it.ssoIdentity === '' ? null : it.ssoIdentity));
     this.byMail = this.persons.indexedBy((it) => (it.mail === '' ? null : mailKey(it.mail)));
     this.administrators = this.persons.indexedBy((it) => (it.isAdministrator ? 0 : null));
+
+    // The operator command `invite` does not check that its `inviter` exists, so released rules can store an
+    // orphan. It is harmless, because `register` refuses an invitation whose inviter is gone.
     this.invitations = tables.of(Invitation, (it) => it.number);
-    this.invitationsBy = this.invitations.indexedBy((it) => (it.inviter === 0 ? null : it.inviter));
+    this.invitationsBy = this.invitations.indexedByOwner((it) => (it.inviter === 0 ? null : it.inviter), {
+      allowsOrphans: true,
+    });
+
     this.auditLog = tables.of(AuditEntry, (it) => it.number);
     this.auditEntriesBy = this.auditLog.indexedBy((it) => it.administrator ?? null);
     this.departures = tables.of(Departure, (it) => it.account);

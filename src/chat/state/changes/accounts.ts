@@ -88,17 +88,13 @@ export function deleteAccount(
   state.accountByNameKey.delete(nameKey(current.name));
   state.nameList.clear(index - 1);
 
-  // Remove the records that belong to it.
+  // Blocks and direct conversations are not in `state.tables`, so they need steps of their own.
   setBlocks(state, { account: index, blocks: [] });
   leavePairs(state, index);
-  state.people.persons.delete(index);
-  state.hooks.delete(index);
-  for (const it of state.hookRoomsOf.of(index)) state.hookRooms.delete(hookRoomKey(it));
-  dropSubscriptions(state, { account: index });
-  dropAppPasswords(state, { account: index });
-  for (const { number } of state.people.invitationsBy.of(index)) state.people.invitations.delete(number);
-  state.activityMarks.delete(index);
+
+  // The picture goes first, because only `setPicture` tells the nodes to delete its file.
   setPicture(state, { account: index, file: null });
+  state.tables.deleteOwnedBy(index);
 }
 
 /** A placeholder for deletions that no connection requested. */

@@ -3,16 +3,29 @@
  * the records of one type, `TableIndex` finds them by another field, and `StoredTables` is the registry of
  * all tables. A record's "fact" is its contribution to the state's hash, and its "item" is its entry in a
  * snapshot.
+ *
+ * A table can declare that accounts own its records, with `ownedByAccount` or `indexedByOwner`. The records
+ * are then deleted with their account, and a snapshot that has one without its account is refused.
  */
 
 import { countEntries } from '../../../base/work.ts';
 import type { ByteReader } from '../../bytes/byte-reader.ts';
 import type { ByteWriter } from '../../bytes/byte-writer.ts';
+import type { AccountIndex } from '../../ids.ts';
 import type { RecordType } from '../../schema/record.ts';
 import type { StateHash } from '../../schema/state-hash.ts';
 import { CowMap, type FrozenMap } from './copy-on-write.ts';
 
 type Key = string | number;
+
+/** Which account owns which records of a table. */
+interface Ownership<V> {
+  /** Null for a record that no account owns. */
+  readonly ownerOf: (record: V) => AccountIndex | null;
+  readonly recordsOf: (account: AccountIndex) => readonly V[];
+  /** Whether a snapshot may have an "orphan": a record whose owner does not exist. */
+  readonly allowsOrphans: boolean;
+}
 
 /**
  * Immutable records of one kind, keyed by one of their fields. The table keeps the state's hash up to date,
@@ -24,6 +37,7 @@ class StoredTable<K extends Key, V> {
   readonly #hash: StateHash;
   readonly #records = new CowMap<K, V>();
   readonly #indexes: TableIndex<Key, K, V>[] = [];
+  #ownership: Ownership<V> | null = null;
 
   constructor(type: RecordType<V, never>, keyOf: (record: V) => K, hash: StateHash) {
     this.#type = type;
@@ -51,6 +65,33 @@ class StoredTable<K extends Key, V> {
     const index = new TableIndex<Field, K, V>(fieldOf, this.#keyOf, (key) => this.#records.get(key));
     this.#indexes.push(index);
     return index;
+  }
+
+  /**
+   * Declares that accounts own the table's records, any number each. Returns the index of the records by
+   * their owner. `ownerOf` returns null for a record that no account owns.
+   */
+  indexedByOwner(
+    ownerOf: (record: V) => AccountIndex | null,
+    { allowsOrphans = false } = {},
+  ): TableIndex<AccountIndex, K, V> {
+    const index = this.indexedBy(ownerOf);
+    this.setOwnership({ ownerOf, recordsOf: (account) => index.of(account), allowsOrphans });
+    return index;
+  }
+
+  setOwnership(ownership: Ownership<V>): void {
+    this.#ownership = ownership;
+  }
+
+  deleteOwnedBy(account: AccountIndex): void {
+    for (const record of this.#ownership?.recordsOf(account) ?? []) this.delete(this.#keyOf(record));
+  }
+
+  /** The account without which a snapshot must not have this record; null if there is none. */
+  requiredOwnerOf(record: V): AccountIndex | null {
+    if (this.#ownership === null || this.#ownership.allowsOrphans) return null;
+    return this.#ownership.ownerOf(record);
   }
 
   /** In no particular order. */
@@ -130,10 +171,18 @@ class FrozenRecords<K extends Key, V> implements FrozenTable {
   }
 }
 
+/** What can be done with a table without knowing the type of its records. */
+interface AnyTable {
+  read(reader: ByteReader): unknown;
+  freeze(): FrozenTable;
+  deleteOwnedBy(account: AccountIndex): void;
+  requiredOwnerOf(record: unknown): AccountIndex | null;
+}
+
 /** All `StoredTable`s of a state, by their item codes. */
 export class StoredTables {
   readonly #hash: StateHash;
-  readonly #tables = new Map<number, Pick<StoredTable<Key, unknown>, 'read' | 'freeze'>>();
+  readonly #tables = new Map<number, AnyTable>();
 
   constructor(hash: StateHash) {
     this.#hash = hash;
@@ -146,8 +195,29 @@ export class StoredTables {
     return table;
   }
 
+  /** Creates a table in which each account owns at most one record. The account is the record's key. */
+  ownedByAccount<V extends { readonly account: AccountIndex }>(
+    type: RecordType<V, never>,
+  ): StoredTable<AccountIndex, V> {
+    const ownerOf = (record: V): AccountIndex => record.account;
+    const table = this.of(type, ownerOf);
+
+    const recordsOf = (account: AccountIndex): readonly V[] => {
+      const record = table.get(account);
+      return record === undefined ? [] : [record];
+    };
+    table.setOwnership({ ownerOf, recordsOf, allowsOrphans: false });
+
+    return table;
+  }
+
+  /** Deletes the records that the account owns, in all tables. */
+  deleteOwnedBy(account: AccountIndex): void {
+    for (const table of this.#tables.values()) table.deleteOwnedBy(account);
+  }
+
   /** The table whose snapshot items have this code. */
-  withItem(code: number): Pick<StoredTable<Key, unknown>, 'read'> | undefined {
+  withItem(code: number): AnyTable | undefined {
     return this.#tables.get(code);
   }
 
