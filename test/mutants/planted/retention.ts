@@ -7,7 +7,7 @@ export const retentionBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A pin protects only the line that it names, so the other files of its message are deleted.',
     file: 'src/chat/state/pinned-lines.ts',
-    find: 'if (rules < VERSION_WITH_WHOLE_PINS) return [id];',
+    find: 'if (rules < VERSION_WITH.wholePins) return [id];',
     replace: 'if (rules > 0) return [id];',
   },
   {

@@ -82,8 +82,8 @@ export const version6Bugs: readonly Mutant[] = [
     breaks:
       'An invitation stores its sender already in version 5, so older nodes compute a different state hash.',
     file: 'src/chat/commands/invite.ts',
-    find: 'state.rules >= VERSION_WITH_COMMENTS',
-    replace: 'state.rules >= VERSION_WITH_COMMENTS - 1',
+    find: 'state.rules >= VERSION_WITH.roomInviters',
+    replace: 'state.rules >= VERSION_WITH.roomInviters - 1',
     heldBy: ROOMS_TEST,
   },
   {
@@ -101,8 +101,8 @@ export const version6Bugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: "Group conversations created by others count against a user's limit, so others can use it up.",
     file: 'src/chat/rules/rooms.ts',
-    find: "kind === 'groups' && state.rules >= VERSION_WITH_COMMENTS",
-    replace: "kind === 'groups' && state.rules > VERSION_WITH_COMMENTS",
+    find: "kind === 'groups' && state.rules >= VERSION_WITH.groupLimitByCreator",
+    replace: "kind === 'groups' && state.rules > VERSION_WITH.groupLimitByCreator",
     heldBy: ROOMS_TEST,
   },
   {
@@ -119,17 +119,18 @@ export const version6Bugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A deleted account keeps its picture, so later snapshots cannot be loaded.',
     file: 'src/chat/state/changes/accounts.ts',
-    find: '  setPicture(state, { account: index, file: null });\n',
-    replace: '',
+    find: '  setPicture(state, { account: index, file: null });\n  state.tables.deleteOwnedBy(index);\n',
+    replace:
+      '  const picture = state.pictures.get(index);\n  state.tables.deleteOwnedBy(index);\n  if (picture !== undefined) state.pictures.set(picture);\n',
     heldBy: PROFILES_TEST,
   },
   {
     name: 'invitations-outlive-account',
     origin: plantedByUs,
     breaks: 'A deleted account keeps its sign-up invitations, which use up the limit that all users share.',
-    file: 'src/chat/state/changes/accounts.ts',
-    find: 'state.people.invitations.delete(number);',
-    replace: 'state.people.invitations.has(number);',
+    file: 'src/chat/state/people.ts',
+    find: 'this.invitations.indexedByOwner(',
+    replace: 'this.invitations.indexedBy(',
     heldBy: 'test/chat/people/user-invitations.test.ts',
   },
   {
