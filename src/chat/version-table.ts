@@ -6,15 +6,16 @@
  * To add a version:
  * 1. Append a row with `isReleased: false` and the next snapshot format. If such a row exists, add your
  *    feature to it instead. A released version is supported for ever, so features share one.
- * 2. Make every change in behavior depend on a feature of that row. `commands/topic.ts` shows how.
+ * 2. Make every change in behavior depend on a feature of that row. `commands/topic.ts` has the steps.
  * 3. Test it with `chatWithNextRules()`. Nodes refuse the row's features, and omit them from the help. To try
  *    them, start a new cluster from `test/support/trial-copy.sh`, whose data may become unreadable later.
  *
- * To release it, set `isReleased`. From then on, the row's numbers and rules never change.
- * 1. Add it to `RELEASED` in `test/chat/version-table.test.ts`, and pin a snapshot of its records, as
+ * To release it:
+ * 1. Set `isReleased`. From then on, the row's numbers and rules never change.
+ * 2. Add it to `RELEASED` in `test/chat/version-table.test.ts`, and pin a snapshot of its records, as
  *    `test/chat/snapshot/golden-version-7.test.ts` does.
- * 2. Finish the steps "at its release" of each new command and query.
- * 3. Describe it under "What came with which version" in docs/reference/protocol.md, in
+ * 3. Do what the recipe of each new command and query asks for "at its release", and run `npm run reference`.
+ * 4. Describe it under "What came with which version" in docs/reference/protocol.md, in
  *    docs/guides/upgrading.md, and in docs/decisions. Then follow "Releasing" in CONTRIBUTING.md.
  */
 

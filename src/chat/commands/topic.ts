@@ -1,23 +1,32 @@
 /*
  * To add a command, copy this file. The log, the rules, the parser and `help` all derive from the
- * declaration.
- * 1. Take the next free `code`, which a test title in `test/chat/commands/declarations.test.ts` names. Set
+ * declaration. Paths start in `src/chat`, `src` or the repository's root.
+ *
+ * Declare it:
+ * 1. Name its feature in the unreleased row of `version-table.ts`, and use that as its `sinceVersion`. It
+ *    stays off until that version is released. Additions to a released command go in its `extensions`, and a
+ *    replaced rule goes in its `olderRules`.
+ * 2. Take the next free `code`, which a test title in `test/chat/commands/declarations.test.ts` names. Set
  *    `slashCommand` to null, because the slash commands are frozen.
- * 2. Set `sinceVersion` to `NEWEST` + 1 (`chat/version-table.ts`), so that it stays off until that version
- *    is released. Tests use `chatWithNextRules()`; to try it on a new cluster, raise `NEWEST`. Additions to a
- *    released command go in its `extensions`, and a replaced rule goes in its `olderRules`.
  * 3. List it in `index.ts`, in the order of `help`. Its `help` is a line, or `{ coveredBy }` if another
- *    command's line covers it.
- * 4. Announce it in the conversation with `addLineTo` or `roomLine`. Every client shows a line of the kind
+ *    command's line covers it. For one that the leader repeats, see `transport/pipe/recurring-commands.ts`.
+ *
+ * Write its rule:
+ * 4. Append new refusals to `REFUSALS` (`text/refusals.ts`). The usual replies are in `replies` below, and
+ *    only those of the protocol's part 1 are in `protocol/replies.ts`.
+ * 5. To store something, follow `state/records.ts`. To show it, add a query (`pins.ts`), or extend its type
+ *    in `views` and its text in `views/format-lines.ts`.
+ * 6. Announce it in the conversation with `addLineTo` or `roomLine`. Every client shows a line of the kind
  *    `room` as text; only what clients must distinguish needs a new kind in
- *    `state/messages/message-codec.ts`. Refusals go in `REFUSALS` (`text/refusals.ts`), and the replies of
- *    the protocol's part 1 in `protocol/replies.ts`.
- * 5. To store something, see `state/records.ts`. To show it, extend its type in `views` and its text in
- *    `views/format-lines.ts`.
- * 6. Test its rule in `test/chat`, and add values to `test/chat/all-commands.ts`. If it affects delivery,
- *    access or logins, add it to `test/simulation/oracle`.
- * 7. At its release, add it to docs/reference/protocol.md and its bytes to
- *    `test/chat/commands/released-commands.ts`.
+ *    `state/messages/message-codec.ts`.
+ * 7. The page offers it only if `supports(state, feature)`. See `web/chat/messages/message-menu.tsx`.
+ *
+ * Test it:
+ * 8. Test its rule in `test/chat` with `chatWithNextRules()`, and add values to `test/chat/all-commands.ts`.
+ *    If it stores a text, or affects delivery, access or logins, add it to `test/simulation/oracle`.
+ *
+ * At its release, add it to docs/reference/protocol.md and CHANGELOG.md, its bytes to
+ * `test/chat/commands/released-commands.ts`, and a step to `test/end-to-end/worst-case`.
  */
 import { defineCommand, isRefusal, refuse } from '../rules/command.ts';
 import { doneInRoom, latestLineMs, roomLine, roomOfMember, refusePosting } from '../rules/rooms.ts';

@@ -1,7 +1,15 @@
 /*
  * The commands of the cluster's operators. Each is declared in one file, with its log fields, rule, route,
- * reply and command line. To add one, copy the most similar file, add its kind to `AUDIT_KINDS`
- * (`state/people.ts`), and list it here.
+ * reply and command line. To add one:
+ * 1. Copy the most similar file, such as `remove-picture.ts`. Name its feature in the unreleased row of
+ *    `chat/version-table.ts`, and use that as its `sinceVersion`. The default would change released
+ *    rules.
+ * 2. Append its kind to `AUDIT_KINDS` (`state/people.ts`), and list it here.
+ * 3. Give its audit entry a sentence, under the key `audit:KIND` in each language of `web/chat/i18n`.
+ * 4. Test its rule in `test/chat` with `chatWithNextRules()`, and add values to `test/chat/all-commands.ts`.
+ * 5. Run `npm run reference`.
+ * 6. At its release, add it to CHANGELOG.md, its bytes to `test/chat/commands/released-commands.ts`, and a
+ *    step for its route to `test/end-to-end/worst-case`.
  */
 import type { AccountIndex } from '../ids.ts';
 import type { CommandSource, Decision } from '../rules/command.ts';

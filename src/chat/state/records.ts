@@ -3,13 +3,28 @@
  * (`schema/record.ts`). Accounts, clients and connections are here, rooms in `conversation.ts`, people in
  * `people.ts`; single values in `ConversationScalars` and `PeopleScalars`.
  *
- * To add a field, append it as `addedWithDefault(unset, field)`. While it is unset, it is in neither
- * snapshots nor the hash, so older data stays valid. Set it only in `changes/`, through
- * `alterAccount` and the like, which update the hash.
+ * Only the rules of a new version may store something new (`chat/version-table.ts`).
  *
- * To add a kind of thing, declare a record with new codes and a table: `tables.of(Hook, (it) => it.key)`,
- * with `indexedBy` for other keys. The table maintains the hash and the snapshot. Checks across records go in
- * `RECORD_CHECKS` (`snapshot/snapshot-restore.ts`).
+ * To add a field, append it as `addedWithDefault(unset, field)`. While it is unset, it is in neither
+ * snapshots nor the hash, so older data stays valid. Set it only in `changes/`, through `alterAccount` and
+ * the like, which update the hash.
+ *
+ * To add a kind of thing:
+ * 1. Declare a `record` in a file of this folder. Its codes follow the highest ones that
+ *    `git grep 'fact: ' src/chat` shows.
+ * 2. Give it a table in `ChatState`, which maintains the hash and the snapshot:
+ *      - one record for each account: `tables.ownedByAccount(Picture)`
+ *      - several for each account: `tables.of(AppPassword, appKey)`, and `indexedByOwner` on that table
+ *      - of no account: `tables.of(Setting, (it) => it.name)`
+ *    The first two are deleted with their account, and checked for it when a snapshot is loaded. `indexedBy`
+ *    adds other keys.
+ * 3. Write the functions that set and delete it, and list them in `CHANGES` (`changes/change.ts`). The rule
+ *    that stores it checks `refuseIfFull`, and a limit for each account.
+ * 4. If it needs a conversation or a message, delete it where that ends (`changes/`), and check it in
+ *    `RECORD_CHECKS` (`snapshot/snapshot-restore.ts`).
+ * 5. If it is about a user, add it to their export (`transport/http/admin/person-export.ts`).
+ * 6. `test/chat/all-commands.test.ts` checks its hash, its snapshot and its deletion, once the random
+ *    commands store it. List a record of no account in `GLOBAL_RECORD_KINDS` there.
  *
  * Released codes, the order of fields, and the words of a `word` never change.
  */
