@@ -23,8 +23,12 @@ export interface CommandOptions {
    */
   readonly signal?: AbortSignalLike | undefined;
   /**
-   * The message that this command responds to. It counts as read as soon as the client accepts the command. A
-   * state file saves both together, so the message is handled once even if the program dies.
+   * The received message that this command answers, as in `send(message.from, 'pong', { answers: message })`.
+   *
+   * A message normally counts as read only when the program asks for the next one. A bot that dies between
+   * its answer and that moment gets the message again, and answers twice. With this option, the message
+   * counts as read as soon as the client has queued the command. The `stateFile` saves the command and that
+   * mark together, so the next run has either both or neither.
    */
   readonly answers?: Pick<PushedMessage, 'id'> | undefined;
 }

@@ -141,32 +141,42 @@ export function admitUpload(
   return false;
 }
 
+/** Resumes a caller of `FileWaiters.wait`. */
+type Resume = () => void;
+
 /** Callers that wait for a file to reach this node. */
 export class FileWaiters {
-  readonly #waiting = new Map<string, Set<() => void>>();
+  /** By file ID, the callers that wait, each with the timer of its timeout. */
+  readonly #waiting = new Map<string, Map<Resume, NodeJS.Timeout>>();
 
   /** Resolves when the file has arrived, or after the timeout. */
   async wait(id: string, withinMs: number): Promise<void> {
-    const waiting = this.#waiting.get(id) ?? new Set();
-    this.#waiting.set(id, waiting);
-    await new Promise<void>((resolve) => {
-      const timer = setTimeout(() => done(), withinMs);
-      const done = (): void => {
-        clearTimeout(timer);
-        waiting.delete(done);
-        if (waiting.size === 0 && this.#waiting.get(id) === waiting) this.#waiting.delete(id);
-        resolve();
-      };
-      waiting.add(done);
+    const callers = this.#waiting.get(id) ?? new Map<Resume, NodeJS.Timeout>();
+    this.#waiting.set(id, callers);
+
+    await new Promise<void>((resume) => {
+      const timer = setTimeout(() => this.#wake(id, resume), withinMs);
+      callers.set(resume, timer);
     });
   }
 
   /** Wakes the callers that wait for this file. */
   notifyArrived(id: string): void {
-    for (const done of this.#waiting.get(id) ?? []) done();
+    for (const resume of this.#waiting.get(id)?.keys() ?? []) this.#wake(id, resume);
   }
 
   close(): void {
     for (const id of this.#waiting.keys()) this.notifyArrived(id);
+  }
+
+  /** Forgets one caller and its timer, and resumes it. */
+  #wake(id: string, resume: Resume): void {
+    const callers = this.#waiting.get(id);
+    if (callers === undefined) return;
+
+    clearTimeout(callers.get(resume));
+    callers.delete(resume);
+    if (callers.size === 0) this.#waiting.delete(id);
+    resume();
   }
 }

@@ -57,24 +57,7 @@ export class FileInspector {
 
   async #inspectInWorker(firstBytes: Uint8Array): Promise<FileInfo> {
     const worker = (this.#worker ??= this.#startWorker());
-
-    // Null if the worker exits or times out.
-    const info = await new Promise<FileInfo | null>((resolve) => {
-      // Counts timer callbacks instead of elapsed time, so that a paused machine does not cause a timeout.
-      let seconds = 0;
-      const timer = setInterval(() => {
-        seconds += 1;
-        if (seconds > this.#timeoutS) finish(null);
-      }, 1_000);
-      const onExit = (): void => finish(null);
-      const finish = (result: FileInfo | null): void => {
-        clearInterval(timer);
-        worker.off('message', finish).off('exit', onExit);
-        resolve(result);
-      };
-      worker.once('message', finish).once('exit', onExit);
-      worker.postMessage(firstBytes, []);
-    });
+    const info = await askWorker(worker, firstBytes, this.#timeoutS);
 
     if (info === null) await this.#stopWorker();
     return info ?? UNKNOWN_FILE_INFO;
@@ -89,6 +72,31 @@ export class FileInspector {
         if (this.#worker === worker) this.#worker = null;
       });
     return worker;
+  }
+}
+
+/** Sends the bytes to the worker, and returns its answer. Null if it exits or times out first. */
+async function askWorker(worker: Worker, firstBytes: Uint8Array, timeoutS: number): Promise<FileInfo | null> {
+  let settle: (info: FileInfo | null) => void = () => undefined;
+  const answer = new Promise<FileInfo | null>((resolve) => {
+    settle = resolve;
+  });
+  const giveUp = (): void => settle(null);
+
+  // Counts timer callbacks instead of elapsed time, so that a paused machine does not cause a timeout.
+  let seconds = 0;
+  const timer = setInterval(() => {
+    seconds += 1;
+    if (seconds > timeoutS) giveUp();
+  }, 1_000);
+
+  worker.once('message', settle).once('exit', giveUp);
+  try {
+    worker.postMessage(firstBytes, []);
+    return await answer;
+  } finally {
+    clearInterval(timer);
+    worker.off('message', settle).off('exit', giveUp);
   }
 }
 

@@ -11,7 +11,13 @@ import { isStarred, levelOf, marksIn, otherSide, type Marks, type Pair } from '.
 import { nameFor } from '../state/conversation-tables.ts';
 import type { Refusal } from '../state/result.ts';
 import type { ChatMarks, ChatSummary, Page, PageQuery } from './conversation-types.ts';
-import { NO_MESSAGE, messageId, type ConversationIndex, type MessageIdOrNone } from '../ids.ts';
+import {
+  NO_MESSAGE,
+  messageId,
+  type ConversationIndex,
+  type MessageId,
+  type MessageIdOrNone,
+} from '../ids.ts';
 import type { MessageReader } from './message-reader.ts';
 import { accessByName, participantsIn } from './room-views.ts';
 import type { Unread, UnreadTexts } from './unread-texts.ts';
@@ -153,39 +159,52 @@ export function* marksOf(reader: MessageReader, index: ConversationIndex): Pausi
  * received.
  */
 function* receivedUpTo(reader: MessageReader, pair: Readonly<Pair>): Pausing<MessageIdOrNone> {
-  const { state, account } = reader;
-  const { conversations, people } = state;
-  const other = otherSide(pair, account).account;
+  const { account } = reader;
+  const { conversations } = reader.state;
 
   // Received messages stay received, so the next call continues from there. Each side has its own key.
   const key = account === pair.first.account ? pair.index : ~pair.index;
   let upTo = conversations.receipts.get(key) ?? NO_MESSAGE;
 
-  // The sender's quota counts what is undelivered, unless the conversation is older than quotas. If it counts
-  // nothing here, then everything was received, and no line needs to be checked.
-  const lines = conversations.lines.of(pair.index);
-  const isCounted = people.countedFrom !== NO_MESSAGE && (lines.first ?? NO_MESSAGE) >= people.countedFrom;
-  if (isCounted && people.unreadBySender.messagesTo(account, other, pair.index) === 0)
-    upTo = messageId(Math.max(upTo, lines.last ?? NO_MESSAGE));
+  // If nothing is undelivered, no line needs to be checked.
+  if (quotaShowsAllReceived(reader, pair)) {
+    const lastLine = conversations.lines.of(pair.index).last ?? NO_MESSAGE;
+    upTo = messageId(Math.max(upTo, lastLine));
+  }
 
   // Advance to just before the account's first message that is still waiting.
   for (;;) {
     while (reader.turn.isOver()) yield;
     const [id] = conversations.lines.of(pair.index).after(upTo, 1);
     if (id === undefined) break;
-
-    // A waiting message in the account's own mailbox is from the other side, so its sender need not be read
-    // from the disk. That does not hold for notes to oneself.
-    const mayBeOwnAndWaiting =
-      reader.isWaiting(id) && (other === account || !state.accounts.get(account)?.mailbox.has(id));
-    if (mayBeOwnAndWaiting) {
-      yield* reader.load([id]);
-      if (reader.isWaiting(id) && reader.head(id)?.sender === account) break;
-    }
+    if (reader.isWaiting(id) && (yield* isOwnAndStillWaiting(reader, pair, id))) break;
     upTo = id;
   }
 
   // The conversation may have ended during a yield.
   if (conversations.lines.isOpen(pair.index)) conversations.receipts.set(key, upTo);
   return upTo;
+}
+
+/** Whether the account's quota, which counts its undelivered messages, has none in this conversation. */
+function quotaShowsAllReceived({ state, account }: MessageReader, pair: Readonly<Pair>): boolean {
+  // The quota says nothing about a conversation with lines from before the counting began.
+  const { countedFrom, unreadBySender } = state.people;
+  const firstLine = state.conversations.lines.of(pair.index).first ?? NO_MESSAGE;
+  if (countedFrom === NO_MESSAGE || firstLine < countedFrom) return false;
+
+  return unreadBySender.messagesTo(account, otherSide(pair, account).account, pair.index) === 0;
+}
+
+/** Whether the account sent this waiting message, and it is not delivered while it is read from the disk. */
+function* isOwnAndStillWaiting(reader: MessageReader, pair: Readonly<Pair>, id: MessageId): Pausing<boolean> {
+  const { state, account } = reader;
+
+  // A message in the account's own mailbox is from the other side, so its sender need not be read from the
+  // disk. That does not hold for notes to oneself.
+  const isNoteToSelf = otherSide(pair, account).account === account;
+  if (!isNoteToSelf && state.accounts.get(account)?.mailbox.has(id) === true) return false;
+
+  yield* reader.load([id]);
+  return reader.isWaiting(id) && reader.head(id)?.sender === account;
 }

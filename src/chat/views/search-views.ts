@@ -38,41 +38,68 @@ export interface SearchPage {
 const CHARACTERS_PER_LINE = 200;
 
 /** Finds one page of the messages that match all terms, newest first. */
-export function* searchPage(
-  reader: MessageReader,
-  { terms, conversation, below, isLate }: SearchQuery,
-): Pausing<SearchPage | Refusal> {
+export function* searchPage(reader: MessageReader, query: SearchQuery): Pausing<SearchPage | Refusal> {
+  const { terms, conversation, below } = query;
   const access = conversation === null ? null : accessByName(reader, conversation);
   if (typeof access === 'string') return access;
   const indexes = access === null ? yield* reader.conversations() : [access.conversation.index];
 
   const descending = yield* linesToSearch(reader, indexes, terms, below);
-  const matcher = new Matcher(reader, terms);
-  const found: Line[] = [];
-  const shouldStop = (): boolean => matcher.scannedLines >= budgets.scannedLines || isLate?.() === true;
-
+  const scan = new PageScan(reader, query);
   for (;;) {
-    const { ids, downTo } = yield* nextCandidates(reader, descending, matcher.keyWord);
+    const cursor = yield* scan.step(descending);
+    if (cursor !== null) return { found: scan.found, below: cursor };
+    while (reader.turn.isOver()) yield;
+  }
+}
+
+/** Collects one page of matches. The page ends when it is full, or when the scan has cost too much. */
+class PageScan {
+  readonly found: Line[] = [];
+  readonly #reader: MessageReader;
+  readonly #query: SearchQuery;
+  readonly #matcher: Matcher;
+
+  constructor(reader: MessageReader, query: SearchQuery) {
+    this.#reader = reader;
+    this.#query = query;
+    this.#matcher = new Matcher(reader, query.terms);
+  }
+
+  /** Checks the next batch of lines. Returns the cursor if the page ends, or null if the scan goes on. */
+  *step(descending: Iterator<MessageId>): Pausing<number | null> {
+    const matcher = this.#matcher;
+    const { ids, downTo } = yield* nextCandidates(this.#reader, descending, matcher.keyWord);
     // The search does at least one step of work before it may stop, so that each request makes progress.
     const stepEnd = matcher.scannedLines + budgets.searchStep;
 
     for (const id of ids) {
-      while (reader.turn.isOver()) yield;
+      while (this.#reader.turn.isOver()) yield;
       const text = matcher.textOf(id);
-      const line = text?.includes(matcher.keyWord) === true ? yield* matcher.match(id, text) : null;
+      const hasKeyWord = text !== null && text.includes(matcher.keyWord);
+      const line = hasKeyWord ? yield* matcher.match(id, text) : null;
 
-      // One match more than a page holds shows that there is another page.
-      if (line !== null && found.length === budgets.foundLines)
-        return { found, below: found.at(-1)?.id ?? SCAN_COMPLETE };
-      if (line !== null) found.push(line);
+      if (line !== null) {
+        // One match more than a page holds shows that there is another page.
+        if (this.found.length === budgets.foundLines) return this.#oldestFoundId();
+        this.found.push(line);
+      }
 
-      if (matcher.scannedLines >= stepEnd && shouldStop()) return { found, below: id };
+      if (matcher.scannedLines >= stepEnd && this.#shouldStop()) return id;
     }
 
     // A short list of candidates counts as a whole step, because many lines were skipped for it.
     matcher.scannedLines = Math.max(matcher.scannedLines, stepEnd);
-    if (downTo === SCAN_COMPLETE || shouldStop()) return { found, below: downTo };
-    while (reader.turn.isOver()) yield;
+    return downTo === SCAN_COMPLETE || this.#shouldStop() ? downTo : null;
+  }
+
+  #oldestFoundId(): number {
+    return this.found.at(-1)?.id ?? SCAN_COMPLETE;
+  }
+
+  #shouldStop(): boolean {
+    const { isLate } = this.#query;
+    return this.#matcher.scannedLines >= budgets.scannedLines || isLate?.() === true;
   }
 }
 
