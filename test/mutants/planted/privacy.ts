@@ -35,10 +35,12 @@ export const privacyBugs: readonly Mutant[] = [
     name: 'leak-search-next-page-for-hidden-match',
     breaks: 'A full page of search results has a cursor if the next match is a hidden one.',
     file: `${VIEWS}/search-views.ts`,
-    find: 'if (line !== null && found.length === budgets.foundLines)',
-    replace: `const stored = searchableText(reader.state.messages.line(id)?.text ?? '');
-      const isMatch = line !== null || (terms.words.length > 0 && terms.words.every((it) => stored.includes(it)));
-      if (isMatch && found.length === budgets.foundLines)`,
+    find: 'if (line !== null) {',
+    replace: `const stored = searchableText(this.#reader.state.messages.line(id)?.text ?? '');
+      const { words } = this.#query.terms;
+      const isMatch = words.length > 0 && words.every((it) => stored.includes(it));
+      if (isMatch && this.found.length === budgets.foundLines) return this.#oldestFoundId();
+      if (line !== null) {`,
   }),
   leak({
     name: 'leak-search-matches-name-of-hidden-file',
