@@ -9,6 +9,7 @@
 
 /// <reference lib="esnext.disposable" preserve="true" />
 import type { AbortSignalLike } from '../base/arguments.ts';
+import { idOfName } from '../chat/text/account-ids.ts';
 import type { ClientEvent, ClientReply, ClientStatus } from './client-types.ts';
 import { ClientShell, type ClientPlatform, type CloseOutcome, type ShellOptions } from './client-shell.ts';
 import {
@@ -258,7 +259,7 @@ export class ChatShell implements AccountClient {
     assertAccount('name', name);
     assertText('password', password);
     await this.#run(password === '' ? `1|${name}` : `1|${name}|${password}`, options);
-    return { name: name.trim(), id: `${name.trim()}123` };
+    return { name: name.trim(), id: idOfName(name.trim()) };
   }
 
   async login(account: string, password = '', options: CommandOptions = {}): Promise<Account> {
@@ -458,5 +459,5 @@ export class ChatShell implements AccountClient {
 const isOwnLine = (account: string | null, message: PushedMessage): boolean =>
   isConversationLine(message) &&
   message.isAuthorGone !== true &&
-  `${message.from}123`.toLowerCase() === account?.toLowerCase() &&
+  idOfName(message.from).toLowerCase() === account?.toLowerCase() &&
   (message.kind !== 'left' || message.text === '');

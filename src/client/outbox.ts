@@ -8,6 +8,7 @@
  * and `hello` confirms received replies, so that the cluster can discard its copies.
  */
 
+import { idOfName } from '../chat/text/account-ids.ts';
 import type { Acknowledgement } from './shown-messages.ts';
 import type { SavedState } from './saved-state.ts';
 
@@ -42,9 +43,9 @@ export function loginEffect(line: string): LoginEffect {
   const [verb = '', account = '', name = ''] = line.split('|');
   switch (verb.trim()) {
     case '1':
-      return { kind: 'login', id: `${account.trim()}123` };
+      return { kind: 'login', id: idOfName(account.trim()) };
     case 'register':
-      return { kind: 'login', id: `${name.trim()}123` };
+      return { kind: 'login', id: idOfName(name.trim()) };
     case '0':
     case 'enter':
       return { kind: 'login', id: account.trim() };

@@ -3,6 +3,7 @@
  * cluster's versioned chat logic; an operator upgrades them.
  */
 
+import { nameOfId } from '../chat/text/account-ids.ts';
 import { fieldReader, optional, type NotifyLevel } from './rooms.ts';
 import { newSecretCode } from './saved-state.ts';
 import {
@@ -143,6 +144,11 @@ export function peopleMethods({ runCommand }: CommandSender, account: () => stri
     await runCommand(`profile|${field}|${text.replaceAll(/[\r\n]+/g, ' ')}`, options);
   };
 
+  const ownName = (): string | undefined => {
+    const id = account();
+    return id === null ? undefined : nameOfId(id);
+  };
+
   const sanitizeName = (name: string): string => {
     assertText('name', name);
     return name.replaceAll(/[|\r\n]+/g, ' ');
@@ -165,7 +171,7 @@ export function peopleMethods({ runCommand }: CommandSender, account: () => stri
       }
     },
     async profile(name, options = {}) {
-      const accountName = name ?? account()?.replace(/123$/, '');
+      const accountName = name ?? ownName();
       if (accountName === undefined)
         throw new ClientError('DENIED', 'Not logged in. Log in first, or pass an account name.');
       assertAccount('name', accountName);

@@ -1,4 +1,5 @@
 import { isAbortSignal, describeValue, type AbortSignalLike } from '../base/arguments.ts';
+import { idOfName, nameOfId } from '../chat/text/account-ids.ts';
 import {
   messageInMailboxLine,
   nameInLogin,
@@ -240,18 +241,23 @@ export function assertOk(reply: ClientReply, lastError: string | null = null): C
 }
 
 /** The ID of an account, which is its name followed by `123`. Accepts the name or the ID. */
-export const accountId = (account: string): string => (/.123$/.test(account) ? account : `${account}123`);
+export function accountId(account: string): string {
+  // The suffix makes an ID only after another character, so `123` alone is a name.
+  const name = nameOfId(account);
+  const isId = name !== account && /.$/.test(name);
+  return isId ? account : idOfName(account);
+}
 
 /** Parses the reply to a successful login. The name has its original capitalization. */
 export function readLogin({ text }: ClientReply, id: string): Account {
-  const name = nameInLogin(text) ?? id.replace(/123$/, '');
-  return { name, id: `${name}123` };
+  const name = nameInLogin(text) ?? nameOfId(id);
+  return { name, id: idOfName(name) };
 }
 
 /** The account ID in the reply to a successful login; empty if there is none. */
 export function idInReply(text: string): string {
   const name = nameInLogin(text);
-  return name === null ? '' : `${name}123`;
+  return name === null ? '' : idOfName(name);
 }
 
 /** Whether a successful reply to a login means that the account was created. */

@@ -8,8 +8,9 @@
  * candidate, and numbers it while it is taken.
  */
 
+import { idOfName } from '../chat/text/account-ids.ts';
 import { accountName, displayNameFault } from '../chat/text/visible-text.ts';
-import { idOfName, mailKey } from '../chat/state/people.ts';
+import { mailKey } from '../chat/state/people.ts';
 import type { ImportFacts, KnownPerson, KnownRoom } from '../chat/views/export-views.ts';
 import type { Archive, ArchivePerson, ArchiveRoom, NameLookup } from './archive.ts';
 

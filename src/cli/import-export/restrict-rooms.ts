@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { idOfName } from '../../chat/text/account-ids.ts';
 import type { Exposure } from '../../import-export/access.ts';
 import { addMembers } from '../../import-export/import-run.ts';
 import { createClient } from '../../client/create-client.ts';
@@ -45,7 +46,7 @@ export async function restrictRooms(
     const { account, password } = await cluster.addTemporaryAccount(name, `${TEMPORARY_ORIGIN} ${name}`);
     // Log in (command `0`) with the one-time password, and replace it with a random one. An account's ID is
     // its name followed by `123`.
-    await client.command(`0|${name}123|${password}|${randomBytes(18).toString('hex')}`);
+    await client.command(`0|${idOfName(name)}|${password}|${randomBytes(18).toString('hex')}`);
 
     for (const { room, access, isOpen, isWritable, outsiders } of rooms) {
       await addMembers(cluster, room, [{ account, rank: 'operator' }]);

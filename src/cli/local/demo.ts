@@ -10,6 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { idOfName } from '../../chat/text/account-ids.ts';
 import { EXIT, coloursFor, withoutColours } from '../output.ts';
 import { formatLogLine } from '../node/node-log.ts';
 import { onStopSignals } from '../process-end.ts';
@@ -432,7 +433,7 @@ export class Reader {
   /** Logs in, and resolves once the last sent message, which has this text, is received. */
   async readUntil(lastText: string): Promise<void> {
     // The login takes an account's ID, which is its name followed by `123`.
-    await this.#sendOrThrow(`0|${this.#name}123`);
+    await this.#sendOrThrow(`0|${idOfName(this.#name)}`);
     await new Promise<void>((resolve) => {
       this.#onReceived = () => {
         if (this.received.some(({ text }) => text === lastText)) resolve();

@@ -9,6 +9,7 @@
 import type { ReadStream, WriteStream } from 'node:tty';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
+import { idOfName, nameOfId } from '../../chat/text/account-ids.ts';
 import { createCommandClient, type ClientOptions, type CommandClient } from '../create-client.ts';
 import { readChange, logoutReasonText } from '../notices.ts';
 import { isConversationLine, type ConversationLine, type PushedMessage } from '../server-line.ts';
@@ -187,7 +188,8 @@ class InteractiveChat {
   /** The account's name, in its original case if that is known; null before a login. */
   get #ownName(): string | null {
     const { accountName: original } = this.#conversations;
-    const login = this.#client.login?.replace(/123$/, '') ?? null;
+    const id = this.#client.login;
+    const login = id === null ? null : nameOfId(id);
     return login !== null && isSameName(login, original) ? original : login;
   }
 
@@ -250,7 +252,7 @@ class InteractiveChat {
       if (id !== undefined) return await this.#chat.enter(`/login ${id}`);
 
       // The lookup has failed, so assume that the account exists.
-      const outcome = await this.#chat.enter(`/login ${name}123`);
+      const outcome = await this.#chat.enter(`/login ${idOfName(name)}`);
       if (outcome === 'refused') this.#chatOutput.printHint(`to sign up, type /create ${name}`);
       return outcome;
     });

@@ -8,6 +8,7 @@
  */
 
 import { basename } from 'node:path';
+import { ID_SUFFIX, idOfName, nameOfId } from '../../chat/text/account-ids.ts';
 import { nameInLogin, namesInList } from '../../chat/text/read-replies.ts';
 import { escapeText, safeLine } from '../../chat/text/visible-text.ts';
 import type { ClientReply } from '../client-types.ts';
@@ -243,13 +244,15 @@ export class TypedChat {
   async accountId(name: string): Promise<string | null | undefined> {
     const reply = await this.#lookUpName(name);
     if (reply?.code !== 'ok') return reply?.code === 'not-found' ? null : undefined;
-    const ids = namesInList(reply.text).map((it) => `${it}123`);
-    return ids.find((id) => isSameName(id, `${name}123`)) ?? ids.find((id) => isSameName(id, name)) ?? null;
+    const ids = namesInList(reply.text).map(idOfName);
+    return ids.find((id) => isSameName(id, idOfName(name))) ?? ids.find((id) => isSameName(id, name)) ?? null;
   }
 
   /** Lists the accounts that have this name or ID, ignoring case. */
   #lookUpName(name: string): Promise<ClientReply | null> {
-    return this.#request(`2|(?i)${name.replace(/123$/, '').replaceAll('.', '\\.')}(123)?`);
+    // For `ann` or `ann123`, the pattern is `(?i)ann(123)?`, because `ann123` may be a name too.
+    const escapedName = nameOfId(name).replaceAll('.', '\\.');
+    return this.#request(`2|(?i)${escapedName}(${ID_SUFFIX})?`);
   }
 
   /**
@@ -295,7 +298,7 @@ export class TypedChat {
    */
   async #firstUnreadId(name: string): Promise<number> {
     const chat = (await this.#fetchChats()).find(
-      (it) => isSameName(it.name, name) || isSameName(`${it.name}123`, name),
+      (it) => isSameName(it.name, name) || isSameName(idOfName(it.name), name),
     );
     if (chat === undefined || chat.unread === 0) return 0;
     if (chat.unreadFrom !== 0) return chat.unreadFrom;
@@ -392,7 +395,8 @@ export class TypedChat {
   }
 
   get #ownName(): string | null {
-    return this.#client.login?.replace(/123$/, '') ?? null;
+    const { login } = this.#client;
+    return login === null ? null : nameOfId(login);
   }
 
   /** Edits the last message that was typed here, or deletes it if `text` is null. */
@@ -432,7 +436,7 @@ export class TypedChat {
 
   async #login(id: string, password: string): Promise<LineOutcome> {
     const isPerson = this.#output.mode === 'person';
-    const name = id.replace(/123$/, '');
+    const name = nameOfId(id);
     const typed = isPerson
       ? await this.#output.askPassword(`Password for ${name} (Enter: none): `)
       : password;

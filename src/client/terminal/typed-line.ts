@@ -1,3 +1,5 @@
+import { nameOfId } from '../../chat/text/account-ids.ts';
+import { accountId } from '../requests.ts';
 import { findForm, type KnownForm } from './slash-commands.ts';
 import type { SlashCommand } from '../../chat/rules/command.ts';
 import { newSecretCode } from '../saved-state.ts';
@@ -61,7 +63,7 @@ export function passwordPromptFor(
 ): string | null {
   const parsed = readTypedLine(typed, { ...context, mode: 'person', currentConversation: null });
   if (parsed.kind === 'create') return `Password for ${parsed.name} (Enter: none): `;
-  return parsed.kind === 'login' ? `Password for ${parsed.id.replace(/123$/, '')} (Enter: none): ` : null;
+  return parsed.kind === 'login' ? `Password for ${nameOfId(parsed.id)} (Enter: none): ` : null;
 }
 
 /**
@@ -278,7 +280,10 @@ const PLACEHOLDERS: Readonly<Record<string, ReadPlaceholder>> = {
   EMOJI: (args) => typedEmoji(args.take()),
   NAME: (args) => bareName(args.take()),
   TO: (args) => bareName(args.take()),
-  ACCOUNT: (args) => accountId(args.take()),
+  ACCOUNT: (args) => {
+    const word = args.take();
+    return word === undefined ? undefined : accountId(word);
+  },
   '#ROOM': (args) =>
     args.count === 0 ? { missing: 'Which room? /rooms shows them:' } : roomName(args.take()),
   /** A message that must be named. */
@@ -418,10 +423,6 @@ export function bareName(word = ''): string | undefined {
   while (/[,:;]/.test(word.charAt(end - 1))) end -= 1;
   return word.slice(word.startsWith('@') ? 1 : 0, end) || undefined;
 }
-
-/** An account's ID is its name followed by `123`. */
-const accountId = (word: string | undefined): string | undefined =>
-  word === undefined || /.123$/.test(word) ? word : `${word}123`;
 
 const roomName = (word = ''): string => `#${word.replace(/^#/, '')}`;
 

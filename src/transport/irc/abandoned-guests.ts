@@ -1,9 +1,9 @@
 import type { AccountIndex } from '../../chat/ids.ts';
+import { idOfName } from '../../chat/text/account-ids.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import { clientKeyOf } from '../pipe/secret-hashes.ts';
 import { guestClientKeyOf, guestIdsOf } from '../pipe/guest-ids.ts';
 import type { IrcContext } from './irc-context.ts';
-import { idOfName } from '../../chat/state/people.ts';
 
 /*
  * A guest is an IRC client without a password, which gets a temporary account. That account is deleted when

@@ -1,10 +1,10 @@
+import { idOfName } from '../../chat/text/account-ids.ts';
 import { wait } from '../pipe/connection.ts';
 import { errorText, type ChatReply } from './chat-link.ts';
 import { profileOf, realNameOf } from './conversation-lines.ts';
 import { request, requestWithRetries, waitUntilCaughtUp, type Flow } from './flow.ts';
 import { isSameName } from './irc-context.ts';
 import type { IrcSession, Person } from './session.ts';
-import { idOfName } from '../../chat/state/people.ts';
 
 /*
  * Logins, nick changes and new accounts for IRC clients.

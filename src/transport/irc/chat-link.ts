@@ -5,10 +5,10 @@
  * temporary account.
  */
 
+import { idOfName } from '../../chat/text/account-ids.ts';
 import { withoutBrackets } from '../../chat/text/read-replies.ts';
 import { readNotice } from '../../client/notices.ts';
 import type { IrcSession } from './session.ts';
-import { idOfName } from '../../chat/state/people.ts';
 
 /** Receives the output of the pipe service on one connection. */
 export interface ChatListener {

@@ -8,6 +8,7 @@
  */
 
 import { BoundedCache } from '../../base/caches.ts';
+import { idOfName } from '../../chat/text/account-ids.ts';
 import { withAbsoluteFileAddress, plainFileText } from '../../chat/text/file-address.ts';
 import { roomEventIn, type RoomEvent } from '../../chat/text/room-events.ts';
 import type { Line } from '../../chat/views/conversation-types.ts';
@@ -18,7 +19,6 @@ import { CONCATENATED, MULTILINE } from './ircv3.ts';
 import { actions, reasonFor } from './reasons.ts';
 import type { IrcSession } from './session.ts';
 import type { PublicProfile } from '../../chat/views/people-views.ts';
-import { idOfName } from '../../chat/state/people.ts';
 import { withoutYielding } from '../../base/work.ts';
 
 /** The default reason of a KICK, which clients display after the name. */

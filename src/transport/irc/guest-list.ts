@@ -1,6 +1,6 @@
 import { BoundedCache } from '../../base/caches.ts';
 import type { AccountIndex } from '../../chat/ids.ts';
-import { idOfName } from '../../chat/state/people.ts';
+import { idOfName } from '../../chat/text/account-ids.ts';
 import type { IrcContext } from './irc-context.ts';
 
 /**

@@ -1,5 +1,5 @@
 import type { AccountIndex } from '../../chat/ids.ts';
-import { idOfName } from '../../chat/state/people.ts';
+import { idOfName } from '../../chat/text/account-ids.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { PipeClock } from '../pipe/pipe-context.ts';
 import type { GuestList } from './guest-list.ts';

@@ -9,6 +9,7 @@
 import { Socket, createServer, type AddressInfo, type Server } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { duplexPair, type Duplex } from 'node:stream';
+import { idOfName } from '../../chat/text/account-ids.ts';
 import { formatAddress, type Address } from '../../config/address.ts';
 import { ListenError } from '../listen-error.ts';
 import type { PipeListener } from '../pipe/pipe-context.ts';
@@ -19,7 +20,6 @@ import { POLL_EVERY_MS, AbandonedGuests } from './abandoned-guests.ts';
 import { LOGIN_TIMEOUT_MS } from './registration.ts';
 import { IrcSession } from './session.ts';
 import type { SessionOutput } from './session-output.ts';
-import { idOfName } from '../../chat/state/people.ts';
 
 const TICK_EVERY_MS = 100;
 /** The most output bytes buffered for one client. Above that, its session is paused. */

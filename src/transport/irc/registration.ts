@@ -1,3 +1,4 @@
+import { idOfName } from '../../chat/text/account-ids.ts';
 import { wait } from '../pipe/connection.ts';
 import { errorText, type ChatReply } from './chat-link.ts';
 import { abort, request, requestWithRetries, run, waitUntilCaughtUp, type Flow } from './flow.ts';
@@ -17,7 +18,6 @@ import {
 import { askForPassword } from './commands/services.ts';
 import { REAL_NAME_CHARACTERS, greet, welcome } from './commands/server.ts';
 import type { IrcSession } from './session.ts';
-import { idOfName } from '../../chat/state/people.ts';
 import { parseFields } from '../../client/rooms.ts';
 
 /** Matches the name of every existing account. New names have stricter rules (`NEW_NICK`). */

@@ -8,6 +8,7 @@
 
 import type { Pausing } from '../../base/cold-store.ts';
 import type { ConversationIndex } from '../../chat/ids.ts';
+import { idOfName } from '../../chat/text/account-ids.ts';
 import type { Line, MemberSummary, RoomSummary } from '../../chat/views/conversation-types.ts';
 import { mapInSteps } from '../../chat/views/in-steps.ts';
 import { NO_REASON, accountOf, awayText, nickOf, profileOf, realNameOf } from './conversation-lines.ts';
@@ -17,7 +18,6 @@ import { readView, type IrcJob } from './commands/command.ts';
 import { findReadMark } from './read-marks.ts';
 import { actions, reasonFor, type Actor } from './reasons.ts';
 import type { IrcSession } from './session.ts';
-import { idOfName } from '../../chat/state/people.ts';
 
 /** The most bytes of names in one line of `NAMES`. */
 const NAMES_BYTES = 380;

@@ -7,6 +7,7 @@
 import { randomUUID } from 'node:crypto';
 import type { MailServer } from '../../chat/state/login-and-mail.ts';
 import type { AccountIndex } from '../../chat/ids.ts';
+import { idOfName } from '../../chat/text/account-ids.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { PersonSummary } from '../../chat/views/people-views.ts';
 import { KeyedRateLimiter } from '../http/http-limits.ts';
@@ -14,7 +15,6 @@ import { sign, verifySigned } from '../sso/single-sign-on.ts';
 import { fillPlaceholders, mailTextsFor } from './mail-texts.ts';
 import { failureOf, type Email, type Mailer, type SendOptions } from './mailer.ts';
 import { PendingResets, type ResetPeers, type ResetRequest } from './pending-resets.ts';
-import { idOfName } from '../../chat/state/people.ts';
 
 export { Mailer, type Email } from './mailer.ts';
 

@@ -11,10 +11,10 @@ import { replyTo, type ShortResult } from '../../chat/protocol/replies.ts';
 import type { ParsedLine, Request } from '../../chat/protocol/requests.ts';
 import type { LoginProof } from '../../chat/rules/logins.ts';
 import { VERSION_WITH } from '../../chat/version-table.ts';
+import { nameOfId } from '../../chat/text/account-ids.ts';
 import { clientKeyOf } from './secret-hashes.ts';
 import type { Connection, PendingRequest, Steps } from './connection.ts';
 import { guestClientKeyOf } from './guest-ids.ts';
-import { nameOfId } from './passwords/passwords.ts';
 import type { PipeService } from './pipe-service.ts';
 
 /** The device names (slots) that are assigned to an account's clients which give no name of their own. */

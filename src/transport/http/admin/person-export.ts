@@ -6,11 +6,11 @@
 
 import type { Pause } from '../../../base/cold-store.ts';
 import { BoundedCache } from '../../../base/caches.ts';
+import { idOfName } from '../../../chat/text/account-ids.ts';
 import type { ConversationViews } from '../../../chat/views/conversation-views.ts';
 import { sortInSteps } from '../../../chat/views/in-steps.ts';
 import type { PersonSummary, WebhookSummary } from '../../../chat/views/people-views.ts';
 import { streamJsonList } from './json-stream.ts';
-import { idOfName } from '../../../chat/state/people.ts';
 
 /**
  * The number of exports tracked. If more run at once, one may be recorded in the audit log more than once.

@@ -4,9 +4,9 @@
  */
 
 import type { Pause, PendingReads } from '../../../base/cold-store.ts';
+import { idOfName } from '../../../chat/text/account-ids.ts';
 import type { ConversationViews } from '../../../chat/views/conversation-views.ts';
 import type { IrcSession } from '../session.ts';
-import { idOfName } from '../../../chat/state/people.ts';
 
 /** The handler of an IRC command. */
 export interface IrcCommand {

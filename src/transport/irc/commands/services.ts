@@ -1,4 +1,5 @@
 import { isMailAddress } from '../../../chat/state/login-and-mail.ts';
+import { idOfName } from '../../../chat/text/account-ids.ts';
 import { createAccount, logIn, loginOf, NEW_NICK, NEW_NICK_HINT } from '../accounts.ts';
 import { errorText } from '../chat-link.ts';
 import { accountOf, awayText, profileOf, realNameOf } from '../conversation-lines.ts';
@@ -9,7 +10,6 @@ import type { IrcSession } from '../session.ts';
 import type { Commands, IrcJob } from './command.ts';
 import { invite, kick, mode, topic } from './rooms.ts';
 import { MAX_MODES } from './server.ts';
-import { idOfName } from '../../../chat/state/people.ts';
 import { parseFields } from '../../../client/rooms.ts';
 import { VERSION_WITH } from '../../../chat/version-table.ts';
 

@@ -21,6 +21,7 @@ import {
 } from '../../../chat/protocol/replies.ts';
 import { passwordFault } from '../../../chat/protocol/names-and-passwords.ts';
 import { refused, type Refusal } from '../../../chat/state/result.ts';
+import { idOfName, nameOfId } from '../../../chat/text/account-ids.ts';
 import type { CredentialView } from '../../../chat/views/chat-views.ts';
 import { appKeyOf, clientKeyOf, invitationKeyOf } from '../secret-hashes.ts';
 import { wait, type Connection, type PendingRequest, type Steps } from '../connection.ts';
@@ -32,7 +33,6 @@ import { isOpenToNetwork } from '../request-guard.ts';
 import { guessedTooOften, tooManyAccounts } from '../failure-reasons.ts';
 import type { CommandBody, ParsedCommand } from '../../../chat/commands/index.ts';
 import { refusalText } from '../../../chat/text/refusals.ts';
-import { idOfName } from '../../../chat/state/people.ts';
 
 /**
  * How many `|` characters to try as the separator between the old and the new password. Most passwords
@@ -432,9 +432,6 @@ const splitAt = (text: string, delimiter: string): readonly [string, string] => 
   const at = text.indexOf(delimiter);
   return at === -1 ? [text, ''] : [text.slice(0, at), text.slice(at + 1)];
 };
-
-/** An ID is the account's name followed by `123`. */
-export const nameOfId = (id: string): string => id.replace(/123$/, '');
 
 /** One password attempt for an account. */
 interface Guess {
