@@ -2,9 +2,10 @@ import { changeNothing, defineCommand, mayUse, type Decision, type CommandSource
 import { unlessBanned } from '../rules/logins.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { text } from '../schema/field.ts';
-import { accountWithId, idOfName } from '../state/people.ts';
+import { accountWithId } from '../state/people.ts';
 import { StoredMail } from '../state/messages/message-codec.ts';
 import { VERSION_WITH } from '../version-table.ts';
+import { idOfName } from '../text/account-ids.ts';
 
 /**
  * Returns the messages in an account's mailbox, which holds the direct messages that it has not received yet.

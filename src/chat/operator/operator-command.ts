@@ -10,6 +10,7 @@ import type { Codecs, ValuesOf } from '../schema/group.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { findAccount, type AuditKind } from '../state/people.ts';
+import { idOfName } from '../text/account-ids.ts';
 import type { OwnedRooms, PeopleViews } from '../views/people-views.ts';
 import type { Account } from '../state/records.ts';
 import { VERSION_WITH } from '../version-table.ts';
@@ -265,7 +266,7 @@ export function listOwnedRooms(
  * name followed by `123`.
  */
 export const passwordInstructions = (name: string, secret: string, days: number): string =>
-  `One-time password for ${name}, valid for ${days} days: ${secret}. With nc: 0|${name}123|${secret}|NEW PASSWORD`;
+  `One-time password for ${name}, valid for ${days} days: ${secret}. With nc: 0|${idOfName(name)}|${secret}|NEW PASSWORD`;
 
 /** How many days a one-time password is valid. */
 export const passwordDays = number(365, 7, 'how many days the one-time password is valid');

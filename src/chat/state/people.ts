@@ -24,6 +24,7 @@ import {
 import { FIRST_ADDED_CODE, added, group, addedWithDefault } from '../schema/group.ts';
 import { initially, record } from '../schema/record.ts';
 import { NO_MESSAGE, type AccountIndex, type ConversationIndex } from '../ids.ts';
+import { idOfName, nameOfId } from '../text/account-ids.ts';
 import type { StoredTables } from './containers/stored-tables.ts';
 import { copyIntoLarger } from '../../base/memory.ts';
 import type { ChatState } from './chat-state.ts';
@@ -380,14 +381,10 @@ const counterIndex = (
   conversation: ConversationIndex,
 ): number => 2 * conversation + (sender > recipient ? 1 : 0);
 
-const ID_SUFFIX = '123';
 /**
  * The maximum size of the cache of lookups by name. Its keys are the accounts' own strings, so it is small.
  */
 const NAME_CACHE_SIZE = 4_096;
-
-/** The ID of the account with this name. The pipe protocol defines it as the name followed by `123`. */
-export const idOfName = (name: string): string => name + ID_SUFFIX;
 
 /**
  * The lookup key of a name or ID. Only ASCII letters are lowercased, because a name can contain no other
@@ -406,9 +403,9 @@ export const mailKey = (address: string): string => nameKey(address);
 /** The account with this ID, without regard to case. */
 export function accountWithId(state: ChatState, id: string): Readonly<Account> | undefined {
   const key = nameKey(id);
-  return key.endsWith(ID_SUFFIX)
-    ? accountAt(state, state.accountByNameKey.get(key.slice(0, -ID_SUFFIX.length)))
-    : undefined;
+  const name = nameOfId(key);
+  const isId = name !== key;
+  return isId ? accountAt(state, state.accountByNameKey.get(name)) : undefined;
 }
 
 /**

@@ -3,8 +3,9 @@
  * `refusals.ts`. docs/reference/protocol.md quotes these texts, so they never change.
  */
 
-/** An account's ID is its name followed by `123`. */
-export const ACCOUNT_CREATED = 'Success New Account Creation! Your new Account ID: {name}123';
+import { idOfName } from './account-ids.ts';
+
+export const ACCOUNT_CREATED = `Success New Account Creation! Your new Account ID: ${idOfName('{name}')}`;
 export const LOGGED_IN = 'user : {name} is now logged in';
 
 /** The account name in the reply to a successful login or sign-up; null for other texts. */

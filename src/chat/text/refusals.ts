@@ -7,6 +7,7 @@
  * `ticket` the signed token of a login in progress.
  */
 
+import { idOfName } from './account-ids.ts';
 import { withoutBrackets } from './read-replies.ts';
 
 /**
@@ -72,7 +73,7 @@ export const REFUSALS = {
   'too-many-invitations': ['full', 'there are already {limit} invitations, the limit: revoke some'],
   'choose-password': [
     'denied',
-    'this password only lets you choose your own: 0|{subject}123|THIS PASSWORD|YOUR OWN',
+    `this password only lets you choose your own: 0|${idOfName('{subject}')}|THIS PASSWORD|YOUR OWN`,
   ],
   'password-lapsed': ['denied', 'this password is too old by now: ask an operator for another one'],
   'wrong-password': ['denied', 'this is not your present password, nothing was changed'],
