@@ -9,6 +9,7 @@
  */
 
 import { LineSplitter } from '../base/line-splitter.ts';
+import { NO_MESSAGE } from '../chat/ids.ts';
 import { decodeDeviceText } from '../chat/text/visible-text.ts';
 import { parseFileText } from '../chat/text/file-address.ts';
 import { formerAuthor, formerNameIn } from '../chat/text/former-author.ts';
@@ -112,7 +113,9 @@ export const isConversationLine = (message: PushedMessage): message is Conversat
  * only plain messages.
  */
 export const asConversationLine = (message: PushedMessage): ConversationLine =>
-  isConversationLine(message) ? message : { ...message, conversation: message.from, kind: 'text', about: 0 };
+  isConversationLine(message)
+    ? message
+    : { ...message, conversation: message.from, kind: 'text', about: NO_MESSAGE };
 
 /** A line that a node sends to a client (protocol part 2). */
 export type ServerLine =

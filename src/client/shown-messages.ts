@@ -1,3 +1,5 @@
+import { NO_MESSAGE } from '../chat/ids.ts';
+
 /**
  * The maximum number of message IDs that are remembered. It is far more than a typical mailbox leaves
  * unacknowledged.
@@ -66,7 +68,7 @@ export class ShownMessages {
     this.#login = login;
     // With explicit reads, an older message may still be unread, so only the saved IDs count as read.
     const canResumeAfterNewest = login !== null && onWithdrawn === null;
-    this.#cursor = { login, last: canResumeAfterNewest ? Math.max(0, ...shown) : 0 };
+    this.#cursor = { login, last: canResumeAfterNewest ? Math.max(NO_MESSAGE, ...shown) : NO_MESSAGE };
     this.#onWithdrawn = onWithdrawn;
   }
 
@@ -144,7 +146,7 @@ export class ShownMessages {
     const previousLogin = this.#login;
     this.#login = outcome.login;
     if (outcome.login !== null && outcome.login !== this.#cursor.login)
-      this.#cursor = { login: outcome.login, last: 0 };
+      this.#cursor = { login: outcome.login, last: NO_MESSAGE };
     this.#clearAcknowledgeable();
 
     // After a switch of accounts, a message may belong to either. Without an earlier login, all messages

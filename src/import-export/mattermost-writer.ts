@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import yazl from 'yazl';
-import type { AccountIndex, ConversationIndex, MessageId } from '../chat/ids.ts';
+import { NO_MESSAGE, type AccountIndex, type ConversationIndex, type MessageId } from '../chat/ids.ts';
 import { memberOf, type Pair, type Room } from '../chat/state/conversation.ts';
 import { FLAG } from '../chat/state/messages/message-codec.ts';
 import { nameKey } from '../chat/state/people.ts';
@@ -223,7 +223,7 @@ class RecordWriter {
       files: this.#files,
       missing: this.#missing,
       closed: roomNames((room) => room.entry === 'open' && !this.#isPublic(room)),
-      withHiddenHistory: roomNames(({ shows, opensFrom }) => shows === 'joining' || opensFrom > 0),
+      withHiddenHistory: roomNames(({ shows, opensFrom }) => shows === 'joining' || opensFrom > NO_MESSAGE),
       moderated: roomNames(({ writes }) => writes === 'operators'),
     };
   }
@@ -475,7 +475,7 @@ class RecordWriter {
         conclave: {
           number: id,
           ...(kind === 'notice' && { kind }),
-          ...(about !== 0 && { answers: about }),
+          ...(about !== NO_MESSAGE && { answers: about }),
           ...((flags & FLAG.thread) !== 0 && { comment: true }),
           ...(from !== name && { from }),
           ...(isPinned && { pinned: true }),

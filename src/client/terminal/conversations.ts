@@ -3,10 +3,11 @@
  * this memory to format replies and pages of history.
  *
  * A "line" is one message or event of a conversation, and IDs of lines increase over time. A line's `about`
- * is the ID of the message that it replies to or edits, or 0. The parameter `me` is the user's account name,
- * or null if they are logged out.
+ * is the ID of the message that it replies to or edits, or `NO_MESSAGE`. The parameter `me` is the user's
+ * account name, or null if they are logged out.
  */
 
+import { NO_MESSAGE } from '../../chat/ids.ts';
 import { NOTHING_READ, isUnread, type ReadEntries } from '../../chat/text/unread.ts';
 import { mentions } from '../../chat/text/mentions.ts';
 import { refusalIn } from '../../chat/text/refusals.ts';
@@ -43,7 +44,7 @@ export class Conversations {
   readonly #shownRanges = new Map<string, { readonly oldest: number; readonly newest: number }>();
   /** For each conversation (in lowercase), the first line that was unread when the user opened it. */
   readonly #firstUnread = new Map<string, number>();
-  /** The last message that was typed in this terminal. Its `id` is 0 if it was not sent. */
+  /** The last message that was typed in this terminal. Its `id` is `NO_MESSAGE` if it was not sent. */
   lastSent: { readonly id: number; readonly text: string } | null = null;
   /** The account's name in its original case. */
   accountName: string | null = null;
@@ -88,9 +89,9 @@ export class Conversations {
     return 'elsewhere';
   }
 
-  /** Records the ID of a line that was sent from this terminal. 0 means that nothing was sent. */
+  /** Records the ID of a line that was sent from this terminal. `NO_MESSAGE` means that nothing was sent. */
   recordSent(id: number): void {
-    if (id === 0) return;
+    if (id === NO_MESSAGE) return;
     this.#sentIds.add(id);
     for (const oldest of this.#sentIds) if (this.#sentIds.size > MAX_SENT_IDS) this.#sentIds.delete(oldest);
   }
@@ -121,7 +122,7 @@ export class Conversations {
   /** Records lines that are on the screen, as opposed to those that are only quoted. */
   recordDisplayed(lines: readonly ConversationLine[]): void {
     for (const line of lines) this.recordShown(line);
-    for (const line of lines) if (line.about > 0) this.#shownReplies.set(line.id, line);
+    for (const line of lines) if (line.about > NO_MESSAGE) this.#shownReplies.set(line.id, line);
     forgetOldest(this.#shownReplies);
   }
 
@@ -212,29 +213,31 @@ export class Conversations {
       if (isSameName(name, conversation) && lastId <= upTo) this.#unread.delete(name);
   }
 
-  /** Records that the user opened a conversation. `firstUnread` is 0 if all of it is read. */
+  /** Records that the user opened a conversation. `firstUnread` is `NO_MESSAGE` if all of it is read. */
   recordOpened(conversation: string, firstUnread: number): void {
     this.#firstUnread.set(conversation.toLowerCase(), firstUnread);
   }
 
   /**
-   * The line up to which a conversation may be marked as read. It is the newest displayed line, or 0 if the
-   * displayed range does not reach back to the first unread line.
+   * The line up to which a conversation may be marked as read. It is the newest displayed line, or
+   * `NO_MESSAGE` if the displayed range does not reach back to the first unread line.
    */
   seenUpTo(conversation: string): number {
-    const { oldest = 0, newest = 0 } = this.#shownRanges.get(conversation.toLowerCase()) ?? {};
-    const firstUnread = this.#firstUnread.get(conversation.toLowerCase()) ?? 0;
-    const hasHiddenUnread = firstUnread !== 0 && firstUnread < oldest;
-    return hasHiddenUnread ? 0 : newest;
+    const { oldest = NO_MESSAGE, newest = NO_MESSAGE } =
+      this.#shownRanges.get(conversation.toLowerCase()) ?? {};
+    const firstUnread = this.#firstUnread.get(conversation.toLowerCase()) ?? NO_MESSAGE;
+    const hasHiddenUnread = firstUnread !== NO_MESSAGE && firstUnread < oldest;
+    return hasHiddenUnread ? NO_MESSAGE : newest;
   }
 
-  /** Returns the ID of the oldest displayed line, where paging back continues; 0 to start at the newest. */
+  /** The ID of the oldest displayed line, where paging back continues; `NO_MESSAGE` if none is displayed. */
   oldestShownId(conversation: string): number {
-    return this.#shownRanges.get(conversation.toLowerCase())?.oldest ?? 0;
+    return this.#shownRanges.get(conversation.toLowerCase())?.oldest ?? NO_MESSAGE;
   }
 
   wasOnScreen({ conversation, id }: ConversationLine): boolean {
-    const { oldest = 0, newest = 0 } = this.#shownRanges.get(conversation.toLowerCase()) ?? {};
+    const { oldest = NO_MESSAGE, newest = NO_MESSAGE } =
+      this.#shownRanges.get(conversation.toLowerCase()) ?? {};
     return id >= oldest && id <= newest;
   }
 
@@ -242,7 +245,7 @@ export class Conversations {
   extendShownRange(conversation: string, ids: readonly number[]): void {
     if (ids.length === 0) return;
     const key = conversation.toLowerCase();
-    const { oldest = Infinity, newest = 0 } = this.#shownRanges.get(key) ?? {};
+    const { oldest = Infinity, newest = NO_MESSAGE } = this.#shownRanges.get(key) ?? {};
     this.#shownRanges.set(key, { oldest: Math.min(oldest, ...ids), newest: Math.max(newest, ...ids) });
   }
 
@@ -340,7 +343,9 @@ export async function fetchLineContext(
   conversations.recordDisplayed(lines);
 
   const referencedIds = new Set(lines.filter(({ kind }) => kind !== 'edit').map(({ about }) => about));
-  const unknown = [...referencedIds].filter((id) => id !== 0 && conversations.textOf(id) === undefined);
+  const unknown = [...referencedIds].filter(
+    (id) => id !== NO_MESSAGE && conversations.textOf(id) === undefined,
+  );
   for (const id of unknown.slice(-MAX_FETCHED)) {
     const found = await query(`show|${id}`);
     if (found?.code === 'ok') for (const line of parseLines(found)) conversations.recordShown(line);

@@ -1,3 +1,4 @@
+import { NO_MESSAGE } from '../../chat/ids.ts';
 import { parseFileText, plainFileText } from '../../chat/text/file-address.ts';
 import { formerNameIn } from '../../chat/text/former-author.ts';
 import { hasText } from '../../chat/text/whole-message.ts';
@@ -22,7 +23,7 @@ import { styledText, type Paint } from './styled-text.ts';
  *
  * A `ClientReply` has the command that was sent (`line`) and the reply (`lines` and `text`). A
  * `ConversationLine` is a message or an event, and its `about` is the ID of the message that it refers to, or
- * 0. `safeLine` escapes control characters, so that other users' text cannot control the terminal.
+ * `NO_MESSAGE`. `safeLine` escapes control characters, so that other users' text cannot control the terminal.
  */
 
 /**
@@ -53,10 +54,11 @@ export function formatDeliveryStatus(reply: ClientReply, recipient: string): str
 export const wentToMailbox = (reply: ClientReply): boolean =>
   reply.lines.some((line) => DELIVERY_STATUS.exec(line)?.[2] === 'kept');
 
-/** Returns the ID of the line that a command added to a conversation, or 0 if it added none. */
+/** Returns the ID of the line that a command added to a conversation, or `NO_MESSAGE` if it added none. */
 export const sentId = (reply: ClientReply): number =>
   Number(
-    reply.lines.map((line) => DELIVERY_STATUS.exec(line)?.[1]).find((found) => found !== undefined) ?? 0,
+    reply.lines.map((line) => DELIVERY_STATUS.exec(line)?.[1]).find((found) => found !== undefined) ??
+      NO_MESSAGE,
   );
 
 /** Formats a message as `name: text`. */
@@ -276,7 +278,7 @@ export function formatConversationLine(
  * is not a reply.
  */
 function replyMarker({ about: targetId }: ConversationLine, referencedText: string | undefined): string {
-  if (targetId === 0) return '';
+  if (targetId === NO_MESSAGE) return '';
   return referencedText === undefined ? ' in reply' : ` on ${quoted(referencedText)}`;
 }
 

@@ -8,6 +8,7 @@
  */
 
 import { basename } from 'node:path';
+import { NO_MESSAGE } from '../../chat/ids.ts';
 import { ID_SUFFIX, idOfName, nameOfId } from '../../chat/text/account-ids.ts';
 import { nameInLogin, namesInList } from '../../chat/text/read-replies.ts';
 import { escapeText, safeLine } from '../../chat/text/visible-text.ts';
@@ -261,7 +262,9 @@ export class TypedChat {
    */
   async #showRecentLines(name: string): Promise<ClientReply | null> {
     const firstUnread = await this.#firstUnreadId(name);
-    const reply = await this.#request(`history|${name}|${firstUnread === 0 ? CONTEXT_LINES : UNREAD_LINES}`);
+    const reply = await this.#request(
+      `history|${name}|${firstUnread === NO_MESSAGE ? CONTEXT_LINES : UNREAD_LINES}`,
+    );
     if (reply !== null && reply.code !== 'ok' && name.startsWith('#')) return reply;
     if (reply?.code !== 'ok') return null;
 
@@ -286,24 +289,24 @@ export class TypedChat {
       this.conversations.recordOpened(alias, firstUnread);
     }
 
-    if (this.conversations.seenUpTo(name) === 0)
+    if (this.conversations.seenUpTo(name) === NO_MESSAGE)
       this.#output.printHint('earlier messages are still unread; /history shows them');
     this.markRead(name, 'opened');
     return null;
   }
 
   /**
-   * The ID of the first unread line; 0 if no message is unread. A message that the user marked as unread
-   * (`unreadFrom`) comes before the read mark.
+   * The ID of the first unread line, or `NO_MESSAGE` if none is unread. A message that the user marked as
+   * unread (`unreadFrom`) comes before the read mark.
    */
   async #firstUnreadId(name: string): Promise<number> {
     const chat = (await this.#fetchChats()).find(
       (it) => isSameName(it.name, name) || isSameName(idOfName(it.name), name),
     );
-    if (chat === undefined || chat.unread === 0) return 0;
-    if (chat.unreadFrom !== 0) return chat.unreadFrom;
+    if (chat === undefined || chat.unread === 0) return NO_MESSAGE;
+    if (chat.unreadFrom !== NO_MESSAGE) return chat.unreadFrom;
     const reply = await this.#request(`history|${name}|after|${chat.readUpTo}|1`);
-    return (reply?.code === 'ok' ? parseLines(reply)[0]?.id : undefined) ?? 0;
+    return (reply?.code === 'ok' ? parseLines(reply)[0]?.id : undefined) ?? NO_MESSAGE;
   }
 
   /**
@@ -313,7 +316,7 @@ export class TypedChat {
   markRead(name: string, reason: 'opened' | 'received' = 'received'): void {
     void this.#background.run(`${reason} ${name}`, async () => {
       const upTo = this.conversations.seenUpTo(name);
-      if (upTo > 0) await this.#request(`read|${name}|${upTo}${reason === 'opened' ? '|seen' : ''}`);
+      if (upTo > NO_MESSAGE) await this.#request(`read|${name}|${upTo}${reason === 'opened' ? '|seen' : ''}`);
     });
   }
 
@@ -323,15 +326,15 @@ export class TypedChat {
    */
   async #history(name: string, count: number): Promise<LineOutcome> {
     const oldest = this.conversations.oldestShownId(name);
-    const from = oldest === 0 ? '' : `before|${oldest}|`;
+    const from = oldest === NO_MESSAGE ? '' : `before|${oldest}|`;
     const reply = await this.#request(`history|${name}|${from}${count}`);
     const context = await this.#loadContext(reply, 'shown');
 
     const shown = context === undefined || reply === null ? reply : withoutChanges(reply);
     const outcome = this.#printReply(shown, 'reply', context);
 
-    // `seenUpTo` is 0 while an unread line has not been shown.
-    const hadUnread = oldest !== 0 && this.conversations.seenUpTo(name) === 0;
+    // `seenUpTo` is `NO_MESSAGE` while an unread line has not been shown.
+    const hadUnread = oldest !== NO_MESSAGE && this.conversations.seenUpTo(name) === NO_MESSAGE;
     if (reply !== null) this.#recordPage(name, reply);
     if (hadUnread) this.markRead(name, 'opened');
     return outcome;
@@ -496,7 +499,7 @@ export class TypedChat {
       return 'not-sent';
     }
     const reply = await this.#requestEscaped(line);
-    const id = reply === null ? 0 : sentId(reply);
+    const id = reply === null ? NO_MESSAGE : sentId(reply);
     this.conversations.recordSent(id);
     // In `3|ann|hello`, and likewise in a reply or a notice, the text follows the second field.
     const isText = /^(?:3|reply|notice)\|/.test(line);

@@ -1,3 +1,4 @@
+import { NO_MESSAGE } from '../../chat/ids.ts';
 import { nameOfId } from '../../chat/text/account-ids.ts';
 import { accountId } from '../requests.ts';
 import { findForm, type KnownForm } from './slash-commands.ts';
@@ -178,7 +179,7 @@ interface ArgumentContext {
   readonly currentConversation: string | null;
   /** The ID of the logged-in account. */
   readonly login: string | null;
-  /** The last message that was typed here, if there is one. Its `id` is 0 if it was not sent. */
+  /** The last message that was typed here, if there is one. Its `id` is `NO_MESSAGE` if it was not sent. */
   readonly last?: { readonly id: number } | null;
   /** Resolves a reference to a message into its ID; undefined if none matches. */
   readonly find: FindMessage;
@@ -248,7 +249,7 @@ const IMPLICIT_PLACEHOLDERS: Readonly<Record<string, ReadPlaceholder>> = {
   /** The ID of the last message that was typed here. */
   MINE: (_, { last }) => {
     if (last === null || last === undefined) return { explain: 'You have not sent a message yet.' };
-    return last.id === 0
+    return last.id === NO_MESSAGE
       ? { explain: 'Your last message was not sent, so there is nothing to change.' }
       : `${last.id}`;
   },

@@ -5,6 +5,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import { FILE_ID } from '../../chat/commands/file.ts';
 import { MAX_FILES } from '../../chat/commands/files.ts';
+import { NO_MESSAGE } from '../../chat/ids.ts';
 import { isObject, type Fields } from '../../chat/text/webhook-fields.ts';
 import { admits } from './admin/admin-guard.ts';
 import { isForm } from './file-routes.ts';
@@ -55,8 +56,8 @@ const send = (reply: FastifyReply, status: number, body: object): FastifyReply =
 /** Mattermost's IDs have 26 characters. Ours are a letter for the kind, and a number. */
 const idOf = (prefix: string, index: number): string => `${prefix}${String(index).padStart(25, '0')}`;
 
-/** The number in a post's ID, as `idOf` writes it. Any other ID gives 0, which no message has. */
-const messageIdIn = (postId: string): number => Number(/^p(\d{25})$/.exec(postId)?.[1] ?? 0);
+/** The number in a post's ID, as `idOf` writes it. Any other ID gives `NO_MESSAGE`. */
+const messageIdIn = (postId: string): number => Number(/^p(\d{25})$/.exec(postId)?.[1] ?? NO_MESSAGE);
 
 const TEXT = z
   .string()

@@ -9,7 +9,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { FastifyRequest } from 'fastify';
-import type { ConversationIndex, MessageId } from '../../chat/ids.ts';
+import { NO_MESSAGE, type ConversationIndex, type MessageId } from '../../chat/ids.ts';
 import type { StoredFile } from '../../chat/state/message-metadata.ts';
 import { refused } from '../../chat/state/result.ts';
 import { MAX_BURST } from '../../chat/state/settings-and-hooks.ts';
@@ -244,7 +244,12 @@ export class HookPoster {
       throw new HookError('unavailable', 'It is not known whether this was posted.');
     if (result !== undefined && result.kind !== 'done') throw refusalError(result);
 
-    return { room, id: result?.id ?? 0, wallTimeMs: result?.wallTimeMs ?? 0, isReply: thread !== undefined };
+    return {
+      room,
+      id: result?.id ?? NO_MESSAGE,
+      wallTimeMs: result?.wallTimeMs ?? 0,
+      isReply: thread !== undefined,
+    };
   }
 
   /** Refuses a post for a person, unless one of the webhook's own rooms has that name. */

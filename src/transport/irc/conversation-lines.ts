@@ -8,6 +8,7 @@
  */
 
 import { BoundedCache } from '../../base/caches.ts';
+import { NO_MESSAGE } from '../../chat/ids.ts';
 import { idOfName } from '../../chat/text/account-ids.ts';
 import { withAbsoluteFileAddress, plainFileText } from '../../chat/text/file-address.ts';
 import { roomEventIn, type RoomEvent } from '../../chat/text/room-events.ts';
@@ -162,7 +163,7 @@ const MAX_QUOTED = 40;
  */
 function replyPrefix(session: IrcSession, { about, kind, from, conversation, text }: Line): string {
   // An edit also has an `about`, but is no reply.
-  const isReply = about !== 0 && kind !== 'edit';
+  const isReply = about !== NO_MESSAGE && kind !== 'edit';
   if (!isReply || session.isMe(from) || text.startsWith('/me ')) return '';
 
   // Clients that support redaction, or have sent a reply, also display replies.
@@ -260,7 +261,7 @@ function tagsOf(session: IrcSession, line: Line, index = 0): Readonly<Record<str
   if (hasTags && profileOf(session, line.from)?.isBot === true) tags['bot'] = '';
 
   // A reply or an edit refers to its message, under both the draft name and the final name of the tag.
-  if (hasTags && line.about !== 0 && line.kind !== 'deletion') {
+  if (hasTags && line.about !== NO_MESSAGE && line.kind !== 'deletion') {
     tags['+draft/reply'] = `${line.about}`;
     tags['+reply'] = `${line.about}`;
   }

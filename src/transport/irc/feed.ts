@@ -7,7 +7,7 @@
  */
 
 import { roomEventIn } from '../../chat/text/room-events.ts';
-import { messageId, type MessageId } from '../../chat/ids.ts';
+import { NO_MESSAGE, messageId, type MessageId } from '../../chat/ids.ts';
 import type { Line } from '../../chat/views/conversation-types.ts';
 import { parseConversationLine } from '../../client/server-line.ts';
 import { profileOf, conversationLines } from './conversation-lines.ts';
@@ -46,7 +46,7 @@ export class Feed {
    * if at all, so the feed skips them.
    */
   readonly #ownIds = new Set<number>();
-  #sentUpTo = 0;
+  #sentUpTo = NO_MESSAGE;
   /**
    * Messages in the mailbox that a client with `chathistory` has not fetched yet, and when they are sent
    * anyway.
@@ -130,10 +130,10 @@ export class Feed {
       this.#session.startJob(this.#flushBuffer());
   }
 
-  /** Echoes the line that a command of this connection has added. An `id` of 0 means none. */
+  /** Echoes the line that a command of this connection has added. `NO_MESSAGE` means none. */
   echoOwn(id: number): void {
     const session = this.#session;
-    const line = id === 0 ? null : session.views.line(session.account, id as Line['id']);
+    const line = id === NO_MESSAGE ? null : session.views.line(session.account, id as Line['id']);
     if (line === null) return;
     // Messages to oneself are shown as received, too.
     if (!session.isMe(line.conversation)) this.#ownIds.add(id);
@@ -170,8 +170,8 @@ export class Feed {
    */
   readTimeOf(conversation: string): number {
     const { views, account } = this.#session;
-    const readUpTo = views.readUpTo(account, conversation) ?? 0;
-    if (readUpTo === 0) return 0;
+    const readUpTo = views.readUpTo(account, conversation) ?? NO_MESSAGE;
+    if (readUpTo === NO_MESSAGE) return 0;
     const query = { direction: 'before', from: readUpTo + 1, max: 1 } as const;
     const page = views.page(account, conversation, query, READ_MARK_SCAN_BUDGET);
     // A string is a refusal to read the conversation.

@@ -1,5 +1,5 @@
 import { BoundedCache } from '../../base/caches.ts';
-import type { AccountIndex } from '../../chat/ids.ts';
+import { NO_MESSAGE, type AccountIndex } from '../../chat/ids.ts';
 import { idOfName } from '../../chat/text/account-ids.ts';
 import type { IrcContext } from './irc-context.ts';
 
@@ -80,7 +80,7 @@ export class GuestList {
    * @param after the ID of the newest line so far.
    * @returns whether anything changed, so that other nodes must be notified.
    */
-  setReason(key: string, why: string, atMs: number, after = 0): boolean {
+  setReason(key: string, why: string, atMs: number, after = NO_MESSAGE): boolean {
     if (why === '') return this.#reasons.delete(key);
     this.#reasons.set(key, { why: structuredClone(why), atMs, after });
     return true;

@@ -8,7 +8,7 @@
  * - From 400,001 to 500,000, all messages and invitations are found.
  */
 
-import type { Pause } from '../../base/cold-store.ts';
+import type { Pausing } from '../../base/cold-store.ts';
 import type { MessageId } from '../../chat/ids.ts';
 import type { Line } from '../../chat/views/conversation-types.ts';
 import { readView } from './commands/command.ts';
@@ -69,10 +69,7 @@ class MissedLines {
 }
 
 /** Collects what the session's user has missed in this range. It yields to let other clients run. */
-export function* findMissedLines(
-  session: IrcSession,
-  { after, upTo }: Range,
-): Generator<Pause, MissedLines, undefined> {
+export function* findMissedLines(session: IrcSession, { after, upTo }: Range): Pausing<MissedLines> {
   const { views, account } = session;
   const scanAfter = Math.max(after, upTo - MAX_SCANNED_IDS);
   const mailbox = new Set(views.unreceived(account));

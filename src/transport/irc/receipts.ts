@@ -1,3 +1,4 @@
+import { NO_MESSAGE } from '../../chat/ids.ts';
 import { mentions } from '../../chat/text/mentions.ts';
 import { MAX_READ_ENTRIES, NOTHING_READ, isUnread } from '../../chat/text/unread.ts';
 import type { Line } from '../../chat/views/conversation-types.ts';
@@ -26,12 +27,12 @@ const PING_PREFIX = 'upto-';
  */
 export class Receipts {
   readonly #session: IrcSession;
-  #sentUpTo = 0;
-  #confirmedUpTo = 0;
+  #sentUpTo = NO_MESSAGE;
+  #confirmedUpTo = NO_MESSAGE;
   /** The ID of the last line sent that is from another user. */
-  #othersUpTo = 0;
+  #othersUpTo = NO_MESSAGE;
   /** The ID of the last direct message sent that is from another user. */
-  #directUpTo = 0;
+  #directUpTo = NO_MESSAGE;
   /** Lines from this ID on are not acknowledged. See `holdFrom`. */
   #heldFrom = Infinity;
   #allConfirmedAtMs = 0;
@@ -67,7 +68,7 @@ export class Receipts {
     const session = this.#session;
     const { views, account, nick } = session;
     // A reply has the ID of the message that it answers in `about`.
-    const isReplyInRoom = about !== 0 && conversation.startsWith('#');
+    const isReplyInRoom = about !== NO_MESSAGE && conversation.startsWith('#');
     if (!isReplyInRoom || session.isMe(from)) return;
     if (views.rules < VERSION_WITH.activityMarks) return;
 

@@ -1,3 +1,4 @@
+import { NO_MESSAGE } from '../../chat/ids.ts';
 import { idOfName } from '../../chat/text/account-ids.ts';
 import { wait } from '../pipe/connection.ts';
 import { errorText, type ChatReply } from './chat-link.ts';
@@ -61,7 +62,7 @@ export class Registration {
   /** The SASL data received so far; null if no SASL exchange is in progress. */
   #sasl: string | null = null;
   /** The user has received all messages up to this ID, on this client or another. */
-  receivedUpTo = 0;
+  receivedUpTo = NO_MESSAGE;
 
   constructor(session: IrcSession) {
     this.#session = session;

@@ -7,7 +7,7 @@
 
 import { countBytes } from '../../base/work.ts';
 import type { ConversationViews } from '../../chat/views/conversation-views.ts';
-import type { AccountIndex } from '../../chat/ids.ts';
+import { NO_MESSAGE, type AccountIndex } from '../../chat/ids.ts';
 import { TokenBucket } from '../pipe/rate-limits.ts';
 import { recordQuit } from './accounts.ts';
 import { Reactions } from './conversation-lines.ts';
@@ -365,7 +365,7 @@ export class IrcSession {
     this.feed.hold();
     this.request(command, (reply) => {
       if (reply.code === 'ok') {
-        this.feed.echoOwn(Number(parseFields(reply.lines[0] ?? '').get('id') ?? 0));
+        this.feed.echoOwn(Number(parseFields(reply.lines[0] ?? '').get('id') ?? NO_MESSAGE));
         done();
       } else onRefused(reply);
       this.feed.release();

@@ -1,7 +1,7 @@
 import { BoundedCache } from '../../base/caches.ts';
-import type { Pause } from '../../base/cold-store.ts';
+import type { Pausing } from '../../base/cold-store.ts';
 import type { Line } from '../../chat/views/conversation-types.ts';
-import type { ConversationIndex, MessageId } from '../../chat/ids.ts';
+import { NO_MESSAGE, type ConversationIndex, type MessageId } from '../../chat/ids.ts';
 import { readView } from './commands/command.ts';
 import type { IrcSession } from './session.ts';
 
@@ -21,7 +21,7 @@ interface Searched {
   readonly line: MessageId | null;
 }
 
-const NOT_SEARCHED: Searched = { upTo: 0, line: null };
+const NOT_SEARCHED: Searched = { upTo: NO_MESSAGE, line: null };
 
 /**
  * Caches which line set each room's topic. That line may be far back in history, so each part of the history
@@ -36,12 +36,12 @@ export class TopicSetters {
   /** Records a line that has set a topic. A slow client may report it after a later one. */
   record({ views, account }: IrcSession, line: MessageId): void {
     const room = views.originOf(account, line)?.conversation;
-    if (room !== undefined && line > (this.#rooms.get(room)?.line ?? 0))
+    if (room !== undefined && line > (this.#rooms.get(room)?.line ?? NO_MESSAGE))
       this.#rooms.set(room, { upTo: line, line });
   }
 
   /** Returns the line that set this topic. Null if it is too far back, or hidden from this user. */
-  *find(session: IrcSession, name: string, topic: string): Generator<Pause, Line | null> {
+  *find(session: IrcSession, name: string, topic: string): Pausing<Line | null> {
     const { views, account } = session;
     const room = views.roomIndex(account, name);
     if (room === null) return null;
@@ -60,11 +60,7 @@ export class TopicSetters {
  * Searches a room backwards for a change of the topic, until it reaches the part that is `known`. Returns
  * null if the user's view of the history ends before that, because other users may see more.
  */
-function* searchNewLines(
-  session: IrcSession,
-  room: string,
-  known: Searched,
-): Generator<Pause, Searched | null> {
+function* searchNewLines(session: IrcSession, room: string, known: Searched): Pausing<Searched | null> {
   const upTo = session.views.last;
   let from = upTo + 1;
   for (let searched = 0; searched < MAX_LINES && from > known.upTo + 1;) {

@@ -4,9 +4,9 @@
  */
 
 import { randomUUID } from 'node:crypto';
-import type { Pause } from '../../base/cold-store.ts';
+import type { Pausing } from '../../base/cold-store.ts';
 import { workDone } from '../../base/work.ts';
-import type { AccountIndex, MessageId } from '../../chat/ids.ts';
+import { NO_MESSAGE, type AccountIndex, type MessageId, type MessageIdOrNone } from '../../chat/ids.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { ConversationViews } from '../../chat/views/conversation-views.ts';
 import { newestFirst, type ChatSummary } from '../../chat/views/conversation-types.ts';
@@ -82,7 +82,7 @@ export class MissedMail {
   /** The accounts that the current scan has yet to check. */
   #accountsToCheck: readonly AccountIndex[] = [];
   /** The check of the current account, if it takes more than one step. */
-  #currentCheck: Generator<Pause, void> | null = null;
+  #currentCheck: Pausing<void> | null = null;
   #isResumeScheduled = false;
   #nextScanAtMs = 0;
   #polledAtMs = Number.POSITIVE_INFINITY;
@@ -188,7 +188,7 @@ export class MissedMail {
     account: AccountIndex,
     conversations: ConversationViews,
     people: PeopleViews,
-  ): Generator<Pause, void> {
+  ): Pausing<void> {
     const { nowMs } = this.#parts;
     if (people.at(account)?.isOnline !== false) return;
 
@@ -324,7 +324,7 @@ function summarizeMissed(
   const lines: string[] = [];
   let count = 0;
   let unnamedCount = 0;
-  let upTo = 0 as MessageId | 0;
+  let upTo: MessageIdOrNone = NO_MESSAGE;
 
   for (const chat of chats) {
     const missed = missedIn(chat);
@@ -337,7 +337,7 @@ function summarizeMissed(
     if (isPrivateRoom || lines.length >= MAX_LISTED_CONVERSATIONS) unnamedCount += missed;
     else lines.push(describeMissed(chat, missed, people));
   }
-  if (upTo === 0) return null;
+  if (upTo === NO_MESSAGE) return null;
 
   if (unnamedCount > 0)
     lines.push(`${lines.length === 0 ? '' : 'and '}${unnamedCount} more in other conversations`);

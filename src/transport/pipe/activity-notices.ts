@@ -6,8 +6,8 @@
  * behind, an empty notice ends the subscription, and the client's next query lets the index catch up.
  */
 
-import type { Pause } from '../../base/cold-store.ts';
-import type { AccountIndex, MessageId } from '../../chat/ids.ts';
+import type { Pausing } from '../../base/cold-store.ts';
+import { NO_MESSAGE, type AccountIndex, type MessageId } from '../../chat/ids.ts';
 import { isText } from '../../chat/state/messages/message-codec.ts';
 import type { ActivityMatch } from '../../chat/views/activity.ts';
 import type { Line } from '../../chat/views/conversation-types.ts';
@@ -22,11 +22,11 @@ export function* activityMatches(
   views: ConversationViews,
   account: AccountIndex,
   lines: readonly Line[],
-): Generator<Pause, ReadonlyMap<MessageId, ActivityMatch | null>> {
+): Pausing<ReadonlyMap<MessageId, ActivityMatch | null>> {
   const matches = new Map<MessageId, ActivityMatch | null>();
   for (const { id, kind, about, text } of lines) {
     // Most lines are neither replies nor mentions. A reply has its parent's ID in `about`.
-    const mayBeActivity = isText(kind) && (about !== 0 || text.includes('@'));
+    const mayBeActivity = isText(kind) && (about !== NO_MESSAGE || text.includes('@'));
     if (!mayBeActivity) continue;
 
     // The subscription ends at the first line that the index has not reached, so the rest needs no lookup.

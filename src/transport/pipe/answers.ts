@@ -27,7 +27,7 @@ import { refused } from '../../chat/state/result.ts';
 import { LIST_ALL_PREFIX, LIST_MATCHED_PREFIX } from '../../chat/text/read-replies.ts';
 import type { FrozenNames } from '../../chat/views/chat-views.ts';
 import type { Answer, AnswerOrGenerator, QueryContext } from '../../chat/views/query.ts';
-import type { Pause, PendingReads } from '../../base/cold-store.ts';
+import type { PendingReads, Pausing } from '../../base/cold-store.ts';
 import { publicKeyOf } from '../push/vapid.ts';
 import type { Connection, PendingRequest } from './connection.ts';
 import { withFileUrl, type UploadTicketAnswer } from './files.ts';
@@ -314,7 +314,7 @@ export class Answers {
   }
 
   /** Runs a query's generator to its end, and yields an empty piece at each of its pauses. */
-  *#pausesAsPieces(answering: Generator<Pause, Answer>): Generator<string, Answer> {
+  *#pausesAsPieces(answering: Pausing<Answer>): Generator<string, Answer> {
     for (let step = answering.next(); ; step = answering.next()) {
       if (step.done === true) return step.value;
       if (step.value?.isDone === false) this.#awaitedReads = step.value;

@@ -6,7 +6,7 @@
 
 import { createHash } from 'node:crypto';
 import type { CommandBody } from '../../chat/commands/index.ts';
-import type { AccountIndex, ClientKey, MessageId } from '../../chat/ids.ts';
+import { NO_MESSAGE, type AccountIndex, type ClientKey, type MessageIdOrNone } from '../../chat/ids.ts';
 import { replyTo, type ShortResult } from '../../chat/protocol/replies.ts';
 import type { ParsedLine, Request } from '../../chat/protocol/requests.ts';
 import type { LoginProof } from '../../chat/rules/logins.ts';
@@ -40,7 +40,7 @@ interface Device {
   /** The hash of `clientId`, under which the cluster stores the device. */
   readonly key: ClientKey;
   readonly nextCommandNumber: number;
-  /** The ID of the last message that the user has received, on this device or another; 0 if there is none. */
+  /** The ID of the last message that the user has received, on this device or another, or `NO_MESSAGE`. */
   readonly receivedUpTo: number;
 }
 
@@ -101,21 +101,21 @@ export class DeviceLogins {
     connection.role = { kind: 'client', clientId: device.clientId, as: 'device' };
 
     // Log the device in.
-    const login = this.#loginCommand(id, proof, device.receivedUpTo as MessageId | 0);
+    const login = this.#loginCommand(id, proof, device.receivedUpTo as MessageIdOrNone);
     const numbering = { number: device.nextCommandNumber, fingerprint: LOGIN_FINGERPRINT };
     const result = yield* runner.submitAndWait(pending, login, numbering);
     const reply = replyTo(request, result as ShortResult);
     if (result.kind !== 'logged-in') return reply;
 
     // A user without a position begins where the pushes begin. The client fetches older messages itself.
-    const pushedAfter = views.client(device.key)?.receivedUpTo ?? 0;
-    const receivedUpTo = device.receivedUpTo === 0 ? pushedAfter : device.receivedUpTo;
+    const pushedAfter = views.client(device.key)?.receivedUpTo ?? NO_MESSAGE;
+    const receivedUpTo = device.receivedUpTo === NO_MESSAGE ? pushedAfter : device.receivedUpTo;
     // For the IRC service: the next command number, the user's position, and where the pushes begin.
     const details = `next=${device.nextCommandNumber + 1};name=${result.name};after=${receivedUpTo};from=${pushedAfter}`;
     return { ...reply, before: [details] };
   }
 
-  #loginCommand(id: string, proof: LoginProof | AppProof, receivedUpTo: MessageId | 0): CommandBody {
+  #loginCommand(id: string, proof: LoginProof | AppProof, receivedUpTo: MessageIdOrNone): CommandBody {
     if (proof.kind === 'app') return { kind: 'log-in-app', id, key: proof.key, after: receivedUpTo };
     // Only `attach` carries a position, and a cluster that is not upgraded may lack that command.
     return this.#service.context.views.rulesVersion < VERSION_WITH.loginWithPosition
@@ -141,10 +141,13 @@ export class DeviceLogins {
     const device = disconnected ?? leastRecentlyUsed ?? this.#findDevice(account, UNNAMED_SLOTS[0]);
 
     const furthest = Math.max(...slots.map(({ receivedUpTo }) => receivedUpTo));
-    if (furthest > 0) return { ...device, receivedUpTo: furthest };
+    if (furthest > NO_MESSAGE) return { ...device, receivedUpTo: furthest };
     // An account that began as a guest (an IRC client without a password) inherits the guest's position.
     const guestKey = guestClientKeyOf(views, nameOfId(id), account);
-    return { ...device, receivedUpTo: guestKey === null ? 0 : (views.client(guestKey)?.receivedUpTo ?? 0) };
+    return {
+      ...device,
+      receivedUpTo: guestKey === null ? NO_MESSAGE : (views.client(guestKey)?.receivedUpTo ?? NO_MESSAGE),
+    };
   }
 
   /** Returns the account's device with this name, which may be new. Skips client IDs that have expired. */
@@ -155,7 +158,12 @@ export class DeviceLogins {
       const key = clientKeyOf(clientId);
       const client = views.client(key);
       if (client?.isForgotten === true && generation < MAX_GENERATIONS) continue;
-      return { clientId, key, nextCommandNumber: client?.next ?? 1, receivedUpTo: client?.receivedUpTo ?? 0 };
+      return {
+        clientId,
+        key,
+        nextCommandNumber: client?.next ?? 1,
+        receivedUpTo: client?.receivedUpTo ?? NO_MESSAGE,
+      };
     }
   }
 }

@@ -14,7 +14,7 @@
  *    path to the same read. It finds the stored one, and continues it instead of starting another.
  */
 
-import type { Pause } from '../../base/cold-store.ts';
+import type { Pause, Pausing } from '../../base/cold-store.ts';
 import type { AccountIndex, MessageId } from '../../chat/ids.ts';
 import { gapNotice, historyNotice, statusNotices } from '../../chat/protocol/replies.ts';
 import type { ActivityMatch } from '../../chat/views/activity.ts';
@@ -70,7 +70,7 @@ interface Gap {
 interface SuspendedRead {
   /** The state that it reads. */
   readonly views: ConversationViews;
-  readonly reading: Generator<Pause, unknown>;
+  readonly reading: Pausing<unknown>;
   /** The reads from disk that it waits for. Undefined if it has only paused to let other work run. */
   readonly diskReads: Pause;
 }
@@ -251,7 +251,7 @@ export class Feeds {
     connection: Connection,
     feed: Feed,
     views: ConversationViews,
-    begin: () => Generator<Pause, Result>,
+    begin: () => Pausing<Result>,
   ): Result | typeof SUSPENDED {
     // A suspended read no longer counts if a snapshot has replaced the state that it was reading.
     const suspended = feed.suspendedRead?.views === views ? feed.suspendedRead : null;
@@ -259,7 +259,7 @@ export class Feeds {
     if (isWaitingForDisk) return SUSPENDED;
 
     // Run the read until it ends or has to wait. Disk reads that are done already are no reason to wait.
-    const reading = suspended === null ? begin() : (suspended.reading as Generator<Pause, Result>);
+    const reading = suspended === null ? begin() : (suspended.reading as Pausing<Result>);
     feed.suspendedRead = null;
     let step = reading.next();
     while (step.done !== true && step.value?.isDone === true) step = reading.next();
@@ -295,7 +295,7 @@ function* readBatch(
   after: number,
   query: LinesQuery,
   watchesActivity: boolean,
-): Generator<Pause, Batch> {
+): Pausing<Batch> {
   const { lines, upTo } = yield* views.loadLines(account, after, query);
   return { lines, upTo, matches: watchesActivity ? yield* activityMatches(views, account, lines) : null };
 }

@@ -1,4 +1,4 @@
-import type { ConnectionNumber, MessageId } from '../../chat/ids.ts';
+import { NO_MESSAGE, type ConnectionNumber, type MessageId } from '../../chat/ids.ts';
 import { GREETING, SHUTDOWN_NOTICE, leaderNotice } from '../../chat/protocol/replies.ts';
 import type { ChatResult } from '../../chat/state/result.ts';
 import type { Incarnation, LogListener, NodeId, ReadId, SubmissionId } from '../../base/ordered-log.ts';
@@ -492,5 +492,7 @@ const MESSAGE_OUTCOMES: ReadonlySet<string> = new Set(['said', 'replied', 'notic
 /** Returns the ID of the user message that a command added, or null. */
 function messageIdOf(result: ChatResult): MessageId | null {
   if (result.kind === 'sent') return result.id;
-  return result.kind === 'done' && result.id !== 0 && MESSAGE_OUTCOMES.has(result.action) ? result.id : null;
+  return result.kind === 'done' && result.id !== NO_MESSAGE && MESSAGE_OUTCOMES.has(result.action)
+    ? result.id
+    : null;
 }

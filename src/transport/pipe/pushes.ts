@@ -13,7 +13,7 @@
  * - An "incarnation" is one run of this node as the log records it.
  */
 
-import type { AccountIndex, ConversationIndex, MessageId } from '../../chat/ids.ts';
+import { NO_MESSAGE, type AccountIndex, type ConversationIndex, type MessageId } from '../../chat/ids.ts';
 import {
   CHANGED_NOTICE,
   FORGOTTEN_NOTICE,
@@ -181,7 +181,8 @@ export class Pushes {
    */
   mayClose(connection: Connection): boolean {
     // The connection waits only for the lines that existed when it first wanted to close.
-    const last = this.#closing.get(connection) ?? this.#service.context.views.conversations()?.last ?? 0;
+    const last =
+      this.#closing.get(connection) ?? this.#service.context.views.conversations()?.last ?? NO_MESSAGE;
     const isBehind = this.checkNow(connection) === 'behind' && (connection.feed?.upTo ?? last) < last;
     if (isBehind) this.#closing.set(connection, last);
     else this.#closing.delete(connection);

@@ -4,8 +4,9 @@
  * that merely continue one.
  */
 
-import type { Pause } from '../../../base/cold-store.ts';
+import type { Pausing } from '../../../base/cold-store.ts';
 import { BoundedCache } from '../../../base/caches.ts';
+import { NO_MESSAGE } from '../../../chat/ids.ts';
 import { idOfName } from '../../../chat/text/account-ids.ts';
 import type { ConversationViews } from '../../../chat/views/conversation-views.ts';
 import { sortInSteps } from '../../../chat/views/in-steps.ts';
@@ -31,7 +32,7 @@ export class ExportPages {
 
   /** Whether this page follows the one that this operator read last. */
   isNextPage(operator: string, name: string, after: number): boolean {
-    return after > 0 && this.#nextPageStart.get(keyOf(operator, name)) === after;
+    return after > NO_MESSAGE && this.#nextPageStart.get(keyOf(operator, name)) === after;
   }
 
   /** Records that a page was sent. @param next where the next page begins; null after the last page. */
@@ -66,10 +67,10 @@ export function* exportPage(
   conversations: ConversationViews,
   webhooks: readonly WebhookSummary[],
   after: number,
-): Generator<Pause, ExportPage> {
+): Pausing<ExportPage> {
   const { account } = person;
   const accountData =
-    after > 0
+    after > NO_MESSAGE
       ? []
       : [...(yield* accountRecords(person, conversations)), ...browserAndWebhookRecords(person, webhooks)];
   yield;
@@ -123,7 +124,7 @@ const browserAndWebhookRecords = (
 function* accountRecords(
   person: PersonSummary,
   conversations: ConversationViews,
-): Generator<Pause, readonly object[]> {
+): Pausing<readonly object[]> {
   const rooms: object[] = [];
   const names = yield* sortInSteps(conversations.roomNamesOf(person.account), (a, b) => (a < b ? -1 : 1));
   for (const [index, name] of names.entries()) {
@@ -153,7 +154,7 @@ function ownSettings({
   quietHours,
   activityMarks,
 }: PersonSummary): object {
-  const { readUpTo = 0, opened = [], muted = [] } = activityMarks ?? {};
+  const { readUpTo = NO_MESSAGE, opened = [], muted = [] } = activityMarks ?? {};
   const times = { statusUntil: isoTimeOrNull(statusUntilMs), quietUntil: isoTimeOrNull(quietUntilMs) };
   return { displayName, status, away, quietHours, ...times, activity: { readUpTo, opened, muted } };
 }

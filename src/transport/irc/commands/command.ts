@@ -3,7 +3,7 @@
  * jobs.
  */
 
-import type { Pause, PendingReads } from '../../../base/cold-store.ts';
+import type { PendingReads, Pausing } from '../../../base/cold-store.ts';
 import { idOfName } from '../../../chat/text/account-ids.ts';
 import type { ConversationViews } from '../../../chat/views/conversation-views.ts';
 import type { IrcSession } from '../session.ts';
@@ -88,7 +88,7 @@ export function matcherOf(mask: string): (text: string) => boolean {
 }
 
 /** Long work for one client, as a generator. Each step does a small part, such as one line of a reply. */
-export type IrcJob = Generator<Pause, void, undefined>;
+export type IrcJob = Pausing<void>;
 
 /**
  * Reads from the chat's state, and yields while history is loaded from disk. `view` may be called more than
@@ -97,7 +97,7 @@ export type IrcJob = Generator<Pause, void, undefined>;
 export const readView = <Result>(
   session: IrcSession,
   view: (views: ConversationViews) => Result,
-): Generator<Pause, Result, undefined> => session.views.read(() => view(session.views));
+): Pausing<Result> => session.views.read(() => view(session.views));
 
 /**
  * A stack of one client's multi-step jobs. The most recently started job runs first, together with any jobs

@@ -7,7 +7,7 @@
  * `when: 'open'` means that a command needs a login.
  */
 
-import type { Pause } from '../../../base/cold-store.ts';
+import type { Pausing } from '../../../base/cold-store.ts';
 import { isService } from '../../../chat/protocol/names-and-passwords.ts';
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import { awayText, profileOf, conversationLines } from '../conversation-lines.ts';
@@ -22,8 +22,8 @@ import { MAX_HISTORY, MAX_TARGETS } from './server.ts';
 import { serviceNamed, runService } from './services.ts';
 import { readView, splitList, type Commands, type IrcJob } from './command.ts';
 import type { Line, PageQuery } from '../../../chat/views/conversation-types.ts';
-import type { MessageId } from '../../../chat/ids.ts';
 import { VERSION_WITH } from '../../../chat/version-table.ts';
+import { NO_MESSAGE, type MessageId } from '../../../chat/ids.ts';
 
 /** Commands for messages and reactions. */
 export const messageCommands: Commands = {
@@ -241,7 +241,7 @@ const WORK_PER_LINE = 10;
 type HistoryPosition = { readonly before: number; readonly after: number };
 
 /** A search that may pause, and returns the IDs of the lines that it found. */
-type IdSearch = Generator<Pause, readonly MessageId[], undefined>;
+type IdSearch = Pausing<readonly MessageId[]>;
 
 /** Reads the history of one conversation, as the session's user sees it. */
 class HistoryReader {
@@ -382,7 +382,7 @@ function* findPage(
   reader: HistoryReader,
   { verb, first, second, limit }: HistoryQuery,
   isWanted: (line: Line) => boolean,
-): Generator<Pause, readonly MessageId[] | null, undefined> {
+): Pausing<readonly MessageId[] | null> {
   const backwards = (from: number, to: number, max = limit): IdSearch =>
     reader.findIds('before', from, to, max, isWanted);
   const forwards = (from: number, to: number, max = limit): IdSearch =>
@@ -446,11 +446,7 @@ function* inBatch<Item>(
 }
 
 /** Returns the time of the last line that history shows, or 0 if there is none. */
-function* lastMessageTime(
-  session: IrcSession,
-  name: string,
-  lastLineId: MessageId,
-): Generator<Pause, number, undefined> {
+function* lastMessageTime(session: IrcSession, name: string, lastLineId: MessageId): Pausing<number> {
   const { account } = session;
   const isWanted = historyFilter(session);
   const line = yield* readView(session, (views) => views.line(account, lastLineId));
@@ -459,7 +455,13 @@ function* lastMessageTime(
   if (line !== null && isWanted(line)) return line.wallTimeMs;
 
   // The last line is one that history leaves out, such as an edit, so search backwards from it.
-  const [messageId] = yield* new HistoryReader(session, name).findIds('before', lastLineId, 0, 1, isWanted);
+  const [messageId] = yield* new HistoryReader(session, name).findIds(
+    'before',
+    lastLineId,
+    START_OF_HISTORY,
+    1,
+    isWanted,
+  );
   return messageId === undefined ? 0 : (session.views.line(account, messageId)?.wallTimeMs ?? 0);
 }
 
@@ -476,10 +478,10 @@ function* targets(session: IrcSession, [from = '', to = '', count = '']: readonl
   const found: { readonly name: string; readonly lastMs: number }[] = [];
   for (const conversation of session.views.conversationsOf(session.account)) {
     const summary = yield* session.views.loadChat(session.account, conversation);
-    const { name = '', last = 0, lastMs = 0 } = summary ?? {};
+    const { name = '', last = NO_MESSAGE, lastMs = 0 } = summary ?? {};
     yield;
     // The last line's time is only an upper bound, because that line may be an event such as a join.
-    const isEmptyOrTooOld = last === 0 || lastMs <= low;
+    const isEmptyOrTooOld = last === NO_MESSAGE || lastMs <= low;
     const messageMs = isEmptyOrTooOld ? 0 : yield* lastMessageTime(session, name, last);
     if (messageMs > low && messageMs < high) found.push({ name, lastMs: messageMs });
   }
@@ -520,7 +522,7 @@ function markRead(session: IrcSession, [target, mark]: readonly string[]): void 
   raiseReadMark(context, nick, target, timeMs);
 
   const readUpTo = views.readUpTo(account, target);
-  const after = readUpTo === null ? 0 : reader.positionAt(timeMs).after;
+  const after = readUpTo === null ? NO_MESSAGE : reader.positionAt(timeMs).after;
   if (readUpTo !== null && after > readUpTo) {
     // The chat notifies the user's other devices.
     session.request(`read|${target}|${after}`, () => session.rooms.replyReadMark(target));

@@ -14,6 +14,7 @@
  */
 
 import type { ConversationIndex } from '../../../chat/ids.ts';
+import { SCAN_COMPLETE } from '../../../chat/state/budgets.ts';
 import { ambiguityText, ambiguousName, nameResolver } from '../../../chat/text/names.ts';
 import { refusalIn } from '../../../chat/text/refusals.ts';
 import { foldForSearch } from '../../../chat/text/search-terms.ts';
@@ -170,7 +171,7 @@ function inviteByAnyName(session: IrcSession, [name, ...rest]: readonly string[]
 function* inviteByDisplayName(session: IrcSession, typed: string, rest: readonly string[]): IrcJob {
   const { people, next } = yield* session.views.findPeople({ words: foldForSearch(typed), after: 0 });
   // `next` is the account at which the search has stopped, or 0 if it has examined them all.
-  const isComplete = next === 0;
+  const isComplete = next === SCAN_COMPLETE;
   session.chargeWork(isComplete ? session.context.chat.counts().accounts : next);
 
   // An incomplete search may have missed another user with this display name.

@@ -8,6 +8,7 @@
  * of its first attempt, if it is a client's retry.
  */
 
+import { NO_MESSAGE } from '../../../chat/ids.ts';
 import type { LoginProof } from '../../../chat/rules/logins.ts';
 import {
   conversationReply,
@@ -143,7 +144,7 @@ export class PasswordRequests {
     const key = this.appKeyFor(id, typed);
     if (key !== null && credential !== undefined) {
       yield* deliveries.beforeTakeover(pending, credential.account);
-      return yield* runner.submitAndWait(pending, { kind: 'log-in-app', id, key, after: 0 });
+      return yield* runner.submitAndWait(pending, { kind: 'log-in-app', id, key, after: NO_MESSAGE });
     }
 
     // A password reset: `typed` is `ticket|new password`, where the ticket comes from an emailed link.
