@@ -22,7 +22,7 @@ import {
   type ConnectionRef,
 } from './state/records.ts';
 import type { ChatResult } from './state/result.ts';
-import type { AccountIndex, ClientKey, ConnectionNumber, NodeId } from './ids.ts';
+import { NO_MESSAGE, type AccountIndex, type ClientKey, type ConnectionNumber, type NodeId } from './ids.ts';
 import { PeopleViews } from './views/people-views.ts';
 import { FileViews } from './views/file-views.ts';
 import { IntegrationViews } from './views/integration-views.ts';
@@ -84,7 +84,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
 
   /** Statistics about the stored history. Null before version 2 of the rules, which sets `firstLine`. */
   historyFigures(): HistoryStats | null {
-    return this.#state.conversations.firstLine === 0 ? null : historyStats(this.#state);
+    return this.#state.conversations.firstLine === NO_MESSAGE ? null : historyStats(this.#state);
   }
 
   /** Estimates what a limit would delete at this value. The count is the sum of the yielded numbers. */
@@ -415,7 +415,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
 
   /** Views of rooms and history. Null before version 2 of the rules, which sets `firstLine`. */
   conversations(): ConversationViews | null {
-    if (this.#state.conversations.firstLine === 0) return null;
+    if (this.#state.conversations.firstLine === NO_MESSAGE) return null;
     if (this.#conversations?.isViewOf(this.#state) !== true)
       this.#conversations = new ConversationViews(this.#state);
     return this.#conversations;
@@ -426,14 +426,14 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
    * `countedFrom`.
    */
   people(): PeopleViews | null {
-    return this.#state.people.countedFrom === 0 ? null : new PeopleViews(this.#state);
+    return this.#state.people.countedFrom === NO_MESSAGE ? null : new PeopleViews(this.#state);
   }
 
   /**
    * Views of webhooks and push notifications. Null before version 4 of the rules, which sets `metadataFrom`.
    */
   integrations(): IntegrationViews | null {
-    if (this.#state.conversations.metadataFrom === 0) return null;
+    if (this.#state.conversations.metadataFrom === NO_MESSAGE) return null;
     if (this.#integrations?.isViewOf(this.#state) !== true)
       this.#integrations = new IntegrationViews(this.#state);
     return this.#integrations;
@@ -441,7 +441,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
 
   /** Views of stored files. Null before version 4 of the rules, which sets `metadataFrom`. */
   files(): FileViews | null {
-    return this.#state.conversations.metadataFrom === 0 ? null : new FileViews(this.#state);
+    return this.#state.conversations.metadataFrom === NO_MESSAGE ? null : new FileViews(this.#state);
   }
 
   counts(): ReturnType<ChatViews['counts']> {
@@ -459,7 +459,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   #newestTimeMs(): number | null {
     const { messages } = this.#state;
     const { newest } = messages;
-    return newest === 0 ? null : (messages.get(newest)?.wallTimeMs ?? null);
+    return newest === NO_MESSAGE ? null : (messages.get(newest)?.wallTimeMs ?? null);
   }
 
   #rulesOf(version: number): Rules {

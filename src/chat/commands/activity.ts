@@ -3,8 +3,9 @@
  * is the paging cursor: only messages with a lower ID are listed. A returned cursor of 0 marks the last page.
  */
 
-import type { Pause } from '../../base/cold-store.ts';
+import type { Pausing } from '../../base/cold-store.ts';
 import { fault } from '../schema/line.ts';
+import { SCAN_COMPLETE } from '../state/budgets.ts';
 import type { ActivityQuery } from '../views/activity.ts';
 import { fieldsOf } from '../views/format-lines.ts';
 import {
@@ -30,12 +31,12 @@ function parseCursor(typed: string): number | null {
  * the ID of its thread's first message. In the answer, `end` is the last line for programs, and `words` that
  * for people.
  */
-function* listPage(ctx: QueryContext, query: ActivityQuery, withThreads: boolean): Generator<Pause, Answer> {
+function* listPage(ctx: QueryContext, query: ActivityQuery, withThreads: boolean): Pausing<Answer> {
   const { lines, below } = yield* ctx.views.activity(ctx.account, {
     ...query,
     isLate: ctx.isLate,
   });
-  const isLastPage = below === 0;
+  const isLastPage = below === SCAN_COMPLETE;
   const olderHint = `; older ones: ${query.of === 'threads' ? 'threads' : 'activity'}|${below}`;
 
   return {

@@ -1,3 +1,4 @@
+import { NO_MESSAGE } from '../ids.ts';
 import { changeNothing, defineInternalCommand, refuse } from '../rules/command.ts';
 import { checkProof, loginChanges, loginProof } from '../rules/logins.ts';
 import { text } from '../schema/field.ts';
@@ -44,7 +45,7 @@ export const choosePassword = defineInternalCommand('choose-password', {
             oneTimePasswordUntilMs: null,
             loginMs: wallTimeNow(state),
             loginCode: null,
-            mailedUpTo: 0,
+            mailedUpTo: NO_MESSAGE,
           },
         },
         ...loginChanges(state, source, account.index),

@@ -3,7 +3,7 @@ import { evictUnboundClients } from '../rules/logins.ts';
 import { refuseIfReserveFull } from '../rules/limits.ts';
 import { client as clientField, whole } from '../schema/field.ts';
 import { fault, type Fault } from '../schema/line.ts';
-import type { ClientKey } from '../ids.ts';
+import { NO_MESSAGE, type ClientKey } from '../ids.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { EXPIRED_FLOOR, type Client } from '../state/records.ts';
@@ -96,8 +96,8 @@ export function helloAs(
   const account = existing?.account ?? null;
   const person = account === null ? null : state.people.personOf(account);
   // The user is back, so messages that are missed later may be emailed again.
-  if (person !== null && person.mailedUpTo !== 0)
-    changes.push({ kind: 'setPerson', person: { ...person, mailedUpTo: 0 } });
+  if (person !== null && person.mailedUpTo !== NO_MESSAGE)
+    changes.push({ kind: 'setPerson', person: { ...person, mailedUpTo: NO_MESSAGE } });
 
   // Raise the floor first. That marks the messages in the replies that the client has received as delivered,
   // so that they do not move with it to this connection.

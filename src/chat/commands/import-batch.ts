@@ -31,7 +31,7 @@ import {
   type ValueOf,
 } from '../schema/field.ts';
 import { added, group, oneOf } from '../schema/group.ts';
-import { accountIndex, messageId, type AccountIndex, type ConversationIndex } from '../ids.ts';
+import { NO_MESSAGE, accountIndex, messageId, type AccountIndex, type ConversationIndex } from '../ids.ts';
 import { importedEnd, type ImportedEnd, type ImportedLine } from '../state/changes/imported.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -437,5 +437,5 @@ const importedMembership = (
   rank: rank === 'operator' ? rank : 'member',
   readsFrom,
   speaks: rank === 'speaker',
-  unreadFrom: 0,
+  unreadFrom: NO_MESSAGE,
 });

@@ -7,7 +7,7 @@ import {
   roomOfMember,
 } from '../rules/rooms.ts';
 import { text } from '../schema/field.ts';
-import type { AccountIndex } from '../ids.ts';
+import { NO_MESSAGE, type AccountIndex } from '../ids.ts';
 import { isBlocked, membershipIn, type RoomMembership } from '../state/conversation.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -53,7 +53,13 @@ export const invite = defineCommand('invite', {
       changes.push({
         kind: 'sendToDevices',
         to: invitee.index,
-        line: { kind: 'invitation', sender: caller.index, from: caller.name, about: 0, text: room.name },
+        line: {
+          kind: 'invitation',
+          sender: caller.index,
+          from: caller.name,
+          about: NO_MESSAGE,
+          text: room.name,
+        },
       });
 
     // The notification goes into the two users' direct conversation, and must not predate its last line.

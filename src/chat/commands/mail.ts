@@ -5,6 +5,7 @@
  * online.
  */
 
+import { NO_MESSAGE } from '../ids.ts';
 import { changeNothing, defineCommand, done, defineInternalCommand, refuse } from '../rules/command.ts';
 import { endLogins, loginChanges, recordAppPassword, refuseIfAppPassword } from '../rules/logins.ts';
 import { refuseHookBot } from '../rules/rooms.ts';
@@ -76,7 +77,12 @@ export const setMail = defineInternalCommand('set-mail', {
     if (otherOwners.length > 0) return refuse('mail-taken', mail);
 
     const person = state.people.personOf(account);
-    const changed = { mail, isMailFromOperator: false, isUnsubscribed: false, mailedUpTo: 0 as const };
+    const changed = {
+      mail,
+      isMailFromOperator: false,
+      isUnsubscribed: false,
+      mailedUpTo: NO_MESSAGE,
+    } as const;
     return {
       result: operatorResult(name, 0),
       changes: [{ kind: 'setPerson', person: { ...person, ...changed } }],
@@ -98,8 +104,8 @@ export const mailed = defineInternalCommand('mailed', {
     const hasNoAddress = state.accounts.get(account) === undefined || person.mail === '';
     // Records nothing if an email is recorded already, or if the user has come online meanwhile and so must
     // get another email for messages missed later.
-    const isOnlineOrMailed = state.presence.online.has(account) || person.mailedUpTo !== 0;
-    const isUnsubscribing = upTo === 0;
+    const isOnlineOrMailed = state.presence.online.has(account) || person.mailedUpTo !== NO_MESSAGE;
+    const isUnsubscribing = upTo === NO_MESSAGE;
     if (hasNoAddress || (!isUnsubscribing && isOnlineOrMailed)) return changeNothing({ kind: 'noted' });
 
     const update = isUnsubscribing ? { isUnsubscribed: true } : { mailedUpTo: upTo };
@@ -147,7 +153,7 @@ export const renewPassword = defineInternalCommand('renew-password', {
             oneTimePasswordUntilMs: null,
             loginMs: wallTimeNow(state),
             loginCode: null,
-            mailedUpTo: 0,
+            mailedUpTo: NO_MESSAGE,
           },
         },
       ],

@@ -1,3 +1,4 @@
+import { SCAN_COMPLETE } from '../state/budgets.ts';
 import { personLine } from '../views/format-lines.ts';
 import { counted, formatLazily, defineQuery } from '../views/query.ts';
 import { fault } from '../schema/line.ts';
@@ -45,9 +46,9 @@ export const people = defineQuery<'people', PeopleQuery>('people', {
       lines: formatLazily(people, (it) =>
         personLine(it, reader, it.name === ownName ? views.privateProfile(account) : null),
       ),
-      end: next === 0 ? 'end' : `more|${next}`,
+      end: next === SCAN_COMPLETE ? 'end' : `more|${next}`,
       // The reply's last line for people. Programs get `end` instead.
-      words: next === 0 ? summary : `${summary}; more: people|${query.words}|${next}`,
+      words: next === SCAN_COMPLETE ? summary : `${summary}; more: people|${query.words}|${next}`,
     };
   },
 });

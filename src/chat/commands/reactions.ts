@@ -1,3 +1,4 @@
+import { SCAN_COMPLETE } from '../state/budgets.ts';
 import { reactionFields, reactionLine } from '../views/format-lines.ts';
 import { counted, formatLazily, defineQuery } from '../views/query.ts';
 import { fault } from '../schema/line.ts';
@@ -42,8 +43,8 @@ export const reactions = defineQuery('reactions', {
       lines: formatLazily(messages, (it) =>
         context.reader === 'person' ? reactionLine(it) : `${it.id}|${reactionFields(it)}`,
       ),
-      end: next === 0 ? 'end' : `more|${next}`,
-      words: `${count}${next === 0 ? '' : ` before message ${next}`}`,
+      end: next === SCAN_COMPLETE ? 'end' : `more|${next}`,
+      words: `${count}${next === SCAN_COMPLETE ? '' : ` before message ${next}`}`,
     };
   },
 });

@@ -7,7 +7,7 @@ import { defineCommand, done, isRefusal, refuse } from '../rules/command.ts';
 import { flag, message, text } from '../schema/field.ts';
 import { addedWithDefault } from '../schema/group.ts';
 import { isFault, lineReader } from '../schema/line.ts';
-import { messageId, type MessageId } from '../ids.ts';
+import { NO_MESSAGE, messageId, type MessageId } from '../ids.ts';
 import { memberOf, sideOf } from '../state/conversation.ts';
 import { findConversation, nameFor } from '../state/conversation-tables.ts';
 import { VERSION_WITH } from '../version-table.ts';
@@ -33,10 +33,10 @@ export const read = defineCommand('read', {
     const target = findConversation(state, caller.index, conversation);
     if (typeof target === 'string') return refuse(target, conversation);
 
-    const last = state.conversations.lines.of(target.index).last ?? messageId(0);
+    const last = state.conversations.lines.of(target.index).last ?? messageId(NO_MESSAGE);
     const mark = target.kind === 'pair' ? sideOf(target, caller.index) : memberOf(target, caller.index);
     // The read mark never goes back.
-    const upTo = messageId(Math.max(mark?.readUpTo ?? 0, Math.min(id, last)));
+    const upTo = messageId(Math.max(mark?.readUpTo ?? NO_MESSAGE, Math.min(id, last)));
 
     return done('read', { subject: conversation, id: upTo }, [
       { kind: 'markRead', account: caller.index, conversation: target.index, upTo, seen },

@@ -8,6 +8,7 @@
  * and the change `preserveReadAccess` lets current members keep what they can read now.
  */
 
+import { NO_MESSAGE } from '../ids.ts';
 import { defineCommand, isRefusal, refuse, type Decision } from '../rules/command.ts';
 import { doneInRoom, latestLineMs, roomLine, roomOfOperator } from '../rules/rooms.ts';
 import { roomEventText } from '../text/room-events.ts';
@@ -322,7 +323,7 @@ function setHistoryVisibility(
     );
 
   // Members who could read messages from before their join still can.
-  return applySetting(state, caller, room, 'history-closed', { shows, opensFrom: 0 }, eventText, [
+  return applySetting(state, caller, room, 'history-closed', { shows, opensFrom: NO_MESSAGE }, eventText, [
     { kind: 'preserveReadAccess', room: room.index },
   ]);
 }

@@ -1,3 +1,4 @@
+import { SCAN_COMPLETE } from '../state/budgets.ts';
 import { linesFor, defineQuery } from '../views/query.ts';
 import { fault } from '../schema/line.ts';
 import { searchTerms } from '../text/search-terms.ts';
@@ -45,8 +46,8 @@ export const search = defineQuery('search', {
     const { found, below: cursor } = page;
     return {
       lines: linesFor(ctx, found, true),
-      end: cursor === 0 ? 'end' : `more|${cursor}`,
-      words: `${found.length} found${cursor === 0 ? '' : ` down to message ${cursor}, and there may be more`}`,
+      end: cursor === SCAN_COMPLETE ? 'end' : `more|${cursor}`,
+      words: `${found.length} found${cursor === SCAN_COMPLETE ? '' : ` down to message ${cursor}, and there may be more`}`,
     };
   },
 });

@@ -5,6 +5,7 @@
  * it.
  */
 
+import { NO_MESSAGE } from '../ids.ts';
 import {
   defineCommand,
   type Decision,
@@ -147,7 +148,7 @@ function logInAs(
       oneTimePasswordUntilMs: null,
       loginMs: wallTimeNow(state),
       loginCode: null,
-      mailedUpTo: 0,
+      mailedUpTo: NO_MESSAGE,
     },
   });
   return { result: { kind: 'logged-in', name }, changes };

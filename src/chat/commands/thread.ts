@@ -1,5 +1,6 @@
 import { fault } from '../schema/line.ts';
 import { messageId } from '../ids.ts';
+import { SCAN_COMPLETE } from '../state/budgets.ts';
 import type { ThreadQuery } from '../views/thread-views.ts';
 import { counted, linesFor, defineQuery, nextRequest } from '../views/query.ts';
 import { VERSION_WITH } from '../version-table.ts';
@@ -45,10 +46,10 @@ export const thread = defineQuery<'thread', ThreadQuery>('thread', {
 
     const { lines, upTo } = page;
     const request = nextRequest(context, `thread|${query.message}|${upTo}`);
-    const moreHint = upTo === 0 ? '' : `; more of them: ${request}`;
+    const moreHint = upTo === SCAN_COMPLETE ? '' : `; more of them: ${request}`;
     return {
       lines: linesFor(context, lines, false),
-      end: upTo === 0 ? 'end' : `more|${upTo}`,
+      end: upTo === SCAN_COMPLETE ? 'end' : `more|${upTo}`,
       words: `${counted(lines.length, 'message')}${moreHint}`,
     };
   },

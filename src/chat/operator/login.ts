@@ -4,6 +4,7 @@
  * stays empty, and `switchService` reuses the stored settings, or returns null if there are none.
  */
 
+import { NO_MESSAGE } from '../ids.ts';
 import { refuse } from '../rules/command.ts';
 import { refuseHookBot } from '../rules/rooms.ts';
 import { text, whole, word } from '../schema/field.ts';
@@ -206,8 +207,8 @@ export const address = defineOperatorCommand('address', {
       mail,
       isMailFromOperator: mail !== '',
       isUnsubscribed: false,
-      mailedUpTo: 0 as const,
-    };
+      mailedUpTo: NO_MESSAGE,
+    } as const;
     return { changes: [{ kind: 'setPerson', person }], note: mail };
   }),
 

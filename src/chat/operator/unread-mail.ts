@@ -5,7 +5,7 @@
  */
 
 import { otherSide } from '../state/conversation.ts';
-import type { ConversationIndex } from '../ids.ts';
+import { NO_MESSAGE, type ConversationIndex } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { Account } from '../state/records.ts';
 import type { MailboxEntry } from '../state/changes/mailbox.ts';
@@ -34,7 +34,7 @@ export function unreadOf(
 ): readonly MailboxEntry[] {
   const max = state.rules < VERSION_WITH.departures ? MAX_CLEARED : MAX_CLEARED_IN_STEPS;
   if (direction === 'kept')
-    return account.mailbox.after(0, max).map((message) => ({ account: account.index, message }));
+    return account.mailbox.after(NO_MESSAGE, max).map((message) => ({ account: account.index, message }));
 
   const mail: MailboxEntry[] = [];
   let scanned = 0;

@@ -9,7 +9,7 @@
  * commands.
  */
 
-import type { AccountIndex, MessageId, NodeId } from '../ids.ts';
+import { NO_MESSAGE, type AccountIndex, type MessageId, type NodeId } from '../ids.ts';
 import type { ActivityMarks } from '../state/activity-marks-and-pictures.ts';
 import type { ConversationViews } from '../views/conversation-views.ts';
 import { type ChatResult, type Done, type Message, type Refused } from '../state/result.ts';
@@ -216,7 +216,7 @@ export function conversationReply(result: Done | Refused): Reply {
   }
 
   const { action: outcome, subject, name, id, wallTimeMs } = result;
-  const addedLine = id !== 0 && wallTimeMs !== 0;
+  const addedLine = id !== NO_MESSAGE && wallTimeMs !== 0;
   const sent = addedLine ? ({ id, wallTimeMs, state: 'said' } as const) : null;
   // The stored outcomes `talking` and `founded-as` report the name of a group conversation or of a new room.
   return {

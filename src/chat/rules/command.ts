@@ -11,7 +11,7 @@ import { codecOf, type Codecs, type ValuesOf } from '../schema/group.ts';
 import { fieldsIn, lineReader, type LineReader } from '../schema/line.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { Account, Client, Connection, ConnectionRef } from '../state/records.ts';
-import type { AccountIndex } from '../ids.ts';
+import { NO_MESSAGE, type AccountIndex } from '../ids.ts';
 import type { Change } from '../state/changes/change.ts';
 import { refused, type ChatResult, type Done, type Refusal } from '../state/result.ts';
 import { currentClient, loginOfClient } from '../state/presence.ts';
@@ -306,7 +306,7 @@ export const done = <const Action extends string>(
   {
     subject,
     name = '',
-    id = 0,
+    id = NO_MESSAGE,
     wallTimeMs = 0,
   }: Omit<Partial<Done>, 'kind' | 'action'> & { subject: string },
   changes: readonly Change[],

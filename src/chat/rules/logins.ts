@@ -8,7 +8,7 @@
  * account that it last logged in as.
  */
 
-import { accountIndex, type AccountIndex, type ClientKey } from '../ids.ts';
+import { NO_MESSAGE, accountIndex, type AccountIndex, type ClientKey } from '../ids.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { sameConnection, type Account, type LoggedOutBecause, type Session } from '../state/records.ts';
@@ -89,7 +89,7 @@ export function logIn(
       ...recordAppPassword(source, index, app),
       {
         kind: 'setPerson',
-        person: { ...person, mailedUpTo: 0, loginMs: wallTimeNow(state), loginCode: null },
+        person: { ...person, mailedUpTo: NO_MESSAGE, loginMs: wallTimeNow(state), loginCode: null },
       },
     ],
   };

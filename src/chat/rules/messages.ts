@@ -27,7 +27,7 @@ import {
   roomToWriteIn,
   refusePosting,
 } from './rooms.ts';
-import { messageId, type AccountIndex, type MessageId } from '../ids.ts';
+import { NO_MESSAGE, messageId, type AccountIndex, type MessageId } from '../ids.ts';
 import type { Change } from '../state/changes/change.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import { mayReadBeforeVersion4 } from './older-rules.ts';
@@ -64,7 +64,7 @@ export function addLineTo<const Action extends string>(
     {
       kind: 'sendToDevices',
       to: person.index,
-      line: { kind, sender: caller.index, from: caller.name, about: 0, text },
+      line: { kind, sender: caller.index, from: caller.name, about: NO_MESSAGE, text },
     },
   ]);
 }

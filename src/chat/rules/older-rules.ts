@@ -11,7 +11,7 @@ import { onlineConnection } from '../state/presence.ts';
 import { findAccount } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
 import { loginChanges } from './logins.ts';
-import type { AccountIndex, MessageId } from '../ids.ts';
+import { NO_MESSAGE, type AccountIndex, type MessageId } from '../ids.ts';
 import { blocksOf, isHidden, memberOf } from '../state/conversation.ts';
 
 interface Send {
@@ -89,7 +89,10 @@ export function mayReadBeforeVersion4(state: ChatState, account: AccountIndex, i
   if (line === undefined || conversation === undefined) return false;
 
   // An edit event is hidden once the message that it is about is gone.
-  if (line.kind === 'edit' && (line.about === 0 || state.messages.lineHead(line.about) === undefined))
+  if (
+    line.kind === 'edit' &&
+    (line.about === NO_MESSAGE || state.messages.lineHead(line.about) === undefined)
+  )
     return false;
 
   if (conversation.kind === 'pair')

@@ -8,7 +8,7 @@
  * refusals call a `talk`. A webhook posts through a bot account that is a member of the room.
  */
 
-import { messageId, type AccountIndex, type MessageId } from '../ids.ts';
+import { NO_MESSAGE, messageId, type AccountIndex, type MessageId } from '../ids.ts';
 import { timeOfLine } from '../state/changes/lines.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -61,7 +61,7 @@ export const roomLine = (
 ): Change => ({
   kind: 'addRoomLine',
   room,
-  line: { kind, sender: author.index, from: author.name, about: 0, text },
+  line: { kind, sender: author.index, from: author.name, about: NO_MESSAGE, text },
 });
 
 /**
@@ -87,9 +87,9 @@ export const addMember = (
       since,
       readUpTo: since,
       rank: 'member',
-      readsFrom: 0,
+      readsFrom: NO_MESSAGE,
       speaks: false,
-      unreadFrom: 0,
+      unreadFrom: NO_MESSAGE,
       invitedBy: previous?.kind === 'invited' ? previous.by : undefined,
     },
   };
@@ -196,7 +196,13 @@ export const removeMember = (
         {
           kind: 'sendToDevices',
           to: person.index,
-          line: { kind: 'removal', sender: caller.index, from: caller.name, about: 0, text: room.name },
+          line: {
+            kind: 'removal',
+            sender: caller.index,
+            from: caller.name,
+            about: NO_MESSAGE,
+            text: room.name,
+          },
         },
       ];
 
@@ -379,7 +385,7 @@ export function doneInRoom<const Action extends string>(
   changes: readonly Change[],
 ): Decision<Action> {
   const addsLine = changes.some((it) => it.kind === 'addRoomLine' || it.kind === 'sendToDevices');
-  const id = addsLine ? state.nextMessage : 0;
+  const id = addsLine ? state.nextMessage : NO_MESSAGE;
   const wallTimeMs = addsLine ? timeOfLine(state, latestMs) : 0;
   return done(action, { subject, name, id, wallTimeMs }, changes);
 }

@@ -13,6 +13,7 @@ import type {
   ConversationIndex,
   MessageId,
   NodeId,
+  MessageIdOrNone,
 } from '../ids.ts';
 import type { FactDigest } from './state-hash.ts';
 
@@ -177,8 +178,8 @@ export const account = branded<AccountIndex, number>(whole);
 export const accountOrNone = branded<AccountIndex | 0, number>(whole);
 export const conversation = branded<ConversationIndex, number>(whole);
 export const message = branded<MessageId, number>(whole);
-/** A message ID, or 0 for none. */
-export const messageOrNone = branded<MessageId | 0, number>(whole);
+/** A message ID, or `NO_MESSAGE`. */
+export const messageOrNone = branded<MessageIdOrNone, number>(whole);
 export const client = branded<ClientKey, string>(digest);
 export const connectionNumber = branded<ConnectionNumber, number>(whole);
 export const node = branded<NodeId, string>(text);

@@ -5,6 +5,8 @@
  * marks entries of Activity, the account's list of mentions and thread replies in all rooms.
  */
 
+import { NO_MESSAGE } from '../ids.ts';
+
 /** The cluster keeps this many individually read entries for an account, the newest ones. */
 export const MAX_READ_ENTRIES = 200;
 
@@ -52,14 +54,14 @@ export function isUnread(
   // A full list drops its oldest IDs, and those comments must not become unread again. So once it is full,
   // everything below its oldest ID counts as read.
   if (isComment) {
-    const oldestOfFullList = entries?.also.at(-MAX_READ_ENTRIES) ?? 0;
+    const oldestOfFullList = entries?.also.at(-MAX_READ_ENTRIES) ?? NO_MESSAGE;
     return !isSettled && id > oldestOfFullList;
   }
 
   // Marking a conversation as unread again overrides its read mark.
-  if (unreadFrom > 0) return id >= unreadFrom;
+  if (unreadFrom > NO_MESSAGE) return id >= unreadFrom;
   return id > readUpTo && !isSettled;
 }
 
 /** The marks of a conversation in which nothing was read. */
-export const NOTHING_READ: ConversationMarks = { readUpTo: 0, unreadFrom: 0 };
+export const NOTHING_READ: ConversationMarks = { readUpTo: NO_MESSAGE, unreadFrom: NO_MESSAGE };
