@@ -6,6 +6,7 @@
 
 import { randomBytes } from 'node:crypto';
 import type { Logger } from 'pino';
+import { NO_MESSAGE } from '../chat/ids.ts';
 import type { ChatViews } from '../chat/views/chat-views.ts';
 import { SingleSignOn } from '../transport/sso/single-sign-on.ts';
 import { ProviderClient } from '../transport/sso/provider.ts';
@@ -159,7 +160,7 @@ export class SsoAndMail {
             button: texts.unsubscribeButton,
             doneText: texts.unsubscribeDone,
             // `mailed` records up to which message an account was emailed. The value 0 unsubscribes it.
-            body: { kind: 'mailed', account, upTo: 0 } as const,
+            body: { kind: 'mailed', account, upTo: NO_MESSAGE } as const,
           };
     }
 

@@ -7,6 +7,7 @@
 import { join } from 'node:path';
 import type { Worker } from 'node:worker_threads';
 import type { ChatMachine } from '../../chat/chat-machine.ts';
+import { NO_MESSAGE } from '../../chat/ids.ts';
 import type { PrepareSearch } from '../../chat/state/messages/cold-messages.ts';
 import type { HistoryStats } from '../../chat/views/history-stats.ts';
 import type { HistoryStatus } from '../../status/node-status.ts';
@@ -67,7 +68,7 @@ export class NodeHistory {
   readonly #keeper: HistoryKeeper;
   readonly #thread = new SearchThread();
   #hasFailed = false;
-  #lastMessageNumber = 0;
+  #lastMessageNumber = NO_MESSAGE;
   #cachedStats: { readonly key: string; readonly value: HistoryStats | null } | null = null;
 
   constructor(parts: NodeHistoryParts) {
@@ -103,7 +104,7 @@ export class NodeHistory {
   /** Call this about once a second. */
   poll(nowMs: number): void {
     const { machine, alarms, folderPath } = this.#parts;
-    const lastNumber = machine().conversations()?.last ?? 0;
+    const lastNumber = machine().conversations()?.last ?? NO_MESSAGE;
     const isBusy = lastNumber - this.#lastMessageNumber > BUSY_MESSAGES;
     this.#keeper.poll(nowMs, isBusy ? 'busy' : 'idle');
     this.#lastMessageNumber = lastNumber;

@@ -14,7 +14,7 @@ import { runView } from '../../base/run-view.ts';
 import type { CommandBody } from '../../chat/commands/index.ts';
 import type { OperatorCommand } from '../../chat/operator/index.ts';
 import { totalOf, type AuthoredLines } from '../../chat/views/authored-lines.ts';
-import { messageId, type AccountIndex, type MessageId } from '../../chat/ids.ts';
+import { NO_MESSAGE, messageId, type AccountIndex, type MessageId } from '../../chat/ids.ts';
 import type { NodeCommands, ExternalCommand, TaskDone } from '../../transport/pipe/submissions.ts';
 import type { Replication } from '../replication.ts';
 import { CATCH_UP_TIMEOUT_MS } from '../../transport/http/timeouts.ts';
@@ -169,7 +169,7 @@ export function* removalCommands(
   authored: readonly AuthoredLines[],
   {
     round = 1,
-    last: newestId = messageId(0),
+    last: newestId = messageId(NO_MESSAGE),
   }: { readonly round?: number; readonly last?: MessageId | undefined },
 ): Generator<RemovalCommand> {
   const kind = 'unsay';
