@@ -23,7 +23,7 @@ async function startFiles(views: ChatViews): Promise<NodeFiles> {
   });
   await files.begin({
     views,
-    snapshot: () => ({ members: [] }) as unknown as NodeSnapshot,
+    raftStatus: () => ({ members: [] }) as unknown as NodeSnapshot,
     isCurrent: () => true,
     site: () => null,
   });

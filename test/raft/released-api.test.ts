@@ -12,6 +12,7 @@ import {
   seededRandom,
   type ClusterNodeParts,
   type Effect,
+  type RaftFolder,
   type RaftOptions,
 } from '../../src/raft/index.ts';
 import { RecordingMachine } from './driver/support/recording-machine.ts';
@@ -52,7 +53,8 @@ it('Raft still accepts the options and effect types of earlier releases', () => 
   expect(raft).toBeInstanceOf(Raft);
 });
 
-it('ClusterNode still accepts the obsolete folder fields of earlier releases', async () => {
+/** Builds a node on a new folder, with all the obsolete fields. The caller closes the folder. */
+async function nodeOfEarlierRelease(): Promise<{ node: ClusterNode<number>; folder: RaftFolder }> {
   const rethrow = (error: Error): never => {
     throw error;
   };
@@ -84,8 +86,20 @@ it('ClusterNode still accepts the obsolete folder fields of earlier releases', a
     scheduleLater: () => undefined,
     nowMs: () => 0,
   };
-  const node = new ClusterNode(parts, () => machine);
-  expect(node.snapshot()).toMatchObject({ node: 'n1', role: 'follower' });
+  return { node: new ClusterNode(parts, () => machine), folder };
+}
+
+it('ClusterNode still accepts the obsolete folder fields of earlier releases', async () => {
+  const { node, folder } = await nodeOfEarlierRelease();
+
+  expect(node.status()).toMatchObject({ node: 'n1', role: 'follower' });
   folder.rememberSettledMembers(1);
+  await folder.close();
+});
+
+it('ClusterNode still returns its status from snapshot()', async () => {
+  const { node, folder } = await nodeOfEarlierRelease();
+
+  expect(node.snapshot()).toEqual(node.status());
   await folder.close();
 });

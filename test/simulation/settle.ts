@@ -109,7 +109,7 @@ function checkRecovery(world: World): void {
     const all = membersThatRun(world);
     return (
       all.some(({ process }) => process?.node.core?.role === 'leader') &&
-      all.every(({ process }) => process !== null && process.node.snapshot().incarnation !== null)
+      all.every(({ process }) => process !== null && process.node.status().incarnation !== null)
     );
   });
   if (world.plan.budget === 'within')
@@ -187,7 +187,7 @@ function checkOutage(world: World): void {
       `${leader.id} still leads\n${describeCluster(world)}`,
     );
   const reasons = world.hosts.flatMap(({ process, health }) => {
-    const { waitingFor = null, doubt = null } = process?.node.snapshot() ?? {};
+    const { waitingFor = null, doubt = null } = process?.node.status() ?? {};
     return [health.lost, waitingFor, doubt].filter((word) => word !== null);
   });
   if (reasons.length === 0 && world.mesh.refusals.length === 0)
@@ -205,10 +205,10 @@ function checkOutage(world: World): void {
 }
 
 function allEqual(hosts: readonly NodeHost[]): boolean {
-  const snapshots = hosts.flatMap(({ process }) => (process === null ? [] : [process.node.snapshot()]));
-  const [first] = snapshots;
-  if (first === undefined || snapshots.length < hosts.length) return false;
-  return snapshots.every(
+  const statuses = hosts.flatMap(({ process }) => (process === null ? [] : [process.node.status()]));
+  const [first] = statuses;
+  if (first === undefined || statuses.length < hosts.length) return false;
+  return statuses.every(
     ({ appliedIndex, stateHash, lastIndex }) =>
       appliedIndex === first.appliedIndex && stateHash === first.stateHash && lastIndex === first.lastIndex,
   );
@@ -218,9 +218,9 @@ function describeCluster(world: World): string {
   const nodes = world.hosts.map(({ id, process, health }) => {
     const { lost, damage } = health;
     if (process === null) return `${id}: ${lost ?? 'down'}`;
-    const { standing, members, membershipCommitted } = process.node.snapshot();
+    const { standing, members, membershipCommitted } = process.node.status();
     const { role, term, leader, commitIndex, appliedIndex, lastIndex, incarnation, waitingFor } =
-      process.node.snapshot();
+      process.node.status();
     return `${id}: ${role} of term ${term}, follows ${leader}, commit ${commitIndex}, applied ${appliedIndex}, last ${lastIndex}, ${standing}${damage === 'no' ? '' : ` (${damage})`}, members ${members.map((member) => member.id + (member.role === 'voter' ? '' : '?')).join(' ')}${membershipCommitted ? '' : ' (uncommitted)'}, incarnation ${incarnation}${waitingFor === null ? '' : `, waits for ${waitingFor}`}`;
   });
   const clients = world.clients.map(({ who, unanswered }) => `${who}: ${unanswered} unanswered`);

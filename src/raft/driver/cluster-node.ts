@@ -393,8 +393,8 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     this.#passedTicks.plan(this.#replica?.ticksUntilDue ?? this.#parts.settings.heartbeatTicks);
   }
 
-  /** Returns this node's status. Unrelated to the snapshots of the state machine. */
-  snapshot(): NodeSnapshot {
+  /** Returns this node's role, leader, indexes and members. */
+  status(): NodeSnapshot {
     const { self, machine, snapshots, doubt } = this.#parts;
     if (this.#phase.kind !== 'running') {
       const waitingFor = this.#phase.kind === 'bootstrapping' ? this.#phase.waitingFor : 'its disk';
@@ -414,6 +414,11 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
       waitingFor: this.#lostMajority.reason,
       highestReadable: this.#supportedVersions.reads.highest,
     });
+  }
+
+  /** @deprecated Use `status()`, which returns the same. */
+  snapshot(): NodeSnapshot {
+    return this.status();
   }
 
   get #replica(): Replica<Result> | null {

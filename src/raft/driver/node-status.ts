@@ -106,7 +106,7 @@ export type RaftEvent =
 /** Called synchronously for each event. It must not throw or call the node. */
 export type Observer = (event: RaftEvent) => void;
 
-/** A node's status at one moment. Unrelated to the snapshots of the state machine. */
+/** A node's status at one moment, as `ClusterNode.status()` returns it. */
 export interface NodeSnapshot {
   /** Its own name. */
   readonly node: NodeId;

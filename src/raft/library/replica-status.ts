@@ -1,6 +1,6 @@
 /*
  * `ReplicaStatus`, the result of a replica's `status()`, and how it is built from the node's own status. That
- * one is a `NodeSnapshot`, which has older field names, and is unrelated to snapshots of the state machine.
+ * one is a `NodeSnapshot`, which has older field names.
  */
 
 import type { RoleName } from '../core/effect.ts';
@@ -79,7 +79,7 @@ interface StatusSources {
 
 /** Builds the status. `machineHash` is called only when `stateHash` is read, because it may be slow. */
 export function lazyStatus<Result>(node: ClusterNode<Result>, sources: StatusSources): ReplicaStatus {
-  const own = node.snapshot();
+  const own = node.status();
   const { clusterId, role, term, votedFor, leader, membershipCommitted, removed, waitingFor } = own;
   const { commitIndex, appliedIndex, firstIndex, lastIndex, durableIndex } = own;
 

@@ -334,7 +334,7 @@ class ReplicaHost<Result> {
     // This form cannot express that there is no hash within an entry, so the entry is finished first.
     if (this.#options.machine.stateHash !== undefined) this.#work(() => this.node.finishEntry());
 
-    const own = this.node.snapshot();
+    const own = this.node.status();
     return { ...own, stateHash: this.#machineHash() + own.stateHash };
   }
 

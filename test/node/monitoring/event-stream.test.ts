@@ -40,10 +40,10 @@ function streamOf(testNode: TestNode): ClusterEvents {
     tickMs: 10,
     countCommands: (payload) => DEFAULT_SUPPORTED_VERSIONS.batches.decode(payload).count,
     core: () => testNode.node.core,
-    appliedIndex: () => testNode.node.snapshot().appliedIndex,
+    appliedIndex: () => testNode.node.status().appliedIndex,
     connections: () => 4,
     files: () => ({ count: 0, bytes: 0, missing: 0 }),
-    members: () => testNode.node.snapshot().members.map(({ id, role, http }) => ({ id, role, http })),
+    members: () => testNode.node.status().members.map(({ id, role, http }) => ({ id, role, http })),
     nowMs: () => Date.now(),
   });
   // The test node records its Raft events with `push`. Redirect them into the stream.

@@ -35,7 +35,7 @@ const viewsWith = (changes: Partial<StatusParts['views']>): StatusParts['views']
 
 /** Creates the status source of a healthy n1, with overrides for its Raft status and its other parts. */
 function source(
-  snapshot: Partial<NodeSnapshot>,
+  raftStatus: Partial<NodeSnapshot>,
   changes: Partial<StatusParts> = {},
 ): ReturnType<typeof statusSource> {
   const self = {
@@ -45,17 +45,17 @@ function source(
     joining: false,
     forgotCluster: false,
   };
-  const fullSnapshot = {
+  const fullStatus = {
     ...emptyStatus(self, '00', null, 1),
     clusterId: 'cd',
     members,
     leader: n2,
     incarnation: 1,
-    ...snapshot,
+    ...raftStatus,
   };
   return statusSource({
     version: '1.2.3',
-    snapshot: () => fullSnapshot,
+    raftStatus: () => fullStatus,
     views: viewsWith({}),
     connections: () => 3,
     ircConnections: () => 1,
@@ -74,9 +74,9 @@ function source(
 
 /** Returns the warnings (`alarms` in `/status`), without the fixture's own "look at this". */
 const warningsFor = (
-  snapshot: Partial<NodeSnapshot>,
+  raftStatus: Partial<NodeSnapshot>,
   changes: Partial<StatusParts> = {},
-): readonly string[] => source(snapshot, changes).status().alarms.slice(1);
+): readonly string[] => source(raftStatus, changes).status().alarms.slice(1);
 
 describe('statusSource caches', () => {
   it('adds the bytes and the bound of each cache to the sums', () => {
@@ -177,8 +177,8 @@ describe('statusSource readiness', () => {
     ],
     ['while it catches up', { commitIndex: 9, appliedIndex: 7 }, 'catching up: 7 of 9 applied'],
     ['before it is admitted', { incarnation: null }, 'not yet admitted by the cluster'],
-  ])('is false, with the reason, %s', (_, snapshot, why) => {
-    expect(source(snapshot).ready()).toEqual({ ready: false, why });
+  ])('is false, with the reason, %s', (_, raftStatus, why) => {
+    expect(source(raftStatus).ready()).toEqual({ ready: false, why });
   });
 
   it('is true for a healthy node', () => {

@@ -3,7 +3,7 @@
  * to try.
  *
  * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot.
+ * condition was met.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -16,7 +16,7 @@ const movedAddresses = (id: TestNode['id']) => ({
   http: `${id}.new:3`,
 });
 const addressesInLog = ({ node }: TestNode): readonly string[] =>
-  node.snapshot().members.map(({ peer }) => peer);
+  node.status().members.map(({ peer }) => peer);
 const dialTargetOf = ({ dials }: TestNode, id: string) => dials.find((peer) => peer.id === id);
 
 describe('changing node addresses', () => {
@@ -38,7 +38,7 @@ describe('changing node addresses', () => {
         cluster.nodes.every((node) => addressesInLog(node).join() === newAddresses.join()),
       ),
     ).toBe(true);
-    expect(cluster.leader!.node.snapshot().members[1]).toMatchObject(movedAddresses(cluster.at(1).id));
+    expect(cluster.leader!.node.status().members[1]).toMatchObject(movedAddresses(cluster.at(1).id));
   });
 
   it('spreads a node’s new address through the log if only its own configuration has it', () => {

@@ -4,9 +4,8 @@
  * snapshot restore that rebuilds derived data.
  *
  * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. `machine.bodies` are
- * the commands that a node has applied. A turn is one uninterrupted piece of a node's work on the event loop.
- * `safeReads` are the confirmed reads.
+ * condition was met. `machine.bodies` are the commands that a node has applied. A turn is one uninterrupted
+ * piece of a node's work on the event loop. `safeReads` are the confirmed reads.
  */
 
 import { describe, expect, it, vi } from 'vitest';
@@ -60,7 +59,7 @@ describe('snapshots under heavy load', () => {
 
   /** Applies commands, with a pause after each. Returns how many of them each snapshot covers. */
   function load(cluster: MemoryCluster, leader: TestNode, count: number, pauseMs: number): readonly number[] {
-    const { appliedIndex } = leader.node.snapshot();
+    const { appliedIndex } = leader.node.status();
     for (let applied = 1; applied <= count; applied += 1) {
       cluster.submit(leader, 'x');
       cluster.runTicks(1);
@@ -107,7 +106,7 @@ describe('snapshots with a slow state machine', () => {
 
   it('takes one after every `everyApplyMs` of applying, however short the log is', () => {
     const { cluster, leader } = startSlowCluster({ snapshots });
-    const { appliedIndex } = leader.node.snapshot();
+    const { appliedIndex } = leader.node.status();
     for (let commands = 1; commands <= 250; commands += 1) {
       cluster.submit(leader, 'x');
       cluster.runTicks(1);
@@ -125,13 +124,13 @@ describe('snapshots with a slow state machine', () => {
       cluster.runTicks(1);
     }
     const [node, all] = [cluster.at(0), cluster.running];
-    const logEnd = node.node.snapshot().appliedIndex;
+    const logEnd = node.node.status().appliedIndex;
     for (const member of all) cluster.kill(member);
     for (const member of all) cluster.start(member);
     slowDown(cluster, node);
     const snapshotIndexes = (): readonly number[] =>
       node.events.flatMap((event) => (event.kind === 'snapshot-taken' ? event.index : []));
-    expect(cluster.runTicks(1_000, () => node.node.snapshot().appliedIndex >= logEnd + 2)).toBe(true);
+    expect(cluster.runTicks(1_000, () => node.node.status().appliedIndex >= logEnd + 2)).toBe(true);
     cluster.runTicks(snapshots.stallTicks / 2);
     expect(snapshotIndexes()).toEqual([]);
     expect(cluster.runTicks(1_000, () => snapshotIndexes().length > 0)).toBe(true);
@@ -190,13 +189,13 @@ describe('CommandCopies', () => {
 describe('an entry with many slow commands', () => {
   it('is applied over several event loop turns, each command once and in order', () => {
     const { cluster, leader } = startSlowCluster();
-    const { lastIndex } = leader.node.snapshot();
+    const { lastIndex } = leader.node.status();
     beginEntry(cluster, leader);
     const perTurn = [leader.machine.resultCount];
     for (let before = leader.machine.resultCount; cluster.turn(leader); before = leader.machine.resultCount)
       perTurn.push(leader.machine.resultCount - before);
     cluster.runTicks(5);
-    expect(leader.node.snapshot().lastIndex).toBe(lastIndex + 1);
+    expect(leader.node.status().lastIndex).toBe(lastIndex + 1);
     expect(Math.max(...perTurn)).toBe(3);
     for (const node of cluster.nodes) expect(appliedBy(node)).toEqual(COMMANDS);
     expect(cluster.isInSync).toBe(true);
@@ -210,10 +209,10 @@ describe('an entry with many slow commands', () => {
 
   it('changes neither the reported index nor the reported hash until it is complete', () => {
     const { cluster, leader } = startSlowCluster();
-    const { appliedIndex, stateHash } = leader.node.snapshot();
+    const { appliedIndex, stateHash } = leader.node.status();
     beginEntry(cluster, leader);
     cluster.turn(leader);
-    expect(leader.node.snapshot()).toMatchObject({ appliedIndex, stateHash });
+    expect(leader.node.status()).toMatchObject({ appliedIndex, stateHash });
   });
 
   it('delays a read until it is complete', () => {
@@ -228,7 +227,7 @@ describe('an entry with many slow commands', () => {
     const { cluster, leader } = startSlowCluster({
       submitter: { ...settings.submitter, batchCommands: 20 },
     });
-    const { appliedIndex } = leader.node.snapshot();
+    const { appliedIndex } = leader.node.status();
     beginEntry(cluster, leader);
     leader.node.administer({ kind: 'take-snapshot' }, () => undefined);
     cluster.runTicks(5);
@@ -279,7 +278,7 @@ describe('an entry with many slow commands', () => {
     };
     expect(runTicks(40, isInstalled)).toBe(true);
     expect(appliedCommands, 'the entry was partly applied').toBeLessThan(COMMANDS.length);
-    const { appliedIndex, stateHash } = leader.node.snapshot();
-    expect(slow.node.snapshot()).toMatchObject({ appliedIndex, stateHash });
+    const { appliedIndex, stateHash } = leader.node.status();
+    expect(slow.node.status()).toMatchObject({ appliedIndex, stateHash });
   });
 });

@@ -5,7 +5,7 @@
  * `waitingLogBytes` limits the unapplied entries in memory. A read of the log that returns null has failed,
  * with 'for-now' only temporarily.
  * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot.
+ * condition was met.
  */
 
 import { expect, it } from 'vitest';
@@ -68,7 +68,7 @@ function commitLoad(cluster: MemoryCluster, slow: TestNode, commands = COMMANDS)
   return peakBytes;
 }
 
-const backlogLength = ({ node }: TestNode): number => node.core!.commitIndex - node.snapshot().appliedIndex;
+const backlogLength = ({ node }: TestNode): number => node.core!.commitIndex - node.status().appliedIndex;
 
 it('a slow follower keeps little of its backlog in memory, and does not delay commits', () => {
   const cluster = startMemoryCluster(3, { settings });
@@ -196,9 +196,7 @@ it('a new leader transfers leadership if its backlog left memory during a snapsh
   expect(slow.node.core!.bytesInMemory).toBeLessThan(settings.waitingLogBytes!);
   const restoreSpeed = slowDown(cluster, slow);
   // Each tick lets one held read of the snapshot proceed.
-  expect(cluster.runTicks(50, () => (heldReads.shift()?.(), slow.node.snapshot().appliedIndex > 0))).toBe(
-    true,
-  );
+  expect(cluster.runTicks(50, () => (heldReads.shift()?.(), slow.node.status().appliedIndex > 0))).toBe(true);
   leader.node.transfer(slow.id);
   expect(cluster.runTicks(50, () => cluster.leader === slow)).toBe(true);
   const id = cluster.submit(other, COMMAND);
@@ -221,7 +219,7 @@ it('a slow leader snapshots past an unreadable entry only after it has applied t
   }
   cluster.leader!.node.transfer(slow.id);
   expect(cluster.runTicks(50, () => cluster.leader === slow)).toBe(true);
-  const applied = (): number => slow.node.snapshot().appliedIndex;
+  const applied = (): number => slow.node.status().appliedIndex;
   const read = slow.log.readEntries.bind(slow.log);
   // Only reads for the follower fail. The leader's own reads start at the next entry to apply.
   slow.log.readEntries = (wanted, done) =>
@@ -230,7 +228,7 @@ it('a slow leader snapshots past an unreadable entry only after it has applied t
   cluster.start(stopped);
   expect(cluster.runTicks(200, () => eventsOfKind('log-damaged').length > 0)).toBe(true);
   cluster.runTicks(20);
-  expect(applied()).toBeLessThan(slow.node.snapshot().unreadableLogAt!);
+  expect(applied()).toBeLessThan(slow.node.status().unreadableLogAt!);
   expect(eventsOfKind('snapshot-taken')).toEqual([]);
   restoreSpeed();
   expect(cluster.runTicks(500, () => cluster.isInSync)).toBe(true);

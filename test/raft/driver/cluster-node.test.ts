@@ -4,10 +4,9 @@
  * easy to observe.
  *
  * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. In it, `incarnation`
- * numbers its current run, and is null until it accepts commands. `machine.bodies` are the commands that a
- * node has applied. A turn is one uninterrupted piece of a node's work on the event loop. `safeReads` are the
- * confirmed reads.
+ * condition was met. In a node's status, `incarnation` numbers its current run, and is null until it accepts
+ * commands. `machine.bodies` are the commands that a node has applied. A turn is one uninterrupted piece of a
+ * node's work on the event loop. `safeReads` are the confirmed reads.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -82,7 +81,7 @@ describe('ClusterNode validation of frames from peers', () => {
     const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
     const other = cluster.nodes.find((member) => member !== leader)!;
-    const incarnation = other.node.snapshot().incarnation!;
+    const incarnation = other.node.status().incarnation!;
     const batch = batchOf(other.id, incarnation, 1, [Uint8Array.of(1), Uint8Array.of(2)]);
     const payload = corrupt(batch.payload, batch.bodyOffset);
     const lastIndex = leader.node.core!.log.lastIndex;
@@ -96,7 +95,7 @@ describe('ClusterNode validation of frames from peers', () => {
     const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
     const [member, other] = cluster.nodes.filter((node) => node !== leader);
-    const incarnation = member!.node.snapshot().incarnation!;
+    const incarnation = member!.node.status().incarnation!;
     const lastIndex = leader.node.core!.log.lastIndex;
     const batch = batchOf(member!.id, incarnation, 1, [Uint8Array.of(1)]);
     cluster.receive(leader, other!.id, encodeFrame({ kind: 'commands', batch }));
@@ -152,10 +151,10 @@ describe('ClusterNode bootstrap with differing node lists', () => {
     const cluster = new MemoryCluster(3, { configuredNodes: { n2: [n1, n2] } });
     cluster.connectAll();
     const misconfigured = cluster.at(1);
-    expect(cluster.at(0).node.snapshot().clusterId).not.toBeNull();
-    expect(cluster.at(2).node.snapshot().clusterId).not.toBeNull();
-    expect(misconfigured.node.snapshot().clusterId).toBeNull();
-    expect(misconfigured.node.snapshot().waitingFor).toContain(
+    expect(cluster.at(0).node.status().clusterId).not.toBeNull();
+    expect(cluster.at(2).node.status().clusterId).not.toBeNull();
+    expect(misconfigured.node.status().clusterId).toBeNull();
+    expect(misconfigured.node.status().waitingFor).toContain(
       `this node's lists n1, n2, but the cluster was founded with n1, n2, n3`,
     );
     cluster.runTicks(100);

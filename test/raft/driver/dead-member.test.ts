@@ -2,8 +2,8 @@
  * Operations that involve a member which no longer responds.
  *
  * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. In it, `shortOfRoom`
- * lists the nodes with full disks. `safeReads` are the confirmed reads.
+ * condition was met. In a node's status, `shortOfRoom` lists the nodes with full disks. `safeReads` are the
+ * confirmed reads.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -46,7 +46,7 @@ describe('a leader whose last other voter dies and is removed', () => {
     reads.push(leader.node.read());
     cluster.settle();
     expect(leader.machine.safeReads).toEqual(reads);
-    const { appliedIndex, lastIndex } = leader.node.snapshot();
+    const { appliedIndex, lastIndex } = leader.node.status();
     expect(appliedIndex).toBe(lastIndex);
   });
 
@@ -55,9 +55,9 @@ describe('a leader whose last other voter dies and is removed', () => {
     cluster.receive(leader, other.id, encodeFrame({ kind: 'room', room: 'short' }));
     cluster.kill(other);
     cluster.settle();
-    expect(leader.node.snapshot().shortOfRoom).toEqual([other.id]);
+    expect(leader.node.status().shortOfRoom).toEqual([other.id]);
     administer(cluster, leader, { kind: 'remove-member', id: other.id });
-    expect(leader.node.snapshot().shortOfRoom).toEqual([]);
+    expect(leader.node.status().shortOfRoom).toEqual([]);
   });
 });
 

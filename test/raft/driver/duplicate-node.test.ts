@@ -2,7 +2,7 @@
  * Two processes that claim the same node name, which status and events call "twins". A greeting is the first
  * message on a connection, and names the sender, its data folder and its process.
  *
- * The test cluster runs in memory. `node.snapshot()` is a node's status report, not a Raft snapshot.
+ * The test cluster runs in memory.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -44,7 +44,7 @@ describe('a second process with the name of a member', () => {
       );
       cluster.runTicks(TEST_SETTINGS.silenceTicks);
     }
-    expect(peer.node.snapshot().members.find(({ id }) => id === n3)?.folderId).toBe(cluster.get(n3).folderId);
+    expect(peer.node.status().members.find(({ id }) => id === n3)?.folderId).toBe(cluster.get(n3).folderId);
   });
 
   it('is reported once, and shown in the status for a while', () => {
@@ -52,9 +52,9 @@ describe('a second process with the name of a member', () => {
     connectDuplicate();
     connectDuplicate();
     expect(peer.events.filter(({ kind }) => kind === 'twins-seen')).toMatchObject([{ node: 'n3' }]);
-    expect(peer.node.snapshot().twins).toMatchObject([expect.stringMatching(/two processes run as n3/)]);
+    expect(peer.node.status().twins).toMatchObject([expect.stringMatching(/two processes run as n3/)]);
     cluster.runTicks(LONG_WAIT_TICKS);
-    expect(peer.node.snapshot().twins).toEqual([]);
+    expect(peer.node.status().twins).toEqual([]);
   });
 
   it('is admitted once the member has stopped', () => {
@@ -93,7 +93,7 @@ describe('a second process on a copy of a member’s folder', () => {
     ]);
     expect(connectDuplicate(first)).toMatch(/on a copy of the same data folder/);
     expect(connectDuplicate(second)).toBe('admitted');
-    expect(peer.node.snapshot().twins).toMatchObject([expect.stringMatching(/on copies of one data folder/)]);
+    expect(peer.node.status().twins).toMatchObject([expect.stringMatching(/on copies of one data folder/)]);
     cluster.shouldDeliver = ({ from }) => from !== duplicatedId;
     cluster.runTicks(TEST_SETTINGS.silenceTicks);
     expect(connectDuplicate(first), 'the second process is silent').toBe('admitted');
@@ -103,6 +103,6 @@ describe('a second process on a copy of a member’s folder', () => {
     const cluster = startMemoryCluster(3);
     const restarted = cluster.nodes.find((node) => node !== cluster.leader)!;
     for (let n = 0; n < 5; n += 1) cluster.restart(restarted);
-    expect(cluster.leader!.node.snapshot().twins).toEqual([]);
+    expect(cluster.leader!.node.status().twins).toEqual([]);
   });
 });

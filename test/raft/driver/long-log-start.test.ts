@@ -2,8 +2,8 @@
  * After a start on a long log, all commands are only on disk, including the uncommitted ones.
  *
  * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. In it, `incarnation`
- * numbers its current run, and is null until it accepts commands.
+ * condition was met. In a node's status, `incarnation` numbers its current run, and is null until it accepts
+ * commands.
  */
 import { expect, it } from 'vitest';
 import { DiskError } from '../../../src/disk/disk.ts';
@@ -43,7 +43,7 @@ function holdReads({ log }: TestNode): () => void {
  * Whether the node accepts commands. It does once the cluster has registered its current run (its
  * incarnation).
  */
-const serves = ({ node }: TestNode): boolean => node.snapshot().incarnation !== null;
+const serves = ({ node }: TestNode): boolean => node.status().incarnation !== null;
 const allServe = (cluster: MemoryCluster): boolean => cluster.running.every(serves) && cluster.isInSync;
 
 /** Stops a cluster whose leader has one command that the other nodes lack. */
@@ -110,9 +110,9 @@ it.each(['with', 'without'] as const)(
   'leadership stays with one node while all apply their logs, %s snapshots',
   (snapshots) => {
     const { cluster } = startWithReadsHeld(3, snapshots);
-    const { term } = cluster.leader!.node.snapshot();
+    const { term } = cluster.leader!.node.status();
     cluster.runTicks(20 * electionTicks);
-    expect(cluster.leader!.node.snapshot().term).toBe(term);
+    expect(cluster.leader!.node.status().term).toBe(term);
   },
 );
 

@@ -3,9 +3,9 @@
  * vote.
  *
  * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. In it, `standing` is
- * whether it may vote; `incarnation` numbers its current run, and is null until it accepts commands.
- * `machine.bodies` are the commands that a node has applied. A voided command will never be applied.
+ * condition was met. In a node's status, `standing` is whether it may vote; `incarnation` numbers its current
+ * run, and is null until it accepts commands. `machine.bodies` are the commands that a node has applied. A
+ * voided command will never be applied.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -21,7 +21,7 @@ import {
 
 const newMember = (name: string) => ({ ...addressesOf(nodeId(name)), folderId: null });
 const rolesOf = ({ node }: TestNode): Record<string, string> =>
-  Object.fromEntries(node.snapshot().members.map(({ id, role }) => [id, role]));
+  Object.fromEntries(node.status().members.map(({ id, role }) => [id, role]));
 const administer = (target: TestNode, request: AdminRequest): AdminAnswer[] => {
   const answers: AdminAnswer[] = [];
   target.node.administer(request, (answer) => answers.push(answer));
@@ -53,8 +53,8 @@ describe('adding a node', () => {
     const joining = cluster.join('n4');
     cluster.connectAll();
     cluster.runTicks(20);
-    expect(joining.node.snapshot().clusterId, 'it is not admitted before it is added').toBeNull();
-    expect(joining.node.snapshot().waitingFor).toContain('not a member of this cluster');
+    expect(joining.node.status().clusterId, 'it is not admitted before it is added').toBeNull();
+    expect(joining.node.status().waitingFor).toContain('not a member of this cluster');
 
     const answers = administer(leader, { kind: 'add-member', member: newMember('n4') });
     expect(cluster.runTicks(20, () => answers.length > 0)).toBe(true);
@@ -62,10 +62,10 @@ describe('adding a node', () => {
     expect(rolesOf(leader)).toEqual({ n1: 'voter', n2: 'voter', n3: 'voter', n4: 'learner' });
     const promoted = () => cluster.nodes.every((member) => rolesOf(member)['n4'] === 'voter');
     expect(underLoad(cluster, leader, 300, promoted)).toBe(true);
-    expect(
-      cluster.runTicks(100, () => cluster.isInSync && joining.node.snapshot().incarnation !== null),
-    ).toBe(true);
-    expect(joining.node.snapshot().standing).toBe('voting');
+    expect(cluster.runTicks(100, () => cluster.isInSync && joining.node.status().incarnation !== null)).toBe(
+      true,
+    );
+    expect(joining.node.status().standing).toBe('voting');
     const id = cluster.submit(joining, 'mine');
     expect(cluster.runTicks(50, () => joining.machine.results.has(id))).toBe(true);
     expect(leader.events.map(({ kind }) => kind)).toEqual(
@@ -88,7 +88,7 @@ describe('adding a node', () => {
     administer(leader, { kind: 'add-member', member: newMember('n4') });
     expect(cluster.runTicks(400, () => rolesOf(joining)['n4'] === 'voter' && cluster.isInSync)).toBe(true);
     expect(joining.machine.bodies).toHaveLength(100);
-    expect(joining.node.snapshot().standing).toBe('voting');
+    expect(joining.node.status().standing).toBe('voting');
   });
 
   it('is refused for an existing member, for a peer address in use, and at a follower', () => {
@@ -122,7 +122,7 @@ describe('removing a node', () => {
     const answers = administer(leader, { kind: 'remove-member', id: removed.id });
     expect(cluster.runTicks(50, () => answers.length > 0)).toBe(true);
     expect(answers).toMatchObject([{ kind: 'done' }]);
-    expect(cluster.runTicks(100, () => removed.node.snapshot().removed)).toBe(true);
+    expect(cluster.runTicks(100, () => removed.node.status().removed)).toBe(true);
     const ended = () =>
       leader.events.some((event) => event.kind === 'incarnation-ended' && event.node === removed.id);
     expect(cluster.runTicks(50, ended)).toBe(true);
@@ -156,7 +156,7 @@ describe('removing a node', () => {
     cluster.runTicks(50);
     expect(Object.keys(rolesOf(leader))).not.toContain(removed.id);
     cluster.start(removed);
-    expect(cluster.runTicks(50, () => removed.node.snapshot().removed)).toBe(true);
+    expect(cluster.runTicks(50, () => removed.node.status().removed)).toBe(true);
     cluster.runTicks(200);
     expect(cluster.leader).toBe(leader);
   });

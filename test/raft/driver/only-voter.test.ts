@@ -1,8 +1,7 @@
 /*
  * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. In it, `standing` is
- * whether it may vote. A start with 'suspect' removes the last `lost` entries, and the node knows that some
- * may be missing.
+ * condition was met. In a node's status, `standing` is whether it may vote. A start with 'suspect' removes
+ * the last `lost` entries, and the node knows that some may be missing.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -41,8 +40,7 @@ describe('a single voter with learners', () => {
     cluster.shouldDeliver = () => true;
     cluster.connectAll();
     const allVote = (): boolean =>
-      cluster.leader !== undefined &&
-      cluster.nodes.every(({ node }) => node.snapshot().standing === 'voting');
+      cluster.leader !== undefined && cluster.nodes.every(({ node }) => node.status().standing === 'voting');
     expect(cluster.runTicks(2_000, allVote)).toBe(true);
   });
 });

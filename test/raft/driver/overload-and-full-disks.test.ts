@@ -4,9 +4,8 @@
  *
  * A full disk still has a reserve (`reserveBytes`) for the entries of a new leader.
  * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. In it, `shortOfRoom`
- * lists the nodes with full disks. `safeReads` are the confirmed reads. A voided command will never be
- * applied.
+ * condition was met. In a node's status, `shortOfRoom` lists the nodes with full disks. `safeReads` are the
+ * confirmed reads. A voided command will never be applied.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -164,11 +163,11 @@ describe('full disks', () => {
     const id = cluster.submit(other, 'while it is full');
     expect(cluster.runTicks(200, () => cluster.leader !== leader && cluster.leader !== undefined)).toBe(true);
     expect(cluster.runTicks(200, () => other.machine.results.has(id))).toBe(true);
-    expect(other.node.snapshot().shortOfRoom).toEqual([leader.id]);
+    expect(other.node.status().shortOfRoom).toEqual([leader.id]);
     // The old leader catches up as soon as it has space.
     leader.log.makeRoom();
     expect(
-      cluster.runTicks(200, () => cluster.isInSync && other.node.snapshot().shortOfRoom.length === 0),
+      cluster.runTicks(200, () => cluster.isInSync && other.node.status().shortOfRoom.length === 0),
     ).toBe(true);
   });
 
@@ -177,8 +176,7 @@ describe('full disks', () => {
     const [member, other, third] = cluster.nodes as [TestNode, TestNode, TestNode];
     fillDisk(member);
     fillDisk(other);
-    const allReportTwoFull = () =>
-      cluster.nodes.every(({ node }) => node.snapshot().shortOfRoom.length === 2);
+    const allReportTwoFull = () => cluster.nodes.every(({ node }) => node.status().shortOfRoom.length === 2);
     expect(cluster.runTicks(100, allReportTwoFull)).toBe(true);
     for (const { node } of cluster.nodes)
       expect(node.submit(COMMAND)).toEqual({ kind: 'refused', reason: 'no-room' });
@@ -293,7 +291,7 @@ describe('full disks', () => {
     const [unaware, other] = others as [TestNode, TestNode];
     cluster.shouldDeliver = ({ from, to, bytes }) =>
       !(from === other.id && to === unaware.id && decodeFrame(bytes).kind === 'room');
-    expect(cluster.runTicks(100, () => leader.node.snapshot().shortOfRoom.length === 2)).toBe(true);
+    expect(cluster.runTicks(100, () => leader.node.status().shortOfRoom.length === 2)).toBe(true);
     const { lastIndex } = leader.node.core!.log;
     expect(unaware.node.submit(COMMAND).kind).toBe('accepted');
     cluster.runTicks(30);
@@ -304,7 +302,7 @@ describe('full disks', () => {
     const cluster = startMemoryCluster(3);
     const [member, other] = cluster.nodes as [TestNode, TestNode, TestNode];
     fillDisk(other);
-    const isKnownAsFull = (): boolean => member.node.snapshot().shortOfRoom.includes(other.id);
+    const isKnownAsFull = (): boolean => member.node.status().shortOfRoom.includes(other.id);
     expect(cluster.runTicks(100, isKnownAsFull)).toBe(true);
     const greeting = other.node.greetingFor(member.id);
     member.node.disconnected(other.id, 'it was reset');
@@ -323,7 +321,7 @@ describe('a leader that has run out of file descriptors', () => {
     const leader = cluster.leader!;
     Object.assign(leader.log, { roomBytes: 0, lacks: 'files' });
     expect(cluster.runTicks(200, () => cluster.leader !== leader && cluster.leader !== undefined)).toBe(true);
-    for (const { node } of cluster.nodes) expect(node.snapshot().shortOfRoom).toEqual([]);
+    for (const { node } of cluster.nodes) expect(node.status().shortOfRoom).toEqual([]);
   });
 });
 
@@ -331,16 +329,16 @@ describe('a disk that is slow to reserve the next segment', () => {
   it('is not reported as full, so commands wait and the leader stays', () => {
     const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
-    const { term } = leader.node.snapshot();
+    const { term } = leader.node.status();
     for (const { log } of cluster.nodes) log.roomBytes = 0;
     const id = cluster.submit(leader, 'while it waits');
     cluster.runTicks(10 * TEST_SETTINGS.electionTicks);
-    for (const { node } of cluster.nodes) expect(node.snapshot().shortOfRoom).toEqual([]);
+    for (const { node } of cluster.nodes) expect(node.status().shortOfRoom).toEqual([]);
     expect(leader.machine.results.has(id)).toBe(false);
     expect(leader.node.submit(COMMAND).kind).toBe('accepted');
     for (const { log } of cluster.nodes) log.makeRoom();
     expect(cluster.runTicks(200, () => leader.machine.results.has(id))).toBe(true);
-    expect([cluster.leader, leader.node.snapshot().term]).toEqual([leader, term]);
+    expect([cluster.leader, leader.node.status().term]).toEqual([leader, term]);
   });
 });
 
@@ -357,9 +355,9 @@ describe('a hint that a node is unreachable', () => {
   it('starts no election if it is about a follower', () => {
     const cluster = startMemoryCluster(3);
     const [member, other] = cluster.nodes.filter((node) => node !== cluster.leader) as [TestNode, TestNode];
-    const { term } = cluster.leader!.node.snapshot();
+    const { term } = cluster.leader!.node.status();
     member.node.unreachable(other.id);
     cluster.runTicks(50);
-    expect(cluster.leader!.node.snapshot().term).toBe(term);
+    expect(cluster.leader!.node.status().term).toBe(term);
   });
 });

@@ -1,9 +1,8 @@
 /*
  * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. In it, `standing` is
- * whether it may vote. `machine.bodies` are the commands that a node has applied. A start with 'emptied'
- * wipes the data folder. A start with 'suspect' removes the last `lost` entries, and the node knows that some
- * may be missing.
+ * condition was met. In a node's status, `standing` is whether it may vote. `machine.bodies` are the commands
+ * that a node has applied. A start with 'emptied' wipes the data folder. A start with 'suspect' removes the
+ * last `lost` entries, and the node knows that some may be missing.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -76,7 +75,7 @@ class RandomScenario {
     const isHealthy = () =>
       this.members.length >= 3 &&
       cluster.isInSyncAmong(this.members) &&
-      this.members.every(({ node }) => node.snapshot().standing === 'voting');
+      this.members.every(({ node }) => node.status().standing === 'voting');
     const healed = cluster.runTicks(1_500, isHealthy);
     this.#collectAcknowledged();
     return healed;
@@ -84,7 +83,7 @@ class RandomScenario {
 
   /** The members according to the leader. Empty if there is no leader. */
   get members(): readonly TestNode[] {
-    const ids = this.cluster.leader?.node.snapshot().members.map(({ id }) => id) ?? [];
+    const ids = this.cluster.leader?.node.status().members.map(({ id }) => id) ?? [];
     return this.cluster.nodes.filter(({ id }) => ids.includes(id));
   }
 
@@ -122,7 +121,7 @@ class RandomScenario {
   #compareStateHashes(): void {
     const hashes = new Map<number, string>();
     for (const { node, id } of this.cluster.running) {
-      const { appliedIndex, stateHash } = node.snapshot();
+      const { appliedIndex, stateHash } = node.status();
       if (appliedIndex === 0) continue;
       expect(hashes.get(appliedIndex) ?? stateHash, `${id} at ${appliedIndex}`).toBe(stateHash);
       hashes.set(appliedIndex, stateHash);
@@ -140,7 +139,7 @@ class RandomScenario {
     if (!this.#replaced.has(target)) return true;
     // A changed folder counts only once all members have converged on a membership that names it.
     const { cluster, members } = this;
-    const known = cluster.leader?.node.snapshot().members.find(({ id }) => id === target.id);
+    const known = cluster.leader?.node.status().members.find(({ id }) => id === target.id);
     const haveConverged = members.every(({ isUp }) => isUp) && cluster.isInSyncAmong(members);
     if (haveConverged && known?.folderId === target.folderId && known.role === 'voter')
       this.#replaced.delete(target);

@@ -3,10 +3,9 @@
  * may not vote until the leader has readmitted it and it has caught up.
  *
  * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. In it, `standing` is
- * whether it may vote; `doubt` is why it may not. `machine.bodies` are the commands that a node has applied.
- * A start with 'emptied' wipes the data folder. A start with 'suspect' removes the last `lost` entries, and
- * the node knows that some may be missing.
+ * condition was met. In a node's status, `standing` is whether it may vote; `doubt` is why it may not.
+ * `machine.bodies` are the commands that a node has applied. A start with 'emptied' wipes the data folder. A
+ * start with 'suspect' removes the last `lost` entries, and the node knows that some may be missing.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -17,7 +16,7 @@ import {
   type MemoryCluster,
 } from './support/memory-cluster.ts';
 
-const isVoting = ({ node }: TestNode): boolean => node.snapshot().standing === 'voting';
+const isVoting = ({ node }: TestNode): boolean => node.status().standing === 'voting';
 const appliedTexts = ({ machine }: TestNode): readonly string[] =>
   machine.bodies.map((body) => Buffer.from(body).toString());
 const followersOf = (cluster: MemoryCluster): [TestNode, TestNode] => {
@@ -42,7 +41,7 @@ describe('a node whose data folder was wiped', () => {
     expect(emptied.events.some(({ kind }) => kind === 'recovering')).toBe(true);
     expect(cluster.runTicks(200, () => isVoting(emptied) && cluster.isInSync)).toBe(true);
     expect(emptied.events.some(({ kind }) => kind === 'readmitted')).toBe(true);
-    const known = cluster.leader!.node.snapshot().members.find(({ id }) => id === emptied.id);
+    const known = cluster.leader!.node.status().members.find(({ id }) => id === emptied.id);
     expect(known?.folderId).not.toBe(folder);
     expect(known?.folderId).toBe(emptied.folderId);
     expect(appliedTexts(emptied)).toEqual(['before']);
@@ -61,7 +60,7 @@ describe('a node whose data folder was wiped', () => {
     cluster.runTicks(200);
     expect(leader.machine.resultCount).toBe(1);
     expect(cluster.leader).toBeUndefined();
-    expect(emptied.node.snapshot().doubt).toContain('cannot vote');
+    expect(emptied.node.status().doubt).toContain('cannot vote');
     cluster.start(second);
     expect(
       cluster.runTicks(400, () => isVoting(emptied) && cluster.isInSync && cluster.leader !== undefined),
@@ -77,12 +76,10 @@ describe('a node whose data folder was wiped', () => {
     cluster.start(first, { kind: 'emptied' });
     cluster.start(second, { kind: 'emptied' });
     cluster.runTicks(400);
-    expect(survivor.node.snapshot().waitingFor).toContain('an operator');
+    expect(survivor.node.status().waitingFor).toContain('an operator');
     for (const { node, clusterId } of [first, second]) {
       expect([node.core, clusterId]).toEqual([null, null]);
-      expect(node.snapshot().waitingFor).toBe(
-        'n3, part of a cluster, to elect a leader that admits this node',
-      );
+      expect(node.status().waitingFor).toBe('n3, part of a cluster, to elect a leader that admits this node');
     }
   });
 
@@ -146,12 +143,12 @@ describe('two of three nodes with wiped data folders', () => {
     cluster.start(second, { kind: 'emptied' });
     cluster.runTicks(500);
     expect(cluster.leader).toBeUndefined();
-    expect(third.node.snapshot().waitingFor).toMatch(
+    expect(third.node.status().waitingFor).toMatch(
       /^an operator: n1 and n2 came back with other data folders, and only n3 has the data.*run conclave recover/,
     );
     for (const emptied of [first, second]) {
-      expect(emptied.node.snapshot().standing).toBe('recovering');
-      expect(emptied.node.snapshot().clusterId).toBe(third.node.snapshot().clusterId);
+      expect(emptied.node.status().standing).toBe('recovering');
+      expect(emptied.node.status().clusterId).toBe(third.node.status().clusterId);
     }
   });
 
@@ -176,9 +173,9 @@ describe('a node whose log may have lost its last entries', () => {
     for (let n = 0; n < 10; n += 1) commitCommand(cluster, cluster.leader!, `m${n}`);
     const [suspect] = followersOf(cluster);
     cluster.restart(suspect, { kind: 'suspect', lost: 4 });
-    expect(suspect.node.snapshot().doubt ?? 'none').toContain('the log ends before its mark');
+    expect(suspect.node.status().doubt ?? 'none').toContain('the log ends before its mark');
     expect(cluster.runTicks(200, () => isVoting(suspect) && cluster.isInSync)).toBe(true);
-    expect(suspect.node.snapshot().doubt).toBeNull();
+    expect(suspect.node.status().doubt).toBeNull();
     expect(appliedTexts(suspect)).toHaveLength(10);
   });
 
@@ -192,7 +189,7 @@ describe('a node whose log may have lost its last entries', () => {
     cluster.start(third);
     cluster.runTicks(400);
     expect(cluster.leader).toBeUndefined();
-    expect(third.node.snapshot().waitingFor).toContain('conclave recover');
+    expect(third.node.status().waitingFor).toContain('conclave recover');
     expect(third.log.entries.filter(({ kind }) => kind === 'commands')).toHaveLength(10);
   });
 

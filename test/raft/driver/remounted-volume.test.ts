@@ -5,9 +5,9 @@
  *
  * The command 'promised' is the acknowledged write that must survive.
  * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. In it, `standing` is
- * whether it may vote. `machine.bodies` are the commands that a node has applied. A start with 'suspect'
- * removes the last `lost` entries, and the node knows that some may be missing.
+ * condition was met. In a node's status, `standing` is whether it may vote. `machine.bodies` are the commands
+ * that a node has applied. A start with 'suspect' removes the last `lost` entries, and the node knows that
+ * some may be missing.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -21,7 +21,7 @@ import {
   type TestNode,
 } from './support/memory-cluster.ts';
 
-const isVoting = ({ node }: TestNode): boolean => node.snapshot().standing === 'voting';
+const isVoting = ({ node }: TestNode): boolean => node.status().standing === 'voting';
 const appliedTexts = ({ machine }: TestNode): readonly string[] =>
   machine.bodies.map((body) => Buffer.from(body).toString());
 
@@ -141,7 +141,7 @@ describe('a majority of outdated or suspect folders', () => {
     cluster.start(second, { kind: 'remounted' });
     cluster.runTicks(400);
     expect(cluster.leader).toBeUndefined();
-    expect(third.node.snapshot().waitingFor).toMatch(/n1 and n2 came back with other data folders.*mount it/);
+    expect(third.node.status().waitingFor).toMatch(/n1 and n2 came back with other data folders.*mount it/);
     cluster.kill(second);
     second.unmountedFolder = currentFolder;
     cluster.start(second, { kind: 'remounted' });

@@ -4,9 +4,8 @@
  * write batches in format 200 instead of 1 (`writes`), and the results are ten times as large (`behaviour`).
  *
  * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. In it, `incarnation`
- * numbers its current run, and is null until it accepts commands. A start with 'emptied' wipes the data
- * folder.
+ * condition was met. In a node's status, `incarnation` numbers its current run, and is null until it accepts
+ * commands. A start with 'emptied' wipes the data folder.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -34,7 +33,7 @@ function restartWith(cluster: MemoryCluster, node: TestNode, program: SupportedV
   node.program = program;
   cluster.start(node);
   const ready = () =>
-    cluster.leader !== undefined && node.node.snapshot().incarnation !== null && cluster.isInSync;
+    cluster.leader !== undefined && node.node.status().incarnation !== null && cluster.isInSync;
   if (!cluster.runTicks(400, ready)) throw new Error(`${node.id} did not come back`);
 }
 function raiseVersion(cluster: MemoryCluster): AdminAnswer {
@@ -64,7 +63,7 @@ describe('a rolling upgrade', () => {
     expect(submitEverywhere(cluster, 'new').toSorted((a, b) => a - b)).toEqual([130, 140, 150]);
     for (const member of cluster.nodes) {
       expect([...formatsIn(member)]).toEqual([1, 200]);
-      expect(member.node.snapshot().versions).toEqual({ writes: 2, behaviour: 2, highestReadable: 2 });
+      expect(member.node.status().versions).toEqual({ writes: 2, behaviour: 2, highestReadable: 2 });
     }
     for (const member of cluster.nodes) {
       cluster.restart(member);
@@ -94,7 +93,7 @@ describe('a rolling upgrade', () => {
       kind: 'refused',
       why: expect.stringContaining('cannot be reached'),
     });
-    expect(cluster.leader!.node.snapshot().versions.writes).toBe(1);
+    expect(cluster.leader!.node.status().versions.writes).toBe(1);
   });
 
   it('cannot raise the version while the leader runs the old release', () => {
@@ -118,7 +117,7 @@ describe('a rolling upgrade', () => {
     submitEverywhere(cluster, 'upgraded');
     for (const member of cluster.nodes) restartWith(cluster, member, undefined);
     submitEverywhere(cluster, 'taken back');
-    expect(cluster.at(0).node.snapshot().versions.highestReadable).toBe(1);
+    expect(cluster.at(0).node.status().versions.highestReadable).toBe(1);
   });
 
   it('stops the old release from starting after the version is raised', () => {
@@ -159,10 +158,10 @@ describe('a rolling upgrade', () => {
     const wiped = cluster.nodes.find((member) => member !== cluster.leader)!;
     for (let n = 0; n < 20; n += 1) submitEverywhere(cluster, `new ${n}`.padEnd(100));
     cluster.restart(wiped, { kind: 'emptied' });
-    expect(cluster.runTicks(300, () => cluster.isInSync && wiped.node.snapshot().incarnation !== null)).toBe(
+    expect(cluster.runTicks(300, () => cluster.isInSync && wiped.node.status().incarnation !== null)).toBe(
       true,
     );
-    expect(wiped.node.snapshot().versions).toMatchObject({ writes: 2, behaviour: 2 });
+    expect(wiped.node.status().versions).toMatchObject({ writes: 2, behaviour: 2 });
     expect(submitEverywhere(cluster, 'end').every((result) => result % 10 === 0)).toBe(true);
   });
 });

@@ -2,8 +2,8 @@
  * A disk loses acknowledged entries and leaves no trace of it, so only the leader can notice.
  *
  * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. In it, `standing` is
- * whether it may vote; `doubt` is why it may not. `machine.bodies` are the commands that a node has applied.
+ * condition was met. In a node's status, `standing` is whether it may vote; `doubt` is why it may not.
+ * `machine.bodies` are the commands that a node has applied.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -57,10 +57,10 @@ describe('a node whose leader detects that it lost acknowledged entries', () => 
     startAndExpectDataLoss(cluster, forgetful);
     cluster.start(forgetful);
     cluster.runTicks(60);
-    expect(forgetful.node.snapshot()).toMatchObject({ standing: 'recovering' });
-    expect(forgetful.node.snapshot().doubt).toContain('the disk has lost entries');
+    expect(forgetful.node.status()).toMatchObject({ standing: 'recovering' });
+    expect(forgetful.node.status().doubt).toContain('the disk has lost entries');
     cluster.start(lagging);
-    const isVoting = (): boolean => forgetful.node.snapshot().standing === 'voting';
+    const isVoting = (): boolean => forgetful.node.status().standing === 'voting';
     expect(cluster.runTicks(200, () => isVoting() && cluster.isInSync)).toBe(true);
     expect(appliedTexts(forgetful)).toEqual(appliedTexts(leader));
     expect(appliedTexts(forgetful)).toContain('paid');

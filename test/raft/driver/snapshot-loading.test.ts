@@ -2,8 +2,8 @@
  * A node that is loading its snapshot takes part in Raft and can be elected, but cannot accept commands yet.
  *
  * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. In it, `incarnation`
- * numbers its current run, and is null until it accepts commands.
+ * condition was met. In a node's status, `incarnation` numbers its current run, and is null until it accepts
+ * commands.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -65,12 +65,12 @@ describe('a node that is still loading its snapshot', () => {
       for (const candidate of loading) {
         ready.node.transfer(candidate.id);
         expect(cluster.runTicks(50, () => cluster.leader === candidate)).toBe(true);
-        const { term } = candidate.node.snapshot();
+        const { term } = candidate.node.status();
         const id = cluster.submit(ready, 'meanwhile');
         expect(cluster.runTicks(2 * TEST_SETTINGS.electionTicks, () => ready.machine.results.has(id))).toBe(
           true,
         );
-        expect(ready.node.snapshot()).toMatchObject({ role: 'leader', term: term + 1 });
+        expect(ready.node.status()).toMatchObject({ role: 'leader', term: term + 1 });
       }
     },
   );
@@ -80,7 +80,7 @@ describe('a node that is still loading its snapshot', () => {
     const learner = cluster.join('n4');
     const member = { ...addressesOf(learner.id), folderId: null };
     leader.node.administer({ kind: 'add-member', member, voter: false }, () => undefined);
-    expect(cluster.runTicks(200, () => learner.node.snapshot().incarnation !== null)).toBe(true);
+    expect(cluster.runTicks(200, () => learner.node.status().incarnation !== null)).toBe(true);
     leader.node.transfer(loading.id);
     expect(cluster.runTicks(50, () => cluster.leader === loading)).toBe(true);
     const id = cluster.submit(learner, 'meanwhile');
@@ -93,10 +93,10 @@ describe('a node that is still loading its snapshot', () => {
     const { cluster, leader, loading } = loadingFollower();
     leader.node.transfer(loading.id);
     expect(cluster.runTicks(50, () => cluster.leader === loading)).toBe(true);
-    const { term } = loading.node.snapshot();
+    const { term } = loading.node.status();
     leader.node.stop();
     cluster.runTicks(3 * TEST_SETTINGS.electionTicks);
-    expect(loading.node.snapshot()).toMatchObject({ role: 'leader', term });
+    expect(loading.node.status()).toMatchObject({ role: 'leader', term });
   });
 
   it.each([0, 1, 2])(

@@ -3,8 +3,8 @@
  * writes are held back until after that.
  *
  * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. In it, `standing` is
- * whether it may vote. A start with 'emptied' wipes the data folder.
+ * condition was met. In a node's status, `standing` is whether it may vote. A start with 'emptied' wipes the
+ * data folder.
  */
 
 import { expect, it } from 'vitest';
@@ -35,7 +35,7 @@ it('the cluster recovers if a snapshot’s sender is wiped before the receiver h
     for (let n = 0; n < 6; n += 1) cluster.step();
     lagging.pendingIo.push(...pendingIo);
     cluster.settle = settle;
-    const isVoting = ({ node }: TestNode): boolean => node.snapshot().standing === 'voting';
+    const isVoting = ({ node }: TestNode): boolean => node.status().standing === 'voting';
     const isHealthy = (): boolean =>
       cluster.leader !== undefined && cluster.isInSync && cluster.nodes.every(isVoting);
     expect(cluster.runTicks(600, isHealthy), `emptied at moment ${moment}`).toBe(true);

@@ -1,5 +1,5 @@
 /*
- * `node.snapshot()` returns a node's status. Its `snapshot` field describes the newest Raft snapshot.
+ * Taking, sending and installing snapshots. In a node's status, `snapshot` describes its newest one.
  *
  * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
  * condition was met. `machine.bodies` are the commands that a node has applied. A turn is one uninterrupted
@@ -40,7 +40,7 @@ function laggingFollower(): { cluster: MemoryCluster; leader: TestNode; lagging:
   const lagging = cluster.nodes.find((member) => member !== leader)!;
   cluster.kill(lagging);
   submitMany(cluster, leader, 0, 200);
-  expect(leader.node.snapshot().firstIndex).toBeGreaterThan(lagging.log.entries.length + 1);
+  expect(leader.node.status().firstIndex).toBeGreaterThan(lagging.log.entries.length + 1);
   return { cluster, leader, lagging };
 }
 
@@ -56,7 +56,7 @@ function restartedBehind(entries: number): { one: TestNode; lastIndex: number; t
     cluster.submit(member, Buffer.alloc(1_000, `${n} `));
     cluster.settle();
   }
-  const { lastIndex } = member.node.snapshot();
+  const { lastIndex } = member.node.status();
   member.snapshots.hasRoom = true;
   member.events.length = 0;
   cluster.restart(member);
@@ -70,7 +70,7 @@ describe('taking a snapshot', () => {
     submitMany(cluster, cluster.leader!, 0, 200);
     cluster.runTicks(10);
     for (const member of cluster.nodes) {
-      const { snapshot, firstIndex, lastIndex } = member.node.snapshot();
+      const { snapshot, firstIndex, lastIndex } = member.node.status();
       expect(snapshot?.index).toBeGreaterThan(0);
       expect(firstIndex).toBeGreaterThan(1);
       expect(firstIndex).toBeLessThanOrEqual(snapshot!.index);
@@ -87,7 +87,7 @@ describe('taking a snapshot', () => {
     cluster.autoCompleteDisks = false;
     member.node.administer({ kind: 'take-snapshot' }, () => undefined);
     cluster.settle();
-    const frozenAt = member.node.snapshot().appliedIndex;
+    const frozenAt = member.node.status().appliedIndex;
     for (let n = 0; n < 30; n += 1) {
       cluster.submit(member, body(n));
       while (cluster.turn(member));
@@ -95,14 +95,14 @@ describe('taking a snapshot', () => {
     }
     cluster.autoCompleteDisks = true;
     cluster.settle();
-    expect(member.node.snapshot().snapshot?.index).toBe(frozenAt);
-    const before = member.node.snapshot();
+    expect(member.node.status().snapshot?.index).toBe(frozenAt);
+    const before = member.node.status();
     cluster.restart(member);
     expect(cluster.runTicks(50, () => cluster.leader === member)).toBe(true);
     cluster.settle();
     expect(member.machine.bodies).toHaveLength(90);
     // The first three parts of the hash describe the state machine.
-    expect(member.node.snapshot().stateHash.split('-').slice(0, 3)).toEqual(
+    expect(member.node.status().stateHash.split('-').slice(0, 3)).toEqual(
       before.stateHash.split('-').slice(0, 3),
     );
   });
@@ -160,14 +160,14 @@ describe('taking a snapshot', () => {
     const member = cluster.at(0);
     member.snapshots.hasRoom = false;
     submitMany(cluster, member, 0, 100);
-    expect(member.node.snapshot().snapshot).toBeNull();
+    expect(member.node.status().snapshot).toBeNull();
     cluster.runTicks(2 * settings.snapshots.stallTicks);
     const attempts = eventsOf(member, 'snapshot-failed').length;
     expect(attempts).toBeGreaterThan(1);
     expect(attempts, 'not in every turn').toBeLessThan(5);
     member.snapshots.hasRoom = true;
     expect(
-      cluster.runTicks(settings.snapshots.stallTicks + 1, () => member.node.snapshot().snapshot !== null),
+      cluster.runTicks(settings.snapshots.stallTicks + 1, () => member.node.status().snapshot !== null),
     ).toBe(true);
     cluster.runTicks(2 * settings.snapshots.stallTicks);
     expect(eventsOf(member, 'snapshot-taken')).toHaveLength(1);
@@ -210,15 +210,15 @@ describe('the snapshot interval with a large state', () => {
     cluster.settle();
     cluster.start(lagging);
     expect(cluster.runTicks(300, () => cluster.isInSync)).toBe(true);
-    const { snapshot } = lagging.node.snapshot();
+    const { snapshot } = lagging.node.status();
     expect(eventsOf(lagging, 'snapshot-installed')).toHaveLength(1);
     submitMany(cluster, leader, 200, 300);
     cluster.restart(lagging);
     expect(cluster.runTicks(300, () => cluster.isInSync)).toBe(true);
     submitMany(cluster, leader, 300, 380);
-    expect(lagging.node.snapshot().snapshot).toEqual(snapshot);
+    expect(lagging.node.status().snapshot).toEqual(snapshot);
     submitMany(cluster, leader, 380, 420);
-    expect(lagging.node.snapshot().snapshot?.index).toBeGreaterThan(snapshot!.index);
+    expect(lagging.node.status().snapshot?.index).toBeGreaterThan(snapshot!.index);
   });
 });
 
@@ -226,16 +226,16 @@ describe('a corrupt stored snapshot', () => {
   it('is detected and reported when it is sent, and replaced by a new one', () => {
     const { cluster, leader, lagging } = laggingFollower();
     leader.snapshots.corrupt();
-    const corruptIndex = leader.node.snapshot().snapshot?.index;
+    const corruptIndex = leader.node.status().snapshot?.index;
     leader.snapshots.hasRoom = false;
     cluster.start(lagging);
     cluster.runTicks(50);
-    expect(leader.node.snapshot().damagedSnapshotAt).toBe(corruptIndex);
+    expect(leader.node.status().damagedSnapshotAt).toBe(corruptIndex);
     expect(eventsOf(leader, 'snapshot-damaged')).toMatchObject([{ index: corruptIndex }]);
     leader.snapshots.hasRoom = true;
     expect(cluster.runTicks(2 * settings.snapshots.stallTicks, () => cluster.isInSync)).toBe(true);
     expect(lagging.machine.bodies).toHaveLength(200);
-    expect(leader.node.snapshot().damagedSnapshotAt).toBeNull();
+    expect(leader.node.status().damagedSnapshotAt).toBeNull();
     expect(eventsOf(leader, 'snapshot-damaged')).toHaveLength(1);
   });
 
@@ -347,11 +347,11 @@ describe('a follower that needs entries which the leader has dropped', () => {
       to !== lagging.id || decodeFrame(bytes).kind !== 'snapshot-chunk';
     cluster.runTicks(TEST_SETTINGS.snapshots.stallTicks + 50);
     expect(eventsOf(leader, 'snapshot-failed').length).toBeGreaterThan(0);
-    const { firstIndex } = leader.node.snapshot();
+    const { firstIndex } = leader.node.status();
     submitMany(cluster, leader, 200, 500);
     cluster.runTicks(TEST_SETTINGS.snapshots.stallTicks + 50);
     submitMany(cluster, leader, 500, 700);
-    expect(leader.node.snapshot().firstIndex).toBeGreaterThan(firstIndex);
+    expect(leader.node.status().firstIndex).toBeGreaterThan(firstIndex);
   });
 });
 
@@ -380,9 +380,9 @@ describe('pending commands of a follower that installs a snapshot', () => {
   it('are reported as lost (result unknown) if the snapshot covers them, and apply only once', () => {
     const { cluster, lagging } = laggingFollower();
     cluster.start(lagging);
-    expect(
-      cluster.runTicks(300, () => cluster.isInSync && lagging.node.snapshot().incarnation !== null),
-    ).toBe(true);
+    expect(cluster.runTicks(300, () => cluster.isInSync && lagging.node.status().incarnation !== null)).toBe(
+      true,
+    );
     cluster.runTicks(3);
     // The follower's commands reach the leader, but it receives only heartbeats.
     const [first, ...others] = cluster.nodes.filter((member) => member !== lagging);
@@ -409,18 +409,18 @@ describe('pending commands of a follower that installs a snapshot', () => {
   it('are reported as lost or voided if the snapshot shows that its incarnation ended', () => {
     const { cluster, lagging } = laggingFollower();
     cluster.start(lagging);
-    expect(
-      cluster.runTicks(300, () => cluster.isInSync && lagging.node.snapshot().incarnation !== null),
-    ).toBe(true);
+    expect(cluster.runTicks(300, () => cluster.isInSync && lagging.node.status().incarnation !== null)).toBe(
+      true,
+    );
     const other = cluster.nodes.find((member) => member !== lagging)!;
     cluster.shouldDeliver = ({ from, to }) => from !== lagging.id && to !== lagging.id;
     const ids = Array.from({ length: 5 }, (_, n) => cluster.submit(lagging, `mine ${n}`));
     cluster.runTicks(TEST_SETTINGS.silenceTicks + 40);
     submitMany(cluster, other, 1_000, 1_200);
     cluster.shouldDeliver = () => true;
-    expect(
-      cluster.runTicks(400, () => cluster.isInSync && lagging.node.snapshot().incarnation !== null),
-    ).toBe(true);
+    expect(cluster.runTicks(400, () => cluster.isInSync && lagging.node.status().incarnation !== null)).toBe(
+      true,
+    );
     expect([...lagging.machine.lostIds, ...lagging.machine.voidedIds].toSorted((a, b) => a - b)).toEqual(ids);
     expect(lagging.machine.incarnationsEnded).toBe(1);
     expect(lagging.machine.resultCount).toBe(0);

@@ -5,8 +5,7 @@
  * A read of the log that returns null has failed. With `reusesMemory`, entries share buffers of `slabBytes`
  * that are recycled.
  * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. A start with 'emptied'
- * wipes the data folder.
+ * condition was met. A start with 'emptied' wipes the data folder.
  */
 
 import { expect, it, vi } from 'vitest';
@@ -139,7 +138,7 @@ it('an unreadable entry is reported, and the follower is sent a snapshot instead
   expect(eventsOfKind('log-damaged')).toHaveLength(1);
   expect(eventsOfKind('snapshot-sent')).toHaveLength(1);
   expect(leader.node.core!.log.firstIndex).toBeGreaterThan(unreadableIndex);
-  expect(leader.node.snapshot().unreadableLogAt).toBeGreaterThanOrEqual(unreadableIndex);
+  expect(leader.node.status().unreadableLogAt).toBeGreaterThanOrEqual(unreadableIndex);
   // Later entries are still readable, so no second snapshot is needed.
   commitWithout(cluster, absent);
   cluster.restart(absent);

@@ -3,9 +3,8 @@
  * must still end up with a single log.
  *
  * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. In it, `standing` is
- * whether it may vote. `machine.bodies` are the commands that a node has applied. A turn is one uninterrupted
- * piece of a node's work on the event loop.
+ * condition was met. In a node's status, `standing` is whether it may vote. `machine.bodies` are the commands
+ * that a node has applied. A turn is one uninterrupted piece of a node's work on the event loop.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -96,7 +95,7 @@ function healAndExpectConvergence({ cluster, first, second }: TwoLeaders): void 
   runWithRestarts(cluster, 300);
   expect(cluster.runTicks(400, () => cluster.leader !== undefined && cluster.isInSync)).toBe(true);
   expect(appliedTexts(first)).toEqual(appliedTexts(second));
-  expect(cluster.nodes.map(({ node }) => node.snapshot().standing)).toEqual(['voting', 'voting', 'voting']);
+  expect(cluster.nodes.map(({ node }) => node.status().standing)).toEqual(['voting', 'voting', 'voting']);
 }
 
 describe('two leaders in one term, after a disk lost a vote', () => {

@@ -3,8 +3,7 @@
  * come back later ('remounted').
  *
  * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. In it, `standing` is
- * whether it may vote.
+ * condition was met. In a node's status, `standing` is whether it may vote.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -46,12 +45,12 @@ function withoutVolume(size: number, settings = TEST_SETTINGS): Scenario {
 }
 
 const folderInMembership = ({ leader, unmounted }: Scenario): string | undefined =>
-  leader.node.snapshot().members.find(({ id }) => id === unmounted.id)?.folderId;
+  leader.node.status().members.find(({ id }) => id === unmounted.id)?.folderId;
 
 const isHealthy = (cluster: MemoryCluster) => (): boolean =>
   cluster.leader !== undefined &&
   cluster.isInSync &&
-  cluster.running.every(({ node }) => node.snapshot().standing === 'voting');
+  cluster.running.every(({ node }) => node.status().standing === 'voting');
 
 describe('a node that starts without its volume', () => {
   it('keeps its old folder as a voter if the number of voters is odd, so a remount restores it', () => {
@@ -99,7 +98,7 @@ describe('a node that starts without its volume', () => {
       return true;
     };
     const votes = (): boolean => {
-      const { members } = leader.node.snapshot();
+      const { members } = leader.node.status();
       return members.some(({ role, folderId }) => role === 'voter' && folderId === unmounted.folderId);
     };
     for (let tick = 0; tick < 500 && !votes(); tick += 1) {

@@ -3,9 +3,8 @@
  * that lag. These tests make those reads fail or hang.
  *
  * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
- * condition was met. `node.snapshot()` is a node's status report, not a Raft snapshot. In it, `incarnation`
- * numbers its current run, and is null until it accepts commands. A turn is one uninterrupted piece of a
- * node's work on the event loop.
+ * condition was met. In a node's status, `incarnation` numbers its current run, and is null until it accepts
+ * commands. A turn is one uninterrupted piece of a node's work on the event loop.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -39,7 +38,7 @@ function submitEach(cluster: MemoryCluster, node: TestNode, commands: number): v
  * Whether the node accepts commands. It does once the cluster has registered its current run (its
  * incarnation).
  */
-const serves = ({ node }: TestNode): boolean => node.snapshot().incarnation !== null;
+const serves = ({ node }: TestNode): boolean => node.status().incarnation !== null;
 const stepDowns = ({ events }: TestNode): number =>
   events.filter((event) => event.kind === 'role-changed' && event.reason === 'disk-stalled').length;
 
@@ -73,7 +72,7 @@ describe('a leader with one damaged entry', () => {
       const id = cluster.submit(leader, 'needs the follower');
       expect(cluster.runTicks(10 * electionTicks, () => leader.machine.results.has(id))).toBe(true);
       expect(cluster.leader).toBe(leader);
-      expect(leader.node.snapshot().unreadableLogAt).toBeGreaterThanOrEqual(lastShared + distance);
+      expect(leader.node.status().unreadableLogAt).toBeGreaterThanOrEqual(lastShared + distance);
     },
   );
 });

@@ -1,9 +1,8 @@
 /*
  * The options and status reports of the public replica API, tested on a simulated cluster.
  *
- * `cluster.until` advances simulated time until a promise settles. `replica.snapshot()` returns the replica's
- * status, in which `doubt` says why it cannot vote. `ListMachine` returns the number of commands applied so
- * far. `foundCluster` bootstraps a cluster.
+ * `cluster.until` advances simulated time until a promise settles. `ListMachine` returns the number of
+ * commands applied so far. `foundCluster` bootstraps a cluster.
  */
 
 import { join } from 'node:path';
@@ -38,7 +37,7 @@ describe('a replica', () => {
     const counters = cluster.replica(id).counters();
     expect(counters).toMatchObject({
       leaderChanges: 2,
-      entriesApplied: cluster.replica(id).snapshot().appliedIndex,
+      entriesApplied: cluster.replica(id).status().appliedIndex,
     });
     expect(Math.min(counters.messagesSent, counters.messagesReceived, counters.diskWrites)).toBeGreaterThan(
       0,
@@ -124,9 +123,9 @@ describe('a replica', () => {
     for (const restarts of [false, true]) {
       if (restarts) await cluster.restart(id);
       await cluster.advance(1_000);
-      expect(cluster.replica(id).snapshot()).toMatchObject({
+      expect(cluster.replica(id).status()).toMatchObject({
         removed: true,
-        doubt: expect.stringContaining('was removed'),
+        problems: [expect.stringContaining('was removed')],
       });
     }
   });
@@ -138,7 +137,7 @@ describe('a non-voting member', () => {
     const roles = () =>
       cluster
         .replica('n1')
-        .snapshot()
+        .status()
         .members.map(({ role }) => role);
     await cluster.until(cluster.replica('n1').addMember('n2', '', { voter: false }));
     for (const expectedCount of [1, 3]) {
@@ -146,7 +145,7 @@ describe('a non-voting member', () => {
       await cluster.advance(2_000);
       expect(await cluster.until(cluster.replica('n2').propose(COMMAND))).toBe(expectedCount);
       await cluster.until(cluster.replica('n2').read());
-      expect([roles(), cluster.replica('n2').snapshot().doubt]).toEqual([['voter', 'learner'], null]);
+      expect([roles(), cluster.replica('n2').status().problems]).toEqual([['voter', 'learner'], []]);
       await cluster.wipe('n2');
       await cluster.until(cluster.replica('n1').propose(COMMAND));
     }

@@ -2,8 +2,7 @@
  * Uses the public Raft library (`startReplica`, `recoverReplica`) as an application would, with a small state
  * machine on real folders.
  *
- * `replica.snapshot()` returns the replica's status. NOT_DONE means that a call certainly had no effect.
- * `pressure` is the used share of the proposal queue.
+ * NOT_DONE means that a call certainly had no effect. `pressure` is the used share of the proposal queue.
  */
 
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
@@ -177,27 +176,24 @@ describe('a cluster of replicas over TCP', () => {
     const [n1, n2] = await Promise.all([start('n1', stores[0], first), start('n2', stores[1], first)]);
     await n1.propose(encode('one'));
     const leaderOf = (replicas: readonly RunningReplica<number>[]) =>
-      replicas.find((replica) => replica.snapshot().role === 'leader');
+      replicas.find((replica) => replica.status().role === 'leader');
     const follower = leaderOf([n1, n2]) === n1 ? n2 : n1;
     const refusal = await follower.addMember('n3', addresses.n3).catch((error: unknown) => error);
     expect(refusal).toBeInstanceOf(AdminError);
-    expect(refusal).toMatchObject({ code: 'NOT_LEADER', leader: leaderOf([n1, n2])?.snapshot().node });
+    expect(refusal).toMatchObject({ code: 'NOT_LEADER', leader: leaderOf([n1, n2])?.status().id });
 
     await leaderOf([n1, n2])!.addMember('n3', addresses.n3);
     const all = { nodes: Object.keys(addresses), joining: true, network: tcpNetwork(addresses) };
     const n3 = await start('n3', stores[2], all);
     await until('n3 votes', () =>
-      n3.snapshot().members.some(({ id, role }) => id === 'n3' && role === 'voter'),
+      n3.status().members.some(({ id, role }) => id === 'n3' && role === 'voter'),
     );
     await n3.propose(encode('two'));
     await leaderOf([n1, n2])!.transferLeadership('n3');
-    await until('n3 leads', () => n3.snapshot().role === 'leader');
+    await until('n3 leads', () => n3.status().role === 'leader');
     await n3.removeMember('n2');
     const refused = { code: 'NOT_DONE', message: expect.stringContaining('removed from its cluster') };
-    await until(
-      'n2 is removed and has no leader',
-      () => n2.snapshot().removed && n2.snapshot().leader === null,
-    );
+    await until('n2 is removed and has no leader', () => n2.status().removed && n2.status().leader === null);
     await expect(n2.propose(encode('lost'))).rejects.toMatchObject(refused);
     await expect(n2.read()).rejects.toMatchObject(refused);
     await n3.read();

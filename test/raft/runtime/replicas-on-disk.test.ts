@@ -1,6 +1,5 @@
 /*
- * Three replicas with real data folders and real timers. `replica.snapshot()` returns a replica's status,
- * whose `snapshot` field describes its newest Raft snapshot. `machine.bodies` are the applied commands.
+ * Three replicas with real data folders and real timers. `machine.bodies` are the applied commands.
  */
 
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -110,11 +109,9 @@ describe('a cluster of replicas on real data folders', () => {
     const all = await Promise.all(nodes.map(start));
     await proposeMany(all[0]!, 200);
     await until('all have a snapshot', () =>
-      all.every(({ replica }) => replica.snapshot().snapshot !== null),
+      all.every(({ replica }) => replica.status().lastSnapshot !== null),
     );
-    await until('all have a shorter log', () =>
-      all.every(({ replica }) => replica.snapshot().firstIndex > 1),
-    );
+    await until('all have a shorter log', () => all.every(({ replica }) => replica.status().firstIndex > 1));
     for (const id of nodes) await kill(id);
     const again = await Promise.all(nodes.map(start));
     await again[0]!.replica.propose(encode('after'));
@@ -128,9 +125,7 @@ describe('a cluster of replicas on real data folders', () => {
   it('readmits a replica whose folder was deleted, which catches up and votes again', async () => {
     const all = await Promise.all(nodes.map(start));
     await proposeMany(all[0]!, 200);
-    await until('all have a shorter log', () =>
-      all.every(({ replica }) => replica.snapshot().firstIndex > 1),
-    );
+    await until('all have a shorter log', () => all.every(({ replica }) => replica.status().firstIndex > 1));
     await kill('n2');
     rmSync(join(folder, 'n2'), { recursive: true });
     const emptied = await start('n2');
@@ -140,7 +135,7 @@ describe('a cluster of replicas on real data folders', () => {
     await until('n2 applies all commands', () => emptied.machine.bodies.length === 200);
     // With n3 gone, a commit needs n2, which proves that it is a voter again.
     await kill('n3');
-    await until('n2 accepts commands', () => emptied.replica.snapshot().incarnation !== null);
+    await until('n2 accepts commands', () => emptied.replica.status().ready);
     await emptied.replica.propose(encode('after'));
     expect(emptied.machine.bodies).toHaveLength(201);
   });

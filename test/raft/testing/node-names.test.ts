@@ -67,7 +67,7 @@ describe.each([
     const refusal = { code: 'REFUSED', message: cause };
     await expect(cluster.until(leader.addMember(name))).rejects.toMatchObject(refusal);
     await expect(cluster.until(leader.replaceMember('n1', name))).rejects.toMatchObject(refusal);
-    expect(leader.snapshot().members).toHaveLength(3);
+    expect(leader.status().members).toHaveLength(3);
   });
 
   it('causes a warning on every node at startup', async () => {
@@ -100,6 +100,6 @@ describe.each([
     await cluster.until(cluster.replica(cluster.leader!).removeMember(name));
     await cluster.until(cluster.replica(name).stop());
     await cluster.until(cluster.replica('n1').propose(COMMAND));
-    expect(cluster.replica('n1').snapshot().members).toHaveLength(2);
+    expect(cluster.replica('n1').status().members).toHaveLength(2);
   });
 });

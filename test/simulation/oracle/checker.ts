@@ -158,7 +158,7 @@ export class Checker {
    * Checks that nodes at the same applied index have the same chat state and write the same format version.
    */
   #compareState(host: NodeHost, process: NodeProcess): void {
-    const { appliedIndex, stateHash, versions } = process.node.snapshot();
+    const { appliedIndex, stateHash, versions } = process.node.status();
     const hash = `${stateHash}, written in version ${versions.writes}`;
     this.history.record(host.id).appliedIndex = appliedIndex;
     const known = this.#hashAt.get(appliedIndex);

@@ -280,7 +280,7 @@ export class NodeHost {
   /** Makes an applied entry unreadable, if possible one that a follower lacks. A snapshot can replace it. */
   damageEntry(choice: number): void {
     const core = this.process?.node.core ?? null;
-    const applied = this.process?.node.snapshot().appliedIndex ?? 0;
+    const applied = this.process?.node.status().appliedIndex ?? 0;
     // While uncommitted commands are only on disk, a failed read that includes them rightly stops the node.
     if (core === null || core.log.termAt(core.commitIndex) !== core.term) return;
     const after = Math.min(applied - 1, ...core.peers.map(({ matchIndex }) => matchIndex));

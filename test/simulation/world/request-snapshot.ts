@@ -6,11 +6,11 @@ import type { NodeProcess } from './node-process.ts';
  * applied at the request.
  */
 export function requestSnapshot({ node }: NodeProcess, dropLogUpTo = 0): void {
-  const status = node.snapshot();
+  const status = node.status();
   const required = status.appliedIndex + (node.isMidEntry ? 1 : 0);
 
   node.administer({ kind: 'take-snapshot', dropLogUpTo }, ({ kind }) => {
-    const covered = node.snapshot().snapshot?.index ?? 0;
+    const covered = node.status().snapshot?.index ?? 0;
     if (kind === 'done' && covered < required)
       throw new BrokenInvariant(
         'A Requested Snapshot Covers What Was Applied',

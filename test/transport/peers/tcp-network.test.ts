@@ -1,8 +1,7 @@
 /*
- * `tcpNetwork` is the Raft library's network. These tests run real replicas in this process, on loopback. A
- * replica's `snapshot()` is its current status. `propose` resolves to the number of commands that
- * `RecordingMachine` has applied. `within(label, promise)` and `until(label, condition)` wait with a time
- * limit.
+ * `tcpNetwork` is the Raft library's network. These tests run real replicas in this process, on loopback.
+ * `propose` resolves to the number of commands that `RecordingMachine` has applied. `within(label, promise)`
+ * and `until(label, condition)` wait with a time limit.
  */
 
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -94,36 +93,36 @@ describe('tcpNetwork', () => {
     const outsider = await start('n2', ['n1', 'n2'], options);
     await until(
       'n2 reports the refusal',
-      () => outsider.snapshot().waitingFor?.includes('n1 to admit this node') === true,
+      () => outsider.status().waitingFor?.includes('n1 to admit this node') === true,
     );
-    expect(outsider.snapshot().waitingFor).toContain('the same secrets');
-    expect(outsider.snapshot().waitingFor).not.toContain('cluster.secret.json');
+    expect(outsider.status().waitingFor).toContain('the same secrets');
+    expect(outsider.status().waitingFor).not.toContain('cluster.secret.json');
   });
 
   it("runs a three-node cluster that survives its leader, and frees the leader's port", async () => {
     const started = await Promise.all(Object.keys(addresses).map((id) => start(id)));
     const command = Uint8Array.of(1);
     expect(await within('the command is committed', started[0]!.propose(command))).toBe(1);
-    const leader = started.find((replica) => replica.snapshot().role === 'leader')!;
+    const leader = started.find((replica) => replica.status().role === 'leader')!;
     const [other, third] = started.filter((replica) => replica !== leader);
-    const address = addresses[leader.snapshot().node]!;
+    const address = addresses[leader.status().id]!;
     await leader.kill();
     expect(await isListening(address)).toBe(false);
     expect(await within('the remaining nodes commit a command', other!.propose(command))).toBe(2);
     await within('the third node has caught up', third!.read());
     // The hash starts with the number of applied commands.
-    expect(third!.snapshot().stateHash.slice(0, 2)).toBe('2-');
+    expect(third!.status().stateHash?.slice(0, 2)).toBe('2-');
   });
 
   it('lets a bootstrap leader learn that its own removal is committed', async () => {
     const initialReplicas = await Promise.all(['n1', 'n2'].map((id) => start(id, ['n1', 'n2'])));
     await within('the command is committed', initialReplicas[0]!.propose(Uint8Array.of(1)));
-    const leader = initialReplicas.find((replica) => replica.snapshot().role === 'leader')!;
+    const leader = initialReplicas.find((replica) => replica.status().role === 'leader')!;
     await leader.addMember('n3', addresses['n3']);
     await start('n3', ['n1', 'n2', 'n3'], {}, true);
-    await until('n3 votes', () => leader.snapshot().members.every(({ role }) => role === 'voter'));
-    await within('the leader is removed', leader.removeMember(leader.snapshot().node));
-    expect(leader.snapshot().removed).toBe(true);
+    await until('n3 votes', () => leader.status().members.every(({ role }) => role === 'voter'));
+    await within('the leader is removed', leader.removeMember(leader.status().id));
+    expect(leader.status().removed).toBe(true);
   });
 
   it('refuses to add a member with an invalid address', async () => {
@@ -131,7 +130,7 @@ describe('tcpNetwork', () => {
     await within('n1 commits a command', replica.propose(Uint8Array.of(1)));
     for (const address of ['nonsense', '10.0.0.9'])
       await expect(replica.addMember('n9', address)).rejects.toThrow(`must be host:port, not "${address}"`);
-    expect(replica.snapshot().members).toHaveLength(1);
+    expect(replica.status().members).toHaveLength(1);
   });
 
   it('refuses to add a member whose name it cannot carry', async () => {

@@ -57,7 +57,7 @@ export class LoneNode {
   }
 
   get acceptsCommands(): boolean {
-    return this.node.snapshot().incarnation !== null;
+    return this.node.status().incarnation !== null;
   }
 
   get isIdle(): boolean {
@@ -71,7 +71,7 @@ export class LoneNode {
 
   /** Bytes of the log that the newest snapshot does not cover. */
   get logAfterSnapshot(): number {
-    const { snapshot, lastIndex } = this.node.snapshot();
+    const { snapshot, lastIndex } = this.node.status();
     return this.node.core?.log.bytesBetween(logIndex(snapshot?.index ?? 0), logIndex(lastIndex)) ?? 0;
   }
 

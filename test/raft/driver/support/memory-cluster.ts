@@ -323,9 +323,9 @@ export class MemoryCluster {
   }
 
   isInSyncAmong(some: readonly TestNode[]): boolean {
-    const snapshots = some.map(({ node }) => node.snapshot());
-    const [first] = snapshots;
-    return snapshots.every(
+    const statuses = some.map(({ node }) => node.status());
+    const [first] = statuses;
+    return statuses.every(
       ({ stateHash, appliedIndex }) => stateHash === first?.stateHash && appliedIndex === first.appliedIndex,
     );
   }
@@ -459,7 +459,7 @@ export function startMemoryCluster(size: number, options?: MemoryClusterOptions)
   const cluster = new MemoryCluster(size, options);
   cluster.connectAll();
   const ready = () =>
-    cluster.leader !== undefined && cluster.nodes.every(({ node }) => node.snapshot().incarnation !== null);
+    cluster.leader !== undefined && cluster.nodes.every(({ node }) => node.status().incarnation !== null);
   if (!cluster.runTicks(500, ready)) throw new Error('the cluster did not start');
   return cluster;
 }
