@@ -260,8 +260,8 @@ export function httpAddressOf(
 }
 
 /** The IDs of the members in the log, without this node. */
-export const otherMembers = (node: Pick<ClusterNode<unknown>, 'snapshot'>, self: NodeId): readonly NodeId[] =>
-  node.snapshot().members.flatMap(({ id }) => (id === self ? [] : id));
+export const otherMembers = (node: Pick<ClusterNode<unknown>, 'status'>, self: NodeId): readonly NodeId[] =>
+  node.status().members.flatMap(({ id }) => (id === self ? [] : id));
 
 /** The members in the log, or the configured nodes while the log has none. */
 export const knownMembers = (

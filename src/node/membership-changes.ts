@@ -4,7 +4,6 @@
  * (`RemovalGuard`).
  *
  * Raft's leader asks the two `objectionTo…` methods before a change, and null means no objection.
- * `snapshot()` returns the Raft node's status.
  */
 
 import type { NodeId } from '../base/ordered-log.ts';
@@ -18,7 +17,7 @@ import { RemovalGuard, type SurveySource } from './removal-guard.ts';
 
 interface MembershipChangesParts {
   /** A function, because the node is created with this gate. */
-  readonly node: () => Pick<ClusterNode<unknown>, 'administer' | 'core' | 'snapshot'>;
+  readonly node: () => Pick<ClusterNode<unknown>, 'administer' | 'core' | 'status'>;
   readonly files: SurveySource;
   readonly timings: { readonly tickMs: number; readonly electionTimeoutMs: number };
   /** Whether this node applies, within the timeout, everything acknowledged before the call. */
@@ -55,7 +54,7 @@ export class MembershipChanges implements MembershipGate {
 
   /** The `postponedRemovals` field of `/status`. */
   get postponedRemovals(): readonly PostponedRemoval[] {
-    const { role, members } = this.#parts.node().snapshot();
+    const { role, members } = this.#parts.node().status();
     if (role !== 'leader') return [];
     return this.#guard.postponed.filter(({ node }) => members.some(({ id }) => id === node));
   }
@@ -63,7 +62,7 @@ export class MembershipChanges implements MembershipGate {
   /** Like `ClusterNode.administer`, but first checks the files of a member that is to leave. */
   administer(request: AdminRequest, done: AdminDone): void {
     const node = this.#parts.node();
-    const { role, members } = node.snapshot();
+    const { role, members } = node.status();
     const leaving = this.#memberToCheck(request);
 
     // A follower, or a request about a non-member, is left to Raft to refuse.
@@ -87,7 +86,7 @@ export class MembershipChanges implements MembershipGate {
     if (request.kind === 'remove-member') return request.id;
     if (request.kind !== 'replace-member') return null;
 
-    const { peers } = this.#parts.node().snapshot();
+    const { peers } = this.#parts.node().status();
     const isDisconnected = peers.find(({ id }) => id === request.old)?.connected === false;
     const isGone = isDisconnected || !this.#isAlive(request.old);
     return isGone ? request.old : null;
@@ -95,7 +94,7 @@ export class MembershipChanges implements MembershipGate {
 
   #isAlive(member: NodeId): boolean {
     const { tickMs, electionTimeoutMs } = this.#parts.timings;
-    const { node: self, peers } = this.#parts.node().snapshot();
+    const { node: self, peers } = this.#parts.node().status();
     if (member === self) return true;
 
     const ticks = peers.find(({ id }) => id === member)?.ticksSinceHeard ?? Infinity;

@@ -37,7 +37,7 @@ interface NodeFilesParts {
 /** The dependencies that exist only after the node has been assembled. */
 interface NodeFilesContext {
   readonly views: ChatViews;
-  readonly snapshot: () => NodeSnapshot;
+  readonly raftStatus: () => NodeSnapshot;
   /** Whether this node has caught up with the log since its start. */
   readonly isCurrent: () => boolean;
   /** This node's URL for browsers; null while it is unknown. */
@@ -74,8 +74,8 @@ export class NodeFiles implements FileService, SurveySource {
     this.#logger = logger;
 
     // Until `begin` has set the context, these callbacks report an empty chat without members.
-    const clusterId = (): string | null => this.#context?.snapshot().clusterId ?? null;
-    const members = (): NodeSnapshot['members'] => this.#context?.snapshot().members ?? [];
+    const clusterId = (): string | null => this.#context?.raftStatus().clusterId ?? null;
+    const members = (): NodeSnapshot['members'] => this.#context?.raftStatus().members ?? [];
     this.peers = new HttpPeers({
       addressOf: (node) => members().find(({ id }) => id === node)?.peer ?? null,
       credentials,

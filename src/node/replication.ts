@@ -195,10 +195,10 @@ export class Replication {
       uncountedMs: () => this.node.uncountedMs,
       countCommands: (payload) => release.program.batches.decode(payload).count,
       core: () => this.node.core,
-      appliedIndex: () => this.node.snapshot().appliedIndex,
+      appliedIndex: () => this.node.status().appliedIndex,
       connections: () => this.#service.connections,
       files: () => parts.files.status,
-      members: () => streamMembers(this.node.snapshot().members, config),
+      members: () => streamMembers(this.node.status().members, config),
       nowMs: sharedClock(ownClocks.wallMs, ownClocks.monotonicMs),
     });
 
@@ -252,9 +252,9 @@ export class Replication {
       config,
       self: self.id,
       logger,
-      members: () => this.node.snapshot().members,
-      isRemoved: () => this.node.snapshot().removed,
-      reportedAddresses: () => this.node.snapshot().peers.flatMap(({ place: addresses }) => addresses ?? []),
+      members: () => this.node.status().members,
+      isRemoved: () => this.node.status().removed,
+      reportedAddresses: () => this.node.status().peers.flatMap(({ place: addresses }) => addresses ?? []),
       limits: () => this.machine.limits,
       canLimit: () => this.chatLimits !== null,
       isCurrent: () => this.isCurrent,
@@ -328,7 +328,7 @@ export class Replication {
    * all entries from before its start.
    */
   get isCurrent(): boolean {
-    const { incarnation, standing } = this.node.snapshot();
+    const { incarnation, standing } = this.node.status();
     return incarnation !== null && standing === 'voting';
   }
 

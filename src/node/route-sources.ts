@@ -51,7 +51,7 @@ export function adminSource(parts: NodeParts, folder: RaftFolder, backupNotes: B
     // The recent inputs of this node's Raft core, for `conclave replay`.
     recording: () => node.recording,
     replayPage: () => replayPage(config),
-    httpAddressOf: (id) => httpAddressOf(id, node.snapshot().members, config),
+    httpAddressOf: (id) => httpAddressOf(id, node.status().members, config),
 
     // Limits and settings.
     conversationLimits: () => replication.machine.conversations()?.limits ?? null,
@@ -65,7 +65,7 @@ export function adminSource(parts: NodeParts, folder: RaftFolder, backupNotes: B
       validateMemoryLimit(bytes, {
         self,
         ownBytes: getHeapStatistics().heap_size_limit,
-        members: node.snapshot().members,
+        members: node.status().members,
         heapOf: (id) => files.peers.heapOf(id),
       }),
     ...settingsSource(parts.settings, replication, parts.release),

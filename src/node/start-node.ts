@@ -341,7 +341,7 @@ function browserUrlsOf(
   { node }: Replication,
 ): Pick<NodeParts, 'site' | 'nodesOfSite'> {
   const nodesOfSite = (): readonly SiteNode[] => {
-    const members = knownMembers(node.snapshot().members, config);
+    const members = knownMembers(node.status().members, config);
     return siteNodes(members, publicUrls(config, members));
   };
   const site = (): string | null => nodesOfSite().find(({ id }) => id === self)?.url ?? null;
@@ -369,7 +369,7 @@ async function beginBackgroundWork(parts: AssembledNode): Promise<void> {
   replication.begin();
   await files.begin({
     views: replication.machine,
-    snapshot: () => replication.node.snapshot(),
+    raftStatus: () => replication.node.status(),
     isCurrent: () => replication.isCurrent,
     site,
   });

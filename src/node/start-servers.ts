@@ -3,7 +3,7 @@
  * other functions each connect one server, or the status, to the components that `start-node.ts` has built.
  *
  * `config` is updated in place when the file changes, so a getter or a function passes on a setting that can
- * change. `node.snapshot()` returns the status of the Raft node.
+ * change.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -137,7 +137,7 @@ function statusSourceOf(
   return statusSource({
     version: release.version,
     unit: ownUnit(),
-    snapshot: () => node.snapshot(),
+    raftStatus: () => node.status(),
     views: replication.machine,
     connections: () => service.connections,
     ircConnections: () => irc.connections,
@@ -239,7 +239,7 @@ async function openHttpServer(
     maxConnections: connectionLimits().http,
     nodes: nodesOfSite,
     origins: () => [
-      ...knownMembers(node.snapshot().members, config).map(({ http }) => `http://${http}`),
+      ...knownMembers(node.status().members, config).map(({ http }) => `http://${http}`),
       ...config.nodes.flatMap(({ https }) => (https === undefined ? [] : `https://${formatAddress(https)}`)),
     ],
 

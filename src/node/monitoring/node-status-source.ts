@@ -22,8 +22,7 @@ export interface StatusParts {
   /** The version of the program, such as `0.5.0`. */
   readonly version: string;
   readonly unit?: string | null;
-  /** Returns the current status of the Raft driver. This is not a snapshot of the chat. */
-  readonly snapshot: () => NodeSnapshot;
+  readonly raftStatus: () => NodeSnapshot;
   readonly views: ChatViews;
   readonly connections: () => number;
   readonly ircConnections: () => number;
@@ -73,12 +72,12 @@ const startedAt = new Date(performance.timeOrigin).toISOString();
 export function statusSource(parts: StatusParts): StatusSource {
   return {
     status: () => statusOf(parts),
-    ready: () => (parts.folder.isGone() ? NO_FOLDER : readinessOf(parts.snapshot())),
+    ready: () => (parts.folder.isGone() ? NO_FOLDER : readinessOf(parts.raftStatus())),
   };
 }
 
 function statusOf(parts: StatusParts): NodeStatus {
-  const raft = parts.snapshot();
+  const raft = parts.raftStatus();
   const { accounts, messages } = parts.views.counts();
 
   return {

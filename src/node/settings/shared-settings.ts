@@ -61,7 +61,7 @@ export interface SettingsReplica {
 export const settingsReplica = ({ machine, node, service }: Replication): SettingsReplica => ({
   stored: machine.people()?.sharedSettings ?? null,
   // `incarnation` is set once the node has applied the log entry that records this run of it.
-  hasCaughtUp: () => node.snapshot().incarnation !== null,
+  hasCaughtUp: () => node.status().incarnation !== null,
   isLeader: node.core?.role === 'leader',
   operate: (operatorName, command, done) => service.nodeCommands.operate(operatorName, command, done),
 });
@@ -92,7 +92,7 @@ export function settingsSource(
     ...(rules.length >= VERSION_WITH.sharedSettings && {
       sharedSettings: () => ({
         stored: currentValues(),
-        nodes: replication.node.snapshot().members.map(({ id }) => id),
+        nodes: replication.node.status().members.map(({ id }) => id),
       }),
     }),
   };
