@@ -23,7 +23,7 @@ function gatedCluster(size: number, ...neededIds: readonly string[]) {
   };
   const voters = (): string | undefined =>
     cluster.leader?.node
-      .snapshot()
+      .status()
       .members.flatMap(({ id, role }) => (role === 'voter' ? id : []))
       .join();
   const replace = (old: string, id: string): void => {

@@ -1,7 +1,7 @@
 /*
  * A requested snapshot covers everything that the node had applied at the request.
  *
- * The test cluster runs in memory. `node.snapshot()` is a node's status report, not a Raft snapshot.
+ * The test cluster runs in memory.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -11,7 +11,7 @@ import { startMemoryCluster, TEST_SETTINGS, type TestNode } from './support/memo
 function request({ node }: TestNode): readonly (number | undefined)[] {
   const covered: (number | undefined)[] = [];
   node.administer({ kind: 'take-snapshot' }, ({ kind }) => {
-    if (kind === 'done') covered.push(node.snapshot().snapshot?.index);
+    if (kind === 'done') covered.push(node.status().snapshot?.index);
   });
   return covered;
 }
@@ -23,13 +23,13 @@ describe('a requested snapshot', () => {
     cluster.autoCompleteDisks = false;
     const first = request(member);
     cluster.settle();
-    const frozenAt = member.node.snapshot().appliedIndex;
+    const frozenAt = member.node.status().appliedIndex;
 
     cluster.submit(member, 'acknowledged while the snapshot is written');
     while (cluster.turn(member));
     cluster.completeDisk(member);
     while (cluster.turn(member));
-    const { appliedIndex } = member.node.snapshot();
+    const { appliedIndex } = member.node.status();
     expect([appliedIndex, first]).toEqual([frozenAt + 1, []]);
 
     const second = request(member);
@@ -50,7 +50,7 @@ describe('a requested snapshot', () => {
     cluster.settle();
     cluster.autoCompleteDisks = true;
     cluster.settle();
-    expect(second).toEqual([member.node.snapshot().appliedIndex]);
+    expect(second).toEqual([member.node.status().appliedIndex]);
     expect(member.events.filter(({ kind }) => kind === 'snapshot-taken')).toHaveLength(1);
   });
 
@@ -71,7 +71,7 @@ describe('a requested snapshot', () => {
     cluster.completeDisk(member);
     while (!member.node.isMidEntry && cluster.turn(member));
     expect([member.node.isMidEntry, first]).toEqual([true, []]);
-    const partlyApplied = member.node.snapshot().appliedIndex + 1;
+    const partlyApplied = member.node.status().appliedIndex + 1;
 
     const second = request(member);
     while (cluster.turn(member));
