@@ -20,7 +20,7 @@ export const ircBugs: readonly Mutant[] = [
     breaks:
       'A device login ignores the last received line, so a client that reconnects twice in quick succession misses messages.',
     file: 'src/transport/pipe/device-logins.ts',
-    find: 'proof, device.receivedUpTo as MessageId | 0',
+    find: 'proof, device.receivedUpTo as MessageIdOrNone',
     replace: 'proof, 0',
     heldBy: RECONNECTS_TEST,
   },
