@@ -436,7 +436,10 @@ export class Replication {
     this.history.poll(nowMs);
     this.#purge.poll(nowMs);
     this.#parts.alarms.setClientAlarms((problem) => this.#service.hasProblem(problem));
-    if (!this.#isShuttingDown) this.ssoAndMail.poll(this.node.core?.role === 'leader' ? 'leader' : 'other');
+    if (!this.#isShuttingDown) {
+      this.ssoAndMail.poll(this.node.core?.role === 'leader' ? 'leader' : 'other');
+      this.#service.nodeCommands.recurring.submitDue('with-upkeep');
+    }
     this.#clockLog.check();
     this.membershipMonitor.warnIfRemoved();
     if (this.node.core !== null && !this.#isShuttingDown) this.#raftLog.checkLeader(this.node.leader());

@@ -31,9 +31,7 @@ interface SsoAndMailParts {
   readonly peers?: ResetPeers;
 }
 
-const EXPIRE_EVERY_MS = 3_600_000;
-/** The delay before the next batch, because one command logs out a limited number of users. */
-const NEXT_BATCH_DELAY_MS = 5_000;
+const KEY_RETRY_MS = 5_000;
 /**
  * The shortest time between two warnings of a kind: an email that waits for a retry, a lost email, or a
  * failed sign-in. The kinds are limited separately, so that warnings about retries never hide a lost email.
@@ -49,7 +47,6 @@ export class SsoAndMail {
   /** Emails users about messages that they have missed. It runs only on the leader. */
   readonly #missedMail: MissedMail;
   readonly #parts: SsoAndMailParts;
-  #expireAtMs = 0;
   #keyRetryAtMs = 0;
   readonly #warnedAtMs = new Map<Warning, number>();
 
@@ -102,16 +99,7 @@ export class SsoAndMail {
     if (isLeader && hasMail) this.#missedMail.poll();
     else this.#missedMail.reset();
 
-    const nowMs = performance.now();
-    if (hasSso || hasMail) this.#createSigningKey(nowMs);
-
-    // Once an hour, the leader expires old single sign-on logins. The command for that is called `rest`.
-    if (!isLeader || !hasSso || nowMs < this.#expireAtMs) return;
-    this.#expireAtMs = nowMs + EXPIRE_EVERY_MS;
-    if (!people.hasExpiredSsoLogins) return;
-    this.#parts.submit({ kind: 'rest' }, () => {
-      this.#expireAtMs = performance.now() + NEXT_BATCH_DELAY_MS;
-    });
+    if (hasSso || hasMail) this.#createSigningKey(performance.now());
   }
 
   /**
@@ -123,7 +111,7 @@ export class SsoAndMail {
     // Only null means that the key is missing. Undefined means that the cluster cannot store one yet.
     if (this.#parts.views.files()?.uploadKey !== null || nowMs < this.#keyRetryAtMs) return;
 
-    this.#keyRetryAtMs = nowMs + NEXT_BATCH_DELAY_MS;
+    this.#keyRetryAtMs = nowMs + KEY_RETRY_MS;
     const key = randomBytes(32).toString('base64url');
     this.#parts.submit({ kind: 'sign-uploads', key }, () => undefined);
   }

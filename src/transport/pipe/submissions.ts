@@ -16,6 +16,7 @@ import type { OrderedLog, SubmissionId, SubmitAnswer } from '../../base/ordered-
 import { Deque } from '../../base/deque.ts';
 import type { Connection, PendingRequest } from './connection.ts';
 import type { PipeCounts, PipeService } from './pipe-service.ts';
+import { RecurringCommands } from './recurring-commands.ts';
 
 /**
  * What a command was submitted for: a connection's request, a report of delivered messages, the node's own
@@ -140,19 +141,6 @@ export class Logouts {
 }
 
 /**
- * Commands that a node submits for itself, or for an operator. `trim` deletes expired history, `depart`
- * continues the cleanup after deleted accounts, and `sign-uploads` stores the key that signs upload tickets.
- */
-type NodeCommand =
-  | Extract<
-      CommandBody,
-      {
-        readonly kind: 'clock' | 'trim' | 'depart' | 'configure' | 'operate' | 'sign-uploads' | 'limit-files';
-      }
-    >
-  | ExternalCommand;
-
-/**
  * Commands that a node submits on behalf of webhooks, push services, single sign-on, email, imports and
  * operators. Some stored kinds need translating: `bring` and `unbring` run and undo an import, `unsay` purges
  * a user's messages, and `rest` expires single sign-on logins.
@@ -184,26 +172,25 @@ export type ChatLimitChanges = Omit<Extract<ExternalCommand, { readonly kind: 'l
 const PERIODIC_WORK_EVERY_MS = 1_000;
 /** The wall clock is reported again if it has jumped by more than this. */
 const CLOCK_JUMP_MS = 1_000;
-/**
- * The longest interval between `trim` commands, because history expires even when there are no new messages.
- */
-const TRIM_EVERY_MS = 600_000;
-const DEPART_EVERY_MS = 100;
 
 /**
  * Submits the commands that come from no connection. Some come from operators, webhooks and push services.
- * Others are the node's own, such as clock reports and the leader's removal of expired history.
+ * Others are the node's own, such as clock reports and the leader's recurring commands.
  */
 export class NodeCommands {
+  readonly recurring: RecurringCommands;
   readonly #service: PipeService;
   #nextPeriodicWorkMs = Number.NEGATIVE_INFINITY;
-  #lastDepartMs = Number.NEGATIVE_INFINITY;
-  #lastTrimMs: number | null = null;
   /** The wall clock minus the monotonic clock at the last report; null before the first report. */
   #reportedOffsetMs: number | null = null;
 
   constructor(service: PipeService) {
     this.#service = service;
+    this.recurring = new RecurringCommands({
+      context: service.context,
+      reportClock: () => this.reportClock(),
+      submit: (body, onOutcome) => this.#submit(body, onOutcome),
+    });
   }
 
   /** Submits an `ExternalCommand`. Calls `done` exactly once, as do the methods below. */
@@ -262,41 +249,32 @@ export class NodeCommands {
     this.reportClock();
   }
 
-  /** On the leader, removes deleted accounts from the next batch of their rooms. */
-  #continueDepartures(): void {
-    const { clock, views, log, node } = this.#service.context;
-    if (views.conversations()?.hasDepartures !== true || log.leader() !== node) return;
-    if (clock.nowMs() - this.#lastDepartMs < DEPART_EVERY_MS) return;
-
-    this.#lastDepartMs = clock.nowMs();
-    this.#submit({ kind: 'depart' });
-  }
-
   /**
    * Does the periodic work of a node without connections, which gets no ticks. Call it regularly, whether or
    * not there are connections.
    */
   poll(): void {
-    // Count the first interval between `trim` commands from now, because the node's start has just advanced
-    // cluster time.
-    this.#lastTrimMs ??= this.#service.context.clock.nowMs();
+    // No recurring command is overdue at the first poll, because the node's start has just advanced cluster
+    // time.
+    this.recurring.startIntervals();
+
     if (this.#service.isIdle) this.tick('idle');
-    else this.#continueDepartures();
+    else this.recurring.submitDue('every-tick');
   }
 
   /**
-   * The periodic work: reports the clock, creates a missing upload key and, on the leader, trims history. An
-   * `idle` node, one without connections, makes no first clock report and no key.
+   * The periodic work: reports the clock, creates a missing key for signing upload tickets, and submits the
+   * recurring commands. An `idle` node, one without connections, makes no first clock report and no key.
    */
   tick(activity: 'serving' | 'idle' = 'serving'): void {
-    this.#continueDepartures();
+    this.recurring.submitDue('every-tick');
 
-    const { clock, views, log, node, files } = this.#service.context;
+    // The rest runs once a second, and needs rules that have conversations.
+    const { clock, views, files } = this.#service.context;
     const nowMs = clock.nowMs();
     if (nowMs < this.#nextPeriodicWorkMs) return;
     this.#nextPeriodicWorkMs = nowMs + PERIODIC_WORK_EVERY_MS;
-    const conversations = views.conversations();
-    if (conversations === null) return;
+    if (views.conversations() === null) return;
 
     // If the wall clock has jumped since the last report, forget that report, so that a new one is made.
     const needsClock = activity === 'serving' || this.#reportedOffsetMs !== null;
@@ -307,20 +285,18 @@ export class NodeCommands {
     if (activity === 'serving' && files !== undefined && views.files()?.uploadKey === null)
       this.#submit({ kind: 'sign-uploads', key: files.makeKey() });
 
-    if (log.leader() !== node) return;
-    if (!conversations.needsTrimming && nowMs - (this.#lastTrimMs ?? -Infinity) < TRIM_EVERY_MS) return;
-    if (this.#submit({ kind: 'trim' }) === 'accepted') this.#lastTrimMs = nowMs;
+    this.recurring.submitDue('every-second', nowMs);
   }
 
   /**
    * Submits the command, or refuses it if `views` is null, which means that the cluster's rules lack the
    * feature.
    */
-  #submitIfSupported(views: object | null, body: NodeCommand, done: TaskDone): void {
+  #submitIfSupported(views: object | null, body: CommandBody, done: TaskDone): void {
     if (views === null || this.#submit(body, done) === 'refused') done('refused');
   }
 
-  #submit(body: NodeCommand, done: TaskDone | null = null): 'accepted' | 'refused' {
+  #submit(body: CommandBody, done: TaskDone | null = null): 'accepted' | 'refused' {
     // Connection 0 stands for the node itself.
     const command = { connection: connectionNumber(0), request: null, body };
     return this.#service.submissions.submit(command, { kind: 'node-command', done }).kind;

@@ -1,0 +1,156 @@
+/*
+ * The chat's state never changes by itself, because every replica must change at the same entry of the log.
+ * Work that no user asks for, such as deleting expired history, is therefore a command that the leader
+ * submits again and again. This file declares those commands, and schedules them.
+ *
+ * To add a recurring command, follow `depart`:
+ * 1. Declare the command like `chat/commands/depart.ts`, by the steps in `chat/commands/topic.ts`. Let it do
+ *    a bounded amount of work, and nothing if none is left: two leaders in a row may both submit it.
+ * 2. Add a getter like `hasDepartures` to a view in `chat/views`, and list it in
+ *    `test/chat/privacy/view-calls.ts`. It must be false under rules that lack the command.
+ * 3. Add an entry to `RECURRING_COMMANDS`. Take `every-second`, unless you need another occasion.
+ * 4. Test when it is submitted in `test/transport/pipe/recurring-commands.test.ts`.
+ */
+
+import type { CommandBody } from '../../chat/commands/index.ts';
+import type { ChatViews } from '../../chat/views/chat-views.ts';
+import type { PipeContext } from './pipe-context.ts';
+
+/**
+ * When the leader checks whether a command is due.
+ * - `every-tick`: every few milliseconds, or ten times a second on a node without connections.
+ * - `every-second`: once a second, after the node has reported its wall clock if that has jumped.
+ * - `with-upkeep`: also once a second, but with the upkeep of a real node (`node/replication.ts`). That
+ *   stops when a shutdown begins, and the simulator has none.
+ */
+type Occasion = 'every-tick' | 'every-second' | 'with-upkeep';
+
+interface RecurringCommand {
+  readonly body: CommandBody;
+  readonly occasion: Occasion;
+  /** Whether the command is of any use in this state. This is asked on every occasion, so it must be cheap. */
+  readonly isActive: (views: ChatViews) => boolean;
+  /** The pause after each check of an active command, whether or not it was submitted. None by default. */
+  readonly pauseMs?: number;
+  /** Whether there is work. This is asked only once the pause is over, so it may search. True by default. */
+  readonly hasWork?: (views: ChatViews) => boolean;
+  /** Submit it even without work if the log has not accepted it from this node for this long. */
+  readonly atLeastEveryMs?: number;
+  /** A shorter pause, which replaces `pauseMs` once the outcome of a submission is known, whatever it is. */
+  readonly nextBatchAfterMs?: number;
+  /** Whether to report this node's wall clock first, unless that is done already. */
+  readonly needsClock?: boolean;
+}
+
+const RECURRING_COMMANDS: readonly RecurringCommand[] = [
+  // Removes deleted accounts from the next batch of their rooms.
+  {
+    body: { kind: 'depart' },
+    occasion: 'every-tick',
+    isActive: (views) => views.conversations()?.hasDepartures === true,
+    pauseMs: 100,
+  },
+
+  // Deletes history beyond the limits. The state learns the time only from commands, so in a silent chat it
+  // cannot tell that messages have expired. That is why this command is also submitted without known work.
+  {
+    body: { kind: 'trim' },
+    occasion: 'every-second',
+    isActive: (views) => views.conversations() !== null,
+    hasWork: (views) => views.conversations()?.needsTrimming === true,
+    atLeastEveryMs: 600_000,
+  },
+
+  // Logs out users whose single sign-on has expired. Finding them means looking at every such user, so it is
+  // done once an hour. One command logs out a limited number, so the leader soon looks again after each.
+  {
+    body: { kind: 'rest' },
+    occasion: 'with-upkeep',
+    isActive: (views) => (views.people()?.provider ?? null) !== null,
+    pauseMs: 3_600_000,
+    hasWork: (views) => views.people()?.hasExpiredSsoLogins === true,
+    nextBatchAfterMs: 5_000,
+    needsClock: true,
+  },
+];
+
+interface SchedulerParts {
+  readonly context: Pick<PipeContext, 'node' | 'log' | 'views' | 'clock'>;
+  readonly reportClock: () => void;
+  /** Submits a command. If the log accepts it, `onOutcome` is called once it is applied or has failed. */
+  readonly submit: (body: CommandBody, onOutcome: () => void) => 'accepted' | 'refused';
+}
+
+/** What this node remembers about one command. Times are readings of its monotonic clock. */
+interface Schedule {
+  readonly command: RecurringCommand;
+  /** The latest pause, which may be over. */
+  pause: { readonly startMs: number; readonly lengthMs: number };
+  /** The time from which `atLeastEveryMs` counts. While it is null, that interval counts as over. */
+  intervalStartMs: number | null;
+}
+
+/** Submits the recurring commands when they are due, if this node is the leader. */
+export class RecurringCommands {
+  readonly #parts: SchedulerParts;
+  readonly #schedules: readonly Schedule[] = RECURRING_COMMANDS.map((command) => ({
+    command,
+    pause: { startMs: Number.NEGATIVE_INFINITY, lengthMs: 0 },
+    intervalStartMs: null,
+  }));
+
+  constructor(parts: SchedulerParts) {
+    this.#parts = parts;
+  }
+
+  /** Counts `atLeastEveryMs` from now for each command that does not count it yet. */
+  startIntervals(): void {
+    for (const schedule of this.#schedules) schedule.intervalStartMs ??= this.#parts.context.clock.nowMs();
+  }
+
+  /**
+   * Submits the commands of this occasion that are due, in the order of their declarations.
+   * @param nowMs the time, if the caller has just read the clock. Otherwise only an active command reads it.
+   */
+  submitDue(occasion: Occasion, nowMs?: number): void {
+    const { node, log, views, clock } = this.#parts.context;
+    if (log.leader() !== node) return;
+
+    for (const schedule of this.#schedules) {
+      const { command } = schedule;
+      if (command.occasion !== occasion || !command.isActive(views)) continue;
+      this.#check(schedule, nowMs ?? clock.nowMs());
+    }
+  }
+
+  #check(schedule: Schedule, nowMs: number): void {
+    const { pauseMs, hasWork, atLeastEveryMs } = schedule.command;
+
+    if (nowMs - schedule.pause.startMs < schedule.pause.lengthMs) return;
+    if (pauseMs !== undefined) this.#pause(schedule, pauseMs);
+
+    const intervalMs = nowMs - (schedule.intervalStartMs ?? Number.NEGATIVE_INFINITY);
+    const isOverdue = atLeastEveryMs !== undefined && intervalMs >= atLeastEveryMs;
+    const isDue = isOverdue || hasWork === undefined || hasWork(this.#parts.context.views);
+    if (!isDue) return;
+
+    // After a refusal the interval keeps running, so an overdue command is tried again at the next check.
+    if (this.#submit(schedule) === 'accepted') schedule.intervalStartMs = nowMs;
+  }
+
+  #submit(schedule: Schedule): 'accepted' | 'refused' {
+    const { body, needsClock = false, nextBatchAfterMs } = schedule.command;
+    const planNextBatch = (): void => {
+      if (nextBatchAfterMs !== undefined) this.#pause(schedule, nextBatchAfterMs);
+    };
+
+    if (needsClock) this.#parts.reportClock();
+    const answer = this.#parts.submit(body, planNextBatch);
+    if (answer === 'refused') planNextBatch();
+    return answer;
+  }
+
+  #pause(schedule: Schedule, lengthMs: number): void {
+    schedule.pause = { startMs: this.#parts.context.clock.nowMs(), lengthMs };
+  }
+}
