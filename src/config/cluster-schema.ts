@@ -15,14 +15,18 @@ import {
   originText,
   wholeNumber,
 } from './limits-schema.ts';
+import { withScope } from './scope.ts';
 
 const fileError = 'must be the path of a file';
 const optionalPath = (description: string) =>
   z.string({ error: fileError }).min(1, { error: fileError }).nullable().default(null).describe(description);
 
 /** The secret that authenticates a cluster's nodes and operators. */
-export const SecretFileSchema = optionalPath(
-  'Path of the cluster secret, which conclave init creates. The file must be the same on every machine. The secret encrypts traffic between nodes and authenticates operators. A relative path starts from the configuration file. New contents apply immediately, and a new path after a restart.',
+export const SecretFileSchema = withScope(
+  'restart',
+  optionalPath(
+    'Path of the cluster secret, which conclave init creates. The file must be the same on every machine. The secret encrypts traffic between nodes and authenticates operators. A relative path starts from the configuration file. New contents apply immediately, and a new path after a restart.',
+  ),
 );
 
 /** The certificate that a node presents to clients. */
@@ -52,8 +56,7 @@ const LOG_LEVELS = ['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent'
 const OPEN_ACCOUNTS = ['loopback', 'everywhere', 'nowhere'] as const;
 
 /** An "open" account is one without a password. */
-export const OpenAccountsSchema = z
-  .enum(OPEN_ACCOUNTS, oneOf(OPEN_ACCOUNTS))
+export const OpenAccountsSchema = withScope('shared', z.enum(OPEN_ACCOUNTS, oneOf(OPEN_ACCOUNTS)))
   .default('loopback')
   .describe(
     'Where accounts can be created without a password. loopback: only on nodes whose client address is a loopback address. everywhere: on all nodes. nowhere: on none. The cluster stores this at its first start; after that, use conclave settings.',
@@ -64,6 +67,10 @@ const nodesError = `must be a list of 1 to ${MAX_NODES} nodes`;
 const dataDirError = 'must be the path of a folder';
 /** Forbidden in `dataDir`, because the path appears in messages, and no system accepts a NUL in it. */
 const CONTROL_CHARACTER = /\p{Cc}/u;
+const FolderSchema = z
+  .string({ error: dataDirError })
+  .min(1, { error: dataDirError })
+  .refine((path) => !CONTROL_CHARACTER.test(path), { error: `${dataDirError}, without control characters` });
 
 export const NodeSchema = z
   .strictObject(
@@ -97,24 +104,29 @@ export const NodeSchema = z
 
 export const LogSchema = z
   .strictObject({
-    level: z.enum(LOG_LEVELS, oneOf(LOG_LEVELS)).default('info').describe('The lowest level that is logged.'),
+    level: withScope('reload', z.enum(LOG_LEVELS, oneOf(LOG_LEVELS)))
+      .default('info')
+      .describe('The lowest level that is logged.'),
   })
   .describe('What a node writes to its standard output.');
 
 export const StorageSchema = z
   .strictObject({
     segmentBytes: wholeNumber({
+      scope: 'restart',
       min: 65_536,
       max: 1_073_741_824,
       description: 'Size of one log segment in bytes. Each segment is preallocated.',
     }).default(16_777_216),
     snapshotBytes: wholeNumber({
+      scope: 'restart',
       min: 65_536,
       max: 17_179_869_184,
       description:
         'Bytes of log after which a node takes a snapshot and truncates its log. The threshold is at least a quarter of the last snapshot, plus up to 50% jitter, and doubles while the node catches up or is under heavy load. Lower values speed up starts; higher values reduce disk writes.',
     }).default(134_217_728),
     trailingBytes: wholeNumber({
+      scope: 'restart',
       min: 0,
       max: 17_179_869_184,
       description:
@@ -129,12 +141,7 @@ export const StorageSchema = z
 export const ClusterFileSchema = z
   .strictObject({
     $schema: z.string().optional().describe('Where editors find the JSON Schema of the configuration file.'),
-    dataDir: z
-      .string({ error: dataDirError })
-      .min(1, { error: dataDirError })
-      .refine((path) => !CONTROL_CHARACTER.test(path), {
-        error: `${dataDirError}, without control characters`,
-      })
+    dataDir: withScope('restart', FolderSchema)
       .default('./data')
       .describe(
         'The folder for all data. Each node uses a subfolder named after its id. A relative path starts from the configuration file. A leading ~ or $HOME means the home folder. A change needs a restart.',
@@ -161,7 +168,7 @@ export const ClusterFileSchema = z
 /** The file after its defaults were filled in. */
 export type ClusterFile = z.output<typeof ClusterFileSchema>;
 
-/** The JSON Schema of the configuration file, for editors. It is saved as `cluster.schema.json`. */
+/** The JSON Schema of the configuration file, for editors. `npm run reference` saves it. */
 export function clusterJsonSchema(): Record<string, unknown> {
   return z.toJSONSchema(ClusterFileSchema, { target: 'draft-7', io: 'input' });
 }

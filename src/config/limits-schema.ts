@@ -18,19 +18,23 @@
 import { z } from 'zod';
 import { BlockList, isIP } from 'node:net';
 import { ADDRESS_PATTERN, addressRule, parseAddress } from './address.ts';
+import { withScope, type Scope } from './scope.ts';
 
 interface WholeNumber {
+  readonly scope: Scope;
   readonly min: number;
   readonly max: number;
   readonly description: string;
 }
 
-/** A whole number with a range and a description. All invalid values get the same error message. */
+/** A setting that is a whole number in a range. All invalid values get the same error message. */
 export function wholeNumber(field: WholeNumber): z.ZodInt {
   const rule = `must be a whole number from ${field.min} to ${field.max}`;
   const error = ({ input }: { readonly input?: unknown }): string =>
     typeof input === 'string' && /^\s*\d+\s*$/.test(input) ? `${rule}, without quotes` : rule;
-  return z.int({ error }).min(field.min, { error }).max(field.max, { error }).describe(field.description);
+
+  const schema = z.int({ error }).min(field.min, { error }).max(field.max, { error });
+  return withScope(field.scope, schema.describe(field.description));
 }
 
 /** The error message for a key that takes one of a few words. */
@@ -83,36 +87,42 @@ export const KEEP_HISTORY = {
 /** The limits of the replicated chat state. A new cluster copies them into its first log entry. */
 const stateLimits = {
   mailboxMessages: wholeNumber({
+    scope: 'new-cluster',
     min: 1,
     max: 1_000_000,
     description:
       'Maximum number of messages in one mailbox. Applies only to new clusters; change it later with conclave limits.',
   }).default(10_000),
   storedMessages: wholeNumber({
+    scope: 'new-cluster',
     min: 1,
     max: 50_000_000,
     description:
       'Maximum number of stored messages. Applies only to new clusters; change it later with conclave limits.',
   }).default(KEEP_HISTORY.storedMessages),
   accounts: wholeNumber({
+    scope: 'new-cluster',
     min: 1,
     max: 10_000_000,
     description:
       'Maximum number of accounts. Applies only to new clusters; change it later with conclave limits.',
   }).default(200_000),
   clientsPerAccount: wholeNumber({
+    scope: 'new-cluster',
     min: 1,
     max: 1_000,
     description:
       'Maximum number of clients (sessions opened with hello) per account. The oldest idle one is evicted. Applies only to new clusters.',
   }).default(8),
   clientsWithoutAccount: wholeNumber({
+    scope: 'new-cluster',
     min: 1,
     max: 1_000_000,
     description:
       'Maximum number of clients that are not logged in or were evicted from an account. The oldest idle one is dropped. Applies only to new clusters.',
   }).default(1_000),
   stateHeapPercent: wholeNumber({
+    scope: 'new-cluster',
     min: 1,
     max: 70,
     description:
@@ -123,24 +133,28 @@ const stateLimits = {
 /** The conversation limits of a new cluster. `conclave limits` changes them later. */
 const conversationLimits = {
   historyDays: wholeNumber({
+    scope: 'new-cluster',
     min: 1,
     max: 36_500,
     description:
       'Days of history to keep. Applies only to new clusters; change it later with conclave limits.',
   }).default(KEEP_HISTORY.historyDays),
   historyLines: wholeNumber({
+    scope: 'new-cluster',
     min: 1,
     max: 1_000_000,
     description:
       'Messages to keep per conversation. Applies only to new clusters; change it later with conclave limits.',
   }).default(KEEP_HISTORY.historyLines),
   rooms: wholeNumber({
+    scope: 'new-cluster',
     min: 0,
     max: 100_000,
     description:
       'Maximum number of rooms. Applies only to new clusters; change it later with conclave limits.',
   }).default(1_000),
   roomMembers: wholeNumber({
+    scope: 'new-cluster',
     min: 1,
     max: 10_000,
     description:
@@ -151,65 +165,76 @@ const conversationLimits = {
 /** Limits of one node. */
 const nodeLimits = {
   lineBytes: wholeNumber({
+    scope: 'shared',
     min: 256,
     max: MIB,
     description: 'Maximum length of a command line in bytes.',
   }).default(8 * KIB),
   connections: wholeNumber({
+    scope: 'shared',
     min: 1,
     max: 1_000_000,
     description:
       'Maximum number of pipe connections per node. The limit on open files (ulimit -n) can lower it.',
   }).default(20_000),
   connectionsPerAddress: wholeNumber({
+    scope: 'shared',
     min: 1,
     max: 1_000_000,
     description:
       "Maximum number of pipe connections from one address to one node. Further ones are refused. While this has its default value, the node's own machine is exempt.",
   }).default(CONNECTIONS_PER_ADDRESS),
   pipelinedPerConnection: wholeNumber({
+    scope: 'shared',
     min: 1,
     max: 1_000_000,
     description:
       'Maximum number of unanswered commands per pipe connection. Above it, or above 64 KiB of commands, the node stops reading from the connection.',
   }).default(4_096),
   commandsPerSecond: wholeNumber({
+    scope: 'shared',
     min: 1,
     max: 10_000_000,
     description: 'Commands per second for one pipe connection. Faster connections are throttled.',
   }).default(50_000),
   outputBytesPerConnection: wholeNumber({
+    scope: 'shared',
     min: 64 * KIB,
     max: 1_024 * MIB,
     description:
       'Bytes buffered for a slow client. Above this, its pushes and commands are paused. A client that reads nothing for two minutes is disconnected, and its mailbox is kept.',
   }).default(256 * KIB),
-  // The following limits depend on each other, and change only at startup.
+  // The limits on traffic between nodes depend on each other, so they change only at startup.
   uncommittedBytes: wholeNumber({
+    scope: 'restart',
     min: 64 * KIB,
     max: 1_024 * MIB,
     description:
       'Bytes of uncommitted commands on the leader. Above this, it rejects new commands. A change needs a restart.',
   }).default(64 * MIB),
   appendBytes: wholeNumber({
+    scope: 'restart',
     min: KIB,
     max: 16 * MIB,
     description:
       'Bytes of log entries in one message from the leader to a follower. A larger entry is sent alone. A follower processes each message without interruption. A change needs a restart.',
   }).default(256 * KIB),
   inflightBytes: wholeNumber({
+    scope: 'restart',
     min: 64 * KIB,
     max: 256 * MIB,
     description:
       'Bytes of log entries sent to one follower and not yet acknowledged. A change needs a restart.',
   }).default(8 * MIB),
   peerFrameBytes: wholeNumber({
+    scope: 'restart',
     min: MIB,
     max: 1_024 * MIB,
     description:
       'Maximum size of a frame between nodes in bytes. A larger frame closes the connection. Must leave room for appendBytes and for lineBytes. A change needs a restart.',
   }).default(64 * MIB),
   peerQueueBytes: wholeNumber({
+    scope: 'restart',
     min: MIB,
     max: 1_024 * MIB,
     description:
@@ -230,28 +255,33 @@ const MINUTE_MS = 60_000;
 export const TimingsSchema = z
   .strictObject({
     tickMs: wholeNumber({
+      scope: 'restart',
       min: 1,
       max: 1_000,
       description:
         'Length of one tick in milliseconds. Heartbeats and election timeouts are rounded to whole ticks.',
     }).default(10),
     heartbeatMs: wholeNumber({
+      scope: 'restart',
       min: 1,
       max: 10_000,
       description: "Interval between the leader's heartbeats in milliseconds. Must be at least one tick.",
     }).default(50),
     electionTimeoutMs: wholeNumber({
+      scope: 'restart',
       min: 3,
       max: MINUTE_MS,
       description:
         'Milliseconds without a leader before a node starts an election. The actual timeout is random, up to twice this value. Must be at least three heartbeats.',
     }).default(300),
     commandTimeoutMs: wholeNumber({
+      scope: 'restart',
       min: 100,
       max: 10 * MINUTE_MS,
       description: 'Milliseconds that a command waits for a majority before it fails as unavailable.',
     }).default(5_000),
     nodeSilenceMs: wholeNumber({
+      scope: 'restart',
       min: 500,
       max: 60 * MINUTE_MS,
       description:
@@ -259,12 +289,14 @@ export const TimingsSchema = z
     }).default(3_000),
     // The "original client" is the first client of the pipe protocol, which ends no command with a newline.
     unframedAfterMs: wholeNumber({
+      scope: 'restart',
       min: 0,
       max: 1_000,
       description:
         "Milliseconds after which a connection's first bytes count as a command even without a line ending, for the original client, which sends none. 0 turns this off.",
     }).default(40),
     deliveredAfterMs: wholeNumber({
+      scope: 'restart',
       min: 1,
       max: 10_000,
       description: 'Milliseconds that a delivery confirmation can wait to be batched with a command.',
@@ -325,26 +357,29 @@ const ProxyListSchema = z.array(
  */
 export const AbuseLimitsSchema = z
   .strictObject({
-    trustedProxies: ProxyListSchema.default([]).describe(
+    trustedProxies: withScope('shared', ProxyListSchema.default([])).describe(
       'Your proxies in front of the pipe ports, such as HAProxy for TLS. Each must use the PROXY protocol (send-proxy), so that limits and logs see client addresses.',
     ),
     // No default, because joining nodes of 0.3.0 copy the cluster's settings and reject unknown keys.
-    httpProxies: ProxyListSchema.optional().describe(
+    httpProxies: withScope('shared', ProxyListSchema.optional()).describe(
       "Your reverse proxies in front of the http ports, such as Caddy or nginx. Each must set X-Forwarded-For, so that limits and logs see client addresses. A proxy on the node's own machine is trusted automatically.",
     ),
     commandsPerSecond: wholeNumber({
+      scope: 'shared',
       min: 1,
       max: 10_000_000,
       description:
         'Commands per second from one address to one node, across all its connections. Faster addresses are throttled.',
     }).default(10_000),
     accountsPerHour: wholeNumber({
+      scope: 'shared',
       min: 0,
       max: 10_000_000,
       description:
         'Accounts that one address may create through one node within an hour. Further sign-ups are refused.',
     }).default(1_000),
     wrongPasswords: wholeNumber({
+      scope: 'shared',
       min: 1,
       max: 1_000_000,
       description:

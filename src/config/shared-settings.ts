@@ -14,42 +14,35 @@ import { shellQuote } from '../base/shell-quote.ts';
 import { MAX_SHARED_CHARACTERS } from '../chat/state/settings-and-hooks.ts';
 import { longestFrame, nearestKey } from './check-cluster.ts';
 import type { ClusterConfig } from './cluster-config.ts';
-import { ClusterFileSchema, NODE_ID_PATTERN, NodeSchema, OpenAccountsSchema } from './cluster-schema.ts';
-import { LimitsSchema, AbuseLimitsSchema, wholeNumber } from './limits-schema.ts';
+import { ClusterFileSchema, NODE_ID_PATTERN, NodeSchema } from './cluster-schema.ts';
+import { settingsWithScope, valueIn, withValues, type DeclaredSetting } from './declared-settings.ts';
+import { LimitsSchema, wholeNumber } from './limits-schema.ts';
 
 /** Values by their key in the file, such as `strangers.httpProxies`. A missing setting has its default. */
 export type SharedValues = Readonly<Record<string, unknown>>;
 
-const ClientLimitsSchema = LimitsSchema.pick({
-  lineBytes: true,
-  connections: true,
-  connectionsPerAddress: true,
-  pipelinedPerConnection: true,
-  commandsPerSecond: true,
-  outputBytesPerConnection: true,
-});
-
 /** The setting `publicUrl` applies to all nodes. A name such as `n1.publicUrl` overrides it for one node. */
 const PUBLIC_URL = 'publicUrl';
 
-/** Returns the entries of `values`, with each key prefixed by `group.`. */
-const inGroup = <Value>(group: string, values: Readonly<Record<string, Value>>): [string, Value][] =>
-  Object.entries(values).map(([key, value]) => [`${group}.${key}`, value]);
+/** The file's shared settings, except for the public URLs, which it has once for each node. */
+const SHARED_IN_FILE = settingsWithScope('shared');
 
 const InvitationsPerUserSchema = wholeNumber({
+  scope: 'shared',
   min: 0,
   max: 100,
   description: 'Unused invitations to sign up that each user may have. With 0, users cannot create any.',
 }).default(0);
 
-/** The shared settings by name. */
+const nameAndSchema = ({ name, schema }: DeclaredSetting): [string, z.ZodType] => [name, schema];
+
+/** The shared settings by name, in the order in which they are printed: those without a group first. */
 export const SHARED_SCHEMAS: ReadonlyMap<string, z.ZodType> = new Map<string, z.ZodType>([
   [PUBLIC_URL, NodeSchema.shape.publicUrl],
-  ['openAccounts', OpenAccountsSchema],
+  ...SHARED_IN_FILE.filter(({ group }) => group === null).map(nameAndSchema),
   // Only the replicated chat logic reads this setting, so it has no key in the file.
   ['invitationsPerUser', InvitationsPerUserSchema],
-  ...inGroup<z.ZodType>('strangers', AbuseLimitsSchema.shape),
-  ...inGroup<z.ZodType>('limits', ClientLimitsSchema.shape),
+  ...SHARED_IN_FILE.filter(({ group }) => group !== null).map(nameAndSchema),
 ]);
 
 /** Returns the node ID in a setting name such as `n1.publicUrl`; null for any other name. */
@@ -98,20 +91,19 @@ export function withShared(config: ClusterConfig, shared: SharedValues | null): 
   if (shared === null) return config;
 
   const all = withDefaults(shared);
-  const groupOf = (group: string, { shape }: z.ZodObject): object =>
-    Object.fromEntries(Object.keys(shape).map((key) => [key, all[`${group}.${key}`]]));
+  const overridden = withValues(config, (setting) =>
+    setting.scope === 'shared' ? all[setting.name] : valueIn(config, setting),
+  );
 
-  const limits = { ...config.limits, ...groupOf('limits', ClientLimitsSchema) };
   // Keep the file's limit on line length if the shared one would make messages between nodes exceed
   // `peerFrameBytes`.
+  const limits = { ...overridden.limits };
   if (longestFrame(limits) > limits.peerFrameBytes) limits.lineBytes = config.limits.lineBytes;
 
   return {
-    ...config,
+    ...overridden,
     shared,
     limits,
-    openAccounts: OpenAccountsSchema.parse(all['openAccounts']),
-    strangers: AbuseLimitsSchema.parse(groupOf('strangers', AbuseLimitsSchema)),
     nodes: config.nodes.map((configured) => {
       const { publicUrl: _, ...node } = configured;
       const publicUrl = publicUrlIn(shared, node.id);
@@ -120,25 +112,21 @@ export function withShared(config: ClusterConfig, shared: SharedValues | null): 
   };
 }
 
+type NamedValue = readonly [name: string, value: unknown];
+
 /**
  * Returns the shared settings of a configuration as name and value. Public URLs are listed per node, unless
  * all are equal.
  */
-function allSharedValues({
-  nodes,
-  openAccounts,
-  strangers,
-  limits,
-}: ClusterConfig): readonly [string, unknown][] {
-  const urls = nodes.map(({ id, publicUrl }): [string, unknown] => [`${id}.${PUBLIC_URL}`, publicUrl]);
+function allSharedValues(config: ClusterConfig): readonly NamedValue[] {
+  const { nodes } = config;
   const isOneUrl = new Set(nodes.map(({ publicUrl }) => publicUrl)).size === 1;
-  const all: [string, unknown][] = [
-    ...(isOneUrl ? [[PUBLIC_URL, nodes[0]?.publicUrl] satisfies [string, unknown]] : urls),
-    ['openAccounts', openAccounts],
-    ...inGroup('strangers', strangers),
-    ...inGroup('limits', limits),
-  ];
-  return all.filter(([name]) => isShared(name));
+  const urls: readonly NamedValue[] = isOneUrl
+    ? [[PUBLIC_URL, nodes[0]?.publicUrl]]
+    : nodes.map(({ id, publicUrl }) => [`${id}.${PUBLIC_URL}`, publicUrl]);
+
+  const others = SHARED_IN_FILE.map((setting): NamedValue => [setting.name, valueIn(config, setting)]);
+  return [...urls, ...others];
 }
 
 const isDefault = (name: string, value: unknown): boolean => valueText(value) === valueText(defaultOf(name));

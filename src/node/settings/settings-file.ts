@@ -14,6 +14,7 @@ import { formatAddress, type Address } from '../../config/address.ts';
 import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../../config/cluster-config.ts';
 import { ENDPOINTS, longestFrame } from '../../config/check-cluster.ts';
 import { missingNodeError } from '../../config/config-error.ts';
+import { settingsWithScope, valueIn, withValues } from '../../config/declared-settings.ts';
 import { readSaved, saveSettings, savedSettingsFile } from '../../config/last-valid.ts';
 import { reloadConfig, settingsOf } from '../../config/load-config.ts';
 import {
@@ -27,7 +28,6 @@ import { WatchedFiles } from '../../disk/durable-files.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 import type { WaitingSetting } from '../../status/node-status.ts';
 import type { Alarms } from '../monitoring/operator-log.ts';
-import { isForNewClustersOnly } from './settings.ts';
 import { movedKeyFileError, restartAlarm } from './start-check.ts';
 
 const USES_LAST_VALID = 'The last valid settings are in use.';
@@ -327,38 +327,24 @@ export class SettingsFile {
   }
 }
 
-/** The limits for traffic between nodes. They depend on each other, so they change only at startup. */
-const PEER_LIMITS = [
-  'uncommittedBytes',
-  'appendBytes',
-  'inflightBytes',
-  'peerFrameBytes',
-  'peerQueueBytes',
-] as const;
 /** The addresses of other nodes that clients need, and that the Raft log does not store. */
 const ADVERTISED_ENDPOINTS = ['clientTls', 'https'] as const;
 
 /** Returns the effective configuration of a running node whose file changed to `fileConfig`. Pure. */
 function effectiveConfig(current: ClusterConfig, fileConfig: ClusterConfig, self: NodeId): ClusterConfig {
-  const peerLimits = Object.fromEntries(PEER_LIMITS.map((key) => [key, current.limits[key]]));
-  const limits = { ...fileConfig.limits, ...peerLimits };
+  const next = withValues(current, (setting) =>
+    valueIn(setting.scope === 'restart' ? current : fileConfig, setting),
+  );
+
   // A longer line limit must wait for the restart if such a line would not fit into a frame between nodes.
+  const limits = { ...next.limits };
   if (longestFrame(limits) > limits.peerFrameBytes) limits.lineBytes = current.limits.lineBytes;
 
-  const { openAccounts, strangers: abuseLimits, log, shared } = fileConfig;
   // Enabling TLS needs a restart, because its ports are opened at startup.
   const tls = current.tls && fileConfig.tls ? fileConfig.tls : (current.tls ?? null);
 
-  return {
-    ...current,
-    nodes: effectiveNodes(current, fileConfig, self),
-    openAccounts,
-    strangers: abuseLimits,
-    log,
-    limits,
-    tls,
-    shared,
-  };
+  const nodes = effectiveNodes(current, fileConfig, self);
+  return { ...next, nodes, limits, tls, shared: fileConfig.shared };
 }
 
 /**
@@ -393,7 +379,7 @@ const addressText = (address: Address | undefined): string | null =>
 
 function describeChange(change: WaitingSetting, file: string): string {
   const { key, inForce, inFile } = change;
-  if (isForNewClustersOnly(key))
+  if (settingsWithScope('new-cluster').some(({ name }) => name === key))
     return `${describeEdit(change, file)}. This applies only to new clusters, so nothing changed here`;
   if (inFile === null) return `${key} was removed (it was ${inForce})`;
   return inForce === null ? `${key} was set to ${inFile}` : `${key} changed from ${inForce} to ${inFile}`;

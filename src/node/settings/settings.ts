@@ -6,9 +6,11 @@
  *   limits in the file apply only to a new cluster, and `conclave limits` changes them afterwards.
  */
 
+import { CHAT_LIMITS, type ChatLimitName } from '../../chat/commands/limits.ts';
 import type { ChatLimits } from '../../chat/state/records.ts';
 import { DEFAULT_CONVERSATION_LIMITS, type ConversationLimits } from '../../chat/state/conversation.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
+import { settingsWithScope } from '../../config/declared-settings.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 import { CONNECTIONS_PER_ADDRESS, KEEP_HISTORY, LimitsSchema } from '../../config/limits-schema.ts';
 import type { RaftSettings } from '../../raft/driver/cluster-node.ts';
@@ -138,20 +140,24 @@ export function chatLimits({ limits }: ClusterConfig, heapBytes: number): ChatLi
   };
 }
 
-/** Chat limits that are fixed when a cluster is created. */
-const FIXED_LIMITS = ['clientsPerAccount', 'clientsWithoutAccount'] as const;
-/**
- * Chat limits that are fixed in clusters on an older version of the chat's rules, and changeable on newer
- * ones.
- */
-const CHANGEABLE_CHAT_LIMITS = ['mailboxMessages', 'storedMessages', 'accounts'] as const;
+type LimitKey = keyof ClusterConfig['limits'];
 
-/** Limits of conversations, which operators change on the running cluster. */
-const CONVERSATION_LIMITS = ['historyDays', 'historyLines', 'rooms', 'roomMembers'] as const;
+/** The keys of the limits that apply only to new clusters. */
+const NEW_CLUSTER_LIMITS = settingsWithScope('new-cluster')
+  .filter(({ group }) => group === 'limits')
+  .map(({ key }) => key as LimitKey);
+
+/** Whether it is a limit of conversations. `conclave limits` changes all of those. */
+const isConversationLimit = (key: LimitKey): key is LimitKey & keyof ConversationLimits =>
+  key in DEFAULT_CONVERSATION_LIMITS;
+
+/** Whether it is a limit of the whole chat that `conclave limits` changes, if the chat's rules allow that. */
+const isChangeableChatLimit = (key: LimitKey): key is LimitKey & ChatLimitName =>
+  CHAT_LIMITS.some((name) => name === key);
 
 const DEFAULT_LIMITS = LimitsSchema.parse({});
 /**
- * The defaults of release 0.5.2 and earlier. Nodes that joined under those releases have them in their files.
+ * The defaults of release 0.5.1 and earlier. Nodes that joined under those releases have them in their files.
  */
 const EARLIER_DEFAULTS = {
   ...DEFAULT_LIMITS,
@@ -159,15 +165,6 @@ const EARLIER_DEFAULTS = {
   historyLines: 20_000,
   storedMessages: 2_000_000,
 };
-
-const NEW_CLUSTER_KEYS = new Set(
-  [...FIXED_LIMITS, ...CHANGEABLE_CHAT_LIMITS, 'stateHeapPercent', ...CONVERSATION_LIMITS].map(
-    (key) => `limits.${key}`,
-  ),
-);
-
-/** Whether a setting, given by a key such as `limits.rooms`, applies only to new clusters. */
-export const isForNewClustersOnly = (key: string): boolean => NEW_CLUSTER_KEYS.has(key);
 
 /**
  * Returns a sentence with the command that applies the limits edited in the file; null if none is needed.
@@ -178,7 +175,12 @@ export function limitsCommandHint(
   atStart: ClusterConfig['limits'],
   inForce: Partial<ConversationLimits & ChatLimits>,
 ): string | null {
-  const keys = [...CONVERSATION_LIMITS, ...CHANGEABLE_CHAT_LIMITS].filter((key) => {
+  const changeable = [
+    ...NEW_CLUSTER_LIMITS.filter(isConversationLimit),
+    ...NEW_CLUSTER_LIMITS.filter(isChangeableChatLimit),
+  ];
+
+  const keys = changeable.filter((key) => {
     const inFile = limits[key];
     const current = inForce[key] ?? inFile;
     if (inFile === current) return false;
@@ -207,13 +209,17 @@ export function ignoredLimitsWarning(
   inForce: ChatLimits,
   canChange: boolean,
 ): string | null {
-  const keys = canChange ? FIXED_LIMITS : [...CHANGEABLE_CHAT_LIMITS, ...FIXED_LIMITS];
-  const differences = keys
+  const isChatLimit = (key: LimitKey): key is LimitKey & keyof ChatLimits => key in inForce;
+  const isFixed = (key: LimitKey): boolean => !canChange || !isChangeableChatLimit(key);
+  const fixedLimits = NEW_CLUSTER_LIMITS.filter(isChatLimit).filter(isFixed);
+
+  const differences = fixedLimits
     .filter((key) => limits[key] !== inForce[key])
     // Ignore the default of `storedMessages`, because earlier releases created clusters with a lower one.
     .filter((key) => key !== 'storedMessages' || limits[key] !== KEEP_HISTORY.storedMessages)
     .map((key) => `limits.${key} is ${inForce[key]}, not ${limits[key]}`);
   if (differences.length === 0) return null;
+
   return `${file} changes limits that were fixed when the cluster was created: ${differences.join('; ')}`;
 }
 
