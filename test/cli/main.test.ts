@@ -3,6 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
+import { staleHint } from '../reference/stale-hint.ts';
 import { Command } from '../support/command.ts';
 
 const repositoryPath = (path: string): string => fileURLToPath(new URL(`../../${path}`, import.meta.url));
@@ -36,7 +37,8 @@ describe('conclave command line', () => {
   it('prints the schema of the configuration', async () => {
     const { code, out } = await conclave('schema');
     expect(code).toBe(0);
-    expect(JSON.parse(out)).toEqual(JSON.parse(readFileSync(repositoryPath('cluster.schema.json'), 'utf8')));
+    const committed: unknown = JSON.parse(readFileSync(repositoryPath('cluster.schema.json'), 'utf8'));
+    expect(JSON.parse(out), staleHint('cluster.schema.json')).toEqual(committed);
   });
 
   it.each([

@@ -26,13 +26,6 @@ const KEYS_OF_0_3_0 = JSON.parse(
 ) as Readonly<Record<string, readonly string[]>>;
 
 describe('cluster.schema.json', () => {
-  it('matches the output of `node bin/conclave.js schema`', () => {
-    const committed = JSON.parse(readFileSync(fromRoot('cluster.schema.json'), 'utf8'));
-    const regenerate =
-      'node bin/conclave.js schema > cluster.schema.json && npx prettier --write cluster.schema.json';
-    expect(committed, `regenerate it with: ${regenerate}`).toEqual(clusterJsonSchema());
-  });
-
   it('describes every key, has no defaults for keys newer than 0.3.0, and rejects unknown keys', () => {
     const root = clusterJsonSchema() as JsonSchema;
     for (const [key, schema] of Object.entries(root.properties ?? {})) {

@@ -19,6 +19,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { staleHint } from '../reference/stale-hint.ts';
 import { IS_DEEP } from '../support/test-depth.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
@@ -52,7 +53,8 @@ afterAll(() => rmSync(clone, { recursive: true }));
 
 it('the built CLI prints the same schema as cluster.schema.json', () => {
   const schema: unknown = JSON.parse(run('bin/conclave.js', 'schema').output);
-  expect(schema).toEqual(JSON.parse(readFileSync(join(ROOT, 'cluster.schema.json'), 'utf8')));
+  const committed: unknown = JSON.parse(readFileSync(join(ROOT, 'cluster.schema.json'), 'utf8'));
+  expect(schema, staleHint('cluster.schema.json')).toEqual(committed);
 });
 
 it('the launcher ignores the build after a source file was changed or deleted', () => {

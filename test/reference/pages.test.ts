@@ -1,17 +1,17 @@
-/* Checks that the generated pages of docs/reference are current, and what their generators include. */
+/* Checks that the generated files are current, and what the generators of the reference pages include. */
 
 import { readFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
 import { describe, expect, it } from 'vitest';
 import { commandsPage } from './commands-page.ts';
+import { GENERATED_FILES } from './generated-files.ts';
 import { prose } from './markdown.ts';
-import { PAGES, generatePage, pagePath, type PageName } from './pages.ts';
 import { settingItem } from './settings-page.ts';
+import { staleHint } from './stale-hint.ts';
 
 describe('generated reference', () => {
-  it.each(Object.keys(PAGES) as PageName[])('docs/reference/%s matches the declarations', async (name) => {
-    const advice = `docs/reference/${name} is stale. To update it, run: npm run reference`;
-    expect(readFileSync(pagePath(name), 'utf8'), advice).toBe(await generatePage(name));
+  it.each(GENERATED_FILES)('$name matches the declarations', async ({ name, url, generate }) => {
+    expect(readFileSync(url, 'utf8'), staleHint(name)).toBe(await generate());
   });
 
   it('lists arguments, options and defaults, but no hidden command or option', () => {

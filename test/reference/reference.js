@@ -1,8 +1,8 @@
 #!/usr/bin/env node
-// `npm run reference`: writes the generated pages of docs/reference.
+// `npm run reference`: writes every file that is generated from the source.
 import { writeFileSync } from 'node:fs';
 import { registerTypeScript } from '../../bin/typescript.js';
 
 registerTypeScript();
-const { PAGES, generatePage, pagePath } = await import('./pages.ts');
-for (const name of Object.keys(PAGES)) writeFileSync(pagePath(name), await generatePage(name));
+const { GENERATED_FILES } = await import('./generated-files.ts');
+for (const { url, generate } of GENERATED_FILES) writeFileSync(url, await generate());
