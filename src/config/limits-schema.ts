@@ -3,17 +3,19 @@
  * the helpers that declare such fields, and `Networks`, which matches the lists of proxies. The "pipe
  * protocol" is the chat's line protocol.
  *
- * To add a setting, copy how `strangers.httpProxies` is done:
- * 1. Declare it with a description and `.optional()`, not `.default()`. Joining nodes copy the settings,
- *    defaults included, and version 0.3.0 rejects unknown keys. The settings below that have `.default()` are
- *    safe only because joining nodes already know them.
- * 2. Apply the default where you read it, and don't cache the value, because the file is reloaded. Read it
- *    from `pipeOptions` (`node/settings/settings.ts`) in the pipe service, and elsewhere from `inForce`
- *    (`node/settings/settings-file.ts`). `timings`, `storage` and `PEER_LIMITS` need a restart.
- * 3. Run `node bin/conclave.js schema > cluster.schema.json`, format that file, and run `npm run reference`.
+ * To add a setting, follow `limits.pipelinedPerConnection`:
+ * 1. Declare it in its group, with a description and a scope (`scope.ts`). `wholeNumber` takes both, and
+ *    `withScope` gives any other schema a scope. Reloading and `conclave settings` follow from the scope. If
+ *    that is `restart`, end the description with "A change needs a restart."
+ * 2. Unlike the example, end it with `.optional()`, not `.default()`, and name its default in the
+ *    description. Joining nodes copy the settings, defaults included, and version 0.3.0 rejects unknown keys.
+ * 3. Apply the default where you read it, and don't cache the value, because it can change. For the pipe
+ *    service, add it to `PipeOptions` and `DEFAULT_PIPE_OPTIONS` (`transport/pipe/pipe-context.ts`), and to
+ *    `pipeOptions` (`node/settings/settings.ts`). Elsewhere, read it from `SettingsFile.inForce`.
+ * 4. Run `npm run reference`, test the setting's effect, and add it to CHANGELOG.md.
  *
- * The abuse limits are shared through the Raft log (see `shared-settings.ts`). A value that affects the
- * outcome of commands, such as `historyDays`, belongs in the replicated chat state instead.
+ * A value that affects the outcome of commands, such as `historyDays`, must be a field of the replicated
+ * state (`chat/state/records.ts`). A setting with the scope `new-cluster` gives that field its first value.
  */
 import { z } from 'zod';
 import { BlockList, isIP } from 'node:net';

@@ -2,14 +2,15 @@
  * The subcommands that inspect or change a running cluster: `members list`, `transfer`, `upgrade` and
  * `snapshot`. Most fetch every node's status (one `NodeAnswer` each), and then send a request to the admin
  * API. There is also `stop`, which only explains how to stop nodes.
- */
-/*
- * To add a subcommand, follow `snapshotCommand`:
- * 1. Declare it in `buildProgram` (`commands.ts`) with `CONFIG_OPTION` and `ASK_OPTION`, and import its code
- *    lazily, so that others start quickly.
- * 2. Use `queryCluster` for the nodes' status and `runRequest` for a route. Print with `printLines`, return
- *    an `EXIT` code, and throw a `CliError` with the fix.
- * 3. Build its text in a pure function such as `renderStatus`, and run `npm run reference`.
+ *
+ * To add a subcommand, follow `transferCommand`:
+ * 1. Declare it in `buildProgram` (`cli/commands.ts`) with `CONFIG_OPTION` and `ASK_OPTION`, and import its
+ *    code lazily, so that others start quickly.
+ * 2. Name it in `HELP_GROUPS`, in the same file, which gives it its place in `conclave help`.
+ * 3. Use `queryCluster` for the nodes' status, and `runRequest` for a route that changes something. Print
+ *    with `printLines`, return an `EXIT` code, and throw a `CliError` with the fix.
+ * 4. Build a longer text in a pure function such as `renderMembers`, and test that without a cluster.
+ * 5. Run `npm run reference`, and add the subcommand to CHANGELOG.md.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { configFilePath, loadConfig } from '../../config/load-config.ts';

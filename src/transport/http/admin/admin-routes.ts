@@ -3,11 +3,17 @@
  * membership and limits, and the neighboring `…-routes.ts` files implement the rest.
  * "Chat rules" are the versioned code that decides commands. A cluster gains features when `conclave upgrade`
  * raises its version of them.
+ *
  * To add a route, follow `GET /limits`:
  * 1. Declare who may use it with `admits`, or the node won't start.
- * 2. Add it to docs/reference/http-api.md, which a test compares with the routes.
- * 3. Add what it needs from the node to `AdminSource`, which `node/start-node.ts` implements.
- * 4. Validate a body with zod. Respond to a change with `send`, and to a read with an object.
+ * 2. Add what it needs from the node to `AdminSource`, which `node/route-sources.ts` implements. Use it only
+ *    inside the handler, because tests list the routes without a node.
+ * 3. Validate a body with zod. Respond to a change with `send`, and to a read with an object.
+ * 4. List it in docs/reference/http-api.md, under the heading for who may use it, and with an example of its
+ *    body. A test compares that page with the routes.
+ * 5. Give it a step in `HTTP_STEPS` (`test/end-to-end/worst-case/steps.ts`), which checks that it cannot
+ *    stall a node.
+ * 6. Test it with `adminSourceWith`, a stub of the node, and add it to CHANGELOG.md.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';

@@ -16,7 +16,7 @@ import type { OperatorCommand } from '../../../chat/operator/index.ts';
 import type { PeopleViews } from '../../../chat/views/people-views.ts';
 import type { ImportSource } from './import-routes.ts';
 
-/** What the admin routes need from the node. `node/start-node.ts` implements it. */
+/** What the admin routes need from the node. `node/route-sources.ts` implements it. */
 export interface AdminSource {
   /** Runs or refuses an admin request. Calls back once. */
   administer(request: AdminRequest, done: AdminDone): void;
