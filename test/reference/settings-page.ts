@@ -69,7 +69,7 @@ function sharedSettings(): readonly string[] {
 
 function chatLimits(): readonly string[] {
   // A new cluster takes its limits from the file, where that has a key for them.
-  const defaults: Readonly<Record<string, number>> = {
+  const defaults: Readonly<Record<string, number | undefined>> = {
     ...DEFAULT_CONVERSATION_LIMITS,
     ...shownFileLimits(DEFAULT_LIMITS),
     ...LimitsSchema.parse({}),
