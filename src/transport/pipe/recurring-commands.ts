@@ -9,7 +9,8 @@
  * 2. Add a getter like `hasDepartures` to a view in `chat/views`, and list it in
  *    `test/chat/privacy/view-calls.ts`. It must be false under rules that lack the command.
  * 3. Add an entry to `RECURRING_COMMANDS`. Take `every-second`, unless you need another occasion.
- * 4. Test when it is submitted in `test/transport/pipe/recurring-commands.test.ts`.
+ * 4. In `test/transport/pipe/recurring-commands.test.ts`, add the getter to the views of `FakeNode`, and test
+ *    when the command is submitted.
  */
 
 import type { CommandBody } from '../../chat/commands/index.ts';
