@@ -1,5 +1,5 @@
 /*
- * Every setting declares its scope, which says how a change takes effect. `scope.ts` explains the four scopes.
+ * Every setting declares its scope, which says how a change takes effect. `scope.ts` explains the scopes.
  * `strangers` is the configuration's group of abuse limits.
  */
 

@@ -29,7 +29,7 @@ type Occasion = 'every-tick' | 'every-second' | 'with-upkeep';
 interface RecurringCommand {
   readonly body: CommandBody;
   readonly occasion: Occasion;
-  /** Whether the command is of any use in this state. This is asked on every occasion, so it must be cheap. */
+  /** Whether the command is of any use in this state. It is asked on every occasion, so keep it cheap. */
   readonly isActive: (views: ChatViews) => boolean;
   /** The pause after each check of an active command, whether or not it was submitted. None by default. */
   readonly pauseMs?: number;
