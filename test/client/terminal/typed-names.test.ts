@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { ClientReply } from '../../../src/client/client-types.ts';
 import { withAddresses } from '../../../src/client/terminal/typed-names.ts';
-import { Team } from '../../transport/pipe/version-6/team.ts';
+import { Team } from '../../transport/pipe/team.ts';
 
 const team = new Team();
 team.ann.send('create|#sales', 'create|#Sales Leads|name=#leads', 'create|#Büro Süd|name=#sued');

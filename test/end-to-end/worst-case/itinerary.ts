@@ -2,13 +2,13 @@
 
 import { EXTERNAL_SERVICE_STEPS } from './external-service-steps.ts';
 import { HTTP_STEPS, IRC_STEPS, PIPE_STEPS, type Step } from './steps.ts';
-import { DELETION_STEPS, VERSION_6_STEPS } from './version-6-steps.ts';
+import { DELETION_STEPS, VERSION_6_STEPS } from './message-and-profile-steps.ts';
 import {
   ADMINISTRATION_STEPS,
   DELETION_BY_DATE_STEPS,
   FIRST_ADMINISTRATION_STEPS,
   VERSION_7_STEPS,
-} from './version-7-steps.ts';
+} from './token-api-steps.ts';
 
 type TitledStep = readonly [title: string, step: Step];
 

@@ -17,7 +17,7 @@ import { ImportAndEmailChecks } from './import-and-email-checks.ts';
 import { firstTextOf } from './reference-reply.ts';
 import { sameResult } from './same-result.ts';
 import { checkRoles } from './reference-administrators.ts';
-import { Version6Checks } from './version-6-checks.ts';
+import { Version6Checks } from './account-record-checks.ts';
 
 /** One item that every replica must apply, in log order. */
 export type Executed =

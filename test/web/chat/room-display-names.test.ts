@@ -13,7 +13,7 @@ import { roomLinker } from '../../../src/web/chat/model/room-links.ts';
 import { readSlashCommand } from '../../../src/web/chat/model/slash-commands.ts';
 import { partialWordAt } from '../../../src/web/chat/composer/completion.tsx';
 import { displayNameText } from '../../../src/web/chat/i18n/room-events.ts';
-import { Team } from '../../transport/pipe/version-6/team.ts';
+import { Team } from '../../transport/pipe/team.ts';
 
 /** Each room's name and display name ('' for none). */
 const ROOMS = { '#buro': 'Büro', '#buro-sud': 'Büro Süd', '#room': '日本語', '#c': 'C++ (alt)', '#den': '' };

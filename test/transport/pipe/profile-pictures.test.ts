@@ -11,15 +11,15 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { runView } from '../../../../src/base/run-view.ts';
-import { messageId } from '../../../../src/chat/ids.ts';
-import type { OperatorCommand } from '../../../../src/chat/operator/index.ts';
-import { endOfQuietHours } from '../../../../src/chat/text/quiet-hours.ts';
-import { readPerson } from '../../../../src/client/people.ts';
-import { readMember } from '../../../../src/client/rooms.ts';
-import { exportPage } from '../../../../src/transport/http/admin/person-export.ts';
-import { n1, chatWithNextRules } from '../../../chat/harness.ts';
-import type { SimulatedConnection } from '../pipe-harness.ts';
+import { runView } from '../../../src/base/run-view.ts';
+import { messageId } from '../../../src/chat/ids.ts';
+import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
+import { endOfQuietHours } from '../../../src/chat/text/quiet-hours.ts';
+import { readPerson } from '../../../src/client/people.ts';
+import { readMember } from '../../../src/client/rooms.ts';
+import { exportPage } from '../../../src/transport/http/admin/person-export.ts';
+import { n1, chatWithNextRules } from '../../chat/harness.ts';
+import type { SimulatedConnection } from './pipe-harness.ts';
 import { Team } from './team.ts';
 
 /** Ann's profile as `viewer` sees it. */

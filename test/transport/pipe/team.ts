@@ -1,9 +1,9 @@
-import type { Upload } from '../../../../src/uploads/upload.ts';
-import type { ChatLimits } from '../../../../src/chat/state/records.ts';
-import type { FileService } from '../../../../src/transport/pipe/files.ts';
-import { copyOf } from '../../../chat/snapshot/snapshot-helpers.ts';
-import { RULES } from '../../../../src/chat/versions.ts';
-import { PipeHarness, type SimulatedConnection } from '../pipe-harness.ts';
+import type { Upload } from '../../../src/uploads/upload.ts';
+import type { ChatLimits } from '../../../src/chat/state/records.ts';
+import type { FileService } from '../../../src/transport/pipe/files.ts';
+import { copyOf } from '../../chat/snapshot/snapshot-helpers.ts';
+import { RULES } from '../../../src/chat/versions.ts';
+import { PipeHarness, type SimulatedConnection } from './pipe-harness.ts';
 
 /** A test chat under a given version of the rules, with ann, ben and cleo in #hall on plain connections. */
 export class Team {

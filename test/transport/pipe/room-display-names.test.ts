@@ -12,12 +12,12 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { encodeGenesis } from '../../../../src/chat/command-codec.ts';
+import { encodeGenesis } from '../../../src/chat/command-codec.ts';
 import {
   DEFAULT_CONVERSATION_LIMITS,
   type ConversationLimits,
-} from '../../../../src/chat/state/conversation.ts';
-import { readChat, readOutsider, readRoom } from '../../../../src/client/rooms.ts';
+} from '../../../src/chat/state/conversation.ts';
+import { readChat, readOutsider, readRoom } from '../../../src/client/rooms.ts';
 import { Team } from './team.ts';
 
 function teamWithLimits(version: number, limits: Partial<ConversationLimits>): Team {

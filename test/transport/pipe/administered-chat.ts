@@ -1,8 +1,8 @@
-import type { OperatorCommand } from '../../../../src/chat/operator/index.ts';
-import type { ChatResult } from '../../../../src/chat/state/result.ts';
-import { RULES, type Rules } from '../../../../src/chat/versions.ts';
-import { AccountMail, type Email } from '../../../../src/transport/mail/mail.ts';
-import { PipeHarness } from '../pipe-harness.ts';
+import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
+import type { ChatResult } from '../../../src/chat/state/result.ts';
+import { RULES, type Rules } from '../../../src/chat/versions.ts';
+import { AccountMail, type Email } from '../../../src/transport/mail/mail.ts';
+import { PipeHarness } from './pipe-harness.ts';
 
 export const APP_PASSWORD = 'a-code-that-nobody-can-guess';
 export const SITE = 'https://chat.example.com';

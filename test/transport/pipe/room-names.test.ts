@@ -2,7 +2,7 @@
 
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { randomRuns } from '../../../support/test-depth.ts';
+import { randomRuns } from '../../support/test-depth.ts';
 import { Team } from './team.ts';
 
 function teamWith(...rooms: readonly string[]): Team {

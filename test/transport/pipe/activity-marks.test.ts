@@ -15,10 +15,10 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { runView } from '../../../../src/base/run-view.ts';
-import { messageId } from '../../../../src/chat/ids.ts';
-import { FLAG } from '../../../../src/chat/state/messages/message-codec.ts';
-import { parseConversationLine } from '../../../../src/client/server-line.ts';
+import { runView } from '../../../src/base/run-view.ts';
+import { messageId } from '../../../src/chat/ids.ts';
+import { FLAG } from '../../../src/chat/state/messages/message-codec.ts';
+import { parseConversationLine } from '../../../src/client/server-line.ts';
 import { Team } from './team.ts';
 
 /** ann has posted in #hall, and everyone has read it. */

@@ -1,13 +1,13 @@
 /* The rules of webhooks with several rooms, and of posts with a room, a thread or files. */
 
 import { describe, expect, it } from 'vitest';
-import { accountIndex, type MessageId } from '../../../../src/chat/ids.ts';
-import type { OperatorCommand } from '../../../../src/chat/operator/index.ts';
-import { MAX_HOOK_ROOMS } from '../../../../src/chat/rules/hooks.ts';
-import type { ChatResult } from '../../../../src/chat/state/result.ts';
-import { hookKeyOf } from '../../../../src/transport/pipe/secret-hashes.ts';
-import type { ExternalCommand } from '../../../../src/transport/pipe/submissions.ts';
-import { Team } from '../version-6/team.ts';
+import { accountIndex, type MessageId } from '../../../src/chat/ids.ts';
+import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
+import { MAX_HOOK_ROOMS } from '../../../src/chat/rules/hooks.ts';
+import type { ChatResult } from '../../../src/chat/state/result.ts';
+import { hookKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
+import type { ExternalCommand } from '../../../src/transport/pipe/submissions.ts';
+import { Team } from './team.ts';
 
 const CODE = 'a-code-that-nobody-guesses';
 const NEW_CODE = 'another-code-of-its-own';

@@ -13,7 +13,7 @@ import { randomRuns } from '../../support/test-depth.ts';
 import { applyStep, TIGHT_LIMITS } from '../random-log.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 import { checkConversations } from './conversation-invariants.ts';
-import { withVersion5Commands } from './random-version-5.ts';
+import { withVersion5Commands } from './random-groups-and-marks.ts';
 import { withRanks } from './random-ranks.ts';
 import { randomMetadataLog, ModelCheckedChat } from './random-conversations.ts';
 
