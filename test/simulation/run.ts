@@ -54,7 +54,7 @@ export function run(plan: Plan, listener: Listener | null = null): Outcome {
       lost: world.hosts.filter(({ health }) => health.lost !== null || health.isForeign).length,
       ...checker.census.counts,
       ...(plan.outside === true ? checker.reference.importAndEmail.counts : {}),
-      ...checker.reference.version6.counts,
+      ...checker.reference.accountRecords.counts,
     },
   };
 }

@@ -13,7 +13,7 @@ import { randomRuns } from '../../support/test-depth.ts';
 import { applyStep, TIGHT_LIMITS } from '../random-log.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 import { checkConversations } from './conversation-invariants.ts';
-import { withVersion5Commands } from './random-groups-and-marks.ts';
+import { withGroupsAndMarks } from './random-groups-and-marks.ts';
 import { withRanks } from './random-ranks.ts';
 import { randomMetadataLog, ModelCheckedChat } from './random-conversations.ts';
 
@@ -28,19 +28,21 @@ const LOOSE_LIMITS = {
   outstandingPerClient: 50,
 };
 
-const randomVersion5Log = withVersion5Commands(withRanks(randomMetadataLog));
+const randomLog = withGroupsAndMarks(withRanks(randomMetadataLog));
 
-describe('version 5 features on random logs', () => {
+describe('write permissions, group conversations, marks and purges on random logs', () => {
   it('match the reference model across an upgrade from version 4', () => {
     fc.assert(
-      fc.property(randomVersion5Log, fc.nat(60), (steps, splitAt) => {
+      fc.property(randomLog, fc.nat(60), (steps, splitAt) => {
         const run = new ModelCheckedChat(LOOSE_LIMITS, NEXT_RULES);
         run.upgradeTo(4);
+
         for (const [position, step] of steps.entries()) {
           if (position === splitAt) run.upgradeToVersion6();
           run.play([step]);
           if (position % 8 === 0) run.checker.compareViews();
         }
+
         run.checker.compareViews();
       }),
       { numRuns: randomRuns(25) },
@@ -49,17 +51,20 @@ describe('version 5 features on random logs', () => {
 
   it('survive a snapshot, after which both replicas stay identical', () => {
     fc.assert(
-      fc.property(randomVersion5Log, fc.nat(300), (steps, splitAt) => {
+      fc.property(randomLog, fc.nat(300), (steps, splitAt) => {
         const run = new ModelCheckedChat(LOOSE_LIMITS, NEXT_RULES);
         run.upgradeTo(5);
         run.play(steps.slice(0, splitAt));
         const { machine } = run.chat;
         expect(machine.recomputeHash()).toBe(machine.stateHash());
         expect(recomputeBytes(machine.freeze())).toBe(machine.memoryUse().usedBytes);
+
         const restored = run.chat.withMachine(copyOf(machine, NEXT_RULES));
         expect(restored.machine.stateHash()).toBe(machine.stateHash());
+
         const stepsBeforeSnapshot = run.steps.length;
         run.play(steps.slice(splitAt));
+
         for (const step of run.steps.slice(stepsBeforeSnapshot)) applyStep(restored, step);
         expect(restored.machine.stateHash()).toBe(machine.stateHash());
         expect(machine.recomputeHash()).toBe(machine.stateHash());

@@ -130,9 +130,7 @@ const nodeCommand: fc.Arbitrary<RawStep> = fc
   .map((body) => ({ kind: 'command', connection: { node: n1, number: 0 }, number: null, body }));
 
 /** Interleaves these commands with the steps of another random log. */
-export const withVersion5Commands = (
-  log: fc.Arbitrary<readonly RawStep[]>,
-): fc.Arbitrary<readonly RawStep[]> =>
+export const withGroupsAndMarks = (log: fc.Arbitrary<readonly RawStep[]>): fc.Arbitrary<readonly RawStep[]> =>
   fc
     .tuple(
       log,

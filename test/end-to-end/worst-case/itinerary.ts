@@ -1,14 +1,12 @@
 /* Lists the steps of the walk (walk.ts) in order. Later steps depend on what earlier ones leave behind. */
 
+import { ADMINISTRATION_STEPS, FIRST_ADMINISTRATION_STEPS } from './administration-steps.ts';
+import { COUNT_BY_DATE_STEPS, DELETION_BY_DATE_STEPS, DELETION_STEPS } from './deletion-steps.ts';
 import { EXTERNAL_SERVICE_STEPS } from './external-service-steps.ts';
+import { IMPORT_EXPORT_STEPS } from './import-export-steps.ts';
+import { MESSAGE_AND_PROFILE_STEPS } from './message-and-profile-steps.ts';
 import { HTTP_STEPS, IRC_STEPS, PIPE_STEPS, type Step } from './steps.ts';
-import { DELETION_STEPS, VERSION_6_STEPS } from './message-and-profile-steps.ts';
-import {
-  ADMINISTRATION_STEPS,
-  DELETION_BY_DATE_STEPS,
-  FIRST_ADMINISTRATION_STEPS,
-  VERSION_7_STEPS,
-} from './token-api-steps.ts';
+import { TOKEN_API_STEPS } from './token-api-steps.ts';
 
 type TitledStep = readonly [title: string, step: Step];
 
@@ -30,8 +28,10 @@ export const ITINERARY: readonly TitledStep[] = [
   // commands.
   ['IRC login', IRC_LOGIN],
   ...pipeSteps.slice(3),
-  ...Object.entries(VERSION_6_STEPS),
-  ...Object.entries(VERSION_7_STEPS),
+  ...Object.entries(MESSAGE_AND_PROFILE_STEPS),
+  ...Object.entries(IMPORT_EXPORT_STEPS),
+  ...Object.entries(TOKEN_API_STEPS),
+  ...Object.entries(COUNT_BY_DATE_STEPS),
   ...Object.entries(IRC_STEPS).map(([word, lines]): TitledStep => [`IRC ${word}`, ircStep(word, lines)]),
   ...Object.entries(HTTP_STEPS),
   ...externalSteps.slice(0, 1),

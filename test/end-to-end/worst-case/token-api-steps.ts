@@ -1,21 +1,19 @@
-/* Worst-case steps (see walk.ts) for the commands and routes of rules version 7. */
+/*
+ * Worst-case steps (see walk.ts) for a webhook with many rooms, and for the APIs of Slack and Mattermost.
+ */
 
 import { MAX_FILES } from '../../../src/chat/commands/files.ts';
 import { MAX_HOOK_ROOMS } from '../../../src/chat/rules/hooks.ts';
-import { botOf } from '../../../src/chat/state/settings-and-hooks.ts';
-import { until } from '../../support/until.ts';
-import { FEW, OK, asDevice, randomCode, request, victim, type Attempt, type Step } from './steps.ts';
-import { hookCode, longText, person, times } from './worst-chat.ts';
+import { FEW, OK, asDevice, randomCode, request, type Attempt, type Step } from './steps.ts';
+import { hookCode, longText, times } from './worst-chat.ts';
 
 const JSON_TYPE = 'application/json';
 const BOUNDARY = 'boundary';
 const MULTIPART_TYPE = `multipart/form-data; boundary=${BOUNDARY}`;
 const SLACK_OK = /^200 \{"ok":true/;
-/** A day after all prepared messages, and before those that the steps send. */
-const DAY = '2020-01-01';
 
 /** Each actor creates one webhook, whose first room is #big. */
-const hookName = ({ round }: Attempt): string => `wide${round}`;
+export const hookName = ({ round }: Attempt): string => `wide${round}`;
 const tokenOf = ({ round }: Attempt): string => hookCode(-2, round);
 const hookRoom = (at: number, { round }: Attempt): string =>
   at === 0 ? '#big' : `#room${round * MAX_HOOK_ROOMS + at}`;
@@ -101,7 +99,7 @@ async function postFilesToThread(attempt: Attempt): Promise<string> {
 }
 
 /** In the order in which they run. They need the whole history, so they run before any limit is lowered. */
-export const VERSION_7_STEPS: Readonly<Record<string, Step>> = {
+export const TOKEN_API_STEPS: Readonly<Record<string, Step>> = {
   'a webhook with the most rooms': asDevice(
     MAX_HOOK_ROOMS,
     (at, attempt) => `hook|${hookRoom(at, attempt)}|${hookName(attempt)}|${tokenOf(attempt)}`,
@@ -123,96 +121,4 @@ export const VERSION_7_STEPS: Readonly<Record<string, Step>> = {
       request((attempt) => attempt.get(`/api/v4/${'a/'.repeat(4_000)}`, method), /^501 /, 20),
     ]),
   ),
-  'POST /messages/count': request(({ http }) => http('POST', '/messages/count', { before: DAY })),
-};
-
-const PASSWORD = 'the password of an administrator';
-/** The actors have no password, so they cannot be administrators. */
-const administrator = ({ round }: Attempt): string => `chief${round}`;
-
-/** A step that sends lines as an administrator. Only the reply to the last one counts. */
-const asAdministrator = (lines: (attempt: Attempt) => readonly string[]): Step => ({
-  async run(attempt) {
-    const replies = await attempt
-      .connect()
-      .send([`0|${administrator(attempt)}123|${PASSWORD}`, ...lines(attempt)]);
-    return replies.slice(-1);
-  },
-  expects: OK,
-});
-
-/** Extends a step, so that the owner of #big is banned while it runs. */
-const withoutOwner = ({ run, expects }: Step): Step => ({
-  async run(attempt) {
-    await attempt.http('POST', `/people/${person(0)}/ban`, {});
-    const replies = await run(attempt);
-    await attempt.http('POST', `/people/${person(0)}/unban`, {});
-    await attempt.http('POST', '/rooms/big/owner', { name: person(0) });
-    return replies;
-  },
-  expects,
-});
-
-/** These run once email is on, before another step uses up the password links that an address may request. */
-export const FIRST_ADMINISTRATION_STEPS: Readonly<Record<string, Step>> = {
-  'POST /people/:name/admin': request(async (attempt) => {
-    await attempt.connect().send([`1|${administrator(attempt)}|${PASSWORD}`]);
-    return attempt.http('POST', `/people/${administrator(attempt)}/admin`, {});
-  }),
-  "an administrator's password link": {
-    async run(attempt) {
-      const name = `locked${attempt.round}`;
-      await attempt.connect().send([`1|${name}|a password to forget`]);
-      await attempt.http('POST', `/people/${name}/address`, { mail: `${name}@example.com` });
-      return asAdministrator(() => [`admin|password-link|${name}`]).run(attempt);
-    },
-    expects: OK,
-  },
-};
-
-/** In the order in which they run. They need single sign-on (`EXTERNAL_SERVICE_STEPS`). */
-export const ADMINISTRATION_STEPS: Readonly<Record<string, Step>> = {
-  administration: withoutOwner(
-    asAdministrator(() =>
-      ['', '|invitations', '|webhooks', '|rooms', '|audit', '|members|#big'].map(
-        (it) => `administration${it}`,
-      ),
-    ),
-  ),
-  administer: asAdministrator((attempt) => [
-    `admin|ban|${victim(2, attempt)}|${'é'.repeat(200)}`,
-    `admin|unban|${victim(2, attempt)}`,
-  ]),
-  "an administrator's invitations": asAdministrator(() =>
-    times(20, () => `admin|invite|${randomCode().replaceAll(/[-_]/g, 'x')}|${'é'.repeat(200)}`),
-  ),
-  "an administrator's choice of an owner": withoutOwner(
-    asAdministrator(() => [`admin|owner|#big|${person(1)}`]),
-  ),
-  "deleting a webhook's first room": asAdministrator((attempt) => [`admin|unhook|#big|${hookName(attempt)}`]),
-  'deleting the bot of a webhook with the most rooms': request((attempt) =>
-    attempt.http('DELETE', `/people/${botOf(hookName(attempt))}`),
-  ),
-  'POST /rooms/:room/owner': request(({ http, number }) =>
-    http('POST', '/rooms/big/owner', { name: person(1 + number) }),
-  ),
-  'GET /login/unlinked': request(({ http }) => http('GET', '/login/unlinked')),
-  'POST /login/required': request(({ http }) => http('POST', '/login/required', { required: 'on' })),
-  'DELETE /people/:name/admin': request((it) => it.http('DELETE', `/people/${administrator(it)}/admin`)),
-};
-
-/** This runs last, because it deletes all prepared messages. */
-export const DELETION_BY_DATE_STEPS: Readonly<Record<string, Step>> = {
-  'POST /messages/delete': {
-    async run({ http, device }) {
-      const hasOldMessage = async (): Promise<boolean> =>
-        (await device.lines(`history|${person(2_999)}`)).some((line) => line.endsWith('hello'));
-      if (!(await hasOldMessage())) return ['The prepared messages are gone already.'];
-      const reply = await http('POST', '/messages/delete', { before: DAY });
-      await until('the old message is deleted', async () => !(await hasOldMessage()));
-      return [reply];
-    },
-    expects: /^200 /,
-    isPaced: true,
-  },
 };

@@ -7,10 +7,10 @@ import { BrokenInvariant } from '../invariants/invariant.ts';
 const CHECKED = /^(files?|post|answer|picture|activity-read|mute|invitation|register|delete|operate)$/;
 
 /**
- * Checks the parts of version 6 of the rules that the reference model leaves to the machine: pictures, marks
- * in Activity, and users' invitations.
+ * Checks the records of accounts that the reference model leaves to the machine: pictures, marks in
+ * Activity, and users' invitations. They exist from version 6 of the rules.
  */
-export class Version6Checks {
+export class AccountRecordChecks {
   /** How often each feature was used successfully. */
   readonly counts: Record<string, number> = {};
   readonly #machine: ChatMachine;
@@ -25,12 +25,14 @@ export class Version6Checks {
     const isDone =
       ['done', 'sent', 'noted'].includes(result.kind) || (result.kind === 'ordered' && result.count > 0);
     const feature = isDone ? featureOf(body) : null;
+
     if (feature !== null) this.counts[feature] = (this.counts[feature] ?? 0) + 1;
     if (CHECKED.test(body.kind)) this.#check();
   }
 
   #check(): void {
     const [people, files] = [this.#machine.people()!, this.#machine.files()!];
+
     const everybody = Array.from(this.#machine.exportViews().people(), ({ account }) => people.at(account)!);
     for (const { account, name, activityMarks } of everybody) {
       const [before, now] = [this.#readMarks.get(account) ?? 0, activityMarks?.readUpTo ?? 0];

@@ -17,7 +17,7 @@ import { ImportAndEmailChecks } from './import-and-email-checks.ts';
 import { firstTextOf } from './reference-reply.ts';
 import { sameResult } from './same-result.ts';
 import { checkRoles } from './reference-administrators.ts';
-import { Version6Checks } from './account-record-checks.ts';
+import { AccountRecordChecks } from './account-record-checks.ts';
 
 /** One item that every replica must apply, in log order. */
 export type Executed =
@@ -89,7 +89,7 @@ export class ReferenceLog {
   behaviour = 1;
   readonly #sessions = new Map<string, RefNodeSession>();
   readonly importAndEmail: ImportAndEmailChecks;
-  readonly version6: Version6Checks;
+  readonly accountRecords: AccountRecordChecks;
   readonly #second: 'rooms' | 'made-up';
   readonly #machine: ChatMachine;
 
@@ -101,7 +101,7 @@ export class ReferenceLog {
     this.#second = second;
     this.#machine = new ChatMachine(second === 'rooms' ? RELEASE_WITH_ROOMS : NEXT_RELEASE);
     this.importAndEmail = new ImportAndEmailChecks(this.#machine);
-    this.version6 = new Version6Checks(this.#machine);
+    this.accountRecords = new AccountRecordChecks(this.#machine);
   }
 
   take(entry: Entry): void {
@@ -229,7 +229,7 @@ export class ReferenceLog {
     const expected = this.#applyToModel(node, command, clusterTimeMs, machineResult);
     checkResult?.(machineResult);
     if (this.chat !== null) this.importAndEmail.afterCommand(this.chat.state);
-    if (command !== null && this.behaviour > 5) this.version6.after(command.body, machineResult);
+    if (command !== null && this.behaviour > 5) this.accountRecords.after(command.body, machineResult);
     if (command?.body.kind === 'operate' && this.chat !== null) checkRoles(this.chat.state, this.#machine);
     if (!sameResult(expected, machineResult))
       throw new BrokenInvariant(

@@ -29,6 +29,7 @@ export class AdministeredChat {
         throw new Error(why);
       },
     });
+
     const sso = {
       verifyLoginTicket: (name: string) => ({
         company: name.padEnd(32, '0'),
@@ -37,6 +38,7 @@ export class AdministeredChat {
         displayName: '',
       }),
     };
+
     const extras = { accountMail, sso };
     this.harness = new PipeHarness({ freeGuesses: Infinity }, {}, rules, undefined, undefined, extras);
     for (const name of names) this.open(name, `1|${name}|secret`);
@@ -68,11 +70,13 @@ export class AdministeredChat {
     return result?.kind === 'refused' ? result.why : `${result?.kind}`;
   }
 
+  /** Configures a mail server. Sent emails collect in `emails`. */
   turnOnEmail(): void {
     const server = { server: 'smtp://mail.example.com', from: 'chat@example.com', user: '', password: '' };
     this.operate({ kind: 'mail', mail: 'on', ...server });
   }
 
+  /** Configures a provider for single sign-on, or removes it with `off`. */
   turnOnSso(login: 'on' | 'off' = 'on'): void {
     const provider = { issuer: 'https://login.example.com', client: 'chat', secret: 's', name: 'Example' };
     this.operate({ kind: 'login', login, ...provider, only: '', mail: 'verified', days: 30 });

@@ -1,24 +1,19 @@
 /*
- * Profile features of version 6 of the chat rules. `picture|ID` sets an upload as the profile picture. The
- * simulated time is 2026-01-31 12:00 UTC.
+ * `picture|ID` sets an upload as the profile picture, and `picture|` removes it.
  *
  * `Team(version)` is a simulated chat in which ann (the owner), ben and cleo are in #hall. `request` returns
  * the lines of a reply, and `outcome` only the last, as `code|text`. `restored()` is the state after a round
  * trip through a snapshot. `device` logs in a client that is pushed all of its account's conversations.
  *
- * In the chat's line protocol (the "pipe protocol"), `3|to|text` sends a message and `5|id` deletes an
- * account. An account's ID is its name followed by `123`.
+ * `3|to|text` sends a message and `5|id` deletes an account. An account's ID is its name followed by `123`.
  */
 
 import { describe, expect, it } from 'vitest';
 import { runView } from '../../../src/base/run-view.ts';
 import { messageId } from '../../../src/chat/ids.ts';
-import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
-import { endOfQuietHours } from '../../../src/chat/text/quiet-hours.ts';
 import { readPerson } from '../../../src/client/people.ts';
 import { readMember } from '../../../src/client/rooms.ts';
 import { exportPage } from '../../../src/transport/http/admin/person-export.ts';
-import { n1, chatWithNextRules } from '../../chat/harness.ts';
 import type { SimulatedConnection } from './pipe-harness.ts';
 import { Team } from './team.ts';
 
@@ -26,87 +21,19 @@ import { Team } from './team.ts';
 const profileOfAnn = (team: Team, viewer: SimulatedConnection = team.ben) =>
   readPerson(team.request(viewer, 'people|@ann')[0] ?? '');
 
-describe('status with an expiry time', () => {
-  it('shows the status and its expiry time until it expires', () => {
-    const team = new Team();
-    team.ann.send('profile|status|at lunch', 'profile|until|2026-01-31T13:00Z');
-    expect(profileOfAnn(team)).toMatchObject({ status: 'at lunch', statusUntil: '2026-01-31T13:00:00.000Z' });
-    team.ann.send('profile|until|2026-01-31T11:00Z');
-    expect(profileOfAnn(team).status).toBe('');
-    expect(profileOfAnn(team).statusUntil).toBeUndefined();
-  });
-
-  it('does not apply the expiry time to the next status', () => {
-    const team = new Team();
-    team.ann.send('profile|status|at lunch', 'profile|until|2026-01-31T11:00Z', 'profile|status|working');
-    expect(profileOfAnn(team).status).toBe('working');
-  });
-});
-
-describe('quiet hours', () => {
-  const NIGHT = '22:00-07:00 Europe/Berlin';
-
-  it.each([
-    [NIGHT, '2026-01-31T20:59:59Z', null],
-    [NIGHT, '2026-01-31T21:00:00Z', '2026-02-01T06:00Z'],
-    [NIGHT, '2026-02-01T05:59:59Z', '2026-02-01T06:00Z'],
-    [NIGHT, '2026-02-01T06:00:00Z', null],
-    // The nights in which daylight saving time begins and ends.
-    [NIGHT, '2026-03-28T22:00:00Z', '2026-03-29T05:00Z'],
-    [NIGHT, '2026-10-24T22:00:00Z', '2026-10-25T06:00Z'],
-    ['12:00-12:30 Asia/Kolkata', '2026-01-31T06:40:10Z', '2026-01-31T07:00Z'],
-    ['00:00-23:30 UTC', '2026-01-31T00:10:00Z', '2026-01-31T23:30Z'],
-    ['00:00-23:30 UTC', '2026-01-31T23:20:00Z', '2026-01-31T23:30Z'],
-    ['00:00-23:00 Mars/Olympus', '2026-01-31T12:00:00Z', null],
-  ])('endOfQuietHours(%s) at %s is %s', (hours, time, end) => {
-    expect(endOfQuietHours(hours, Date.parse(time))).toBe(end === null ? 0 : Date.parse(end));
-  });
-
-  it('delays notifications, and shows the hours only to their owner', () => {
-    const team = new Team();
-    expect(team.ann.send(`profile|hours|${NIGHT}`)).toEqual([`[your quiet hours are ${NIGHT}]`]);
-    const untilMs = team
-      .restored()
-      .integrations()
-      ?.quietUntilMs(team.account('ann'), Date.parse('2026-01-31T23:00Z'));
-    expect(untilMs).toBe(Date.parse('2026-02-01T06:00Z'));
-    expect([profileOfAnn(team, team.ann).quietHours, profileOfAnn(team).quietHours]).toEqual([
-      NIGHT,
-      undefined,
-    ]);
-    team.ann.send('profile|hours|');
-    expect(profileOfAnn(team, team.ann).quietHours).toBeUndefined();
-  });
-
-  it.each(['22:00-07:00', '24:00-07:00 UTC', '07:00-07:00 UTC', '22:00-07:00 Mars/Olympus'])(
-    'rejects %s',
-    (hours) => {
-      const team = new Team();
-      expect(team.outcome(team.ann, `profile|hours|${hours}`)).toMatch(/^invalid.*quiet hours are/);
-    },
-  );
-
-  it.each([`hours|${NIGHT}`, 'hours|never', 'until|2026-12-21', 'until|never'])(
-    'rejects profile|%s under version 5',
-    (rest) => {
-      const team = new Team(5);
-      expect(team.outcome(team.ann, `profile|${rest}`)).toContain(
-        'profile takes name, status, away, bot or quiet',
-      );
-    },
-  );
-});
-
 describe('profile picture', () => {
   it('appears in profiles and member lists, and its file survives a snapshot', () => {
     const team = new Team();
     const { device } = team.device('ben');
     team.request(device, 'who|on', '2');
     const id = team.upload('ann');
+
     expect(team.outcome(team.ann, `picture|${id}`)).toBe('ok|[your picture is set]');
+
     expect(device.read()).toContain('!profile|ann');
     expect(profileOfAnn(team).picture).toBe(id);
     expect(readMember(team.request(team.ben, 'members|#hall')[0] ?? '').picture).toBe(id);
+
     const files = team.restored().files();
     expect([...(files?.all() ?? [])]).toEqual([files?.find(id)]);
     expect(files?.find(id)?.name).toBe('picture');
@@ -120,8 +47,10 @@ describe('profile picture', () => {
     team.request(team.ben, `picture|${third}`);
     // `takeChanges` returns the files added and removed since its last call. Discard the earlier ones.
     files.takeChanges();
+
     team.request(team.ann, `picture|${second}`);
     expect(files.takeChanges()).toEqual({ kind: 'some', added: [second], removed: [first] });
+
     team.request(team.ann, 'picture|');
     team.request(team.ben, '5|ben123');
     expect(files.takeChanges()).toEqual({ kind: 'some', added: [], removed: [second, third] });
@@ -138,8 +67,10 @@ describe('profile picture', () => {
     );
     const id = team.upload('ann');
     team.request(team.ann, `picture|${id}`);
+
     for (let at = 0; at < 3; at += 1)
       team.request(team.ann, `file|#hall|${team.upload('ann', { bytes: 200_000 })}|`);
+
     expect(team.machine.files()?.count).toBe(2);
     expect(team.machine.files()?.find(id)).not.toBeNull();
     expect(team.outcome(team.ben, `picture|${team.upload('ben')}`)).toMatch(/^full/);
@@ -168,9 +99,11 @@ describe('profile picture', () => {
     team.request(team.ann, `picture|${id}`);
     const files = team.machine.files()!;
     files.takeChanges();
+
     for (const _ of ['first', 'repeated'])
       team.chat.n1.service.nodeCommands.operate('root', { kind: 'remove-picture', name: 'ann' }, () => {});
     team.chat.settle();
+
     expect(profileOfAnn(team).picture).toBeUndefined();
     expect(files.takeChanges()).toEqual({ kind: 'some', added: [], removed: [id] });
     expect(team.restored().people()?.auditLog).toMatchObject([{ what: 'remove-picture', subject: 'ann' }]);
@@ -181,6 +114,7 @@ describe('profile picture', () => {
     const id = team.upload('ann');
     team.request(team.ann, `picture|${id}`);
     const file = team.machine.files()!.find(id);
+
     // Import (`bring`) a message that claims the picture's file. It must arrive as plain text.
     const line = {
       by: 0,
@@ -197,6 +131,7 @@ describe('profile picture', () => {
       () => {},
     );
     team.chat.settle();
+
     expect([
       team.machine.exportViews().text(messageId(team.lastMessageId))?.text,
       team.machine.files()?.count,
@@ -209,8 +144,10 @@ describe('profile picture', () => {
     team.request(team.ann, `picture|${picture}`);
     team.ann.send('3|#hall|hello');
     team.ann.send(`mute|${team.lastMessageId}|yes`, 'profile|hours|22:00-07:00 UTC', 'profile|status|here');
+
     const person = team.machine.people()!.byName('ann')!;
     const { records } = await runView(exportPage(person, team.machine.conversations()!, [], 0));
+
     expect(records[0]).toMatchObject({
       picture,
       status: 'here',
@@ -224,36 +161,8 @@ describe('profile picture', () => {
     const [picture, sent] = [team.upload('ann'), team.upload('ann')];
     team.request(team.ann, `picture|${picture}`);
     team.request(team.ann, `file|#hall|${sent}|`);
+
     for (const line of [`picture|${picture}`, `picture|${sent}`, `file|#hall|${picture}|`])
       expect(team.outcome(team.ben, line), line).toMatch(/^conflict/);
-  });
-});
-
-describe('sign-up invitation from a user', () => {
-  function withInvitation() {
-    const chat = chatWithNextRules();
-    chat.createUser('ann');
-    const inviter = chat.machine.credentialById('ann123')!.account;
-    const operate = (command: OperatorCommand) =>
-      chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command });
-    operate({ kind: 'invite', key: 'k', uses: 1, forMs: 1_000, note: '', inviter });
-    const register = () =>
-      chat.do(chat.connect(), { kind: 'register', invitation: 'k', name: 'ben', passwordHash: null });
-    return { chat, inviter, operate, register };
-  }
-
-  it('records the inviter in the new account', () => {
-    const { chat, inviter, register } = withInvitation();
-    register();
-    expect(chat.machine.people()?.byName('ben')?.invitedBy).toBe(inviter);
-  });
-
-  it.each<OperatorCommand>([
-    { kind: 'ban', name: 'ann', note: '' },
-    { kind: 'delete', name: 'ann' },
-  ])('is invalid after the operator command $kind on the inviter', (command) => {
-    const { operate, register } = withInvitation();
-    operate(command);
-    expect(register()).toMatchObject({ why: 'no-invitation' });
   });
 });

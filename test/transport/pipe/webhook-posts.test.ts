@@ -1,4 +1,13 @@
-/* The rules of webhooks with several rooms, and of posts with a room, a thread or files. */
+/*
+ * The rules of webhooks with several rooms, and of posts with a room, a thread or files.
+ *
+ * `hook|room|name|code` creates a webhook, which posts as the bot `NAME-bot`. The code is its secret, and the
+ * chat stores only a hash of it, the key. A post that names no room goes to the webhook's first room.
+ *
+ * `Team(version)` is a simulated chat in which ann (the owner), ben and cleo are in #hall. `request` returns
+ * the lines of a reply, and `outcome` only the last, as `code|text`. `restored()` is the state after a round
+ * trip through a snapshot. `3|to|text` sends a message.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { accountIndex, type MessageId } from '../../../src/chat/ids.ts';
@@ -24,19 +33,21 @@ class HookTeam extends Team {
     this.ben.send('create|#den', 'join|#dev');
   }
 
+  /** The webhook `ci`, or null if it is deleted. */
   get hook() {
     return this.machine.integrations()!.hook(key);
   }
 
+  /** The names of the rooms that have a webhook, in alphabetical order. */
   get rooms(): readonly string[] {
     return this.machine.people()!.webhooks.map(({ room }) => room);
   }
 
+  /** The index by which a post names a room. Ben is in every room. */
   indexOf(room: string) {
-    return this.machine
-      .conversations()!
-      .conversationsOf(this.account('ben'))
-      .find((it) => this.machine.conversations()!.chat(this.account('ben'), it)?.name === room)!;
+    const conversations = this.machine.conversations()!;
+    const ben = this.account('ben');
+    return conversations.conversationsOf(ben).find((it) => conversations.chat(ben, it)?.name === room)!;
   }
 
   /** Returns the room that got the post, or the reason for the refusal. */
@@ -45,6 +56,7 @@ class HookTeam extends Team {
     const body = { kind: 'post', key, text: 'built', ...fields } as const;
     this.chat.n1.service.nodeCommands.submit(body, (_outcome, it) => (result = it));
     this.chat.settle();
+
     if (result?.kind === 'done') return result.subject;
     return result?.kind === 'refused' ? result.why : `${result?.kind}`;
   }
@@ -54,6 +66,7 @@ class HookTeam extends Team {
     this.chat.settle();
   }
 
+  /** The fields of a post with `count` files, and with the upload ticket that names their uploader. */
   files(count: number, uploader = this.hook!.bot.index): Post {
     const parts = Array.from({ length: count }, (_, i) => ({
       text: `file ${i}`,
@@ -62,11 +75,13 @@ class HookTeam extends Team {
     return { parts, ticket: { account: uploader, clusterMs: this.machine.files()!.ticketClusterMs ?? 0 } };
   }
 
+  /** The stored line with this message ID. */
   lineAt(id: number) {
     return this.machine.conversations()!.line(this.account('ben'), id as MessageId);
   }
 }
 
+/** The webhook `ci` serves #hall, which is its first room, and #dev. */
 function withTwoRooms(): HookTeam {
   const team = new HookTeam();
   team.ann.send(`hook|#dev|ci|${CODE}`);
@@ -78,6 +93,7 @@ describe('a webhook with several rooms', () => {
     const team = withTwoRooms();
     expect(team.rooms).toEqual(['#dev', '#hall']);
     expect([team.post(), team.post({ roomIndex: team.indexOf('#dev') })]).toEqual(['#hall', '#dev']);
+
     team.ann.send(`hook|#dev|ci|${CODE}`);
     expect(team.rooms).toEqual(['#dev', '#hall']);
   });
@@ -98,6 +114,7 @@ describe('a webhook with several rooms', () => {
     const team = new HookTeam();
     team.ann.send('join|#den');
     expect(team.outcome(team.ann, `hook|#den|ci|${CODE}`)).toMatch(/^denied/);
+
     team.operate({ kind: 'registration', registration: 'closed' });
     expect(team.outcome(team.ann, `hook|#dev|ci|${CODE}`)).toMatch(/^denied/);
     expect(team.rooms).toEqual(['#hall']);
@@ -109,6 +126,7 @@ describe('a webhook with several rooms', () => {
       [team.ann, team.ben, team.cleo][i % 3]!.send(`create|#r${i}`);
       team.operate({ kind: 'hook', room: `#r${i}`, name: 'ci', key });
     }
+
     expect(team.rooms).toHaveLength(MAX_HOOK_ROOMS);
     expect(team.outcome(team.ann, `hook|#dev|ci|${CODE}`)).toContain('100 rooms at most');
   });
@@ -122,7 +140,9 @@ describe('a webhook with several rooms', () => {
   it("gets a new code from its creator, and not from another room's operator", () => {
     const team = new HookTeam();
     team.operate({ kind: 'hook', room: '#den', name: 'ci', key });
+
     expect(team.outcome(team.ben, `hook|#den|ci|${NEW_CODE}`)).toMatch(DENIED);
+
     team.ann.send(`hook|#hall|ci|${NEW_CODE}`);
     expect(team.post()).toBe('no-hook');
     expect(team.post({ key: hookKeyOf(NEW_CODE), roomIndex: team.indexOf('#den') })).toBe('#den');
@@ -132,7 +152,7 @@ describe('a webhook with several rooms', () => {
     ['unhook', (team: HookTeam) => team.ann.send('unhook|#hall|ci')],
     ['the removal of its bot', (team: HookTeam) => team.ann.send('remove|#hall|ci-bot')],
     [
-      'the last user',
+      'the departure of the last user',
       (team: HookTeam) => [team.ann, team.ben, team.cleo].map((it) => it.send('leave|#hall')),
     ],
   ])('loses only its first room by %s, and then uses the room that was added next', (_, lose) => {
@@ -140,7 +160,9 @@ describe('a webhook with several rooms', () => {
     team.operate({ kind: 'hook', room: '#den', name: 'ci', key });
     team.ann.send(`hook|#dev|ci|${CODE}`);
     const hall = team.indexOf('#hall');
+
     lose(team);
+
     expect(team.rooms).toEqual(['#den', '#dev']);
     expect([team.post(), team.post({ roomIndex: hall })]).toEqual(['#den', 'no-room']);
     expect(team.restored().people()!.webhooks).toEqual(team.machine.people()!.webhooks);
@@ -150,6 +172,7 @@ describe('a webhook with several rooms', () => {
     const team = withTwoRooms();
     team.ann.send('unhook|#dev|ci');
     expect(team.rooms).toEqual(['#hall']);
+
     team.ann.send('unhook|#hall|ci');
     expect([team.hook, team.machine.integrations()!.hasAccount('ci-bot')]).toEqual([null, false]);
   });
@@ -163,7 +186,9 @@ describe('a webhook with several rooms', () => {
 
   it('shows each room only its own last use', () => {
     const team = withTwoRooms();
+
     team.post({ roomIndex: team.indexOf('#dev') });
+
     expect(team.request(team.ben, 'hooks|#hall')).not.toEqual(team.request(team.ben, 'hooks|#dev'));
     const used = team.machine.people()!.webhooks.map(({ room, usedMs }) => [room, usedMs > 0]);
     expect(used).toEqual([
@@ -175,6 +200,7 @@ describe('a webhook with several rooms', () => {
   it('has one rate limit for all rooms', () => {
     const team = withTwoRooms();
     const roomIndex = team.indexOf('#dev');
+    // 70 posts exceed the limit, although each room gets only half of them.
     const outcomes = Array.from({ length: 70 }, (_, i) => team.post(i % 2 === 0 ? {} : { roomIndex }));
     expect(outcomes).toContain('hook-busy');
   });
@@ -193,7 +219,9 @@ describe("a webhook's post", () => {
     const team = new HookTeam();
     team.post();
     const message = team.lastMessageId as MessageId;
+
     expect(team.post({ thread: { message, isBroadcast } })).toBe('#hall');
+
     const { kind, about, flags = 0 } = team.lineAt(message + 1)!;
     expect([kind, about, flags !== 0]).toEqual(['notice', message, !isBroadcast]);
   });
@@ -202,6 +230,7 @@ describe("a webhook's post", () => {
     const team = withTwoRooms();
     team.ben.send('3|#dev|a question');
     const thread = { message: team.lastMessageId as MessageId, isBroadcast: false };
+
     expect(team.post({ thread })).toBe('no-message');
     expect(team.post({ thread, roomIndex: team.indexOf('#dev') })).toBe('#dev');
   });

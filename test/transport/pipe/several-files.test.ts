@@ -1,0 +1,106 @@
+/*
+ * `files|target|IDs|caption` sends several uploads as one message, and `file|target|ID|caption` sends one.
+ * Activity is a user's list of mentions and thread replies.
+ *
+ * `Team(version)` is a simulated chat in which ann (the owner), ben and cleo are in #hall. `request` returns
+ * the lines of a reply, and `outcome` only the last, as `code|text`. `restored()` is the state after a round
+ * trip through a snapshot. `summary` is a room's line in a user's list of conversations. `device` logs in a
+ * client that is pushed all of its account's conversations.
+ *
+ * In `withPost()`, ann has sent the message with the ID `post`, and everyone has read it. `3|to|text` sends a
+ * message, and later messages have the IDs `post + 1`, `post + 2`, and so on. `kindsIn` returns the kind of
+ * each line with its flags, as in `text+thread`.
+ */
+
+import { describe, expect, it } from 'vitest';
+import { parseConversationLine } from '../../../src/client/server-line.ts';
+import { Team } from './team.ts';
+import { kindsIn, notificationText, withPost } from './team-post.ts';
+
+describe('several files in one message', () => {
+  /** Uploads `count` files as ben, and returns their IDs separated by commas. */
+  const uploads = (team: Team, count: number) =>
+    Array.from({ length: count }, () => team.upload('ben')).join();
+
+  it('stores one line per file, but counts and notifies once', () => {
+    const { team, post } = withPost();
+    const { device } = team.device('cleo', 'flags|on');
+    team.cleo.send('notify|#hall|all');
+
+    expect(team.request(team.ben, `files|#hall|${uploads(team, 3)}|the views`)[0]).toContain(
+      `id=${post + 1};`,
+    );
+
+    const lines = device
+      .read()
+      .flatMap((line) => (line.startsWith('@') ? [parseConversationLine(line.slice(1))] : []));
+    expect(lines.map((line) => [line?.id, line?.file?.caption, line?.file?.name, line?.isContinued])).toEqual(
+      [
+        [post + 1, 'the views', '1.png', undefined],
+        [post + 2, '', '2.png', true],
+        [post + 3, '', '3.png', true],
+      ],
+    );
+
+    expect(team.ann.read()).toHaveLength(3);
+    expect(team.summary(team.cleo)).toContain('unread=1');
+    expect([1, 2, 3].map((at) => notificationText(team, 'cleo', post + at) !== undefined)).toEqual([
+      true,
+      false,
+      false,
+    ]);
+    expect(team.restored().files()?.count).toBe(3);
+  });
+
+  it('sends files as a reply or comment, with one Activity entry for all of them', () => {
+    const { team, post } = withPost();
+    const { device } = team.device('cleo', 'flags|on');
+
+    team.request(team.ben, `files|comment=${post}|${uploads(team, 2)}|`);
+    team.request(team.ben, `files|reply=${post}|${uploads(team, 2)}|`);
+
+    expect(kindsIn(device.read())).toEqual([
+      'text+thread',
+      'text+thread+continued',
+      'text',
+      'text+continued',
+    ]);
+    expect(kindsIn(team.request(team.ann, 'activity'))).toHaveLength(2);
+  });
+
+  it('sends no file if any of them is rejected', () => {
+    const team = new Team(undefined, { mailboxMessages: 3 });
+    team.chat.createUser('dan').send('bye');
+    const sent = team.upload('ben');
+    team.request(team.ben, `file|#hall|${sent}|`);
+    const [fresh, before] = [team.upload('ben'), team.lastMessageId];
+
+    // In order: a file that was already sent, a duplicate, another user's upload, an oversized file, too many
+    // files, an invalid target, and more files than dan's mailbox holds.
+    const outcomes = [
+      `files|#hall|${fresh},${sent}|`,
+      `files|#hall|${fresh},${fresh}|`,
+      `files|#hall|${fresh},${team.upload('ann')}|`,
+      `files|#hall|${fresh},${team.upload('ben', { bytes: 2 ** 30 })}|`,
+      `files|#hall|${uploads(team, 11)}|`,
+      `files|thread=1|${fresh}|`,
+      `files|dan|${uploads(team, 4)}|`,
+    ].map((line) => team.outcome(team.ben, line).split('|')[0]);
+
+    expect(outcomes).toEqual(['conflict', 'conflict', 'not-found', 'invalid', 'invalid', 'invalid', 'full']);
+    expect(team.lastMessageId).toBe(before);
+
+    // Three files fit. `4|dan123` reads dan's mailbox.
+    expect(team.outcome(team.ben, `files|dan|${uploads(team, 3)}|`)).toMatch(/^ok/);
+    expect(team.chat.connect().send('4|dan123')).toHaveLength(4);
+  });
+
+  it('does not reveal that a private room exists', () => {
+    const team = new Team();
+    team.ann.send('create|#den|invited');
+
+    expect(team.outcome(team.ben, `files|#DEN|${uploads(team, 1)}|`)).toBe(
+      'not-found|[there is no room #DEN]',
+    );
+  });
+});
