@@ -4,7 +4,7 @@
 
 import { MAX_FILES } from '../../../src/chat/commands/files.ts';
 import { MAX_HOOK_ROOMS } from '../../../src/chat/rules/hooks.ts';
-import { FEW, OK, asDevice, randomCode, request, type Attempt, type Step } from './steps.ts';
+import { FEW, asDevice, randomCode, request, type Attempt, type Step } from './steps.ts';
 import { hookCode, longText, times } from './worst-chat.ts';
 
 const JSON_TYPE = 'application/json';
