@@ -12,8 +12,16 @@ describe('Deque', () => {
         for (const step of steps) {
           // A positive step pushes that many numbers to both the deque and the array. A negative one shifts
           // 900 from both, which may be more than they hold.
-          if (step >= 0) for (let n = 0; n < step; n += 1) array.push((deque.push(next), next++));
-          else for (let n = 0; n < 900; n += 1) expect(deque.shift()).toBe(array.shift());
+          if (step >= 0) {
+            for (let n = 0; n < step; n += 1) {
+              deque.push(next);
+              array.push(next);
+              next += 1;
+            }
+          } else {
+            for (let n = 0; n < 900; n += 1) expect(deque.shift()).toBe(array.shift());
+          }
+
           expect(deque.length).toBe(array.length);
           expect(deque.at(array.length - 1)).toBe(array.at(-1));
           expect(deque.at(-1)).toBeUndefined();

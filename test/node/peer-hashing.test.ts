@@ -36,7 +36,10 @@ class TwoNodes {
   respond = (body: string): Promise<string> => hashForPeer(this.peerPool, body);
   readonly remote = new PeerThreads({
     others: () => [n2],
-    send: (_node, body) => (this.sent.push(body), this.respond(body)),
+    send: (_node, body) => {
+      this.sent.push(body);
+      return this.respond(body);
+    },
     nowMs: () => this.nowMs,
   });
 

@@ -25,7 +25,11 @@ vi.mock('../../src/chat/chat-machine.ts', async (importOriginal) => {
       raw.settle();
       return {
         ...cold,
-        prefetch: (...wanted) => (cold.prefetch(...wanted), raw.settle(), true),
+        prefetch(...wanted) {
+          cold.prefetch(...wanted);
+          raw.settle();
+          return true;
+        },
         readAll: (done) => done(cold.readAllSync()),
       };
     },

@@ -37,13 +37,18 @@ class RunArbitrary extends fc.Arbitrary<Run> {
 }
 
 function* smallerRuns(run: Run, { size, end, stepsLeft }: Progress): Generator<fc.Value<Run>> {
-  for (; size >= 1; size >>= 1, end = run.steps.length)
+  while (size >= 1) {
     for (; end > 0 && stepsLeft > 0; end -= size) {
       const start = Math.max(0, end - size);
       const steps = run.steps.toSpliced(start, end - start);
       stepsLeft -= steps.length;
       yield valueOf({ ...run, steps }, { size, end: start, stepsLeft });
     }
+
+    // Start again from the last step, with groups of half the size.
+    size >>= 1;
+    end = run.steps.length;
+  }
 }
 
 const valueOf = (run: Run, progress: Progress | undefined): fc.Value<Run> =>

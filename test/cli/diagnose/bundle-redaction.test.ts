@@ -9,14 +9,22 @@ import { newSecret } from '../../../src/secrets/cluster-keys.ts';
 import { RECENT_LINES, RecentLog } from '../../../src/node/monitoring/recent-log.ts';
 
 it.each([
-  ['smtp://ann:p@ss@mail.example.com:587', 'smtp://[removed]@mail.example.com:587'],
-  ['GET /login/done?code=abc&state=d failed', 'GET /login/done?[removed] failed'],
-  [`cannot read /etc/conclave/${newSecret()}.`, 'cannot read /etc/conclave/[removed].'],
-  ['POST /people/ann/ban, /hooks/k7mq', 'POST /people/[removed] /hooks/[removed]'],
-  ['POST /rooms/sales/owner', 'POST /rooms/[removed]'],
-  ['an email to <ann.b+c@example.co.uk> failed', 'an email to <[email]> failed'],
-  ['conclave@n1.service at 192.0.2.11:8001', 'conclave@n1.service at 192.0.2.11:8001'],
-])('redacts credentials and personal data, and nothing else (case %#)', (text, expected) => {
+  ['the login in a URL', 'smtp://ann:p@ss@mail.example.com:587', 'smtp://[removed]@mail.example.com:587'],
+  ['a query string', 'GET /login/done?code=abc&state=d failed', 'GET /login/done?[removed] failed'],
+  ['a secret', `cannot read /etc/conclave/${newSecret()}.`, 'cannot read /etc/conclave/[removed].'],
+  [
+    "a user's name and a webhook's code",
+    'POST /people/ann/ban, /hooks/k7mq',
+    'POST /people/[removed] /hooks/[removed]',
+  ],
+  ["a room's name", 'POST /rooms/sales/owner', 'POST /rooms/[removed]'],
+  ['an email address', 'an email to <ann.b+c@example.co.uk> failed', 'an email to <[email]> failed'],
+  [
+    "neither a unit's name nor a node's address",
+    'conclave@n1.service at 192.0.2.11:8001',
+    'conclave@n1.service at 192.0.2.11:8001',
+  ],
+])('a support bundle redacts %s', (_, text, expected) => {
   expect(redacted(text)).toBe(expected);
 });
 

@@ -215,7 +215,10 @@ describe('a replica that stops with an invariant error', () => {
     for (const [round, fileNumber] of [1, 2, 3, 3].entries()) {
       let listener!: PeerNetworkListener;
       const replica = await start({
-        network: (given) => ((listener = given), { send: () => undefined, setPeers: () => undefined }),
+        network: (given) => {
+          listener = given;
+          return { send: () => undefined, setPeers: () => undefined };
+        },
       });
       await replica.propose(command);
       // Provoke the error with a leader that lacks the committed first entry.

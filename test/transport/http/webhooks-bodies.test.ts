@@ -206,17 +206,17 @@ describe('webhook encodings', () => {
   const utf16 = (text: string): Buffer => Buffer.from(text, 'utf16le');
 
   it.each([
-    ['Grüße', 'charset=iso-8859-1', Buffer.from('Grüße', 'latin1')],
-    ['Grüße €', 'no charset', Buffer.from('Grüße \x80', 'latin1')],
-    ['Grüße', 'charset=unknown', Buffer.from('Grüße', 'latin1')],
-    ['Да', 'charset="windows-1251"', Buffer.from([0xc4, 0xe0])],
-    ['Grüße', 'charset=utf-16', utf16('{"text":"Grüße"}')],
-    ['Grüße', 'charset=utf-16', utf16('\ufeffGrüße').swap16()],
-    ['Привет', 'charset=utf-16le', utf16('Привет')],
-    ['Grüße', 'no charset', utf16('\ufeffGrüße')],
-    ['Grüße', 'charset=iso-8859-1', Buffer.from('Grüße')],
-    ['Grü\ufffd', 'no charset', Buffer.from('Grüße').subarray(0, 5)],
-  ])('decodes %s with %s (%#)', async (text, parameter, bytes) => {
+    ['Latin-1', 'charset=iso-8859-1', 'Grüße', Buffer.from('Grüße', 'latin1')],
+    ['Windows-1252', 'no charset', 'Grüße €', Buffer.from('Grüße \x80', 'latin1')],
+    ['Latin-1', 'charset=unknown', 'Grüße', Buffer.from('Grüße', 'latin1')],
+    ['Windows-1251', 'charset="windows-1251"', 'Да', Buffer.from([0xc4, 0xe0])],
+    ['JSON in UTF-16LE', 'charset=utf-16', 'Grüße', utf16('{"text":"Grüße"}')],
+    ['UTF-16BE after a byte order mark', 'charset=utf-16', 'Grüße', utf16('\ufeffGrüße').swap16()],
+    ['UTF-16LE', 'charset=utf-16le', 'Привет', utf16('Привет')],
+    ['UTF-16LE after a byte order mark', 'no charset', 'Grüße', utf16('\ufeffGrüße')],
+    ['UTF-8', 'charset=iso-8859-1', 'Grüße', Buffer.from('Grüße')],
+    ['truncated UTF-8', 'no charset', 'Grü\ufffd', Buffer.from('Grüße').subarray(0, 5)],
+  ])('decodes %s with %s', async (_, parameter, text, bytes) => {
     expect(await post(bytes, `text/plain; ${parameter.replace('no charset', 'a=b')}`)).toBe(text);
   });
 

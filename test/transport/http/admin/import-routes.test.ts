@@ -61,10 +61,10 @@ it('POST /import validates a batch in a later event loop turn than it parses it'
   });
   const source = adminSourceWith();
   // Validation is the first step that reads the state through `exportViews`.
-  const exportViews = (): ReturnType<typeof source.imports.exportViews> => (
-    events.push('validated'),
-    source.imports.exportViews()
-  );
+  const exportViews = (): ReturnType<typeof source.imports.exportViews> => {
+    events.push('validated');
+    return source.imports.exportViews();
+  };
   addImportRoutes(app, { ...source.imports, exportViews }, source);
   await app.inject({ method: 'POST', url: '/import', body: BATCH });
   await app.close();

@@ -58,7 +58,11 @@ describe('/msg', () => {
     // Counts scans of the room list as a measure of work. Trying every word would take 500,000.
     let lookups = 0;
     const rooms = new Map(known.rooms);
-    rooms.values = () => ((lookups += 1), known.rooms.values());
+    rooms.values = () => {
+      lookups += 1;
+      return known.rooms.values();
+    };
+
     expect(readSlashCommand(`/msg #sales ${text}`, '#den', { ...known, rooms })).toMatchObject({ text });
     expect(lookups).toBeLessThan(200);
   });
