@@ -1,13 +1,21 @@
+/*
+ * `BoundedCache` evicts its least recently used entries to stay within a limit in bytes. An entry may have an
+ * owner, such as a user, and the owner with the most bytes loses entries first. Each cache has a meter, which
+ * reports its size. `allMeters()` lists the meters of all living caches.
+ *
+ * The calls are `set(key, value, owner)` and `get(key, owner)`. Here each value is its own size in bytes.
+ */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { allMeters, BoundedCache } from '../../src/base/caches.ts';
 import { collectGarbage } from '../support/heap.ts';
 
 const SEED = { seed: 1 };
-const LIMIT = 10_000;
+const LIMIT_BYTES = 10_000;
 
 /** A cache whose values are their own sizes. */
-function cacheOfSizes(limitBytes = LIMIT) {
+function cacheOfSizes(limitBytes = LIMIT_BYTES) {
   const cache = new BoundedCache<number, number>('test', limitBytes, (bytes) => bytes);
   return { cache, meter: allMeters().at(-1)! };
 }
@@ -17,11 +25,15 @@ const keys = (count: number): number[] => Array.from({ length: count }, (_, key)
 describe('BoundedCache', () => {
   it('keeps the most recently set keys that fit its bound (property)', () => {
     fc.assert(
-      fc.property(fc.integer({ min: 1, max: 5 }), fc.array(fc.nat({ max: 9 })), (limit, used) => {
-        const { cache } = cacheOfSizes(10 * limit);
-        for (const key of used) cache.set(key, 10);
-        const newest = [...new Set(used.toReversed())].slice(0, limit);
-        expect(new Set(keys(10).filter((key) => cache.get(key) !== undefined))).toEqual(new Set(newest));
+      fc.property(fc.integer({ min: 1, max: 5 }), fc.array(fc.nat({ max: 9 })), (capacity, used) => {
+        const entryBytes = 10;
+        const { cache } = cacheOfSizes(capacity * entryBytes);
+
+        for (const key of used) cache.set(key, entryBytes);
+
+        const kept = keys(10).filter((key) => cache.get(key) !== undefined);
+        const newest = [...new Set(used.toReversed())].slice(0, capacity);
+        expect(new Set(kept)).toEqual(new Set(newest));
       }),
       SEED,
     );
@@ -33,17 +45,22 @@ describe('BoundedCache', () => {
       key: fc.nat({ max: 4 }),
       bytes: fc.integer({ min: 1, max: 6_000 }),
     });
+
     fc.assert(
       fc.property(fc.array(entry, { minLength: 20, maxLength: 60 }), (entries) => {
         const { cache, meter } = cacheOfSizes();
         for (const { owner, key, bytes } of entries) {
           cache.set(key, bytes, owner);
           expect(cache.get(key, owner)).toBe(bytes);
+
+          // An owner's key may occur in several entries, so the map counts each one once. The meter also
+          // counts what each owner costs, so it shows more than the values.
           const held = entries.map((it) => [`${it.owner} ${it.key}`, cache.get(it.key, it.owner)] as const);
           const heldBytes = [...new Map(held).values()].reduce((sum: number, it) => sum + (it ?? 0), 0);
           expect(meter.bytes).toBeGreaterThan(heldBytes);
-          expect(meter.bytes).toBeLessThanOrEqual(LIMIT);
+          expect(meter.bytes).toBeLessThanOrEqual(LIMIT_BYTES);
         }
+
         for (const { owner, key } of entries) cache.delete(key, owner);
         expect(meter.bytes).toBe(0);
       }),
@@ -54,7 +71,9 @@ describe('BoundedCache', () => {
   it('evicts the entries of a flooding owner, and none of owners with less than an even share', () => {
     const { cache } = cacheOfSizes();
     for (const owner of ['ann', 'bob']) for (const key of keys(20)) cache.set(key, 100, owner);
+
     for (const key of keys(1_000)) cache.set(key, 100, 'eve');
+
     for (const owner of ['ann', 'bob']) for (const key of keys(20)) expect(cache.get(key, owner)).toBe(100);
     expect(cache.get(0, 'eve')).toBeUndefined();
   });
@@ -63,7 +82,9 @@ describe('BoundedCache', () => {
     const { cache } = cacheOfSizes();
     cache.set(0, 100, 'ann');
     for (const key of keys(1_000)) cache.set(key, 100, 'eve');
+
     for (const key of keys(20)) cache.set(key, 100, 'bob');
+
     expect(keys(20).map((key) => cache.get(key, 'bob'))).toEqual(keys(20).map(() => 100));
     expect(cache.get(0, 'ann')).toBe(100);
   });
@@ -71,13 +92,15 @@ describe('BoundedCache', () => {
   it('does not store an entry that exceeds the bound, and drops its earlier value', () => {
     const { cache } = cacheOfSizes();
     for (const key of [1, 2]) cache.set(key, 100);
-    cache.set(1, LIMIT + 1);
+
+    cache.set(1, LIMIT_BYTES + 1);
     expect([cache.get(1), cache.get(2)]).toEqual([undefined, 100]);
   });
 
   it('leaves the sum of the meters once it is garbage-collected', async () => {
     const { meter } = cacheOfSizes();
     expect(allMeters()).toContain(meter);
+
     await expect.poll(() => collectGarbage().then(allMeters), { timeout: 60_000 }).not.toContain(meter);
   });
 });

@@ -1,3 +1,8 @@
+/*
+ * The peers benchmark compares Conclave with other replicated systems. It measures each system in several
+ * rounds, at each level of load. A ratio is Conclave's figure divided by the other system's.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { MessageTally } from '../../bench/load/run-load.ts';
 import type { Measurement } from '../../bench/measure.ts';
@@ -8,7 +13,17 @@ import { installedVersion, parseVersion } from '../../bench/peers/servers.ts';
 import type { System } from '../../bench/system/system.ts';
 import { IS_DEEP } from '../support/test-depth.ts';
 
-function sample(system: PeerName, round: number, rate: number, p99 = 1, inFlight = 1): PeerSample {
+interface Figures {
+  readonly round: number;
+  /** Acknowledged messages per second. */
+  readonly rate: number;
+  readonly p99?: number;
+  /** The level of load. */
+  readonly inFlight?: number;
+}
+
+/** A measurement of one second. */
+function sample(system: PeerName, { round, rate, p99 = 1, inFlight = 1 }: Figures): PeerSample {
   const level = { inFlight, connections: 1 };
   const measurement: Measurement = {
     ...level,
@@ -28,13 +43,14 @@ function sample(system: PeerName, round: number, rate: number, p99 = 1, inFlight
 }
 
 describe('the summary of the peers benchmark', () => {
+  // The ratios of the rates are 2, 0.5 and 3 in rounds 1 to 3. Those of the latencies are 4, 3 and 1.
   const samples = [
-    sample('conclave', 1, 100, 4),
-    sample('conclave', 2, 200, 6),
-    sample('conclave', 3, 900, 2),
-    sample('redis', 3, 300, 2),
-    sample('redis', 2, 400, 2),
-    sample('redis', 1, 50, 1),
+    sample('conclave', { round: 1, rate: 100, p99: 4 }),
+    sample('conclave', { round: 2, rate: 200, p99: 6 }),
+    sample('conclave', { round: 3, rate: 900, p99: 2 }),
+    sample('redis', { round: 3, rate: 300, p99: 2 }),
+    sample('redis', { round: 2, rate: 400, p99: 2 }),
+    sample('redis', { round: 1, rate: 50, p99: 1 }),
   ];
 
   it('has the median and range of the ratios within each round, not the ratio of the medians', () => {
@@ -50,17 +66,26 @@ describe('the summary of the peers benchmark', () => {
   });
 
   it('compares only measurements of the same level', () => {
-    const rows = summarizePeers([...samples, sample('conclave', 1, 70, 1, 8), sample('redis', 1, 10, 1, 8)]);
+    const rows = summarizePeers([
+      ...samples,
+      sample('conclave', { round: 1, rate: 70, inFlight: 8 }),
+      sample('redis', { round: 1, rate: 10, inFlight: 8 }),
+    ]);
+
+    // Each level has a row for Conclave, without a ratio, and one for Redis.
     expect(rows.map(({ rateRatio }) => rateRatio?.median)).toEqual([undefined, 2, undefined, 7]);
   });
 
   it('has no ratios without Conclave', () => {
-    expect(summarizePeers([sample('etcd', 1, 5)])).toMatchObject([{ rateRatio: null, p99Ratio: null }]);
+    expect(summarizePeers([sample('etcd', { round: 1, rate: 5 })])).toMatchObject([
+      { rateRatio: null, p99Ratio: null },
+    ]);
   });
 
   it('is printed with versions, guarantees and hardware', () => {
     const peers = describePeers(['conclave', 'redis'], () => '7.0.15');
     const report = peersReport(samples, peers, { at: 'now', commit: 'c', machine: '2 cores', node: 'v20' });
+
     expect(report).toMatch(/redis .* 2\.00 \(0\.50 to 3\.00\) \| +3\.00 \(1\.00 to 4\.00\)/);
     expect(report).toContain(`- redis 7.0.15: ${PEERS.redis.guarantee}`);
     expect(report).toContain('2 cores');
@@ -84,6 +109,7 @@ describe('the systems of the peers benchmark', () => {
   it('fail with the apt-get command if their programs are missing', () => {
     const findVersion: typeof installedVersion = (program) =>
       installedVersion({ ...program, command: `/nonexistent/${program.command}` });
+
     expect(() => describePeers(['conclave', 'etcd', 'redis'], findVersion)).toThrow(
       /apt-get install etcd-server redis-server$/,
     );
@@ -92,7 +118,8 @@ describe('the systems of the peers benchmark', () => {
   it.each([9, 11])('fail the check if they store %i of 10 acknowledged messages', async (stored) => {
     const system = { name: 'redis', stored: () => Promise.resolve(stored) } as System;
     const tally = new MessageTally(system);
-    tally.add(system, sample('redis', 1, 10).measurement);
+    tally.add(system, sample('redis', { round: 1, rate: 10 }).measurement);
+
     await expect(tally.check()).rejects.toThrow(`but ${stored} are stored`);
   });
 });
@@ -112,6 +139,7 @@ describe.each(['etcd', 'nats', 'redis'] as const)('the peers benchmark with real
       signal: new AbortController().signal,
       say: () => undefined,
     };
+
     expect(await runPeers(options)).toMatchObject([{ system: name, measurement: { unanswered: 0 } }]);
   });
 });

@@ -1,3 +1,14 @@
+/*
+ * From version 7 of the rules, an invitation to a room is withdrawn when its sender is removed, banned or
+ * deleted.
+ *
+ * Each test starts under version 6, and most call `upgrade()` first. ann owns the private room #den. She has
+ * invited cleo, and bob has invited eve. In the titles, "they" are bob.
+ *
+ * `users.type(name, line)` runs a protocol line, and returns the reply. `asOperator` runs an operator
+ * command, and `asNode` a command that a node submits, such as an import (`bring`).
+ */
+
 import { beforeEach, describe, expect, it } from 'vitest';
 import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
 import { NEWEST } from '../../../src/chat/version-table.ts';
@@ -5,12 +16,15 @@ import { copyOf } from '../snapshot/snapshot-helpers.ts';
 import { TypingUsersOnVersion5, type TypingUsers } from './typing-users.ts';
 
 const JOINED = '[you are in #den]';
+/** A private room is hidden from users without an invitation. */
 const HIDDEN = '[there is no room #den]';
 let users: TypingUsers;
 
 const ban = (): string => users.asOperator({ kind: 'ban', name: 'bob', note: '' });
 const unban = (): string => users.asOperator({ kind: 'unban', name: 'bob' });
 const upgrade = (): void => users.chat.machine.behaviourChanged(NEWEST);
+
+/** The ways in which bob can be sanctioned. */
 const SANCTIONS = {
   'removal from the room': () => users.type('ann', 'remove|#den|bob'),
   'ban from the room': () => users.type('ann', 'rank|#den|bob|banned'),
@@ -23,7 +37,6 @@ const SANCTIONS = {
   'deletion of the account': () => users.asOperator({ kind: 'delete', name: 'bob' }),
 };
 
-/** ann owns the private room #den. She has invited cleo, and bob has invited eve. The rules are version 6. */
 beforeEach(() => {
   users = new TypingUsersOnVersion5('ann', 'bob', 'cleo', 'dan', 'eve');
   users.chat.machine.behaviourChanged(6);
@@ -35,6 +48,7 @@ describe("a member's invitation to a room", () => {
   it.each(Object.entries(SANCTIONS))('is withdrawn by their %s', (_, sanction) => {
     upgrade();
     sanction();
+
     expect(users.room('eve', '#den')).toBeUndefined();
     expect(JSON.stringify(users.views.outsiders(users.account('ann'), '#den'))).not.toContain('eve');
     for (const line of ['join|#den', 'leave|#den']) expect(users.type('eve', line)).toBe(HIDDEN);
@@ -59,7 +73,9 @@ describe("a member's invitation to a room", () => {
       lines: [],
       opening: { members, entry: 'invited', shows: 'all', writes: 'all', topics: 'all' },
     });
+
     expect(users.type('bob', 'invite|#old|eve')).toBe('[you invited eve to #old]');
+
     const revocation = { members: [{ account: bob, rank: 'none' }], closes: false, archives: false } as const;
     users.asNode({ kind: 'revoke-imported', operator: 'root', origin: 'slack C1', ...revocation });
     expect(users.type('eve', 'join|#old')).toBe('[there is no room #old]');
@@ -81,8 +97,10 @@ describe("a member's invitation to a room", () => {
   it('is valid if it is sent again after the ban was lifted, also in a snapshot', () => {
     upgrade();
     SANCTIONS['ban that was lifted']();
+
     users.chat.do(users.connectionOf('bob'), { kind: 'login', id: 'bob123', proof: { kind: 'none' } });
     users.type('bob', 'invite|#den|eve');
+
     const copy = copyOf(users.chat.machine).conversations()!;
     expect(copy.rooms(users.account('eve'))).toMatchObject([{ name: '#den', role: 'invited' }]);
     expect(users.type('eve', 'join|#den')).toBe(JOINED);
@@ -91,16 +109,20 @@ describe("a member's invitation to a room", () => {
   it.each(Object.entries(SANCTIONS))('leaves a removed user barred after their %s', (_, sanction) => {
     upgrade();
     users.type('eve', 'join|#den');
+    // After her removal, eve needs a new invitation even to an open room. Only bob gives her one.
     users.typeAll('ann', 'room|#den|entry|open', 'remove|#den|eve');
     users.typeAll('bob', 'invite|#den|eve', 'invite|#den|eve');
+
     sanction();
     expect(users.type('eve', 'join|#den')).toBe('[ask a member of #den to invite you]');
   });
 
   it("no longer counts against the room's limit once it is void", () => {
     upgrade();
+    // The invitations of cleo and eve reach this limit.
     users.asNode({ kind: 'configure', limits: { ...DEFAULT_CONVERSATION_LIMITS, roomMembers: 2 } });
     expect(users.type('ann', 'invite|#den|dan')).toContain('is full');
+
     ban();
     expect(users.type('ann', 'invite|#den|dan')).toBe('[you invited dan to #den]');
     expect(users.type('ann', 'invite|#den|eve')).toContain('is full');
@@ -110,8 +132,10 @@ describe("a member's invitation to a room", () => {
 it('an invitation to sign up stays invalid if a ban from before the upgrade is lifted', () => {
   users.asOperator({ kind: 'settings', values: [{ name: 'invitationsPerUser', value: '1' }] });
   expect(users.do('bob', { kind: 'invitation', key: 'key' })).toMatchObject({ kind: 'done' });
+
   ban();
   upgrade();
   unban();
+
   expect(users.chat.machine.people()!.invitations).toEqual([]);
 });

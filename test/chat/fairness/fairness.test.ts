@@ -1,6 +1,10 @@
 /*
- * One account cannot stall a node. Whatever it has stored, the work between two yields stays below a fixed
- * bound, and the total grows at most as N log N. docs/testing.md describes the method.
+ * One account cannot stall a node. Whatever it has stored, the work between two yields (a "turn") stays below
+ * a fixed bound, and the total grows at most as N log N. docs/testing.md describes the method.
+ *
+ * A scenario describes how the account, eve, floods a chat. A worker thread builds that chat at size N and at
+ * 10 N, and counts the steps of every request. A violation is a request that breaks a bound. `CAPPED` lists
+ * the known exceptions: requests whose one turn grows with the chat until a configured limit stops it.
  */
 
 import { readFileSync } from 'node:fs';
@@ -27,10 +31,12 @@ beforeAll(async () => {
 });
 afterAll(() => worker.stop());
 
+/** Measures a scenario at size N and at 10 N, and returns its violations. */
 async function compareSizes(scenario: Scenario, options: Partial<Trial> = {}): Promise<readonly Violation[]> {
   const trial = { scenario, turn: TURN, ...options };
   const small = await worker.measure({ ...trial, size: SIZE });
-  return violationsIn(small, await worker.measure({ ...trial, size: GROWTH * SIZE }), SIZE);
+  const large = await worker.measure({ ...trial, size: GROWTH * SIZE });
+  return violationsIn(small, large, SIZE);
 }
 
 const measured = new Map<Scenario, readonly Violation[]>();
@@ -41,6 +47,7 @@ async function violationsOf(scenario: Scenario): Promise<readonly Violation[]> {
   return measured.get(scenario)!;
 }
 
+/** Whether this entry of `CAPPED` excuses the violation. */
 const isListedIn = ({ requests }: Capped, { name, bound }: Violation): boolean =>
   bound === 'turn' && requests.some((listed) => listed === name);
 
@@ -56,6 +63,8 @@ describe('in a chat that one account has flooded', () => {
       const unlisted = all.filter((violation) => !CAPPED.some((entry) => isListedIn(entry, violation)));
       expectNone(unlisted, scenario);
     });
+
+    // fast-check plays the fixed scenarios first. The deep run adds five generated ones.
     const examples = SCENARIOS.map((scenario): [Scenario] => [scenario]);
     const numRuns = examples.length + (IS_DEEP ? 5 : 0);
     // A run takes most of a second, which is too long for shrinking.
@@ -77,13 +86,14 @@ describe('in a chat that one account has flooded', () => {
       };
       expect(await results(turn)).toEqual(await results(Infinity));
     });
+
     await fc.assert(isIndependent, { numRuns: IS_DEEP ? 30 : 4, seed: SEED, endOnFailure: true });
   });
 });
 
 describe.each(CAPPED)('the entry for $requests.0 in the list of capped requests', (entry) => {
   /** The scenarios in which the entry is needed, those with the most of its requests first. */
-  async function witnesses() {
+  async function scenariosThatNeedIt() {
     const found: { scenario: Scenario; names: ReadonlySet<string> }[] = [];
     for (const scenario of SCENARIOS) {
       const listed = (await violationsOf(scenario)).filter((violation) => isListedIn(entry, violation));
@@ -94,13 +104,14 @@ describe.each(CAPPED)('the entry for $requests.0 in the list of capped requests'
 
   // Only the deep run has enough scenarios to reach each request.
   it.runIf(IS_DEEP)('has no request that stays within the bound', async () => {
-    const exceeding = new Set((await witnesses()).flatMap(({ names }) => [...names]));
+    const exceeding = new Set((await scenariosThatNeedIt()).flatMap(({ names }) => [...names]));
     expect([...exceeding].toSorted()).toEqual(entry.requests.toSorted());
   });
 
   it('names limits that stop the growth', async ({ skip }) => {
-    const found = await witnesses();
+    const found = await scenariosThatNeedIt();
     skip(found.length === 0, 'no scenario of this run needs the entry');
+
     for (const { scenario } of found.slice(0, IS_DEEP ? 5 : 1)) {
       const left = await compareSizes(scenario, { only: entry.requests, ...withLimits(entry.limits) });
       expectNone(
@@ -111,14 +122,14 @@ describe.each(CAPPED)('the entry for $requests.0 in the list of capped requests'
   });
 
   it('has a row in docs/testing.md', () => {
-    const rows = readFileSync(new URL('../../../docs/testing.md', import.meta.url), 'utf8')
-      .split('\n')
-      .map((row) =>
-        row
-          .split('|')
-          .slice(1, 3)
-          .map((cell) => cell.trim()),
-      );
+    const manual = readFileSync(new URL('../../../docs/testing.md', import.meta.url), 'utf8');
+    const firstTwoCells = (row: string): string[] =>
+      row
+        .split('|')
+        .slice(1, 3)
+        .map((cell) => cell.trim());
+    const rows = manual.split('\n').map(firstTwoCells);
+
     const quoted = (names: readonly string[]) => names.map((name) => `\`${name}\``).join(', ');
     const requests = entry.requests.map((name) => name.replace(/^(command|view) /, ''));
     expect(rows).toContainEqual([quoted(requests), quoted(entry.limits)]);

@@ -23,6 +23,10 @@ const SEED = Number(process.env['PRIVACY_SEED'] ?? 1);
 /** Multiplies the runs of each scenario. */
 const ROUNDS = Number(process.env['PRIVACY_ROUNDS'] ?? (IS_DEEP ? 9 : 1));
 
+/**
+ * `storage` is where the messages are kept. `past` is what precedes the observation: an upgrade from older
+ * rules, a deleted account with the observer's name, or neither. `count` is the number of runs in a round.
+ */
 const SCENARIOS: readonly (Scenario & { readonly count: number })[] = [
   { storage: 'history file', past: 'none or its own', count: 5 },
   { storage: 'history file', past: 'older rules', count: 2 },
@@ -78,6 +82,7 @@ async function expectTwinsToAgree(scenarios: typeof SCENARIOS): Promise<Coverage
     coverage.add(run, comparison);
     if (comparison.leak !== null) throw new Error(comparison.leak);
   };
+
   for (const [at, { count, ...scenario }] of scenarios.entries())
     await fc.assert(fc.asyncProperty(runs(scenario), twinsAgree), {
       seed: SEED * scenarios.length + at,
@@ -86,35 +91,32 @@ async function expectTwinsToAgree(scenarios: typeof SCENARIOS): Promise<Coverage
       // Shrinking takes minutes, and `npm run mutants` needs only the verdict.
       endOnFailure: process.env['TEST_SHRINKING'] === 'off',
     });
+
   return coverage;
+}
+
+function expectCovered(coverage: Coverage, required: readonly string[]): void {
+  const missing = required.filter((label) => !coverage.has(label));
+  expect(missing, 'no run covers these').toEqual([]);
 }
 
 describe('privacy', () => {
   it('content that a user may not read has no effect on what they receive', async () => {
     const coverage = await expectTwinsToAgree(SCENARIOS);
     const required = IS_DEEP ? [...REQUIRED, ...REQUIRED_IN_DEEP_RUN] : REQUIRED;
-    expect(
-      required.filter((label) => !coverage.has(label)),
-      'no run covers these',
-    ).toEqual([]);
+    expectCovered(coverage, required);
   });
 
   it('content that joining would not show has no effect on what a user receives with preview', async () => {
     const coverage = await expectTwinsToAgree(PREVIEW_SCENARIOS);
     const required = ['results of preview', 'cursor of preview', 'visitor', 'banned member', ...STORAGES];
-    expect(
-      required.filter((label) => !coverage.has(label)),
-      'no run covers these',
-    ).toEqual([]);
+    expectCovered(coverage, required);
   });
 
   it('an administrator receives nothing that depends on content which a member may not read', async () => {
     const coverage = await expectTwinsToAgree(ADMINISTRATOR_SCENARIOS);
     const required = ['results of administration', 'hidden send', 'hidden topic'];
-    expect(
-      required.filter((label) => !coverage.has(label)),
-      'no run covers these',
-    ).toEqual([]);
+    expectCovered(coverage, required);
   });
 
   it('every method of the views is compared between twins, or has an exemption', () => {

@@ -1,4 +1,11 @@
-/* `delete-messages` is the operator command, which is audited. `delete-before` removes one batch. */
+/*
+ * An operator can delete all messages dated before a day. `delete-messages` is the operator command, which is
+ * audited. The node then submits steps, `delete-before`, each of which removes one batch.
+ *
+ * `RetentionChat` is one state machine, whose clock starts at 22:13 UTC on 2023-11-14. `do` applies a user's
+ * command, and `asNode` a node's. `say(from, to, count, text)` sends texts and `sendFiles` three files, and
+ * both return the IDs of their lines. `stored(ids)` returns those that still exist.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { withoutYielding } from '../../../src/base/work.ts';
@@ -8,13 +15,15 @@ import { totalOf } from '../../../src/chat/views/authored-lines.ts';
 import { purgeMessages } from '../../../src/node/history/purge-messages.ts';
 import { NEWEST } from '../../../src/chat/version-table.ts';
 import { checkConversations } from '../conversations/conversation-invariants.ts';
-import { collect, delivered, logout, textsOf } from '../harness.ts';
+import { collect, logout, textsOf } from '../harness.ts';
 import { DAY_MS, RetentionChat, START_MS } from './retention-chat.ts';
 
 /** The midnight after `START_MS`. */
 const BEFORE_MS = Date.parse('2023-11-15');
 
+/** A chat in which ann and bob are in #hall, with a stand-in for the node that runs a deletion. */
 class DatedChat extends RetentionChat {
+  /** The steps that the deletions have submitted. */
   readonly steps: CommandBody[] = [];
   /** Simulates a crash: after this many steps, further ones end in doubt. */
   crashAfter = Infinity;
@@ -22,19 +31,25 @@ class DatedChat extends RetentionChat {
   constructor(version = NEWEST) {
     super({ storedMessages: 10_000 }, version);
     this.asNode({ kind: 'clock', wallTimeMs: this.wallTimeMs });
+    // Version 1 of the rules has no rooms.
     if (version > 1) this.createRoom('#hall', 'ann', 'bob');
   }
 
+  /** What a deletion would remove. */
   count(beforeMs = BEFORE_MS) {
-    return totalOf(withoutYielding(this.chat.machine.people()!.writtenBy({ beforeMs })));
+    return totalOf(withoutYielding(this.machine.people()!.writtenBy({ beforeMs })));
   }
 
-  /** Runs the deletion a day later, as a node does. */
+  /**
+   * Runs the deletion a day later, as a node does, and checks the state after a round trip through a
+   * snapshot. Returns the outcome, and the result with the `count` of deleted messages.
+   */
   async deleteBefore(beforeMs = BEFORE_MS) {
-    this.chat.advanceTime(DAY_MS);
+    this.advanceTime(DAY_MS);
+
     const outcome = await purgeMessages(
       {
-        machine: this.chat.machine,
+        machine: this.machine,
         pauseMs: 0,
         isCurrentWithin: () => Promise.resolve(true),
         service: {
@@ -52,12 +67,13 @@ class DatedChat extends RetentionChat {
       'root',
       { kind: 'delete-messages', beforeMs, found: 0 },
     );
+
     this.restore();
-    checkConversations(this.chat.machine);
+    checkConversations(this.machine);
     return outcome;
   }
 
-  /** Imports #old with one message at each of these times. */
+  /** Imports (`bring`) #old with one message at each of these times. Its text is its time. */
   importRoom(...times: readonly number[]): void {
     this.asNode({
       kind: 'bring',
@@ -85,6 +101,7 @@ class DatedChat extends RetentionChat {
     });
   }
 
+  /** The lines that ann sees in a conversation: each one's text, or its kind if it has none. */
   texts(conversation = '#hall'): readonly string[] {
     return this.history('ann', conversation).map(({ kind, text }) => text || kind);
   }
@@ -94,11 +111,12 @@ describe('an operator deletes the messages dated before a day', () => {
   it('with their events, keeps newer ones, and writes one audit entry', async () => {
     const chat = new DatedChat();
     chat.say('ann', '#hall', 2, 'old');
-    chat.chat.advanceTime(DAY_MS);
+    chat.advanceTime(DAY_MS);
     chat.say('bob', '#hall', 1, 'new');
+
     expect(await chat.deleteBefore()).toMatchObject(['done', { count: 2 }]);
     expect(chat.texts()).toEqual(['new']);
-    expect(chat.chat.machine.people()?.auditLog).toMatchObject([
+    expect(chat.machine.people()?.auditLog).toMatchObject([
       { by: 'root', what: 'delete-messages', subject: '2023-11-15', note: '2 messages' },
     ]);
   });
@@ -108,6 +126,7 @@ describe('an operator deletes the messages dated before a day', () => {
     const day = Date.parse('2021-01-01');
     chat.say('ann', '#hall', 1, 'stored earlier');
     chat.importRoom(day - DAY_MS, day - 1, day, day + 1);
+
     expect(await chat.deleteBefore(day)).toMatchObject(['done', { count: 2 }]);
     expect(chat.texts('#old')).toEqual([`${day}`, `${day + 1}`]);
     expect(chat.texts()).toContain('stored earlier');
@@ -119,9 +138,10 @@ describe('an operator deletes the messages dated before a day', () => {
     chat.do('bob', logout);
     chat.say('ann', 'bob', 2);
     expect(chat.count()).toEqual({ texts: 5, files: 3, pinned: 1, undelivered: 2 });
+
     expect(await chat.deleteBefore()).toMatchObject(['done', { count: 5 }]);
     expect(chat.storedFiles()).toEqual([]);
-    expect(chat.chat.machine.counts().messages).toBe(0);
+    expect(chat.machine.counts().messages).toBe(0);
     expect(textsOf(chat.do('bob', collect('bob123')))).toEqual([]);
   });
 
@@ -129,12 +149,15 @@ describe('an operator deletes the messages dated before a day', () => {
     const chat = new DatedChat();
     const [message] = chat.say('ann', '#hall', 1, 'secret');
     chat.say('ann', 'bob', 1, 'secret');
-    chat.chat.advanceTime(DAY_MS);
+    chat.advanceTime(DAY_MS);
     chat.do('ann', { kind: 'edit', message: message!, text: 'secret, edited' });
+
     expect(await chat.deleteBefore()).toMatchObject(['done', { count: 2 }]);
-    const stored = [...chat.chat.machine.freeze().messages.values()];
+
+    // No stored record has the text any more, and bob can still confirm the message that was on its way.
+    const stored = [...chat.machine.freeze().messages.values()];
     expect(stored.filter(({ text }) => text.includes('secret'))).toEqual([]);
-    expect(chat.do('bob', delivered(1)).kind).not.toBe('refused');
+    expect(chat.confirmDelivery('bob', 1).kind).not.toBe('refused');
     expect(chat.texts('bob')).toEqual(['deleted']);
   });
 
@@ -143,8 +166,9 @@ describe('an operator deletes the messages dated before a day', () => {
     chat.do('bob', logout);
     for (const wallTimeMs of [BEFORE_MS - 2, BEFORE_MS - 1, BEFORE_MS])
       chat.do('ann', { kind: 'send', to: 'bob', text: 'hello', wallTimeMs });
-    chat.chat.machine.behaviourChanged(NEWEST);
+    chat.upgrade();
     chat.asNode({ kind: 'clock', wallTimeMs: chat.wallTimeMs });
+
     expect(chat.count()).toMatchObject({ texts: 2, undelivered: 2 });
     expect(await chat.deleteBefore()).toMatchObject(['done', { count: 2 }]);
     expect(chat.stored([1, 2, 3].map(messageId))).toEqual([3]);
@@ -153,15 +177,20 @@ describe('an operator deletes the messages dated before a day', () => {
   it('in steps of 100 lines, and a repeated run finishes an interrupted one', async () => {
     const chat = new DatedChat();
     const sent = chat.say('ann', '#hall', 248);
+
     chat.crashAfter = 1;
     expect(await chat.deleteBefore()).toEqual(['in-doubt']);
+    // The first step also took the two events with which #hall begins.
     expect(chat.stored(sent)).toEqual(sent.slice(98));
+
     chat.crashAfter = Infinity;
     expect(await chat.deleteBefore()).toMatchObject(['done', { count: 150 }]);
     expect(chat.steps).toHaveLength(3);
-    const hash = chat.chat.machine.stateHash();
+
+    // Neither a repeated step nor a repeated run changes anything.
+    const hash = chat.machine.stateHash();
     for (const step of chat.steps) expect(chat.asNode(step)).toMatchObject({ count: 0 });
-    expect(chat.chat.machine.stateHash()).toBe(hash);
+    expect(chat.machine.stateHash()).toBe(hash);
     expect(await chat.deleteBefore()).toMatchObject(['done', { count: 0 }]);
   });
 
@@ -169,7 +198,9 @@ describe('an operator deletes the messages dated before a day', () => {
     const chat = new DatedChat();
     chat.do('bob', logout);
     const sent = [...chat.say('ann', '#hall'), ...chat.say('ann', 'bob')];
+    // `mail` lists the undelivered messages of a step.
     const mail = [{ account: chat.account('bob'), message: sent[1]! }];
+
     chat.asNode({ kind: 'delete-before', beforeMs: START_MS, messages: sent, mail });
     expect(chat.stored(sent)).toEqual(sent);
   });
@@ -177,21 +208,24 @@ describe('an operator deletes the messages dated before a day', () => {
   it('unless the day is in the future', async () => {
     const chat = new DatedChat();
     const sent = chat.say('ann', '#hall');
+
     expect(await chat.deleteBefore(BEFORE_MS + DAY_MS)).toMatchObject([
       'done',
       { kind: 'refused', why: 'future-day', subject: '2023-11-16' },
     ]);
     expect(chat.stored(sent)).toEqual(sent);
-    expect(chat.chat.machine.people()?.auditLog).toEqual([]);
+    expect(chat.machine.people()?.auditLog).toEqual([]);
   });
 
   it('but not under version 6, and a user cannot', async () => {
     const chat = new DatedChat(6);
     const messages = chat.say('ann', '#hall');
     const step = { kind: 'delete-before', beforeMs: BEFORE_MS, messages, mail: [] } as const;
+
     expect(await chat.deleteBefore()).toEqual(['done', { kind: 'unreadable' }]);
     expect(chat.asNode(step)).toEqual({ kind: 'unreadable' });
-    chat.chat.machine.behaviourChanged(NEWEST);
+
+    chat.upgrade();
     expect(chat.do('ann', step)).toEqual({ kind: 'unreadable' });
     expect(chat.stored(messages)).toEqual(messages);
   });
@@ -204,12 +238,15 @@ describe('the upgrade to version 7', () => {
     chat.importRoom(START_MS - 900 * DAY_MS, START_MS - 800 * DAY_MS);
     chat.do('ann', { kind: 'pin', message: chat.sendFiles('ann', '#hall')[0] });
     chat.say('bob', '#hall', 4_000);
-    const { messages } = chat.chat.machine.counts();
-    chat.chat.machine.behaviourChanged(NEWEST);
-    chat.chat.advanceTime(29 * DAY_MS);
+    const { messages } = chat.machine.counts();
+
+    // The imported messages are years old, but they were stored only 29 days ago.
+    chat.upgrade();
+    chat.advanceTime(29 * DAY_MS);
     chat.asNode({ kind: 'trim' });
-    expect(chat.chat.machine.counts().messages).toBe(messages);
-    chat.chat.advanceTime(2 * DAY_MS);
+    expect(chat.machine.counts().messages).toBe(messages);
+
+    chat.advanceTime(2 * DAY_MS);
     chat.asNode({ kind: 'trim' });
     chat.trim();
     expect(chat.texts('#old')).toEqual([]);

@@ -21,10 +21,11 @@ const KEY = '0123456789abcdef0123456789abcdef';
 const START_MS = 1_700_000_000_000;
 /** Connection number 0 stands for the node itself, which submits operator and maintenance commands. */
 const NODE = { node: n1, number: 0 };
+/** The account indexes of ann and of the webhook's bot, which is created after the five users. */
 const [ANN, BOT] = [accountIndex(1), accountIndex(6)];
 const DEN = conversationIndex(2);
 
-/** Each recorded command, its result, and the state hash after it. */
+/** Each recorded command, its result, and the state hash after it. `ordered:N` is an operator's success. */
 const STEPS: readonly string[] = [
   'administer refused:not-an-administrator 3ab433f351b49b7f',
   'grant-admin ordered:0 9061ff2da8380395',
@@ -93,6 +94,7 @@ const ITEM_CODES = [1, 14, 20, 23, 25, 36, 37];
 /** The SHA-256 digest of the whole snapshot. */
 const SNAPSHOT_DIGEST = '9e39afec71c8af5d5cb693ae14ad96092ec40ac06d3d86323a19b38980364fee';
 
+/** A file whose ID repeats one hexadecimal digit. */
 const fileOf = (digit: string) => ({
   id: digit.repeat(32),
   name: 'a.txt',
@@ -111,7 +113,9 @@ function formatResult(result: ChatResult): string {
 function play(beforeStep = (machine: ChatMachine): ChatMachine => machine) {
   const chat = new Chat({ storedMessages: 200, mailboxMessages: 200 });
   chat.machine.behaviourChanged(7);
+
   const steps: string[] = [];
+  /** Applies a command, and records its line of `STEPS`. */
   const step = (connection: TestConnection, body: CommandBody, name: string = body.kind): void => {
     chat.machine = beforeStep(chat.machine);
     steps.push(`${name} ${formatResult(chat.do(connection, body))} ${chat.machine.stateHash()}`);
@@ -119,6 +123,8 @@ function play(beforeStep = (machine: ChatMachine): ChatMachine => machine) {
   const operate = (command: OperatorCommand): void =>
     step(NODE, { kind: 'operate', operator: 'root', command }, command.kind);
   const lastMessage = () => messageId(chat.machine.conversations()!.last);
+
+  // These commands prepare the chat, and are not recorded.
   const ann = chat.createUser('ann', n1, 'a hash');
   const [bob, cleo, dan] = [chat.createUser('bob'), chat.createUser('cleo'), chat.createUser('dan')];
   const eve = chat.createUser('eve');
@@ -178,9 +184,11 @@ function play(beforeStep = (machine: ChatMachine): ChatMachine => machine) {
     for (let line = 0; line < 10; line += 1) chat.do(eve, send(`#flood${number}`, 'x'));
   }
   step(NODE, { kind: 'trim' });
+
   return { machine: chat.machine, steps };
 }
 
+/** The snapshot's items with one of `ITEM_CODES`, in the form of `ITEMS`. */
 function itemsOf(machine: ChatMachine): readonly string[] {
   const items: string[] = [];
   const splitter = new ItemSplitter((bytes, start, end) => {
@@ -189,7 +197,8 @@ function itemsOf(machine: ChatMachine): readonly string[] {
       items.push(`${code} ${Buffer.from(bytes.subarray(start + 1, end)).toString('hex')}`);
   });
   for (const piece of piecesOf(machine)) splitter.add(piece);
-  // The flooder's memberships have no new field.
+
+  // The flooder's memberships (item 20, account 5) have no new field.
   return items.filter((item) => !item.startsWith('20 05'));
 }
 
@@ -207,10 +216,8 @@ describe('version 7 of the rules', () => {
   it('keeps its released snapshot bytes', () => {
     const { machine } = play();
     expect(itemsOf(machine)).toEqual(ITEMS);
-    expect(
-      createHash('sha256')
-        .update(concatPieces(piecesOf(machine)))
-        .digest('hex'),
-    ).toBe(SNAPSHOT_DIGEST);
+
+    const snapshot = concatPieces(piecesOf(machine));
+    expect(createHash('sha256').update(snapshot).digest('hex')).toBe(SNAPSHOT_DIGEST);
   });
 });

@@ -1,3 +1,9 @@
+/*
+ * How a typed name is resolved to a person or a room. Each has a unique `name`, also called its address, such
+ * as `ben` or `#sales`, and may have a free-form `displayName`. A resolver returns the addresses that the
+ * text may mean: none, one, or several if it is ambiguous. `\u200d` is an invisible character.
+ */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { lookAlikes, namePrefixes, nameResolver, readLeadingName } from '../../../src/chat/text/names.ts';
@@ -59,6 +65,7 @@ describe('nameResolver', () => {
     minLength: 1,
     maxLength: 6,
   });
+  /** A display name of one to three words, in letters whose case or Unicode form can vary. */
   const title = fc.array(word, { minLength: 1, maxLength: 3 }).map((words) => words.join(' '));
 
   it('finds a display name in any case and Unicode form', () => {
@@ -81,6 +88,7 @@ describe('nameResolver', () => {
     fc.assert(
       fc.property(fc.stringMatching(/^[c-h]{1,8}$/), title, (address, displayName) => {
         const known = [
+          // Both x and #x are shown as the address of another, and y has the display name of another.
           { name: 'x', displayName: address },
           { name: '#x', displayName: address.toUpperCase() },
           { name: address, displayName },
@@ -88,6 +96,7 @@ describe('nameResolver', () => {
           { name: 'y', displayName: displayName.toUpperCase() },
         ];
         const find = nameResolver(known);
+
         expect([find(address), find(`#${address}`)]).toEqual([[address], [`#${address}`]]);
         expect(find(displayName)).toEqual([address, 'y']);
       }),
@@ -97,22 +106,29 @@ describe('nameResolver', () => {
 });
 
 describe('namePrefixes', () => {
+  const anywhere = (): boolean => true;
+
   it('finds each name that starts the first line', () => {
-    expect(namePrefixes('#Sales Leads hi', resolve, () => true)).toEqual([
+    expect(namePrefixes('#Sales Leads hi', resolve, anywhere)).toEqual([
       { end: 6, names: ['#sales'] },
       { end: 12, names: ['#leads'] },
     ]);
-    expect(namePrefixes('#Sales\nLeads', resolve, () => true)).toEqual([{ end: 6, names: ['#sales'] }]);
-    expect(namePrefixes('#Sales Leads', resolve, (end) => end > 6)).toEqual([{ end: 12, names: ['#leads'] }]);
+    expect(namePrefixes('#Sales\nLeads', resolve, anywhere)).toEqual([{ end: 6, names: ['#sales'] }]);
+
+    const afterFirstWord = (end: number): boolean => end > '#Sales'.length;
+    expect(namePrefixes('#Sales Leads', resolve, afterFirstWord)).toEqual([{ end: 12, names: ['#leads'] }]);
   });
 
   it('makes a bounded number of lookups in a long text', () => {
     const lookups: string[] = [];
-    namePrefixes(
-      'a\u0301'.repeat(1e6),
-      (typed) => (lookups.push(typed), []),
-      () => true,
-    );
+    const findNothing = (typed: string): string[] => {
+      lookups.push(typed);
+      return [];
+    };
+
+    namePrefixes('a\u0301'.repeat(1e6), findNothing, anywhere);
+
+    // One for each length that a name can have.
     expect(lookups).toHaveLength(256);
   });
 });
@@ -129,18 +145,22 @@ describe('readLeadingName', () => {
 
   it('returns the room whose name starts the text, or all candidates, and never another room', () => {
     const phrase = fc.array(fc.constantFrom('sales', 'Büro', 'süd', '日本'), { minLength: 1, maxLength: 3 });
+
     fc.assert(
       fc.property(fc.uniqueArray(phrase, { selector: String, minLength: 1 }), phrase, (titles, words) => {
         const rooms = titles.map((title, at) => ({ name: `#r${at}`, displayName: title.join(' ') }));
+        // The text starts with the name of #r0. With the words after it, it may also start with other names.
         const text = `${rooms[0]?.displayName} ${words.join(' ')}`;
         const meant = rooms.filter((it) => `${text} `.startsWith(`${it.displayName} `)).map((it) => it.name);
+
         const found = readLeadingName(`#${text.toUpperCase()}`, nameResolver(rooms));
-        if (found?.kind === 'ambiguous') expect(found.candidates.toSorted()).toEqual(meant.toSorted());
-        else
-          expect([found, meant]).toEqual([
-            { kind: 'name', name: '#r0', rest: words.join(' ').toUpperCase() },
-            ['#r0'],
-          ]);
+
+        if (found?.kind === 'ambiguous') {
+          expect(found.candidates.toSorted()).toEqual(meant.toSorted());
+        } else {
+          expect(found).toEqual({ kind: 'name', name: '#r0', rest: words.join(' ').toUpperCase() });
+          expect(meant).toEqual(['#r0']);
+        }
       }),
       { numRuns: randomRuns(600) },
     );
@@ -159,6 +179,7 @@ describe('lookAlikes', () => {
     'lI1\u04cf\u01c0',
   ];
   const invisible = fc.constantFrom('', '', '\u200d', '\u200c', '\ufe0f', '\u2800');
+  /** A text that looks like "general", with invisible characters between its letters. */
   const imitation = fc
     .tuple(...SHAPES.flatMap((letters) => [fc.constantFrom(...Array.from(letters)), invisible]))
     .map((parts) => parts.join(''));
@@ -171,6 +192,7 @@ describe('lookAlikes', () => {
           { name: `${sign}y`, displayName: second },
         ];
         const other = { name: `${sign}z`, displayName: `${first}s` };
+
         expect([...lookAlikes([{ name: `${sign}general` }, x, other])]).toEqual([x.name]);
         expect([...lookAlikes([x, y, other])]).toEqual([x.name, y.name]);
       }),

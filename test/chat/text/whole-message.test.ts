@@ -1,3 +1,12 @@
+/*
+ * A message with several files is stored as one line for each file, with consecutive IDs. All lines but the
+ * first have `isContinued`. A line's text is a caption, followed by the addresses of its files.
+ *
+ * `wholeMessages` groups lines into messages, and `messageAround` finds the message of one line. A whole
+ * message is its first line, with the others in `further`. `partsOf` returns its lines again, and `contentOf`
+ * its caption and files.
+ */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatFileAddress, type FileAddress } from '../../../src/chat/text/file-address.ts';
@@ -26,6 +35,7 @@ const fileNamed = (name: string): FileAddress => ({
   height: null,
   isGone: false,
 });
+
 const file = fc.constantFrom('a.txt', 'März 2026.pdf', '猫.png', '50%.csv').map(fileNamed);
 const caption = fc.constantFrom('', 'our dog', 'two\nlines', ' indented', 'see /files/ there', '#tea');
 /** One line of a message. It has several files if it was forwarded. */
@@ -34,6 +44,7 @@ const part = fc.record({
   files: fc.array(file, { minLength: 1, maxLength: 3 }),
   isDeleted: fc.boolean(),
 });
+/** Up to six messages, each as a list of its lines. */
 const sent = fc.array(fc.array(part, { minLength: 1, maxLength: 10 }), { maxLength: 6 });
 type Sent = typeof sent extends fc.Arbitrary<infer Value> ? Value : never;
 
@@ -43,16 +54,19 @@ function linesOf(messages: Sent): Line[][] {
   return messages.map((parts) =>
     parts.map(({ caption: words, files, isDeleted }, at) => {
       const addresses = files.map((one) => `https://chat.example${formatFileAddress(one)}`);
+      const text = (words === '' ? addresses : [words, ...addresses]).join(' ');
+      id += 1;
       return {
-        id: (id += 1),
+        id,
         kind: isDeleted ? 'deleted' : 'text',
-        text: isDeleted ? '' : [words || [], addresses].flat().join(' '),
+        text: isDeleted ? '' : text,
         ...(at > 0 && { isContinued: true }),
       };
     }),
   );
 }
-const isLeft = ({ kind }: Line): boolean => kind !== 'deleted';
+
+const isNotDeleted = ({ kind }: Line): boolean => kind !== 'deleted';
 const ids = (lines: readonly Line[]): number[] => lines.map(({ id }) => id);
 
 describe('a message with several files', () => {
@@ -63,10 +77,14 @@ describe('a message with several files', () => {
           .map((parts) => parts.filter(({ isDeleted }) => !isDeleted))
           .filter((parts) => parts.length > 0)
           .map((parts) => ({
-            caption: parts.flatMap((one) => one.caption || []).join('\n'),
+            caption: parts
+              .map((one) => one.caption)
+              .filter((words) => words !== '')
+              .join('\n'),
             files: parts.flatMap(({ files }) => files),
           }));
-        expect(wholeMessages(linesOf(messages).flat()).filter(isLeft).map(contentOf)).toEqual(expected);
+
+        expect(wholeMessages(linesOf(messages).flat()).filter(isNotDeleted).map(contentOf)).toEqual(expected);
       }),
     );
   });
@@ -86,9 +104,10 @@ describe('a message with several files', () => {
     fc.assert(
       fc.property(sent, (messages) => {
         const all = linesOf(messages).flat();
-        for (const lines of linesOf(messages).map((each) => each.filter(isLeft)))
-          for (const line of lines)
-            expect(ids(partsOf(messageAround(line, (id) => all[id - 1])))).toEqual(ids(lines));
+        const lineWithId = (id: number): Line | undefined => all[id - 1];
+
+        for (const lines of linesOf(messages).map((each) => each.filter(isNotDeleted)))
+          for (const line of lines) expect(ids(partsOf(messageAround(line, lineWithId)))).toEqual(ids(lines));
       }),
     );
   });
@@ -105,12 +124,14 @@ describe('a message with several files', () => {
   it('has exactly the new caption and all its files after an edit', () => {
     fc.assert(
       fc.property(sent, caption, (messages, typed) => {
-        for (const message of wholeMessages(linesOf(messages).flat()).filter(isLeft)) {
+        for (const message of wholeMessages(linesOf(messages).flat()).filter(isNotDeleted)) {
+          // Apply the edits that `captionEdits` asks for. Afterwards, it must ask for no more.
           const edits = new Map(captionEdits(message, typed).map(({ id, text }) => [id, text]));
           const [first = message, ...further] = partsOf<Line>(message).map((line) => ({
             ...line,
             text: edits.get(line.id) ?? line.text,
           }));
+
           expect(contentOf({ ...first, further })).toEqual({ ...contentOf(message), caption: typed });
           expect(captionEdits({ ...first, further }, typed)).toEqual([]);
         }

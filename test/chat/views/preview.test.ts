@@ -1,6 +1,11 @@
 /*
  * The prefix `preview` lets a query read open rooms without joining them. The user under test is Eve. Each
  * generated chat is compared with a twin in which she sends `join`.
+ *
+ * `QueryChat` is one state machine. `type` applies protocol lines as a user, and returns the newest message
+ * ID. `3|to|text` sends a message, and `create|#room|all` creates an open room that shows newcomers all of
+ * its history. `restartWith` reloads the chat with its messages in memory or in a history file. A query is a
+ * generator that pauses for the disk, and `disk.finish` runs it to its end.
  */
 
 import * as fc from 'fast-check';
@@ -15,6 +20,7 @@ import { QueryChat, STORAGES, type Storage } from './query-chat.ts';
 const ROOMS = ['#hall', '#den'] as const;
 const NODE = { node: n1, number: 0 };
 
+/** The lines that Eve gets for a query. A refusal is one line with its reason. */
 const reply = (chat: QueryChat, line: string): readonly string[] =>
   chat.disk.finish(answerTo(line, chat.views, chat.account('eve'), false));
 
@@ -59,6 +65,9 @@ const COMMANDS: readonly (readonly [weight: number, by: string, line: string])[]
   [1, 'ann', 'room|ROOM|writes|nobody'],
 ];
 
+/**
+ * A script has random commands, and limits that are set after them. `ID` is `back` lines before the newest.
+ */
 const scripts = fc.record({
   storage: fc.constantFrom(...STORAGES),
   limits: fc.constantFrom({}, {}, {}, { roomMembers: 2 }, { roomsOfAccount: 1 }),
@@ -81,6 +90,7 @@ function play({ storage, limits, steps }: Script) {
     chat.type('ann', `create|${room}|all`);
     chat.type('ben', `join|${room}`);
   }
+
   for (const { command, room, back } of steps) {
     const [, by, template] = command;
     const ids = idsIn.get(room)!;
@@ -91,9 +101,12 @@ function play({ storage, limits, steps }: Script) {
       ...(request.kind === 'send' && { wallTimeMs: 0 }),
     } as CommandBody);
     expect(result.kind, template).not.toBe('unreadable');
+
+    // Note the new lines as this room's, unless the command named the fallback ID 1, which may be in another.
     if (ids.length > back || !template.includes('ID'))
       for (let id = before + 1; id <= chat.views.last; id += 1) ids.push(id);
   }
+
   setLimits(chat, limits);
   return { chat: chat.restartWith(storage), idsIn };
 }
@@ -113,16 +126,21 @@ describe('preview', () => {
   it('shows what joining would show, and nothing of a room that is closed or whose join is refused', () => {
     const check = (script: Script): void => {
       const { chat, idsIn } = play(script);
+      // This collects what a search with preview must find: her own results, and those of each open room.
       const found = new Set(allLines(chat, 'search|tea'));
+
       for (const [room, ids] of idsIn) {
         const { entry, shows } = chat.views.room(chat.account('eve'), room) ?? {};
         const twin = play(script).chat;
         const hasJoined = twin.do('eve', { kind: 'join', room }).kind === 'done';
+
+        // A preview must equal the twin's view if the room is open to her, and otherwise her own view.
         const model = hasJoined && entry === 'open' && shows === 'all' ? twin : chat;
         for (const query of queriesAbout(room, ids, chat.views.last))
           expect(reply(chat, `preview|${query}`), query).toEqual(reply(model, query));
         for (const line of allLines(model, `search|tea|${room}`)) found.add(line);
       }
+
       const newestFirst = [...found].sort((a, b) => Number.parseInt(b, 10) - Number.parseInt(a, 10));
       expect(allLines(chat, 'preview|search|tea')).toEqual(newestFirst);
     };
@@ -138,6 +156,8 @@ describe('preview', () => {
           const before = reply(chat, query);
           expect(before.filter((line) => line.split('|', 2).includes(room))).toEqual([]);
           if (query.includes(room)) expect(before.join()).toMatch(/^(not-a-member|no-room)$/);
+
+          // A preview leaves nothing behind that changes the next reply.
           if (query !== 'chats') reply(chat, `preview|${query}`);
           expect(reply(chat, query)).toEqual(before);
         }
@@ -156,6 +176,7 @@ describe('preview', () => {
     return { chat: chat.restartWith(storage), first };
   }
 
+  /** The ways in which #hall can cease to be open to Eve. */
   const CLOSINGS: Readonly<Record<string, (chat: QueryChat) => unknown>> = {
     'the user is banned': (chat) => chat.type('ann', 'rank|#hall|eve|banned'),
     'the user was removed': (chat) => [chat.type('eve', 'join|#hall'), chat.type('ann', 'remove|#hall|eve')],
@@ -175,6 +196,7 @@ describe('preview', () => {
 
   it.each(Object.entries(CLOSINGS))('shows nothing once %s', (_, close) => {
     const { chat, first } = openRoom();
+
     const queries = [
       'history|#hall',
       'search|tea',
@@ -183,8 +205,10 @@ describe('preview', () => {
       `show|${first}`,
       `thread|${first}`,
     ];
+
     const withContent = () => queries.filter((query) => reply(chat, `preview|${query}`).some(hasContent));
     expect(withContent()).toEqual(queries);
+
     close(chat);
     expect(withContent()).toEqual([]);
   });
@@ -210,12 +234,15 @@ describe('preview', () => {
       accounts: null,
       mailboxMessages: null,
     });
+
     const isShown = (): boolean => reply(chat, `preview|show|${first}`).some(hasContent);
     expect(isShown()).toBe(true);
+
     // Accounts take memory that the removal of old history cannot free.
     const addAccount = (at: number) =>
       chat.chat.do(chat.chat.connect(), create(`user${at}`, 'h'.repeat(1_000)));
     for (let at = 0; at < 2_000 && isShown(); at += 1) addAccount(at);
+
     expect(chat.views.seesLine(chat.account('ann'), messageId(first))).toBe(true);
     expect([isShown(), chat.do('eve', { kind: 'join', room: '#hall' }).kind]).toEqual([false, 'full']);
   });
@@ -228,17 +255,23 @@ describe('preview', () => {
       ['thread', (first) => `thread|${first}`],
       ['reactions', (first) => `reactions|#hall|${first}|${first + 999}`],
     ])('%s shows nothing to a user who is banned at its last pause', (_, query) => {
-      const run = (banAt: number) => {
+      /** Runs the query, and bans Eve at the pause with this number. Returns the lines with content. */
+      const run = (banAt: number | 'never') => {
         const { chat, first } = openRoom(storage, 900);
         const steps = answerTo(`preview|${query(first)}`, chat.views, chat.account('eve'), false);
-        for (let pauses = 0; ;) {
-          const step = steps.next();
-          if (step.done === true) return { pauses, lines: step.value.filter(hasContent) };
+
+        let pauses = 0;
+        let step = steps.next();
+        while (step.done !== true) {
           chat.disk.raw.settle();
-          if ((pauses += 1) === banAt) chat.type('ann', 'rank|#hall|eve|banned');
+          pauses += 1;
+          if (pauses === banAt) chat.type('ann', 'rank|#hall|eve|banned');
+          step = steps.next();
         }
+        return { pauses, lines: step.value.filter(hasContent) };
       };
-      const { pauses, lines } = run(0);
+
+      const { pauses, lines } = run('never');
       expect(Math.min(pauses, lines.length)).toBeGreaterThan(0);
       expect(run(pauses).lines).toEqual([]);
     });

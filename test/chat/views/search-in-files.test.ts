@@ -1,3 +1,13 @@
+/*
+ * Search in messages with files. Such a message is stored as one line for each file, whose text ends with the
+ * file's address, as in `/files/ID/name.png?bytes=300&type=image/png`. A search matches the caption and the
+ * file names, but not the rest of an address.
+ *
+ * `QueryChat` is one state machine. `type` applies protocol lines as a user, and returns the newest message
+ * ID. `3|to|text` sends a message. `restartWith` reloads the chat with its messages in memory or in a history
+ * file. Messages are stored in blocks called slabs, and only full ones move to the file.
+ */
+
 import fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { messageId } from '../../../src/chat/ids.ts';
@@ -22,12 +32,15 @@ class FileChat extends QueryChat {
   /** Sends a message with these files as ann, and returns the ID of its first line. */
   post(caption: string, names: readonly string[]): number {
     if (names.length === 0) return this.type('ann', `3|#hall|${caption || 'nothing'}`);
+
     const parts = names.map((name, at) => {
-      const id = `6085${`${(this.#fileCount += 1)}`.padStart(28, 'a')}`;
+      this.#fileCount += 1;
+      const id = `6085${`${this.#fileCount}`.padStart(28, 'a')}`;
       const file = { id, name, type: 'image/png', bytes: 300 };
       const address = { ...file, width: 8, height: 6, isGone: false };
       return { text: textWithFile(at === 0 ? caption : '', address), file: { ...file, checksum: 'ff' } };
     });
+
     const body = { kind: 'files', target: { kind: 'conversation', to: '#hall' }, parts } as const;
     const result = this.do('ann', withTicket(this.chat.machine, this.connectionOf('ann'), body));
     if (result.kind === 'refused') throw new Error(JSON.stringify(result));
@@ -40,6 +53,7 @@ class FileChat extends QueryChat {
     return this;
   }
 
+  /** Searches as bob, and returns the IDs of the lines found, newest first. */
   find(typed: string): readonly number[] {
     const finish = this.disk.finish.bind(this.disk);
     return searchAll(this.views, this.account('bob'), typed, { finish }).map(({ id }) => id);
@@ -49,6 +63,7 @@ class FileChat extends QueryChat {
 const CAPTIONS = ['', 'our dog', 'Größe', 'dog and cat', 'plan 2026'];
 const NAMES = ['dog.png', 'März 2026.png', '猫.png', 'route.png', 'cat 50%.png'];
 const WORDS = ['dog', 'our', 'grosse', 'cat', '2026', 'marz', '猫', 'route.png', '50%', 'png'];
+/** Texts that occur in the address of a file, but not in its name. */
 const IN_ADDRESSES = [
   'size',
   'type',
@@ -68,7 +83,10 @@ describe.each(STORAGES)('search in messages with files, stored in %s', (storage)
     const chat = new FileChat();
     const id = chat.post('our dog', ['März.png']);
     chat.pad().restartWith(storage);
-    expect([chat.find(word), chat.find('marz'), chat.find('has:file')]).toEqual([[], [id], [id]]);
+
+    expect(chat.find(word)).toEqual([]);
+    expect(chat.find('marz')).toEqual([id]);
+    expect(chat.find('has:file')).toEqual([id]);
   });
 
   it('does not match the addresses of a forwarded message, but a link in its text', () => {
@@ -77,22 +95,24 @@ describe.each(STORAGES)('search in messages with files, stored in %s', (storage)
     const text = `see https://example.org/tea https://chat.test${address('a.txt')} ${address('b.txt')}`;
     const id = chat.type('ann', `3|#hall|${text}`);
     chat.pad().restartWith(storage);
-    expect([chat.find('a.txt b.txt example.org'), chat.find('chat.test'), chat.find('plain')]).toEqual([
-      [id],
-      [],
-      [],
-    ]);
+
+    expect(chat.find('a.txt b.txt example.org')).toEqual([id]);
+    expect(chat.find('chat.test')).toEqual([]);
+    expect(chat.find('plain')).toEqual([]);
   });
 
   it('finds each message once whose caption and file names have all words, at any page size', () => {
+    // `budgets` is global. It sets the size of a page of results, and how much a search does in one step.
     const before = { ...budgets };
     onTestFinished(() => void Object.assign(budgets, before));
+
     const message = fc.record({
       caption: fc.constantFrom(...CAPTIONS),
       names: fc.array(fc.constantFrom(...NAMES), { maxLength: 10, size: 'small' }),
     });
     const query = fc.record({ words: fc.subarray(WORDS, { maxLength: 3 }), hasFile: fc.boolean() });
     const size = fc.integer({ min: 1, max: 6 });
+
     fc.assert(
       fc.property(
         fc.array(message, { maxLength: 12 }),
@@ -109,13 +129,17 @@ describe.each(STORAGES)('search in messages with files, stored in %s', (storage)
             scannedLines: step,
             readsPerSearchTexts: step,
           });
+
           for (const { words, hasFile } of queries) {
             const expected = posted.filter(({ caption, names }) => {
               const text = foldForSearch([caption, ...names].join('\n'));
               return words.every((word) => text.includes(word)) && (!hasFile || names.length > 0);
             });
             const found = chat.find(`from:ann ${words.join(' ')} ${hasFile ? 'has:file' : ''}`);
-            expect(found.map((id) => posted.findLast((one) => one.id <= id))).toEqual(expected.toReversed());
+
+            // A result may be any line of its message.
+            const foundMessages = found.map((id) => posted.findLast((one) => one.id <= id));
+            expect(foundMessages).toEqual(expected.toReversed());
           }
         },
       ),
@@ -126,15 +150,15 @@ describe.each(STORAGES)('search in messages with files, stored in %s', (storage)
   it('matches the files that are left after single lines were edited or deleted', () => {
     const chat = new FileChat();
     const id = chat.post('trip', ['hut.png', 'lake.png', 'summit.png']);
+    // Deleting the second line removes lake.png. The edit replaces the text that named hut.png.
     chat.do('ann', { kind: 'erase', message: messageId(id + 1) });
     chat.type('ann', `edit|${id}|wonderful trip`);
     chat.pad().restartWith(storage);
-    expect(['wonderful summit', 'trip summit', 'trip lake', 'hut'].map((typed) => chat.find(typed))).toEqual([
-      [id],
-      [id + 2],
-      [],
-      [],
-    ]);
+
+    expect(chat.find('wonderful summit')).toEqual([id]);
+    expect(chat.find('trip summit')).toEqual([id + 2]);
+    expect(chat.find('trip lake')).toEqual([]);
+    expect(chat.find('hut')).toEqual([]);
   });
 
   it('reads the other lines of a message without blocking', () => {
@@ -143,6 +167,7 @@ describe.each(STORAGES)('search in messages with files, stored in %s', (storage)
       chat.post('x'.repeat(900), ['hut.png', 'lake.png', 'summit.png']),
     );
     chat.pad().restartWith(storage);
+
     const { blockingReads } = chat.disk.file.status;
     expect(chat.find('hut summit')).toEqual(ids.map((id) => id + 2).toReversed());
     expect(chat.disk.file.status.blockingReads).toBe(blockingReads);

@@ -1,7 +1,12 @@
 /*
  * Checks that every place that shows "unread" agrees: the counts of `chats`, the page's badge, title and
- * Activity, push notifications, and reminder emails. Ben and cleo write in #hall, and ann reads. A comment is
- * a reply that appears only in its thread.
+ * Activity, push notifications, and reminder emails. Ben and cleo write in #hall, and ann reads.
+ *
+ * A comment is a reply that appears only in its thread. Activity is ann's list of mentions and of replies in
+ * her threads. She can read a message in two places: `read|#hall|ID` reads the room up to it, and
+ * `activity-read|ID` reads Activity up to it, or with `|only` just that entry. `3|to|text` sends a message.
+ *
+ * `Hall` is the server's state machine, and `Page` is the state of ann's web page, fed from it.
  */
 
 import fc from 'fast-check';
@@ -45,19 +50,23 @@ class Hall extends TypingUsers {
     return this.views.last;
   }
 
+  /** Ann's entry for her first conversation in the reply to `chats`. */
   async summary(counts: 'unread' | 'unseen' = 'unread') {
     const [room] = this.views.conversationsOf(this.account('ann'));
     return (await runView(this.views.fullChat(this.account('ann'), room!, counts)))!;
   }
 
+  /** The mentions that `chats` counts (`unread`), or that a reminder email counts (`unseen`). */
   async mentions(counts: 'unread' | 'unseen'): Promise<number> {
     return (await this.summary(counts)).notifications!.mentions;
   }
 
+  /** Whether a message is an entry of ann's Activity, and in which thread. */
   async match(id: number) {
     return (await runView(this.views.activityMatch(this.account('ann'), messageId(id))))!;
   }
 
+  /** Whether ann would get a push notification of this message now. */
   async isPushed(id: number): Promise<boolean> {
     const match = await this.match(id);
     return this.chat.machine.integrations()!.noticeFor(this.account('ann'), messageId(id), match) !== null;
@@ -75,6 +84,7 @@ class Page {
     () => (this.#loadingChats = this.#loadChats()),
   );
   #loadingChats = Promise.resolve();
+  /** The ID of the newest message that the page has received. */
   #last: number;
 
   private constructor(hall: Hall) {
@@ -96,17 +106,20 @@ class Page {
     for (const line of hall.views.linesAfter(hall.account('ann'), this.#last, 100, 'all')) {
       const { isEntry, thread } = await hall.match(line.id);
       if (isEntry) this.#activity.onEntry(`${thread}|${fieldsOf(line, true)}`);
+
       const pushed = parseConversationLine(fieldsOf(line, true))!;
       this.state.change((state) => withNewLine(state, pushed, 'elsewhere'));
       if (!isText(pushed)) this.#marks.onChange(pushed);
       this.#activity.onLine(pushed);
     }
+
     this.#last = hall.views.last;
     this.#marks.onNotice('#hall', (await hall.summary()).readUpTo);
     this.#pushMarks();
     await Promise.all([this.#loadingChats, this.#activity.isLoaded]);
   }
 
+  /** The IDs of the new entries in Activity, the number on the room, and the number in the tab's title. */
   get shown() {
     const { value } = this.state;
     return {
@@ -131,9 +144,11 @@ class Page {
   /** Answers `activity|watch`. The page has no reason to send anything else. */
   async #request(line: string): Promise<ClientReply> {
     expect(line).toMatch(/^activity\|watch/);
+
     const query = { of: 'entries', below: Number(line.split('|')[2] ?? Infinity) } as const;
     const { lines, below } = await runView(this.#hall.views.activity(this.#hall.account('ann'), query));
     const fields = lines.map((entry) => `${entry.thread}|${fieldsOf(entry, true)}`);
+
     return {
       ticket: null,
       number: null,
@@ -167,23 +182,31 @@ const step = fc.record({
 });
 type Step = typeof step extends fc.Arbitrary<infer Value> ? Value : never;
 
+/** Plays a step in the chat, and updates the model `messages` with the rules for what is unread. */
 function run(hall: Hall, messages: Message[], { kind, from, text, back }: Step): void {
   const target = messages.at(-1 - (back % messages.length))!;
   const clear = (isCleared: (message: Message) => boolean): void => {
     for (const message of messages) if (isCleared(message)) message.isNew = false;
   };
+
+  // Reading the room clears what it shows, which excludes comments.
   if (kind === 'read') {
     hall.type('ann', `read|#hall|${target.id}`);
     return clear(({ id, isComment }) => id <= target.id && !isComment);
   }
+
   if (kind === 'read-one' || kind === 'read-up-to') {
     hall.type('ann', `activity-read|${target.id}${kind === 'read-one' ? '|only' : ''}`);
     return clear(({ id }) => id === target.id || (kind === 'read-up-to' && id < target.id));
   }
+
   const isPost = kind === 'post';
   const id = hall.write(from, isPost ? `3|#hall|${text}` : `${kind}|${target.id}|${text}`);
   const root = isPost ? id : target.root;
+
+  // A post by ann counts as reading the room, and her reply as reading that thread.
   if (from === 'ann') clear((message) => (isPost ? !message.isComment : message.root === root));
+
   const isMention = text.includes('@') || (!isPost && target.from === 'ann');
   const isHerThread = messages.some((message) => message.root === root && message.from === 'ann');
   const isNew = from !== 'ann' && (isMention || isHerThread);
@@ -197,15 +220,20 @@ describe('unread mentions', () => {
       fc.asyncProperty(fc.array(step, { maxLength: 4 }), steps, async (beforeJoining, afterJoining) => {
         const hall = new Hall();
         const messages: Message[] = [];
+
+        // Nothing from before ann joins is unread.
         run(hall, messages, { kind: 'post', from: 'ben', text: '@all hello', back: 0 });
         for (const it of beforeJoining)
           if (!it.kind.startsWith('read')) run(hall, messages, { ...it, from: 'cleo' });
         hall.type('ann', 'join|#hall');
         for (const message of messages) message.isNew = false;
+
         const page = await Page.open(hall);
+
         for (const it of afterJoining) {
           run(hall, messages, it);
           await page.catchUp();
+
           const unread = messages.filter(({ isNew }) => isNew).toReversed();
           const inRoom = unread.filter(({ isComment }) => !isComment);
           const expected = {
@@ -213,6 +241,7 @@ describe('unread mentions', () => {
             badge: inRoom.length,
             title: unread.length,
           };
+
           expect(page.shown).toEqual(expected);
           expect((await Page.open(hall)).shown).toEqual(expected);
           expect(await hall.mentions('unread')).toBe(inRoom.filter(({ isMention }) => isMention).length);
@@ -231,6 +260,7 @@ describe('unread mentions', () => {
     const first = hall.write('ben', '3|#hall|plans');
     for (let count = 0; count < 70; count += 1) hall.write('ben', `comment|${first}|@ann?`);
     for (let count = 0; count < 60; count += 1) hall.write('ben', '3|#hall|@ann!');
+
     expect((await Page.open(hall)).shown).toMatchObject({ badge: 60, title: 130 });
   });
 
@@ -238,8 +268,11 @@ describe('unread mentions', () => {
     const hall = new Hall();
     hall.type('ann', 'join|#hall');
     const first = hall.write('ben', '3|#hall|plans');
-    for (let count = 0; count < MAX_READ_ENTRIES + 20; count += 1)
-      hall.type('ann', `activity-read|${hall.write('ben', `comment|${first}|@ann?`)}|only`);
+    for (let count = 0; count < MAX_READ_ENTRIES + 20; count += 1) {
+      const comment = hall.write('ben', `comment|${first}|@ann?`);
+      hall.type('ann', `activity-read|${comment}|only`);
+    }
+
     expect([await hall.mentions('unseen'), await hall.isPushed(first + 1)]).toEqual([0, false]);
   });
 
@@ -247,7 +280,9 @@ describe('unread mentions', () => {
     const hall = new Hall();
     hall.type('ann', 'join|#hall');
     const [first, second] = [hall.write('ben', '3|#hall|@ann one'), hall.write('ben', '3|#hall|@ann two')];
+    // `unread|ID` is "Mark as unread", from that message on.
     hall.typeAll('ann', `read|#hall|${second}`, `activity-read|${second}|only`, `unread|${first}`);
+
     expect((await Page.open(hall)).shown).toEqual({ activity: [first], badge: 1, title: 1 });
     expect([await hall.mentions('unread'), await hall.mentions('unseen')]).toEqual([1, 0]);
     expect(await hall.isPushed(first)).toBe(false);
