@@ -1,4 +1,10 @@
-/* The leader keeps a member until a majority of the remaining voters has its files. */
+/*
+ * The leader keeps a member until a majority of the remaining voters has its files.
+ *
+ * `RemovalGuard` asks all members for their lists of files in the background, which is a "survey".
+ * `objection` answers from the last survey: why a member must stay, or null if it may go. The member to
+ * remove is always n1.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../src/base/ordered-log.ts';
@@ -10,19 +16,31 @@ const n1 = nodeId('n1');
 const CHECKING = 'still checking';
 
 /**
- * A guard with a clock that the test advances. Each file is a letter, and has 10 bytes.
- * @param held the files of each voter, or null if it does not respond.
+ * A guard with a `world` that the test can change. Each file is a letter, and has 10 bytes. Every node that
+ * responds is also receiving the file b, and has 4 bytes of it.
+ * @param files the files of the chat.
+ * @param held the files of each member, or null if it does not respond.
  */
 function guardOf(
   files: string,
   held: Record<string, string | null>,
   roleOfN1: 'voter' | 'learner' = 'voter',
 ) {
-  const world = { files, held, term: 1, isCurrent: true, silent: '', nowMs: 0 };
+  const world = {
+    files,
+    held,
+    term: 1,
+    /** Whether the leader has caught up. */
+    isCurrent: true,
+    /** A node that takes part in Raft, although it does not list its files. */
+    silent: '',
+    nowMs: 0,
+  };
   const members = Object.keys(held).map((id) => ({
     ...initialMember(addressesOf(nodeId(id)), id),
     ...(id === n1 && { role: roleOfN1 }),
   }));
+
   const guard = new RemovalGuard({
     source: {
       referencedFiles: () => Array.from(world.files, (id) => ({ id, bytes: 10 })),
@@ -43,8 +61,10 @@ function guardOf(
   });
 
   const ask = (): string | null => guard.objection(members, n1);
+
   /** Lets the next survey run, and returns the objection to removing n1. */
   const afterSurvey = async (): Promise<string | null> => {
+    // The first question starts the wait for a survey, and the second one, a second later, starts the survey.
     ask();
     world.nowMs += 1_000;
     ask();
@@ -58,6 +78,7 @@ describe('RemovalGuard', () => {
   it('objects with the count until a majority of the remaining voters has each file', async () => {
     const { world, guard, afterSurvey } = guardOf('abc', { n1: 'abc', n2: 'abc', n3: 'a', n4: '' });
     expect(await afterSurvey()).toMatch(/2 files must first be copied .*\(n3 lacks 2; n4 lacks 2\)/);
+    // n3 and n4 each lack 10 bytes of c and 6 of b.
     expect(guard.postponed).toMatchObject([{ node: 'n1', files: 2, missingBytes: 32 }]);
 
     // The majority may be a different one for each file.
@@ -109,6 +130,8 @@ describe('RemovalGuard', () => {
   it('allows no removal on an old survey', async () => {
     const { world, ask, afterSurvey } = guardOf('a', { n1: 'a', n2: 'a' });
     expect(await afterSurvey()).toBeNull();
+
+    // A survey allows a removal for five seconds.
     world.nowMs += 6_000;
     expect(ask()).toContain(CHECKING);
   });

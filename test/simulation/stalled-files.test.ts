@@ -13,7 +13,7 @@ import { drawPlan } from './faults/draw-plan.ts';
 import type { Fault, Plan } from './faults/plan.ts';
 import { planWithFaults, runAndCheck } from './scenario-helpers.ts';
 
-const [n1, n2] = [nodeId('n1'), nodeId('n2')];
+const [n1, n2, n3] = [nodeId('n1'), nodeId('n2'), nodeId('n3')];
 
 const planOfTheme = (theme: string, seed: number): Plan =>
   drawPlan(seed, { nodes: null, steps: 8_000, budget: 'within', theme });
@@ -21,23 +21,24 @@ const planOfTheme = (theme: string, seed: number): Plan =>
 describe('simulated node with a stalled file', () => {
   /** Stalls the writes to a file of the follower n2, and counts its log writes meanwhile. */
   function logWritesDuringStall(file: 'log' | 'snapshot'): number {
+    // Whichever node was elected, it hands the leadership to n1 before the stall.
+    const stallMs = 200;
     const faults: readonly Fault[] = [
-      ...['n2', 'n3'].map((node, id): Fault => ({
-        id,
-        atMs: 100,
-        kind: 'transfer',
-        node: nodeId(node),
-        to: n1,
-      })),
-      { id: 2, atMs: 150, kind: 'stall-file', node: n2, file, access: ['writes'], forMs: 200 },
+      { id: 0, atMs: 100, kind: 'transfer', node: n2, to: n1 },
+      { id: 1, atMs: 100, kind: 'transfer', node: n3, to: n1 },
+      { id: 2, atMs: 150, kind: 'stall-file', node: n2, file, access: ['writes'], forMs: stallMs },
     ];
-    let untilUs = 0;
-    let writes = 0;
     const plan = { ...planWithFaults(1, 'within', faults), forMs: 400, thinkMs: 8 };
+
+    let stallEndUs = 0;
+    let writes = 0;
     const counts = runAndCheck(plan, ({ atUs, happening }) => {
-      if (happening.kind === 'fault' && happening.what.startsWith('stall-file')) untilUs = atUs + 200_000;
-      if (happening.kind === 'durable' && happening.node === n2 && atUs < untilUs) writes += 1;
+      if (happening.kind === 'fault' && happening.what.startsWith('stall-file'))
+        stallEndUs = atUs + stallMs * 1_000;
+      if (happening.kind === 'durable' && happening.node === n2 && atUs < stallEndUs) writes += 1;
     });
+
+    // `heldCalls` counts the disk calls that a stall held back.
     expect(counts['heldCalls']).toBeGreaterThan(0);
     return writes;
   }
@@ -61,11 +62,14 @@ describe('simulated node with a stalled file', () => {
 
 describe('simulated node with a long log', () => {
   it('starts with its commands only on disk, and holds all invariants', () => {
+    // Only the process dies, so the disk keeps all that was written.
     const loss = { of: 'process', keep: 100 } as const;
     const faults = [
       { id: 1, atMs: 400, kind: 'crash', node: n2, moment: 'at-once', loss, downMs: 20 },
     ] as const;
     const plan = { ...planOfTheme('long logs', 1), steps: null, forMs: 500, thinkMs: 8, faults };
+
+    // `longStarts` counts the starts that left their commands on disk.
     expect(runAndCheck(plan)['longStarts']).toBe(1);
   });
 });

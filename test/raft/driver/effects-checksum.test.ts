@@ -1,3 +1,12 @@
+/*
+ * The checksum of the effects of Raft's core: what it asks its node to do, such as to send a message or to
+ * persist entries. A node records this checksum, and `conclave replay` compares it with its own. So it must
+ * cover every field of an effect, except those that a replay lacks.
+ *
+ * A recording is replayed in parts, called segments. Of the entries that were in the log when a segment
+ * began, up to `lastOldIndex`, a replay knows only the terms.
+ */
+
 import { describe, expect, it } from 'vitest';
 import type { Effect } from '../../../src/raft/core/effect.ts';
 import type { Message } from '../../../src/raft/core/messages.ts';
@@ -50,39 +59,58 @@ const EFFECTS: Samples<Exclude<Effect, { kind: 'send' }>> = {
   'install-snapshot': { meta: position },
   'role-changed': { role: 'leader', term: 3, leader: 'n1', reason: 'election-won' },
 };
+
 const withKinds = (samples: Record<string, object>) =>
   Object.entries(samples).map(([kind, fields]) => ({ kind, ...fields }));
-const ALL = [
+/** One sample of each effect, and one `send` effect for each kind of message. */
+const ALL_EFFECTS = [
   ...withKinds(EFFECTS),
   ...withKinds(MESSAGES).map((message) => ({ kind: 'send', to: 'n2', message })),
 ];
 
-const checksumOf = (effects: readonly unknown[], lastOldIndex = 0): number =>
+const checksumOf = (effects: readonly unknown[], { lastOldIndex = 0 } = {}): number =>
   new EffectsChecksum(lastOldIndex).addStep(effects as Effect[]);
 
-/** Returns copies of a value, each with one field changed. The kinds of effects and messages stay. */
+/**
+ * Returns copies of a value, each with one change at any depth. For example, `{ to: 'n2', granted: true }`
+ * gives `{ to: 'n2x', granted: true }`, `{ to: null, granted: true }` and `{ to: 'n2', granted: false }`.
+ */
 function variantsOf(value: unknown): unknown[] {
+  // Adding 2 ** 32 changes only the bits that a 32-bit sum could lose.
   if (typeof value === 'number') return [value + 1, value + 2 ** 32, null];
   if (typeof value === 'string') return [`${value}x`, null];
   if (typeof value === 'boolean') return [!value];
-  if (Array.isArray(value)) return [[], ...variantsOf(value[0]).map((first) => [first])];
-  return Object.entries(value as object).flatMap(([name, field]) =>
-    name === 'kind' && field !== 'noop'
-      ? []
-      : variantsOf(field).map((variant) => ({ ...(value as object), [name]: variant })),
-  );
+
+  // Each list in the samples has one item, which is removed or changed.
+  if (Array.isArray(value)) return [[], ...variantsOf(value[0]).map((item) => [item])];
+
+  return variantsOfObject(value as object);
+}
+
+function variantsOfObject(object: object): object[] {
+  return Object.entries(object).flatMap(([name, field]) => {
+    // The kind of an effect or message decides which fields it has, so it stays. An entry's kind may vary.
+    const isKindOfEffectOrMessage = name === 'kind' && field !== 'noop';
+    if (isKindOfEffectOrMessage) return [];
+
+    return variantsOf(field).map((variant) => ({ ...object, [name]: variant }));
+  });
 }
 
 describe('EffectsChecksum', () => {
   it('changes with the kind and with every field of an effect', () => {
-    const effects = ALL.flatMap((effect) => [effect, ...variantsOf(effect)]);
-    expect(new Set(effects.map((effect) => checksumOf([effect]))).size).toBe(effects.length);
+    const effects = ALL_EFFECTS.flatMap((effect) => [effect, ...variantsOf(effect)]);
+
+    const distinctChecksums = new Set(effects.map((effect) => checksumOf([effect])));
+    expect(distinctChecksums.size).toBe(effects.length);
   });
 
   it('changes with the number and the order of effects', () => {
-    const [a, b] = ALL;
+    const [a, b] = ALL_EFFECTS;
     const steps = [[], [a], [a, a], [a, b], [b, a]];
-    expect(new Set(steps.map((effects) => checksumOf(effects))).size).toBe(steps.length);
+
+    const distinctChecksums = new Set(steps.map((effects) => checksumOf(effects)));
+    expect(distinctChecksums.size).toBe(steps.length);
   });
 
   it('ignores payloads, sizes and cluster times', () => {
@@ -93,18 +121,22 @@ describe('EffectsChecksum', () => {
       clusterTimeMs: 9,
     };
     const persist = { kind: 'persist', ...EFFECTS.persist };
-    expect(checksumOf([{ ...persist, entries: [{ ...entries[0], ...content }] }])).toBe(
-      checksumOf([persist]),
-    );
+    const persistWithContent = { ...persist, entries: [{ ...entries[0], ...content }] };
+
+    expect(checksumOf([persistWithContent])).toBe(checksumOf([persist]));
   });
 
-  it('ignores the kind of a sent entry that is older than the segment', () => {
+  it('ignores the kind of a sent entry that was in the log before the segment began', () => {
     const send = (kind: string) => ({
       kind: 'send',
       to: 'n2',
       message: { kind: 'append-entries', ...MESSAGES['append-entries'], entries: [{ ...position, kind }] },
     });
-    expect(checksumOf([send('noop')], 5)).toBe(checksumOf([send('commands')], 5));
-    expect(checksumOf([send('noop')], 4)).not.toBe(checksumOf([send('commands')], 4));
+
+    const entryIsOld = { lastOldIndex: position.index };
+    expect(checksumOf([send('noop')], entryIsOld)).toBe(checksumOf([send('commands')], entryIsOld));
+
+    const entryIsNew = { lastOldIndex: position.index - 1 };
+    expect(checksumOf([send('noop')], entryIsNew)).not.toBe(checksumOf([send('commands')], entryIsNew));
   });
 });

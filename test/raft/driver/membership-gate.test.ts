@@ -1,4 +1,9 @@
-/* An application can refuse or postpone membership changes through a `MembershipGate`. */
+/*
+ * An application can refuse or postpone membership changes through a `MembershipGate`.
+ *
+ * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
+ * condition was met.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
@@ -15,26 +20,32 @@ function gatedCluster(size: number, ...neededIds: readonly string[]) {
     }),
   });
 
+  /** Sends a request to the leader, and returns its answer. */
   const administer = (request: AdminRequest): AdminAnswer | undefined => {
     const answers: AdminAnswer[] = [];
     cluster.leader!.node.administer(request, (answer) => answers.push(answer));
     cluster.runTicks(100, () => answers.length > 0);
     return answers[0];
   };
+
+  /** The voters as the leader sees them, as in `n1,n2,n3`. */
   const voters = (): string | undefined =>
     cluster.leader?.node
       .status()
       .members.flatMap(({ id, role }) => (role === 'voter' ? id : []))
       .join();
+
+  /** Starts the node `id` as the successor of `old`, and gives the cluster time to finish the change. */
   const replace = (old: string, id: string): void => {
     cluster.join(id);
     cluster.connectAll();
-    expect(administer({ kind: 'replace-member', old: nodeId(old), member: newMember(id) })?.kind).toBe(
-      'done',
-    );
+    const answer = administer({ kind: 'replace-member', old: nodeId(old), member: newMember(id) });
+    expect(answer?.kind).toBe('done');
+
     cluster.connectAll();
     cluster.runTicks(200);
   };
+
   return { cluster, needed, administer, voters, replace };
 }
 

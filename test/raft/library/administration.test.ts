@@ -1,4 +1,10 @@
-/* `status`, `waitFor`, and the outcomes of administrative requests, on a simulated cluster. */
+/*
+ * `status`, `waitFor`, and the outcomes of administrative requests, on a simulated cluster.
+ *
+ * `TestCluster` runs three replicas on a simulated clock. `cluster.until(promise)` advances that clock until
+ * the promise settles, and throws if an optional time in milliseconds passes first. `ListMachine` appends
+ * each command to a list, and returns the list's length.
+ */
 
 import { getEventListeners } from 'node:events';
 import { describe, expect, it } from 'vitest';
@@ -6,6 +12,7 @@ import { WaitError } from '../../../src/raft/index.ts';
 import { TestCluster } from '../../../src/raft/testing/index.ts';
 import { ListMachine } from '../testing/list-machine.ts';
 
+/** Returns the leader's replica, and the IDs of the two followers. */
 async function start() {
   const cluster = await TestCluster.start({ machine: () => new ListMachine() });
   const [follower, other] = cluster.running.filter((id) => id !== cluster.leader) as [string, string];
@@ -17,6 +24,7 @@ describe('status', () => {
     const { cluster, leader } = await start();
     await cluster.until(leader.propose(Uint8Array.of(7)));
     await cluster.until(leader.takeSnapshot());
+
     const { node, term, appliedIndex, stateHash, snapshot } = leader.snapshot();
     expect(stateHash).toMatch(/^7[0-9a-f]{8}$/);
     expect(leader.status()).toMatchObject({
@@ -36,23 +44,23 @@ describe('status', () => {
     const { cluster, leader, follower, other } = await start();
     await cluster.crash(follower);
     await cluster.until(leader.propose(Uint8Array.of(7)));
+
     const { members, lastIndex, id } = leader.status();
     const memberOf = (name: string) => members.find((member) => member.id === name);
     expect(memberOf(id)).toMatchObject({ role: 'voter', address: null, connected: true });
     expect(memberOf(other)).toMatchObject({ connected: true, matchIndex: lastIndex });
     expect(memberOf(follower)).toMatchObject({ connected: false, matchIndex: lastIndex - 1 });
-    expect(
-      cluster
-        .replica(other)
-        .status()
-        .members.map((it) => it.matchIndex),
-    ).toEqual([null, null, null]);
+
+    // Only the leader knows the progress of the members.
+    const seenByFollower = cluster.replica(other).status().members;
+    expect(seenByFollower.map((it) => it.matchIndex)).toEqual([null, null, null]);
   });
 
   it('is plain data that later commands do not change', async () => {
     const { cluster, leader } = await start();
     const statuses = [leader.status(), await leader.waitFor(() => true)];
     const before = JSON.stringify(statuses);
+
     await cluster.until(leader.propose(Uint8Array.of(7)));
     expect(JSON.stringify(statuses)).toBe(before);
   });
@@ -63,6 +71,7 @@ describe('waitFor', () => {
     const { cluster, leader, follower } = await start();
     await cluster.until(leader.transferLeadership(follower));
     expect(leader.status().transferTarget).toBe(follower);
+
     const status = await cluster.until(leader.waitFor((it) => it.leader === follower));
     expect(status).toMatchObject({ role: 'follower', transferTarget: null });
   });
@@ -79,10 +88,13 @@ describe('waitFor', () => {
     const { cluster, leader, follower } = await start();
     await cluster.until(leader.addMember('n4'));
     expect(leader.status().members.at(-1)).toMatchObject({ role: 'learner', awaitsPromotion: true });
+
+    // n4 is not running yet, so it cannot catch up.
     const promoted = cluster
       .replica(follower)
       .waitFor((it) => it.membershipCommitted && it.members.some((m) => m.id === 'n4' && m.role === 'voter'));
     await expect(cluster.until(promoted, 2_000)).rejects.toThrow('Still waiting');
+
     await cluster.restart('n4');
     expect((await cluster.until(promoted)).members).toHaveLength(4);
   });
@@ -91,10 +103,16 @@ describe('waitFor', () => {
     const { cluster, leader, follower } = await start();
     const machine = cluster.machine(follower);
     let hashes = 0;
-    machine.stateHash = () => String((hashes += 1));
+    machine.stateHash = () => {
+      hashes += 1;
+      return String(hashes);
+    };
+
     const applied = cluster.replica(follower).waitFor(() => machine.items.length === 3);
     for (const byte of [1, 2, 3]) await cluster.until(leader.propose(Uint8Array.of(byte)));
     await cluster.until(applied);
+
+    // The only hash is for the status that `waitFor` returns.
     expect(hashes).toBe(1);
   });
 
@@ -110,6 +128,7 @@ describe('waitFor', () => {
   it('rejects with STOPPED when the replica stops, and afterwards', async () => {
     const { leader } = await start();
     const waiting = leader.waitFor(() => false).catch((it) => it);
+
     await leader.kill();
     expect(await waiting).toMatchObject({ code: 'STOPPED' });
     await expect(leader.waitFor(() => true)).rejects.toMatchObject({ code: 'STOPPED' });
@@ -118,7 +137,10 @@ describe('waitFor', () => {
   it('rejects with the error of its condition, and the replica continues', async () => {
     const { cluster, leader } = await start();
     const { lastIndex } = leader.status();
-    const waiting = leader.waitFor((it) => it.lastIndex > lastIndex && JSON.parse('{')).catch((it) => it);
+    const throwsAfterNextEntry = (it: { lastIndex: number }): boolean =>
+      it.lastIndex > lastIndex && JSON.parse('{');
+    const waiting = leader.waitFor(throwsAfterNextEntry).catch((it) => it);
+
     expect(await cluster.until(leader.propose(Uint8Array.of(1)))).toBe(1);
     expect(await waiting).toBeInstanceOf(SyntaxError);
   });
@@ -159,6 +181,7 @@ describe('AdminError.inDoubt', () => {
   it('is true if the leader is cut off with the change in its log, and false for a queued one', async () => {
     const { cluster, leader } = await start();
     cluster.network.isolate(leader.status().id);
+
     const errors = ['n4', 'n5'].map((id) => leader.addMember(id).catch((it) => it));
     expect(await cluster.until(Promise.all(errors))).toMatchObject([
       { code: 'REFUSED', inDoubt: true },
@@ -169,6 +192,7 @@ describe('AdminError.inDoubt', () => {
   it('is true for a request that a stop interrupts, and false for a later one', async () => {
     const { leader } = await start();
     const pending = leader.addMember('n4').catch((it) => it);
+
     await leader.kill();
     expect(await pending).toMatchObject({ code: 'STOPPED', inDoubt: true });
     await expect(leader.addMember('n4')).rejects.toMatchObject({ code: 'STOPPED', inDoubt: false });
@@ -178,15 +202,18 @@ describe('AdminError.inDoubt', () => {
     const { cluster, leader } = await start();
     const controller = new AbortController();
     const pending = leader.addMember('n4', '', controller).catch((it) => it);
+
     controller.abort('enough');
     expect(await pending).toMatchObject({ code: 'REFUSED', inDoubt: true, cause: 'enough' });
     await expect(leader.addMember('n5', '', controller)).rejects.toMatchObject({ inDoubt: false });
+
     await cluster.advance(1_000);
     expect(leader.status().members.map(({ id }) => id)).toEqual(['n1', 'n2', 'n3', 'n4']);
   });
 });
 
 describe('transferLeadership during another transfer', () => {
+  /** The leader has begun a transfer to `follower`, which has crashed, so the transfer stays in progress. */
   async function startTransfer() {
     const started = await start();
     await started.cluster.crash(started.follower);

@@ -1,4 +1,10 @@
-/* A replica on a real folder applies one batch of slow commands. A *turn* is one pass of the event loop. */
+/*
+ * A replica on a real folder applies a burst of slow commands. They are proposed together, so they share one
+ * log entry. The replica applies that entry in parts, and yields to the event loop between them. A *turn* is
+ * one pass of the event loop.
+ *
+ * `ListMachine` appends each command to a list, and returns the list's length.
+ */
 
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -8,9 +14,12 @@ import { ListMachine } from '../testing/list-machine.ts';
 
 const COMMANDS = 200;
 const COMMAND_MS = 2;
+/** The start of the replica's hash after the whole burst: the machine's own, `200:`. */
+const HASH_AFTER_BURST = new RegExp(`^${COMMANDS}:`);
 
 /** Each command advances the process's clock, so that the test does not depend on the machine's speed. */
 class SlowMachine extends ListMachine {
+  /** How often `stateHash` was called. */
   hashes = 0;
   spentMs = 0;
   onApply = (): void => undefined;
@@ -21,16 +30,22 @@ class SlowMachine extends ListMachine {
     return super.apply(command);
   }
 
+  /** The number of applied commands, and a colon. */
   override stateHash(): string {
     this.hashes += 1;
     return `${this.items.length}:`;
   }
 }
 
+/**
+ * Starts a cluster of one node, and proposes the burst. `before` is the status before it. `first` resolves
+ * when its first command is applied, and `all` when every command is.
+ */
 async function startBurst() {
   const machine = new SlowMachine();
   const realNow = performance.now.bind(performance);
   const clock = vi.spyOn(performance, 'now').mockImplementation(() => realNow() + machine.spentMs);
+
   const replica = await startReplica({
     id: 'n1',
     nodes: ['n1'],
@@ -43,6 +58,7 @@ async function startBurst() {
     await replica.kill();
     clock.mockRestore();
   });
+
   const before = await replica.waitFor(({ ready }) => ready);
   const results = Array.from({ length: COMMANDS }, () => replica.propose(Uint8Array.of(1)));
   return { machine, replica, before, first: results[0]!, all: Promise.all(results) };
@@ -51,13 +67,21 @@ async function startBurst() {
 describe('a burst of commands', () => {
   it('yields to the event loop after a few of them, and applies each once and in order', async () => {
     const { machine, all } = await startBurst();
-    let [inTurn, longest] = [0, 0];
-    machine.onApply = () => {
-      if (inTurn === 0) queueMicrotask(() => (inTurn = 0));
-      longest = Math.max(longest, (inTurn += 1));
+
+    // A microtask runs only after the replica has returned, which ends a run of commands.
+    let commandsInRun = 0;
+    let longestRun = 0;
+    const endRun = (): void => {
+      commandsInRun = 0;
     };
+    machine.onApply = () => {
+      if (commandsInRun === 0) queueMicrotask(endRun);
+      commandsInRun += 1;
+      longestRun = Math.max(longestRun, commandsInRun);
+    };
+
     expect(await all).toEqual(Array.from({ length: COMMANDS }, (_, at) => at + 1));
-    expect(longest).toBeLessThanOrEqual(5);
+    expect(longestRun).toBeLessThanOrEqual(5);
   });
 
   it('does not call stateHash, which may be slow', async () => {
@@ -69,17 +93,21 @@ describe('a burst of commands', () => {
 
   it('has no hash in the status while its entry is partly applied', async () => {
     const { replica, before, first, all } = await startBurst();
+
     await first;
     expect(replica.status()).toMatchObject({ appliedIndex: before.appliedIndex, stateHash: null });
+
     await all;
-    expect(replica.status().stateHash).toMatch(/^200:/);
+    expect(replica.status().stateHash).toMatch(HASH_AFTER_BURST);
   });
 
   it('is finished by the deprecated snapshot(), whose hash always belongs to its index', async () => {
     const { replica, before, first, all } = await startBurst();
     await first;
+
     const { appliedIndex, stateHash } = replica.snapshot();
     expect(appliedIndex).toBe(before.appliedIndex + 1);
+
     expect(await all).toHaveLength(COMMANDS);
     expect(replica.status()).toMatchObject({ appliedIndex, stateHash });
   });
@@ -88,9 +116,11 @@ describe('a burst of commands', () => {
     const { replica, before, first, all } = await startBurst();
     all.catch(() => undefined);
     await first;
+
     await replica.kill();
     const { appliedIndex, stateHash } = replica.snapshot();
-    expect([appliedIndex, stateHash.slice(0, 4)]).toEqual([before.appliedIndex + 1, '200:']);
+    expect(appliedIndex).toBe(before.appliedIndex + 1);
+    expect(stateHash).toMatch(HASH_AFTER_BURST);
   });
 
   it('is applied once if the state machine calls snapshot()', async () => {
@@ -103,8 +133,12 @@ describe('a burst of commands', () => {
   it('stops the replica if a command throws within snapshot()', async () => {
     const { machine, replica, first, all } = await startBurst();
     await first;
-    machine.onApply = () => JSON.parse('{');
+
+    machine.onApply = () => {
+      throw new SyntaxError('a malformed command');
+    };
     replica.snapshot();
+
     await expect(all).rejects.toMatchObject({ code: 'IN_DOUBT' });
     expect(await replica.failed).toBeInstanceOf(SyntaxError);
   });

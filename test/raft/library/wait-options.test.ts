@@ -1,4 +1,9 @@
-/* The last argument of a replica's calls, `{ signal }`, on a simulated cluster. */
+/*
+ * The last argument of a replica's calls, `{ signal }`, on a simulated cluster. An `AbortController` fits it,
+ * because it has a `signal`. `as never` passes arguments that the types forbid, as a JavaScript program can.
+ *
+ * `cluster.until(promise)` advances the simulated clock until the promise settles.
+ */
 
 import { getEventListeners } from 'node:events';
 import { describe, expect, it } from 'vitest';
@@ -11,7 +16,7 @@ async function start() {
   return { cluster, leader: cluster.replica(cluster.leader!) };
 }
 
-/** Makes one call of each kind. All stay pending until the cluster runs. */
+/** Makes one call of each kind. All stay pending until the cluster runs, and resolve with their errors. */
 const callsWith = (replica: RunningReplica<unknown>, options: never): readonly Promise<unknown>[] =>
   [
     replica.waitFor(() => false, options),
@@ -26,6 +31,7 @@ describe('a signal without braces', () => {
     const { cluster, leader } = await start();
     const controller = new AbortController();
     const calls = callsWith(leader, controller.signal as never);
+
     controller.abort('enough');
     for (const error of await cluster.until(Promise.all(calls)))
       expect(error).toMatchObject({ cause: 'enough' });
@@ -59,6 +65,7 @@ describe('a signal that many calls share', () => {
   it('has one listener, which aborts them all', async () => {
     const { cluster, leader } = await start();
     const controller = new AbortController();
+    // Node warns of a leak from the eleventh listener on.
     const calls = Array.from({ length: 11 }, () => callsWith(leader, controller as never)).flat();
     expect(getEventListeners(controller.signal, 'abort')).toHaveLength(1);
 
