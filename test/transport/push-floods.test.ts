@@ -1,8 +1,12 @@
 /*
- * `PushNotices` during floods. The room #big has the members `m0`, `m1` and so on, with two browsers each.
- * Ann, Bob and Cleo are not in it. The push services are stand-ins that respond when the test lets them.
+ * `PushNotices` during floods. The room #big has the members `m0`, `m1` and so on, with two browsers each,
+ * and the senders `f0`, `f1` and so on. Ann, Bob and Cleo are not in it. The push services are stand-ins that
+ * respond when the test lets them.
  *
- * In the chat's line protocol, `3|to|text` sends a message.
+ * Notifications wait in a queue, whose `meter` has its size and its bound in bytes. An offline user is
+ * notified at once, and an online user only if the message is still unread after 30 seconds.
+ *
+ * In the chat's line protocol, `3|to|text` sends a message, and `push|url|keys` subscribes a browser.
  */
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -50,11 +54,13 @@ class Flood {
     chat.asOperator({ kind: 'push', push: 'on', contact: '' });
     chat.type('f0', 'create|#big');
     for (const name of [...FLOODERS, ...MEMBERS]) chat.type(name, 'join|#big');
+
     for (const name of MEMBERS)
       for (const browser of [1, 2]) chat.type(name, `push|https://push.example/${name}/${browser}|${KEYS}`);
     for (const name of ['bob', 'cleo']) chat.type(name, `push|https://${service}/${name}|${KEYS}`);
-    for (const name of members === 'online' ? ['bob'] : ['bob', ...MEMBERS])
-      chat.do(name, { kind: 'logout' });
+
+    const offline = members === 'online' ? ['bob'] : ['bob', ...MEMBERS];
+    for (const name of offline) chat.do(name, { kind: 'logout' });
     this.notices.poll();
   }
 
@@ -68,6 +74,7 @@ class Flood {
     this.onMessage();
   }
 
+  /** Tells `PushNotices` of the chat's newest message. */
   onMessage(): void {
     this.notices.onMessage(messageId(this.chat.views.last));
     this.peakBytes = Math.max(this.peakBytes, this.meter?.bytes ?? Infinity);
@@ -122,13 +129,15 @@ describe('PushNotices during a flood', () => {
 
   it('notifies others while many senders fill one room', async () => {
     const flood = new Flood('offline').withSmallBound();
-    await flood.expectOthersNotified((count) => flood.send(FLOODERS[count % 40]!, '#big', '@all'));
+    await flood.expectOthersNotified((count) =>
+      flood.send(FLOODERS[count % FLOODERS.length]!, '#big', '@all'),
+    );
   });
 
   it('notifies others while one sender writes in many conversations', async () => {
     const flood = new Flood('offline').withSmallBound();
     await flood.expectOthersNotified((count) => {
-      for (const text of ['hello', 'again']) flood.send('f0', MEMBERS[count % 50]!, text);
+      for (const text of ['hello', 'again']) flood.send('f0', MEMBERS[count % MEMBERS.length]!, text);
     });
     expect(flood.warnings).toEqual([DROPPED_OF_F0]);
   });
@@ -136,7 +145,7 @@ describe('PushNotices during a flood', () => {
   it('notifies through another service while many senders fill a service that hangs', async () => {
     const flood = new Flood('offline', 'other.example').withSmallBound();
     await flood.expectOthersNotified((count) =>
-      flood.send(FLOODERS[count % 40]!, MEMBERS[count % 40]!, 'hi'),
+      flood.send(FLOODERS[count % FLOODERS.length]!, MEMBERS[count % FLOODERS.length]!, 'hi'),
     );
   });
 
@@ -153,9 +162,12 @@ describe('PushNotices during a flood', () => {
 
   it('keeps a deferred notification while a flood is deferred for others', async () => {
     const flood = new Flood('online').withSmallBound();
+
     const until = new Date(WALL_MS + 3_600_000).toISOString();
+    // Quiet time defers the notifications of all these users for an hour.
     for (const name of ['cleo', ...MEMBERS]) flood.chat.type(name, `profile|quiet|${until}`);
     flood.send('ann', 'cleo', 'good night');
+
     for (let count = 0; count < 40; count += 1) {
       flood.send('f0', '#big', '@all');
       await flood.advance(30_000, 20);
@@ -170,7 +182,9 @@ describe('PushNotices during a flood', () => {
   it('sends every notification of a burst that fits, and then holds no memory', async () => {
     const flood = new Flood('offline');
     flood.membersGet = { kind: 'sent' };
+
     for (let count = 0; count < 40; count += 1) flood.send('f0', '#big', `@all ${count}`);
+
     await flood.advance(100, 2_000);
     expect(flood.requests).toHaveLength(40 * 2 * MEMBERS.length);
     expect(flood.meter?.bytes).toBe(0);
@@ -180,6 +194,7 @@ describe('PushNotices during a flood', () => {
     const flood = new Flood('offline');
     flood.membersGet = { kind: 'sent' };
     for (let count = 0; count < 40; count += 1) flood.send('f0', '#big', '@all');
+
     await flood.advance(100, 1);
     await flood.advance(600_001, 50);
     expect(flood.meter?.bytes).toBe(0);
@@ -193,6 +208,7 @@ describe('PushNotices during a flood', () => {
     const flood = new Flood('offline');
     for (let count = 0; count < 40; count += 1) flood.send('f0', '#big', '@all');
     await flood.advance(100);
+
     flood.chat.asOperator({ kind: 'push', push: 'off', contact: '' });
     await flood.advance(100);
     expect(flood.meter?.bytes).toBe(0);

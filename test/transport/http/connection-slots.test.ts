@@ -1,13 +1,22 @@
-/* Every connection counts against a limit: that for HTTP connections, for uploads, or for its WebSocket. */
+/*
+ * Every connection counts against a limit: that for HTTP connections, for uploads, or for its WebSocket. At
+ * the limit, the node closes an earlier connection to make room.
+ *
+ * `startNode` starts a real HTTP server with a stub of the chat. `open(bytes)` connects and sends raw bytes,
+ * and `received` is what came back. `head(path, length, headers)` is the head of a POST request.
+ * `untilAtLeast(n, connections, condition)` waits until n of them meet the condition.
+ */
 
 import { setImmediate } from 'node:timers/promises';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { until } from '../../support/until.ts';
 import { CODE, FORM_TYPE, head, isClosed, newTicket, startNode, untilAtLeast } from './flooded-node.ts';
 
+/** With `expect`, the node replies "100 Continue", which shows that the request has arrived. */
 const HEADERS = `content-type: ${FORM_TYPE}\r\nauthorization: Bearer ${CODE}\r\nexpect: 100-continue\r\n`;
 const FILE_START = '--b\r\ncontent-disposition: form-data; name="file"; filename="a"\r\n\r\nbegun';
 const TICKET = newTicket();
+/** The routes that accept a form with a file, each with its title. */
 const PATHS = [
   ['/files', `/files?ticket=${TICKET}`],
   ['/hooks/', `/hooks/${CODE}`],
@@ -26,6 +35,7 @@ describe('a form whose file does not begin', () => {
       flood.push(connection);
     }
 
+    // A ninth connection closes the oldest one, and no other.
     flood.push(...(await openMany(1, () => '')));
     await untilAtLeast(1, flood, isClosed);
     expect(flood.map(isClosed).lastIndexOf(true)).toBe(0);
@@ -47,6 +57,7 @@ describe('uploads with one ticket', () => {
     const { openMany, post } = await startNode({ maxConnections: 8 });
     const flood = await openMany(80, () => head(`/files?ticket=${TICKET}`, 1_000, HEADERS) + FILE_START);
 
+    // One upload and eight other connections may stay.
     await untilAtLeast(71, flood, isClosed);
     await until('another user can upload', async () =>
       (await post(`/files?ticket=${newTicket(2)}&name=a`, 'bytes').catch(String)).startsWith('200'),
@@ -58,7 +69,8 @@ describe('a refused WebSocket', () => {
   const upgrade = (path: string): string =>
     `GET ${path} HTTP/1.1\r\nhost: localhost\r\nconnection: upgrade\r\nupgrade: websocket\r\n` +
     'sec-websocket-version: 13\r\nsec-websocket-key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n';
-  /** The last connection is one more than `/events` serves. */
+
+  /** Opens 65 WebSockets to `/events`, which serves 64. The last one is `refused`. */
   async function overfillEvents() {
     const node = await startNode({ maxConnections: 2, events: { subscribe: () => () => undefined } });
     const readers = [];
@@ -72,6 +84,7 @@ describe('a refused WebSocket', () => {
 
   it('keeps its slot while the client does not close it', async () => {
     const { openMany, readers, refused } = await overfillEvents();
+    // With the refused WebSocket, these exceed the limit of two connections.
     const idle = await openMany(2, () => '');
 
     await untilAtLeast(1, [refused, ...idle], isClosed);

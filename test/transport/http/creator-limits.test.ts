@@ -1,4 +1,9 @@
-/* The limits that all webhooks of one user share on a node. */
+/*
+ * The limits that all webhooks of one user, their creator, share on a node. Each webhook posts as an account
+ * of its own, its bot. A webhook of an operator has no creator, and is exempt.
+ *
+ * `charge` counts a post, or throws if it exceeds a limit. It returns a function that takes the post back.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { accountIndex } from '../../../src/chat/ids.ts';
@@ -12,11 +17,16 @@ import { adminSourceWith } from './admin/stub-admin-source.ts';
 import { STUB_HOOK } from './stub-hook.ts';
 import { statusWith } from './stub-status.ts';
 
+/** The bytes of files that one creator's webhooks may post in a day. */
 const QUOTA = 2 ** 20;
 const DAY_MS = 24 * 3_600_000;
 const SHORT = { textBytes: 10, fileBytes: 0 };
 const LONG = { textBytes: 8_000, fileBytes: 0 };
 const FILE = { textBytes: 10, fileBytes: QUOTA / 4 };
+
+/** The account numbers of two creators and a bot. */
+const [ANN, BOB, BOT] = [1, 2, 7];
+const OPERATOR = null;
 
 const hookOf = (creator: number | null, bot: number): HookView => ({
   ...STUB_HOOK,
@@ -43,53 +53,73 @@ function createLimits() {
   }
 
   /** Posts once through each of 500 new webhooks. Returns how many posts were accepted. */
-  const flood = (creator: number | null, size: PostSize): number =>
-    Array.from({ length: 500 }).filter(() => isAccepted(hookOf(creator, ++bots), size)).length;
+  function flood(creator: number | null, size: PostSize): number {
+    let accepted = 0;
+    for (let post = 0; post < 500; post++) {
+      bots += 1;
+      if (isAccepted(hookOf(creator, bots), size)) accepted += 1;
+    }
+    return accepted;
+  }
+
   return { clock, limits, isAccepted, flood };
 }
 
 describe('CreatorLimits', () => {
   it.each([
-    ['posts', SHORT, 240, 1_000, 2],
-    ['bytes of text', LONG, 120, 1_000, 2],
-    ['bytes of files', FILE, 4, DAY_MS, 4],
-  ])("limits the %s of a user's webhooks together", (_, size, atOnce, laterMs, later) => {
+    { what: 'posts', size: SHORT, atOnce: 240, laterMs: 1_000, later: 2 },
+    { what: 'bytes of text', size: LONG, atOnce: 120, laterMs: 1_000, later: 2 },
+    { what: 'bytes of files', size: FILE, atOnce: 4, laterMs: DAY_MS, later: 4 },
+  ])("limits the $what of a user's webhooks together", ({ size, atOnce, laterMs, later }) => {
     const { clock, flood } = createLimits();
-    expect([flood(1, size), flood(1, size)]).toEqual([atOnce, 0]);
-    expect([flood(2, size), flood(null, size)]).toEqual([atOnce, 500]);
+    expect(flood(ANN, size)).toBe(atOnce);
+    expect(flood(ANN, size)).toBe(0);
+
+    expect(flood(BOB, size)).toBe(atOnce);
+    expect(flood(OPERATOR, size)).toBe(500);
 
     clock.nowMs += laterMs;
-    expect(flood(1, size)).toBe(later);
+    expect(flood(ANN, size)).toBe(later);
   });
 
   it('never refuses a single webhook at its own full rate, with the longest texts and files', () => {
     const { clock, isAccepted } = createLimits();
     for (let post = 0; post < 1_000; post++) {
+      // A webhook may post 60 messages at once, and then one a second.
       if (post >= 60) clock.nowMs += 1_000;
-      expect(isAccepted(hookOf(1, 7), { textBytes: 20_000, fileBytes: QUOTA })).toBe(true);
+      expect(isAccepted(hookOf(ANN, BOT), { textBytes: 20_000, fileBytes: QUOTA })).toBe(true);
     }
   });
 
   it('does not count a post that was taken back', () => {
     const { limits, flood } = createLimits();
-    for (let post = 0; post < 500; post++) limits.charge(hookOf(1, 7), { ...LONG, fileBytes: QUOTA })();
-    expect([flood(1, FILE), flood(1, SHORT)]).toEqual([4, 236]);
+    for (let post = 0; post < 500; post++) {
+      const takeBack = limits.charge(hookOf(ANN, BOT), { ...LONG, fileBytes: QUOTA });
+      takeBack();
+    }
+
+    // The whole allowance is left: 240 posts, of which four can have a file.
+    expect([flood(ANN, FILE), flood(ANN, SHORT)]).toEqual([4, 236]);
   });
 });
 
 describe("a post over the limit of the webhook's creator", () => {
-  /** A node on which every code belongs to a webhook of the same user. */
+  /**
+   * A node on which every code belongs to a webhook of the same user, and the chat answers with `result`.
+   * Returns a function that posts a long text to a path, each time with a new code.
+   */
   function createNode(result?: ChatResult) {
     const app = buildHttpApp({
       address: { host: '127.0.0.1', port: 0 },
       source: { status: () => statusWith({}), ready: () => ({ ready: true, why: '' }) },
       admin: adminSourceWith(),
       hooks: {
-        views: () => ({ hook: () => hookOf(1, 7), hasAccount: () => false }),
+        views: () => ({ hook: () => hookOf(ANN, BOT), hasAccount: () => false }),
         isCurrentWithin: async () => true,
         nodeCommands: { submit: (_, done) => done('done', result) },
       },
     });
+
     const text = 'x'.repeat(8_000);
     let codes = 0;
     return (path: string) => {
@@ -107,10 +137,12 @@ describe("a post over the limit of the webhook's creator", () => {
     const post = createNode();
     const replies = [];
     for (const path of ['/hooks/CODE', '/api/chat.postMessage', '/api/v4/posts']) {
+      // Post until the first refusal.
       let reply = await post(path);
       for (let posts = 0; reply.statusCode < 300 && posts < 1_000; posts++) reply = await post(path);
       replies.push([reply.statusCode, reply.headers['retry-after'], reply.body]);
     }
+
     expect(replies).toEqual([
       [503, '1', expect.stringContaining("its creator's others are posting too fast")],
       [429, '1', expect.stringContaining('"error":"ratelimited"')],
@@ -119,15 +151,17 @@ describe("a post over the limit of the webhook's creator", () => {
   });
 
   it('is refused before its file is stored, so that retries leave no unsent uploads', async () => {
+    // Ann has two webhooks. Her quota of 1,000 bytes fits one file of 900.
     const files = { views: () => ({ limits: { file: 10_000, ofSender: 1_000 }, sentBy: () => undefined }) };
     const upload = { id: 'f'.repeat(32), name: 'a', type: '', bytes: 900, account: 1 };
     const store = { replicateUnsent: async () => upload, discardBody() {} };
     const bots = { [hookKeyOf('first')]: 1, [hookKeyOf('second')]: 2 };
     const hook = (key: string) => ({
-      ...hookOf(1, 7),
-      bot: hookOf(bots[key]!, bots[key]!).bot,
+      ...hookOf(ANN, BOT),
+      bot: hookOf(ANN, bots[key]!).bot,
       hasRichPosts: true,
     });
+
     const app = buildHttpApp({
       address: { host: '127.0.0.1', port: 0 },
       source: { status: () => statusWith({}), ready: () => ({ ready: true, why: '' }) },

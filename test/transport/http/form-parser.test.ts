@@ -1,4 +1,9 @@
-/* The work of parsing a multipart form is bounded, on every route that accepts one. */
+/*
+ * The work of parsing a multipart form is bounded, on every route that accepts one.
+ *
+ * `startNode` starts a real HTTP server with a stub of the chat. Its `post` returns the status and the body.
+ * `Dicer` is the library's splitter of forms, which emits the event `part` for each part that it finds.
+ */
 
 import { Dicer } from '@fastify/busboy';
 import fc from 'fast-check';
@@ -8,14 +13,17 @@ import { multipartForm } from '../../../src/transport/http/webhook-forms.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 import { CODE, FORM_TYPE, newTicket, startNode } from './flooded-node.ts';
 
+/** One part of a form. */
 const field = (name: string, value: string, boundary = 'b'): string =>
   `--${boundary}\r\nContent-Disposition: form-data; name="${name}"\r\n\r\n${value}\r\n`;
+/** A part with a file of 5 bytes. */
 const FILE = field('file"; filename="a.txt', 'bytes');
 const BEARER = { authorization: `Bearer ${CODE}` };
 
 describe('a form of empty parts', () => {
   afterEach(() => vi.restoreAllMocks());
 
+  // Each row has a title, the path, the boundary, the form's start, its size in bytes, and the headers.
   it.each([
     ['/hooks/', `/hooks/${CODE}`, 'b', '', 500_000, BEARER],
     ['/hooks/, after a file', `/hooks/${CODE}`, 'b', FILE, 200_000, BEARER],
@@ -27,6 +35,7 @@ describe('a form of empty parts', () => {
     const { post } = await startNode();
     const emit = vi.spyOn(Dicer.prototype, 'emit');
     const type = `multipart/form-data; boundary="${boundary.replace('\\', '\\\\')}"`;
+    // Each empty part has 5 bytes.
     const body = start + `\r\n--${boundary}`.repeat(bytes / 5);
 
     // The node may close the connection before the client has sent everything.
@@ -49,6 +58,7 @@ describe('a form of empty parts', () => {
 describe('a form', () => {
   it('on /files is refused when its epilogue exceeds the limit for a file', async () => {
     const { open } = await startNode();
+    // The epilogue is what follows the last boundary. The node's limit for a file is 3,000,000 bytes.
     const body = `${FILE}--b--\r\n${'x'.repeat(3_100_000)}`;
     const connection = await open(
       `POST /files?ticket=${newTicket()} HTTP/1.1\r\nhost: localhost\r\ncontent-type: ${FORM_TYPE}\r\n` +

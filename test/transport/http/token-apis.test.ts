@@ -1,4 +1,11 @@
-/* How Slack's and Mattermost's APIs answer failures and bad input, with a stub in place of the chat. */
+/*
+ * How Slack's and Mattermost's APIs answer failures and bad input, with a stub in place of the chat.
+ *
+ * A client's token is the code of a webhook, and the chat knows only its hash, the key. A post becomes a
+ * `post` command. The stub records it in `commands`, and answers with an outcome: `refused` if it did not
+ * reach the log, `in-doubt` if that is unknown, or `done` with the chat's result. Slack reports permanent
+ * errors with status 200 and `ok: false`.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { refused, type ChatResult } from '../../../src/chat/state/result.ts';
@@ -13,6 +20,7 @@ import { statusWith } from './stub-status.ts';
 
 const CODE = 'a-code-that-nobody-guesses';
 const KEY = hookKeyOf(CODE);
+/** The ID of an upload. */
 const FILE = 'f'.repeat(32);
 const POSTED: ChatResult = {
   kind: 'done',
@@ -22,13 +30,19 @@ const POSTED: ChatResult = {
   id: 0,
   wallTimeMs: 0,
 };
+/**
+ * A webhook in a cluster whose rules support rooms, threads and files in a post. The default one has none.
+ */
 const RICH = { hasRichPosts: true };
 
 interface Stub {
+  /** The answer to every command. */
   readonly answer?: readonly [TaskOutcome, ChatResult?];
+  /** How the webhook differs from `STUB_HOOK`, as far as this node knows. */
   readonly hook?: Partial<HookView>;
   /** The webhook after the node has caught up; null if it cannot. */
   readonly current?: Partial<HookView> | null;
+  /** What the node finds when it looks for an upload on other nodes. null: there is no such upload. */
   readonly upload?: 'unavailable' | null;
   /** Replaces the node's files and its submission of commands. */
   readonly overrides?: object;
@@ -42,18 +56,22 @@ function createNode({
   overrides,
 }: Stub = {}) {
   const commands: unknown[] = [];
+  let knownHook = hook;
+
   const app = buildHttpApp({
     address: { host: '127.0.0.1', port: 0 },
     source: { status: () => statusWith({}), ready: () => ({ ready: true, why: '' }) },
     admin: adminSourceWith(),
     hooks: {
       views: () => ({
-        hook: (key) => (key === KEY ? { ...STUB_HOOK, ...hook } : null),
+        hook: (key) => (key === KEY ? { ...STUB_HOOK, ...knownHook } : null),
         hasAccount: () => false,
       }),
+      // The node catches up with the leader.
       async isCurrentWithin() {
-        hook = current ?? hook;
-        return current !== null;
+        if (current === null) return false;
+        knownHook = current;
+        return true;
       },
       nodeCommands: {
         submit(body, done) {
@@ -65,7 +83,9 @@ function createNode({
       ...overrides,
     },
   });
+  // The sockets of injected requests lack this method.
   app.addHook('onRequest', async ({ socket }) => void Object.assign(socket, { setTimeout() {} }));
+
   const post = (url: string, payload: string | object, token = CODE) =>
     app.inject({
       method: 'POST',
@@ -91,6 +111,7 @@ describe('a failed post', () => {
   ] as const)('gets an error status with Retry-After after %s', async (_, answer, status, error) => {
     const node = createNode({ answer });
     const replies = [await node.slack({ text: 'x' }), await node.mattermost({ message: 'x' })];
+
     expect(replies.map((it) => [it.statusCode, it.headers['retry-after'], it.json()])).toMatchObject([
       [status, '1', { ok: false, error }],
       [status, '1', { status_code: status }],
@@ -98,20 +119,23 @@ describe('a failed post', () => {
   });
 
   it.each([
-    [refused('banned', 'spam'), 'account_inactive', 403],
-    [refused('nobody-writes', '#den'), 'is_archived', 403],
-    [refused('no-hook', ''), 'invalid_auth', 401],
-  ])("gets Slack's ok: false after the permanent refusal %#", async (result, error, status) => {
-    const node = createNode({ answer: ['done', result] });
-    const reply = await node.slack({ text: 'x' });
-    expect([reply.statusCode, reply.json().error]).toEqual([200, error]);
-    expect((await node.mattermost({ message: 'x' })).statusCode).toBe(status);
-  });
+    ['its bot is banned', refused('banned', 'spam'), 'account_inactive', 403],
+    ['its room is archived', refused('nobody-writes', '#den'), 'is_archived', 403],
+    ['its webhook is deleted', refused('no-hook', ''), 'invalid_auth', 401],
+  ])(
+    "gets Slack's ok: false, and an error status from Mattermost, if %s",
+    async (_, result, error, status) => {
+      const node = createNode({ answer: ['done', result] });
+      const reply = await node.slack({ text: 'x' });
+      expect([reply.statusCode, reply.json().error]).toEqual([200, error]);
+      expect((await node.mattermost({ message: 'x' })).statusCode).toBe(status);
+    },
+  );
 
   it.each([
-    ['unavailable', 503],
-    [null, 400],
-  ] as const)('with an upload that is %s gets %i', async (upload, status) => {
+    ['that no node can provide now', 503, 'unavailable'],
+    ['that does not exist', 400, null],
+  ] as const)('with an upload %s gets %i', async (_, status, upload) => {
     const { mattermost } = createNode({ hook: RICH, upload });
     expect((await mattermost({ file_ids: [FILE] })).statusCode).toBe(status);
   });
@@ -120,8 +144,10 @@ describe('a failed post', () => {
 describe('before conclave upgrade', () => {
   it('posts replies to the room, with a command that older nodes can read', async () => {
     const { slack, mattermost, commands } = createNode();
+    // Both name message 17 as their thread.
     await slack({ channel: '#other', thread_ts: '1700000000.000017', text: 'one' });
     await mattermost({ channel_id: 'other', root_id: `p${'17'.padStart(25, '0')}`, message: 'two' });
+
     expect(commands).toEqual(['one', 'two'].map((text) => ({ kind: 'post', key: KEY, text })));
   });
 
@@ -132,6 +158,7 @@ describe('before conclave upgrade', () => {
       await post('/api/v4/files?filename=a', 'bytes'),
       await mattermost({ message: 'x', file_ids: [FILE] }),
     ];
+
     for (const { body } of replies) expect(body).toContain('run conclave upgrade');
     expect(commands).toEqual([]);
   });
@@ -145,9 +172,9 @@ describe('a node that lags', () => {
   });
 
   it.each([
-    [false, 200],
-    [true, 503],
-  ])('and cannot catch up answers /hooks/ with hasSeveralRooms %s by %i', async (hasSeveralRooms, status) => {
+    ['one room', 200, false],
+    ['several rooms', 503, true],
+  ])('and cannot catch up answers a webhook with %s by %i', async (_, status, hasSeveralRooms) => {
     const { post } = createNode({ hook: { ...RICH, hasSeveralRooms }, current: null });
     expect((await post(`/hooks/${CODE}`, { channel: 'any', text: 'x' })).statusCode).toBe(status);
   });
@@ -166,16 +193,16 @@ describe('the arguments of chat.postMessage', () => {
   });
 
   it.each([
-    [{ text: 'x' }, '', 'not_authed'],
-    [{ channel: 'ops' }, CODE, 'no_text'],
-    [{ text: { nested: CODE } }, CODE, 'invalid_arguments'],
-    [{ text: 'x', blocks: 'no list' }, CODE, 'invalid_arguments'],
-    ['{"text": "cut', CODE, 'invalid_arguments'],
-    ['a=1&'.repeat(60_000), CODE, 'invalid_arguments'],
-    [{ text: 'x'.repeat(256 * 1_024) }, CODE, 'msg_too_long'],
-    [{ text: 'x', channel: '@ann' }, CODE, 'channel_not_found'],
-    [{ text: 'x', channel: 'U024BE7LH' }, CODE, 'channel_not_found'],
-  ])('are refused in case %#', async (payload, token, error) => {
+    ['no token', { text: 'x' }, '', 'not_authed'],
+    ['no text', { channel: 'ops' }, CODE, 'no_text'],
+    ['a text that is an object', { text: { nested: CODE } }, CODE, 'invalid_arguments'],
+    ['blocks that are no list', { text: 'x', blocks: 'no list' }, CODE, 'invalid_arguments'],
+    ['truncated JSON', '{"text": "cut', CODE, 'invalid_arguments'],
+    ['60,000 form fields', 'a=1&'.repeat(60_000), CODE, 'invalid_arguments'],
+    ['a text of 256 KiB', { text: 'x'.repeat(256 * 1_024) }, CODE, 'msg_too_long'],
+    ["a user's name as the channel", { text: 'x', channel: '@ann' }, CODE, 'channel_not_found'],
+    ["a user's ID as the channel", { text: 'x', channel: 'U024BE7LH' }, CODE, 'channel_not_found'],
+  ])('are refused with %s', async (_, payload, token, error) => {
     const { slack, commands } = createNode();
     const reply = await slack(payload, token);
     expect([reply.statusCode, reply.json().error, commands]).toEqual([200, error, []]);
@@ -185,18 +212,19 @@ describe('the arguments of chat.postMessage', () => {
 
 describe("the body of Mattermost's post", () => {
   it.each([
-    ['no JSON'],
-    [{ message: 5 }],
-    [{ file_ids: Array(5_000).fill(FILE) }],
-    [{ file_ids: ['../a'] }],
-    [{}],
-  ])('is refused in case %#', async (payload) => {
+    ['is not JSON', 'no JSON'],
+    ['has a number as its message', { message: 5 }],
+    ['has 5,000 files', { file_ids: Array(5_000).fill(FILE) }],
+    ['has a path as the ID of a file', { file_ids: ['../a'] }],
+    ['is empty', {}],
+  ])('is refused if it %s', async (_, payload) => {
     const reply = await createNode().mattermost(payload);
     expect([reply.statusCode, reply.headers['content-type']]).toEqual([400, 'application/json']);
   });
 });
 
 it('the first upload of a new cluster waits until the key for tickets is stored', async () => {
+  // The cluster has no key to sign upload tickets. The command that stores one finishes in a later turn.
   let uploadKey: string | null = null;
   const submit = (_: unknown, done: (outcome: TaskOutcome) => void) =>
     setImmediate(() => {
@@ -210,6 +238,7 @@ it('the first upload of a new cluster waits until the key for tickets is stored'
   };
   const files = { views: () => ({ uploadKey, limits: { file: 100 } }), service };
   const node = createNode({ hook: RICH, overrides: { files, nodeCommands: { submit } } });
+
   const reply = await node.post('/api/files.getUploadURLExternal', { filename: 'a.txt', length: 1 });
   expect(reply.json()).toMatchObject({ ok: true, upload_url: expect.stringContaining('signature') });
 });

@@ -1,4 +1,16 @@
-/* Requests that wait have a bound in bytes, and a flood of them does not keep a webhook from posting. */
+/*
+ * Requests that wait have a bound in bytes, and a flood of them does not keep a webhook from posting.
+ *
+ * `startNode` starts a real HTTP server with a stub of the chat, in which `CODE` and `OTHER_CODE` belong to
+ * webhooks. `open(bytes)` connects and sends raw bytes, and `post` makes a whole request. `head(path, length,
+ * headers)` is the head of a POST request. `untilAtLeast(n, connections, condition)` waits until n of them
+ * meet the condition.
+ *
+ * Most bodies here have 250 kB, so the bounds hold this many of them, and the rest of a flood is refused:
+ *
+ *   with a valid code       20 MiB for each webhook or creator: 83
+ *   without a valid code     4 MiB for each address: 16; 16 MiB in total: 67
+ */
 
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
@@ -21,9 +33,14 @@ import { STUB_HOOK } from './stub-hook.ts';
 
 const LARGE = JSON.stringify({ text: 'x'.repeat(250_000) });
 const ALERT = JSON.stringify({ text: 'disk full '.repeat(300) });
+/** The header with which a proxy names the client's address. */
 const from = (host: number): string => `x-forwarded-for: 192.0.2.${host}\r\n`;
+/** A request whose last byte never arrives. */
 const unfinished = (path: string, headers = ''): string => head(path, LARGE.length + 1, headers) + LARGE;
 const isRefused = ({ received }: Connection): boolean => received.includes('too many requests are waiting');
+
+/** Makes requests with unknown codes wait forever, as the node first asks the leader for new webhooks. */
+const NEVER_CATCHES_UP = { isCurrentWithin: (): Promise<boolean> => new Promise(() => undefined) };
 
 /** Posts with the code in each place that it can have. */
 async function expectPostsToWork({ post }: Awaited<ReturnType<typeof startNode>>): Promise<void> {
@@ -36,6 +53,7 @@ async function expectPostsToWork({ post }: Awaited<ReturnType<typeof startNode>>
 }
 
 it("the webhooks of one user share one bound, and cannot displace an operator's webhook", async () => {
+  // `CODE` is an operator's webhook. Every other code is a webhook of the same user.
   const hook = (key: string) => ({ ...STUB_HOOK, creator: key === hookKeyOf(CODE) ? null : accountIndex(1) });
   const node = await startNode({}, { views: () => ({ hook, hasAccount: () => false }) });
   const flood = await node.openMany(100, (index) => unfinished(`/hooks/code-${index}`));
@@ -68,7 +86,7 @@ describe('bodies without a code', () => {
     ['a header', head('/api/v4/posts', LARGE.length, 'authorization: Bearer wrong\r\n') + LARGE],
     ['the body', `${head('/api/auth.test', 250_000)}${'token=wrong&a='.padEnd(250_000, 'x')}`],
   ])('count while an unknown code in %s waits for the node to catch up', async (_, request) => {
-    const node = await startNode({}, { isCurrentWithin: () => new Promise(() => undefined) });
+    const node = await startNode({}, NEVER_CATCHES_UP);
     const flood = await node.openMany(45, () => request);
 
     await untilAtLeast(13, flood, isRefused);
@@ -76,7 +94,7 @@ describe('bodies without a code', () => {
   });
 
   it('have room while unknown codes from several addresses wait for the node to catch up', async () => {
-    const node = await startNode({}, { isCurrentWithin: () => new Promise(() => undefined) });
+    const node = await startNode({}, NEVER_CATCHES_UP);
     const flood = await node.openMany(150, (index) => head('/hooks/wrong', 250_000, from(index % 5)));
 
     await untilAtLeast(20, flood, isRefused);
@@ -99,6 +117,7 @@ describe('bodies without a code', () => {
       await once(socket.end(), 'close');
       done('done');
     }
+
     await node.open(request);
     await until('another post is submitted', () => pending.length === 1);
     expect(pending).toHaveLength(1);
@@ -109,6 +128,7 @@ describe('bodies without a code', () => {
     const webhook = await open(head(`/hooks/${CODE}`, 2, 'expect: 100-continue\r\n'));
     await until('the request has arrived', () => webhook.received.includes('Continue'));
 
+    // These 20 and the webhook's connection are 13 more than the limit.
     await untilAtLeast(13, await openMany(20, () => head('/api/auth.test', 2)), isClosed);
     webhook.socket.write('hi');
     await until('it is answered', () => webhook.received.endsWith('ok') || isClosed(webhook));
@@ -135,6 +155,7 @@ describe('bodies with a code', () => {
 
     for (let answered = 0; answered < 20; answered += 1) {
       const done = await until('a post is submitted', () => pending.shift());
+      // 2 MiB of bodies, which is about eight, may be parsed but unanswered.
       expect(pending.length).toBeLessThan(9);
       done('done');
     }
@@ -160,10 +181,12 @@ describe('pipelined requests', () => {
   });
 
   it('are freed when their connection closes, although the request before them still waits', async () => {
+    // Node reports each request on this channel. A weak reference shows whether it is still in memory.
     const requests: WeakRef<object>[] = [];
     const note = (event: unknown): void => void requests.push(new WeakRef(Object(event).request));
     subscribe('http.server.request.start', note);
     onTestFinished(() => void unsubscribe('http.server.request.start', note));
+
     const catchUps: unknown[] = [];
     const node = await startNode({}, { isCurrentWithin: () => new Promise((done) => catchUps.push(done)) });
     const { socket } = await node.open(head('/hooks/wrong', 0).repeat(50));
@@ -181,7 +204,7 @@ describe('pipelined requests', () => {
     ['requests', ''],
     ['requests that Node refuses', 'expect: nothing\r\n'],
   ])('are bounded if they are small %s behind one that waits', async (_, headers) => {
-    const node = await startNode({}, { isCurrentWithin: () => new Promise(() => undefined) });
+    const node = await startNode({}, NEVER_CATCHES_UP);
     const small = head('/api/auth.test', 15_000, headers) + 'x'.repeat(15_000);
     const flood = await node.openMany(8, () => head('/hooks/wrong', 0) + small.repeat(99));
     const other = await node.open(head('/hooks/wrong', 0));

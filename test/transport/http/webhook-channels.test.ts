@@ -1,4 +1,10 @@
-/* Who sees a webhook's post, on all routes, with a stub in place of the chat. */
+/*
+ * Who sees a webhook's post, on all routes, with a stub in place of the chat.
+ *
+ * A webhook serves one or more rooms, and a post's `channel` chooses among them. A channel that names a
+ * person, in Slack's or Mattermost's form, is refused, because a room would see a message that was meant to
+ * be private. A node that does not know a code or a room first catches up with the leader.
+ */
 
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { conversationIndex, messageId } from '../../../src/chat/ids.ts';
@@ -21,19 +27,24 @@ const TWO_ROOMS: HookView = {
   findRoom: (name) => (['#dev', '#deployment'].includes(name.toLowerCase()) ? OTHER_ROOM : undefined),
 };
 
-/** `current` is the webhook after the node has caught up. */
+/**
+ * A node that knows `hook`, and `current` once it has caught up. `posts` are the commands that it has
+ * submitted.
+ */
 function createNode(hook: HookView | null, current = hook) {
   const posts: { roomIndex: number; text: string }[] = [];
+  let knownHook = hook;
   let catchUps = 0;
+
   const app = buildHttpApp({
     address: { host: '127.0.0.1', port: 0 },
     source: { status: () => statusWith({}), ready: () => ({ ready: true, why: '' }) },
     admin: adminSourceWith(),
     hooks: {
-      views: () => ({ hook: (key) => (key === hookKeyOf(CODE) ? hook : null), hasAccount: () => false }),
+      views: () => ({ hook: (key) => (key === hookKeyOf(CODE) ? knownHook : null), hasAccount: () => false }),
       async isCurrentWithin() {
         catchUps += 1;
-        hook = current;
+        knownHook = current;
         return true;
       },
       nodeCommands: {
@@ -45,7 +56,9 @@ function createNode(hook: HookView | null, current = hook) {
       files: { views: () => ({ sentBy: () => FILE, limits: { file: 0 }, uploadKey: 'a' }) } as never,
     },
   });
+  // The sockets of injected requests lack this method.
   app.addHook('onRequest', async ({ socket }) => void Object.assign(socket, { setTimeout() {} }));
+
   const post = (url: string, payload: string | object, token = CODE) =>
     app.inject({ method: 'POST', url, payload, headers: { authorization: `Bearer ${token}` } });
   return { post, posts, catchUps: () => catchUps };
@@ -119,11 +132,13 @@ describe("a webhook's message for one person", () => {
     ' U04ANN0X1YZ ',
     '<@U04ANN0X1YZ>',
     'UB3NQ7K2M, WAB12CD34',
+    // Mattermost names a direct channel after the IDs of its two users.
     `${'a1'.repeat(13)}__${'b2'.repeat(13)}`,
   ])('is refused on every route and in every spelling of the key: %j', async (channel) => {
     for (const hook of [STUB_HOOK, ONE_ROOM, TWO_ROOMS]) {
       const { post, posts } = createNode(hook);
       for (const [url, body] of [...requestsFor(channel), ...oddRequestsFor(channel)]) {
+        // An upload needs rules that support files, and may list several channels.
         if (url === UPLOAD && (!hook.hasRichPosts || channel.includes(','))) continue;
         expect((await post(url, body)).body, JSON.stringify([url, body])).toContain('direct message');
       }
@@ -133,6 +148,7 @@ describe("a webhook's message for one person", () => {
 });
 
 describe("the channel of a webhook's post", () => {
+  // A webhook with one room takes any channel that names no person.
   it.each([
     ['dev', TWO_ROOMS, OTHER_ROOM],
     ['DEPLOYMENT', TWO_ROOMS, OTHER_ROOM],
@@ -144,6 +160,7 @@ describe("the channel of a webhook's post", () => {
   ])('finds a room on every route and in every spelling of the key: %s', async (channel, hook, room) => {
     const { post, posts } = createNode(hook);
     const requests = requestsFor(channel);
+
     for (const [url, body] of requests) await post(url, body);
     expect(posts.map(({ roomIndex }) => roomIndex)).toEqual(requests.map(() => room));
   });
@@ -197,10 +214,12 @@ describe('files.completeUploadExternal without a channel', () => {
 
 describe('a webhook that is off', () => {
   it('gives the same response whether or not a room or a message exists', async () => {
+    // Only message 1 exists, and only #dev and #deployment are rooms of the webhook.
     const findMessage: HookView['findMessage'] = (_, id) =>
       id === 1 ? { id: messageId(1), wallTimeMs: 0 } : undefined;
     const { post, posts } = createNode({ ...TWO_ROOMS, findMessage, ban: 'off' });
     const rootId = (id: number): string => `p${String(id).padStart(25, '0')}`;
+
     const replies = [
       await post(MATTERMOST, { channel_id: 'dev', root_id: rootId(1), message: 'x' }),
       await post(MATTERMOST, { channel_id: 'dev', root_id: rootId(2), message: 'x' }),
@@ -208,6 +227,7 @@ describe('a webhook that is off', () => {
       await post(HOOK, { channel: 'DEPLOYMENT', text: 'x' }),
       await post(HOOK, { channel: 'DEPARTMENT', text: 'x' }),
     ];
+
     expect([replies.map((it) => it.statusCode), posts]).toEqual([[403, 403, 403, 403, 403], []]);
   });
 
@@ -254,13 +274,13 @@ describe("a webhook's JSON with values of the wrong type", () => {
   const UNCONVERTIBLE = { valueOf: 1, toString: 1 };
   const richText = (part: object) => ({ blocks: [{ type: 'rich_text', elements: [part] }] });
 
-  it.each<Request>([
-    [HOOK, richText({ type: 'rich_text_list', indent: UNCONVERTIBLE })],
-    [MESSAGE, richText({ type: 'rich_text_list', offset: [UNCONVERTIBLE] })],
-    [HOOK, richText({ elements: [{ type: 'date', timestamp: UNCONVERTIBLE }] })],
-    [MATTERMOST, { file_ids: { length: UNCONVERTIBLE } }],
-    ['/api/files.getUploadURLExternal', { filename: 'a', length: UNCONVERTIBLE }],
-  ])('causes no server error in case %#', async (url, body) => {
+  it.each<[field: string, ...Request]>([
+    ["a list's indent", HOOK, richText({ type: 'rich_text_list', indent: UNCONVERTIBLE })],
+    ["a list's offset", MESSAGE, richText({ type: 'rich_text_list', offset: [UNCONVERTIBLE] })],
+    ["a date's timestamp", HOOK, richText({ elements: [{ type: 'date', timestamp: UNCONVERTIBLE }] })],
+    ['the length of file_ids', MATTERMOST, { file_ids: { length: UNCONVERTIBLE } }],
+    ["an upload's length", '/api/files.getUploadURLExternal', { filename: 'a', length: UNCONVERTIBLE }],
+  ])('causes no server error in %s', async (_, url, body) => {
     expect((await createNode(ONE_ROOM).post(url, body)).statusCode).toBeLessThan(500);
   });
 });

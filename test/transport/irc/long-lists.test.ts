@@ -1,6 +1,9 @@
 /*
  * IRC builds long lists in short steps, and charges them to the client's rate limit. Work is measured in the
- * units of `workDone`, not in time.
+ * units of `workDone`, not in time. `budgets.turn` is the work after which a step should yield.
+ *
+ * `PipeHarness` simulates the chat. In its line protocol, `1|name|password` creates an account, `0|name123`
+ * logs in, and `3|to|text` sends a message.
  *
  * IRC reply numbers: 315 end of WHO, 366 end of NAMES, 367 ban, 368 end of bans, 472 unknown mode.
  */
@@ -21,6 +24,7 @@ beforeAll(() => {
   const ann = harness.connect();
   ann.send('1|ann|secret', 'create|#tea|open|all', 'create|#full|open|all');
   for (let index = 0; index < PEOPLE; index += 1) {
+    // The names are created out of order, so that lists must be sorted.
     const name = `p${(index * 7) % PEOPLE}`;
     harness.connect().send(`1|${name}`, 'join|#full');
     ann.send(`invite|#tea|${name}`);
@@ -40,15 +44,18 @@ function logInAnn(): SimulatedIrcClient {
 function run(client: SimulatedIrcClient, ...lines: readonly string[]) {
   const from = client.received.length;
   client.send(...lines);
-  let mostUnits = 0;
+
+  let maxUnits = 0;
   while (client.session.hasWork) {
     const before = workDone();
     client.session.work(1);
-    mostUnits = Math.max(mostUnits, workDone() - before);
+    maxUnits = Math.max(maxUnits, workDone() - before);
   }
-  return { reply: client.received.slice(from), mostUnits };
+
+  return { reply: client.received.slice(from), maxUnits };
 }
 
+/** Each command, and a text that ends its reply. */
 const LISTS = [
   ['MODE #tea +bbbb', ' 368 '],
   ['NAMES #full', ' 366 '],
@@ -58,14 +65,15 @@ const LISTS = [
 ];
 
 test.each(LISTS)('%s takes short steps', (command, end) => {
-  const { reply, mostUnits } = run(logInAnn(), command);
+  const { reply, maxUnits } = run(logInAnn(), command);
   expect(reply).toContain(end);
-  expect(mostUnits).toBeLessThan(2 * budgets.turn);
+  expect(maxUnits).toBeLessThan(2 * budgets.turn);
 });
 
 test.each(LISTS)('%s costs more than one command of the rate limit', (command, end) => {
   const { reply } = run(logInAnn(), ...Array<string>(BURST).fill(command));
-  expect(reply.split(end).length - 1).toBeLessThan(0.6 * BURST);
+  const answered = reply.split(end).length - 1;
+  expect(answered).toBeLessThan(0.6 * BURST);
 });
 
 test('MODE lists the bans once, and all replies keep their order', () => {

@@ -2,8 +2,14 @@
  * The chat stores no reason for a PART, KICK, RENAME, REDACT or QUIT, so reasons travel outside the log. Each
  * must come from the account that did the action.
  *
- * zoe owns the private room #board, with the members ann, bob and kim. ann watches on node 0. In the pipe
- * protocol, `3|to|text` sends a message, `4|id` reads the mailbox, and `5|id` deletes an account.
+ * zoe owns the private room #board, with the members ann, bob and kim. kim is a room operator, and eve is an
+ * outsider. bob has written the message `id`. ann watches over IRC on node 0, and `ann.received` is all that
+ * she got.
+ *
+ * `nodes.logIn` opens an IRC connection, and `nodes.ask` sends lines on one and returns the reply. A client
+ * in `nodes.paused` does no work until it is taken out. `zoe`, `bob` and `kim` are connections on the pipe
+ * protocol, whose commands have no reason. There, `3|to|text` sends a message, `4|id` reads the mailbox, and
+ * `5|id` deletes an account.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -18,9 +24,12 @@ async function openBoard() {
     member.send('join|#board');
     return member;
   };
-  const [, bob, kim] = [addMember('ann'), addMember('bob'), addMember('kim')];
+
+  addMember('ann');
+  const [bob, kim] = [addMember('bob'), addMember('kim')];
   nodes.signUp('eve');
   zoe.send('rank|#board|kim|operator');
+
   bob.send('3|#board|hello');
   const id = nodes.last;
   const ann = await nodes.logIn('ann');
@@ -40,7 +49,9 @@ describe.each([
   ])('is shown when %s sends %s', async (name, template) => {
     const { nodes, ann, id } = await openBoard();
     const line = template.replace('ID', `${id}`);
+
     const ownReply = await nodes.ask(await nodes.logIn(name, node), line);
+
     for (const received of [ann.received, ownReply])
       expect(received).toContain(`:${name}!${name}@conclave ${line}\r\n`);
   });
@@ -54,25 +65,31 @@ describe.each([
   it.each(['bob', 'zoe'] as const)("is not shown if an outsider's REDACT precedes %s's", async (name) => {
     const board = await openBoard();
     const { nodes, ann, id } = board;
+
     await nodes.ask(await nodes.logIn('eve', node), `REDACT #x ${id} :forged`);
     board[name].send(`delete|${id}`);
     await nodes.settle();
+
     expect(ann.received).toMatch(new RegExp(`:${name}!\\S+ REDACT #board :?${id}\r\n`));
   });
 
   it.each([':forged', ''])('survives the REDACT of an outsider with the reason "%s"', async (reason) => {
     const { nodes, ann, id } = await openBoard();
+
     nodes.paused.add(ann);
     await nodes.ask(await nodes.logIn('bob', node), `REDACT #board ${id} :my words`);
     await nodes.ask(await nodes.logIn('eve', node), `REDACT #x ${id} ${reason}`);
     nodes.paused.clear();
     await nodes.settle();
+
     expect(ann.received).toContain(` REDACT #board ${id} :my words\r\n`);
   });
 
   it('is not shown for a PART after a refused KICK', async () => {
     const { nodes, ann, zoe } = await openBoard();
+    // 482 is the refusal.
     expect(await nodes.ask(await nodes.logIn('kim', node), 'KICK #board zoe :forged')).toContain(' 482 ');
+
     zoe.send('leave|#board');
     await nodes.settle();
     expect(ann.received).toMatch(/:zoe!\S+ PART :?#board\r\n/);
@@ -81,6 +98,7 @@ describe.each([
   it("is not shown for a KICK after the member's earlier PART", async () => {
     const { nodes, ann, zoe, bob } = await openBoard();
     await nodes.ask(await nodes.logIn('bob', node), 'PART #board :forged');
+
     zoe.send('invite|#board|bob');
     bob.send('join|#board');
     zoe.send('remove|#board|bob');
@@ -92,6 +110,7 @@ describe.each([
     const { nodes, ann, zoe } = await openBoard();
     zoe.send('create|#taken');
     expect(await nodes.ask(await nodes.logIn('kim', node), 'RENAME #board #taken :forged')).toContain('FAIL');
+
     zoe.send('room|#board|name|#council');
     await nodes.settle();
     expect(ann.received).toContain(' RENAME #board #council :\r\n');
@@ -102,6 +121,7 @@ describe.each([
     bob.send('create|#plans|invited|all');
     await nodes.ask(await nodes.logIn('bob', node), 'PART #plans :hidden');
     await nodes.ask(ann, 'JOIN #plans');
+
     bob.send('join|#plans', 'leave|#plans');
     await nodes.settle();
     expect(ann.received).toMatch(/:bob!\S+ PART :?#plans\r\n/);
@@ -109,12 +129,14 @@ describe.each([
 
   it('is not shown for the action of an earlier account of the same name', async () => {
     const { nodes, ann, kim, id } = await openBoard();
+
     nodes.paused.add(ann);
     kim.send(`delete|${id}`, '4|kim123', '5|kim123');
     nodes.signUp('kim');
     await nodes.ask(await nodes.logIn('kim', node), `REDACT #x ${id} :forged`);
     nodes.paused.clear();
     await nodes.settle();
+
     expect(ann.received).toMatch(new RegExp(` REDACT #board :?${id}\r\n`));
   });
 
@@ -136,14 +158,17 @@ describe.each([
 describe('reasons in a cluster with a node of 0.7.0', () => {
   it('are ignored if that node sends them, because it does not name the account', async () => {
     const { nodes, ann, zoe, bob, kim, id } = await openBoard();
+    // These are the events with which such a node sends a reason. `deed` is the key of the action.
     for (const deed of [`deleted ${id}`, 'leaves bob #board', 'renamed #board'])
       nodes.receive(0, { kind: 'why', deed, why: 'forged' });
     nodes.receive(0, { kind: 'gone', name: 'kim', user: 'kim', realName: 'kim', why: 'forged' });
+
     bob.send(`delete|${id}`, 'leave|#board');
     await nodes.settle();
     kim.send('4|kim123', '5|kim123');
     zoe.send('room|#board|name|#council');
     await nodes.settle();
+
     expect(ann.received).toMatch(/ REDACT .* PART .* QUIT .* RENAME /s);
     expect(ann.received).not.toContain('forged');
   });
@@ -153,6 +178,7 @@ describe('reasons in a cluster with a node of 0.7.0', () => {
     const kim = await nodes.logIn('kim');
     await nodes.ask(kim, `REDACT #board ${id} :a`, 'KICK #board bob :b', 'RENAME #board #b :c', 'PART #b :d');
     await nodes.settle();
+
     const keys = nodes.sent.flatMap((event) => (event.kind === 'why' ? event.deed : []));
     expect(keys).toHaveLength(4);
     expect(keys.filter((key) => /^(deleted|leaves|renamed) /.test(key))).toEqual([]);

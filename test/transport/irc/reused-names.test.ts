@@ -2,9 +2,12 @@
  * The name of a deleted room or account can be taken again. What IRC has cached about the earlier one must
  * not show in the later one.
  *
- * In the pipe protocol, `3|to|text` sends a message, and `5|id` deletes an account.
+ * `nodes.logIn(name, node)` opens an IRC connection on node 0 or 1, and `nodes.ask` sends lines on one and
+ * returns the reply. `nodes.signUp` creates an account, and returns its connection on the pipe protocol.
+ * There, `3|to|text` sends a message, and `5|id` deletes an account. A room is deleted when its last member
+ * leaves.
  *
- * IRC reply numbers: 311 user, 312 time of the last quit, 333 topic setter.
+ * IRC reply numbers: 311 user, 312 time of the last quit, 333 topic setter, 341 invitation sent.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -13,11 +16,14 @@ import { SimulatedIrcNodes } from './simulated-irc-nodes.ts';
 
 const MARK = 'timestamp=2025-01-01T00:00:00.000Z';
 
+// IRC caches who set a topic. eve must be named for her own topic, or she would learn that she has guessed
+// zoe's.
 describe.each(['the secret', 'a wrong guess'])('the setter of the topic "%s"', (guess) => {
   it('is named in a room that has taken the name of a hidden one', async () => {
     const nodes = new SimulatedIrcNodes();
     nodes.signUp('zoe', 'create|#board|invited|all');
     await nodes.ask(await nodes.logIn('zoe'), 'TOPIC #board :the secret', 'PART #board');
+
     nodes.signUp('eve', 'create|#board', `topic|#board|${guess}`);
     expect((await nodes.logIn('eve')).received).toContain(' 333 eve #board eve ');
   });
@@ -27,6 +33,7 @@ describe.each(['the secret', 'a wrong guess'])('the setter of the topic "%s"', (
     const zoe = nodes.signUp('zoe', 'create|#board|open', 'topic|#board|the secret');
     zoe.send(...Array<string>(lines).fill('3|#board|hello'));
     await nodes.ask(await nodes.logIn('zoe'), 'QUIT');
+
     zoe.send('topic|#board|public');
     const eve = nodes.signUp('eve', 'join|#board');
     zoe.send('rank|#board|eve|operator');
@@ -43,6 +50,7 @@ describe.each([
     const nodes = new SimulatedIrcNodes();
     nodes.signUp('bob');
     const ann = nodes.signUp('ann');
+
     await nodes.ask(await nodes.logIn('ann', node), `MARKREAD bob ${MARK}`);
     expect(await nodes.ask(await nodes.logIn('ann'), 'MARKREAD Bob')).toContain(MARK);
 
@@ -54,6 +62,7 @@ describe.each([
   it('a read mark does not pass to a later room', async () => {
     const nodes = new SimulatedIrcNodes();
     const ann = nodes.signUp('ann', 'create|#tea');
+
     await nodes.ask(await nodes.logIn('ann', node), `MARKREAD #tea ${MARK}`);
     expect((await nodes.logIn('ann')).received).toContain(MARK);
 
@@ -112,6 +121,7 @@ it("the names of a guest of a 0.7.0 node are shown until the nick is an account'
   nodes.signUp('ann');
   const ann = await nodes.logIn('ann');
   const guest = nodes.harness.createUser('max');
+
   nodes.receive(0, { kind: 'guest', name: 'max', user: 'visitor', realName: 'A Visitor' });
   expect(await nodes.ask(ann, 'WHOIS max')).toContain('A Visitor');
 
@@ -124,6 +134,7 @@ it('a client that is in a room gets a JOIN for a later room of the same name, an
   const nodes = new SimulatedIrcNodes();
   const annOnPipe = nodes.signUp('ann', 'create|#tea');
   const ann = await nodes.logIn('ann');
+
   annOnPipe.send('leave|#tea', 'create|#tea');
   expect(await nodes.ask(ann)).toMatch(/ PART :?#tea\r\n\S+ JOIN :?#tea\r\n/);
 
@@ -135,13 +146,16 @@ it('a client that is in a room gets a JOIN for a later room of the same name, an
 it('AbandonedGuests spares a later account with the name of a guest', async () => {
   const nodes = new SimulatedIrcNodes();
   const { harness } = nodes;
+  // A guest's account needs this key of the cluster.
   harness.n1.service.nodeCommands.submit(
     { kind: 'sign-uploads', key: 'a-secret-of-the-cluster-for-tests' },
     () => undefined,
   );
   await nodes.settle();
+
   (await nodes.connectGuest('max')).crashNode();
   const abandoned = new AbandonedGuests(harness.cluster.machine);
+  // A guest counts as abandoned when a later scan still finds it without a connection.
   abandoned.scan(0);
   expect(abandoned.scan(10_000)).toEqual(['max']);
 

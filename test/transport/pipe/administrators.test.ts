@@ -1,3 +1,15 @@
+/*
+ * An administrator is a user with some of an operator's powers. `admin|…` is an administrator's action, and
+ * `administration|…` one of their lists.
+ *
+ * `AdministeredChat` simulates a chat, in which each user has one connection. `type(name, …lines)` returns
+ * the last line of the reply, and `list` all lines. `open(name, line)` reconnects, by default with a login.
+ * `operate` runs an operator command, and returns `ordered` or the reason for its refusal.
+ *
+ * `1|name|password` creates an account, `0|name123|password` logs in, and `vouch` is a single sign-on.
+ * `app|label|password` creates an app password, and `hook|room|name|code` a webhook.
+ */
+
 import { beforeEach, describe, expect, it } from 'vitest';
 import { ADMINISTRATOR_COMMANDS } from '../../../src/chat/commands/administer.ts';
 import { RULES } from '../../../src/chat/versions.ts';
@@ -20,6 +32,7 @@ const LISTS = ['invitations', 'webhooks', 'rooms', 'members|#sales', 'audit'].ma
 const ONLY_ADMINISTRATORS = '[only administrators can do that]';
 
 let chat: AdministeredChat;
+/** The distinct replies that this user gets to all actions and lists. */
 const repliesOf = (name: string): readonly string[] => [
   ...new Set([...ACTIONS, ...LISTS].map((line) => chat.type(name, line))),
 ];
@@ -55,11 +68,15 @@ describe("an administrator's role", () => {
     chat.type('ann', `app|irssi|${APP_PASSWORD}`);
     const [app, next] = [harness.connect(), harness.connect()];
     app.send(`0|ann123|${APP_PASSWORD}`);
+
+    // The queries of 60 other users are ahead of the administrator's, so hers must wait.
     const crowd = Array.from({ length: 60 }, (_, at) => harness.createUser(`user${at}`));
     for (const user of crowd) user.sendRaw('rooms\n');
     app.sendRaw('administration|audit\n');
     harness.n1.service.flush();
     harness.n1.log.run();
+
+    // A second login with the same app password ends the first.
     next.send(`0|ann123|${APP_PASSWORD}`);
     expect(app.read().join()).toContain('an app password only logs in');
   });
@@ -69,6 +86,8 @@ describe("an administrator's role", () => {
     chat.operate({ kind: 'address', name: 'ben', mail: 'ben@example.com' });
     const client = chat.harness.connect();
     client.send(`hello|${'x'.repeat(24)}|1|device`, '#1|0|ann123|secret');
+
+    // A client that repeats its command 2 gets the email sent again, but only while ann has the role.
     for (const _ of ['first', 'retry']) client.send('#2|admin|password-link|ben');
     chat.operate({ kind: 'revoke-admin', name: 'ann' });
     client.send('#2|admin|password-link|ben');
@@ -78,6 +97,7 @@ describe("an administrator's role", () => {
   it('ends when an operator revokes it, together with the open invitations', () => {
     chat.type('ann', `admin|invite|${CODE}`);
     chat.operate({ kind: 'revoke-admin', name: 'ann' });
+
     expect(repliesOf('ann')).toEqual([ONLY_ADMINISTRATORS]);
     expect(machine().people()!.invitations).toEqual([]);
   });
@@ -87,6 +107,7 @@ describe("an administrator's role", () => {
     chat.operate({ kind: 'ban', name: 'ann', note: '' });
     chat.operate({ kind: 'unban', name: 'ann' });
     chat.open('ann');
+
     expect(repliesOf('ann')).toEqual([ONLY_ADMINISTRATORS]);
     expect(machine().people()!.invitations).toEqual([]);
   });
@@ -94,6 +115,7 @@ describe("an administrator's role", () => {
   it('does not pass to a later account of the same name', () => {
     chat.operate({ kind: 'delete', name: 'ann' });
     chat.open('ann', '1|ann|secret');
+
     expect(repliesOf('ann')).toEqual([ONLY_ADMINISTRATORS]);
     expect(chat.list('ben', 'administration')).toEqual(['[0 entries]']);
   });
@@ -104,9 +126,12 @@ describe("an administrator's role", () => {
     chat.open('open', '1|open');
     chat.type('eve', 'hook|#sales|disk|a-code-for-the-webhook');
     chat.operate({ kind: 'ban', name: 'ben', note: '' });
-    expect(
-      ['sam', 'open', 'disk-bot', 'ben'].map((name) => chat.operate({ kind: 'grant-admin', name })),
-    ).toEqual(['ordered', 'has-no-credential', 'only-posts', 'is-deactivated']);
+
+    const grant = (name: string): string => chat.operate({ kind: 'grant-admin', name });
+    expect(grant('sam')).toBe('ordered');
+    expect(grant('open')).toBe('has-no-credential');
+    expect(grant('disk-bot')).toBe('only-posts');
+    expect(grant('ben')).toBe('is-deactivated');
   });
 
   it('is visible to everybody, and so is a deactivation', () => {
@@ -118,6 +143,7 @@ describe("an administrator's role", () => {
   it('survives a snapshot, with its bans and audit entries', () => {
     chat.type('ann', 'admin|ban|eve');
     const copy = copyOf(machine());
+
     expect(copy.recomputeHash()).toBe(machine().stateHash());
     expect(copy.people()!.byName('ann')).toMatchObject({ isAdministrator: true });
     expect(copy.people()!.byName('eve')).toMatchObject({ isBanByAdministrator: true });
@@ -143,6 +169,7 @@ describe('an administrator', () => {
   it("cannot lift an operator's ban, even by banning again or first", () => {
     chat.type('ann', 'admin|ban|eve');
     chat.operate({ kind: 'ban', name: 'eve', note: '' });
+
     expect(chat.type('ann', 'admin|ban|eve')).toContain('nothing was changed');
     expect(chat.type('ann', 'admin|unban|eve')).toContain('only an operator can lift the ban');
   });
@@ -152,6 +179,7 @@ describe('an administrator', () => {
     chat.type('eve', 'invite|#sales|ann');
     chat.type('ann', 'join|#sales', 'admin|ban|eve');
     chat.operate({ kind: 'grant-admin', name: 'ben' });
+
     for (const name of ['ann', 'ben'])
       for (const action of ['ban', 'password-link', 'owner|#sales'])
         expect(chat.type('ann', `admin|${action}|${name}`)).toContain(`${name} is an administrator`);
@@ -161,10 +189,13 @@ describe('an administrator', () => {
   it('chooses a member as the owner of a room whose owner is deactivated', () => {
     chat.open('cleo', '1|cleo|secret');
     chat.type('ann', 'admin|ban|eve');
+
     expect(chat.list('ann', 'administration|rooms')).toEqual(['#sales|members=2;owner=eve', '[1 entry]']);
     expect(chat.list('ann', 'administration|members|#sales')).toEqual(['ben', '[1 entry]']);
+
     expect(chat.type('ann', 'admin|owner|#sales|cleo')).toBe('[cleo is not in the room]');
     expect(chat.type('ann', 'admin|owner|#sales|ben')).toBe('[ben now owns the room]');
+
     expect(chat.type('ben', 'remove|#sales|eve')).toBe('[you removed eve from #sales]');
     expect(chat.list('ann', 'administration|rooms')).toEqual(['[0 entries]']);
     expect(chat.type('ann', 'history|#sales')).toBe('[there is no room #sales]');
@@ -183,7 +214,9 @@ describe('an administrator', () => {
     chat.operate({ kind: 'registration', registration: 'invited' });
     chat.type('ann', `admin|invite|${CODE}|for Zoe`, `admin|invite|${CODE}2`);
     expect(chat.list('ann', 'administration|invitations')[1]).toMatch(/^1\|left=1;until=.*;by=ann\|for Zoe$/);
+
     expect(chat.type('ann', 'admin|revoke|2')).toBe('[invitation 2 is revoked]');
+
     expect(chat.open('zoe', `register|${CODE}|zoe|secret`)).toContain('zoe');
     for (const code of [CODE, `${CODE}2`])
       expect(chat.open('yan', `register|${code}|yan|secret`)).toContain('this invitation is not known');
@@ -191,6 +224,7 @@ describe('an administrator', () => {
 
   it('emails an invitation whose note is an address, if email is on', () => {
     expect(chat.type('ann', `admin|invite|${CODE}|zoe@example.com`)).toContain('one person can sign up');
+
     chat.turnOnEmail();
     expect(chat.type('ann', `admin|invite|${CODE}|zoe@example.com`)).toContain('by email');
     expect(chat.emails).toMatchObject([
@@ -208,6 +242,7 @@ describe('an administrator', () => {
     expect(chat.list('ann', 'administration|webhooks')[0]).toMatch(
       /^#sales\|disk\|bot=disk-bot;by=eve;created=[^;]*;used=never$/,
     );
+
     expect(chat.type('ann', 'admin|unhook|#sales|disk')).toBe('[the webhook in #sales is deleted]');
     expect(chat.list('ann', 'administration|webhooks')).toEqual(['[0 entries]']);
   });
@@ -220,10 +255,12 @@ describe('an administrator', () => {
   it('has a password link emailed to the user, and never sees it', () => {
     chat.turnOnEmail();
     chat.operate({ kind: 'address', name: 'ben', mail: 'ben@example.com' });
+
     expect(chat.list('ann', 'admin|password-link|ben')).toEqual([
       '[a link to a new password is on its way to ben]',
     ]);
     expect(chat.emails).toMatchObject([{ to: 'ben@example.com' }]);
+
     const [, ticket] = /#password=ben%7C(\S+)/.exec(chat.emails[0]!.text)!;
     expect(chat.open('ben', `0|ben123|${ticket}|a new one`)).toContain('logged in');
     expect(chat.list('ann', 'administration|audit').join()).not.toMatch(/ben@example|#password/);
@@ -238,8 +275,10 @@ describe('an administrator', () => {
 
   it('gets no password link without email, without an address, or for single sign-on', () => {
     expect(chat.type('ann', 'admin|password-link|ben')).toContain('email is off');
+
     chat.turnOnEmail();
     expect(chat.type('ann', 'admin|password-link|ben')).toContain('only an operator can reset');
+
     chat.turnOnSso();
     chat.operate({ kind: 'address', name: 'ben', mail: 'ben@example.com' });
     chat.type('ben', 'vouch|ben|any');
@@ -261,6 +300,7 @@ it('an operator chooses the owner of any room, among its active users', () => {
   chat.type('eve', 'hook|#sales|disk|a-code-for-the-webhook');
   const choose = (name: string): string => chat.operate({ kind: 'owner', room: '#sales', name });
   expect(['ann', 'disk-bot', 'ben'].map(choose)).toEqual(['no-member', 'only-posts', 'ordered']);
+
   chat.operate({ kind: 'ban', name: 'eve', note: '' });
   expect(choose('eve')).toBe('is-deactivated');
 });

@@ -15,7 +15,10 @@ import { SmallHistory } from '../../support/history-in-file.ts';
 import { PipeHarness, type SimulatedConnection } from './pipe-harness.ts';
 import { messageId } from '../../../src/chat/ids.ts';
 
+/** A client's ID has 22 characters. */
 const PHONE = 'phone'.padEnd(22, 'x');
+/** More turns than the node needs to skip all missed lines. */
+const ENOUGH_TURNS = 300;
 
 /** Bob's phone has missed 4,000 lines of a user whom he blocks, and then one of Ann's. */
 function chatWithMissedLines(history?: SmallHistory): PipeHarness {
@@ -24,10 +27,13 @@ function chatWithMissedLines(history?: SmallHistory): PipeHarness {
   ann.send('create|#tea');
   eve.send('join|#tea');
   bob.send('join|#tea', 'block|eve');
+
+  // The phone logs in once, so that the chat remembers how far it has got.
   const phone = chat.connect();
   phone.send(`hello|${PHONE}|1|device`, '#1|0|bob123');
   phone.drop();
   bob.drop();
+
   eve.send(...Array.from({ length: 4_000 }, (_, at) => `3|#tea|line ${at}`));
   ann.send('3|#tea|the last line');
   history?.idle(chat.cluster.machine);
@@ -50,9 +56,11 @@ describe.each<[string, (phone: SimulatedConnection, chat: PipeHarness) => void]>
   it('gets its lines before the close, without skipping all hidden ones in one step', () => {
     const chat = chatWithMissedLines();
     const phone = reconnect(chat);
+
     const before = workDone();
     leave(phone, chat);
     expect(workDone() - before).toBeLessThan(3 * budgets.turn);
+
     chat.settle();
     expect(phone.readRaw()).toContain('the last line');
     expect(phone.isClosed).toBe(true);
@@ -62,18 +70,21 @@ describe.each<[string, (phone: SimulatedConnection, chat: PipeHarness) => void]>
     const chat = chatWithMissedLines();
     const phone = reconnect(chat);
     const views = chat.cluster.machine.conversations()!;
+
     // From the first attempt to close on, the chat's newest line stays ahead of every push.
     const newest = views.last;
     const mayClose = vi.spyOn(chat.n1.service.pushes, 'mayClose');
-    const hasTried = (): boolean => mayClose.mock.results.some(({ type }) => type === 'return');
+    const hasTriedToClose = (): boolean => mayClose.mock.results.some(({ type }) => type === 'return');
     const last = vi
       .spyOn(views, 'last', 'get')
-      .mockImplementation(() => messageId(newest + Number(hasTried())));
+      .mockImplementation(() => messageId(hasTriedToClose() ? newest + 1 : newest));
+
     leave(phone, chat);
-    for (let turn = 0; turn < 300; turn += 1) {
+    for (let turn = 0; turn < ENOUGH_TURNS; turn += 1) {
       chat.n1.service.flush();
       chat.n1.log.run();
     }
+
     last.mockRestore();
     expect(mayClose).toHaveLastReturnedWith(true);
     chat.settle();
@@ -85,12 +96,14 @@ describe.each<[string, (phone: SimulatedConnection, chat: PipeHarness) => void]>
     const history = new SmallHistory({ slabBytes: 2_000, cachedPages: 512 });
     const chat = chatWithMissedLines(history);
     const phone = reconnect(chat);
+
     const { blockingReads } = history.file.status;
     leave(phone, chat);
-    for (let turn = 0; turn < 300; turn += 1) {
+    for (let turn = 0; turn < ENOUGH_TURNS; turn += 1) {
       history.raw.settle();
       chat.settle();
     }
+
     expect(history.file.status.blockingReads).toBe(blockingReads);
     expect(phone.readRaw()).toContain('the last line');
     expect(phone.isClosed).toBe(true);

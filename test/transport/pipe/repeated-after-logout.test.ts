@@ -2,8 +2,9 @@
  * A client keeps the results of its numbered commands after its login has ended. The messages of `4|id`,
  * which reads a mailbox, are read anew for each repeat, so they would show later edits.
  *
- * In the chat's line protocol, `0|id|password` logs in, `1|name|password` creates an account, and `3|to|text`
- * sends a message. An account's ID is its name followed by `123`.
+ * In the chat's line protocol, `0|id|password` logs in, `1|name|password` creates an account, `2` lists the
+ * accounts, and `3|to|text` sends a message. An account's ID is its name followed by `123`. After `hello`, a
+ * client numbers its commands, as in `#2|…`, and repeats one by sending its number again.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -14,6 +15,7 @@ import { PipeHarness, type HarnessNode } from './pipe-harness.ts';
 const HELLO = 'hello|a-client-id-of-22-to-64_chars|1';
 const READ = '#2|4|eve123';
 const DENIED = ['#2|denied|Please login as this account first'];
+const NO_PASSWORD = '';
 const mailWith = (text: string): readonly string[] => [
   '#2|+|undelivered message for user ID eve123: ',
   `#2|ok|ann sends: ${text}`,
@@ -29,6 +31,7 @@ class ReadMailbox {
 
   constructor(kind: 'device' | 'program', password = '|first password') {
     this.#hello = kind === 'device' ? `${HELLO}|device` : HELLO;
+
     const creator = this.chat.connect();
     creator.send(`1|eve${password}`);
     creator.drop();
@@ -40,6 +43,7 @@ class ReadMailbox {
     expect(this.#repliesOf(this.client.send(READ))).toEqual(mailWith('code 1111'));
   }
 
+  /** Runs an operator command, which must succeed. */
   operate(command: OperatorCommand): void {
     let kind = '';
     this.chat.n1.service.nodeCommands.operate('root', command, (_, result) => (kind = result?.kind ?? ''));
@@ -47,6 +51,7 @@ class ReadMailbox {
     expect(kind).toBe('ordered');
   }
 
+  /** Ann changes her message from "code 1111" to "code 7395". */
   edit(): void {
     expect(this.ann.send(`edit|${this.#message}|code 7395`).join()).toContain('you changed message');
   }
@@ -85,6 +90,7 @@ describe('a repeated read of a mailbox', () => {
     mailbox.client.read();
     expect(mailbox.client.send(READ)).toEqual(DENIED);
     expect(mailbox.repeat()).toEqual(DENIED);
+
     const restarted = mailbox.chat.restart(mailbox.chat.n2);
     restarted.log.begin();
     mailbox.chat.settle();
@@ -96,11 +102,12 @@ describe('a repeated read of a mailbox', () => {
     mailbox.operate(LOG_OUT);
     mailbox.edit();
     mailbox.operate(DELETE);
+
     expect(mailbox.repeat(mailbox.chat.n2, line)).toEqual(['#2|ok|undelivered message for user ID eve123: ']);
   });
 
   it('shows no edit after an account without a password was deactivated', () => {
-    const mailbox = new ReadMailbox('program', '');
+    const mailbox = new ReadMailbox('program', NO_PASSWORD);
     mailbox.operate(BAN);
     mailbox.edit();
     expect(mailbox.repeat()).toEqual(DENIED);
@@ -116,12 +123,13 @@ describe('a repeated read of a mailbox', () => {
     const mailbox = new ReadMailbox('device');
     mailbox.edit();
     expect(mailbox.repeat()).toEqual(mailWith('code 7395'));
+
     mailbox.operate(LOG_OUT);
     expect(mailbox.repeat(mailbox.chat.n1, '#3|0|eve123|first password')).toEqual(mailWith('code 7395'));
   });
 
   it('shows the edit without a login if the account has no password', () => {
-    const mailbox = new ReadMailbox('program', '');
+    const mailbox = new ReadMailbox('program', NO_PASSWORD);
     mailbox.edit();
     expect(mailbox.repeat()).toEqual(mailWith('code 7395'));
   });
@@ -132,6 +140,7 @@ describe('a repeated refusal under version 3 of the rules', () => {
     const chat = new PipeHarness({}, {}, RULES.slice(0, 3));
     chat.createUser('ann').send('create|#den|invited', '3|#den|secret');
     const commands = ['#2|join|#den', `#3|delete|${chat.cluster.machine.conversations()!.last}`];
+
     const client = chat.connect();
     client.send(HELLO, '#1|1|eve');
     const firstReplies = client.send(...commands);

@@ -1,17 +1,27 @@
-/* How a node resolves typed room names, and refuses new ones that look like another room's. */
+/*
+ * How a node resolves typed room names, and refuses new ones that look like another room's. A room has an
+ * ASCII address, and may have a display name: `create|#Büro|name=#x` creates #x, which is shown as Büro.
+ *
+ * `Team` is a simulated chat in which ann, ben and cleo are in #hall. `request` returns the lines of a reply,
+ * and `outcome` only the last, as `code|text`. `3|to|text` sends a message.
+ */
 
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { randomRuns } from '../../support/test-depth.ts';
 import { Team } from './team.ts';
 
+/** ann has created these rooms. Each may be followed by options of `create`. */
 function teamWith(...rooms: readonly string[]): Team {
   const team = new Team();
   team.ann.send(...rooms.map((room) => `create|${room}`));
   return team;
 }
 
-/** Creates cleo's #Отдел and ann's #отдел at the same moment, so that the node cannot compare them. */
+/**
+ * Creates cleo's #Отдел and ann's #отдел at the same moment, so that the node cannot compare them. Ann's has
+ * the address #b, and cleo's is created with `options`.
+ */
 function teamWithTwins(options: string): Team {
   const team = new Team();
   team.cleo.sendRaw(`create|#Отдел|${options}\n`);
@@ -30,6 +40,7 @@ describe('a typed room name', () => {
         (word, form, recase) => {
           const team = teamWith(`#${word} ü|name=#x|all`);
           const typed = `#${word}  ü`[recase]().normalize(form);
+
           for (const line of [`join|${typed}`, `3|${typed}|hi`, `invite|${typed}|cleo`, `members|${typed}`])
             expect(team.outcome(team.ben, line), line).toMatch(/^ok\|/);
           for (const line of [`search|hi|${typed}`, `preview|history|${typed}`])
@@ -52,6 +63,7 @@ describe('a typed room name', () => {
     const team = teamWithTwins('name=#secret|invited');
     team.ann.send('create|#Büro|name=#hidden|invited');
     expect(team.outcome(team.cleo, 'members|#secret')).toMatch(/^ok/);
+
     expect(team.outcome(team.ben, 'join|#ОТДЕЛ')).toContain('you are in #b');
     expect(team.outcome(team.ben, 'join|#BÜRO')).toBe('not-found|[there is no room #BÜRO]');
     expect(team.outcome(team.ben, 'create|#BÜRO')).toBe('taken|[there is already a room #BÜRO]');
@@ -62,6 +74,7 @@ describe('a typed room name', () => {
     const team = teamWith('#old');
     team.ann.send('room|#old|name|#fresh');
     team.ann.send('invite|#fresh|cleo');
+
     for (const user of [team.ann, team.ben, team.cleo])
       expect(team.request(user, 'rooms').join()).not.toContain('#old');
     expect(team.request(team.ben, 'rooms|#OLD')[0]).toMatch(/^#fresh\|/);
@@ -69,6 +82,7 @@ describe('a typed room name', () => {
 });
 
 describe('a new room name', () => {
+  /** Imitations of "general", with invisible characters or with letters of the same shape. */
   const lookAlikes = [
     'gene\u200dral',
     'gene\u200cral',

@@ -1,4 +1,11 @@
-/* How a node passes the cluster times of upload tickets to the rules, from version 7 on. */
+/*
+ * How a node passes the cluster times of upload tickets to the rules, from version 7 on. A ticket is valid
+ * for `SPENT_FOR_MS`, and one from before version 7 has no time. Each upload here is named after its ticket.
+ *
+ * `PipeHarness` simulates a chat, with a stub for the files. `file`, `answer` (a file as a reply), `files`
+ * and `picture` all take the ID of an upload. `3|to|text` sends a message. A request may start with a tag
+ * (`#t|`), which its reply repeats before `code|text`.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { SPENT_FOR_MS } from '../../../src/chat/state/spent-uploads.ts';
@@ -23,12 +30,15 @@ function annUnder(version: number): (line: string) => string | undefined {
     ensureReplicated: (id, account, done) =>
       callbacks.push(() => done({ ...IMAGE, id, account, clusterMs: CLUSTER_TIMES[id] })),
   };
+
   const chat = new PipeHarness({}, {}, RULES.slice(0, version), undefined, [], { files });
   chat.cluster.timeMs = NOW_MS;
   const ann = chat.createUser('ann');
   ann.send('create|#hall', '3|#hall|hello');
+
   return (line) => {
     const lines = [...ann.send(`#t|${line}`)];
+    // The stub answers later, as other nodes would.
     while (callbacks.length > 0) {
       callbacks.shift()?.();
       lines.push(...ann.send());
@@ -43,7 +53,10 @@ describe.each(['file|#hall|ID|', 'answer|2|ID|', 'files|#hall|ID|', 'picture|ID'
     it('sends an upload once under version 7, even if the nodes still have it', () => {
       const ask = annUnder(NEWEST);
       expect(ask(line.replace('ID', FRESH))).toMatch(/^ok/);
-      expect(ask(line.startsWith('picture') ? 'picture|' : 'delete|3')).toMatch(/^ok/);
+
+      const deletion = line.startsWith('picture') ? 'picture|' : 'delete|3';
+      expect(ask(deletion)).toMatch(/^ok/);
+
       expect(ask(line.replace('ID', FRESH))).toMatch(/^conflict.*was sent already: upload it again/);
     });
 
@@ -58,7 +71,10 @@ describe.each(['file|#hall|ID|', 'answer|2|ID|', 'files|#hall|ID|', 'picture|ID'
 );
 
 describe('several files in one message under version 7', () => {
-  it.each([EXPIRED, OLD_FORMAT])('are refused together if the ticket of %s is invalid', (id) => {
+  it.each([
+    ['has expired', EXPIRED],
+    ['has no time', OLD_FORMAT],
+  ])('are refused together if one ticket %s', (_, id) => {
     const ask = annUnder(NEWEST);
     expect(ask(`files|#hall|${FRESH},${id}|`)).toMatch(/^not-found.*upload it again/);
     expect(ask(`files|#hall|${FRESH}|`)).toMatch(/^ok/);

@@ -200,7 +200,7 @@ describe('a webhook with several rooms', () => {
   it('has one rate limit for all rooms', () => {
     const team = withTwoRooms();
     const roomIndex = team.indexOf('#dev');
-    // 70 posts exceed the limit, although each room gets only half of them.
+    // 70 posts exceed the limit of 60, although each room gets only half of them.
     const outcomes = Array.from({ length: 70 }, (_, i) => team.post(i % 2 === 0 ? {} : { roomIndex }));
     expect(outcomes).toContain('hook-busy');
   });

@@ -6,7 +6,10 @@ import { ChatMachine } from '../../../../src/chat/chat-machine.ts';
 import { addPeopleRoutes } from '../../../../src/transport/http/admin/people-routes.ts';
 import { Chat, n1 } from '../../../chat/harness.ts';
 
-/** Posts a list. The node's queue has room for `queueSpace` emails. */
+/**
+ * Posts a list to a new chat, whose node has room for `queueSpace` emails in its queue. Returns the reply,
+ * the addresses that were emailed (`sent`), and the number of `uses` of each invitation that now exists.
+ */
 async function invite(to: string, queueSpace = Infinity) {
   const chat = new Chat({}, new ChatMachine());
   chat.machine.behaviourChanged(7);
@@ -29,9 +32,8 @@ async function invite(to: string, queueSpace = Infinity) {
   );
   app.decorateRequest('operator', 'root');
 
-  const { code, message } = (
-    await app.inject({ method: 'POST', url: '/invitations', payload: { to } })
-  ).json();
+  const reply = await app.inject({ method: 'POST', url: '/invitations', payload: { to } });
+  const { code, message } = reply.json();
   return { code, message, sent, uses: chat.machine.people()?.invitations.map(({ uses }) => uses) };
 }
 
@@ -128,6 +130,7 @@ describe('a list with a header', () => {
 });
 
 describe('an entry without exactly one address', () => {
+  // Each row has a list, and a part of the error that it must get.
   it.each([
     ['Ann,ann@\nBen,ben.example.com', 'line 2: "Ben,ben.example.com" is not one'],
     ['Ben,no email\nAnn,ann@', 'line 1: "Ben,no email" is not one'],

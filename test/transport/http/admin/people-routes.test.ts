@@ -11,12 +11,16 @@ import type { OperatorCommand } from '../../../../src/chat/operator/index.ts';
 import { addPeopleRoutes } from '../../../../src/transport/http/admin/people-routes.ts';
 import { Chat, n1, send, type TestConnection } from '../../../chat/harness.ts';
 
-/** A node of a release with this newest version, in a cluster that uses version `rules`. */
+/**
+ * A node in a cluster that uses version `rules`, with the accounts ann and eve. Its release supports up to
+ * version `newestRules`. `request` returns the body of the reply.
+ */
 function startNode(rules: number, newestRules = rules) {
   const chat = new Chat({ accounts: 1_000 }, new ChatMachine());
   chat.machine.behaviourChanged(rules);
   const operate = (command: OperatorCommand) =>
     chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command });
+
   const app = Fastify();
   addPeopleRoutes(
     app,
@@ -28,6 +32,7 @@ function startNode(rules: number, newestRules = rules) {
     },
     { logRequest: () => undefined },
   );
+
   const request = async (method: 'GET' | 'POST' | 'DELETE', url: string, payload?: object) =>
     (await app.inject({ method, url, ...(payload !== undefined && { payload }) })).json();
   const createRoom = (owner: TestConnection, room: string, ...members: readonly TestConnection[]): void => {
@@ -44,6 +49,7 @@ describe('GET /rooms', () => {
     createRoom(eve, '#sales', ann);
     chat.do(ann, { kind: 'found', room: '#board', entry: 'invited', shows: 'all' });
     await request('POST', '/people/eve/ban');
+
     expect(await request('GET', '/rooms')).toEqual({
       rooms: [
         { address: '#sales', owner: 'eve', ownerActive: false, members: 2, entry: 'open' },
@@ -60,6 +66,8 @@ describe('GET /rooms', () => {
     chat.do(ann, { kind: 'talk', names: ['eve', 'bob'] });
     createRoom(ann, '#gone');
     chat.do(ann, { kind: 'leave', room: '#gone' });
+
+    // All three conversations were created.
     expect(chat.machine.people()?.lastConversationIndex).toBe(3);
     expect(await request('GET', '/rooms')).toEqual({ rooms: [], next: null });
   });
@@ -67,12 +75,14 @@ describe('GET /rooms', () => {
   it('is paged, and refuses a page that is too large', async () => {
     const { request, createRoom, ann } = startNode(6);
     for (const room of ['#a', '#b', '#c']) createRoom(ann, room);
+
     const first = await request('GET', '/rooms?max=2');
     expect(first.rooms).toMatchObject([{ address: '#a' }, { address: '#b' }]);
     expect(await request('GET', `/rooms?max=2&after=${first.next}`)).toMatchObject({
       rooms: [{ address: '#c' }],
       next: null,
     });
+
     expect(await request('GET', '/rooms?max=1001')).toMatchObject({ code: 'bad-request' });
   });
 });
@@ -87,6 +97,7 @@ describe('the reply to a ban', () => {
     createRoom(eve, '#sales', ann);
     createRoom(eve, '#ads');
     createRoom(ann, '#other', eve);
+
     const { message } = await request('POST', '/people/EVE/ban');
     expect(message.split('\n').slice(1)).toEqual([
       'eve still owns these rooms:',
@@ -105,7 +116,9 @@ describe('the reply to a ban', () => {
 
   it('names at most 20 rooms', async () => {
     const { request, createRoom, eve } = startNode(6);
+    // 22 rooms, whose numbers all have two digits, so that they sort in this order.
     for (let n = 10; n < 32; n += 1) createRoom(eve, `#room${n}`);
+
     const { message } = await request('POST', '/people/eve/ban');
     expect(message).toContain('  #room29\n  and 2 more: npx --no conclave rooms list\n');
   });
@@ -116,6 +129,7 @@ describe('the reply to a deletion', () => {
     const { request, createRoom, ann, eve } = startNode(6);
     createRoom(eve, '#sales', ann);
     createRoom(eve, '#ads');
+
     expect((await request('DELETE', '/people/eve')).message.split('\n')).toEqual([
       'Deleted the account eve. Recipients keep its messages.',
       'eve owned these rooms:',
@@ -127,8 +141,12 @@ describe('the reply to a deletion', () => {
   it('names no owner for a room that the account leaves in a later step', async () => {
     const { request, createRoom, ann, eve } = startNode(6);
     // One step leaves 100 rooms.
-    for (let n = 0; n < 100; n += 1) createRoom(n % 2 === 0 ? ann : eve, `#z${n}`, n % 2 === 0 ? eve : ann);
+    for (let n = 0; n < 100; n += 1) {
+      const [owner, member] = n % 2 === 0 ? [ann, eve] : [eve, ann];
+      createRoom(owner, `#z${n}`, member);
+    }
     createRoom(eve, '#last', ann);
+
     expect((await request('DELETE', '/people/eve')).message).toContain(
       '#last passes to another member shortly',
     );
@@ -162,6 +180,7 @@ describe('GET /login/unlinked', () => {
     await request('POST', '/webhooks', { room: 'ops', name: 'ci' });
     await request('POST', '/people/eve/ban');
     expect(chat.names()).toEqual(['ann', 'eve', 'linked', 'ci-bot']);
+
     expect(await request('GET', '/login/unlinked')).toEqual({ count: 0, names: [] });
     await request('POST', '/login/required', { required: 'on' });
     expect(await request('GET', '/login/unlinked')).toEqual({ count: 1, names: ['ann'] });
@@ -171,6 +190,7 @@ describe('GET /login/unlinked', () => {
     const { chat, request, eve } = await startNodeWithSso();
     chat.do(eve, { kind: 'profile', part: 'bot', words: 'yes' });
     expect(chat.machine.people()?.byName('eve')?.isBot).toBe(true);
+
     await request('POST', '/login/required', { required: 'on' });
     expect(await request('GET', '/login/unlinked')).toEqual({ count: 2, names: ['ann', 'eve'] });
   });
@@ -178,6 +198,7 @@ describe('GET /login/unlinked', () => {
   it('counts all accounts, and names 20', async () => {
     const { chat, request } = await startNodeWithSso();
     for (let n = 0; n < 30; n += 1) chat.createUser(`user${n}`);
+
     await request('POST', '/login/required', { required: 'on' });
     const { count, names } = await request('GET', '/login/unlinked');
     expect([count, names.length]).toEqual([32, 20]);
