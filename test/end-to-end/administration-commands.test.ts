@@ -1,5 +1,6 @@
 /*
- * The operator's commands of version 7, with the real program and real nodes.
+ * The operator's commands for administrators, room owners and required single sign-on, with the real program
+ * and real nodes. The tests share one cluster.
  *
  * Protocol: `1|NAME|PASSWORD` creates an account and logs in. `admin|…` is an administrator's action.
  */
@@ -21,6 +22,7 @@ beforeAll(async () => {
 
 afterAll(() => cluster?.remove());
 
+/** Runs `conclave` with these words, and returns its exit code and output. */
 async function run(line: string, folder = cluster.folder) {
   const command = new Command(line.split(' '), folder);
   try {
@@ -44,31 +46,36 @@ async function createUser(name: string) {
   return connection;
 }
 
-it('grants the role, shows it in lists and the audit log, and revokes it', async () => {
+it('conclave users grants the role of administrator, shows it in lists and the audit log, and revokes it', async () => {
   const ann = await createUser('ann');
   await createUser('max');
+
   expect(await conclave('users grant-admin ann')).toContain('ann is an administrator');
   expect(await conclave('users list')).toMatch(/^ann .* administrator\nmax .*\d$/m);
   expect(await conclave('users show ann')).toContain('\nrole=administrator\n');
+
   expect(await ann.ask('admin|ban|max|left')).toContain('max is deactivated');
   const audit = await until('the audit log has the ban', async () => {
     const text = await conclave('audit list');
     return text.includes('max') ? text : undefined;
   });
   expect(audit).toMatch(/ this machine +grant-admin +ann\n.* ann \(administrator\) +ban +max +left\n/);
+
   expect(await conclave('users revoke-admin ann')).toBe('ann is no longer an administrator.\n');
   expect(await conclave('users show ann')).not.toContain('role=');
   expect(await ann.ask('admin|unban|max')).not.toContain('can log in again');
 });
 
-it('names the room of a banned user, and gives it a new owner', async () => {
+it('conclave users ban names the rooms of the user, and rooms owner gives one a new owner', async () => {
   const [eve, ben] = [await createUser('eve'), await createUser('ben')];
   await eve.ask('create|#sales');
   await ben.ask('join|#sales');
+
   expect(await conclave('users ban eve')).toMatch(
     / rooms:\n {2}#sales\nTo choose .* rooms owner ROOM NAME\n$/,
   );
   expect(await conclave('rooms list')).toMatch(/^#sales +eve +2 +open +the owner is banned$/m);
+
   expect(await run('rooms owner sales eve')).toMatchObject({ code: 1, stdout: '' });
   expect(await conclave('rooms owner sales ben')).toBe('ben now owns #sales.\n');
   expect(JSON.parse(await conclave('rooms list --json'))).toEqual({
@@ -80,19 +87,21 @@ it('names the room of a banned user, and gives it a new owner', async () => {
   });
 });
 
-it('requires single sign-on, and then doctor notes the unlinked accounts', async () => {
+it('conclave sso require needs a provider, and then doctor notes the unlinked accounts', async () => {
   await createUser('kim');
   expect(await run('sso require on')).toMatchObject({ code: 1, stdout: '' });
+
   // The provider is a port of this cluster. It is no provider, so doctor also reports that.
   await conclave(`sso setup https://127.0.0.1:${cluster.node('n1').http.port} --client chat`);
   expect(await conclave('sso require on')).toContain('must use single sign-on');
   // Only notes end with a full stop. Problems have none.
   expect((await run('doctor')).stdout).toMatch(/^Single sign-on is required, but .*: .*\bkim\. .*\.$/m);
+
   await conclave('sso require off');
   expect((await run('doctor')).stdout).not.toContain('Single sign-on is required');
 });
 
-it('init prints the command that grants the role', async () => {
+it('conclave init prints the command that makes an administrator', async () => {
   const folder = join(cluster.folder, 'new');
   mkdirSync(folder);
   expect(await conclave('init 127.0.0.1', folder)).toMatch(
@@ -100,9 +109,10 @@ it('init prints the command that grants the role', async () => {
   );
 });
 
-it('up prints the command that grants the role', async () => {
+it('conclave up prints the command that makes an administrator', async () => {
   const local = await RealCluster.prepare({ nodes: 1 });
   const up = new Command(['up'], local.folder);
+
   try {
     await up.untilPrinted(/Ctrl-C stops all nodes/);
     expect(up.stdout).toMatch(/^ {2}administrator .* users grant-admin NAME$/m);

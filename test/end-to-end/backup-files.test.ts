@@ -2,8 +2,11 @@
  * Tests what exit code 0 of `conclave backup` promises, on real nodes with uploaded files. The tests share
  * one cluster, and run in order.
  *
- * Protocol: `upload|BYTES` returns an upload ticket, `file|ROOM|ID|CAPTION` posts the uploaded file, and
- * `delete|ID` deletes a message.
+ * Most tests replace the backup `mon`. It consists of the snapshot `mon`, the files in `mon.files`, and
+ * `mon.missing.json` if some files were on no node.
+ *
+ * Protocol: `1|NAME` creates an account, and `0|NAME123` logs in. `upload|BYTES` returns an upload ticket,
+ * `file|ROOM|ID|CAPTION` posts the uploaded file, and `delete|ID` deletes a message.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -34,9 +37,11 @@ const ids: Record<string, string> = {};
 const conclave = (...args: string[]) =>
   Command.run([...args, '--config', cluster.config.file], cluster.folder);
 const verify = (backup: string) => Command.run(['backup', '--verify', backup], cluster.folder);
+/** A path in the cluster's folder, where the commands run. */
 const at = (...names: string[]): string => join(cluster.folder, ...names);
 const addressOf = (node: string): string => formatAddress(cluster.node(node).http);
 const credentials = () => operatorCredentials({ config: cluster.config.file });
+/** The path of a node's copy of a posted file. */
 const copyOn = (node: string, name: string): string => join(cluster.dataDir(node), 'files', ids[name]!);
 const damage = (path: string): void => writeFileSync(path, randomBytes(FILE_BYTES));
 
@@ -52,9 +57,11 @@ async function post(name: string): Promise<void> {
     'the node issues an upload ticket',
     async () => /ticket=([\w.-]+)/.exec(await ann.ask(`upload|${FILE_BYTES}`))?.[1],
   );
+
   const url = `http://${addressOf('n1')}/files?name=${encodeURIComponent(name)}&ticket=${ticket}`;
   const response = await fetch(url, { method: 'POST', body: randomBytes(FILE_BYTES) });
   ids[name] = ((await response.json()) as { id: string }).id;
+
   expect(await ann.ask(`file|#hall|${ids[name]}|`)).toBe('[sent to #hall]');
   await until('all nodes have the file', () => cluster.ids.every((node) => existsSync(copyOn(node, name))));
 }
@@ -74,6 +81,7 @@ describe('the time of the last backup', () => {
   it('is unchanged by a backup that cannot store its files', async () => {
     // The folder of the files cannot be created, which shows only after the snapshot has been downloaded.
     symlinkSync(at('nowhere', 'files'), at('blocked.files'));
+
     const saved = await conclave('backup', 'blocked');
     expect(saved).toMatchObject({ code: 2, stdout: '' });
     expect(saved.stderr).toMatch(/nothing was saved: \S*blocked cannot be written/);
@@ -86,6 +94,7 @@ describe('the time of the last backup', () => {
   it('is set by a complete backup, and by a plain GET /backup', async () => {
     expect(await conclave('backup', 'mon', '--ask', addressOf('n1'))).toMatchObject({ code: 0, stderr: '' });
     await requestHttp(addressOf('n2'), '/backup', { timeoutMs: 60_000, credentials: credentials() });
+
     expect(await backupTimes()).toEqual([expect.any(String), expect.any(String), null]);
   });
 });
@@ -122,6 +131,7 @@ describe('an existing file of the same name', () => {
     ['its start is overwritten', (bytes: Buffer) => bytes.fill(0, 0, 64)],
   ])('is replaced if it is a backup and %s', async (_how, spoil) => {
     writeFileSync(at('mon'), spoil(readFileSync(at('mon'))));
+
     expect(await conclave('backup', 'mon')).toMatchObject({ code: 0, stderr: '' });
     expect(await verify('mon')).toMatchObject({ code: 0 });
   });
@@ -138,23 +148,28 @@ describe('an existing file of the same name', () => {
 
 it('a file that is deleted after the snapshot does not fail the backup', async () => {
   await post('brief.bin');
+  // The test runs the two stages of a backup by itself, and deletes the file between them.
   const all = cluster.ids.map(addressOf);
   const nodes = { sources: all, all, statuses: [], credentials: credentials() };
   const downloads = new BackupDownloads(nodes, () => undefined);
   const snapshot = await downloads.saveSnapshot(at('snapshot'));
 
   const line = (await ann.askAll('history|#hall')).find((text) => text.includes('brief.bin')) ?? '';
-  await ann.ask(`delete|${/^\[(\d+)/.exec(line)?.[1]}`);
+  const messageId = /^\[(\d+)/.exec(line)?.[1];
+  await ann.ask(`delete|${messageId}`);
+
   const file = snapshot.files.find(({ name }) => name === 'brief.bin')!;
   expect(await downloads.saveFile(snapshot, file, at('brief'))).toBe('lost');
 });
 
 it('a node of an earlier release is asked again if it sends a snapshot that was already running', async () => {
+  // `mon` predates the last test's messages. n1's status tells the backup how recent a snapshot must be.
   const stale = readFileSync(at('mon'));
   const statuses = [await until('n1 responds', () => cluster.status('n1'))];
   expect(await conclave('backup', 'mon')).toMatchObject({ code: 0 });
   const fresh = readFileSync(at('mon'));
 
+  // A stand-in for the node sends the stale snapshot, then the fresh one, and from then on the stale one.
   const snapshots = [stale, fresh];
   const server = createServer((_request, response) => response.end(snapshots.shift() ?? stale));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -176,6 +191,7 @@ describe('a node that has founded another cluster at the address of a member', (
   let impostor: Command;
 
   beforeAll(async () => {
+    // A configuration in which n1 is alone, with an empty data folder.
     const { peer, client, http } = cluster.node('n1');
     const addresses = Object.entries({ peer, client, http }).map(([key, it]) => [key, formatAddress(it)]);
     const config = JSON.parse(readFileSync(cluster.config.file, 'utf8'));
@@ -262,6 +278,7 @@ it('conclave restore says that linked accounts can use passwords while single si
   writeFileSync(at('sso-secret'), 'a secret');
   await conclave('sso', 'setup', 'https://127.0.0.1:1', '--client', 'chat', '--secret-file', 'sso-secret');
   expect(await conclave('sso', 'require', 'on')).toMatchObject({ code: 0 });
+
   await conclave('backup', 'mon');
   const { stdout } = await conclave('restore', 'mon', '--data', 'with-sso');
   expect(stdout).toContain('linked accounts can log in with their passwords, despite "sso require on"');

@@ -1,6 +1,10 @@
 /*
  * Moves a chat with files to other nodes. `join` runs with stand-ins for `systemctl` and `ssh`, and the test
- * starts the node in place of systemd.
+ * starts the node in place of systemd. `ExtraNode` is a node with ports of its own, which is not a member at
+ * first.
+ *
+ * Protocol: `1|NAME` creates an account, `upload|BYTES` returns an upload ticket, and `file|ROOM|ID|CAPTION`
+ * posts the uploaded file.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -15,8 +19,8 @@ import { RealCluster } from '../support/real-cluster.ts';
 import { IS_DEEP } from '../support/test-depth.ts';
 import { until, within } from '../support/until.ts';
 
-/** Starts a cluster, and posts files. `files` has their contents by ID. */
-async function chatWithFiles(nodes: number, count: number) {
+/** Starts a cluster, and posts files. `files` has their contents by ID. `filesOf` is a node's folder. */
+async function chatWithFiles({ nodes, fileCount }: { readonly nodes: number; readonly fileCount: number }) {
   const cluster = await RealCluster.launch({ nodes });
   onTestFinished(() => cluster.remove());
   await cluster.untilNewestRules();
@@ -25,7 +29,7 @@ async function chatWithFiles(nodes: number, count: number) {
   await ann.ask('create|#hall');
 
   const files = new Map<string, Buffer>();
-  while (files.size < count) {
+  while (files.size < fileCount) {
     const body = randomBytes(100_000);
     const ticket = await until('the node issues an upload ticket', async () =>
       /ticket=([\w.-]+)/.exec(await ann.ask(`upload|${body.length}`))?.at(1),
@@ -42,12 +46,14 @@ async function chatWithFiles(nodes: number, count: number) {
   return { cluster, files, conclave, filesOf };
 }
 
-/** Prepares another machine, with its own configuration and data. */
+/** Prepares another machine, with its own configuration and data. `start` runs `conclave` there. */
 function newMachine(cluster: RealCluster, configFile: string) {
   const folder = join(cluster.folder, 'machine');
   const config = join(folder, 'cluster.config.json');
   mkdirSync(folder);
   copyFileSync(configFile, config);
+
+  // `ssh` always fails. `systemctl` succeeds, and reports the node as active once it has a data folder.
   const script = (name: string, line: string): void =>
     writeFileSync(join(folder, name), `#!/bin/sh\n${line}\n`, { mode: 0o755 });
   script('ssh', 'exit 1');
@@ -68,7 +74,7 @@ function newMachine(cluster: RealCluster, configFile: string) {
 // Only Linux has further loopback addresses by default.
 describe.runIf(process.platform === 'linux')('conclave join --replace', () => {
   it('moves the chat and the files of the only node', async () => {
-    const { cluster, files } = await chatWithFiles(1, 3);
+    const { cluster, files } = await chatWithFiles({ nodes: 1, fileCount: 3 });
     const machine = newMachine(cluster, cluster.config.file);
 
     const joining = machine.start('join', '127.0.0.1', '--replace', 'n1', '--address', '127.0.0.3');
@@ -85,7 +91,9 @@ describe.runIf(process.platform === 'linux')('conclave join --replace', () => {
 
 describe.runIf(IS_DEEP)('a node that has founded a cluster of its own', () => {
   it('is refused by every command', async () => {
-    const { cluster, conclave } = await chatWithFiles(1, 0);
+    const { cluster, conclave } = await chatWithFiles({ nodes: 1, fileCount: 0 });
+
+    // n2 starts alone in its configuration, so it founds a cluster.
     const n2 = await ExtraNode.prepare(cluster, 'n2');
     const [peer, client, http] = [n2.peer, n2.client, n2.http].map(formatAddress);
     const alone = join(cluster.folder, 'alone.json');
@@ -115,7 +123,7 @@ describe.runIf(IS_DEEP)('a node that has founded a cluster of its own', () => {
 
 describe.runIf(IS_DEEP)('removing a node with files', () => {
   it('waits for the copies, also after an election, but not for a lost or damaged file', async () => {
-    const { cluster, files, conclave, filesOf } = await chatWithFiles(1, 4);
+    const { cluster, files, conclave, filesOf } = await chatWithFiles({ nodes: 1, fileCount: 4 });
     const [lost = '', damaged = '', ...intact] = files.keys();
     rmSync(join(filesOf('n1'), lost));
     writeFileSync(join(filesOf('n1'), damaged), randomBytes(100_000));
@@ -132,6 +140,7 @@ describe.runIf(IS_DEEP)('removing a node with files', () => {
       await conclave('transfer', 'n2').catch(() => undefined);
       return (await n2.status())?.postponedRemovals?.some(({ why }) => why.includes('and reports'));
     });
+
     const refusal = await until('the route refuses with the count', async () => {
       const response = await fetch(`http://${formatAddress(n2.http)}/members/n1`, { method: 'DELETE' });
       const reply = { status: response.status, ...((await response.json()) as { message: string }) };
@@ -139,6 +148,7 @@ describe.runIf(IS_DEEP)('removing a node with files', () => {
     });
     expect(refusal).toMatchObject({ status: 409, notYet: true });
 
+    // The command waits for the copies, which succeed once n2 can create its folder.
     const replacing = new Command(['members', 'replace', 'n1', 'n2', ...n2.addresses], cluster.folder);
     onTestFinished(() => replacing.kill());
     await replacing.untilPrinted(/Copying files before n1 is removed/);
@@ -148,13 +158,14 @@ describe.runIf(IS_DEEP)('removing a node with files', () => {
   });
 
   it('removes a dead node, and warns if it may have the last copy of a file', async () => {
-    const { cluster, files, conclave, filesOf } = await chatWithFiles(3, 1);
+    const { cluster, files, conclave, filesOf } = await chatWithFiles({ nodes: 3, fileCount: 1 });
     const [id = ''] = files.keys();
     for (const node of cluster.ids)
       await until(`${node} has the file`, async () => {
         const status = (await cluster.status(node))?.files;
         return status?.count === 1 && status.missing === 0;
       });
+
     await cluster.kill('n3');
     for (const node of ['n1', 'n2']) rmSync(join(filesOf(node), id));
     await cluster.leader();
@@ -167,7 +178,7 @@ describe.runIf(IS_DEEP)('removing a node with files', () => {
 
 describe('a cluster of seven nodes', () => {
   it('refuses an eighth one by route and by command, and accepts a replacement', async () => {
-    const { cluster, conclave } = await chatWithFiles(1, 0);
+    const { cluster, conclave } = await chatWithFiles({ nodes: 1, fileCount: 0 });
     // Members that never start count too.
     const post = async (path: string, id: string): Promise<string> => {
       const node = await ExtraNode.prepare(cluster, id);

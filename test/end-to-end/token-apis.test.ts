@@ -1,4 +1,12 @@
-/* Slack's and Mattermost's own clients post to a real cluster, with a webhook's code as their token. */
+/*
+ * Slack's and Mattermost's own clients post to a real cluster, with a webhook's code as their token.
+ *
+ * ann owns #ops, #dev and #board, and reads what arrives. The webhook `ci` serves #ops and #dev, and posts as
+ * `ci-bot`. The clients talk to n2, unless a test names another node.
+ *
+ * Protocol: `1|NAME` creates an account, and `0|NAME123` logs in. A request may start with a tag, `#t1|`.
+ * Each line of its reply then starts with `#t1|+|`, and the final line with only the tag.
+ */
 
 // oxlint-disable unicorn/require-post-message-target-origin -- Slack's method has the name of a window's.
 
@@ -12,9 +20,9 @@ import type { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
-/** A code in the form of Mattermost's. It serves #ops and #dev. */
+/** The code of the webhook `ci`, in the form of Mattermost's. */
 const CODE = 'x8k3jq7wbfg9zr4tm1ncye6dha';
-/** It serves only #ops. */
+/** The code of a webhook that serves only #ops, in the form of Slack's. */
 const SINGLE = 'xoxb-1234567890-1234567890-abcdefghijklmnopqrstuvwx';
 
 let cluster: RealCluster;
@@ -37,9 +45,16 @@ async function request(line: string): Promise<readonly string[]> {
 const lastLine = async (room: string): Promise<string> => (await request(`history|${room}`)).at(-1) ?? '';
 
 /** Downloads the file of a line from another node than the one that received it. */
-const download = async (line = ''): Promise<Buffer> =>
-  Buffer.from(await (await fetch(`${siteOf('n3')}${/\/files\/[^?]+/.exec(line)?.[0]}`)).arrayBuffer());
+async function download(line = ''): Promise<Buffer> {
+  const path = /\/files\/[^?]+/.exec(line)?.[0];
+  const response = await fetch(`${siteOf('n3')}${path}`);
+  return Buffer.from(await response.arrayBuffer());
+}
 
+/** The ID of a message, which is the part of Slack's `ts` after the point. */
+const idInTs = (ts: string | undefined): number => Number(ts!.split('.')[1]);
+
+/** A client that logs nothing, and retries every 200 ms. */
 const slack = (token = CODE, id = 'n2'): WebClient =>
   new WebClient(token, {
     slackApiUrl: `${siteOf(id)}/api/`,
@@ -63,6 +78,7 @@ function mattermost(token = CODE, id = 'n2'): Client4 {
   return client;
 }
 
+/** A multipart form. Each part has a name, a value, and for a file its name. */
 function form(...parts: ReadonlyArray<readonly [string, string | Buffer, string?]>): FormData {
   const data = new FormData();
   for (const [name, value, filename] of parts)
@@ -71,6 +87,7 @@ function form(...parts: ReadonlyArray<readonly [string, string | Buffer, string?
   return data;
 }
 
+/** Posts to the webhook's own URL, and returns the status and the body. */
 async function postToHook(body: FormData | string): Promise<string> {
   const response = await fetch(`${siteOf()}/hooks/${CODE}`, { method: 'POST', body });
   return `${response.status} ${await response.text()}`;
@@ -83,6 +100,7 @@ beforeAll(async () => {
   await until('the cluster supports rooms', async () => (await ann.ask('create|#ops')).includes('#ops'));
   await request('create|#dev');
   await request('create|#board');
+
   await request(`hook|#ops|single|${SINGLE}`);
   const { stdout } = await conclave('webhooks', 'create', 'ops', 'ci', '--code', CODE);
   expect(stdout).toContain(`/hooks/${CODE}`);
@@ -98,10 +116,8 @@ describe('webhooks create --code', () => {
 
   it('refuses a code that is easy to guess', async () => {
     const { code, stderr } = await conclave('webhooks', 'create', 'ops', 'weak', '--code', 'secret');
-    expect([code, stderr]).toEqual([
-      expect.toSatisfy((it) => it !== 0),
-      expect.stringContaining('16 to 128'),
-    ]);
+    expect(code).not.toBe(0);
+    expect(stderr).toContain('16 to 128');
   });
 });
 
@@ -117,14 +133,17 @@ describe("Slack's client", () => {
     const attachments = [{ color: 'danger', text: 'two tests failed' }];
     const { channel, ts } = await slack().chat.postMessage({ channel: '#dev', text: '*build*', attachments });
     expect(await lastLine('#dev')).toMatch(/ci-bot.*\*\*build\*\*.*two tests failed 🔴$/);
+
     await slack(CODE, 'n3').chat.postMessage({ channel: channel!, thread_ts: ts!, text: 'fixed' });
-    expect((await request(`thread|${Number(ts!.split('.')[1])}`)).at(-1)).toMatch(/fixed$/);
+    expect((await request(`thread|${idInTs(ts)}`)).at(-1)).toMatch(/fixed$/);
   });
 
   it('posts to the room if thread_ts comes from Slack, even if it ends with the ID of a message', async () => {
     const { ts } = await slack().chat.postMessage({ channel: 'ops', text: 'unrelated' });
     const id = ts!.split('.')[1];
+
     await slack().chat.postMessage({ channel: 'ops', thread_ts: `1503435956.${id}`, text: 'late reply' });
+
     expect(await request(`thread|${Number(id)}`)).toHaveLength(1);
     expect(await lastLine('#ops')).toMatch(/late reply$/);
   });
@@ -136,6 +155,7 @@ describe("Slack's client", () => {
       await expect(slack().chat.postMessage(message)).rejects.toMatchObject({
         data: { error: 'channel_not_found' },
       });
+
       await slack(SINGLE).chat.postMessage(message);
       expect(await lastLine('#ops')).toContain(message.text);
     },
@@ -144,6 +164,7 @@ describe("Slack's client", () => {
   it('uploads two files as one message, into a thread', async () => {
     const [report, log] = [randomBytes(700_000), Buffer.from('all good')];
     const { channel, ts } = await slack().chat.postMessage({ channel: 'dev', text: 'nightly' });
+
     await slack().filesUploadV2({
       channel_id: channel!,
       thread_ts: ts!,
@@ -153,7 +174,8 @@ describe("Slack's client", () => {
         { file: log, filename: 'log.txt' },
       ],
     });
-    const [, first, second] = await request(`thread|${Number(ts!.split('.')[1])}`);
+
+    const [, first, second] = await request(`thread|${idInTs(ts)}`);
     expect(first).toMatch(/The report.*results .*\/M%C3%A4rz%20report\.bin\?/);
     expect([(await download(first)).equals(report), await download(second)]).toEqual([true, log]);
   });
@@ -164,14 +186,19 @@ describe("Slack's client", () => {
       length: 3,
     });
     expect((await fetch(url!, { method: 'POST', body: 'abc' })).status).toBe(200);
+
     const files: [{ id: string }] = [{ id: id! }];
+    // Another webhook cannot complete the upload, and its own must name a room.
     await expect(slack(SINGLE).files.completeUploadExternal({ files })).rejects.toMatchObject({
       data: { error: 'file_not_found' },
     });
     await expect(slack().files.completeUploadExternal({ files })).rejects.toThrow('channel_not_found');
+
+    // The file can be attached only once, so the second completion posts its address as a text.
     for (const node of ['n3', 'n1'])
       await slack(CODE, node).files.completeUploadExternal({ files, channel_id: 'ops' });
     expect(await lastLine('#ops')).toMatch(new RegExp(`/files/${id}/a.txt$`));
+
     await expect(slack(SINGLE).files.completeUploadExternal({ files })).rejects.toThrow('file_not_found');
   });
 
@@ -194,15 +221,19 @@ describe("Mattermost's client", () => {
   it('posts Markdown unchanged, and replies with a file that another node received', async () => {
     const root = await mattermost().createPost({ channel_id: 'dev', message: '*soon* @channel' });
     expect(await lastLine('#dev')).toMatch(/\|\*soon\* @all$/);
+
     const bytes = randomBytes(400_000);
     const { file_infos: infos, client_ids: clientIds } = await mattermost(CODE, 'n1').uploadFile(
       form(['channel_id', root.channel_id], ['client_ids', 'mine'], ['files', bytes, 'dump.bin']),
     );
     expect([infos, clientIds]).toMatchObject([[{ name: 'dump.bin', size: bytes.length }], ['mine']]);
+
     const reply = { channel_id: root.channel_id, root_id: root.id, message: '', file_ids: [infos[0]!.id] };
     expect(await mattermost().createPost(reply)).toMatchObject(reply);
+    // Mattermost's ID of a post is a letter, followed by the message's ID.
     const [, line] = await request(`thread|${Number(root.id.slice(1))}`);
     expect((await download(line)).equals(bytes)).toBe(true);
+
     await expect(
       mattermost().createPost({ channel_id: 'ops', root_id: root.id, message: 'elsewhere' }),
     ).rejects.toMatchObject({ status_code: 400, server_error_id: 'api.post.create_post.root_id.app_error' });
@@ -252,13 +283,16 @@ describe("a webhook's own URL", () => {
   it('posts nothing of a form that breaks a limit', async () => {
     const before = await lastLine('#ops');
     const file = ['file', Buffer.from('x'), 'x.txt'] as const;
+
     expect(await postToHook(form(...Array.from({ length: 11 }, () => file)))).toMatch(/^400 .*10 files/);
     expect(await postToHook(form(file, ['text', 'x'.repeat(270_000)]))).toMatch(/^413 .*256 KiB/);
+
     await conclave('limits', 'fileMB=1');
     expect(await postToHook(form(['file', Buffer.alloc(1_500_000), 'big']))).toMatch(/^413 .*1 MB/);
     await expect(
       slack().filesUploadV2({ file: Buffer.alloc(1_500_000), filename: 'big.bin' }),
     ).rejects.toThrow('file_upload_size_restricted');
+
     expect(await lastLine('#ops')).toBe(before);
   });
 
@@ -278,14 +312,18 @@ describe('a killed leader', () => {
     await conclave('webhooks', 'create', 'board', 'failover', '--code', `${CODE}-2`);
     const leader = await cluster.leader();
     const [one, other] = cluster.others(leader) as [string, string];
+
+    // Three senders post six times each. The leader is killed after the fifth acknowledgement.
     const acknowledged: string[] = [];
     let killed: Promise<unknown> | undefined;
     const sendEach = async (name: string, send: (text: string) => Promise<unknown>): Promise<void> => {
       for (let i = 0; i < 6; i++) {
         await send(`${name}-${i}.txt`);
-        if (acknowledged.push(`${name}-${i}.txt`) === 5) killed = cluster.kill(leader);
+        acknowledged.push(`${name}-${i}.txt`);
+        if (acknowledged.length === 5) killed = cluster.kill(leader);
       }
     };
+
     const [slackClient, mattermostClient] = [slack(`${CODE}-2`, one), mattermost(`${CODE}-2`, other)];
     await Promise.all([
       sendEach('slack', (text) => slackClient.chat.postMessage({ channel: 'board', text })),
@@ -304,10 +342,13 @@ describe('a killed leader', () => {
       ),
     ]);
     await killed;
+
     ann = await cluster.connect(one);
     await until('ann is logged in', async () => (await ann.ask('0|ann123')).includes('logged in'));
     const history = (await request('history|#board|100')).join('\n');
-    expect([acknowledged.length, acknowledged.filter((it) => !history.includes(it))]).toEqual([18, []]);
+    expect(acknowledged).toHaveLength(18);
+    expect(acknowledged.filter((it) => !history.includes(it))).toEqual([]);
+
     const logs = cluster.ids.flatMap((id) => cluster.linesOf(id)).join('\n');
     expect([logs.includes(CODE), logs.includes(SINGLE)]).toEqual([false, false]);
   });

@@ -1,4 +1,10 @@
-/* What the webhooks of one user can do together, on a real node with small limits. */
+/*
+ * What the webhooks of one user can do together, on a real node with small limits.
+ *
+ * Protocol: `1|NAME` creates an account. `hook|ROOM|NAME|CODE` creates a webhook or replaces its code, and
+ * `unhook|ROOM|NAME` deletes it. A request may start with a tag, `#t1|`. Its reply then has lines that start
+ * with `#t1|+|`, and ends with `#t1|ok` on success.
+ */
 
 import { readdirSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -35,15 +41,18 @@ async function creatorOf(name: string, ...hooks: readonly string[]): Promise<Lin
   return user;
 }
 
+/** Sends a request with this webhook's code as its token. */
 const call = (hook: string, path: string, body: BodyInit): Promise<Response> =>
   fetch(`${site()}${path}`, { method: 'POST', body, headers: { authorization: `Bearer ${codeOf(hook)}` } });
 
+/** Posts a file of 600 kB, and returns the status. */
 async function postFile(hook: string): Promise<number> {
   const form = new FormData();
   form.append('file', new Blob([new Uint8Array(600_000)]), 'a.bin');
   return (await call(hook, `/hooks/${codeOf(hook)}`, form)).status;
 }
 
+/** Asks Slack's API for a URL to which one byte can be uploaded. The URL contains the ticket. */
 async function uploadUrl(hook: string): Promise<string> {
   const response = await call(hook, '/api/files.getUploadURLExternal', 'filename=a.txt&length=1');
   return ((await response.json()) as { upload_url: string }).upload_url;
@@ -53,6 +62,7 @@ const upload = (url: string): Promise<Response> => fetch(url, { method: 'POST', 
 
 beforeAll(async () => {
   cluster = await RealCluster.launch({ nodes: 1, timings: { commandTimeoutMs: 60_000 } });
+  // This waits until the cluster has upgraded its rules.
   await creatorOf('ann');
   await conclave('limits', 'fileMB=1', 'filesMB=10', 'filesOfSenderMB=1');
 });
@@ -62,6 +72,7 @@ afterAll(() => cluster?.remove());
 describe("the files of one user's webhooks", () => {
   it('share a quota, which a new webhook does not reset', async () => {
     const eve = await creatorOf('eve', 'e1');
+    // The quota is 1 MB. One webhook alone is never refused, because it only displaces its own files.
     expect([await postFile('e1'), await postFile('e1'), await postFile('e1')]).toEqual([200, 200, 200]);
 
     await request(eve, 'unhook|#eve|e1');
@@ -74,7 +85,8 @@ describe("the files of one user's webhooks", () => {
 
   it('are removed with their webhook if they are unsent', async () => {
     const bob = await creatorOf('bob', 'b1');
-    const { id } = (await (await upload(await uploadUrl('b1'))).json()) as { id: string };
+    const uploaded = await upload(await uploadUrl('b1'));
+    const { id } = (await uploaded.json()) as { id: string };
     const isStored = (): boolean =>
       readdirSync(cluster.folder, { recursive: true }).some((path) => path.includes(id));
     expect(isStored()).toBe(true);
@@ -93,6 +105,8 @@ describe("a webhook's upload ticket", () => {
     await request(cat, 'unhook|#cat|c2');
     urls.push(await uploadUrl('c1-new'));
     const statuses = (): Promise<number[]> => Promise.all(urls.map(async (it) => (await upload(it)).status));
+
+    // In order: the replaced code, the deleted webhook, the unchanged one, and the new code.
     expect(await statuses()).toEqual([403, 403, 200, 200]);
 
     await conclave('webhooks', 'off');

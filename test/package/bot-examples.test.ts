@@ -30,10 +30,14 @@ let ann: DeviceClient;
 
 beforeAll(async () => {
   execFileSync(process.execPath, [join(repository, 'bin/build.js')]);
+
+  // The bots run in this folder, and import `conclave` from the repository.
   folder = mkdtempSync(join(tmpdir(), 'conclave-bots-'));
   await conclave(['init', '127.0.0.1']);
   mkdirSync(join(folder, 'node_modules'));
   symlinkSync(repository, join(folder, 'node_modules/conclave'));
+
+  // Replace the default ports with free ones.
   const file = join(folder, 'cluster.config.json');
   const [peer, client, http] = await ports.take(3);
   const config = readFileSync(file, 'utf8')
@@ -42,6 +46,7 @@ beforeAll(async () => {
     .replace(':8001', `:${http}`);
   writeFileSync(file, config);
   address = `127.0.0.1:${client}`;
+
   node = new Command(['node', 'n1'], folder);
   await until('the cluster is healthy', async () => (await Command.run(['status'], folder)).code === 0);
   await conclave(['users', 'registration', 'closed']);
@@ -66,6 +71,7 @@ async function conclave(args: readonly string[], input = ''): Promise<string> {
 const oneTimePassword = async (name: string): Promise<string> =>
   /days: (\S+)\./.exec(await conclave(['users', 'create', name]))?.[1] ?? '';
 
+/** Creates an account and logs in. A login with `ONE-TIME|NEW` also sets the permanent password. */
 async function user(name: string, bot = false): Promise<DeviceClient> {
   const client = createClient({ nodes: [address], as: 'device', notices: true, bot });
   await client.login(name, `${await oneTimePassword(name)}|${PASSWORD}`);
@@ -74,6 +80,7 @@ async function user(name: string, bot = false): Promise<DeviceClient> {
 
 const createAccount = async (name: string): Promise<unknown> => (await user(name)).close();
 
+/** Starts a bot's program, with the node's address as its argument. */
 function start(program: string, variables: Readonly<Record<string, string>> = {}): Command {
   return new Command([address], folder, program, { CONCLAVE_PASSWORD: PASSWORD, ...variables });
 }
@@ -109,7 +116,9 @@ describe('the echo bots', () => {
   const example = join(repository, 'examples/echo-bot.js');
 
   beforeAll(async () => {
+    // Set the bot's password with the page's own command.
     const [, line = ''] = /echo "(0\|echo123.*)" \| conclave chat/.exec(PAGE) ?? [];
+
     const oneTime = await oneTimePassword('echo');
     await conclave(
       ['chat'],
@@ -122,11 +131,13 @@ describe('the echo bots', () => {
     await first.untilPrinted(/Ready/);
     await ann.send('echo', 'one');
     expect(await nextFrom('echo')).toMatchObject({ text: 'You said: one' });
+
     first.kill();
     await first.ended;
     await ann.send('echo', 'two');
     const second = run(example);
     expect(await nextFrom('echo')).toMatchObject({ text: 'You said: two' });
+
     second.signal('SIGTERM');
     expect(await second.ended).toEqual({ code: 0, signal: null });
   });
@@ -149,6 +160,7 @@ describe('the room bots in docs/reference/client-library.md', () => {
     run(programOf('greeter'));
     await until('the room exists', async () => (await ann.command('join|#lobby')).code === 'ok');
     expect(await nextFrom('greeter')).toMatchObject({ text: 'Welcome, ann' });
+
     const mistyped = run(programOf('greeter', (source) => source.replaceAll("'#lobby'", "'lobby'")));
     expect((await mistyped.ended).code).toBe(1);
     expect(mistyped.stderr).toContain(`a room name must start with #, as in '#lobby', not "lobby"`);
@@ -159,8 +171,10 @@ describe('the room bots in docs/reference/client-library.md', () => {
     await ann.createRoom('#games');
     run(programOf('dice', (source) => source.replace('#lobby', '#games')));
     expect(await nextFrom('dice')).toMatchObject({ kind: 'joined' });
+
     await ann.send('#games', 'hello @all');
     const mention = await ann.send('#games', '@Dice, please');
+
     expect(await nextFrom('dice')).toMatchObject({
       about: mention.id,
       text: expect.stringMatching(/^You rolled a [1-6]\.$/),
@@ -171,7 +185,10 @@ describe('the room bots in docs/reference/client-library.md', () => {
 });
 
 describe('outgoing-webhook.js', () => {
+  // The example forwards matching messages of a room to a web service, and posts its answers as `relay`. A
+  // mock stands in for that service.
   const example = join(repository, 'examples/outgoing-webhook.js');
+  /** The forms that the mock has received, each with its request line. */
   let requests: Record<string, string>[];
   /** How the mock answers any message but `!ping`. */
   let respond: (response: ServerResponse) => unknown;
@@ -199,8 +216,10 @@ describe('outgoing-webhook.js', () => {
       ROOMS: '#ops',
       TRIGGER_WORDS: '!deploy, !ping',
     };
+
     bot = start(example, settings);
     await bot.untilPrinted(/Ready/);
+    // Skip the event with which the bot joins #ops.
     await nextFrom('relay');
   });
 
@@ -225,6 +244,7 @@ describe('outgoing-webhook.js', () => {
   it("sends a matching message in Slack's form, and posts the answer as a notice", async () => {
     respond = (response) => response.end('{"text":"<https://ci.example/1|Build 1>\\r\\na &lt; b &amp;lt;"}');
     await ann.send('#ops', '!Deploy <Büro> & 100%');
+
     expect(await nextFrom('relay')).toMatchObject({
       conversation: '#ops',
       kind: 'notice',
@@ -255,9 +275,11 @@ describe('outgoing-webhook.js', () => {
     await ann.send('relay', '!deploy directly');
     await ann.send('#ops', 'do not !deploy');
     await ann.setTopic('#ops', '!deploy as a topic');
+
     respond = (response) => response.end('{"text":"!deploy again"}');
     const sent = await ann.send('#ops', '!deploy once');
     expect(await nextFrom('relay')).toMatchObject({ text: '!deploy again' });
+
     await ann.edit(sent, '!deploy as an edit');
     await expectOnlyPong();
     expect(requests.map((form) => form['text'])).toEqual(['!deploy once', '!ping']);
@@ -269,6 +291,7 @@ describe('outgoing-webhook.js', () => {
     expect(await nextFrom('relay')).toMatchObject({ text: `${'語'.repeat(2_000)}…` });
   });
 
+  // Each row has the mock's response, and a text that the bot must log.
   it.each<[string, typeof respond, string]>([
     ['is empty', (response) => response.end(), ''],
     ['has no text', (response) => response.end('{"text":{}}'), ''],
@@ -279,6 +302,7 @@ describe('outgoing-webhook.js', () => {
   ])('posts nothing and continues if the response %s', async (_, response, logged) => {
     respond = response;
     await ann.send('#ops', '!deploy');
+
     await expectOnlyPong();
     expect(requests).toHaveLength(2);
     await expect.poll(() => bot.stderr).toContain(logged);
@@ -288,6 +312,7 @@ describe('outgoing-webhook.js', () => {
   it('exits cleanly, catches up after a restart, and gives up a response that never ends', async () => {
     bot.signal('SIGTERM');
     expect(await bot.ended).toEqual({ code: 0, signal: null });
+
     respond = (response) => response.write('{');
     const { id } = await ann.send('#ops', '!deploy');
     const impatient = run(example, { ...settings, WEBHOOK_TIMEOUT_MS: '200' });
@@ -306,6 +331,7 @@ describe('outgoing-webhook.js', () => {
 });
 
 describe('the shell script in docs/reference/client-library.md', () => {
+  // The script is the input that the page pipes to `conclave chat`. It logs in as ci, and posts a message.
   const [, format = ''] = /printf '(0\|ci123.*?)' /.exec(PAGE) ?? [];
   const script = format.replace('%s', PASSWORD).replaceAll('\\n', '\n');
 
@@ -325,6 +351,7 @@ describe('the shell script in docs/reference/client-library.md', () => {
     await ann.send('ci', 'first');
     await Promise.all(Array.from({ length: 900 }, () => ann.send('#builds', 'chatter')));
     await ann.send('ci', 'last');
+
     const login = `0|ci123|${PASSWORD}\n`;
     expect((await conclave(['chat'], login)).match(/^ann: .*/gm)).toEqual(['ann: first', 'ann: last']);
     expect(await conclave(['chat'], login)).toBe('user : ci is now logged in\n');

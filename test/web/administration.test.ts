@@ -29,6 +29,7 @@ const sidebar = ({ page }: Person): Locator => page.locator('nav');
 const dialog = ({ page }: Person): Locator => page.getByRole('dialog');
 const row = (within: Locator, hasText: string): Locator => within.getByRole('listitem').filter({ hasText });
 
+/** Checks the page for violations of accessibility. `state` names it in a failure. */
 async function expectAccessible({ page }: Person, state: string): Promise<void> {
   expect(await accessibilityViolations(page), state).toEqual([]);
 }
@@ -38,6 +39,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
   let browser: Browser;
   let mail: TestMailServer;
   let mia: Person;
+  /** The dialog on Mia's page, which is Administration. */
   let screen: Locator;
   let site = '';
 
@@ -54,12 +56,14 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
       startChromium(chromium ?? ''),
     ]);
     await cluster.untilNewestRules();
+
     site = `http://${formatAddress(cluster.node('n1').http)}`;
     await operator('POST', '/mail', { server: mail.address, from: 'chat@example.com' });
     mia = await signUp('Mia Müller');
     screen = dialog(mia);
     await operator('POST', '/people/mia.muller/admin');
   });
+
   afterAll(async () => {
     delete process.env['NODE_EXTRA_CA_CERTS'];
     await browser?.close();
@@ -67,6 +71,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
     mail?.close();
   });
 
+  /** Sends a request as the cluster's operator, and expects success. */
   async function operator(method: 'POST' | 'DELETE', path: string, body = {}): Promise<void> {
     const { code, message } = await sendAdminRequest(
       formatAddress(cluster.node('n1').http),
@@ -76,6 +81,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
     expect(code, message).toBe('done');
   }
 
+  /** Creates an account in a new browser page. */
   async function signUp(name: string): Promise<Person> {
     const person = await Person.open(cluster, 'n1', name, browser);
     await person.createAccount(PASSWORD);
@@ -91,9 +97,11 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
     return client;
   }
 
+  /** Tries to log in without a browser, and returns the reply. */
   const logIn = async (name: string): Promise<string> =>
     (await cluster.connect('n1')).ask(`0|${name}123|${PASSWORD}`);
 
+  /** Opens Administration anew, at this tab. */
   async function openTab(name: string): Promise<void> {
     if (await screen.isVisible()) await button(screen, 'Close').click();
     await button(sidebar(mia), 'Administration').click();
@@ -112,6 +120,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
     await row(screen, title).last().getByText('Revoked.').waitFor();
   }
 
+  /** Waits for an email to this address, and returns its text. */
   const mailTo = (address: string): Promise<string> =>
     until(`${address} gets an email`, async () => mail.mails.find(({ to }) => to.includes(address))?.text);
 
@@ -120,12 +129,15 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
     await openTab('People');
     await screen.getByLabel('Find people by name').fill('okaf');
     await expect.poll(() => screen.getByRole('listitem').count()).toBe(1);
+
     await button(screen, 'Deactivate Ben Okafor').press('Enter');
     await screen.getByText('Deactivate Ben Okafor? They are signed out everywhere').waitFor();
     expect(await logIn('ben')).not.toContain('closed this account');
+
     await mia.page.keyboard.type('Left | in May');
     await expectAccessible(mia, 'the question');
     await mia.page.keyboard.press('Enter');
+
     await screen.getByText('Ben Okafor is deactivated.').waitFor();
     await screen.getByText('ben · Deactivated').waitFor();
     expect(await row(screen, 'Ben Okafor').locator(':focus').count()).toBe(1);
@@ -139,21 +151,25 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
   it("shows the refusal to lift an operator's ban, and offers no action on an administrator", async () => {
     await account('eve');
     await operator('POST', '/people/eve/ban');
+
     await openTab('People');
     await button(screen, 'Reactivate eve').click();
     await row(screen, 'eve').getByText('only an operator can reactivate the account').waitFor();
+
     await screen.getByText('mia.muller · Administrator').waitFor();
     expect(await row(screen, 'Mia Müller').getByRole('button').count()).toBe(0);
   });
 
   it('emails a password link, or says that only an operator can reset the password', async () => {
     await account('carla', 'profile|name|Carla Rossi');
+
     await openTab('People');
     await button(screen, 'Send password link Carla Rossi').click();
     await row(screen, 'Carla Rossi')
       .getByText('Carla Rossi has no email address, so only an operator can reset this password.')
       .waitFor();
     await expectAccessible(mia, 'refused link');
+
     await operator('POST', '/people/carla/address', { mail: 'carla@example.com' });
     await button(screen, 'Send password link Carla Rossi').click();
     await screen.getByText('A link to choose a new password is on its way to Carla Rossi.').waitFor();
@@ -161,6 +177,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
   });
 
   it('invites by email and by link, and revokes an invitation', async () => {
+    /** Creates an invitation, waits for the text `outcome`, and returns its link. */
     const invite = async (note: string, outcome: string): Promise<string> => {
       await button(screen, 'Invite a colleague').click();
       await screen.getByLabel('Email address or note').fill(note);
@@ -171,18 +188,23 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
     };
     const register = async (link: string, name: string): Promise<string> =>
       (await cluster.connect('n1')).ask(`register|${link.split('=')[1]}|${name}|${PASSWORD}`);
+
     await openTab('People');
     const emailed = await invite('dan@example.com', 'The invitation is on its way to dan@example.com.');
     expect(await mailTo('dan@example.com')).toContain(emailed);
+
     await openTab('Invitations');
     const copied = await invite('the new intern', 'No email was sent');
     await row(screen, 'the new intern').getByText('Invited by Mia Müller · for 1 person').waitFor();
+
     await revoke('Invitation 2: the new intern');
     await expectAccessible(mia, 'invitations');
+
     await operator('POST', '/registration', { registration: 'invited' });
     expect(await register(copied, 'intern')).toContain('this invitation is not known');
     expect(await register(emailed, 'dan')).toContain('dan123');
     await operator('POST', '/registration', { registration: 'open' });
+
     await openTab('Invitations');
     await screen.getByText('There are no open invitations.').waitFor();
   });
@@ -193,11 +215,13 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
     const post = async (): Promise<boolean> =>
       (await fetch(`${site}/hooks/${code}`, { method: 'POST', body: 'Hello' })).ok;
     expect(await post()).toBe(true);
+
     await openTab('Webhooks');
     await row(screen, 'alerts in #ops').getByText('created by finn').waitFor();
     await button(screen, 'Revoke alerts in #ops').click();
     await expectAccessible(mia, 'webhooks');
     await button(screen, 'Cancel').click();
+
     await revoke('alerts in #ops');
     expect(await post()).toBe(false);
   });
@@ -205,6 +229,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
   it("offers to deactivate a bot, but not a webhook's bot, even after its deletion", async () => {
     await account('helper-bot', 'profile|bot|yes');
     await account('nils', 'create|#builds', `hook|#builds|ci|${'c'.repeat(32)}`);
+
     await openTab('People');
     await screen.getByLabel('Find people by name').fill('-bot');
     await row(screen, 'ci-bot').getByText('webhook (revoke it under Webhooks)').waitFor();
@@ -222,21 +247,26 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
     const code = 'd'.repeat(32);
     const hooks = ['#east', '#west'].flatMap((room) => [`create|${room}`, `hook|${room}|deploy|${code}`]);
     const olga = await account('olga', ...hooks);
+
     await openTab('Webhooks');
     await revoke('deploy in #east');
+
     await button(screen, 'Revoke deploy in #west').click();
     await screen.getByText('If it has other rooms, its URL still works there.').waitFor();
+
     expect((await olga.askAll('hooks|#east')).join()).toContain('[0 webhooks]');
     expect((await olga.askAll('hooks|#west')).join()).toContain('[1 webhook]');
   });
 
   it("adds a room to a webhook by its URL in the room's dialog, and explains each refusal", async () => {
+    // These are the codes of quinn's webhook, which he creates below, and of paul's.
     const [own, others] = ['m'.repeat(26), 'o'.repeat(26)];
     await account('paul', 'create|#pauls', `hook|#pauls|backup|${others}`);
     const quinn = await signUp('quinn');
     const client = await cluster.connect('n1');
     await client.askAll(`0|quinn123|${PASSWORD}`);
     for (const room of ['#one', '#two']) await client.askAll(`create|${room}`);
+
     const form = dialog(quinn);
     const openWebhooks = async (room: string): Promise<void> => {
       await quinn.openConversation(room);
@@ -244,12 +274,14 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
       await form.getByRole('tab', { name: 'Webhooks' }).click();
       await form.getByText('Use an existing URL').click();
     };
+    /** Submits the form for a webhook, and waits for the text `outcome`. */
     const create = async (name: string, url: string, outcome: string): Promise<void> => {
       await form.getByLabel('Name of the program').fill(name);
       await form.getByLabel('Existing URL or code').fill(url);
       await button(form, 'Create').click();
       await form.getByText(outcome).waitFor();
     };
+
     await openWebhooks('#one');
     await create('jenkins', `https://mattermost.example.com/hooks/${own}`, 'The URL for jenkins.');
     expect(await form.getByLabel(/^The URL for jenkins/).inputValue()).toBe(`${site}/hooks/${own}`);
@@ -262,12 +294,16 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
     await create('hudson', own, 'A webhook with another name has this URL.');
     await create('backup', others, 'Only the creator of backup or an operator of this server can add a room');
     await expectAccessible(quinn, 'existing URL');
+
     await create('jenkins', ` ${site}/hooks/${own} `, 'The URL for jenkins.');
+
+    // The dialog shows a sample `curl` command, which must work.
     const [, body = '', url = ''] = /^curl -d '(.*)' (.*)$/.exec(await form.locator('pre').innerText()) ?? [];
     const headers = { 'content-type': 'application/x-www-form-urlencoded' };
     await fetch(url, { method: 'POST', headers, body });
     await until('the sample is posted to #two', async () => (await quinn.messages()).includes('Hello'));
     expect((await client.askAll('hooks|#one')).join()).toContain('[1 webhook]');
+
     expect(quinn.errors).toEqual([]);
     await quinn.page.context().close();
   });
@@ -276,6 +312,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
     const hook = `hook|#sales|leads|${'x'.repeat(32)}`;
     await account('gus', 'create|#sales', 'room|#sales|display|Vertrieb Süd', 'create|#solo', hook);
     const hana = await account('hana', 'profile|name|Hana Sato', 'join|#sales');
+
     await openTab('People');
     await deactivate('gus');
     await screen.getByText('2 rooms now need a new owner.').waitFor();
@@ -285,11 +322,13 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
     await screen.getByRole('tab', { name: 'Rooms 2' }).click();
     await button(screen, 'Choose an owner #solo').click();
     await screen.getByText('This room has no active member whom you can choose.').waitFor();
+
     await button(screen, 'Choose an owner #Vertrieb Süd').click();
     const choice = screen.getByLabel('New owner of #Vertrieb Süd');
     await choice.selectOption({ label: 'Hana Sato' });
     expect(await choice.getByRole('option').allTextContents()).toEqual(['Choose a member', 'Hana Sato']);
     await expectAccessible(mia, 'rooms');
+
     await button(screen, 'Make owner').click();
     await screen.getByText('Hana Sato now owns the room').waitFor();
     await screen.getByRole('tab', { name: 'Rooms 1', selected: true }).waitFor();
@@ -300,17 +339,21 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
     await account('ida');
     await openTab('People');
     await deactivate('ida');
+    // These 50 entries fill the first page, and push Mia's to the second.
     for (let count = 0; count < 50; count += 1)
       await operator('POST', '/people/ida/ban', { reason: 'Again' });
+
     await openTab('Audit log');
     await expect.poll(() => screen.getByRole('listitem').count()).toBe(50);
     expect(await screen.getByRole('listitem').first().innerText()).toMatch(
       /\(operator\) deactivated ida\.\n.*\d:\d\d.* · Again$/,
     );
+
     const byMia = screen.getByText('mia.muller (administrator) deactivated ida.');
     expect(await byMia.count()).toBe(0);
     await button(screen, 'Show more').click();
     await byMia.waitFor();
+
     await screen.getByLabel('Search').fill('MIA.muller');
     await screen.getByText('(operator) made mia.muller an administrator.').waitFor();
     expect(await screen.getByText('Again').count()).toBe(0);
@@ -320,6 +363,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
   it('shows a member who the administrators are, and no Administration', async () => {
     const jan = await signUp('jan');
     await operator('POST', '/registration', { registration: 'invited' });
+
     await jan.page.reload();
     await button(sidebar(jan), 'All people').click();
     await dialog(jan).getByText('Administrators: Mia Müller').waitFor();
@@ -327,6 +371,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
     await dialog(jan).getByText('Ask one of them to invite a colleague.').waitFor();
     await expectAccessible(jan, 'all people');
     expect(await jan.page.getByText('Administration').count()).toBe(0);
+
     await operator('POST', '/registration', { registration: 'open' });
     await jan.page.context().close();
   });
@@ -340,16 +385,19 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
       hasTouch: true,
       isMobile: true,
     };
+
     const lea = await Person.open(cluster, 'n1', 'lea', browser, phone);
     await lea.page.getByLabel('Name').fill('lea');
     await lea.page.getByLabel('Passwort').fill(PASSWORD);
     await lea.page.keyboard.press('Enter');
     await lea.page.getByRole('link', { name: 'Alle' }).tap();
+
     await operator('POST', '/people/lea/admin');
     await button(sidebar(lea), 'Verwaltung').tap();
     await button(dialog(lea), 'Passwort-Link senden kai').tap();
     await dialog(lea).getByText('kann nur ein Betreiber dieses Passwort zurücksetzen').waitFor();
     await button(dialog(lea), 'Deaktivieren kai').tap();
+
     await expectAccessible(lea, 'german phone');
     expect(await dialog(lea).evaluate((it) => it.scrollWidth - it.clientWidth)).toBe(0);
     await lea.page.context().close();

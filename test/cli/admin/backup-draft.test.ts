@@ -1,4 +1,10 @@
-/* Tests how a new backup replaces an older one on disk. Snapshots are plain texts here. */
+/*
+ * Tests how a new backup replaces an older one on disk. Snapshots are plain texts here.
+ *
+ * A backup `mon` consists of the snapshot `mon`, the uploaded files in the folder `mon.files`, and a note
+ * that lists the files which no node had ("lost"). A new one is first written as a draft. `publish` puts it
+ * in place, and `removeOlderFiles` then removes what only the older backup needed.
+ */
 
 import { createHash } from 'node:crypto';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -9,6 +15,7 @@ import { BackupDraft } from '../../../src/cli/admin/backup-draft.ts';
 import { readLostFiles } from '../../../src/node/backups/backup-files.ts';
 
 let folder: string;
+/** The files that were fetched from a node, instead of being shared with another backup. */
 let downloaded: string[];
 
 beforeEach(() => {
@@ -19,6 +26,7 @@ afterEach(() => rmSync(folder, { recursive: true }));
 
 /** Files have short names here. On disk, each has that name in hexadecimal as its ID. */
 const idOf = (name: string): string => Buffer.from(name).toString('hex').padEnd(32, '0');
+/** Replaces the ID in a text with its name. */
 const withNames = (text: string): string =>
   text.replace(/[\da-f]{32}/, (id) => Buffer.from(id, 'hex').toString().replaceAll('\0', ''));
 const pathOf = (backup: string, name: string): string => join(folder, `${backup}.files`, idOf(name));
@@ -28,6 +36,7 @@ async function writeDraft(name: string, snapshot: string, ids: readonly string[]
   const draft = new BackupDraft(join(folder, name));
   draft.begin();
   writeFileSync(draft.snapshotPath, snapshot);
+
   for (const id of ids) {
     const checksum = createHash('sha256').update(id).digest('hex');
     await draft.addFile(
@@ -43,6 +52,7 @@ async function writeDraft(name: string, snapshot: string, ids: readonly string[]
   return draft;
 }
 
+/** Makes a whole backup: its name, the text of its snapshot, and the names of its files. */
 async function backUp(name: string, snapshot: string, ids: readonly string[]): Promise<void> {
   const draft = await writeDraft(name, snapshot, ids);
   draft.publish();
@@ -56,6 +66,7 @@ function contents(): Record<string, string> {
   return Object.fromEntries(files.map((path) => [withNames(path), readFileSync(join(folder, path), 'utf8')]));
 }
 
+/** The names of the files in a backup's note. */
 const lostIds = (name: string): readonly string[] =>
   readLostFiles(join(folder, name)).map(({ id }) => withNames(id));
 
@@ -63,6 +74,7 @@ describe('BackupDraft', () => {
   it('leaves the older backup unchanged if it is discarded', async () => {
     await backUp('mon', 'old', ['one', 'two', 'lost1']);
     const before = contents();
+
     (await writeDraft('mon', 'new', ['two', 'three', 'lost2'])).discard();
     expect(contents()).toEqual(before);
   });
@@ -75,6 +87,7 @@ describe('BackupDraft', () => {
   it("keeps the older backup's files and note until the new snapshot is in place", async () => {
     await backUp('mon', 'old', ['one', 'lost1']);
     const draft = await writeDraft('mon', 'new', ['two', 'lost2']);
+
     draft.publish();
     expect(contents()).toMatchObject({ mon: 'new', 'mon.files/one': 'one', 'mon.files/two': 'two' });
     expect(lostIds('mon')).toEqual(['lost1', 'lost2']);
@@ -91,6 +104,7 @@ describe('BackupDraft', () => {
 
     await backUp('tue', 'new', ['one', 'two']);
     expect(downloaded).toEqual(['two']);
+    // Both backups have a hard link to the same file.
     expect(statSync(pathOf('tue', 'one')).nlink).toBe(2);
     expect(contents()).toMatchObject({ 'mon.files/two': 'twx', 'tue.files/two': 'two' });
   });
@@ -98,6 +112,7 @@ describe('BackupDraft', () => {
   it('removes no file that a backup did not write', async () => {
     await backUp('mon', 'old', ['one']);
     for (const name of ['notes.txt', 'notes.part']) writeFileSync(join(folder, 'mon.files', name), 'mine');
+
     await backUp('mon', 'new', []);
     expect(contents()).toEqual({ mon: 'new', 'mon.files/notes.txt': 'mine', 'mon.files/notes.part': 'mine' });
   });
@@ -105,6 +120,7 @@ describe('BackupDraft', () => {
   it('replaces a damaged file of the older backup', async () => {
     await backUp('mon', 'old', ['one']);
     writeFileSync(pathOf('mon', 'one'), 'onx');
+
     await backUp('mon', 'new', ['one']);
     expect(contents()).toEqual({ mon: 'new', 'mon.files/one': 'one' });
   });
@@ -112,6 +128,7 @@ describe('BackupDraft', () => {
   it('removes what an interrupted or overlapping backup wrote, which then cannot be published', async () => {
     const overtaken = await writeDraft('mon', 'first', ['one']);
     await backUp('mon', 'second', ['two']);
+
     expect(() => overtaken.publish()).toThrow('ENOENT');
     expect(contents()).toEqual({ mon: 'second', 'mon.files/two': 'two' });
   });

@@ -1,4 +1,9 @@
-/* The checks and the progress of the commands that add, remove and replace nodes. */
+/*
+ * The checks and the progress of the commands that add, remove and replace nodes.
+ *
+ * `requireRoomFor(members, newNode, replacedNode)` and `requireSafeRemoval(cluster, oldNode, change)` throw
+ * if the change must not be made. `Progress.report(stage, nowMs)` returns why a change is stuck, or null.
+ */
 
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
@@ -17,7 +22,10 @@ import { memberOf } from './member-fixtures.ts';
 
 const membersUpTo = (count: number) => Array.from({ length: count }, (_, index) => memberOf(index + 1));
 
-/** The answers of n1, n2, …, which n1 leads. Null is a node that is down. */
+/**
+ * The answers of n1, n2, …, which n1 leads. Each argument is how a node's status differs from the default.
+ * Null is a node that is down. The default status is that of a release that does not wait for files.
+ */
 function clusterOf(...nodes: readonly (Partial<NodeStatus> | null)[]): ClusterAnswers {
   const members = membersUpTo(nodes.length);
   const answers = nodes.map((fields, index) => {
@@ -33,6 +41,7 @@ function clusterOf(...nodes: readonly (Partial<NodeStatus> | null)[]): ClusterAn
   return { answers, members, credentials: [] };
 }
 
+/** The status of a node that lacks this many of the chat's five files. */
 const lacking = (missing: number) => ({ files: { count: 5, bytes: 50, missing } });
 
 describe('the limit of seven nodes', () => {
@@ -46,23 +55,39 @@ describe('the limit of seven nodes', () => {
 
   it('refuses a second successor for one node, and a successor for a learner that replaces one', () => {
     const members = [...membersUpTo(7), { ...memberOf(8), role: 'learner', replaces: 'n1' } as const];
+
     expect(() => requireRoomFor(members, 'new', 'n2')).not.toThrow();
     expect(() => requireRoomFor(members, 'new', 'n1')).toThrow('at most 7 nodes');
     expect(() => requireRoomFor(members, 'new', 'n8')).toThrow('at most 7 nodes');
   });
 });
 
+/** The node that leaves a configuration with the `listed` nodes when `id` joins a cluster of `members`. */
+function dropped({
+  listed,
+  id,
+  replaces,
+  members,
+}: {
+  readonly listed: readonly string[];
+  readonly id: string;
+  readonly replaces?: string;
+  readonly members: readonly string[];
+}): string | undefined {
+  return entryToDrop(listed, id, replaces, members);
+}
+
 describe('the configuration of a joining machine', () => {
   it('keeps the replaced node if it would otherwise list only this machine', () => {
-    expect(entryToDrop(['n1'], 'n2', 'n1', ['n1'])).toBeUndefined();
-    expect(entryToDrop(['n1', 'n2'], 'n2', 'n1', ['n1'])).toBeUndefined();
-    expect(entryToDrop(['n1', 'n2'], 'n3', 'n1', ['n1', 'n2'])).toBe('n1');
+    expect(dropped({ listed: ['n1'], id: 'n2', replaces: 'n1', members: ['n1'] })).toBeUndefined();
+    expect(dropped({ listed: ['n1', 'n2'], id: 'n2', replaces: 'n1', members: ['n1'] })).toBeUndefined();
+    expect(dropped({ listed: ['n1', 'n2'], id: 'n3', replaces: 'n1', members: ['n1', 'n2'] })).toBe('n1');
   });
 
   it('drops a former member, or else the last entry, if it is full', () => {
     const ids = membersUpTo(7).map(({ id }) => id);
-    expect(entryToDrop(ids, 'n9', undefined, ids.slice(1))).toBe('n1');
-    expect(entryToDrop(ids, 'n9', 'n8', [...ids, 'n8'])).toBe('n7');
+    expect(dropped({ listed: ids, id: 'n9', members: ids.slice(1) })).toBe('n1');
+    expect(dropped({ listed: ids, id: 'n9', replaces: 'n8', members: [...ids, 'n8'] })).toBe('n7');
   });
 });
 
@@ -99,6 +124,7 @@ describe('a cluster whose release does not wait for files', () => {
   });
 
   it('still gets the warning about a last copy', () => {
+    // n1 and n2 each lack a file, which may be the same one. If n1 has all files, none is at risk.
     expect(warningAboutLastCopy(clusterOf(lacking(1), lacking(2), null), 'n3')).toContain(
       'last copy of 1 file',
     );
@@ -109,6 +135,7 @@ describe('a cluster whose release does not wait for files', () => {
 describe('Progress', () => {
   const files = (left: number) =>
     ({ kind: 'files', text: `${left} left`, cause: 'disk full', left }) as const;
+
   const quietProgress = (): Progress => {
     const write = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
     onTestFinished(() => write.mockRestore());
@@ -120,7 +147,7 @@ describe('Progress', () => {
     for (let minute = 0; minute <= 60; minute += 1)
       expect(progress.report(files(100 - minute), minute * 60_000)).toBeNull();
 
-    // A transfer that starts again is no progress.
+    // The best so far is 40 files left. A transfer that starts again is no progress until it beats that.
     expect(progress.report(files(50), 61 * 60_000)).toBeNull();
     expect(progress.report(files(40), 62 * 60_000)).toContain('disk full');
   });
@@ -130,6 +157,8 @@ describe('Progress', () => {
     const down = { kind: 'node', text: 'down' } as const;
     progress.report(down, 0);
     for (const nowMs of [1_000, 300_000]) progress.report({ kind: 'chat', text: 'copying' }, nowMs);
+
+    // The five minutes of copying do not count as time in which the node was down.
     expect(progress.report(down, 301_000)).toBeNull();
   });
 });

@@ -9,6 +9,7 @@ import { run } from '../../../src/cli/main.ts';
 import { readFolderKey } from '../../../src/secrets/cluster-keys.ts';
 import { ENCODINGS } from '../../support/encodings.ts';
 
+/** The body of each request to the cluster. */
 const bodies = vi.hoisted((): unknown[] => []);
 
 vi.mock('../../../src/cli/api/query-cluster.ts', () => ({
@@ -33,22 +34,29 @@ afterEach(() => {
   vi.unstubAllEnvs();
 });
 
+/** Writes a file that only its owner can read, and returns its path. */
 function save(contents: Buffer | string, name = 'input'): string {
   writeFileSync(join(folder, name), contents, { mode: 0o600 });
   return join(folder, name);
 }
 
+/** Runs a command in this process. Returns its exit code, its error output, and its requests. */
 async function conclave(...words: readonly string[]) {
   bodies.length = 0;
   let errors = '';
   vi.spyOn(process.stdout, 'write').mockReturnValue(true);
-  vi.spyOn(process.stderr, 'write').mockImplementation((text) => Boolean((errors += String(text))));
+  vi.spyOn(process.stderr, 'write').mockImplementation((text) => {
+    errors += String(text);
+    return true;
+  });
+
   return { exitCode: await run(['node', 'conclave', ...words]), errors, bodies };
 }
 
 const invite = (...options: readonly string[]) => conclave('invitations', 'create', ...options);
 
 describe('conclave invitations create', () => {
+  /** The third column has a manager's address, which must not be invited. */
   const LIST = 'Name;E-Mail;Chefin\r\nJörg;jo@müller.example;boss@example.com\r\nAnn;ann@example.com;\r\n';
 
   it.each([...ENCODINGS, ['Windows-1252', (text: string) => Buffer.from(text, 'latin1')] as const])(
@@ -64,6 +72,7 @@ describe('conclave invitations create', () => {
   it('collects repeated options, and reads each list with its own header', async () => {
     const files = [save('Email,Boss\nc@x.de,z@x.de', 'one'), save('Boss;Email\nz@x.de;a@x.de', 'two')];
     const options = ['--to', 'a@x.de', '--to', 'b@x.de', ...files.flatMap((file) => ['--to-file', file])];
+
     expect((await invite(...options)).bodies).toEqual([{ to: 'a@x.de,b@x.de,c@x.de' }]);
   });
 
@@ -76,6 +85,7 @@ describe('conclave invitations create', () => {
   it('names the faulty entries of all lists, and sends nothing', async () => {
     const file = save('Name,Email\nAnn,ann@x.de\nBen,ben.x.de');
     const { exitCode, errors, bodies } = await invite('--to', 'Bob <b@x.de>; Sales', '--to-file', file);
+
     expect([exitCode, bodies]).toEqual([2, []]);
     expect(errors).toMatch(/--to must .*\n {2}line 1: "Sales"[^]*input must .*\n {2}line 3: "Ben, ben.x.de"/);
   });

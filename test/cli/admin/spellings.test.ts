@@ -29,6 +29,10 @@ vi.mock('../../../src/cli/admin/people.ts', () => {
 
 const VERSION_6: Release = { ...THIS_RELEASE, rules: RULES.slice(0, 6) };
 const VERSION_7: Release = { ...THIS_RELEASE, rules: RULES.slice(0, 7) };
+const RELEASES = [
+  { version: 6, release: VERSION_6 },
+  { version: 7, release: VERSION_7 },
+];
 
 const programOf = (release?: Release): Command =>
   buildProgram(async (command) => void (await command), Object.values(OPERATOR_COMMANDS), release);
@@ -47,7 +51,10 @@ async function callOf(line: string, release?: Release): Promise<unknown> {
   return calls[0];
 }
 
-/** The verbs of `conclave people` in 0.6.1, with their required and optional arguments, and their options. */
+/**
+ * The verbs of `conclave people` in 0.6.1, with their options. `<>` is a required argument, and `[]` an
+ * optional one.
+ */
 const RELEASED = [
   'list [] --json',
   'show <>',
@@ -78,19 +85,26 @@ const RELEASED = [
 ];
 
 describe('conclave people', () => {
-  it.each([VERSION_6, VERSION_7])('has exactly the released verbs, arguments and options (%#)', (release) => {
-    const shared = ' --config <file> --data <folder> --ask <address>';
-    const grammar = subcommand(programOf(release), 'people')?.commands.map((command) => {
-      const placeholders = command.registeredArguments.map(({ required }) => (required ? '<>' : '[]'));
-      const line = [command.name(), ...placeholders, ...command.options.map(({ flags }) => flags)].join(' ');
-      expect(line).toContain(shared);
-      return line.replace(shared, '');
-    });
-    // `hook` has gained an option, because it shares its declaration with `webhooks create`.
-    const expected = RELEASED.map((line) => (line.startsWith('hook ') ? `${line} --code <text>` : line));
-    expect(grammar?.sort()).toEqual(expected.toSorted());
-  });
+  it.each(RELEASES)(
+    'has exactly the released verbs, arguments and options with rules $version',
+    ({ release }) => {
+      const shared = ' --config <file> --data <folder> --ask <address>';
+      const grammar = subcommand(programOf(release), 'people')?.commands.map((command) => {
+        const placeholders = command.registeredArguments.map(({ required }) => (required ? '<>' : '[]'));
+        const line = [command.name(), ...placeholders, ...command.options.map(({ flags }) => flags)].join(
+          ' ',
+        );
+        expect(line).toContain(shared);
+        return line.replace(shared, '');
+      });
 
+      // `hook` has gained an option, because it shares its declaration with `webhooks create`.
+      const expected = RELEASED.map((line) => (line.startsWith('hook ') ? `${line} --code <text>` : line));
+      expect(grammar?.sort()).toEqual(expected.toSorted());
+    },
+  );
+
+  // Each row has the released words after `people`, the current command, and the call that both make.
   it.each([
     ['list an --json', 'users list an --json', ['listPeople', 'an', { json: true }]],
     ['show ann', 'users show ann', ['showPerson', 'ann', {}]],
@@ -133,7 +147,7 @@ describe('conclave people', () => {
   });
 });
 
-describe('the commands of version 7', () => {
+describe('the commands that need version 7 of the rules', () => {
   it.each([
     ['users grant-admin ann', ['grant-admin', { name: 'ann' }]],
     ['users revoke-admin ann', ['revoke-admin', { name: 'ann' }]],
@@ -151,25 +165,20 @@ describe('the commands of version 7', () => {
 });
 
 describe('conclave help', () => {
-  it.each([VERSION_6, VERSION_7])('groups every command, and starts with up and init (%#)', (release) => {
-    const help = programOf(release).helpInformation();
-    expect(help.match(/^ {2}[a-z]+/gm)?.slice(0, 2)).toEqual(['  up', '  init']);
-    // Commander's heading for commands without a group.
-    expect(help).not.toContain('Commands:');
-    for (const noun of [
-      'users',
-      'invitations',
-      'rooms',
-      'webhooks',
-      'sso',
-      'email',
-      'push',
-      'audit',
-      'version',
-    ])
-      expect(help).toMatch(new RegExp(`^ {2}${noun} `, 'm'));
-    expect(help).not.toMatch(/^ {2}people /m);
-  });
+  it.each(RELEASES)(
+    'groups every command, and starts with up and init, with rules $version',
+    ({ release }) => {
+      const help = programOf(release).helpInformation();
+      expect(help.match(/^ {2}[a-z]+/gm)?.slice(0, 2)).toEqual(['  up', '  init']);
+
+      // Commander's heading for commands without a group.
+      expect(help).not.toContain('Commands:');
+
+      const nouns = ['users', 'invitations', 'rooms', 'webhooks', 'sso', 'email', 'push', 'audit', 'version'];
+      for (const noun of nouns) expect(help).toMatch(new RegExp(`^ {2}${noun} `, 'm'));
+      expect(help).not.toMatch(/^ {2}people /m);
+    },
+  );
 });
 
 describe('the manual and the messages', () => {
@@ -183,11 +192,12 @@ describe('the manual and the messages', () => {
     'CONTRIBUTING.md',
     ...['docs', 'deploy', 'monitoring', 'examples', 'src'].flatMap(filesIn),
   ];
+
   /** A file without the table of older spellings, and without comments in code. */
-  const textOf = (file: string): string =>
-    readFileSync(join(root, file), 'utf8')
-      .replace(/^### Older spellings$[^]*?^## /m, '')
-      .replaceAll(file.startsWith('src/') ? /^ *(?:\/?\*|\/\/).*/gm : /^$/g, '');
+  function textOf(file: string): string {
+    const text = readFileSync(join(root, file), 'utf8').replace(/^### Older spellings$[^]*?^## /m, '');
+    return file.startsWith('src/') ? text.replaceAll(/^ *(?:\/?\*|\/\/).*/gm, '') : text;
+  }
 
   it('use no older spelling', () => {
     const verbs = verbsOf('people', VERSION_6).join('|');
@@ -205,6 +215,7 @@ describe('the manual and the messages', () => {
     const unknown = found.filter(
       ([, noun = '', verb = '']) => subcommand(subcommand(program, noun), verb) === undefined,
     );
+
     expect(found.length).toBeGreaterThan(50);
     expect(unknown.map(([text]) => text)).toEqual([]);
   });

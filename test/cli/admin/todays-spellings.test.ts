@@ -1,4 +1,7 @@
-/* Where the command line names today's commands: in the audit log, and after an unknown command. */
+/*
+ * Many commands have older names, such as `people add` for `users create`. The command line names today's
+ * commands in two places: after an unknown command, and in the audit log, which stores the older names.
+ */
 
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { OPERATOR_COMMANDS } from '../../../src/chat/operator/index.ts';
@@ -10,7 +13,11 @@ afterEach(() => void vi.restoreAllMocks());
 describe('an unknown command', () => {
   async function errorOf(line: string): Promise<string> {
     let errors = '';
-    vi.spyOn(process.stderr, 'write').mockImplementation((text) => Boolean((errors += String(text))));
+    vi.spyOn(process.stderr, 'write').mockImplementation((text) => {
+      errors += String(text);
+      return true;
+    });
+
     expect(await run(['node', 'conclave', ...line.split(' ')])).toBe(2);
     return errors;
   }
@@ -63,6 +70,7 @@ describe('the audit log', () => {
   });
 
   it("does not show an administrator's password link as a reset", () => {
+    // An entry by an administrator has that user's account number.
     const entry = { what: 'reset', subject: 'ann', administrator: 2 };
     expect(auditedCommand(entry, Object.values(OPERATOR_COMMANDS))).toBe('password-link');
   });

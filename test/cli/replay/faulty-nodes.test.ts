@@ -1,5 +1,9 @@
 /*
  * Plants bugs in the Raft core of an in-memory cluster, and replays its recordings with the correct command.
+ *
+ * A node records the inputs of its core, and checksums of the effects. `conclave replay` feeds those inputs
+ * to its own core, compares the effects, and writes an HTML page with one `<article>` for each step.
+ * `recordEventfulRun` runs a cluster, and returns each node's recording as JSON.
  */
 
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -19,7 +23,9 @@ const folder = mkdtempSync(join(tmpdir(), 'conclave-replay-'));
 afterEach(() => vi.restoreAllMocks());
 afterAll(() => rmSync(folder, { recursive: true }));
 
+/** A bug from the list of `npm run mutants`. */
 const listed = (name: string): Mutant => MUTANTS.find((mutant) => mutant.name === name)!;
+/** A bug that replaces the text `find` in a file of Raft's core. */
 const bug = (name: string, file: string, find: string, replace: string): Mutant => ({
   name,
   origin: plantedByUs,
@@ -55,6 +61,7 @@ const BUGS = [
   listed('accept-before-durable'),
 ];
 
+/** Bundles eventful-run.ts with the bug planted, runs it, and returns the recordings. */
 async function recordWith(mutant: Mutant): Promise<readonly Recording[]> {
   const planter: Plugin = {
     name: 'planter',
@@ -65,9 +72,11 @@ async function recordWith(mutant: Mutant): Promise<readonly Recording[]> {
           : undefined,
       ),
   };
+
   const outfile = join(mkdtempSync(join(folder, 'bug-')), 'run.mjs');
   const entryPoints = [join(import.meta.dirname, 'eventful-run.ts')];
   await build({ entryPoints, outfile, bundle: true, platform: 'node', format: 'esm', plugins: [planter] });
+
   const faulty = (await import(outfile)) as { recordEventfulRun: typeof recordEventfulRun };
   return faulty.recordEventfulRun().map((json) => JSON.parse(json) as Recording);
 }
@@ -76,9 +85,14 @@ async function recordWith(mutant: Mutant): Promise<readonly Recording[]> {
 async function replayFrom(recordings: readonly object[]) {
   let output = '';
   for (const stream of [process.stdout, process.stderr])
-    vi.spyOn(stream, 'write').mockImplementation((text) => Boolean((output += String(text))));
+    vi.spyOn(stream, 'write').mockImplementation((text) => {
+      output += String(text);
+      return true;
+    });
+
   const [input, file] = [join(folder, 'recordings.json'), join(folder, 'replay.html')];
   writeFileSync(input, JSON.stringify(recordings));
+
   const code = await replayCommand(file, { from: [input] });
   const page = readFileSync(file, 'utf8');
   expect(await replayCommand(file, { from: [file] })).toBe(code);
@@ -103,11 +117,14 @@ describe('conclave replay --from', () => {
   it('ends the page with the first step that differs, and what a correct core does there', async () => {
     const { page } = await replayFrom(await recordWith(EARLY_VOTE));
     const rows = page.match(/<article>[^]*?<\/article>/g)!;
+
     expect(rows.at(-1)).toMatch(
       /receives request-vote from (n\d)<\/h3><p>Input: term 2,.*does this: persist \(ticket \d+, hardState \{term 2, votedFor \1\}.*✕ mismatch/,
     );
     expect(rows.at(-1)).not.toContain('send request-vote-response');
-    expect(rows.slice(0, -1)).toEqual(rows.slice(0, -1).map(() => expect.stringContaining('✓ legal')));
+
+    const earlierRows = rows.slice(0, -1);
+    expect(earlierRows).toEqual(earlierRows.map(() => expect.stringContaining('✓ legal')));
     expect(rows.length).toBeGreaterThan(1);
   });
 

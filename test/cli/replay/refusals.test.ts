@@ -1,4 +1,10 @@
-/* The reasons that the replay page gives for a refused vote or pre-vote, for each of the core's rules. */
+/*
+ * The reasons that the replay page gives for a refused vote or pre-vote, for each of the core's rules.
+ *
+ * Each case feeds inputs to the Raft core of n1, replays its recording, and reads the page's row for the last
+ * input. n2 is the candidate, and n3 the leader or a rival. `vote(n2, 3)` is n2's request for a vote in term
+ * 3. `preVote(3)` asks whether n1 would vote for n2 in term 3.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { explain } from '../../../src/cli/replay/explain.ts';
@@ -10,14 +16,17 @@ import { logOf } from '../../raft/core/support/entries.ts';
 import { ELECTION_TICKS, n2, n3, optionsOf } from '../../raft/core/support/server.ts';
 
 const receive = (from: NodeId, message: object): Input => ({ kind: 'receive', from, message }) as Input;
+/** The end of a candidate's log that equals n1's. */
 const LOG = { lastLogIndex: 2, lastLogTerm: 2 };
 const vote = (from: NodeId, term: number, fields = {}): Input =>
   receive(from, { kind: 'request-vote', term, ...LOG, reason: 'timeout', ...fields });
 const preVote = (nextTerm: number, fields = {}): Input =>
   receive(n2, { kind: 'pre-vote', term: nextTerm - 1, nextTerm, ...LOG, ...fields });
+/** The disk reports that the write with this sequence number is durable. */
 const persisted = (ticket: number): Input => ({ kind: 'persisted', ticket }) as Input;
 const heartbeat = (term = 2): Input => receive(n3, { kind: 'heartbeat', term, commitIndex: 0, readSeq: 0 });
 const SUSPECTED: Input = { kind: 'leader-suspected', leader: n3 };
+/** Inputs that make n1 the leader of term 3. */
 const ELECTED = [
   ...Array.from({ length: ELECTION_TICKS }, (): Input => ({ kind: 'tick' })),
   receive(n2, { kind: 'pre-vote-response', term: 2, nextTerm: 3, granted: true }),
@@ -32,10 +41,9 @@ function rowAfter(...inputs: readonly Input[]): string {
   const folders = { incomingFolder: () => undefined, outgoingFolder: () => undefined };
   const core = new NodeCore({ ...options, folderId, folders });
   for (const input of inputs) core.step(input);
-  const { what, why } = explain(
-    replayRecording(core.recorder.recording(0)).stretches[0]!.steps.at(-1)!,
-    Infinity,
-  )!;
+
+  const [stretch] = replayRecording(core.recorder.recording(0)).stretches;
+  const { what, why } = explain(stretch!.steps.at(-1)!, Infinity)!;
   return `${what}: ${why}`;
 }
 
@@ -93,6 +101,7 @@ describe('a refused pre-vote on the replay page', () => {
   });
 
   it('gives as its reason a leader that appeared while the answer waited for the disk', () => {
+    // The refused request raises n1's term, so its answer to the pre-vote waits until that term is durable.
     expect(rowAfter(vote(n3, 3, { lastLogIndex: 1 }), preVote(4), heartbeat(3), persisted(1))).toBe(
       'n1 would not vote for n2: Its answer waited for the disk, and it now knows that n3 leads.',
     );

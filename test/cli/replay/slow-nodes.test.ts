@@ -1,4 +1,9 @@
-/* Fetches recordings from stand-ins for nodes, which answer `/status` too late or not at all. */
+/*
+ * Fetches recordings from stand-ins for nodes, which answer `/status` too late or not at all.
+ *
+ * `fetchRecordings` learns the members from a node's `/status`, and then gets each one's `/recording`. The
+ * option `--ask` names the node to start with. `missing` has a sentence for each problem.
+ */
 
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -25,6 +30,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true });
 });
 
+/** Starts an HTTP server, and returns its address. */
 async function serve(listener: RequestListener): Promise<string> {
   const server = createServer(listener).listen(0, '127.0.0.1');
   servers.push(server);
@@ -42,12 +48,19 @@ function configFor(http: string): string {
   return file;
 }
 
+/** Real recordings of n1 and n2. */
 const recordings = startMemoryCluster(2).nodes.map(({ node }) => node.recording);
-const onlyRecording =
-  (index: number): RequestListener =>
-  ({ url }, response) =>
-    void (url === '/recording' && response.end(recordings[index]));
 
+/** A node that serves one of `recordings`, and never answers another request. */
+function onlyRecording(index: number): RequestListener {
+  return ({ url }, response) => {
+    if (url === '/recording') response.end(recordings[index]);
+  };
+}
+
+const neverAnswers: RequestListener = () => undefined;
+
+/** The nodes whose recordings were fetched, and the problems. */
 async function fetched(http: string, ask?: string) {
   const result = await fetchRecordings({ config: configFor(http), ...(ask === undefined ? {} : { ask }) });
   return { nodes: result.recordings.map(({ server }) => nodeOf(server)), missing: result.missing };
@@ -63,6 +76,8 @@ describe('fetchRecordings', () => {
 
   it('finds the other members once the slow node of --ask answers', async () => {
     const n2 = await serve(onlyRecording(1));
+
+    // n1 answers nothing until it is asked for its recording.
     let isAwake = false;
     const n1: string = await serve(({ url }, response) => {
       const members = [
@@ -72,17 +87,19 @@ describe('fetchRecordings', () => {
       isAwake ||= url === '/recording';
       if (isAwake) response.end(url === '/status' ? JSON.stringify({ node: 'n1', members }) : recordings[0]);
     });
+
     expect(await fetched(n1, n1)).toEqual({ nodes: ['n1', 'n2'], missing: [] });
   });
 
   it('reports a node as down if its port is closed', async () => {
-    const http = await serve(() => undefined);
+    const http = await serve(neverAnswers);
     await once(servers[0]!.close(), 'close');
+
     expect((await fetched(http)).missing).toEqual(['No recording of n1: it is down.']);
   });
 
   it.runIf(IS_DEEP)('does not report a paused node as down', async () => {
-    expect((await fetched(await serve(() => undefined))).missing).toEqual([
+    expect((await fetched(await serve(neverAnswers))).missing).toEqual([
       'No recording of n1: it did not answer in time, and may be slow, paused or cut off.',
     ]);
   });

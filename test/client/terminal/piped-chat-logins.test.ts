@@ -1,6 +1,10 @@
 /*
  * Runs `pipedChat`, the terminal client for scripts, beside other logins of the same account. An account
  * keeps `clientsPerAccount` clients, and the cluster forgets the oldest when another one logs in.
+ *
+ * A "run" is one call of it, like `echo … | conclave chat`. Its input has slash commands or protocol lines:
+ * `0|ID|password` logs in, `3|to|text` sends a message, and `4|ID` reads the mailbox. An account's ID is its
+ * name followed by `123`. The user `reader` checks what arrives in #builds.
  */
 
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -38,8 +42,10 @@ function start(lines: string, options: { readonly stateFile?: string } = {}) {
   let printed = '';
   output.on('data', (text) => (printed += String(text)));
   errors.resume();
+
   input.write(lines);
   const ended = pipedChat({ nodes: parseNodeList([chat.address]), ...options }, { input, output, errors });
+
   return {
     untilPrinted: (text: string) => until(`${text} is printed`, () => printed.includes(text)),
     async end(lastLines = '') {
@@ -58,6 +64,7 @@ async function member(name: string, password = ''): Promise<DeviceClient> {
   return device;
 }
 
+/** The texts that this user has posted in #builds. */
 async function postsOf(name: string): Promise<readonly string[]> {
   const lines = await reader.history('#builds', { limit: 100 });
   return lines.filter(({ from, kind }) => from === name && kind === 'text').map(({ text }) => text);
@@ -68,7 +75,9 @@ describe('piped runs on one account', () => {
     await (await member('matrix')).close();
     const runs = Array.from({ length: LIMITS.clientsPerAccount }, () => start('/login matrix\n'));
     for (const run of runs) await run.untilPrinted('is now logged in');
+
     const results = await Promise.all(runs.map((run) => run.end('/to #builds passed\n')));
+
     expect(results).toMatchObject(runs.map(() => ({ succeeded: true })));
     expect(await postsOf('matrix')).toEqual(runs.map(() => 'passed'));
   });
@@ -78,21 +87,26 @@ describe('piped runs on one account', () => {
     const jobs = Array.from({ length: 5 * LIMITS.clientsPerAccount }, (_, index) => `job ${index}`);
     const runs = jobs.map(() => start('/login burst\n'));
     for (const run of runs) await run.untilPrinted('is now logged in');
+
     const results = await Promise.all(runs.map((run, index) => run.end(`/to #builds ${jobs[index]}\n`)));
+
     expect(results).toMatchObject(jobs.map(() => ({ succeeded: true })));
     expect((await postsOf('burst')).toSorted()).toEqual(jobs.toSorted());
   });
 
   it('log in again and post once, if more were logged in than the account has clients', async () => {
     await member('ci', 'a password');
+
     const runs = [];
     for (const _ of MORE_THAN_THE_LIMIT) {
       const run = start('0|ci123|a password\n');
       await run.untilPrinted('is now logged in');
       runs.push(run);
     }
+
     const results = [];
     for (const [index, run] of runs.entries()) results.push(await run.end(`/to #builds job ${index}\n`));
+
     const printed = 'user : ci is now logged in\nsent to #builds\n';
     expect(results).toEqual(runs.map(() => ({ succeeded: true, printed })));
     expect((await postsOf('ci')).toSorted()).toEqual(runs.map((_, index) => `job ${index}`).toSorted());
@@ -102,8 +116,10 @@ describe('piped runs on one account', () => {
     const device = await member('nightly');
     await using program = createClient({ nodes: [chat.address] });
     await program.login('nightly');
+
     for (const index of MORE_THAN_THE_LIMIT)
       expect(await start(`/login nightly\n/to #builds ${index}\n`).end()).toMatchObject({ succeeded: true });
+
     await device.send('#builds', 'device');
     await program.send('#builds', 'program');
     expect(await postsOf('nightly')).toEqual([...MORE_THAN_THE_LIMIT.map(String), 'device', 'program']);
@@ -114,8 +130,10 @@ describe('piped runs on one account', () => {
     onTestFinished(() => rmSync(folder, { recursive: true }));
     const laptop = { stateFile: join(folder, 'laptop.json') };
     await start('/create agent\n/join #builds\n', laptop).end();
+
     for (const index of MORE_THAN_THE_LIMIT)
       await start(`/login agent\n/to #builds ${index}\n`, { stateFile: join(folder, 'agent.json') }).end();
+
     await start('/to #builds laptop\n', laptop).end();
     expect(await postsOf('agent')).toEqual([...MORE_THAN_THE_LIMIT.map(String), 'laptop']);
   });
@@ -124,7 +142,9 @@ describe('piped runs on one account', () => {
     const device = await member('revoked');
     const run = start('/login revoked\n');
     await run.untilPrinted('is now logged in');
+    // Setting a password ends the account's other logins.
     await device.command('password||a password');
+
     expect(await run.end('/to #builds late\n')).toEqual({
       succeeded: false,
       printed: 'user : revoked is now logged in\nPlease create or login your account first\n',
@@ -137,6 +157,7 @@ describe('a piped run', () => {
     await member('windows');
     const path = String.raw`C:\new\temp\\x`;
     const script = `/login windows\n/to #builds ${path}\n/raw 3|#builds|${path}\n3|reader|${path}\n`;
+
     expect((await start(script).end()).printed).toContain(`sends a new message ${path} to reader`);
     expect(await postsOf('windows')).toEqual([path, path]);
   });
@@ -148,17 +169,22 @@ describe('a piped run', () => {
     await reader.send('#builds', 'in the room');
     await reader.notice('quiet', 'a notice');
     await reader.edit(await reader.send('quiet', 'secnod'), 'second');
+
     const run = start('/login quiet\n/to #builds\n/to reader mine\n');
     await run.untilPrinted('sent to reader');
     await reader.send('quiet', 'two\nlines');
     await run.untilPrinted('lines');
-    expect((await run.end()).printed.replace('user : quiet is now logged in\n', '').split('\n')).toEqual([
+
+    const { printed } = await run.end();
+    expect(printed.replace('user : quiet is now logged in\n', '').split('\n')).toEqual([
       'reader: first',
       'reader: second',
       'sent to reader',
       'reader: two\\u{a}lines',
       '',
     ]);
+
+    // The next run finds none of them again.
     expect((await start('/login quiet\n/read\n').end()).printed).toBe(
       'user : quiet is now logged in\nNo new messages\n',
     );
@@ -176,6 +202,7 @@ describe('a piped run', () => {
     await reader.send('brief', 'hello');
     await Promise.all(Array.from({ length: 700 }, () => reader.send('#builds', 'chatter')));
     await reader.send('brief', 'goodbye');
+
     expect((await start('/login brief\n').end()).printed).toMatch(/reader: hello\n.*reader: goodbye\n/s);
     expect((await start('4|brief123\n').end()).printed).toBe('No new messages\n');
   });

@@ -1,4 +1,8 @@
-/* `resolveMentions` turns the names that a user types after `@` into account names. */
+/*
+ * `resolveMentions` turns the names that a user types after `@` into account names. It returns the `text` to
+ * send, the first `ambiguous` name with its candidates, and the `unknown` words. Its third argument has the
+ * user's choices for the ambiguous names so far.
+ */
 
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -7,6 +11,7 @@ import { readPerson } from '../../../../src/client/people.ts';
 import { shownName } from '../../../../src/web/chat/model/names.ts';
 import { resolveMentions, wordsToSearch } from '../../../../src/web/chat/model/typed-mentions.ts';
 
+/** The display name of each account. An empty one means that it has none. */
 const people = new Map(
   Object.entries({
     ben: '',
@@ -68,10 +73,12 @@ describe('resolveMentions', () => {
       typed: '@Anna Muller',
       names: ['anna1', 'anna2'],
     });
+
     expect(resolveMentions(typed, people, ['anna2']).ambiguous).toEqual({
       typed: '@ben okafor',
       names: ['ben', 'ben.okafor'],
     });
+
     expect(resolveMentions(typed, people, ['anna2', 'ben']).text).toBe('@anna2 and @ben okafor');
     expect(resolveMentions(typed, people, ['anna1', 'ben.okafor']).text).toBe('@anna1 and @ben.okafor');
   });
@@ -90,14 +97,18 @@ describe('resolveMentions', () => {
       ' 🎉',
       '. ',
     );
+
     fc.assert(
       fc.property(fc.array(fc.tuple(fc.constantFrom(...accounts), between), { maxLength: 6 }), (parts) => {
+        // The text with each account's mention, in one form of its name.
         const write = (nameOf: (account: string) => string): string =>
           parts.map(([account, after]) => `@${nameOf(account)}${after}`).join('');
+        // "@All Hands" would mention everybody, so that user is typed by account name.
         const { text, ambiguous } = resolveMentions(
           write((account) => shownName(people, account).replace('All Hands', 'hands')),
           people,
         );
+
         expect(ambiguous).toBeNull();
         expect(text.toLowerCase()).toBe(write((account) => account).toLowerCase());
         for (const account of accounts)
@@ -122,13 +133,17 @@ describe('resolveMentions', () => {
     );
   });
 
-  it.each(['@', '@a ', '@王', `@${'王'.repeat(300)}`, '@a.', '@ '])(
-    'reads 20,000 characters of costly names (%#)',
-    (piece) => {
-      const text = piece.repeat(20_000 / piece.length);
-      expect(resolveMentions(text, people).text).toBe(text);
-    },
-  );
+  it.each([
+    ['only @', '@'],
+    ['one-letter names', '@a '],
+    ['one-character Chinese names', '@王'],
+    ['long names without spaces', `@${'王'.repeat(300)}`],
+    ['names that end in a dot', '@a.'],
+    ['empty names', '@ '],
+  ])('reads 20,000 characters of %s', (_, piece) => {
+    const text = piece.repeat(20_000 / piece.length);
+    expect(resolveMentions(text, people).text).toBe(text);
+  });
 });
 
 it('wordsToSearch lists the first word of each name that is not exactly an account', () => {
