@@ -146,7 +146,7 @@ it('a client that is in a room gets a JOIN for a later room of the same name, an
 it('AbandonedGuests spares a later account with the name of a guest', async () => {
   const nodes = new SimulatedIrcNodes();
   const { harness } = nodes;
-  // A guest's account needs this key of the cluster.
+  // A guest is recognized by its client ID, which is derived from this secret of the cluster.
   harness.n1.service.nodeCommands.submit(
     { kind: 'sign-uploads', key: 'a-secret-of-the-cluster-for-tests' },
     () => undefined,
