@@ -36,10 +36,10 @@ function startSlowCluster(overrides: Partial<RaftSettings> = {}): {
   return { cluster, leader };
 }
 
-function slowDown(cluster: MemoryCluster, { machine }: TestNode): void {
+function slowDown(cluster: MemoryCluster, { machine }: TestNode, commandMs = COMMAND_MS): void {
   const apply = machine.apply.bind(machine);
   machine.apply = (command) => {
-    cluster.advanceClock(COMMAND_MS);
+    cluster.advanceClock(commandMs);
     return apply(command);
   };
 }
@@ -50,9 +50,36 @@ function beginEntry(cluster: MemoryCluster, slow: TestNode): void {
   while (slow.machine.bodies.length === 0) if (!cluster.step()) cluster.advanceMillisecond();
 }
 
+/**
+ * Gives `slow` only one turn in each tick. Returns the function that must then replace `cluster.runTicks`,
+ * because it grants those turns.
+ */
+function limitToOneTurnPerTick(
+  cluster: MemoryCluster,
+  slow: TestNode,
+): (ticks: number, condition?: () => boolean) => boolean {
+  let hasTurnLeft = false;
+  const turn = cluster.turn.bind(cluster);
+  cluster.turn = (member) => {
+    if (member !== slow) return turn(member);
+    if (!hasTurnLeft) return false;
+    hasTurnLeft = false;
+    return turn(member);
+  };
+
+  // The cluster checks the condition before each tick.
+  return (ticks, condition = (): boolean => false) =>
+    cluster.runTicks(ticks, () => {
+      hasTurnLeft = true;
+      return condition();
+    });
+}
+
 const appliedBy = ({ machine }: TestNode): readonly string[] =>
   machine.bodies.map((body) => Buffer.from(body).toString());
 
+// A snapshot is due after `everyApplyMs` of applying, or after `everyLogBytes` of log. While applying takes
+// more than `heavyLoadShare` of the time, the load is heavy, and the snapshot is postponed.
 describe('snapshots under heavy load', () => {
   const EVERY_COMMANDS = 200;
   const byTime = { ...settings.snapshots, everyApplyMs: EVERY_COMMANDS * COMMAND_MS, heavyLoadShare: 1 / 20 };
@@ -71,7 +98,7 @@ describe('snapshots under heavy load', () => {
   const snapshotIndexes = ({ events }: TestNode): readonly number[] =>
     events.flatMap((event) => (event.kind === 'snapshot-taken' ? event.index : []));
 
-  it('waits for four times the applying, and no longer', () => {
+  it('postpones a snapshot until four times `everyApplyMs` is spent on applying, and no longer', () => {
     const { cluster, leader } = startSlowCluster({ snapshots: byTime });
     expect(load(cluster, leader, 5 * EVERY_COMMANDS, 0)).toEqual([4 * EVERY_COMMANDS]);
   });
@@ -84,19 +111,23 @@ describe('snapshots under heavy load', () => {
   it('takes the postponed snapshot when the load ends', () => {
     const { cluster, leader } = startSlowCluster({ snapshots: byTime });
     expect(load(cluster, leader, 2 * EVERY_COMMANDS, 0)).toEqual([]);
+
+    // The node measures its load in periods of 500 ms.
     for (let period = 1; period <= 2; period += 1) {
       cluster.advanceClock(500);
       cluster.runTicks(2);
     }
+
     expect(snapshotIndexes(leader)).toHaveLength(1);
   });
 
-  it('waits for twice the log, and no longer', () => {
+  it('postpones a snapshot until the log has twice `everyLogBytes`, and no longer', () => {
     const firstSnapshotAt = (overrides: object): number => {
       const snapshots = { ...settings.snapshots, everyLogBytes: 30_000, ...overrides };
       const { cluster, leader } = startSlowCluster({ snapshots });
       return load(cluster, leader, 1_000, 0)[0]!;
     };
+
     expect(firstSnapshotAt({ heavyLoadShare: 1 / 20 }) / firstSnapshotAt({})).toBeCloseTo(2, 1);
   });
 });
@@ -111,6 +142,7 @@ describe('snapshots with a slow state machine', () => {
       cluster.submit(leader, 'x');
       cluster.runTicks(1);
     }
+
     const snapshotIndexes = leader.events.flatMap((event) =>
       event.kind === 'snapshot-taken' ? event.index - appliedIndex : [],
     );
@@ -123,11 +155,13 @@ describe('snapshots with a slow state machine', () => {
       cluster.submit(cluster.leader!, 'x');
       cluster.runTicks(1);
     }
+
     const [node, all] = [cluster.at(0), cluster.running];
     const logEnd = node.node.status().appliedIndex;
     for (const member of all) cluster.kill(member);
     for (const member of all) cluster.start(member);
     slowDown(cluster, node);
+
     const snapshotIndexes = (): readonly number[] =>
       node.events.flatMap((event) => (event.kind === 'snapshot-taken' ? event.index : []));
     expect(cluster.runTicks(1_000, () => node.node.status().appliedIndex >= logEnd + 2)).toBe(true);
@@ -144,6 +178,8 @@ describe('snapshots with a slow state machine', () => {
     cluster.runTicks(1);
     leader.node.administer({ kind: 'take-snapshot' }, () => undefined);
     cluster.runTicks(1);
+
+    // Restoring the snapshot takes 30 slow steps. Record the number of the turn in which each one runs.
     const turn = vi.spyOn(cluster, 'turn');
     const turnOfEachStep: number[] = [];
     const beginRestore = Reflect.get(RecordingMachine.prototype, 'beginRestore');
@@ -152,12 +188,15 @@ describe('snapshots with a slow state machine', () => {
     ) {
       const derive = (): 'more' | 'done' => {
         cluster.advanceClock(COMMAND_MS);
-        return turnOfEachStep.push(turn.mock.calls.length) < 30 ? 'more' : 'done';
+        turnOfEachStep.push(turn.mock.calls.length);
+        return turnOfEachStep.length < 30 ? 'more' : 'done';
       };
       return { ...beginRestore.call(this), derive };
     });
+
     cluster.restart(leader);
     restores.mockRestore();
+
     expect(cluster.runTicks(200, () => cluster.isInSync)).toBe(true);
     expect(turnOfEachStep).toHaveLength(30);
     // Each turn has time for three steps.
@@ -180,6 +219,7 @@ describe('CommandCopies', () => {
       payload.fill(0);
       return Buffer.from(copy.payload.buffer, copy.payload.byteOffset, copy.payload.length);
     });
+
     expect(
       payloads.filter((copy, position) => !copy.equals(Buffer.alloc(lengths[position]!, position + 1))),
     ).toEqual([]);
@@ -191,10 +231,15 @@ describe('an entry with many slow commands', () => {
     const { cluster, leader } = startSlowCluster();
     const { lastIndex } = leader.node.status();
     beginEntry(cluster, leader);
+
     const perTurn = [leader.machine.resultCount];
-    for (let before = leader.machine.resultCount; cluster.turn(leader); before = leader.machine.resultCount)
+    let before = leader.machine.resultCount;
+    while (cluster.turn(leader)) {
       perTurn.push(leader.machine.resultCount - before);
+      before = leader.machine.resultCount;
+    }
     cluster.runTicks(5);
+
     expect(leader.node.status().lastIndex).toBe(lastIndex + 1);
     expect(Math.max(...perTurn)).toBe(3);
     for (const node of cluster.nodes) expect(appliedBy(node)).toEqual(COMMANDS);
@@ -232,6 +277,7 @@ describe('an entry with many slow commands', () => {
     leader.node.administer({ kind: 'take-snapshot' }, () => undefined);
     cluster.runTicks(5);
     expect(leader.snapshots.newest?.meta.index).toBe(appliedIndex + 1);
+
     cluster.restart(leader);
     expect(cluster.runTicks(200, () => cluster.isInSync)).toBe(true);
     expect(appliedBy(leader)).toEqual(COMMANDS);
@@ -250,25 +296,20 @@ describe('an entry with many slow commands', () => {
     const cluster = startMemoryCluster(3, { settings });
     const leader = cluster.leader!;
     const slow = cluster.nodes.find((member) => member !== leader)!;
-    const apply = slow.machine.apply.bind(slow.machine);
-    // Each command uses up a turn.
-    slow.machine.apply = (command) => (cluster.advanceClock(20), apply(command));
+
+    // A follower begins the entry. Each command uses up a turn, so it applies one command in each tick.
+    slowDown(cluster, slow, 20);
     beginEntry(cluster, slow);
-    // From now on the slow node gets one turn per tick.
-    const turn = cluster.turn.bind(cluster);
-    let mayTurn = false;
-    cluster.turn = (member) => {
-      if (member === slow && !mayTurn) return false;
-      if (member === slow) mayTurn = false;
-      return turn(member);
-    };
-    const runTicks = (ticks: number, condition = (): boolean => false): boolean =>
-      cluster.runTicks(ticks, () => ((mayTurn = true), condition()));
+    const runTicks = limitToOneTurnPerTick(cluster, slow);
+
+    // It misses an entry that the leader then drops from its log, so it will need the leader's snapshot.
     cluster.shouldDeliver = ({ to }) => to !== slow.id;
     cluster.submit(leader, 'missed');
     runTicks(2);
     leader.node.administer({ kind: 'take-snapshot', dropLogUpTo: Infinity }, () => undefined);
     runTicks(2);
+
+    // Reconnect it, and note how many commands it has applied when the snapshot arrives.
     cluster.shouldDeliver = () => true;
     let appliedCommands = 0;
     const isInstalled = (): boolean => {
@@ -277,6 +318,7 @@ describe('an entry with many slow commands', () => {
       return false;
     };
     expect(runTicks(40, isInstalled)).toBe(true);
+
     expect(appliedCommands, 'the entry was partly applied').toBeLessThan(COMMANDS.length);
     const { appliedIndex, stateHash } = leader.node.status();
     expect(slow.node.status()).toMatchObject({ appliedIndex, stateHash });

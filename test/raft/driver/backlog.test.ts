@@ -161,8 +161,12 @@ it('a backlog is applied after temporary read failures', () => {
   const restoreSpeed = slowDown(cluster, slow);
   const read = slow.log.readEntries.bind(slow.log);
   let failuresLeft = 10;
-  slow.log.readEntries = (wanted, done) =>
-    failuresLeft > 0 ? done(((failuresLeft -= 1), null), 'for-now') : read(wanted, done);
+  slow.log.readEntries = (wanted, done) => {
+    if (failuresLeft === 0) return read(wanted, done);
+    failuresLeft -= 1;
+    return done(null, 'for-now');
+  };
+
   commitLoad(cluster, slow);
   restoreSpeed();
   expect(cluster.runTicks(500, () => cluster.isInSync)).toBe(true);
@@ -196,7 +200,12 @@ it('a new leader transfers leadership if its backlog left memory during a snapsh
   expect(slow.node.core!.bytesInMemory).toBeLessThan(settings.waitingLogBytes!);
   const restoreSpeed = slowDown(cluster, slow);
   // Each tick lets one held read of the snapshot proceed.
-  expect(cluster.runTicks(50, () => (heldReads.shift()?.(), slow.node.status().appliedIndex > 0))).toBe(true);
+  const hasApplied = cluster.runTicks(50, () => {
+    heldReads.shift()?.();
+    return slow.node.status().appliedIndex > 0;
+  });
+  expect(hasApplied).toBe(true);
+
   leader.node.transfer(slow.id);
   expect(cluster.runTicks(50, () => cluster.leader === slow)).toBe(true);
   const id = cluster.submit(other, COMMAND);

@@ -5,7 +5,12 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { startMemoryCluster, TEST_SETTINGS, type TestNode } from './support/memory-cluster.ts';
+import {
+  startMemoryCluster,
+  TEST_SETTINGS,
+  type MemoryCluster,
+  type TestNode,
+} from './support/memory-cluster.ts';
 
 /** Requests a snapshot. The returned list gets the index of the newest snapshot once the request is done. */
 function request({ node }: TestNode): readonly (number | undefined)[] {
@@ -14,6 +19,14 @@ function request({ node }: TestNode): readonly (number | undefined)[] {
     if (kind === 'done') covered.push(node.status().snapshot?.index);
   });
   return covered;
+}
+
+/**
+ * Lets the node work until it waits for its disk. While `autoCompleteDisks` is off, only `completeDisk`
+ * finishes the pending disk operations, so a snapshot stays unfinished.
+ */
+function runTurns(cluster: MemoryCluster, member: TestNode): void {
+  while (cluster.turn(member));
 }
 
 describe('a requested snapshot', () => {
@@ -26,14 +39,14 @@ describe('a requested snapshot', () => {
     const frozenAt = member.node.status().appliedIndex;
 
     cluster.submit(member, 'acknowledged while the snapshot is written');
-    while (cluster.turn(member));
+    runTurns(cluster, member);
     cluster.completeDisk(member);
-    while (cluster.turn(member));
+    runTurns(cluster, member);
     const { appliedIndex } = member.node.status();
     expect([appliedIndex, first]).toEqual([frozenAt + 1, []]);
 
     const second = request(member);
-    while (cluster.turn(member));
+    runTurns(cluster, member);
     cluster.autoCompleteDisks = true;
     cluster.settle();
     expect([first, second]).toEqual([[frozenAt], [appliedIndex]]);
@@ -57,24 +70,26 @@ describe('a requested snapshot', () => {
   it('covers an entry that was partly applied at the request', () => {
     const cluster = startMemoryCluster(1, { settings: { ...TEST_SETTINGS, splitsEntries: true } });
     const member = cluster.at(0);
+    // Each command takes 3 ms, so the 60 commands of one entry need several turns.
     const apply = member.machine.apply.bind(member.machine);
     member.machine.apply = (command) => {
       cluster.advanceClock(3);
       return apply(command);
     };
+
     cluster.autoCompleteDisks = false;
     const first = request(member);
     cluster.settle();
 
     for (let n = 0; n < 60; n += 1) cluster.submit(member, `command ${n}`);
-    while (cluster.turn(member));
+    runTurns(cluster, member);
     cluster.completeDisk(member);
     while (!member.node.isMidEntry && cluster.turn(member));
     expect([member.node.isMidEntry, first]).toEqual([true, []]);
     const partlyApplied = member.node.status().appliedIndex + 1;
 
     const second = request(member);
-    while (cluster.turn(member));
+    runTurns(cluster, member);
     cluster.autoCompleteDisks = true;
     cluster.settle();
     expect(second[0]).toBeGreaterThanOrEqual(partlyApplied);

@@ -117,9 +117,11 @@ describe('a node that is still loading its snapshot', () => {
           for (const to of loading) if (to.id !== id) cluster.receive(to, id, frame);
         }
       };
-      expect(
-        cluster.runTicks(8 * TEST_SETTINGS.electionTicks, () => (allSend(), cluster.leader === ready)),
-      ).toBe(true);
+      const isReadyNodeElected = cluster.runTicks(8 * TEST_SETTINGS.electionTicks, () => {
+        allSend();
+        return cluster.leader === ready;
+      });
+      expect(isReadyNodeElected).toBe(true);
     },
   );
 });

@@ -105,7 +105,11 @@ it('commands still leave memory while a slow read for a follower is pending', ()
     expect(leader.node.core!.bytesInMemory).toBeLessThan(4 * settings.keptLogBytes!);
   }
   // Each tick lets one held read proceed.
-  expect(cluster.runTicks(200, () => (heldReads.shift()?.(), cluster.isInSync))).toBe(true);
+  const isInSync = cluster.runTicks(200, () => {
+    heldReads.shift()?.();
+    return cluster.isInSync;
+  });
+  expect(isInSync).toBe(true);
   expect(absent.events.filter(({ kind }) => kind === 'bad-frame')).toEqual([]);
 });
 
@@ -116,8 +120,12 @@ it('entries reach a follower after a few failed reads', () => {
   const { log } = cluster.leader!;
   const read = log.readEntries.bind(log);
   let failedReads = 3;
-  log.readEntries = (wanted, done) =>
-    failedReads > 0 ? done(((failedReads -= 1), null)) : read(wanted, done);
+  log.readEntries = (wanted, done) => {
+    if (failedReads === 0) return read(wanted, done);
+    failedReads -= 1;
+    return done(null);
+  };
+
   cluster.restart(absent);
   expect(cluster.runTicks(1_000, () => cluster.isInSync)).toBe(true);
   expect(failedReads).toBe(0);
@@ -159,7 +167,10 @@ it('a leader does not use a snapshot beyond its commit index in place of unreada
     .mockReturnValue({ ...late, bytes: 1, checksum: 1 });
   const read = leader.log.readEntries.bind(leader.log);
   let failedReads = 0;
-  leader.log.readEntries = (_, done) => done(((failedReads += 1), null));
+  leader.log.readEntries = (_, done) => {
+    failedReads += 1;
+    done(null);
+  };
   cluster.restart(absent);
   expect(cluster.runTicks(200, () => failedReads > 8)).toBe(true);
   newest.mockRestore();
