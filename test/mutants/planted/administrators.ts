@@ -1,6 +1,6 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
-const ADMINISTRATORS_TEST = 'test/transport/pipe/version-7/administrators.test.ts';
+const ADMINISTRATORS_TEST = 'test/transport/pipe/administrators.test.ts';
 const LIMITS_TEST = 'test/chat/people/administrator-limits.test.ts';
 
 /** Planted bugs in administrators, required single sign-on, and withdrawn invitations. */

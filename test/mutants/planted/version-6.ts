@@ -1,9 +1,5 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
-const MESSAGES_TEST = 'test/transport/pipe/version-6/messages.test.ts';
-const ROOMS_TEST = 'test/transport/pipe/version-6/rooms.test.ts';
-const PROFILES_TEST = 'test/transport/pipe/version-6/profiles.test.ts';
-
 /**
  * Planted bugs in the features of version 6 of the chat's rules, such as comments (replies shown only in
  * their thread), read marks in Activity, display names, pictures and blocks.
@@ -16,7 +12,7 @@ export const version6Bugs: readonly Mutant[] = [
     file: 'src/chat/state/messages/message-codec.ts',
     find: 'sender, about, flags, from, wallTimeMs',
     replace: 'sender, about, flags: flags & 0, from, wallTimeMs',
-    heldBy: MESSAGES_TEST,
+    heldBy: 'test/transport/pipe/comments.test.ts',
   },
   {
     name: 'comment-is-unread',
@@ -25,7 +21,7 @@ export const version6Bugs: readonly Mutant[] = [
     file: 'src/chat/views/unread-texts.ts',
     find: '      if (head.flags !== 0) continue;\n',
     replace: '',
-    heldBy: MESSAGES_TEST,
+    heldBy: 'test/transport/pipe/comments.test.ts',
   },
   {
     name: 'flags-for-older-clients',
@@ -35,7 +31,7 @@ export const version6Bugs: readonly Mutant[] = [
     file: 'src/transport/pipe/feeds.ts',
     find: 'devicePushLine(line, connection.wantsFlags)',
     replace: 'devicePushLine(line, true)',
-    heldBy: MESSAGES_TEST,
+    heldBy: 'test/transport/pipe/comments.test.ts',
   },
   {
     name: 'files-overfill-a-mailbox',
@@ -45,7 +41,7 @@ export const version6Bugs: readonly Mutant[] = [
     file: 'src/chat/commands/files.ts',
     find: 'recipient.outstanding + parts.length > limit',
     replace: 'recipient.outstanding > limit',
-    heldBy: MESSAGES_TEST,
+    heldBy: 'test/transport/pipe/several-files.test.ts',
   },
   {
     name: 'file-twice-in-one-message',
@@ -55,7 +51,7 @@ export const version6Bugs: readonly Mutant[] = [
     file: 'src/chat/commands/file.ts',
     find: 'id === attachment.id) < position',
     replace: 'id === attachment.id) > position',
-    heldBy: MESSAGES_TEST,
+    heldBy: 'test/transport/pipe/several-files.test.ts',
   },
   {
     name: 'activity-mark-falls',
@@ -64,7 +60,7 @@ export const version6Bugs: readonly Mutant[] = [
     file: 'src/chat/commands/activity-marks.ts',
     find: 'messageId(Math.max(marks.readUpTo, id))',
     replace: 'id',
-    heldBy: MESSAGES_TEST,
+    heldBy: 'test/transport/pipe/activity-marks.test.ts',
   },
   {
     name: 'display-name-shared',
@@ -74,7 +70,7 @@ export const version6Bugs: readonly Mutant[] = [
     file: 'src/chat/commands/room.ts',
     find: "  if (other !== undefined && other !== room.index) return refuse('room-taken', `#${displayName}`);\n",
     replace: '',
-    heldBy: ROOMS_TEST,
+    heldBy: 'test/transport/pipe/room-display-names.test.ts',
   },
   {
     name: 'inviter-stored-too-early',
@@ -84,7 +80,7 @@ export const version6Bugs: readonly Mutant[] = [
     file: 'src/chat/commands/invite.ts',
     find: 'state.rules >= VERSION_WITH.roomInviters',
     replace: 'state.rules >= VERSION_WITH.roomInviters - 1',
-    heldBy: ROOMS_TEST,
+    heldBy: 'test/transport/pipe/room-memberships.test.ts',
   },
   {
     name: 'users-invite-without-limit',
@@ -103,7 +99,7 @@ export const version6Bugs: readonly Mutant[] = [
     file: 'src/chat/rules/rooms.ts',
     find: "kind === 'groups' && state.rules >= VERSION_WITH.groupLimitByCreator",
     replace: "kind === 'groups' && state.rules > VERSION_WITH.groupLimitByCreator",
-    heldBy: ROOMS_TEST,
+    heldBy: 'test/transport/pipe/room-memberships.test.ts',
   },
   {
     name: 'blocks-forgotten',
@@ -112,7 +108,7 @@ export const version6Bugs: readonly Mutant[] = [
     file: 'src/chat/rules/messages.ts',
     find: 'keepsEndedBlocks ? Infinity : limit',
     replace: 'limit',
-    heldBy: ROOMS_TEST,
+    heldBy: 'test/transport/pipe/lifted-blocks.test.ts',
   },
   {
     name: 'picture-outlives-account',
@@ -122,7 +118,7 @@ export const version6Bugs: readonly Mutant[] = [
     find: '  setPicture(state, { account: index, file: null });\n  state.tables.deleteOwnedBy(index);\n',
     replace:
       '  const picture = state.pictures.get(index);\n  state.tables.deleteOwnedBy(index);\n  if (picture !== undefined) state.pictures.set(picture);\n',
-    heldBy: PROFILES_TEST,
+    heldBy: 'test/transport/pipe/profile-pictures.test.ts',
   },
   {
     name: 'invitations-outlive-account',
@@ -150,6 +146,6 @@ export const version6Bugs: readonly Mutant[] = [
     file: 'src/chat/commands/profile.ts',
     find: '{ statusUntilMs: 0 }',
     replace: '{}',
-    heldBy: PROFILES_TEST,
+    heldBy: 'test/transport/pipe/status-and-quiet-hours.test.ts',
   },
 ];
