@@ -31,9 +31,9 @@ import { serverIdentityBugs } from './server-identity.ts';
 import { sessionBugs } from './sessions.ts';
 import { snapshotBugs } from './snapshots.ts';
 import { snapshotFileBugs } from './snapshots-on-disk.ts';
+import { threadRoomAndProfileBugs } from './threads-rooms-and-profiles.ts';
 import { transferBugs } from './transfer.ts';
 import { uploadBugs } from './uploads.ts';
-import { version6Bugs } from './version-6.ts';
 import { versionBugs } from './versions.ts';
 import { webhookAndPushBugs } from './webhooks-and-push.ts';
 
@@ -65,7 +65,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...cacheBugs,
   ...rankBugs,
   ...moderationAndImportBugs,
-  ...version6Bugs,
+  ...threadRoomAndProfileBugs,
   ...webhookAndPushBugs,
   ...uploadBugs,
   ...accountBugs,

@@ -1,10 +1,10 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
 /**
- * Planted bugs in the features of version 6 of the chat's rules, such as comments (replies shown only in
- * their thread), read marks in Activity, display names, pictures and blocks.
+ * Planted bugs in comments (replies shown only in their thread), messages with several files, read marks in
+ * Activity, the names and limits of rooms, invitations, blocks and profiles.
  */
-export const version6Bugs: readonly Mutant[] = [
+export const threadRoomAndProfileBugs: readonly Mutant[] = [
   {
     name: 'comment-loses-its-flag',
     origin: plantedByUs,
