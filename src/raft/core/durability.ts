@@ -45,6 +45,10 @@ export class Durability {
   #staged: Staged | null = null;
   #durableIndex: LogIndex;
   #hardState: HardState;
+  /**
+   * The write that first stored the current term, and the write that stored the latest term or vote. They
+   * differ if the node entered the term in one step, and voted in a later one.
+   */
   #termWriteSeq = NO_WRITE;
   #voteWriteSeq = NO_WRITE;
   #ticks = 0;

@@ -50,8 +50,8 @@ export type ChangeRefusal =
   /** An earlier change is not committed yet, and only one is allowed at a time (dissertation §4.1). */
   | 'another-change-under-way'
   /**
-   * No entry of this leader's term is committed yet, which makes a change unsafe (see
-   * `membership-leader.ts`). Or too few voters have responded to it yet.
+   * The leader was elected too recently. Either no entry of its term is committed yet, which makes a change
+   * unsafe (see `membership-leader.ts`), or too few voters have responded to this leader so far.
    */
   | 'leader-too-new'
   /** More than one voter would be added or removed (dissertation §4.1). */

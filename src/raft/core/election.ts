@@ -80,7 +80,7 @@ export function onRequestVoteResponse(
   if (granted) countVote(state, role, from);
 }
 
-/** Counts the candidate's own vote once it is durable. */
+/** Counts the candidate's own vote once the write that stores it (`voteTicket`) is durable. */
 export function countOwnVote(state: RaftState, role: Candidate): void {
   if (role.votes.has(state.id) || !state.durability.isConfirmed(state.durability.voteTicket)) return;
 
@@ -91,16 +91,17 @@ export function countOwnVote(state: RaftState, role: Candidate): void {
 }
 
 /**
- * Stops campaigning if this node's removal is committed. A snapshot from an earlier leader can cause that
- * during a campaign.
+ * Stops campaigning if this node's removal is committed. A candidate can learn of that from a snapshot that
+ * an earlier leader sent, and that has only now become durable.
  */
 export function giveUpIfRemoved(state: RaftState, role: Follower | PreCandidate | Candidate): void {
   if (role.kind !== 'follower' && !mayCampaign(state)) becomeFollower(state, state.term, null, 'removed');
 }
 
 /**
- * Returns a candidate's timer. While the leader is suspected to be down, it starts short and grows with each
- * failed election. Each term between that leader's and the current one was such an election.
+ * Returns a candidate's timer. While the last leader is suspected to be down, the timeout starts short and
+ * grows with each failed election. For example, if that leader led term 5 and this campaign is for term 8,
+ * the elections of terms 6 and 7 have failed.
  */
 function drawCampaignTimer({ suspectedLeader, term, options }: RaftState): ElectionTimer {
   if (suspectedLeader === null) return drawElectionTimer(options);

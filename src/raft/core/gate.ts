@@ -50,8 +50,8 @@ export class Gate {
   }
 
   /**
-   * Returns the withheld messages. They contain no entries, because a leader's term is durable and its
-   * messages never wait.
+   * Returns the withheld messages. None of them contains log entries: only a leader sends those, and its
+   * messages never wait, because its term is already durable.
    */
   toJSON(): readonly Withheld[] {
     return this.#withheld;
@@ -82,9 +82,9 @@ export class Gate {
 }
 
 /**
- * Returns the sequence number of the write that must be confirmed before this message is sent. Every message
- * waits until its term is durable. A granted vote or a candidate's RequestVote also waits for the vote, and
- * an acceptance waits for the accepted entries.
+ * Returns the sequence number ("ticket") of the write that must be confirmed before this message is sent.
+ * Every message waits until its term is durable (`termTicket`). A granted vote or a candidate's RequestVote
+ * also waits for the vote (`voteTicket`), and an acceptance waits for the accepted entries (`ticketFor`).
  */
 export function requiredWriteSeq(message: Message, durability: Durability): WriteSeq {
   switch (message.kind) {

@@ -16,8 +16,8 @@ export type Input =
   | { readonly kind: 'arriving'; readonly from: NodeId }
   /**
    * Append these if this node leads, otherwise emit `proposal-refused`. `awaited` says where clients wait for
-   * the result. With `here`, only this node's do, so the leader may defer sending the entries to some
-   * followers.
+   * the result. With `here`, only clients of this node wait. The leader may then defer sending the entries to
+   * the followers that it does not need for a majority.
    */
   | {
       readonly kind: 'propose';
@@ -25,9 +25,9 @@ export type Input =
       readonly awaited?: 'here' | 'anywhere';
     }
   /**
-   * A client of this follower is waiting, so send it the missing entries and the commit index now. A leader
-   * may otherwise defer them until the next tick. With null, send the deferred entries to all followers,
-   * because the expected majority has not responded yet.
+   * Send now what the leader has deferred until the next tick.
+   * - If `to` is a follower, its clients are waiting. It gets its missing entries and the commit index.
+   * - If `to` is null, the expected majority has not responded yet. All followers get their entries.
    */
   | { readonly kind: 'hurry'; readonly to: NodeId | null }
   /** All writes up to the sequence number `ticket` are on disk. */

@@ -44,6 +44,8 @@ const EXTRA_TIMEOUTS_AFTER_STALL = 4;
  */
 export function becomeLeader(state: RaftState, votes: ReadonlySet<NodeId>): void {
   const nextIndex = logIndex(state.log.lastIndex + 1);
+  // A follower that voted for this leader probably has a matching log, so entries are sent to it without
+  // waiting for responses ("optimistic"). The other logs are probed first.
   const createPeer = (id: NodeId): Peer =>
     votes.has(id) ? newOptimisticPeer(id, nextIndex) : newPeer(id, nextIndex);
 
@@ -114,8 +116,9 @@ export function recordContact(role: Leader, from: NodeId): Peer | undefined {
 }
 
 /**
- * Counts a heartbeat response toward confirming pending reads: `readSeq` echoes the number of the heartbeat
- * round. The response also shows that the link works, so replication resumes in case messages were lost.
+ * Counts a heartbeat response toward confirming pending reads. Reads wait for a numbered *round* of
+ * heartbeats, and `readSeq` echoes that number. The response also shows that the link works, so replication
+ * resumes in case messages were lost.
  */
 export function onHeartbeatResponse(
   state: RaftState,
@@ -133,6 +136,7 @@ export function onHeartbeatResponse(
   if (readSeq > peer.readSeq) peer.readSeq = readSeq;
   confirmReads(state, role);
 
+  // While the leader still waits to learn where the two logs match, it only asks again, without entries.
   if (awaitsFirstResponse(peer)) probeAgain(state, role, peer);
   else replicateTo(state, role, peer);
 }
@@ -143,6 +147,7 @@ export function onHeartbeatResponse(
  */
 function onHeartbeatInterval(state: RaftState, role: Leader): void {
   role.ticksSinceHeartbeat = 0;
+  // If reads wait for a new round of heartbeats, these heartbeats are that round.
   beginWaitingRound(role);
   broadcastHeartbeats(state, role);
 
@@ -164,8 +169,9 @@ function hasQuorum(state: RaftState, role: Leader): boolean {
 }
 
 /**
- * Whether a write has been pending for the longest election timeout. The leader then steps down, because its
- * heartbeats would keep a healthy node from leading. A sole voter stays leader.
+ * Whether a write has been pending for the longest election timeout, which is twice `electionTicks`. The
+ * leader then steps down, because its heartbeats would keep a healthy node from leading. A sole voter stays
+ * leader.
  */
 function isDiskStalled(state: RaftState): boolean {
   return (

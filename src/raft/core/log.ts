@@ -22,8 +22,9 @@ export class Log implements LogView {
 
   /**
    * @param baseTimeMs the cluster time (the leader's timestamp) of the entry at the base.
-   * @param recordOrReplay receives every result that depends on entry sizes, and normally returns it. A
-   * replay has no entry contents, and returns the recorded result instead.
+   * @param recordOrReplay is a hook for recording a run and replaying it. The log passes it every result that
+   * depends on entry sizes, and uses what it returns. Normally that is the same number. A replay has no entry
+   * contents, so there the hook returns the recorded number.
    */
   constructor(
     entries: readonly Entry[],
@@ -86,6 +87,7 @@ export class Log implements LogView {
     return this.#entries.at(index) ?? invariantViolated(`no entry at ${index}: ${this.#describeRange()}`);
   }
 
+  /** Returns the entries `from` to `to` inclusive: as many as fit into `maxBytes`, but at least one. */
   slice(from: LogIndex, to: LogIndex, maxBytes: number): readonly Entry[] {
     if (from > to) return [];
     if (from <= this.#base.index || to > this.lastIndex)
@@ -106,6 +108,7 @@ export class Log implements LogView {
     return slice;
   }
 
+  /** Returns the total size of the entries in (after, upTo], whether or not they are in memory. */
   bytesBetween(after: LogIndex, upTo: LogIndex): number {
     return this.#recordOrReplay(this.#entries.bytesBetween(after, upTo));
   }
@@ -116,8 +119,9 @@ export class Log implements LogView {
   }
 
   /**
-   * Releases the bytes of command entries up to and including `upTo`, but keeps at least the last `keepBytes`
-   * of that range. Their indexes, terms and sizes stay known.
+   * Frees ("releases") the memory of the command entries up to and including `upTo`, but keeps at least the
+   * last `keepBytes` of that range. A released entry stays in the log with its index, term and size, and its
+   * content is only on disk.
    * @returns the oldest command entry that is still in memory.
    */
   release(upTo: LogIndex, keepBytes: number): Entry | null {

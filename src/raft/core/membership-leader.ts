@@ -64,8 +64,9 @@ export function setGuests(state: RaftState, ids: readonly NodeId[]): void {
 }
 
 /**
- * Stops replicating to a removed node once it was sent the commit of its removal, is unreachable, or would
- * need a snapshot. Removed nodes get no snapshots. Call this last in a step.
+ * Stops replicating to a removed node once its removal is committed, and one of three things holds: it was
+ * sent that commit index (`commitTold`), it is unreachable, or it would need a snapshot, which removed nodes
+ * don't get. Call this last in a step, after the commit index was sent.
  */
 export function dropRemovedPeers(state: RaftState, role: Leader): void {
   for (const peer of role.peers.values()) {
@@ -116,15 +117,15 @@ function changeRefusalReason(state: RaftState, role: Leader, payload: Uint8Array
   const needed = majorityOf(after.length);
   if (countResponsive(state, role, after) < needed) return 'too-few-would-count';
 
-  // A new leader counts every peer as recently seen, even one that was down before the election. So require
-  // an actual response.
+  // That count is too generous after an election: a new leader takes every peer for responsive at first, even
+  // one that has long been down. So also require that a majority has actually responded.
   const haveAnswered = after.filter((id) => id === state.id || role.peers.get(id)?.hasAnswered === true);
   return haveAnswered.length < needed ? 'leader-too-new' : null;
 }
 
 /**
- * Updates the peers after a membership change. Removed nodes stay peers until they have learned of their
- * removal, whose index is stored in `leavingAt`.
+ * Updates the peers after a membership change. A removed node stays a peer until it has learned of its
+ * removal. Its `leavingAt` is the index of the entry that removed it.
  */
 function updatePeers(state: RaftState, role: Leader): void {
   // `quickest` caches the voters that formed the last majority. Clear it, because the voters have changed.

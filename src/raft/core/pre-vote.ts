@@ -24,7 +24,8 @@ export function tickElectionTimer(state: RaftState, role: Follower | PreCandidat
   role.timer.elapsedTicks += 1;
   if (!hasExpired(role.timer)) return;
 
-  // With a stalled disk, the timer stays expired, so that the next tick checks again.
+  // A node that may not campaign, such as a learner, only forgets its leader. A node with a stalled disk does
+  // nothing: its timer stays expired, so that the next tick checks again.
   if (!mayCampaign(state)) clearLeaderAndRestartTimer(state, role);
   else if (isDiskResponsive(state)) startPreVote(state);
 }
@@ -59,7 +60,8 @@ export function onPreVote(state: RaftState, from: NodeId, message: PreVote): voi
     granted,
   });
 
-  // If this node is a pre-candidate too, it competes with the sender.
+  // If this node is a pre-candidate too, it competes with the sender. Having refused the sender, it asks for
+  // the sender's support instead. Having supported the sender, it gives up unless it wins the tie.
   const { role } = state;
   if (role.kind !== 'pre-candidate' || !state.membership.otherVoters.includes(from)) return;
   if (!granted) repeatPreVoteRequest(state, role, from);
@@ -96,6 +98,8 @@ export function onPreVoteResponse(
 
 function startPreVote(state: RaftState): void {
   const nextTerm = term(state.term + 1);
+  // While the leader is suspected to be down, the first rounds follow each other quickly, and later ones more
+  // slowly. So the rounds are counted.
   const { suspectedLeader } = state;
   if (suspectedLeader !== null) suspectedLeader.rounds += 1;
 

@@ -51,8 +51,8 @@ export interface Peer {
   /** Whether it has sent this leader a vote or any other message. */
   hasAnswered: boolean;
   /**
-   * How often in a row it rejected pipelined entries in vain, that is, without `matchIndex` advancing in
-   * between.
+   * How often the follower has rejected entries in the state `replicate` since its `matchIndex` last
+   * advanced. Each such rejection ends a *vain round*, in which entries were sent and none was stored.
    */
   vainRounds: number;
 }
@@ -100,7 +100,10 @@ export function newOptimisticPeer(id: NodeId, nextIndex: LogIndex): Peer {
 export const awaitsFirstResponse = ({ progress }: Peer): boolean =>
   progress.kind === 'optimistic' || (progress.kind === 'probe' && progress.awaitsAnswer);
 
-/** The index after which the unacknowledged entries start. */
+/**
+ * The index after which the unacknowledged entries start. An `optimistic` follower has acknowledged nothing
+ * yet, so its `matchIndex` is still 0, and sending began after `from`.
+ */
 const inflightAfter = ({ progress, matchIndex }: Peer): LogIndex =>
   progress.kind === 'optimistic' ? progress.from : matchIndex;
 
@@ -119,8 +122,10 @@ export function tickPeer(peer: Peer): void {
 
 /**
  * Records that the follower has everything up to `matchIndex`, and switches to `replicate` once the logs are
- * known to match. A late, lower acknowledgement changes nothing. The `snapshot` state ends once the follower
- * has reached the snapshot that was sent, or `base`, the last index dropped from the leader's log.
+ * known to match. A late, lower acknowledgement changes nothing.
+ *
+ * `base` is the last index that was dropped from the leader's log. A follower that has reached it can
+ * continue from the log, so it no longer needs the snapshot that is being sent.
  */
 export function acknowledge(peer: Peer, matchIndex: LogIndex, base: LogIndex): void {
   const { progress } = peer;

@@ -11,6 +11,7 @@ export type Reader =
 
 export interface PendingRead {
   readonly reader: Reader;
+  /** The index that the reader must have applied before it reads. */
   readonly readIndex: LogIndex;
   /** Served once a majority has confirmed this round, or a later one. */
   readonly seq: number;

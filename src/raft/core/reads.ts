@@ -86,7 +86,10 @@ export function confirmReads(state: RaftState, role: Leader): void {
   }
 }
 
-/** The newest round that a majority of the voters has confirmed. */
+/**
+ * The newest round that a majority of the voters has confirmed. The leader itself confirms every round that
+ * it has begun, and a follower's `readSeq` is the newest round that it has responded to.
+ */
 function confirmedByMajority(state: RaftState, role: Leader): number {
   const seqs = state.membership.inForce.voters.map((voter) =>
     voter === state.id ? role.reads.newestSeq : (role.peers.get(voter)?.readSeq ?? NO_READ_ROUND),

@@ -62,7 +62,8 @@ export function onArriving(state: RaftState, from: NodeId): void {
   }
   if (role.kind !== 'follower' || role.leader !== from) return;
 
-  // A follower responds as if the heartbeat had arrived, so that the leader's check-quorum passes.
+  // A follower responds as if the heartbeat had arrived, because a leader steps down if no majority responds.
+  // It does not know the heartbeat's read round, so the response confirms no read.
   const isHeartbeatOverdue = role.timer.elapsedTicks > options.heartbeatTicks;
   if (!isHeartbeatOverdue) return;
   followLeader(state, from);

@@ -44,7 +44,8 @@ export function onAppendEntries(state: RaftState, from: NodeId, message: AppendE
   if (verified > follower.comparedIndex) follower.comparedIndex = verified;
   state.commitTo(leaderCommit < verified ? leaderCommit : verified);
 
-  // If the leader probed inside the snapshot, let it skip ahead, because all committed entries match.
+  // A message that begins inside the snapshot may end before this node's commit index. All committed entries
+  // match the leader's, so accept up to the commit index, which lets the leader skip ahead.
   const canSkipAhead = isInSnapshot && verified < state.commitIndex;
   accept(state, from, canSkipAhead ? state.commitIndex : verified);
 }
@@ -55,9 +56,11 @@ export function accept(state: RaftState, leader: NodeId, matchIndex: LogIndex): 
 }
 
 /**
- * A heartbeat has no consistency check, so it commits an entry only if that is certainly the leader's. The
- * entry must have been compared with this leader's log, or be of the current term. A disk that was rolled
- * back may hold an entry that has since been truncated.
+ * Takes over the leader's commit index, if that is safe, and responds.
+ *
+ * A heartbeat has no consistency check, and a disk that was rolled back may again hold an entry that had been
+ * replaced. So the entry at `commitIndex` is committed only if it is certainly the leader's: it was compared
+ * with this leader's log, or it is of the current term.
  */
 export function onHeartbeat(state: RaftState, from: NodeId, { commitIndex, readSeq }: Heartbeat): void {
   const follower = followLeader(state, from);
@@ -103,7 +106,8 @@ function ensureFollowerOf(state: RaftState, from: NodeId): Follower {
  * entries are never changed.
  */
 function overwriteFrom(state: RaftState, conflict: LogIndex, entries: readonly Entry[]): void {
-  // No leader may replace a committed entry. On a voter, `truncateFrom` throws for that.
+  // No leader may replace a committed entry. A learner throws its own kind of error here, after which it
+  // starts over with an empty log. On a voter, `truncateFrom` throws below, and the node stops.
   if (conflict <= state.commitIndex && !state.membership.isVoter(state.id))
     throwLeaderLacksCommitted(state, conflict);
 

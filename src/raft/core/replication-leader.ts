@@ -12,20 +12,23 @@ import { continueTransfer } from './transfer.ts';
 
 /*
  * The leader's side of replication (§5.3): appending proposals, sending entries and snapshots, and handling
- * the responses.
+ * the responses. The *driver* is the core's caller, which does the I/O.
  *
- * One optimization runs through the file. Each message costs a follower a disk write, but a commit needs only
- * a majority. So under load, new entries go immediately only to the voters that formed the last majority
- * (`role.quickest`). For the other followers they are deferred until the next tick, up to `putOffBytes`.
+ * One optimization runs through the file: *deferring*. Each message costs a follower a disk write, but a
+ * commit needs only a majority. So under load, new entries go at once only to the voters that formed the last
+ * majority (`role.quickest`). The other followers get them later, in one batch. For example, if leader A and
+ * follower B committed the last entry, the next ones go to B at once, and to C with the next tick.
  *
- * 1. After each tick, the next entries go to all followers (`role.asksAll`). So a lone command is never
- *    deferred, and a slow disk costs at most one tick.
- * 2. If the leader's disk was not in that majority, or the leader is being removed, one more follower is
- *    needed.
- * 3. If there is no majority after a millisecond, the caller has the deferred entries sent to all (`hurry`).
- * 4. Only commands that no other node waits for are deferred.
- * 5. A follower gets its entries immediately when there is output for its clients (`hurry`), when it requests
- *    a read, before a leadership transfer, and when the membership changes.
+ * Entries are not deferred in these cases (`propose`, `mayDefer`):
+ * - They are the first since the last tick (`role.asksAll`). So a lone command goes to all followers, and the
+ *   leader finds out again which ones are quickest.
+ * - A client of another node waits for them.
+ * - The follower is catching up or being removed, or would lack more than `putOffBytes` of entries.
+ *
+ * Deferred entries are sent at these moments:
+ * - To all followers (`sendDeferred`): on each tick, before a leadership transfer, and when the driver has
+ *   waited a millisecond for a commit in vain. A membership change sends them too.
+ * - To one follower (`hurry`): when it requests a read, or the driver has output for its clients.
  *
  * A deferred entry is equivalent to a slow message. The cost is that if two nodes are lost at once, the
  * remaining follower may lack the entries of the last tick.
@@ -91,24 +94,28 @@ function mayDefer({ log, options }: RaftState, role: Leader, peer: Peer): boolea
   return unsentBytes <= putOffBytes;
 }
 
-/**
- * Sends all deferred entries, and makes the next entries go to all followers (`asksAll`). Called on every
- * tick.
- */
+/** Sends all deferred entries, and makes the next new entries go to all followers (`asksAll`). */
 export function sendDeferred(state: RaftState, role: Leader): void {
   role.asksAll = true;
   for (const peer of role.peers.values()) if (hasDeferred(state, peer)) replicateTo(state, role, peer);
 }
 
-/** Whether this follower has deferred entries: unsent ones for which `replicateTo` would act right now. */
+/**
+ * Whether this follower has deferred entries, which are unsent only because the leader chose to wait. Entries
+ * that wait for an acknowledgement, because too much is in flight, do not count.
+ */
 export function hasDeferred(state: RaftState, peer: Peer): boolean {
   const { log, options } = state;
   const { putOffBytes = 0 } = options;
   if (putOffBytes === 0 || peer.progress.kind !== 'replicate' || peer.nextIndex > log.lastIndex) return false;
+  // If the unsent entries have been dropped from the log meanwhile, a snapshot is due in their place.
   return needsSnapshot(state, peer) || !isWindowFull(state, peer);
 }
 
-/** Whether so much is in flight to this follower that the next entry must wait for an acknowledgement. */
+/**
+ * Whether so much is in flight to this follower that the next entry must wait for an acknowledgement. For a
+ * *stalled* follower, which keeps rejecting entries as if its disk were full, one entry is already too much.
+ */
 function isWindowFull({ log, options }: RaftState, peer: Peer): boolean {
   // With nothing in flight, one entry may always go, however large it is.
   if (!hasInflight(peer)) return false;
@@ -118,9 +125,10 @@ function isWindowFull({ log, options }: RaftState, peer: Peer): boolean {
 }
 
 /**
- * Sends the missing entries and the commit index immediately to a follower whose clients are waiting. It may
- * apply committed entries before its own write finishes (§5.3). With `null`, sends the deferred entries to
- * all followers.
+ * Stops deferring, either for all followers or for one:
+ * - If `to` is null, all followers get their deferred entries.
+ * - Otherwise that follower's clients are waiting. It gets its missing entries and the commit index, and may
+ *   apply the committed ones before its own write finishes (§5.3).
  */
 export function hurry(state: RaftState, to: NodeId | null): void {
   const { role } = state;
@@ -160,7 +168,11 @@ export function replicateToAll(state: RaftState, role: Leader): void {
   for (const peer of role.peers.values()) replicateTo(state, role, peer);
 }
 
-/** Sends this follower what it lacks, as far as its progress allows. */
+/**
+ * Sends this follower what it lacks. How depends on `peer.progress`: nothing while a snapshot is on its way,
+ * one message at a time while the leader probes for the point where the logs match, and otherwise as much as
+ * may be in flight.
+ */
 export function replicateTo(state: RaftState, role: Leader, peer: Peer): void {
   const { progress } = peer;
   if (progress.kind === 'snapshot') return;
@@ -218,6 +230,7 @@ export function onAppendEntriesAccepted(
   continueTransfer(state, role);
 }
 
+/** `backtrack` moves `nextIndex` back, and returns false for an outdated rejection, which needs no reply. */
 export function onAppendEntriesRejected(
   state: RaftState,
   role: Leader,

@@ -58,6 +58,7 @@ export class RaftState {
    */
   #announced: { readonly role: Role['kind']; readonly term: Term; readonly leader: NodeId | null };
   #announcedMembership: { readonly inForce: Configuration; readonly committed: boolean };
+  /** The counter for the IDs of the ReadIndexRequests that this node sends as a follower. */
   #nextReadRequest: number;
 
   constructor(options: RaftOptions) {
@@ -81,8 +82,8 @@ export class RaftState {
     this.#announced = { role: this.role.kind, term: this.#term, leader: null };
     this.#announcedMembership = { inForce: this.membership.inForce, committed: this.membershipCommitted };
 
-    // Start at a random ID below 2^52, so that a late response to a request from before a restart cannot
-    // confirm a new read.
+    // Start at a random ID, so that a late response to a request from before a restart cannot confirm a new
+    // read. The ID is below 2^31 * 2^21 = 2^52, which leaves room to count up within the safe integers.
     this.#nextReadRequest = options.random.below(2 ** 31) * 2 ** 21;
 
     // A leader's snapshot may have become durable before its term did.

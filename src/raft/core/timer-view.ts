@@ -50,10 +50,13 @@ function ticksUntilLeaderIsDue(state: RaftState, role: Leader): number {
   for (const peer of role.peers.values()) if (hasDeferred(state, peer)) return 1;
 
   const untilHeartbeat = role.peers.size === 0 ? Infinity : heartbeatTicks - role.ticksSinceHeartbeat;
-  // Without a transfer, this limits the sleep to one election timeout.
+  // A leadership transfer is aborted after an election timeout. Without a transfer, this value is a whole
+  // election timeout, which is then the longest sleep.
   const untilTransferFails = electionTicks - (role.transfer?.elapsedTicks ?? 0);
+  // The leader steps down once its oldest unconfirmed write has waited for twice `electionTicks`.
   const untilDiskCountsAsStalled = 2 * electionTicks - state.durability.oldestWaitTicks;
-  // Check-quorum can change its result when a follower's silence reaches an election timeout.
+  // It also steps down if no majority responds, and a follower stops counting after `electionTicks` of
+  // silence. Followers that have been silent for longer set no deadline.
   const untilEachIsSilent = [...role.peers.values()]
     .map(({ ticksSinceHeard }) => electionTicks - ticksSinceHeard)
     .filter((ticks) => ticks > 0);
