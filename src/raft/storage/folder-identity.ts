@@ -250,6 +250,7 @@ type FoundIdentity =
 /** A folder that belongs to another node, or whose owner is unknown. */
 interface NotOurs {
   readonly kind: 'not-ours';
+  /** The kind of doubt to record, if the folder is repaired. */
   readonly doubt: DoubtKind;
   /** The first sentence of the operator's message, if the folder is repaired. */
   readonly summary: string;
@@ -411,9 +412,11 @@ export function moveAside(disk: Disk, number: number, reason: DoubtKind, name: s
 }
 
 /**
- * Durably sets aside a copy of a file's first bytes. An existing copy from an earlier attempt is complete,
- * and is kept even if parts of the file have been zeroed since. Any other difference means new damage, and
- * then both copies are kept.
+ * Durably sets aside `bytes` as a copy of the file `name`.
+ *
+ * A repair that was interrupted may have made the copy already, and then begun to overwrite the original with
+ * zeros. So if an existing copy differs from `bytes` only where those are zero, it is the better one, and
+ * nothing is written. Any other difference means new damage, and then both copies are kept.
  */
 export function copyAside(
   disk: Disk,

@@ -38,6 +38,7 @@ export const BEGINNING: LogPosition = { index: NO_INDEX, term: NO_TERM };
  * numbers.
  */
 export class TermRuns {
+  /** The first index of each term. For entries 1 to 5 with the terms 1, 1, 3, 3, 3, `from` is 1 and 3. */
   readonly #runs: { readonly from: LogIndex; readonly term: Term }[] = [];
   #base: LogPosition;
   #lastIndex: LogIndex;
@@ -108,7 +109,10 @@ export class LogReplay {
   /** Whether replayed commands stay in memory. If not, they must be read back from disk. */
   keepsCommands = true;
   #hardState: HardState | null = null;
-  /** True if earlier records were dropped, so a truncation may reach below the base. */
+  /**
+   * True if the replay did not begin with the log's first segment. A truncation may then remove entries of
+   * the segments that were not read, which lie at or before `terms.base`.
+   */
   #startsMidLog: boolean;
 
   /** `base` is the end of the log before the first replayed record. */
@@ -169,6 +173,7 @@ export class LogReplay {
 const detach = (entry: Entry): Entry =>
   entry.kind === 'commands' ? entry : decodeEntry(entry.bytes.slice(), 0);
 
+/** Returns a command entry without its content, and a copy of any other entry. */
 const withoutCommands = (entry: Entry): Entry =>
   entry.kind === 'commands' ? withoutContent(entry) : detach(entry);
 
@@ -332,7 +337,7 @@ const BLOCK_BYTES = 256 * 1024;
  * How many read positions are cached, so that each follower's next read continues where its last one ended.
  */
 const MAX_CACHED_POSITIONS = 16;
-/** Where the term and the index lie in an encoded entry. */
+/** Where the term and the index lie in an encoded entry, in bytes from its start. */
 const TERM_OFFSET = 8;
 const INDEX_OFFSET = 16;
 
@@ -435,7 +440,10 @@ export class EntryReader {
     });
   }
 
-  /** Replaces the position where a read began with its end, so that one reader cannot evict the others. */
+  /**
+   * Remembers `end`, the position at which the entries `read` ended. It replaces the cached position at which
+   * they began, so that each follower occupies one place in the cache, and cannot evict the others.
+   */
   #advancePosition(read: readonly EntryId[], end: ReadPosition): void {
     const previous = this.#positions.findIndex(({ nextIndex }) => nextIndex === read[0]?.index);
     if (previous !== -1) this.#positions.splice(previous, 1);
@@ -506,6 +514,7 @@ function scanBlock(bytes: Uint8Array, identity: Uint8Array, wanted: readonly Ent
   return { entries, end, neededBytes: 'nothing' };
 }
 
+/** Whether the record whose body begins at `start` is this entry. It only peeks, and verifies no checksum. */
 const isWantedEntry = (
   { view }: RecordFile,
   start: number,

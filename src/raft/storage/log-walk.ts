@@ -2,9 +2,11 @@
  * Replays the files of the Raft log at startup, one after the other, and tells a torn last write from real
  * damage. `recover-log.ts` chooses the files.
  *
- * The files are numbered, and called *segments*. A *batch* is the records of one synced write, and is *torn*
- * if a crash left it incomplete. A *mark* in each segment records how far it was durable, and a *sealed* mark
- * adds that the log continues in the next segment.
+ * The files are numbered, and called *segments*. They are filled with zeros in advance, and a *spare* is one
+ * that has not been used yet. A *batch* is the records of one synced write, and is *torn* if a crash left it
+ * incomplete. A *mark* in each segment records how far it was durable, and a *sealed* mark adds that the log
+ * continues in the next segment. A segment begins with its header and marks, and its records follow from the
+ * offset `RECORDS_START` on.
  */
 
 import type { DiskReader } from '../../disk/disk.ts';
@@ -100,10 +102,12 @@ export class LogWalk {
   readonly #older = new OlderSegments();
   #replay = new LogReplay(BEGINNING);
   #prefix: ValidPrefix | null = null;
+  /** The last two visited segments that have a header. `#current` is the later one. */
   #previous: VisitedSegment | null = null;
   #current: VisitedSegment | null = null;
   #spare: FoundLog['spare'] = null;
   #lastBatch = 0;
+  /** The highest batch number seen so far. Unlike `#lastBatch`, it counts torn batches too. */
   #highestBatch = 0;
 
   /** `folderIds` are the folder's current ID, then its earlier ones. */
@@ -127,8 +131,11 @@ export class LogWalk {
   }
 
   /**
-   * Reads a segment. `positionInRun` says whether it is the last one that the walk visits. The walk may start
-   * at any segment whose predecessors were dropped.
+   * Reads the segment with the number `sequence`. The walk need not start at segment 1, because old segments
+   * are deleted once a snapshot covers them.
+   * @param positionInRun is `last` for the last segment of the walk, which alone may be a spare.
+   * @param keepsCommands says whether the contents of its commands stay in memory. If not, only their
+   * indexes, terms and sizes do, and the contents are read from disk again when they are needed.
    */
   visit(sequence: number, positionInRun: 'inner' | 'last', keepsCommands: boolean): void {
     const name = segmentFileName(sequence);
@@ -289,8 +296,9 @@ export class LogWalk {
     if (markProblem !== null)
       throw new LogDamagedError(this.#locate(name, markProblem.offset), markProblem.what);
 
-    // Bytes after the last complete batch are a torn write. `cutTo` records their end in later marks, so that
-    // they are reported only once. 0 means that there are none.
+    // Nonzero bytes after the last complete batch are the remains of a torn write. They are not erased, so
+    // the next start may find them again. `cutTo` is the offset at which they end, or 0 if there are none.
+    // The log's writer copies it into the segment's next marks, where `#tornTail` finds it at the next start.
     const dataEnd = endOfData(bytes, reading.end);
     const cutTo = dataEnd > reading.end ? dataEnd : 0;
     return { segment: { ...segmentEndingAt(reading.end), cutTo }, mark, reading, dataEnd };
@@ -332,7 +340,11 @@ export class LogWalk {
     }
   }
 
-  /** Returns the data after the log's end, unless it was already there when the log was last opened. */
+  /**
+   * Returns the remains of a torn write after the log's end, for a warning, or null if there are none.
+   * Remains that end at or before the mark's `cutTo` were reported at an earlier start, and are not reported
+   * again.
+   */
   #tornTail({ segment, mark, reading, dataEnd }: VisitedSegment): RecoveredLog['tornTail'] {
     if (dataEnd <= Math.max(reading.end, mark?.cutTo ?? 0)) return null;
     return { ...this.#locate(segment.name, reading.end), bytes: dataEnd - reading.end };
@@ -346,7 +358,10 @@ export class LogWalk {
 /** Compares a segment's newest mark with its batches, which are added in order. */
 class MarkCheck {
   readonly #mark: Mark | null;
-  /** Whether the mark names a true end of the log: that of a batch so far, or the start of the records. */
+  /**
+   * Whether the mark names a point at which the log really ended once: the end of one of the batches added so
+   * far, with that batch's number and last entry, or the start of the records.
+   */
   #namesTrueEnd: boolean;
   /** The numbers of the last three batches of this segment. Batch numbers begin at 1, so 0 means none. */
   #lastBatch = 0;
@@ -378,9 +393,11 @@ class MarkCheck {
       return { offset: markOffset(mark.counter), what };
     }
 
-    // A mark is written with the next batch. With batches 7, 8 and 9, a power failure may have kept batch 9
-    // and lost the mark of 8. But batch 8 was synced, and with it the mark of 7. So an older mark means a
-    // loss.
+    // The mark must not be too old either. The mark for a batch is written together with the next batch.
+    // Suppose that the last three batches are 7, 8 and 9:
+    // - The mark for 8 was written with batch 9. A power failure in that write may have kept only the batch.
+    // - The mark for 7 was written with batch 8. That write was synced, or batch 9 would not have begun.
+    // So the mark must name at least the third last batch, here 7. Otherwise the disk has lost a mark.
     const minMarkedBatch = this.#thirdLastBatch;
     if ((mark?.batch ?? 0) < minMarkedBatch) {
       return { offset: SECTOR_BYTES, what: `the mark of batch ${minMarkedBatch} cannot be read any more` };
@@ -390,7 +407,8 @@ class MarkCheck {
 }
 
 /**
- * Returns the byte range that no mark confirms as synced. In a segment without records, that is the header.
+ * Returns the byte range that no mark confirms as synced: from the newest mark's position to the end of the
+ * records. In a segment without records, it is the header.
  */
 function unmarkedOf(current: VisitedSegment | null): FoundLog['unmarked'] {
   if (current === null || current.reading.end === RECORDS_START) return { from: 0, to: RECORDS_START };

@@ -38,7 +38,7 @@ import { bytesOf, encodeBatch, encodeBody, recordsOf, type LogRecord, type Recor
 import { EntryReader, type EntriesRead, type EntryId, type TermRuns } from './log-reader.ts';
 
 const REWRITE_BLOCK_BYTES = 16 * 1024 * 1024;
-/** The minimum size for a reserved segment that needs to be no larger than `segmentBytes`. */
+/** Passed to `SegmentReserver.prepare` to ask for no particular size. It then reserves `segmentBytes`. */
 const USUAL_SIZE = 0;
 
 export interface OpenedLog {
@@ -60,7 +60,10 @@ export function openLog(options: LogOptions): OpenedLog {
 interface RepairOptions {
   /** True if a repair may just have truncated the log, so that even its zeros may not be durable. */
   readonly isInDoubt: boolean;
-  /** The term of entries that the log may have lost. The node's next term must be later. */
+  /**
+   * The term of entries that the log may have lost. The node starts in at least this term, so that its next
+   * campaign is for a later one.
+   */
   readonly termAbove: Term;
   /** Called when the initial repair batch is durable. */
   readonly done: () => void;
@@ -85,10 +88,12 @@ export function startLog(options: LogOptions, found: FoundLog, repair: RepairOpt
   const store = new LogWriter(options, durableLog);
 
   const { hardState, tornTail } = durableLog.log;
+  // `reset` is null if the log continues from the snapshot. Otherwise the log is discarded, and `reset` is
+  // the snapshot's position, after which it starts again.
   const { base, log, reset } = alignLogWithSnapshot(snapshot, durableLog.log.base, durableLog.log.entries);
 
-  // The snapshot's term may be newer than the log's. That term had a leader, and this node did not vote in
-  // it, or the vote would be on disk.
+  // The stored term may be behind that of the snapshot, or that of lost entries. The node then enters the
+  // later term without a vote: had it voted in that term, the term would be on disk.
   const latestKnownTerm = term(Math.max(snapshot?.term ?? 0, repair.termAbove));
   const isBehind = hardState.term < latestKnownTerm;
   const state: HardState = isBehind
@@ -128,8 +133,8 @@ function tryWriteMark(disk: Disk, name: string, { offset, bytes }: NextMark): bo
 }
 
 /**
- * Makes the recovered log durable before anything relies on it. A killed process may have left its last batch
- * unsynced and unmarked, so a loss of that batch would go unnoticed.
+ * Writes a mark for the end of the recovered log. A killed process may have left its last batch without one,
+ * so a later loss of that batch would go unnoticed.
  */
 function makeDurable(disk: Disk, found: FoundLog): FoundLog {
   const { current, unsealed, end } = found;
@@ -138,7 +143,8 @@ function makeDurable(disk: Disk, found: FoundLog): FoundLog {
   const mark = nextMark(current, end, 'open');
   if (!tryWriteMark(disk, current.name, mark)) return found;
 
-  // A crash may have come between the header of the current segment and the seal of the one before it.
+  // A crash may have come between writing the header of the current segment, and sealing the one before it.
+  // That earlier segment is then `unsealed`.
   if (unsealed !== null) {
     const seal = nextMark(unsealed, end, 'sealed');
     disk.writeDurably(unsealed.name, seal.offset, seal.bytes);
@@ -179,6 +185,9 @@ const WITHHELD_SPACE = { bytes: 1024 * 1024, ofSegment: 1 / 4 };
  * together form the next batch. When a segment is full, the log continues in the next one. `DiskLogStore`
  * documents the public methods.
  *
+ * The writer knows the log at two moments. `#terms` and `#queuedHardState` describe it as it will be once the
+ * queue is written. `#end` and `#hardState` describe what is durable now.
+ *
  * A mark must never claim more than is durable. So it is written after the sync of its records, and becomes
  * durable with the next sync.
  *
@@ -210,6 +219,9 @@ class LogWriter implements DiskLogStore {
   /** Where the log ends on the disk. */
   #end: LogEnd;
   #hardState: HardState;
+  /**
+   * The highest batch number ever used. It can exceed `#end.batch`, because a torn batch keeps its number.
+   */
   #highestBatch: number;
   readonly #reader: EntryReader;
   /** A snapshot covers the entries up to this index, so they need not be kept. */
@@ -290,8 +302,8 @@ class LogWriter implements DiskLogStore {
     if (sequence === undefined || this.lacks !== 'nothing') return;
 
     this.#mustEndSegment = true;
-    // An empty append writes the term and vote to the new segment, without which the earlier ones
-    // cannot be removed.
+    // An empty append writes the term and vote to the new segment. Until then, the earlier segments hold the
+    // only copy, and cannot be removed. An older segment's `neededUpTo` is the index of its last entry.
     this.append({ hardState: null, reset: null, truncateFrom: null, entries: [] }, () => {
       const hasNewSegment = this.#segment?.sequence !== sequence;
       if (hasNewSegment) done(this.#olderSegments.list.at(-1)?.neededUpTo ?? 0);
@@ -337,8 +349,9 @@ class LogWriter implements DiskLogStore {
   }
 
   /**
-   * The bytes that commands may still use, even while the disk is full. Despite the name, this is free space,
-   * not a reservation. `roomBytes` is the same, but 0 during a shortage.
+   * The bytes of commands that still fit into the log's preallocated space, even while the disk is full.
+   * Commands of earlier terms may always use them. New commands get `roomBytes`, which is 0 during a
+   * shortage.
    */
   get reserveBytes(): number {
     const spareBytes = this.#reserver.readyBytes;
@@ -484,8 +497,9 @@ class LogWriter implements DiskLogStore {
       this.#isMarked = true;
       this.#state = 'idle';
 
-      // Reserve the next segment now, so that a full disk is detected with a whole segment left. Sooner is
-      // unsafe, because only the last segment may lack a header.
+      // Reserve the next segment now, so that a full disk is detected with a whole segment left. It must not
+      // be reserved before this segment's header is durable. A crash could then leave two files without a
+      // header, and recovery accepts only one.
       this.#reserver.prepare(USUAL_SIZE);
       this.#writeNext();
     };

@@ -91,16 +91,17 @@ export interface OpenedFolder {
  * 2. Data that is cut off or does not belong to the log is set aside, and the log is truncated.
  * 3. The doubt is removed from identity.json.
  *
- * After a crash, the next start repeats these steps with the same result (see `truncateLog`). A log is never
- * truncated under an ID that has sent messages.
+ * After a crash, the next start repeats these steps with the same result (see `truncateLog`). Because the new
+ * ID comes first, the other nodes never see a shortened log under the ID that they know.
  *
  * Special cases:
- * - Another node's folder has no ID of this node, and is handled by `identifyFolder`.
- * - A sole voter keeps its ID if the log has lost its tail, because no other node remembers the lost entries.
- *   identity.json records the newest known voters too, because their entry may be what was lost.
- * - A folder that has lost its identity never takes part in bootstrapping a cluster, so two empty disks and a
- *   damaged one do not look like a first start.
- * - A damaged format version is recognized by its checksum.
+ * - If the folder belongs to another node, `identifyFolder` sets its files aside, and this node starts empty.
+ * - A sole voter whose log has lost its tail keeps its ID, because no other node remembers the lost entries.
+ *   Whether a node is the sole voter is read from identity.json, because the log may have lost the entry that
+ *   lists the voters.
+ * - A folder that has lost its cluster's data never helps to bootstrap a cluster. Otherwise two empty disks
+ *   and a damaged one would look like a first start.
+ * - A file's checksum tells a damaged format version from that of another release.
  * - Log files that the snapshot covers are dropped before anything is written, because the disk may be full.
  *
  * Throws `LogFormatError` for files of an unknown version and `DiskError` if a disk operation fails. If no
@@ -126,7 +127,7 @@ export function openFolder(options: FolderOptions): OpenedFolder {
   const identityWithDoubt = withDoubt(options, identity, doubt);
   writeIdentity(disk, identityWithDoubt);
 
-  // Step 2.
+  // Step 2. `doubt.aside` and `doubt.kind` become the number and the reason in the files' new names.
   for (const { name } of snapshots.invalid) moveAside(disk, doubt.aside, doubt.kind, name);
   if (result.kind === 'broken') truncateLog(disk, result.prefix, { number: doubt.aside, reason: doubt.kind });
 
@@ -137,9 +138,10 @@ export function openFolder(options: FolderOptions): OpenedFolder {
 }
 
 /**
- * Deletes the log segments that the newest snapshot covers, in an unopened folder whose disk is too full even
- * for the lock. A process that takes the folder meanwhile does not need them either. If anything is wrong,
- * this changes nothing and leaves the problem to `openFolder`.
+ * Frees space in a folder that cannot be opened, because its disk is too full even for the lock file. It
+ * deletes the log segments that the newest snapshot covers. That is safe without the lock, because another
+ * process that opens the folder meanwhile does not need those segments either. If anything is wrong, this
+ * changes nothing and leaves the problem to `openFolder`.
  */
 export function dropCoveredLog(disk: Disk, nodeId: string): void {
   try {
@@ -210,8 +212,8 @@ function checkFolder(options: FolderOptions, identity: Identity, snapshots: Foun
 
   if (recovery.kind === 'broken') {
     const { problem, prefix } = recovery;
-    // A sole voter may continue after losing its log's tail. Any other problem needs nodes that can restore
-    // the data.
+    // A sole voter may continue after losing its log's tail, which is what `LogSuspectError` means. Any other
+    // problem needs nodes that can restore the data.
     const isSoleVotersLostTail =
       problem instanceof LogSuspectError && prefix !== null && isSoleVoter(identity, options);
     if (!canOthersRestore && !isSoleVotersLostTail) throw problem;
@@ -379,8 +381,9 @@ class IdentityFile {
 }
 
 /**
- * Skips the write if disk space or another resource is short. The next start then detects the same state
- * again, or is more cautious than necessary.
+ * Runs a write of identity.json, and returns `no-room` instead of throwing if disk space or another resource
+ * is short. The file then keeps its old contents, which is safe: the next start detects the same state again,
+ * or is more cautious than necessary.
  */
 function writeIfPossible(persist: () => void): 'noted' | 'no-room' {
   try {
@@ -413,8 +416,8 @@ export interface FolderOptions {
   /** The disk failed: the node must stop. Called once. */
   readonly onFailure: (error: DiskError) => void;
   /**
-   * Which of the log's commands stay in memory. `of-short-log` keeps only the newest ones of a short log.
-   * Default: all.
+   * Which of the log's commands stay in memory after it is read (default: all). With `of-short-log`, a log of
+   * up to three files keeps those of its last two files, and a longer log keeps none.
    */
   readonly keptCommands?: 'all' | 'of-short-log';
 }
@@ -463,8 +466,8 @@ function truncateLog(disk: Disk, prefix: ValidPrefix | null, { number, reason }:
 }
 
 /**
- * Reads the prefix's last segment. `end` is the offset after its last nonzero byte, and at least the end of
- * the prefix within the file.
+ * Reads the prefix's last segment. `end` is the offset after the file's last nonzero byte. The prefix ends at
+ * `segment.position`, so a greater `end` means that there is data to cut off.
  */
 function readLastSegment(
   disk: Disk,
@@ -475,8 +478,8 @@ function readLastSegment(
 }
 
 /**
- * The numbers of the segments after the prefix. Without a prefix, that is all of them, because they begin at
- * 1.
+ * The numbers of the segments after the prefix. Segments are numbered from 1, so without a prefix it returns
+ * all of them.
  */
 function segmentsBeyond(disk: Disk, prefix: ValidPrefix | null): readonly number[] {
   const lastKeptSequence = prefix?.segment.sequence ?? 0;

@@ -109,7 +109,7 @@ export function readRecordHeader(
   };
 }
 
-/** Reads a u64 without a range check, because a checksum has verified it. */
+/** Reads a u64 as its low and high 32 bits. It needs no range check, because a checksum has verified it. */
 function readU64(view: DataView, offset: number): number {
   return view.getUint32(offset, true) + view.getUint32(offset + 4, true) * 0x1_0000_0000;
 }

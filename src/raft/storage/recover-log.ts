@@ -171,8 +171,9 @@ function firstNeededIndex({ disk, folderIds, snapshot }: RecoverOptions, run: re
 }
 
 /**
- * Reads a run. Reading starts one segment before the first needed one, because a briefly absent follower may
- * lack those entries. It starts further back only if no term and vote are found.
+ * Reads a run. Reading starts one segment before the first needed one, so that a follower that was briefly
+ * absent can still be sent those entries instead of a snapshot. It starts further back only if these segments
+ * hold no term and vote ("hard state").
  */
 function recoverRun(
   options: RecoverOptions,
@@ -187,8 +188,8 @@ function recoverRun(
   }
   if (recovery.kind === 'sound' || start >= firstNeeded) return recovery;
 
-  // The problem may be in a redundant segment, so try again without those. Prefer that result if it is
-  // complete, or at least has a readable prefix.
+  // The problem may be in a segment that the snapshot makes redundant, so read only the needed ones. Use that
+  // result if it is sound and has a term and vote, or if it is broken but has a readable prefix.
   const neededOnly = readSegments(options, run, firstNeeded, leftovers);
   if (neededOnly.kind === 'sound') return neededOnly.found.hasHardState ? neededOnly : recovery;
   return neededOnly.prefix === null ? recovery : neededOnly;
@@ -236,8 +237,8 @@ function walkSegments(
   sequences: readonly number[],
   keptCommands: RecoverOptions['keptCommands'],
 ): FoundLog {
-  // A long log keeps no commands in memory, because its last ones would stay there until all others are
-  // applied.
+  // Unless all commands are to be kept, a long log keeps none in memory. Commands are applied oldest first,
+  // so the newest would occupy memory until all the others have been read back and applied.
   const isShort = sequences.length <= SHORT_LOG_SEGMENTS;
   for (const [position, sequence] of sequences.entries()) {
     const isLast = position === sequences.length - 1;
@@ -259,13 +260,15 @@ function salvagePrefix(logWalk: LogWalk, problem: LogProblem, snapshotIndex: num
 function withSkippedSegments(found: FoundLog, sequences: readonly number[]): FoundLog {
   const skipped = sequences.map(coveredSegment);
 
-  // They may be deleted at once only if a mark covers the current segment's first batch, which repeats the
-  // term and vote. Until then they may hold the only durable vote.
+  // The skipped segments may hold the only durable vote. So they go into `covered`, the list to delete at
+  // once, only if the current segment's first batch, which repeats the term and vote, is certainly durable.
+  // It is if the range that no mark confirms (`unmarked`) begins after the start of the records.
   const isFirstBatchMarked = found.unmarked.from > RECORDS_START;
   const covered = isFirstBatchMarked ? skipped.map(({ name }) => name) : [];
   return { ...found, older: [...skipped, ...found.older], covered };
 }
 
+/** Describes a segment that holds no needed entry, which is what a `neededUpTo` of 0 means. */
 function coveredSegment(sequence: number): OlderSegment {
   return { name: segmentFileName(sequence), sequence, neededUpTo: 0 };
 }

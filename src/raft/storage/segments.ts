@@ -44,7 +44,9 @@ export const SEGMENT_IDENTITY_BYTES = 8;
 export const FOLDER_IDENTITY_BYTES = 16;
 
 const MAGIC = new TextEncoder().encode('CNCLVLOG');
+/** The start and end offsets of the header's version field. */
 const VERSION_BYTES = [8, 12] as const;
+/** The offset at which the header's checksummed bytes begin, after the checksum itself. */
 const CHECKED_FROM = 16;
 const FILE_NAME = /^log-(\d{10})\.seg$/;
 
@@ -164,8 +166,9 @@ export interface OpenSegment {
   /** The counter of the newest mark, or 0 before the first. */
   readonly markCounter: number;
   /**
-   * The end offset of a torn batch that was discarded when the log was opened, or 0 if there was none. Marks
-   * store it, so that the next start does not report the same bytes again.
+   * The offset at which the remains of a torn batch end, if some were found when the log was opened, or else
+   * 0. They are ignored, but not erased. Marks store this offset, so that the next start does not report the
+   * same bytes again.
    */
   readonly cutTo: number;
 }
@@ -283,8 +286,8 @@ export interface OlderSegment {
   readonly name: string;
   readonly sequence: number;
   /**
-   * The segment can be deleted once a snapshot covers this index. It is the highest index of a current entry
-   * in this segment or an earlier one.
+   * The segment can be deleted once a snapshot covers this index. It is the log's last index when the segment
+   * was finished. A later truncation or reset lowers it, because the entries that it drops are not needed.
    */
   readonly neededUpTo: number;
 }
@@ -369,6 +372,7 @@ export class SegmentReserver {
   #spareBytes: number;
   /** The largest size that was requested for it. A large batch may need more than `segmentBytes`. */
   #wantedBytes = 0;
+  /** `refused` means that the last attempt lacked a resource. Only `retry` starts the next one. */
   #state: 'idle' | 'reserving' | 'refused' = 'idle';
   #shortage: Lack = 'nothing';
 

@@ -61,6 +61,7 @@ export const HEAD_START = 20;
 
 const MAGIC = new TextEncoder().encode('CNCLVSNP');
 const TRAILER_MARKER = 0xffff_ffff;
+/** The fixed part of the head: index, term and cluster time, of 8 bytes each. */
 const META_BYTES = 24;
 const MAX_HEAD_BYTES = 16 * 1024 * 1024;
 const FILE_NAME = /^snapshot-(\d{16})-(\d{16})-([0-9a-f]{8})\.snap$/;
@@ -163,7 +164,10 @@ export function readStart(bytes: Uint8Array): SnapshotStart {
     : { kind: 'unknown-version', version, headBytes, headChecksum };
 }
 
-/** Whether the checksum confirms this unknown version, which rules out a flipped bit. */
+/**
+ * Whether this unknown version was really written by a later release, and is not a flipped bit. In later
+ * versions, the head's checksum covers the version field followed by the head.
+ */
 function checksumConfirmsVersion(version: number, head: Uint8Array, headChecksum: number): boolean {
   const versionBytes = new Uint8Array(4);
   viewOf(versionBytes).setUint32(0, version, true);
@@ -358,14 +362,15 @@ export class VerifiedFile implements SnapshotFile {
     }
     if (offset !== this.#verifiedBytes) return true;
 
+    // The file's checksum covers everything before `checksumOffset`. `dataBytes` of this chunk lie there.
     const checksumOffset = this.stored.bytes - CHECKSUM_BYTES;
     const dataBytes = Math.max(0, Math.min(bytes.byteLength, checksumOffset - offset));
     this.#checksum = continueChecksum(this.#checksum, bytes.subarray(0, dataBytes));
     this.#verifiedBytes += bytes.byteLength;
     if (this.#verifiedBytes < checksumOffset) return true;
 
-    // The file's last 4 bytes store the checksum of the rest. A chunk may end among them, so compare only
-    // those that it has, each with the expected byte at the same distance from `checksumOffset`.
+    // All data has been summed. The file's last 4 bytes must also still store the right checksum. This chunk
+    // may hold only some of them: `tail` is that part, and `tailStart` says which of the 4 it begins with.
     const expectedTail = new Uint8Array(CHECKSUM_BYTES);
     viewOf(expectedTail).setUint32(0, this.stored.checksum, true);
     const tail = bytes.subarray(dataBytes);

@@ -35,6 +35,7 @@ import { CodecError, continueChecksum, joinChecksums, viewOf } from '../codec/by
 /** Receives disk alarms. `message` gives details and advice, if there are any beyond the alarm's code. */
 type AlarmListener = (alarm: LogStoreAlarm, message?: string) => void;
 
+/** Formats a size in megabytes, with two significant digits. `Number` turns `1.2e+2` into `120`. */
 const formatMB = (bytes: number): string => String(Number((bytes / 1e6).toPrecision(2)));
 
 /**
@@ -134,7 +135,8 @@ export class SnapshotFolder implements SnapshotStore {
     }
 
     this.#newest = stored;
-    // An identical file may be marked for deletion while a reader still holds it.
+    // An earlier file of the same name may be waiting for its last reader to close. The name now belongs to
+    // the newest snapshot, so cancel that deletion.
     this.#outdated.delete(storedFileName(stored));
     if (before !== null && storedFileName(before) !== storedFileName(stored))
       this.#deleteWhenUnused(storedFileName(before));
@@ -359,6 +361,7 @@ class ReceivedSnapshot implements SnapshotReceiver {
     this.#tooLong ||= at + bytes.byteLength > this.file.bytes;
     if (this.#tooLong) return;
 
+    // The first `dataBytes` of this chunk lie before the file's last 4 bytes, which store the checksum.
     const dataBytes = Math.max(0, Math.min(bytes.byteLength, this.file.bytes - CHECKSUM_BYTES - at));
     this.#checksum = continueChecksum(this.#checksum, bytes.subarray(0, dataBytes));
     this.#tail = Buffer.concat([this.#tail, bytes.subarray(dataBytes)]);
@@ -408,8 +411,8 @@ const PART_SUFFIX = '.part';
  * A temporary file that is renamed once it is complete. It supports one call at a time.
  *
  * Each call is a chain of disk operations. `next` is the rest of the chain, and `done` is the caller's
- * callback, which gets the first error. The file is `busy` during a chain, and `gone` once it has been
- * renamed, has failed or was abandoned.
+ * callback, which gets the first error. The file is `open` between calls, `busy` during a chain, and
+ * `publishing` during the final rename. It is `gone` once it has been renamed, has failed or was abandoned.
  */
 class PartFile {
   readonly #disk: Disk;
@@ -455,8 +458,8 @@ class PartFile {
   }
 
   /**
-   * Deletes the file once no operation is in progress. Has no effect after the rename has begun, whose result
-   * is reported as usual.
+   * Deletes the file. If an operation is in progress, `#afterOperation` does that when it ends. Has no effect
+   * after the rename has begun, whose result is reported as usual.
    */
   abandon(): void {
     const before = this.#state;

@@ -54,10 +54,10 @@ export type LogStoreAlarm =
 /** The open log on disk. */
 export interface LogStore {
   /**
-   * Appends a batch. Batches that arrive during a sync are written together with the next one, in order.
-   * `done` is called once this batch and all earlier ones are durable. If no new segment can be preallocated,
-   * batches wait (`onAlarm('no-space')`) until one can. After a failed write or sync, `onFailure` is called
-   * once, `done` is never called again, and the node must stop.
+   * Appends a batch. Batches that arrive during a sync wait, and then share the next write and sync, in
+   * order. `done` is called once this batch and all earlier ones are durable. If no new segment can be
+   * preallocated, batches wait (`onAlarm('no-space')`) until one can. After a failed write or sync,
+   * `onFailure` is called once, `done` is never called again, and the node must stop.
    */
   append(batch: LogBatch, done: () => void): void;
 }
