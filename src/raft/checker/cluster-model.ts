@@ -41,8 +41,9 @@ export class ClusterModel {
   }
 
   /**
-   * Records an election, and checks Leader Completeness. Each commit repeats the check, so the order of
-   * different nodes' steps does not matter.
+   * Records an election, and checks Leader Completeness: the new leader has every entry that was committed in
+   * an earlier term. `recordCommit` makes the same check from the other side, so it does not matter whether
+   * the trace has the election or the commit first.
    */
   recordElection({ log, term }: NodeModel, line: TraceLine): void {
     this.#logsAtElection.set(term, log);
@@ -130,6 +131,7 @@ export class ClusterModel {
   }
 }
 
+/** Rejects a leader's log that lacks this committed entry. One before `log.base` is in its snapshot. */
 function assertLeaderHasEntry(
   line: TraceLine,
   leaderTerm: number,

@@ -127,6 +127,7 @@ export class NodeModel {
     return [this.#disk, ...this.#pendingWrites.map(({ disk }) => disk)];
   }
 
+  /** Forgets what belonged to the previous term. The new term is not durable until a write has stored it. */
   enterTerm(): void {
     this.votes.clear();
     this.match.clear();

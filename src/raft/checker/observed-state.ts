@@ -119,7 +119,7 @@ function volatileStateOf(core: Raft, { role, durability, gate }: StateCopy): Res
     if (reader.kind === 'remote') reads.push(`${reader.peer}/${reader.id}`);
   }
 
-  // Guests are nodes that receive the log before they are members.
+  // A leader also replicates to "guests", which are nodes that receive the log before they are members.
   const followers = [...core.peers, ...core.guests];
   // `voteTicket` is the sequence number of the write that stores the vote. The trace has 0 once it is
   // durable.

@@ -23,7 +23,10 @@ interface ReadRequest {
   readonly round: number;
 }
 
-/** A read from before the trace began. Any read index reaches its commit index, and any round is later. */
+/**
+ * Stands for a read that arrived before the trace began. Its values are so low that every read index and
+ * every round passes the checks.
+ */
 const EARLIER_REQUEST: ReadRequest = { commit: 0, round: -1 };
 
 /**

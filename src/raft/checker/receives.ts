@@ -107,7 +107,11 @@ function logAfterAppend(node: NodeModel, { index = 0, logTerm = 0, entries = [] 
   return log.truncatedAndAppended(index + conflict, terms);
 }
 
-/** Returns the log after InstallSnapshot (Figure 13, rules 6 and 7). */
+/**
+ * Returns the log after InstallSnapshot (Figure 13, rules 6 and 7). `index` and `logTerm` name the snapshot's
+ * last entry. The log stays if the node leads, has committed that far, or has that entry. Otherwise an empty
+ * log follows the snapshot.
+ */
 function logAfterSnapshot({ log, commit, role }: NodeModel, { index = 0, logTerm = 0 }: TraceLine): TermLog {
   const keepsLog = role === 'leader' || index <= commit || log.termAt(index) === logTerm;
   return keepsLog ? log : TermLog.after(index, logTerm);

@@ -45,7 +45,8 @@ export class TraceChecker {
       return;
     }
 
-    // `isLeader` includes a leader that steps down within its term, because it may commit and send before
+    // `wasLeader` is true if the node led the step's term before the step. `isLeader` is true if it leads at
+    // any moment of the step. That includes a leader that steps down, because it may commit and send before
     // that.
     const wasLeader = node.role === 'leader' && node.term === cause.state.term;
     const isLeader = wasLeader || cause.role === 'leader';
@@ -85,8 +86,9 @@ export class TraceChecker {
   }
 
   /**
-   * Handles `InitState`. Either a process starts from its disk, or the trace begins while it runs. In that
-   * case `line.resumes` is set, and the state is taken as given.
+   * Handles `InitState`, the first line of a node's trace. Usually a process has just started, and its state
+   * must be one that its disk can have held. If `line.resumes` is set, the trace began while the process was
+   * running, and its state is taken as given.
    */
   #checkStart(line: TraceLine): void {
     const node = new NodeModel(line);
@@ -107,6 +109,7 @@ export class TraceChecker {
     if (line.log !== log.lastIndex) reject(line, `its log ends at ${log.lastIndex}`);
     if (typeof line.leader === 'string') this.#cluster.recordLeader(line, term, line.leader);
     this.#cluster.checkLogMatching(node, line);
+    // Everything from the first entry to the commit index counts as committed, in a term that is unknown.
     this.#cluster.recordCommit(node, line, 0, null);
   }
 
@@ -160,6 +163,7 @@ export class TraceChecker {
     if (cause.log !== log.lastIndex) reject(cause, `its log ends at ${cause.log}, not at ${log.lastIndex}`);
     if (cause.durable !== durable)
       reject(cause, `it counts ${cause.durable} entries as durable, not ${durable}`);
+    // The first element of `conf` lists the voters, and the second is always empty.
     const [reportedVoters] = cause.conf;
     if (reportedVoters.join() !== voters.join())
       reject(
@@ -195,6 +199,7 @@ export class TraceChecker {
 
   /** Only committed entries go into a snapshot, and only a snapshot replaces entries (§7). */
   #checkCompaction(node: NodeModel, line: TraceLine): void {
+    // In a line about a snapshot, `index` is the snapshot's last entry.
     const { name, base, index = 0 } = line;
     if (name === 'SnapshotTaken' && index > node.commit)
       reject(line, `its snapshot has the uncommitted entry ${index}`);
@@ -218,8 +223,9 @@ function checkTermAndVote(node: NodeModel, step: TraceStep): void {
   if (term === node.term && node.vote !== null && vote !== node.vote)
     reject(cause, 'it votes again in one term');
 
-  // A new term comes from a message or a snapshot (`ofTerm`), or from a campaign. A TimeoutNow can do both in
-  // one step: the node adopts its term, and campaigns in the next.
+  // A new term must have a source. It is the term of a received message, that of a snapshot's sender
+  // (`ofTerm`), or the next term, for a campaign. A TimeoutNow can raise the term twice in one step: the node
+  // adopts the message's term, and then campaigns in the following one.
   const receivedTerm = cause.msg?.term ?? cause.ofTerm ?? 0;
   const isOwnNextTerm = startsCampaign(step) && term === Math.max(node.term, receivedTerm) + 1;
   if (term > node.term && term !== receivedTerm && !isOwnNextTerm)
@@ -338,8 +344,11 @@ function checkVoterChange(node: NodeModel, line: TraceLine, voters: readonly str
 }
 
 /**
- * Whether a restarted node's state matches a possible disk of its previous process. A received snapshot may
- * become durable before the writes that follow from it. It then replaces the log, and may raise the term.
+ * Whether the state with which a node restarts (the second argument) matches one of the disks that its
+ * previous process (the first argument) can have left behind. A null disk is unknown, and matches anything.
+ *
+ * A received snapshot may become durable before the writes that follow from it. At the restart it then
+ * replaces the log, and may raise the term.
  */
 function couldRestart({ possibleDisks }: NodeModel, { log, term, vote, commit }: NodeModel): boolean {
   return possibleDisks.some((disk) => {

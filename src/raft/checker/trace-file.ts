@@ -19,7 +19,10 @@ export interface TraceMessage {
   readonly term: number;
   /** In pre-votes, the term in which the sender would campaign. */
   readonly nextTerm?: number;
-  /** With `index`: the entry before `entries`, or a candidate's last entry. */
+  /**
+   * `logTerm` and `index` name an entry. In AppendEntries it is the one before `entries`, and in a vote
+   * request the candidate's last one. In a response, `index` is the accepted, rejected or read index.
+   */
   readonly logTerm?: number;
   readonly index?: number;
   readonly isTransfer?: boolean;
@@ -63,8 +66,9 @@ export interface Resumed {
 }
 
 /**
- * One event of a step. It carries the node's state after the whole step. `nid` is the node's name, and `log`
- * is its last log index.
+ * One event of a step. It carries the node's state after the whole step. `step` is the step's number, and
+ * `name` the kind of event, such as `BecomeLeader`. `nid` is the node's name, and `log` is its last log
+ * index.
  */
 export interface TraceLine {
   readonly step: number;
@@ -81,7 +85,10 @@ export interface TraceLine {
   readonly conf: readonly [readonly string[], readonly string[]];
   readonly msg?: TraceMessage;
   readonly readId?: number;
-  /* Only in `InitState` lines. */
+  /*
+   * Only in `InitState` lines. `server` is the node's name plus the ID of its data folder. `terms` has the
+   * term of each entry after `base`, and `snapshot` is the last index that the node's snapshot covers.
+   */
   readonly server?: string;
   readonly terms?: readonly number[];
   readonly baseTerm?: number;

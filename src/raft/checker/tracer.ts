@@ -25,8 +25,8 @@ export class Tracer {
   #steps = 0;
 
   /**
-   * `toNodeName` maps a server ID (a node name plus a data folder ID) to the name, for cores that report
-   * names but store server IDs.
+   * `toNodeName` turns a server ID, which is a node's name plus the ID of its data folder, into the name. A
+   * trace has only names, but a core's votes and memberships may hold server IDs.
    */
   constructor(readMembership: ReadMembership, toNodeName = (server: NodeId): NodeId => server) {
     this.#readMembership = readMembership;

@@ -37,8 +37,8 @@ export function getU64(view: DataView, offset: number): number {
   if (high > MAX_HIGH_HALF) throw new CodecError(`the number at byte ${offset} is above 2^53 - 1`);
 
   const low = view.getUint32(offset, true);
-  // Skip the multiplication if possible. V8 stores its result as a heap number even if it is small, which
-  // would enlarge every log entry.
+  // Skip the multiplication if possible. Even a small product would be stored by V8 as a separate object on
+  // the heap, and every log entry that holds such a number would take more memory.
   return high === 0 ? low : high * TWO_TO_32 + low;
 }
 
@@ -284,6 +284,7 @@ const CRC_TABLE = Uint32Array.from({ length: 256 }, (_, byte) => {
  * more than the computation.
  */
 export function shortChecksum(bytes: Uint8Array, from: number, to: number): number {
+  // By its definition, CRC-32 starts with all bits set, and inverts all bits at the end.
   let remainder = 0xffff_ffff;
   for (let at = from; at < to; at += 1) {
     const lowByte = (remainder ^ (bytes[at] ?? 0)) & 0xff;

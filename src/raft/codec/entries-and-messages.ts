@@ -166,7 +166,10 @@ const KIND = {
 /** Whether a message that starts with this byte is an AppendEntries. */
 export const isAppendEntries = (kind: number | undefined): boolean => kind === KIND['append-entries'];
 
-/** No message is longer than this, apart from its entries. */
+/**
+ * No message is longer than this, apart from its entries. The longest is AppendEntries, with 37 bytes: its
+ * kind, four u64 fields, and the number of entries as a u32.
+ */
 const SMALL_MESSAGE_BYTES = 40;
 /** Memory for received entries. Slab allocation suits them, because the log drops entries in order. */
 const receivedEntries = new SlabAllocator();
@@ -233,7 +236,8 @@ export function writeMessage(writer: ByteWriter, message: Message): ByteWriter {
  * Decodes one untrusted frame. Entries are verified and copied out together, so that they do not keep a
  * socket's buffer alive. For any input, it throws only `CodecError`, and allocates no more than the frame's
  * length.
- * @param memory Holds the commands. Entries of other kinds are widely referenced, and get their own memory.
+ * @param memory is where entries of the kind `commands` are copied to. The caller may reuse it later. Entries
+ * of other kinds stay referenced for long, so they are kept elsewhere.
  */
 export function decodeMessage(frame: Uint8Array, memory: Allocator = receivedEntries): Message {
   const reader = new ByteReader(frame);
@@ -335,7 +339,8 @@ function readAppendEntries(term: Term, reader: ByteReader, memory: Allocator): A
       );
     }
 
-    // The caller may reuse `memory`, so entries that stay referenced for long are copied out of it.
+    // The caller may reuse its own `memory`, so entries other than commands, which stay referenced for long,
+    // are copied out of it. The default memory, `receivedEntries`, is never reused.
     const needsNoCopy = entry.kind === 'commands' || memory === receivedEntries;
     entries.push(needsNoCopy ? entry : decodeEntry(receivedEntries.copy(entry.bytes), 0));
     offset += entry.bytes.byteLength;

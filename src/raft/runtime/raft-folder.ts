@@ -134,8 +134,9 @@ export async function openRaftFolder(
 }
 
 /**
- * Writes a recording, and returns its path or null. A node that fails at every start keeps its first two
- * recordings and its latest.
+ * Writes a recording, and returns its path or null. It takes the first free name of `recording-1.json` and
+ * `recording-2.json`, and otherwise overwrites `recording-3.json`. So a node that fails at every start keeps
+ * its first two recordings and its latest.
  */
 function writeRecording(folder: string, json: string): string | null {
   const fileOf = (number: number): string => join(folder, `recording-${number}.json`);
@@ -194,6 +195,7 @@ class FolderMonitor {
         return this.#reportPresent('the data folder is available again');
       case 'gone':
         return this.#reportMissing(state.what);
+      // The folder was deleted and has already been restored, so the alarm begins and ends at once.
       case 'written-again':
         this.#reportMissing(state.what);
         return this.#reportPresent(
@@ -391,7 +393,8 @@ export async function bootstrapFromState(applier: Applier<unknown>, cluster: New
     node.id === firstNode ? initialMember(node, folderId) : promotableLearner(node),
   );
 
-  // Freeze the old state without its connections, and give it the new cluster's membership.
+  // Freeze the old state without its connections, and give it the new cluster's membership. `genesis`, the
+  // initial data of a new state machine, is empty, because the state comes from the snapshot.
   endIncarnations(applier);
   const { meta, pieces } = applier.freeze();
   const newMeta = { ...meta, members: encodeMembers({ clusterId, members, genesis: new Uint8Array() }) };
@@ -436,6 +439,7 @@ const promotableLearner = (node: MemberAddresses): ClusterMember => ({
  */
 function endIncarnations(applier: Applier<unknown>): void {
   for (const [node, { incarnation, nonce }] of applier.sessions.entries()) {
+    // `nonce` identifies the node's running process. The value `ENDED` means that there is none.
     if (nonce === ENDED) continue;
 
     // The entry is only applied, and stored in no log. Its effect reaches the new cluster in the snapshot.
@@ -479,8 +483,9 @@ function beginLog(
       onFailure: reject,
     };
 
-    // The folder has no segments yet. Opening it as in doubt makes `startLog` write a first batch, with the
-    // reset to the snapshot, and call `done` once that is durable.
+    // The folder has no segments yet. `isInDoubt` is meant for a log that was just repaired. It is used here
+    // because it makes `startLog` write a first batch, with the reset to the snapshot, and call `done` once
+    // that batch is durable.
     const recoveredLog = recoverLog({ disk, folderIds: [folderId], snapshot: meta });
     startLog(options, recoveredLog, { isInDoubt: true, termAbove: meta.term, done: resolve });
   });

@@ -19,8 +19,9 @@ export class Ticker {
   #timer: NodeJS.Timeout | null = null;
   /** The time that the timer was requested for, by `performance.now`, or null if there is no timer. */
   #requestedAtMs: number | null = null;
-  /** When the timer is due to fire. */
+  /** When the timer is due to fire. It is the requested time, but at least 1 ms after the timer was set. */
   #firesAtMs = 0;
+  /** `due` lasts from the moment that the timer fires until the tick is delivered. */
   #state: 'idle' | 'due' | 'stopped' = 'idle';
   #lateMs = 0;
 
@@ -74,8 +75,9 @@ export class Ticker {
     if (this.#state !== 'due') return;
     this.#state = 'idle';
 
-    // Set the timer now only for a fixed interval. Otherwise `look` sets it after the tick, when the length
-    // of the sleep is known, because a timer that is set and then postponed still wakes the process.
+    // With a fixed interval (`nextMs` returns null), the next timer can be set now. Otherwise the tick may
+    // change when the next one is needed, so `look` sets the timer afterwards. Setting it now and postponing
+    // it then would wake the process for nothing.
     if (this.#nextMs() === null) this.#sleepUntil(performance.now() + this.#tickMs);
 
     this.#tick();
@@ -94,8 +96,8 @@ export class Turns {
   readonly #turn: () => void;
   #scheduledTurn: NodeJS.Immediate | null = null;
   /**
-   * The value of `#scheduledTurn` when the last turn ended, which is the follow-up that this turn requested
-   * itself.
+   * The follow-up turn that the last turn requested while it ran, or null. `runNow` compares it with
+   * `#scheduledTurn`, to tell such a turn from one that an input has requested.
    */
   #continuation: NodeJS.Immediate | null = null;
   #delayTimer: NodeJS.Timeout | null = null;
@@ -115,9 +117,9 @@ export class Turns {
   };
 
   /**
-   * Runs the scheduled turn at once, if there is one. For callers that already run after the waiting inputs,
-   * such as a tick. A turn that the last one has scheduled is not moved forward, because two long turns would
-   * then run without I/O between them.
+   * Runs the scheduled turn at once, if there is one. It is for callers that run after the waiting inputs
+   * were read anyway, such as a tick. A follow-up turn, which the last turn requested itself, is left to run
+   * later. Otherwise two long turns would run without any I/O between them.
    */
   runNow(): void {
     if (this.#scheduledTurn !== null && this.#scheduledTurn !== this.#continuation) this.#run();
