@@ -68,7 +68,10 @@ export class BoundedCache<Key, Value> {
     return this.#shares.get(owner)?.entries.get(key)?.value;
   }
 
-  /** Makes this the owner's newest entry, unless it alone exceeds the bound. Set a changed value again. */
+  /**
+   * Makes this the owner's newest entry, unless it alone exceeds the bound. Its size is measured only now, so
+   * call this again after changing a value.
+   */
   set(key: Key, value: Value, owner: Owner = null): void {
     this.delete(key, owner);
     const bytes = this.#bytesOf(value, key);
@@ -117,8 +120,8 @@ export class BoundedCache<Key, Value> {
   }
 
   /**
-   * Finds another owner that holds at least the average of the others. Those that it passes move to the end,
-   * so that the next search does not pass them again.
+   * Finds another owner whose share is at least the average of all shares but `own`. The owners that the
+   * search skips move to the end of the map, so that the next search does not begin with them again.
    */
   #largeOwnerBesides(own: Share<Key, Value>): Owner {
     const otherOwners = this.#shares.size - 1;

@@ -11,7 +11,8 @@ export interface ColdStore {
   /**
    * Takes ownership of the bytes, which must not change afterwards. They stay in memory until the store has
    * written them.
-   * @param onFree is called after the write, if the caller may reuse their memory.
+   * @param onFree tells the caller that it may reuse the bytes' memory. It is called after the write, but not
+   * if `readAll` or `readAllSync` has handed that memory to a reader.
    */
   put(bytes: Uint8Array, onFree?: () => void): ColdBytes;
 }
@@ -36,7 +37,7 @@ export interface ColdBytes {
 
 /**
  * The result of `ColdBytes.window`. The requested bytes begin at offset `start` of the view. Use them
- * immediately.
+ * immediately, because the view's memory may be reused later.
  */
 export interface ColdWindow {
   readonly view: DataView;

@@ -2,7 +2,10 @@ const INITIAL_CAPACITY = 4;
 
 /** A queue with constant-time access by index. It is a ring buffer, and allocates only when it grows. */
 export class Deque<T> {
-  /** Its length is a power of two, so that an index is found by masking. */
+  /**
+   * Its length is a power of two, so `position & (length - 1)` is `position % length`. That wraps a position
+   * around the end of the ring.
+   */
   #ring: (T | undefined)[] = emptyRing(INITIAL_CAPACITY);
   #head = 0;
   #length = 0;
@@ -43,6 +46,7 @@ export class Deque<T> {
 
   /** A copy of the items, in order. */
   items(): readonly T[] {
+    // The items run from `#head` to the ring's end, and those that did not fit there continue at its start.
     const { length } = this.#ring;
     const upToEnd = this.#ring.slice(this.#head, this.#head + this.#length);
     const fromStart = this.#ring.slice(0, Math.max(0, this.#head + this.#length - length));

@@ -73,7 +73,9 @@ export class LineSplitter {
     const piece = chunk.subarray(0, newline);
     if (!this.isInLine) return this.#toSplitLine(piece);
 
-    // At most one of these is a line, because a line that became too long has already been taken.
+    // The piece ends a line that began in an earlier chunk. If it makes that line too long, `#append` returns
+    // the line, and leaves nothing for `endLine`. Otherwise `endLine` returns it, unless it was reported
+    // before.
     const tooLongLine = this.#append(piece);
     const line = this.endLine();
     return tooLongLine ?? line;

@@ -11,6 +11,7 @@ export const SLAB_BYTES = 256 * 1024;
 /** V8 still counts one in this many of the bytes that `allocateUncounted` returns. */
 const COUNTED_ONE_IN = 4;
 
+/** The bytes that `allocateUncounted` has returned so far, and the part of them that V8 counts. */
 let allocatedBytes = 0;
 let countedBytes = 0;
 
@@ -19,10 +20,11 @@ let countedBytes = 0;
  *
  * V8 counts the off-heap memory of typed arrays, and runs a full collection for every 64 MiB. A growing
  * message store or an in-memory log would trigger many useless collections. V8 does not count a
- * SharedArrayBuffer. These buffers are shared with no other thread, and are garbage-collected like any other.
+ * SharedArrayBuffer, so most of these buffers are of that type. They are shared with no other thread, and are
+ * garbage-collected like any other.
  *
- * A quarter of the bytes is still counted, so that V8 collects at least every 256 MiB and frees unreferenced
- * buffers.
+ * A quarter of the bytes still comes from ordinary, counted arrays. So V8 collects at least every 4 * 64 =
+ * 256 MiB, and frees unreferenced buffers.
  */
 export function allocateUncounted(bytes: number): Uint8Array {
   allocatedBytes += bytes;
@@ -34,6 +36,7 @@ export function allocateUncounted(bytes: number): Uint8Array {
 
 const SCRATCH_BYTES = 16 * 1024;
 const WORD_BYTES = 8;
+/** The buffer of `copyViaScratch`. It has one word to spare, so that a part can begin at any alignment. */
 const scratch = new Uint8Array(SCRATCH_BYTES + WORD_BYTES);
 
 /** Copies a large array into memory from `allocateUncounted`. */
@@ -72,8 +75,9 @@ const roundUpTo8 = (offset: number): number => (offset + 7) & ~7;
 export type Allocator = Pick<SlabAllocator, 'cut' | 'copy'>;
 
 /**
- * A bump allocator over slabs, which is cheaper than one allocation for each piece. A slab is freed only when
- * none of its pieces is referenced, so pieces should be released in roughly the order of allocation.
+ * Cuts pieces from a slab one after the other, which is cheaper than one allocation for each piece. A slab is
+ * freed only when none of its pieces is referenced, so pieces should be released in roughly the order of
+ * allocation.
  */
 export class SlabAllocator {
   #slab: Uint8Array = new Uint8Array(0);
@@ -107,8 +111,9 @@ const LARGE_FRACTION = 1 / 4;
 const MAX_SPARE_SLABS = 4;
 
 /**
- * A bump allocator that reuses freed slabs, because first touching fresh memory costs more than any later
- * use. A piece that is kept after its slab was freed becomes empty, so it never exposes another piece's data.
+ * Like `SlabAllocator`, but the caller frees slabs explicitly (`freeBefore`), and they are reused, because
+ * the first access to fresh memory is the slowest. A piece that is kept after its slab was freed becomes
+ * empty, so it never exposes another piece's data.
  */
 export class ReusedSlabs {
   /** Oldest first. New pieces come from the last one. */
@@ -133,6 +138,7 @@ export class ReusedSlabs {
   /** Allocates `bytes` uninitialized bytes, aligned to 8. */
   cut(bytes: number): Uint8Array {
     if (bytes > this.#slabBytes * LARGE_FRACTION) {
+      // This piece takes nothing from the slab, so `undoLast` must have nothing to give back.
       this.#usedBeforeLastCut = this.#used;
       return new Uint8Array(bytes);
     }
@@ -170,7 +176,8 @@ export class ReusedSlabs {
     if (slabIndex === -1) return;
 
     for (const slab of this.#slabs.splice(0, slabIndex)) {
-      // Detaches the buffer, which empties every view of it.
+      // Transferring moves the memory to a new buffer without copying it, and empties every view of the old
+      // one.
       const recycled = structuredClone(slab, { transfer: [slab] });
       if (this.#spare.length < MAX_SPARE_SLABS) this.#spare.push(recycled);
     }

@@ -30,8 +30,10 @@ export interface OrderedLog {
 export type SubmitAnswer =
   | { readonly kind: 'accepted'; readonly id: SubmissionId }
   /**
-   * The command will not be applied. `full`: too many commands are queued. `stopping`: this node is shutting
-   * down. `no-room`: no disk space. So many nodes have full disks that nothing can be committed.
+   * The command will not be applied.
+   * - `full`: too many commands are queued.
+   * - `stopping`: this node is shutting down.
+   * - `no-room`: so many nodes have full disks that nothing can be committed.
    */
   | { readonly kind: 'refused'; readonly reason: 'full' | 'stopping' | 'no-room' };
 

@@ -4,12 +4,12 @@
  */
 
 /**
- * The Raft log's interface to one folder. It is kept small so that the simulator can replace it and tear
- * unsynced writes. Names are plain file names within the folder.
+ * The Raft log's interface to one folder. It is kept small so that the simulator can replace it, and can
+ * leave unsynced writes half done as a crash would. Names are plain file names within the folder.
  *
- * Methods without a callback that are marked "startup only" block, and are used while nothing else runs.
- * Asynchronous methods call `done` exactly once, and never synchronously. Calls on one file may overlap.
- * Until `sync`, they may complete and reach the disk in any order.
+ * The methods that are marked "startup only" block, and are used while nothing else runs. Asynchronous
+ * methods call `done` exactly once, and never synchronously. Calls on one file may overlap. Until `sync`,
+ * they may complete and reach the disk in any order.
  */
 export interface Disk {
   /**

@@ -72,7 +72,8 @@ export function publishFile(from: string, to: string): void {
 }
 
 /**
- * Gives an open file the owner and permissions of the file at `replacedPath`, which it is about to replace.
+ * Gives the open file at `currentPath` the owner and permissions of the file at `replacedPath`, which it is
+ * about to replace. If there is no such file, it gets the folder's owner.
  */
 function copyPermissions(file: number, currentPath: string, replacedPath: string): void {
   const replaced = lstatSync(replacedPath, { throwIfNoEntry: false });

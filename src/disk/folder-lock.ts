@@ -128,9 +128,13 @@ function createLockFile(path: string, text: string): number | null {
   }
 }
 
-/** Removes a stale lock. Throws if a process still holds it. */
+/**
+ * Removes the lock file if it is stale, and throws if a process still holds it. `file` is an open descriptor
+ * of the lock file, which this function closes.
+ */
 function removeIfStale(folder: string, path: string, file: number): void {
   try {
+    // Try to take the kernel lock. `isKernelLocked` means that another process has it.
     const isKernelLocked = takeKernelLock(file) === 'held-by-another';
     const text = readFileSync(file, 'utf8');
     const holder = parseHolder(text);
@@ -143,7 +147,8 @@ function removeIfStale(folder: string, path: string, file: number): void {
     // The recorded holder has exited, so the kernel lock belongs to another process that is taking over.
     if (isKernelLocked) throw lockedError(folder, path, null);
 
-    // Only the process that has the file locked removes it. It may have been removed before we locked it.
+    // The lock is stale. But another process may have removed this file before the kernel lock was taken
+    // here, and then the file now at `path` is not the one that was checked.
     if (isStillAt(path, file)) unlinkUnlessReplaced(path, text);
   } finally {
     closeSync(file);
@@ -208,6 +213,7 @@ function nullIfMissing<T>(operation: () => T): T | null {
 function lockedError(folder: string, path: string, holder: Holder | null): DiskError {
   const who = holder === null ? 'another process that is just starting' : describeHolder(holder);
   const lockedAt = holder?.since ?? null;
+  // The first 16 characters of an ISO time are the date, hour and minute, such as `2025-01-31T09:30`.
   const since = lockedAt === null ? '' : `, since ${lockedAt.slice(0, 16).replace('T', ' ')} UTC`;
   return new DiskError(
     'locked',
@@ -372,6 +378,7 @@ type KernelLock = 'acquired' | 'held-by-another' | 'impossible';
  * the descriptor, so the lock cannot outlive this process.
  */
 function takeKernelLock(file: number): KernelLock {
+  // `-x` asks for an exclusive lock, and `-n` fails at once instead of waiting for it.
   const { status, stderr } = spawnSync('flock', ['-x', '-n', String(INHERITED_DESCRIPTOR)], {
     stdio: ['ignore', 'ignore', 'pipe', file],
     timeout: FLOCK_TIMEOUT_MS,

@@ -129,8 +129,9 @@ export class GuardedDisk implements Disk {
 
   writeInOrder(name: string, parts: readonly FilePart[], done: DiskDone): void {
     this.#disk.writeInOrder(name, parts, (error) => {
-      // A log file from an earlier run is opened on first use. So `not-found` means that nothing was written
-      // yet, and the write can be repeated once the file is restored.
+      // `not-found` can only come from opening the file, which for a log file of an earlier run happens at
+      // its first use. So nothing was written yet, and the write can be repeated if `checkFolder` restores
+      // the file.
       if (error?.code === 'not-found' && this.checkFolder().kind === 'written-again')
         this.#disk.writeInOrder(name, parts, done);
       else done(error);
@@ -226,6 +227,7 @@ export class GuardedDisk implements Disk {
     const currentPath = missing.map((path) => this.#held.currentPath(path)).find((found) => found !== null);
     if (currentPath !== undefined) {
       const advice = 'If this node stops before that, do not start it until the folder is back';
+      // If that name cannot be reached from here, its volume is no longer mounted. Otherwise it was moved.
       const isUnmounted = fs.statSync(currentPath, { throwIfNoEntry: false }) === undefined;
       return isUnmounted
         ? `the volume of the data folder ${this.#folder} is no longer mounted. Mount it again. ${advice}`
@@ -324,6 +326,7 @@ class HeldFiles {
    */
   currentPath(path: string): string | null {
     const held = this.#files.get(path);
+    // `nlink` counts the file's names. /proc shows its current one, with a suffix if that name was deleted.
     if (held === undefined || fs.fstatSync(held.descriptor).nlink === 0) return null;
     try {
       const currentPath = fs.readlinkSync(`/proc/self/fd/${held.descriptor}`);

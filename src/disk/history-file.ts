@@ -92,6 +92,7 @@ interface PageRead {
   to: number;
   /** True for a prefetch, whose pages go into the cache. False for `readAll`. */
   readonly isForCache: boolean;
+  /** The callbacks that receive the pages once they are read. */
   readonly waiting: ((bytes: Uint8Array) => void)[];
 }
 
@@ -122,10 +123,13 @@ export class HistoryFile implements ColdStore {
   /** The write queue. An extent without `bytes` has been released, and is overwritten with zeros. */
   readonly #writes = new Set<Extent>();
   readonly #reads: PageRead[] = [];
-  /** The page that `prefetch` last marked as recently used. */
+  /** The page that `prefetch` last marked as recently used, so that it is not marked again and again. */
   #lastTouchedPage: DataView | null = null;
   #writing: Extent | null = null;
   #activeReads = 0;
+  /**
+   * The file's length in pages, including those not written yet. An extent that grows the file starts here.
+   */
   #allocatedPages = 0;
   readonly #status: { -readonly [Key in keyof HistoryFileStatus]: HistoryFileStatus[Key] } = {
     fileBytes: 0,
@@ -142,7 +146,7 @@ export class HistoryFile implements ColdStore {
     this.slabBytes = sizes.slabBytes;
     this.warmBytes = sizes.warmBytes;
     this.#pageBytes = sizes.pageBytes;
-    // A page also takes a few objects on the heap.
+    // A cached page also takes a few objects on the heap, for which 400 bytes are added.
     const entryBytes = sizes.pageBytes + 400;
     this.#cache = new BoundedCache('history pages', sizes.cachedPages * entryBytes, () => entryBytes);
   }
@@ -203,8 +207,8 @@ export class HistoryFile implements ColdStore {
       readAll: (done) => {
         extent.onFree = undefined;
         if (extent.bytes !== null) return done(extent.bytes);
-        // The second callback references the handle, which keeps it from being garbage-collected during the
-        // read.
+        // A garbage-collected handle would release the extent during the read. The second callback prevents
+        // that, because it references the handle.
         const waiting = [done, () => handle.retain()];
         this.#reads.push({ extent, from: 0, to: this.#pagesIn(extent.length), isForCache: false, waiting });
         this.#readNext();
@@ -247,6 +251,7 @@ export class HistoryFile implements ColdStore {
     extent.onFree = undefined;
   }
 
+  /** Starts the next queued write, one at a time. After a failed write, only `retry` starts another. */
   #writeNext(when: 'unless-failing' | 'also-after-error' = 'unless-failing'): void {
     const waitsForRetry = this.#status.writeError !== null && when === 'unless-failing';
     if (this.#writing !== null || waitsForRetry) return;
@@ -288,6 +293,10 @@ export class HistoryFile implements ColdStore {
     return extent.firstPage * pageBytes;
   }
 
+  /**
+   * Handles the end of a write, which either stored the extent's `bytes` or erased it with `zeros`. A failed
+   * write is queued again.
+   */
   #finishWrite(extent: Extent, written: 'bytes' | 'zeros', error: Error | null): void {
     this.#status.writeError = error?.message ?? null;
     if (error !== null) {
@@ -311,8 +320,8 @@ export class HistoryFile implements ColdStore {
   // ---- reading ----
 
   /**
-   * Returns a view that contains the range. Blocks on uncached pages, and copies a range that spans several
-   * pages.
+   * Returns a view that contains the `bytes` bytes from offset `at` of the extent. Blocks on uncached pages,
+   * and copies a range that spans several pages.
    */
   #window(extent: Extent, at: number, bytes: number): ColdWindow {
     if (extent.bytes !== null) return { view: viewOf(extent.bytes), start: at };
@@ -334,6 +343,10 @@ export class HistoryFile implements ColdStore {
     return { view: viewOf(joined), start: 0 };
   }
 
+  /**
+   * Here and below, `page`, `from` and `to` count pages within the extent. Adding its `firstPage` gives the
+   * number in the file.
+   */
   #cachedPage({ firstPage: first, isReleased }: Extent, page: number): DataView | undefined {
     return first === null || isReleased ? undefined : this.#cache.get(first + page);
   }
@@ -439,6 +452,7 @@ export class HistoryFile implements ColdStore {
       this.#cache.set(first + at / size, viewOf(bytes.length <= size ? bytes : bytes.slice(at, at + size)));
   }
 
+  /** Returns a buffer for these pages, and their position in the file. An extent's last page may be short. */
   #prepareRead(
     { firstPage: first, length }: Extent,
     from: number,

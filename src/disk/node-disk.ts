@@ -268,7 +268,10 @@ function readFullySync(file: number, offset: number, into: Uint8Array): Uint8Arr
   return into.subarray(0, read);
 }
 
-/** Reads asynchronously until `target` is full or the file ends, continuing after short reads. */
+/**
+ * Reads asynchronously from `offset` of the file, until `target` is full or the file ends. The first `from`
+ * bytes of `target` are already filled: after a short read, the function calls itself for the rest.
+ */
 function readFully(
   target: Uint8Array,
   from: number,
@@ -316,8 +319,8 @@ function remainingChunks(chunks: readonly Uint8Array[], written: number): readon
 }
 
 /**
- * Always `io`, even if the system reports a full disk. After a failed sync the file's content is unknown, and
- * retrying does not help.
+ * Returns the error for a failed sync. Its code is always `io`, even if the system reports a full disk,
+ * because the file's content is then unknown, and retrying does not help.
  */
 function syncError(path: string, cause: Error): DiskError {
   return new DiskError('io', path, `cannot sync ${path}: ${cause.message}`, { cause });
@@ -330,9 +333,10 @@ function diskError(verb: string, path: string, cause: unknown): DiskError {
 }
 
 /**
- * The zeros for one write of `fillWithZeros`. The size is a compromise. Linux may cache a large write as one
- * unit, and ext4 then scans all its blocks on every small write into it: with 1 MiB, later appends to the log
- * took 25% longer. Smaller sizes gain little, and each write costs a trip through the thread pool.
+ * The zeros for one write of `fillWithZeros`. The size is a compromise. Linux may cache the data of a large
+ * write as one unit, and ext4 then scans all blocks of that unit on every small write into it. With writes of
+ * 1 MiB, later appends to the log took 25% longer. Writes below 256 KiB gain little, and each costs a trip
+ * through the thread pool.
  */
 const ZEROS = new Uint8Array(256 * 1024);
 
@@ -409,6 +413,7 @@ const MAX_CACHED_DESCRIPTORS = 8;
 class FileHandles {
   readonly #handles = new Map<string, Handle>();
   #inFlight = 0;
+  /** The callback of `closeAll`, until the last pending operation (`#inFlight`) has finished. */
   #whenIdle: (() => void) | null = null;
   #closing = false;
 
@@ -503,6 +508,7 @@ class FileHandles {
     }
   }
 
+  /** Closes the descriptor if it is idle. Otherwise each pending operation calls this again when it ends. */
   #retire(handle: Handle): void {
     handle.retired = true;
     if (handle.inFlight === 0) fs.closeSync(handle.descriptor);
