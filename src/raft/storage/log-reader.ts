@@ -209,12 +209,11 @@ export class ReusedFileBuffer {
 }
 
 /**
- * One complete batch, as found in a segment. `batch` and `previousBatch` are batch numbers, which increase
- * through the log. `start` and `end` are byte offsets.
+ * One complete batch, as found in a segment. `batch` is its number, which increases through the log. `start`
+ * and `end` are byte offsets.
  */
 export interface FoundBatch {
   readonly batch: number;
-  readonly previousBatch: number;
   readonly records: readonly LogRecord[];
   readonly start: number;
   readonly end: number;
@@ -312,7 +311,7 @@ function readBatch(
     batch = header.batch;
     at += recordBytes(header.length);
     if (header.last) {
-      return { kind: 'batch', batch: { batch, previousBatch, records, start, end: at } };
+      return { kind: 'batch', batch: { batch, records, start, end: at } };
     }
   }
 }
