@@ -333,12 +333,12 @@ export class HistoryFile implements ColdStore {
 
     // Copy the first page from `start` on, and the following ones from their beginning.
     const joined = new Uint8Array(bytes);
-    for (let done = 0, next = page; done < bytes; next += 1) {
+    for (let copiedBytes = 0, next = page; copiedBytes < bytes; next += 1) {
       const view = this.#loadPage(extent, next);
       const from = next === page ? start : 0;
-      const count = Math.min(pageBytes - from, bytes - done);
-      joined.set(new Uint8Array(view.buffer, from, count), done);
-      done += count;
+      const count = Math.min(pageBytes - from, bytes - copiedBytes);
+      joined.set(new Uint8Array(view.buffer, from, count), copiedBytes);
+      copiedBytes += count;
     }
     return { view: viewOf(joined), start: 0 };
   }

@@ -440,14 +440,15 @@ export class EntryReader {
   }
 
   /**
-   * Remembers `end`, the position at which the entries `read` ended. It replaces the cached position at which
-   * they began, so that each follower occupies one place in the cache, and cannot evict the others.
+   * Remembers `end`, the position at which a read of these entries ended. It replaces the cached position at
+   * which that read began, so that each follower occupies one place in the cache, and cannot evict the
+   * others.
    */
-  #advancePosition(read: readonly EntryId[], end: ReadPosition): void {
-    const previous = this.#positions.findIndex(({ nextIndex }) => nextIndex === read[0]?.index);
+  #advancePosition(entries: readonly EntryId[], end: ReadPosition): void {
+    const previous = this.#positions.findIndex(({ nextIndex }) => nextIndex === entries[0]?.index);
     if (previous !== -1) this.#positions.splice(previous, 1);
 
-    this.#positions.push({ nextIndex: (read.at(-1)?.index ?? 0) + 1, end });
+    this.#positions.push({ nextIndex: (entries.at(-1)?.index ?? 0) + 1, end });
     if (this.#positions.length > MAX_CACHED_POSITIONS) this.#positions.shift();
   }
 
