@@ -82,7 +82,10 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     return this.#state.messages.cold;
   }
 
-  /** Statistics about the stored history. Null before version 2 of the rules, which sets `firstLine`. */
+  /**
+   * Statistics about the stored history. Null before version 2 of the rules. That version sets `firstLine`,
+   * the ID of the first message that belongs to a conversation.
+   */
   historyFigures(): HistoryStats | null {
     return this.#state.conversations.firstLine === NO_MESSAGE ? null : historyStats(this.#state);
   }
@@ -124,16 +127,16 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   }
 
   /**
-   * Converts a cluster time to wall-clock time, no earlier than the last message. Returns null if there is no
-   * message. It is only used to report the age of a state.
+   * Converts a cluster time to wall-clock time. The result is never earlier than the newest message, and is
+   * null if no message is stored. It is only used to report the age of a state.
    */
   wallTimeAt(clusterTimeMs: number): number | null {
     const newestMs = this.#newestTimeMs();
     if (newestMs === null) return null;
 
     const { offsetMs } = this.#state.conversations;
-    // Prefer the offset that the nodes reported (0: none yet). Cluster time stops while the cluster is down,
-    // and only that offset includes the gap.
+    // `offsetMs` is wall-clock time minus cluster time, as the nodes reported it; 0: none has yet. Prefer it,
+    // because cluster time stops while the cluster is down, and only this offset includes that gap.
     if (offsetMs !== 0) return Math.max(newestMs, Math.floor(clusterTimeMs + offsetMs));
 
     // Without an offset, start from the last message applied here, and add the cluster time since.
@@ -263,8 +266,9 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     // Throws before anything changes, if this release lacks the version.
     this.#rulesOf(version);
 
-    // Tests can supply their own list of rules, so features are detected by the rules themselves and not by
-    // the version number.
+    // The state must learn which features begin now. Tests can supply their own list of rules, in which a
+    // version number means something else. So a feature counts as active if the list, up to `version`, has
+    // the released rules that introduced it, or later ones.
     const activeRules = new Set(this.#rules.slice(0, version));
     const hasFeaturesOf = (featureVersion: number): boolean =>
       RULES.slice(featureVersion - 1).some((rules) => activeRules.has(rules));
@@ -310,8 +314,8 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   }
 
   /**
-   * An immutable view of the present state. Takes time in proportion to the number of chunks, not to their
-   * content.
+   * An immutable view of the present state. It shares the stored data instead of copying it, so its cost
+   * depends only on the number of blocks in which that data is kept.
    */
   freeze(): FrozenState {
     return this.#state.freeze();
@@ -366,8 +370,8 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   }
 
   /**
-   * The data that a node needs to check a password for this account ID. `serves` is `once` for a one-time
-   * password.
+   * The data that a node needs to check a password for this account ID. `serves` tells how often the password
+   * works: `once` for a one-time password, and otherwise `always`.
    */
   credentialById(id: string): CredentialView | undefined {
     const account = accountWithId(this.#state, id);
@@ -379,8 +383,9 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   }
 
   /**
-   * A summary of a client. Its `floor` is the lowest request number whose reply it may still lack, and `next`
-   * is the first number that it has not used.
+   * A summary of a client. `next` is the first request number that it has not used. That is above all its
+   * stored results, and at least its `floor`, the lowest number whose reply it may still lack. A client that
+   * the cluster has evicted has the special floor `EXPIRED_FLOOR`.
    */
   client(key: ClientKey): ClientView | undefined {
     const client = this.#state.clients.get(key);

@@ -78,7 +78,10 @@ function rejectNewerFields({ extensions }: Command, version: number, decide: Dec
     newerFields.some(({ isUsedBy }) => isUsedBy(body)) ? UNREADABLE : decide(state, ref, request, body);
 }
 
-/** A rule for any kind of sender. The intersection is `never`, so the callers cast. */
+/**
+ * A rule for any kind of sender. No value fits the type of its second argument, the caller, so
+ * `withSenderChecks` passes that argument `as never`.
+ */
 type AnyRule = Rule<'account' & 'anyone' & 'connection' & 'node', unknown>;
 
 /** Wraps a rule so that its refusals do not reveal hidden rooms. */
@@ -90,9 +93,14 @@ const hidePrivateRooms =
   };
 
 /**
- * Wraps a rule in the checks that all commands with its kind of sender share. A node's own command has the
- * connection number 0. The rule's second argument depends on the kind of sender, hence the casts. `withTrim`
- * adds a step of removing old history, if one is due.
+ * Wraps a rule in the checks that all commands with its kind of sender share, and passes it the caller that
+ * this kind expects:
+ * - `node`: a node's own command. It must have the connection number 0.
+ * - `connection`: a connection that opens or closes. Nothing is checked.
+ * - `anyone`: any connection. A client's numbered request is decided only once (`decideRequest`).
+ * - `account`: like `anyone`, but the connection must be logged in, and the rule receives its account.
+ *
+ * For the last two, `withTrim` adds a step of removing old history, if one is due.
  */
 function withSenderChecks({ sender, needsSpaceFor }: Command, rule: AnyRule): Decide {
   switch (sender) {
@@ -155,8 +163,11 @@ export class UnknownRulesError extends Error {
 }
 
 /**
- * Decides a command, if its connection may send one. A client (a connection that sent `hello`) numbers its
- * commands, and each is decided once.
+ * Decides a command, if its connection may send one. That depends on the status of the connection's client:
+ * - `none`: the connection has not sent `hello`, so its commands must have no number.
+ * - `replaced`: the client has moved to another connection.
+ * - `forgotten` or `expired`: the cluster has evicted the client, after or before its `hello`.
+ * - `current`: the client numbers its commands, and each is decided once.
  */
 export function decideRequest(state: ChatState, source: CommandSource, decide: () => Decision): Decision {
   const status = source.connection?.clientStatus.kind ?? 'none';
@@ -204,16 +215,17 @@ function decideOnce(
     );
   }
 
-  // The window of open numbers bounds how many results the state stores for one client.
+  // A client may use only `limit` numbers from its floor on, which bounds the results that are stored for it.
   const limit = state.limits.outstandingPerClient;
   if (number >= client.floor + limit) return changeNothing({ kind: 'too-many-outstanding', limit });
 
   const { result, changes } = decide();
-  // Nothing was decided yet, so the client may use the number again: after another check of the password, or
-  // when there is space.
+  // These two results are not stored, so that the client can retry with the same number. `check-again` makes
+  // the node check the password again, and a full state may have space later.
   if (result.kind === 'check-again' || isFullOfBytes(result)) return changeNothing(result);
 
-  // Storing the result takes memory too, unless the command frees more than that.
+  // Storing the result takes memory, for which a reserve above the byte limit exists. If that is used up too,
+  // only a command that frees space is accepted.
   const full = freesSpace(changes) ? null : refuseIfReserveFull(state);
   if (full !== null) return full;
 
@@ -232,8 +244,8 @@ function decideOnce(
 }
 
 /**
- * Strips the messages from a result before it is stored. The client's record holds them in `held`, under the
- * request number.
+ * Strips the messages from the result of reading a mailbox (`collected`), before that result is stored. The
+ * client's record holds them in `held`, under the request number, where `replayResult` finds them.
  */
 const withoutMessages = (result: ChatResult): ChatResult =>
   result.kind === 'collected' ? { ...result, messages: NO_MAIL } : result;

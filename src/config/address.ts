@@ -67,7 +67,7 @@ export function addressRule(input: unknown, example = 'such as "127.0.0.1:6666" 
   const { text, how } = correctedAddress(input);
   if (parseAddress(text) !== undefined && text !== input) return `${rule}: "${text}", ${how.join(' and ')}`;
 
-  // The pattern recognizes a port that is too large.
+  // The pattern recognizes a port from 60000 on: five digits that begin with 6 to 9, or six digits and more.
   return /.:\d*[6-9]\d{4,}$|.:\d{6,}$/.test(text)
     ? `${rule} with a port of at most 65535`
     : `${rule}, ${example}`;

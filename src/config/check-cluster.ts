@@ -254,6 +254,8 @@ function shorten(value: unknown): string {
 /** The key that was probably meant, ignoring case; undefined if none is close. */
 export function nearestKey(typed: string, known: readonly string[]): string | undefined {
   let nearest: string | undefined;
+  // A key is close within two edits, or one for every three typed letters if that is more. Start one above
+  // that bound, because a candidate must have fewer edits to win.
   let fewestEdits = Math.max(2, Math.floor(typed.length / 3)) + 1;
 
   for (const candidate of known) {

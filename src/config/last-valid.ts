@@ -32,8 +32,8 @@ const SavedSchema = z.object({
   folder: z.string(),
   text: z.string(),
   /**
-   * Pending warnings that the operator edited a setting in the file that the cluster now stores in its log.
-   * They must outlast a restart.
+   * Pending warnings, each about a setting that the operator edited in the file although the cluster now
+   * stores it in its log. They are saved so that they outlast a restart.
    */
   edits: z.array(z.string()).optional(),
 });
@@ -84,8 +84,8 @@ export function lastValidConfig(fault: ConfigError, search: SearchOptions = {}):
   if (config === null) return null;
 
   const dataDirSource = search.dataDir === undefined ? 'file' : 'option';
-  // Settings from `joined.json` get no `fault`, because such a node needs the broken file only to find its
-  // folder.
+  // `fault` is set only if the settings came from the broken file. A node whose settings are in `joined.json`
+  // needs the broken file only to find its folder.
   return { ...config, dataDirSource, ...(config.file === fault.file && { fault: fault.message }) };
 }
 
@@ -95,7 +95,7 @@ export const savedConfig = ({ file, dataDir }: ClusterConfig, node: string): Clu
 
 /**
  * The folder that a node last used with this file, if it is about to start in a new one. That can mean a typo
- * in `dataDir`.
+ * in `dataDir`. The search covers the default data folders, and those next to the new one.
  */
 export function abandonedFolder({ file, dataDir }: ClusterConfig, node: string): string | null {
   if (existsSync(join(dataDir, node))) return null;
@@ -145,6 +145,7 @@ export function readSaved(
 function resolveWithRepeatedKeys(text: string, file: string, search: SearchOptions): ClusterConfig | null {
   try {
     const lastValues = JSON.stringify(parse(text));
+    // The path of `joined.json` is `DATA_DIR/NODE/joined.json`.
     const isJoined = search.dataDir !== undefined && dirname(dirname(file)) === search.dataDir;
     const config = isJoined
       ? resolveJoined(lastValues, file, search.dataDir)

@@ -284,7 +284,7 @@ export function settingsOf({
 }
 
 /**
- * The keys of a node's public addresses, which other nodes pass on to clients. Configuration files hold them.
+ * The keys in a configuration file that hold a node's public addresses, which other nodes pass on to clients.
  */
 export const ADVERTISED = ['publicUrl', 'https', 'clientTls'] as const;
 

@@ -86,7 +86,10 @@ export const validOnly = (values: SharedValues): SharedValues =>
 export const publicUrlIn = (shared: SharedValues, node: string): string | undefined =>
   (shared[`${node}.${PUBLIC_URL}`] ?? shared[PUBLIC_URL]) as string | undefined;
 
-/** Overrides a configuration with the shared settings. `shared` is null while the cluster has none. */
+/**
+ * Overrides a configuration with the shared settings. `shared` is null while the cluster has none. Its values
+ * must already be valid, as `validOnly` returns them, because they are not checked here.
+ */
 export function withShared(config: ClusterConfig, shared: SharedValues | null): ClusterConfig {
   if (shared === null) return config;
 
@@ -136,16 +139,17 @@ export const nonDefaultSharedValues = (config: ClusterConfig): SharedValues =>
   Object.fromEntries(allSharedValues(config).filter(([name, value]) => !isDefault(name, value)));
 
 /**
- * Returns the changes to apply when a backup is restored, so that the file's settings win over the `stored`
- * ones. Null resets a setting. A file with any public URL replaces all stored URLs.
+ * Returns the changes to apply when a backup is restored, so that the file's settings win over the backup's
+ * `stored` ones. A value of null resets a setting. A file with any public URL replaces all stored URLs.
  */
 export function overridesOf(config: ClusterConfig, stored: SharedValues): SharedValues {
   const inFile = nonDefaultSharedValues(config);
   const isUrl = (name: string): boolean => name === PUBLIC_URL || nodeInSettingName(name) !== null;
   const replacedUrls = Object.keys(inFile).some(isUrl) ? Object.keys(stored).filter(isUrl) : [];
 
-  // The keys that a running cluster would ignore are the ones that win in a restore. They include defaults
-  // that the file spells out. All are reset, and `inFile` then sets those with other values.
+  // `inFile` lacks the settings for which the file spells out the default, but those must win too.
+  // `ignoredSettings` lists them along with the others. So reset all that it lists, and let `inFile` then set
+  // those that have another value than the default.
   const namedInFile = ignoredSettings(config, stored).map(({ name }) => name);
   const resets = Object.fromEntries([...replacedUrls, ...namedInFile].map((name) => [name, null]));
   return { ...resets, ...inFile };
@@ -243,7 +247,8 @@ export function settingError(name: string, value: unknown): string | null {
  * spelling.
  */
 function unknownSetting(name: string): string {
-  // The name may lack its group, as in `lineBytes`, so a single word serves as both.
+  // Split a name such as `limits.rooms`. A single word, such as `rooms` or `timings`, may be a key or a
+  // group, so it is tried as both.
   const [group = '', key = group] = name.split('.');
   const isOtherLimit =
     Object.hasOwn(LimitsSchema.shape, key) && group !== 'strangers' && !SHARED_SCHEMAS.has(`limits.${key}`);

@@ -77,8 +77,9 @@ export class Certificate {
   }
 
   /**
-   * A warning if clients may reject the certificate, depending on which authorities they trust. Otherwise
-   * null.
+   * A warning if the chain lacks an issuer that may be a private authority, so that only clients which trust
+   * it accept the certificate. Otherwise null. A chain that is certainly incomplete is reported to the
+   * listener instead.
    */
   get chainWarning(): string | null {
     const { missing } = this.#inUse;
@@ -220,8 +221,9 @@ export function missingIssuer(pem: string): MissingIssuer | null {
     const issuer = others.find((other) => !chain.includes(other) && isIssuedBy(last, other));
     if (issuer === undefined) {
       const isPublic = last.infoAccess?.includes('CA Issuers') === true;
-      // Only a root is missing, which is normal. It is a trusted one, or presumably the private root above an
-      // intermediate authority.
+      // The file lacks the issuer of `last`. That is normal if the issuer is a root, and there are two signs
+      // of that. Either `last` is an intermediate authority that is not public, so its issuer is presumably a
+      // private root. Or the issuer is among the authorities that this machine trusts.
       if ((chain.length > 1 && !isPublic) || hasTrustedIssuer(last)) return null;
       return { name: issuerName(last.issuer), fault: isPublic ? 'certain' : 'possible' };
     }

@@ -80,6 +80,7 @@ export function permissionWarning(file: string): string | null {
   const { mode } = statSync(file);
   // systemd grants access to a credential with an ACL, which shows as group permissions.
   if (dirname(file) === process.env['CREDENTIALS_DIRECTORY']) return null;
+  // 0o077 selects the permissions of the group and of all other users.
   if (process.platform === 'win32' || (mode & 0o077) === 0) return null;
   return `other users of this machine can read the secret in ${file}. Run: chmod 600 ${file}`;
 }

@@ -50,7 +50,8 @@ export const activityRead = defineCommand('activity-read', {
     const id = messageId(Math.min(requested, state.messages.length));
     const readUpTo = only ? marks.readUpTo : messageId(Math.max(marks.readUpTo, id));
 
-    // Only entries above the mark need a record of their own. An ID beyond the last message gets none.
+    // Add the message to `opened`, unless its ID is beyond the last message. Then drop all entries that
+    // `readUpTo` covers, which without `only` includes this one.
     const newlyOpened = id === requested ? [id] : [];
     const opened = [...new Set([...marks.opened, ...newlyOpened])]
       .filter((it) => it > readUpTo)

@@ -27,13 +27,14 @@ function parseCursor(typed: string): number | null {
 }
 
 /**
- * Returns one page of activity entries or threads. With `withThreads`, each line for a program begins with
- * the ID of its thread's first message. In the answer, `end` is the last line for programs, and `words` that
- * for people.
+ * Returns one page of activity entries or threads. `ctx.reader` tells whether a program or a person asked.
+ * With `withThreads`, each line for a program begins with the ID of its thread's first message. The answer
+ * ends with `end` for a program, and with `words` for a person.
  */
 function* listPage(ctx: QueryContext, query: ActivityQuery, withThreads: boolean): Pausing<Answer> {
   const { lines, below } = yield* ctx.views.activity(ctx.account, {
     ...query,
+    // Ends the page early if the request is about to time out.
     isLate: ctx.isLate,
   });
   const isLastPage = below === SCAN_COMPLETE;
@@ -51,7 +52,7 @@ function* listPage(ctx: QueryContext, query: ActivityQuery, withThreads: boolean
 
 /**
  * Lists the account's mentions in its rooms, and new replies in threads that it has written in. With `watch`,
- * a device is pushed later entries.
+ * the node also pushes each later entry to the device.
  */
 export const activity = defineQuery<'activity', { readonly below: number; readonly watch: boolean }>(
   'activity',

@@ -87,7 +87,7 @@ export const administer = defineCommand('administer', {
   slashCommand: null,
   replies: {
     'admin-invite': 'one person can sign up with invitation {subject} within 7 days',
-    // The node puts this in place of the previous reply.
+    // The node sends this instead of `admin-invite` if it emails the invitation.
     'admin-invite-emailed': 'invitation {subject} is on its way by email, and is valid for 7 days',
     'admin-revoke': 'invitation {subject} is revoked',
     'admin-ban': '{subject} is deactivated',
@@ -177,7 +177,7 @@ function runAsAdministrator(
   action: AllowedCommand,
   source: CommandSource,
 ): Decision<never> {
-  // Whatever the command holds, an invitation gets the terms of a user's: one account, within a week.
+  // An administrator's invitation has the same terms as any user's: one account, within a week.
   const command = action.kind === 'invite' ? { ...action, uses: 1, forMs: VALID_MS, inviter: index } : action;
   const { result, changes } = decideOperatorCommand(state, null, { operator: name, command }, source, index);
 

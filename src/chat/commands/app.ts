@@ -23,12 +23,12 @@ import { VERSION_WITH } from '../version-table.ts';
 const APP_PASSWORD_PATTERN = /^[A-Za-z0-9_-]{16,128}$/;
 
 /**
- * Creates an app password, whose value (`code`) the caller chooses. A client can log in with it, but cannot
- * manage the account.
+ * Creates an app password. The caller chooses its value, which the protocol line calls `code`. A client can
+ * log in with it, but cannot manage the account.
  */
 export const app = defineCommand('app', {
   code: 75,
-  /** `key` is a digest of the code. */
+  /** `name` names the program, and `key` is a digest of the password. */
   fields: { name: text, key: digest },
   sender: 'account',
   sinceVersion: VERSION_WITH.loginSettings,

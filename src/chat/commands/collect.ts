@@ -46,9 +46,8 @@ function collectMailbox(
   const collected = { kind: 'collected', id: idOfName(account.name), messages } as const;
 
   if (source.client !== undefined && source.request !== null) {
-    // A request that a client has numbered may be retried on another connection, so the messages stay with
-    // its stored result. `upTo` is then 0. Otherwise it is the sequence number (ordinal) that the last of
-    // them gets on this connection.
+    // A client may retry a numbered request on another connection. So the messages move from the mailbox to
+    // the client's record, where a retry finds them. `upTo` is unused here.
     const { key } = source.client;
     return {
       result: { ...collected, upTo: 0 },
@@ -57,6 +56,8 @@ function collectMailbox(
   }
 
   return {
+    // Otherwise the messages are in flight on this connection, which numbers them consecutively. `upTo` is
+    // the number ("ordinal") that the last of them gets.
     result: { ...collected, upTo: (source.connection?.lastOrdinal ?? 0) + account.mailbox.size },
     changes: [{ kind: 'collectMailbox', account: account.index, at: source.at }],
   };

@@ -31,9 +31,9 @@ const NAME_OPTION = 'name=#';
 const parseRoom = lineReader('create|#room');
 
 /**
- * Creates a room. Its creator is the first member, and owns it. `entry` is who may join, and `shows` is which
- * history new members see: from their `joining`, or `all`. In the log, creating is spelled `found`, with the
- * outcomes `founded` and `founded-as` (with a display name).
+ * Creates a room. Its creator is the first member, and owns it. `entry` is who may join. `shows` is which
+ * history new members see: all of it, or only what follows their `joining`. The log calls the command
+ * `found`, and its outcomes `founded` and, for a room with a display name, `founded-as`.
  */
 export const createRoom = defineCommand('found', {
   code: 10,
@@ -96,7 +96,8 @@ function parseWithDisplayName(
   options: readonly string[],
   nameError: string,
 ): NewRoom | Fault {
-  // A display name only allows other characters and a greater length. A reserved name is still refused.
+  // Unlike a name, a display name may have other characters and be longer, which is what `bad-room-name`
+  // objects to. Any other error, such as a reserved name, still stands.
   const displayName = normalText(typedName.slice(1));
   const isUsable = displayName !== '' && !displayName.includes('~');
   if (!isUsable || refusalIn(nameError)?.reason !== 'bad-room-name') return fault(nameError);

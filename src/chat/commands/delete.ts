@@ -58,9 +58,9 @@ function decideDeletion(
 }
 
 /**
- * Counts the account's messages that are in flight to the requesting connection and count as read: all on a
- * connection without `hello`, and otherwise only those that it fetched with `collect`, because pushed ones
- * need an acknowledgement.
+ * Counts the account's messages that are in flight to the requesting connection and already count as read. On
+ * a connection without `hello`, all of them do. For a client, only those do that it fetched with `collect`,
+ * because it must acknowledge pushed ones.
  */
 function countReadInFlight(source: CommandSource, account: Readonly<Account>): number {
   if (source.connection === undefined || account.outstanding === 0) return 0;

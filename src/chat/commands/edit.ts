@@ -25,11 +25,11 @@ export const edit = defineCommand('edit', {
   decide(state, caller, body) {
     const decision = decideEdit(state, caller, body, seesMessage);
     const [rewritten, ...notifications] = decision.changes;
-    // A refusal has no changes.
+    // The first change replaces the text, and the others announce that. A refusal has no changes.
     if (rewritten === undefined) return decision;
 
-    // Records the edit in the message's metadata. The file stays attached only if the new text still links to
-    // it.
+    // The metadata's `edit` is the ID of the announcing event, which is the next line. A file stays attached
+    // only if the new text still links to it.
     const oldMetadata =
       state.messageMetadata.get(body.message) ?? MessageMetadata.create({ message: body.message });
     const keepsFile = oldMetadata.file !== null && body.text.includes(`/files/${oldMetadata.file.id}/`);

@@ -86,6 +86,7 @@ function deleteAsOperator(
 ): Decision<'deleted'> | null {
   const line = state.messages.line(id);
   if (line === undefined) return null;
+  // `viewer` describes what the caller may read in the message's conversation; null if nothing.
   const viewer = viewerIn(state, null, caller.index, line.conversation);
   const room = viewer?.conversation;
   if (viewer === null || room?.kind !== 'room' || line.sender === caller.index) return null;
@@ -96,6 +97,7 @@ function deleteAsOperator(
   // Another room operator has already deleted it.
   if (line.kind === 'deleted') return refuse('deleted-message', `${id}`);
   if (!isText(line.kind)) return null;
+  // Only the owner may delete the message of another room operator.
   if (isOperatorOf(room, line.sender) && room.owner !== caller.index)
     return refuse('not-the-owner', room.name);
 

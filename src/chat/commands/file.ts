@@ -101,8 +101,9 @@ function withFile(
 }
 
 /**
- * Checks that the account may send these uploads in one message. Returns a refusal, or the changes that the
- * command must add if the message is sent.
+ * Checks that the account may send these uploads in one message. `ticket` says who uploaded them, and when.
+ * Returns a refusal, or the "claim": the changes that record the uploads as sent, so that none is sent twice.
+ * The command must add these if the message is sent.
  */
 export function claimFiles(
   state: ChatState,

@@ -99,8 +99,8 @@ export function helloAs(
   if (person !== null && person.mailedUpTo !== NO_MESSAGE)
     changes.push({ kind: 'setPerson', person: { ...person, mailedUpTo: NO_MESSAGE } });
 
-  // Raise the floor first. That marks the messages in the replies that the client has received as delivered,
-  // so that they do not move with it to this connection.
+  // Raise the floor before the client moves to this connection. The client has received the replies below its
+  // floor, so any mailbox messages in those now count as delivered, and do not move with it.
   changes.push({ kind: 'raiseFloor', client, floor }, { kind: 'moveClient', client, to: source.at });
   return { result: { kind: 'hello' }, changes };
 }

@@ -108,8 +108,8 @@ export const importBatch = defineInternalCommand('bring', {
     /** Set in the last batch of a conversation, and completes its import. */
     opening: optional(roomSetup),
     /**
-     * Appends the lines after native ones. `after` and the result are then the original time of the last
-     * imported line.
+     * Set if the lines are "late", which means that they must follow native ones. They then get the current
+     * time. `after` and the result still hold the original time of the last imported line.
      */
     isLate: added(flag),
     /** The display name for a new room. Ignored if another room has it. */
@@ -136,6 +136,8 @@ export const importBatch = defineInternalCommand('bring', {
     } = batch;
     if (isLate === true) return appendLate(state, origin, batch);
 
+    // `importedMs` is the time of the last imported line, and `lastMs` that of the last line, imported or
+    // native. Events since the import, such as joins, are ignored for `lastMs`, and listed in `eventLines`.
     const existingIndex = state.conversations.findByOrigin(origin);
     const isNew = existingIndex === undefined;
     const { importedMs, lastMs, eventLines } = isNew ? NOT_IMPORTED : importedEnd(state, existingIndex);
@@ -187,12 +189,13 @@ function appendLate(state: ChatState, origin: string, batch: BatchLines): Decisi
   if (conversation === undefined || (conversation.kind === 'room' && isBeingImported(conversation)))
     return batchDecision(state, origin, 0, []);
 
-  // Late lines keep their original time only in `lateMs`, so the import ends at whichever is later.
+  // Find the original time of the last imported line. If that line was late, only the conversation's `lateMs`
+  // has that time.
   const lastMs = Math.max(conversation.lateMs, importedEnd(state, conversation.index).importedMs);
   if (lastMs !== after || lines.length === 0) return batchDecision(state, origin, lastMs, []);
 
   const { historyLines } = conversations.limits;
-  // The imported lines would displace native ones.
+  // Beyond the conversation's limit, its oldest lines are removed, and those might be native ones.
   if (conversations.lines.size(conversation.index) + lines.length > historyLines)
     return changeNothing({ kind: 'full', what: 'messages', limit: historyLines });
 
@@ -229,7 +232,9 @@ function refuseIfNoSpaceToImport(state: ChatState, count: number): Decision<neve
   if (messages + count > limits.storedMessages * HISTORY_SHARE)
     return changeNothing({ kind: 'full', what: 'messages', limit: limits.storedMessages });
 
-  // If the text of history is exempt from the byte limit, its index still counts, and has its own share.
+  // From version 6 on, the text of history is on disk, and does not count against the byte limit
+  // (`exemptBytes`). The rest of history must then fit in `HISTORY_SHARE` of the limit. Everything that
+  // counts (`limitedBytes`), which includes the index of history, must also fit in `IMPORT_SHARE`.
   const isIndexFull = state.exemptBytes > 0 && state.limitedBytes > limits.stateBytes * IMPORT_SHARE;
   if (bytes - state.exemptBytes > limits.stateBytes * HISTORY_SHARE || isIndexFull)
     return changeNothing({ kind: 'full', what: 'bytes', limit: limits.stateBytes });
@@ -334,8 +339,8 @@ function announceRename(state: ChatState, conversationSpec: ConversationSpec): r
 const ANNOUNCER_NAME = 'an operator';
 
 /**
- * Converts the lines to their stored form. Stops at the first line in the future. Drops files that do not fit
- * in the free space.
+ * Converts the lines to their stored form, with absolute times. Each is at least a millisecond after the
+ * previous one. Stops at the first line in the future. Drops files that do not fit in the free space.
  */
 function toStoredLines(
   state: ChatState,
@@ -403,8 +408,9 @@ function completeRoom(
   const owner = newMembers[0]?.[0];
   if (owner === undefined) return [];
 
-  // The members join as of the last imported line. If the room hides earlier history from new members, the
-  // first members need an exception to read what was imported.
+  // The members join as of the last imported line. This command gives its `lineCount` lines the IDs from
+  // `nextMessage` on, and no ID is below 1. If the room hides earlier history from new members, the first
+  // members need an exception (`readsFrom`) to read what was imported.
   const lastMessage = messageId(Math.max(1, state.nextMessage + lineCount - 1));
   const readsFrom = wasCompleted || settings.shows === 'all' ? NO_EXCEPTION : FIRST_MESSAGE;
   const freePlaces = Math.max(0, state.conversations.limits.roomMembers - (room?.members ?? 0));

@@ -43,7 +43,7 @@ export const importPeople = defineInternalCommand('bring-people', {
   decide(state, _node, { operator, from: exportName, people: users }) {
     const { accounts, people, limits } = state;
     const importedOrigins = new Set(Array.from(people.persons.values(), ({ origin }) => origin));
-    // The rule only reads the state, so it tracks the accounts that this batch creates itself.
+    // The state does not show the accounts of this batch until the rule has returned, so track them here.
     const newNameKeys = new Set<string>();
     let createdCount = 0;
     let linkedCount = 0;

@@ -84,7 +84,8 @@ function invitationBy(
   inviter: AccountIndex,
   previous: RoomMembership | undefined,
 ): RoomMembership {
-  // A ban of the inviter voids the invitation. Once that ban is lifted, only this count still shows it.
+  // A ban of the inviter voids the invitation for good. So the invitation stores how many bans of the inviter
+  // have been lifted so far. A higher count later reveals a ban in between.
   const { liftedBans } = state.people.personOf(inviter);
   // A user who had been removed becomes `barred` again if the invitation is withdrawn.
   const wasBarred = previous?.kind === 'invited' ? previous.wasBarred : previous?.kind === 'barred';

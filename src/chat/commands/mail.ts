@@ -19,8 +19,8 @@ import { operatorResult } from '../state/result.ts';
 import { VERSION_WITH } from '../version-table.ts';
 
 /**
- * Removes the account's email address. For a new address, the node emails a confirmation link instead (see
- * `setMail`).
+ * Removes the account's email address. Only `mail|`, without an address, becomes this command. For a line
+ * with an address, the node emails a confirmation link instead (see `setMail`).
  */
 export const mail = defineCommand('mail', {
   code: 78,
@@ -92,7 +92,7 @@ export const setMail = defineInternalCommand('set-mail', {
 
 /**
  * Records that missed messages up to `upTo` were emailed, which prevents a second email. An `upTo` of 0
- * unsubscribes. The result is `noted` if nothing changes.
+ * (`NO_MESSAGE`) instead unsubscribes the user from such emails. The result is `noted` if nothing changes.
  */
 export const mailed = defineInternalCommand('mailed', {
   code: 80,

@@ -42,7 +42,8 @@ export const picture = defineCommand('picture', {
     const claim = spendTicket(state, caller.index, [file], ticket);
     if (isRefusal(claim)) return claim;
 
-    // Pictures are never deleted to free space, so each one is counted at the maximum size.
+    // Pictures are never deleted to free space. So there may be only as many as would fit in the space for
+    // all files (`inAll`) if each had the maximum size.
     const maxPictures = Math.floor(fileLimits(state).inAll / MAX_BYTES);
     if (current === undefined && state.pictures.size >= maxPictures)
       return refuse('too-many-pictures', '', maxPictures);

@@ -55,7 +55,8 @@ export const post = defineInternalCommand('post', {
     if (isRefusal(poster)) return poster;
     const { hook, bot, room } = poster;
 
-    // The webhook's rate limit. Null means that it is exceeded.
+    // The rate limit allows a burst of `MAX_BURST` posts, and then one a second. `busyUntilMs` is its state
+    // after this post, which is stored in the webhook. It is null if this post exceeds the limit.
     const busyUntilMs = busyAfterPost(hook, state.atMs);
     if (busyUntilMs === null) return refuse('hook-busy', '', MAX_BURST);
     const full = refuseIfNoSpaceForLine(state);
@@ -72,7 +73,8 @@ export const post = defineInternalCommand('post', {
     const claim = files.length === 0 ? [] : claimFiles(state, bot.index, files, ticket);
     if (isRefusal(claim)) return claim;
 
-    // A post with files is stored as one such line for each file, with the text of its part.
+    // Build the line. `about` is the message that it replies to, and `FLAG.thread` shows it only in that
+    // thread. A post with files gets one copy of this line for each file, with the text of its part.
     const about = thread?.message ?? NOT_A_REPLY;
     const flags = thread?.isBroadcast === false ? FLAG.thread : 0;
     const notice = {

@@ -19,16 +19,19 @@ interface ProfileUpdate {
   readonly words: string;
 }
 
-/** When notification pauses were added, and the error that older versions return for them. */
+/** Notification pauses: the version that added them, and the usage error of the versions before it. */
 const PAUSE_EXTENSION = {
   sinceVersion: VERSION_WITH.doNotDisturb,
   ifUnsupported:
     'profile takes name, status, away or bot, as in profile|name|Anna Müller; profile|name| clears it',
 };
 
+/**
+ * The error for an unknown part. It is a released text, so it omits `until` and `hours`, which came later.
+ */
 const USAGE =
   'profile takes name, status, away, bot or quiet, as in profile|name|Anna Müller; profile|name| clears it';
-/** When status expiry and quiet hours were added, and the error that older versions return for them. */
+/** Status expiry and quiet hours. The version before them replies as it does to any unknown part. */
 const SCHEDULE_EXTENSION = { sinceVersion: VERSION_WITH.quietHours, ifUnsupported: USAGE };
 
 /**

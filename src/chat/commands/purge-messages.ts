@@ -1,7 +1,10 @@
 /*
  * Lets an operator purge (remove) the messages of one account, such as a spammer, or all messages from before
- * a day. A large purge takes several commands. A message's treatment depends on its delivery: see
- * `ByDelivery`.
+ * a day. A large purge takes several commands.
+ *
+ * How a message is removed depends on how far its delivery has got. An `unread` one is dropped from its
+ * mailbox, and a `received` one from the history. One that is `inFlight` to a connection only loses its text
+ * for now.
  */
 
 import { changeNothing, defineInternalCommand } from '../rules/command.ts';
@@ -30,10 +33,10 @@ const purgedRange = group('purgedRange', {
 });
 
 /**
- * Removes one batch of the messages. A node selects them from its own replica, so messages that are gone or
- * belong to another account are skipped. `ended` lists the conversations whose purge this command completes.
- * If a user may have seen the messages, such a conversation gets a "clearing line", which reports the purge.
- * The log calls the command `unsay`.
+ * Removes one batch of an account's messages. A node selects them from its own replica, which may be out of
+ * date, so messages that are gone or belong to another account are skipped. `ended` lists the conversations
+ * whose purge this command completes. If a user may have seen the messages, such a conversation gets a
+ * "clearing line", which reports the purge. The log calls the command `unsay`.
  */
 export const purgeMessages = defineInternalCommand('unsay', {
   code: 70,

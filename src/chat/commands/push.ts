@@ -40,7 +40,7 @@ export const push = defineCommand('push', {
     const full = existing === undefined ? refuseIfFull(state) : null;
     if (full !== null) return full;
 
-    // Drops the account's oldest subscriptions to stay within the limit.
+    // Drops the account's oldest other subscriptions, so that the rest and this one are within the limit.
     const others = state.subscriptionsOf
       .of(index)
       .filter((it) => it.address !== address)

@@ -1,7 +1,8 @@
 /*
- * The command `rank`, which sets a user's role in a room. A membership stores the rank `operator` or
- * `member`, and the flag `speaks` for a speaker, who may post where otherwise only operators can. `banned`
- * bans the user, and `none` removes a ban or an invitation.
+ * The command `rank`, which sets a user's role in a room. It accepts five words:
+ * - `operator` and `member` are the two ranks that a membership stores.
+ * - `speaker` sets the flag `speaks`, with which a member may post where otherwise only operators can.
+ * - `banned` bans the user, and `none` removes a ban or an invitation.
  */
 
 import { defineCommand, done, isRefusal, refuse, type Decision } from '../rules/command.ts';
@@ -110,7 +111,10 @@ export const rank = defineCommand('rank', {
 type ReadonlyAccount = Readonly<Account>;
 type MemberRank = Extract<RequestedRank, 'operator' | 'speaker' | 'member'>;
 
-/** Returns the refusal if the account may not give this rank in the room, or null. */
+/**
+ * Returns the refusal if `account` may not give this rank in the room, or null. `membership` is that of the
+ * user who would get the rank.
+ */
 type RankCheck = (
   room: Readonly<Room>,
   account: ReadonlyAccount['index'],
@@ -183,7 +187,8 @@ function setRank(
   const { name } = target;
   const changes: Change[] = [];
   if (rank !== membership.rank || speaks !== membership.speaks) {
-    // If both change, the announcement names only the new rank.
+    // The event `voiced` announces a new speaker, and `silenced` a former one. If the rank changes too, the
+    // announcement names only the new rank.
     const speakerEvent = speaks ? 'voiced' : 'silenced';
     const eventKind = rank === membership.rank ? speakerEvent : (`made-${rank}` as const);
     changes.push(

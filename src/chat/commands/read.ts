@@ -22,8 +22,9 @@ export const read = defineCommand('read', {
     conversation: text,
     message,
     /**
-     * Whether the user has opened the conversation. If not, the device may only be repeating a mark from
-     * before an `unread`.
+     * Set if the user has opened the conversation. The command then also ends the effect of an earlier
+     * `unread`. Without it, that happens only if the read mark advances, because the device may merely be
+     * repeating a mark from before the `unread`.
      */
     seen: addedWithDefault(false, flag),
   },
@@ -34,8 +35,9 @@ export const read = defineCommand('read', {
     if (typeof target === 'string') return refuse(target, conversation);
 
     const last = state.conversations.lines.of(target.index).last ?? messageId(NO_MESSAGE);
+    // The mark is in the caller's side of a direct conversation (a `pair`), or in their membership of a room.
     const mark = target.kind === 'pair' ? sideOf(target, caller.index) : memberOf(target, caller.index);
-    // The read mark never goes back.
+    // The read mark never goes back, nor beyond the conversation's last line.
     const upTo = messageId(Math.max(mark?.readUpTo ?? NO_MESSAGE, Math.min(id, last)));
 
     return done('read', { subject: conversation, id: upTo }, [
@@ -49,7 +51,8 @@ export const read = defineCommand('read', {
     ifUnsupported: (typed) => ({ ...typed, seen: false }),
   },
 
-  // The line that clients send. `17` stands for a message ID, and `with` stands for a room or a user.
+  // The line that clients send. `17` stands for a message ID, and `with` for a room or a user. An optional
+  // third argument sets `seen`, as in `read|#lobby|17|seen`.
   syntax: 'read|with|17',
   parse(rest) {
     const parsed = parseReadLine(rest);

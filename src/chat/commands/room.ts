@@ -1,11 +1,11 @@
 /*
  * The command `room|#room|setting|value`, and the rule for each setting. A change is announced by an event
- * line in the room. Each rule passes that line's `eventText` to `applySetting`, or `ALREADY_SET`, in which
- * case nothing is changed or announced. Some settings were added by later versions of the rules. Such an
- * "extension" names that version, and the error with which a cluster on an older version replies.
+ * line in the room. Each rule passes the text of that line to `applySetting`. If the setting already has the
+ * value, it passes `ALREADY_SET` instead, and nothing is changed or announced.
  *
- * Two settings affect who may read old messages. `opensFrom` is the first message that new members may read,
- * and the change `preserveReadAccess` lets current members keep what they can read now.
+ * The settings `entry` and `shows` affect who may read old messages. Their rules set the room's `opensFrom`,
+ * the first message that new members may read. They may also add the change `preserveReadAccess`, which lets
+ * current members keep what they can read now.
  */
 
 import { NO_MESSAGE } from '../ids.ts';
@@ -35,15 +35,24 @@ type RoomOutcome =
   | `writes-${(typeof WRITERS)[number]}`
   | `topics-${(typeof TOPIC_SETTERS)[number]}`;
 
-/** When the settings `writes` and `topics` were added, and the error that older versions return for them. */
+/**
+ * The settings `writes` and `topics` are an "extension": a later version of the rules added them. A cluster
+ * on an older version replies to them, and to any unknown setting, with `ifUnsupported`.
+ */
 const POSTING_EXTENSION = {
   sinceVersion: VERSION_WITH.postingRights,
   ifUnsupported: 'room changes name, entry or shows, as in room|#room|name|#new, room|#room|entry|invited',
 };
 
+/**
+ * The error for an unknown setting, since `POSTING_EXTENSION`. It is a released text, so it omits `display`,
+ * which came later.
+ */
 const USAGE =
   'room changes name, entry, shows, writes or topics, as in room|#room|name|#new, room|#room|writes|operators';
-/** When the setting `display` was added, and the error that older versions return for it. */
+/**
+ * The setting `display` is a second extension. Before it, `display` gets the error for an unknown setting.
+ */
 const DISPLAY_EXTENSION = { sinceVersion: VERSION_WITH.roomDisplayNames, ifUnsupported: USAGE };
 
 /** Stands in for the text of the announcement if the setting already has the value. */
@@ -101,6 +110,7 @@ export const room = defineCommand('room', {
       isUsedBy: ({ setting }) => setting === 'writes' || setting === 'topics',
       helpRow: {
         line: 'room|#room|writes|nobody',
+        // That is, `nobody` archives the room, and `operators` lets only operators and speakers write.
         help: 'archive a room; with operators, only they write, and those of rank|#room|name|speaker',
       },
     },
@@ -121,6 +131,7 @@ export const room = defineCommand('room', {
     if (setting === undefined) return fault(USAGE, POSTING_EXTENSION);
 
     if (setting === 'display') {
+      // The display name is the whole rest of the line, without a leading `#`.
       const displayName = normalText(rest?.split('|').slice(2).join('|').trim().replace(/^#/, '') ?? '');
       const displayNameError = displayNameFault(displayName);
       return displayNameError === null
@@ -194,6 +205,7 @@ interface ParsedRequest {
 function valueError(setting: Exclude<Setting, 'display'>, to: string): string | null {
   switch (setting) {
     case 'name':
+      // `nameFault` words its error for an account's name, so reword it for a room.
       return nameFault(to.slice(1))?.replace('a name is', 'the name of a room is # and') ?? null;
     case 'entry':
       return ['open', 'invited'].includes(to)

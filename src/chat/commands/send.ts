@@ -76,8 +76,8 @@ export const send = defineCommand('send', {
 });
 
 /**
- * Sends to a user or a room. The clock of the sender's node is updated first, so that it already affects this
- * line's time.
+ * Sends to a user or a room. If the command changes the clock offset of the sender's node, this line's time
+ * must already reflect that. The state still has the old offset, so the cluster's new one is computed here.
  */
 function sendToUserOrRoom(
   state: ChatState,
@@ -128,8 +128,9 @@ function sendToUser(
 }
 
 /**
- * Sends a direct message. `replyTarget` is the message that it replies to. The result's `state` is `pushed`
- * if the recipient is online, and `kept` if the message waits in their mailbox.
+ * Sends a direct message. `replyTarget` is the message that it replies to, and `offsetMs` converts cluster
+ * time to the message's wall-clock time. The result's `state` is `pushed` if the recipient is online, and
+ * `kept` if the message waits in their mailbox.
  */
 export function sendDirect(
   state: ChatState,
@@ -143,13 +144,15 @@ export function sendDirect(
   if (botRefusal !== null) return botRefusal;
   if (isBlocked(state, recipient.index, sender.index)) return refuse('blocked-by', recipient.name);
 
+  // Messages in flight to the recipient (`outstanding`) take space in the mailbox too.
   const { mailboxMessages } = state.limits;
   if (recipient.mailbox.size + recipient.outstanding >= mailboxMessages)
     return changeNothing({ kind: 'mailbox-full', recipient: recipient.name, limit: mailboxMessages });
   const full = refuseIfNoSpaceForLine(state);
   if (full !== null) return full;
 
-  // `pushTo` is the connection of the recipient's one session. Their devices can be online without it.
+  // `pushTo` is the connection of the recipient's session, their one login that is not a device. They are
+  // also online if only a device of theirs is.
   const pushTo = onlineConnection(state, recipient)?.ref ?? null;
   const isOnline =
     pushTo !== null || (recipient.devices.length > 0 && state.presence.online.has(recipient.index));

@@ -47,9 +47,9 @@ interface VerifiedIdentity {
 }
 
 /**
- * Logs in to the account that is linked to the identity. Otherwise it links the identity to the caller's
- * account, or to the one with its email address, or creates an account. The field `company` is the identity:
- * a digest of the user's ID at the provider.
+ * Logs in to the account that is linked to the identity. An identity that is not linked yet is linked to the
+ * caller's account if they are logged in, else to the account with its email address, else to a new account.
+ * The field `company` is the identity: a digest of the user's ID at the provider.
  */
 export const ssoLogin = defineCommand('vouch', {
   code: 77,
@@ -134,7 +134,8 @@ function logInAs(
   // Anybody could log in to an account without a password, so its other logins end.
   const hadNoPassword = passwordHash === null;
   const changes: Change[] = hadNoPassword ? [...endLogins(account, 'password', source)] : [];
-  // Disables password logins if the account had no password, or only a one-time password.
+  // Disables password logins if the account had no password, or only a one-time password. Unlike null, which
+  // needs no password, `NO_PASSWORD` is a hash that no password matches.
   if (hadNoPassword || person.oneTimePasswordUntilMs !== null)
     changes.push({ kind: 'setPassword', account: index, passwordHash: NO_PASSWORD });
 
@@ -154,7 +155,7 @@ function logInAs(
   return { result: { kind: 'logged-in', name }, changes };
 }
 
-/** Creates an account without a password for a new identity, and logs in. */
+/** Creates an account for a new identity, and logs in. No password opens that account. */
 function createForIdentity(
   state: ChatState,
   source: CommandSource,

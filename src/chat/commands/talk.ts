@@ -110,6 +110,10 @@ function findGroup(
   return room?.kind === 'room' ? room : null;
 }
 
+/**
+ * Creates a group conversation. `people` are all its users, and `participants` their account indexes in
+ * ascending order. Only `toAdd`, those who do not block the caller, become members now.
+ */
 function createGroup(
   state: ChatState,
   caller: ReadonlyAccount,
@@ -127,6 +131,7 @@ function createGroup(
   );
   const { result, changes } = addMembers(state, index, name, NO_LINE_MS, toAdd);
 
+  // The account index 0 means that it has no owner.
   const ownership = { owner: accountIndex(0), groupAccounts: participants, createdBy: caller.index };
   const room = { name, entry: 'invited', shows: 'all', ...ownership } as const;
   return { result, changes: [{ kind: 'addRoom', room }, ...changes] };

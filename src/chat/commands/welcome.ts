@@ -23,7 +23,8 @@ export const welcome = defineCommand('welcome', {
   decide(state, caller) {
     const names = state.people.personOf(caller.index).isBot ? [] : welcomeRooms(state);
 
-    // The rule only reads the state, so it counts the rooms that it has joined and created itself.
+    // The state does not show the rooms that this command joins and creates until the rule has returned, so
+    // count them here.
     const joinedNames: string[] = [];
     let createdCount = 0;
     const changes: Change[] = [];

@@ -1,7 +1,11 @@
 /*
  * The operator commands for single sign-on (`login`, `require-sso`), the mail server (`mail`), and the email
- * address of an account (`address`). `login` and `mail` take a URL, `off`, or `on`. With `on` the URL field
- * stays empty, and `switchService` reuses the stored settings, or returns null if there are none.
+ * address of an account (`address`).
+ *
+ * The first argument of `login` and `mail` is a URL, `off` or `on`. `toFields` splits it into two fields: a
+ * switch, which is `off` or `on`, and the URL, which is empty unless one was given. `switchService` returns
+ * the changes that store these. For `on` without a URL it reuses the stored settings, or returns null if
+ * there are none.
  */
 
 import { NO_MESSAGE } from '../ids.ts';
@@ -24,6 +28,7 @@ import { VERSION_WITH } from '../version-table.ts';
 const STATES = ['on', 'off'] as const;
 /** An https URL without credentials, query or fragment. */
 const ISSUER = /^https:\/\/[^\s/?#@]+(?:\/[^\s?#]*)?$/;
+/** The slashes at the end of a URL. The lookbehind keeps the match linear. */
 const END_SLASHES = /(?<!\/)\/+$/;
 const MAX_DAYS = 365;
 /** Which email addresses from the provider are accepted: only `verified` ones, or all (`trusted`). */
@@ -51,8 +56,9 @@ function redirectAdvice(pages: readonly string[]): string {
 }
 
 /**
- * Turns single sign-on on or off. `client` is the client ID, and `only` a claim that users must have. The
- * client secret is stored in the replicated state, like the secrets for push notifications.
+ * Turns single sign-on on or off. `login` is the switch, `issuer` the provider's URL, and `client` the client
+ * ID. `only` is a claim that users must have, and `mail` says which of the provider's email addresses are
+ * accepted. The client secret is stored in the replicated state, like the secrets for push notifications.
  */
 export const login = defineOperatorCommand('login', {
   sinceVersion: VERSION_WITH.loginSettings,

@@ -132,8 +132,9 @@ interface OperatorCommandSpec<F extends Codecs, Path extends string, Params exte
    */
   readonly usage: string;
   /**
-   * The help texts of the additional verbs `on` and `off`, which pass themselves as the first argument. They
-   * have the command's options only if `usage` has no verb.
+   * Adds the verbs `on` and `off`, with these help texts. Each runs the command with its own word as the
+   * first argument, so `sso off` is like `sso setup off`. They have the command's options only if `usage` has
+   * no verb.
    */
   readonly switches?: { readonly on: string; readonly off: string };
   /** The help text on the command line. */
@@ -226,6 +227,7 @@ export const withAccount =
   (state: ChatState, command: Body, source: CommandSource): OperatorOutcome | Decision<never> => {
     const account = findAccount(state, command.name);
     if (account === undefined) return refuse('no-person', command.name);
+    // A refusal keeps its `result`, by which the caller recognizes it. The added `subject` is then ignored.
     return { subject: account.name, ...decide(state, account, command, source) };
   };
 
@@ -246,6 +248,7 @@ export const webhookReminder = (
     ? ''
     : `\n${subject} knows the URLs of webhooks that still work. Change each URL, then update the programs that use it:` +
       // One command changes the URL for all rooms of a webhook.
+      // The map keeps one entry for each name.
       [...new Map(webhooks.map((it) => [it.name, it])).values()]
         .map(({ room, name }) => `\n  npx --no conclave webhooks create ${room.slice(1)} ${name}`)
         .join('');

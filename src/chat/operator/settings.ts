@@ -17,8 +17,8 @@ import { VERSION_WITH } from '../version-table.ts';
 const MAX_NOTE_LENGTH = 500;
 
 /**
- * The change that stores a shared setting, or deletes it if `value` is null. `SHARED` is the prefix of their
- * names among all settings.
+ * The change that stores a shared setting, or deletes it if `value` is null. The state keeps shared settings
+ * among its other settings, under names with the prefix `SHARED`.
  */
 export const sharedSettingChange = ({
   name,

@@ -74,13 +74,15 @@ function collectUnreadSent(
     for (const id of ids) {
       scanBelowId = id;
       scanned += 1;
-      // Messages before `countedFrom` are not in that count. Stop there, because `remaining` never reaches 0
-      // if counted messages have been removed since.
+      // The state has counted undelivered messages only since the message `countedFrom`, so `remaining`
+      // covers none before it. Stop there, because `remaining` never reaches 0 if counted messages have been
+      // removed since.
       if (id < people.countedFrom) return scanned;
 
       if (!messages.isWaiting(id)) continue;
-      // A message in the recipient's mailbox is from this sender, which saves reading it. Other messages are
-      // read only if the recipient has some in flight.
+      // The message is undelivered, but may be from either side. If it is in the recipient's mailbox, it is
+      // from `sender`. Otherwise it can be so only if the recipient has messages in flight (`outstanding`),
+      // and only then is it worth reading its header.
       const isInMailbox = recipient.mailbox.has(id);
       const isFromSender =
         isInMailbox || (recipient.outstanding !== 0 && messages.lineHead(id)?.sender === sender);

@@ -11,7 +11,7 @@ const NEWLINE = 10;
 const CARRIAGE_RETURN = 13;
 /**
  * How much of an unreadable line is returned as its `head`. That is enough for the request's tag, such as
- * `#7|`, which the error reply repeats.
+ * `#7|`, which the error reply repeats: the `#`, up to 64 characters, and the `|`.
  */
 const HEAD_BYTES = 66;
 
@@ -51,8 +51,8 @@ export class LineFramer {
   #asciiLines = '';
   #asciiOffset = 0;
   /**
-   * How many unread bytes remain of a chunk that failed the ASCII fast path. Its lines are decoded one by
-   * one.
+   * How many unread bytes remain of a chunk that is not all ASCII. Until they are used up, its lines are
+   * decoded one by one, and the fast path (`#decodeAsciiLines`) is not tried again.
    */
   #nonAsciiBytes = 0;
   #framing: Framing;
@@ -119,9 +119,11 @@ export class LineFramer {
   next(nowMs: number, silentUntilMs: number): FramedLine | null {
     if (this.#asciiOffset < this.#asciiLines.length) return this.#nextAsciiLine();
 
-    // Take one line from the buffered chunks. The first newline shows that the client frames its commands.
+    // Take one line from the buffered chunks. `#splitter.chunk` is the unread part of the oldest one.
     for (let chunk = this.#splitter.chunk; chunk !== undefined; chunk = this.#splitter.chunk) {
       if (this.#decodeAsciiLines(chunk)) return this.#nextAsciiLine();
+      // The slow path reads up to and including the next newline, or else the whole chunk. Those bytes are
+      // deducted from `#nonAsciiBytes`. A newline also shows that the client frames its commands.
       const newline = chunk.indexOf(NEWLINE);
       if (newline !== -1) this.#framing = 'framed';
       this.#nonAsciiBytes = newline === -1 ? 0 : Math.max(0, this.#nonAsciiBytes - newline - 1);

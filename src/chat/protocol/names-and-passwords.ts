@@ -39,8 +39,8 @@ const RESERVED_PARTS: ReadonlySet<string> = new Set(
 );
 
 /**
- * Treats `i` and `l` as one letter. That is safe for the reserved words, because no other name resembles
- * them.
+ * Treats `i` and `l` as one letter, because a capital I looks like an l. That is safe for the reserved words,
+ * because no ordinary name differs from one of them only in these letters.
  */
 function mergeIAndL(word: string): string {
   return word.replaceAll('i', 'l');

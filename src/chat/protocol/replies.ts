@@ -218,7 +218,8 @@ export function conversationReply(result: Done | Refused): Reply {
   const { action: outcome, subject, name, id, wallTimeMs } = result;
   const addedLine = id !== NO_MESSAGE && wallTimeMs !== 0;
   const sent = addedLine ? ({ id, wallTimeMs, state: 'said' } as const) : null;
-  // The stored outcomes `talking` and `founded-as` report the name of a group conversation or of a new room.
+  // Two outcomes report a name that the cluster chose: `talking` that of a group conversation, and
+  // `founded-as` that of a new room with a display name. The others report their new line, if any.
   return {
     code: 'ok',
     before: NO_LINES,
@@ -281,8 +282,8 @@ export const formatReply = (tag: string | null, reply: Reply): string => {
 const taggedLine = (tag: string, code: ReplyCode | '+', text: string): string => `#${tag}|${code}|${text}\n`;
 
 /**
- * Formats the reply to an untagged `hello` or `queue` as a notice, a line that begins with `!`, because a
- * program reads the connection.
+ * Formats the reply to an untagged `hello` or `queue` as a notice, a line that begins with `!`. Only programs
+ * send these requests, and they need the reply's code, which an untagged reply lacks.
  */
 export const formatAsNotice = (name: 'hello' | 'queue', { code, text }: Reply): string =>
   `!${name}|${code}|${text}\n`;

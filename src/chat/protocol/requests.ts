@@ -136,6 +136,7 @@ export const parseLine = (rawLine: string, limits: ParseLimits): ParsedLine => {
     return { tag: null, command: line, request };
   }
 
+  // Skip the tag, with the `#` before it and the `|` after it.
   const command = line.slice(tag.length + 2);
   return { tag, command, request: parseCommand(command, limits) };
 };

@@ -72,8 +72,9 @@ export interface CommandExtension<Body> {
   /** Whether a command uses them, in the log or as it was typed. */
   readonly isUsedBy: (body: Body) => boolean;
   /**
-   * How a node handles such a command before that version, matching older nodes. It either refuses with this
-   * text, or strips the additions.
+   * What a node does with such a command before that version, so that it behaves like an older node. A text
+   * is the error with which it refuses. A function returns either such a text, or the command without the
+   * additions.
    */
   readonly ifUnsupported: string | ((typed: Body) => Body | string);
   /** A row of `help` that describes the addition. */
@@ -106,7 +107,10 @@ interface ProtocolSpec<Typed, Action extends string> {
   readonly slashCommand: SlashCommands;
   /** The reply templates, by action. They may contain `{subject}`, `{name}` and `{id}`. */
   readonly replies?: Readonly<Record<Action, string>>;
-  /** Set to `account` if the command concerns the account or the connection, and not conversations. */
+  /**
+   * Set to `account` if the command concerns the account or the connection. By default, a command concerns
+   * conversations.
+   */
   readonly scope?: 'account';
   /**
    * The command waits until all earlier commands of its connection are answered, either always or only if the

@@ -1,6 +1,10 @@
 /*
  * The rules that create and delete webhooks, for users and for operators of the cluster. A webhook posts
- * through one bot account, which is a member of each of its rooms.
+ * through one bot account, which is a member of each of its rooms. Its URL contains a secret code, of which
+ * the state keeps only a digest, the `key`.
+ *
+ * The webhook's own record names its first room. Each further room has a `HookRoom` record, and
+ * `state.hookRoomsOf` lists those by bot.
  */
 
 import type { AccountIndex } from '../ids.ts';
@@ -49,8 +53,8 @@ interface FoundHook {
 }
 
 /**
- * Creates a webhook, or gives an existing one a new code, which invalidates the old one. The name and code of
- * a webhook in another room add this room to it.
+ * Creates a webhook, or gives an existing one a new code, which invalidates the old one. If the request has
+ * both the name and the code of a webhook in another room, that webhook gains this room instead.
  */
 export function makeHook(
   state: ChatState,
@@ -63,7 +67,8 @@ export function makeHook(
   // A group conversation (a `talk`) has a fixed list of members, so no bot can join it.
   if (room.groupAccounts !== null) return refuse('talk-stays', room.name);
 
-  // A name belongs to one webhook in the whole cluster, which may serve only other rooms so far.
+  // A name belongs to one webhook in the whole cluster. `named` is that webhook, whichever rooms it serves,
+  // and `inThisRoom` is the same one if it serves this room.
   const named = findHook(state, name);
   const inThisRoom = named !== null && servesRoom(state, named.hook, room.index) ? named : null;
 
@@ -123,7 +128,10 @@ function replaceCode(
   ]);
 }
 
-/** The fields of a webhook that hold its code, and record who chose that and when. */
+/**
+ * The fields of a webhook that hold its code, and record who chose that and when. `maker` is the account
+ * index of that creator, and `by` their name.
+ */
 const codeFields = (
   state: ChatState,
   caller: HookActor,

@@ -20,8 +20,8 @@ import { VERSION_WITH } from '../version-table.ts';
 const RESERVE = 1 / 8;
 
 /**
- * The fraction by which the state may exceed a limit while it has history, because storing something new then
- * removes old history.
+ * The fraction by which the state may exceed a limit while it has history, which is the lines that no
+ * recipient is waiting for. Storing something new then removes old history, so the excess does not last.
  */
 const HISTORY_OVERSHOOT = 1 / 16;
 
@@ -67,10 +67,12 @@ const byteLimitRefusal = ({ limits }: ChatState): Decision<never> =>
   changeNothing({ kind: 'full', what: 'bytes', limit: limits.stateBytes });
 
 /**
- * Factors for the quota that one account may take of a shared resource (see `quota`). The quota falls with
- * the square of what is left, so something always remains for others. After a hundred accounts have taken all
- * they can, about one hundredth is left. One account alone may fill half of a mailbox and a sixth of the
- * message store, and own a sixth of all rooms.
+ * The factors of an account's quota of a shared resource, which is `factor * left² / limit`. The quota falls
+ * with the square of what is left, so something always remains for others. After a hundred accounts have
+ * taken all they can, about one hundredth is left.
+ *
+ * An account that is alone stops when its share `x` equals `factor * (1 - x)²`. With the factor 2, that is
+ * half of a mailbox. With 1/4, it is about a sixth of the message store, or of all rooms.
  */
 const MAILBOX_FACTOR = 2;
 const STORE_FACTOR = 1 / 4;
@@ -146,9 +148,11 @@ export function checkRoomQuota(
 export const GROUPS_PER_ROOM = 10;
 
 /**
- * The refusal if the account may not create another group conversation; null if it may. Only those that it
- * created count, not those that others added it to. They still count after it has left them, or it could use
- * up the cluster's limit.
+ * The refusal if the account may not create another group conversation; null if it may. There are three
+ * checks: the cluster's limit, from version 6 on a fixed limit for each account, and the account's quota.
+ *
+ * Only the conversations that the account created count, not those that others added it to. They still count
+ * after it has left them, because it could otherwise use up the cluster's limit.
  */
 export function checkGroupQuota(
   { conversations, rules }: ChatState,

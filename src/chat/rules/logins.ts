@@ -30,7 +30,7 @@ export function loginChanges(
   account: AccountIndex,
 ): readonly Change[] {
   if (source.login === account) return [];
-  // Only devices have `receivedUpTo`.
+  // A client is a device if it has `receivedUpTo`, the message up to which it has received everything.
   if (source.client !== undefined && source.client.receivedUpTo !== null)
     return deviceLoginChanges(state, source, source.client.key, account);
 
@@ -89,20 +89,26 @@ export function logIn(
       ...recordAppPassword(source, index, app),
       {
         kind: 'setPerson',
+        // The user is back, so messages that they miss later may be emailed again (`mailedUpTo`). Any login
+        // also revokes their one-time login code.
         person: { ...person, mailedUpTo: NO_MESSAGE, loginMs: wallTimeNow(state), loginCode: null },
       },
     ],
   };
 }
 
-/** Decides a login whose password was correct. */
+/**
+ * Decides a login whose password was correct. If operators require single sign-on, it refuses a user who is
+ * linked to an identity at the provider.
+ */
 export function logInByPassword(
   state: ChatState,
   source: CommandSource,
   account: Readonly<Account>,
 ): Decision<never> {
   const { ssoIdentity, oneTimePasswordUntilMs, ban } = state.people.personOf(account.index);
-  // A password from an operator is still accepted, and a banned user gets the refusal about the ban.
+  // Two cases are left to `logIn`: a one-time password from an operator, and a banned user, who should get
+  // the refusal about the ban.
   const isOwnPasswordOfLinkedUser = ssoIdentity !== '' && oneTimePasswordUntilMs === null && ban === null;
   if (isOwnPasswordOfLinkedUser && isSsoRequired(state))
     return refuse('sso-required', providerOf(state)?.name ?? '');
@@ -114,8 +120,9 @@ export function logInByPassword(
 const appPasswordOf = ({ client, connection }: CommandSource): string => (client ?? connection)?.app ?? '';
 
 /**
- * Records which app password, if any, a login used. The latest credential determines the login's rights, even
- * if the account stays the same. A new login starts without an app password.
+ * Records which app password a login used; `app` is '' for none. A caller who logs in to the same account
+ * again gets the rights of the latest password. Any other login starts without an app password. No change is
+ * needed if the record already equals `app`.
  */
 export function recordAppPassword(
   source: CommandSource,
@@ -141,7 +148,7 @@ export function revokeAppPassword(
 ): readonly Change[] {
   const changes: Change[] = [{ kind: 'dropAppPassword', account: index, name }];
 
-  // End the session and the device logins, as far as they used this password.
+  // End the session if it used this password, and likewise each device login.
   if (session !== null && usesAppPassword(holderOf(state, session), name))
     changes.push({ kind: 'endSession', account: index, because: 'password' });
   const appDevices = devices.filter((client) => usesAppPassword(state.clients.get(client), name));
@@ -324,8 +331,9 @@ type RuleWithAccountId = (
 ) => Decision<never>;
 
 /**
- * Wraps a rule so that it refuses banned accounts without a password. Such an account needs no login, which
- * is where a ban is otherwise enforced. Up to version 3 of the rules, the nodes make this check themselves.
+ * Wraps a rule so that it refuses banned accounts without a password. A ban is normally enforced at login,
+ * but such an account can be used without one. Up to version 3 of the rules, the nodes make this check
+ * themselves.
  */
 export const unlessBanned =
   (rule: RuleWithAccountId): RuleWithAccountId =>
@@ -343,8 +351,8 @@ export const unlessBanned =
 
 /**
  * The changes that evict an account's oldest clients when another one logs in. An evicted client may come
- * back and resend commands that were already executed. It is therefore kept as expired, for as long as there
- * is space among the clients without an account.
+ * back and resend commands that were already executed, so its record is kept, marked as expired. It then
+ * counts as a client without an account, so space must be made among those first.
  */
 function evictAccountClients(
   state: ChatState,
@@ -355,6 +363,7 @@ function evictAccountClients(
   if (client === undefined || client.boundTo === account) return [];
 
   const boundClients = state.accounts.get(account)?.clients ?? [];
+  // The 1 is the client that is logging in.
   const excess = boundClients.length + 1 - state.limits.clientsPerAccount;
   const evicted = oldestClients(state, boundClients, excess);
   if (evicted.length === 0) return [];

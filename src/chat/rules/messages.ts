@@ -33,9 +33,9 @@ import { VERSION_WITH } from '../version-table.ts';
 import { mayReadBeforeVersion4 } from './older-rules.ts';
 
 /**
- * Adds a line to a room, or to a direct conversation, where only devices receive it. `to` is `#room`, or the
- * name or ID of an account. Every client shows a line of the kind `room` as the sender's name followed by the
- * text.
+ * Adds a line to a room or a direct conversation. `to` is `#room`, or the name or ID of an account. In a
+ * direct conversation, the line goes only to devices, and not to the mailbox. `action` selects the reply
+ * text. Every client shows a line of the kind `room` as the sender's name followed by the text.
  */
 export function addLineTo<const Action extends string>(
   state: ChatState,
@@ -170,6 +170,12 @@ function refuseRewrite(
  * Blocks or unblocks a person. A block covers the message IDs above `after` and up to `upTo`, which is null
  * while it is active. Unblocking only ends the block. If ann blocks ben after message 10 and unblocks him
  * after message 20, the record stays, and goes on hiding what he wrote among the messages 11 to 20.
+ *
+ * An account's active blocks are limited by `limits.blocked`. The bound on its ended ones depends on the
+ * version of the rules:
+ * - Up to version 5, the oldest ended blocks are dropped, which shows their messages again.
+ * - From version 6 on, no block that still hides a message is dropped. A new block is refused instead, once
+ *   there are too many in total.
  */
 export function setBlock<const Action extends 'blocked' | 'unblocked'>(
   state: ChatState,
@@ -195,7 +201,7 @@ export function setBlock<const Action extends 'blocked' | 'unblocked'>(
     updated = [...oldBlocks, { blocked: person.index, after: state.messages.length, upTo: null }];
   if (action === 'unblocked') updated = endBlocks(state, oldBlocks, (account) => account === person.index);
 
-  // From version 6 on, ended blocks are not dropped to stay within the limit. A new block is refused instead.
+  // Bound the ended blocks: by dropping the oldest, or from version 6 on by refusing a new block.
   const keepsEndedBlocks = state.rules >= VERSION_WITH.lastingBlocks;
   const blocks = pruneBlocks(state, updated, keepsEndedBlocks ? Infinity : limit);
   const refusal = keepsEndedBlocks && isNewBlock ? refuseIfTooManyBlocks(state, blocks.length, limit) : null;
@@ -232,8 +238,8 @@ function refuseIfTooManyBlocks(state: ChatState, count: number, activeLimit: num
 }
 
 /**
- * Drops blocks that no longer matter. Keeps the active ones, and the newest ended ones that still hide stored
- * messages.
+ * Drops the ended blocks that no longer hide a stored message. Of the other ended ones, it keeps the newest
+ * `maxEnded`. Active blocks are always kept.
  */
 function pruneBlocks(state: ChatState, blocks: readonly Block[], limit: number): readonly Block[] {
   const { trimmedTo } = state.conversations;
@@ -242,6 +248,7 @@ function pruneBlocks(state: ChatState, blocks: readonly Block[], limit: number):
     if (upTo === null) return true;
     // No message was written while this block was active.
     if (upTo <= after) return false;
+    // History has been removed up to the message `trimmedTo`, so a part of this range is still stored.
     if (upTo > trimmedTo) return true;
     // The block's range was trimmed from history, so only a pinned message can still be in it. Check whether
     // the first pin above `after` is within the range.

@@ -1,11 +1,14 @@
 /*
  * Helpers that the rules of several room commands share, in this order: joining and leaving, looking up
- * rooms, the rights of owners and room operators, and hiding private rooms. A helper that returns a
- * value or a `Decision` returns the latter as a refusal.
+ * rooms, the rights of owners and room operators, and hiding private rooms. Many return either a value or a
+ * `Decision`, which is then a refusal.
  *
- * A room's `memberships` map holds each account's status: member, invited, removed (`barred`) or banned. A
- * "line" is a message or event in its history. A room with `groupAccounts` is a group conversation, which
- * refusals call a `talk`. A webhook posts through a bot account that is a member of the room.
+ * A room's `memberships` map holds each account's status: member, invited, removed (`barred`) or banned.
+ * `membershipIn` reads it, and ignores a "void" invitation, one whose sender has since been banned or
+ * deleted. `members` is the number of members.
+ *
+ * A "line" is a message or event in a room's history. A room with `groupAccounts` is a group conversation,
+ * which refusals call a `talk`. A webhook posts through a bot account that is a member of the room.
  */
 
 import { NO_MESSAGE, messageId, type AccountIndex, type MessageId } from '../ids.ts';
@@ -87,6 +90,7 @@ export const addMember = (
       since,
       readUpTo: since,
       rank: 'member',
+      // A new member has no special right to older messages, nor to post where only operators may.
       readsFrom: NO_MESSAGE,
       speaks: false,
       unreadFrom: NO_MESSAGE,
@@ -96,9 +100,9 @@ export const addMember = (
 };
 
 /**
- * The changes for a member who leaves. That member also receives the line about it. If the owner leaves, the
- * room passes to the room operator who has been there longest, or else to such a member. If only webhook bots
- * remain, they are removed, and the room is deleted.
+ * The changes for a member who leaves. The line about it is added first, so that this member still receives
+ * it. If the owner leaves, the room passes to the room operator who has been there longest, or without one to
+ * the member who has. If only webhook bots remain, they are removed, and the room is deleted.
  * @param membership the account's record afterwards, such as a ban; null for none.
  * @param removedBy the name of the user who removed the member; null if they left by themselves.
  */
@@ -160,8 +164,9 @@ export function withdrawInvitations(
 }
 
 /**
- * Invited, removed and banned users together are limited to the same number as members. Returns the changes
- * that make space for this account among them by dropping void invitations, or else a refusal.
+ * An "outsider" is a user who is invited, removed or banned. A room may have as many outsiders as it may have
+ * members. Returns the changes that make space for this account among them, or else a refusal. An account
+ * that already has a status in the room needs no further space.
  */
 export function makeSpaceForOutsider(
   state: ChatState,
@@ -213,7 +218,10 @@ export const removeMember = (
 export const refuseHookBot = (state: ChatState, { index, name }: ReadonlyAccount): Decision<never> | null =>
   state.hooks.has(index) ? refuse('only-posts', name) : null;
 
-/** Returns a refusal unless the account is an active user in the room. */
+/**
+ * The refusal if the account cannot become the room's owner; null if it can. It must be a member, and neither
+ * banned ("deactivated") nor a webhook's bot.
+ */
 export function refuseAsOwner(
   state: ChatState,
   room: Readonly<Room>,
@@ -225,8 +233,9 @@ export function refuseAsOwner(
 }
 
 /**
- * Chooses the next owner of the room. A deleted account that has not left yet is the last resort. It can then
- * pass the room on to a user who joins meanwhile.
+ * Chooses the next owner of the room. A deleted account leaves its rooms over several commands, and is listed
+ * in `departures` until then. Such an account is the last resort: when it leaves in turn, it can pass the
+ * room on to a user who has joined meanwhile.
  */
 function nextOwnerOf(state: ChatState, room: Readonly<Room>): AccountIndex | null {
   const isDeleted = (account: AccountIndex): boolean => state.people.departures.has(account);
@@ -325,7 +334,10 @@ export function roomToWriteIn(
   return isRefusal(room) ? room : (refusePosting(room, caller) ?? room);
 }
 
-/** The refusal if a member may not write in the room; null if they may. */
+/**
+ * The refusal if a member may not write in the room; null if they may. Where only operators write, a member
+ * with the flag `speaks` may too.
+ */
 export function refusePosting(
   room: Readonly<Room>,
   { index }: Pick<Account, 'index'>,

@@ -65,8 +65,8 @@ export const added = <Value>(
 });
 
 /**
- * The code of a group's first added field. It is not 0 or 1, because data from release 0.3.0 can have a
- * presence byte (of a login code) at the same offset.
+ * The code of a group's first added field; the next ones count up from it. It is not 0 or 1, because release
+ * 0.3.0 wrote one of those bytes at the same offset, to tell whether a login code follows.
  */
 export const FIRST_ADDED_CODE = 2;
 
@@ -123,15 +123,18 @@ function withCodes(fields: Codecs): readonly (readonly [name: string, field: Any
 }
 
 /**
- * Compiles `(into, it) => { write0(into, it.name0); write1(into, it.name1); … }`, or its equivalent for
- * `hash`.
+ * Compiles a function that writes or hashes each field of an object. For `write`, it looks like `(into, it)
+ * => { write0(into, it.name0); write1(into, it.name1); … }`, where `into` is the writer and `it` the object.
  */
 export function perField(label: string, fields: Codecs, method: 'write' | 'hash'): unknown {
   const source = new FunctionBuilder();
   return source.compile(`${method}_${label}`, `(into, it) { ${statementsOf(fields, method, source)} }`);
 }
 
-/** The statements that write or hash each field. */
+/**
+ * The statements that write or hash each field. An added field is skipped while it is unset, and otherwise
+ * preceded by its code.
+ */
 function statementsOf(fields: Codecs, method: 'write' | 'hash', source: FunctionBuilder): string {
   const codeMethod = method === 'write' ? 'byte' : 'whole';
   const lines = withCodes(fields).map(([name, field, code]) => {

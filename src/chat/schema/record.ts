@@ -103,7 +103,7 @@ export function claimCode(what: 'item' | 'fact', code: number, label: string): v
 
 /**
  * Declares a record type of the state. Its type, snapshot item, hash, `create` and `copy` all derive from its
- * fields. The fields are hashed in the order of their declaration, unless `hashed` gives another order to
+ * fields. The fields are hashed in the order of their declaration, unless `hashOrder` gives another order to
  * keep the hash of a released version.
  */
 export function record<F extends Fields>(
@@ -152,8 +152,9 @@ type HashedBy<F extends readonly unknown[]> = {
 };
 
 /**
- * Compiles `create` or `copy`. Both list the fields in the same order as `read`. V8 would give a spread
- * record another hidden class, and code optimized for one class would meet two after every snapshot.
+ * Compiles `create` or `copy`. Both build an object literal with the fields in the same order as `read`, so
+ * that V8 gives all records of a type the same hidden class. A copy made with `{ ...it }` would get another
+ * one, and code that is optimized for one class would then meet two after every snapshot.
  */
 function compileConstructor(label: string, fields: Fields, what: 'create' | 'copy'): unknown {
   const source = new FunctionBuilder();

@@ -133,9 +133,10 @@ export class FactDigest implements Fact {
   }
 
   /**
-   * Like `raw`, but copies the bytes to `to` while hashing them, which saves a pass. The first `head` bytes
-   * are already at `start`, and the source range is copied after them. The padding up to the next multiple of
-   * four must be zero.
+   * Like `raw`, but copies bytes while hashing them, which saves a pass. The caller has already written
+   * `head` bytes into `to`, at the offset `start`. The range in the last argument is copied directly after
+   * them, and both parts are hashed as one value. The bytes of `to` that follow, up to the end of the last
+   * four-byte word, must be zero.
    */
   copyAndHash(to: DataView, start: number, head: number, { view, start: first, end }: BytesInPlace): this {
     const length = head + end - first;
@@ -197,6 +198,7 @@ export class FactDigest implements Fact {
    * the rest of a message.
    */
   #mixLongText(value: string): this {
+    // A UTF-16 unit takes at most three bytes in UTF-8. The bytes are padded with zeros to whole words.
     if (value.length * 3 > scratch.length) growScratch(value.length * 3);
     const { written } = utf8.encodeInto(value, scratch);
     const words = (written + 3) >> 2;

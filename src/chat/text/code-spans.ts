@@ -141,6 +141,7 @@ function blockBetween(text: string, opener: BacktickRun, closer: BacktickRun): C
   if (content.trim() === '') return null;
 
   const whole = { start: opener.start, end: closer.start + opener.length };
+  // Each pattern accepts a line break, or the edge of the text, where `charAt` returns ''.
   const fillsLine = /^\n?$/.test(text.charAt(whole.start - 1)) && /^\n?$/.test(text.charAt(whole.end));
   if (!fillsLine && !content.includes('\n')) return { ...whole, text: content, kind: 'code' };
 

@@ -138,6 +138,7 @@ export function fileSizeText(bytes: number): string {
     unit += 1;
   }
 
+  // Only MB and GB get a decimal, and only while the value rounds to less than 100.
   const decimals = unit < 2 || value >= 99.5 ? 0 : 1;
   return bytes === 1 ? '1 byte' : `${value.toFixed(decimals)} ${UNITS[unit]}`;
 }
@@ -148,7 +149,9 @@ export function fileSizeText(bytes: number): string {
  */
 export function sanitizeFileName(raw: string): string {
   const name = (raw.split(/[/\\]/).at(-1) ?? '')
+    // Drop control and format characters, but keep the joiners and selectors that scripts and emoji need.
     .replace(/(?!\p{Join_Control}|\p{Variation_Selector})[\p{C}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu, '')
+    // Windows forbids these characters in file names.
     .replace(/[|<>:"?*]/g, '_')
     .trim()
     .replace(/^\.+/, '');

@@ -60,6 +60,10 @@ const EMOJI = /\p{Extended_Pictographic}/u;
 /**
  * Punctuation that may precede an opening mark. It has both kinds of quotation marks, because languages
  * differ in which one opens.
+ *
+ * This pattern and the next ones use Unicode's categories: `Ps` and `Pe` are opening and closing brackets,
+ * `Pi` and `Pf` opening and closing quotation marks, and `Sc` currency signs. `(?![\0-\u{a0}])\p{Po}` is any
+ * other punctuation outside ASCII.
  */
 const BEFORE_OPENING_MARK = /[\p{Ps}\p{Pi}\p{Pf}–—]/u;
 /** Punctuation that may follow a closing mark. It ends a sentence or clause, in any script. */
@@ -83,7 +87,9 @@ const isContent = (char: string): boolean =>
 const isBoundary = (char: string): boolean =>
   char.trim() === '' || isUnspaced(char) || CJK_PUNCTUATION.test(char) || EMOJI.test(char);
 
-/** Skips adjacent marks, as in `**_both_**`. */
+/**
+ * Skips adjacent marks, as in `**_both_**`, forwards or (with `step` -1) backwards. Returns the new offset.
+ */
 function skipMarks(text: string, from: number, step: 1 | -1): number {
   let at = from;
   for (let skipped = 0; skipped < MAX_DISTANCE; skipped += 1) {
@@ -129,6 +135,8 @@ function mayClose(text: string, start: number, end: number): boolean {
   // doubled marks.
   if (after === '-' && end - start > 1) return true;
 
+  // Before a slash, the mark closes only if another mark follows, as in `*a*/*b*`. Before an apostrophe, it
+  // always does. Before `"`, `.`, `:` or `-`, it does unless a word continues directly after that.
   const next = charAt(text, text.indexOf(after, edge) + 1);
   if (after === '/') return MARK.test(next);
   return after === "'" || (/[".:-]/.test(after) && !isContent(next));
@@ -167,7 +175,9 @@ export const parseInlineMarkup = (text: string, takeCode: () => Markup): readonl
 class InlineParser {
   readonly #text: string;
   readonly #takeCode: () => Markup;
+  /** The result so far. An opener is in it as plain text, until it is closed. */
   readonly #parts: Markup[] = [];
+  /** The delimiters of this line that are not closed yet, innermost last. */
   #openers: Opener[] = [];
   /** How many openers there are of each kind, such as `**`. */
   readonly #openerCounts = new Map<string, number>();
@@ -217,9 +227,11 @@ class InlineParser {
         return this.#readMark(char);
 
       case '(':
+        // A bracket is tracked so that a mark which opens inside it cannot close outside it.
         return this.#takePhone() || this.#addOpener(char, 1);
 
       case '[':
+        // `![` begins an image in Markdown, which is not supported.
         return this.#text.charAt(this.#at - 1) !== '!' && this.#addOpener(char, 1);
 
       case ')':
@@ -264,7 +276,8 @@ class InlineParser {
   #close(sign: string, count: number): number {
     let unused = count;
     for (;;) {
-      // The lengths of the openers that these marks can close. `***` opens, and closes, both bold and italic.
+      // The lengths of the openers that these marks can close. Three marks can close any opener. One or two
+      // can close an opener of their own length, or a part of `***`, which opens both bold and italic.
       const lengths = unused === 3 ? [1, 2, 3] : [unused, 3];
       const kinds = lengths
         .map((length) => sign.repeat(length))
@@ -396,6 +409,10 @@ class InlineParser {
     return found !== null && this.#takeLink(found.end, `tel:${found.number}`);
   }
 
+  /**
+   * Links the pending email address if it starts here. If another construct has consumed its start, it is
+   * dropped. Either way, the next address is looked up.
+   */
   #takeEmail({ start, end }: Span): boolean {
     const isHere = start === this.#at;
     if (isHere) this.#takeLink(end, `mailto:${this.#text.slice(start, end)}`);
@@ -465,6 +482,8 @@ const withoutLinks = (parts: readonly Markup[]): readonly Markup[] =>
 
 /** Returns the real host as a suffix for a link whose label names another site. */
 function hostSuffix(label: string, url: string): readonly Markup[] {
+  // Split the label into words, which keep their inner dots. A word with a dot before two letters, such as
+  // `bank.com`, names a site.
   const names = label.toLowerCase().split(/[^\p{L}\p{N}.-]+|\.(?![\p{L}\p{N}])/u);
   const namesOtherSite = names.some((name) => /\.\p{L}{2}/u.test(name) && !url.toLowerCase().includes(name));
   return namesOtherSite ? [{ type: 'words', text: ` (${new URL(url).host})` }] : [];

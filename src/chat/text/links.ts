@@ -39,7 +39,10 @@ const ENCLOSING = /['’|]/;
 /** A web address in a text. */
 interface WebAddress {
   readonly end: number;
-  /** The end including trailing punctuation, for a URL that is enclosed in brackets. */
+  /**
+   * Like `end`, but with any trailing punctuation. In `[words](URL)`, that belongs to the URL, because the
+   * bracket shows where it ends.
+   */
   readonly endInBrackets: number;
   readonly url: string;
 }
@@ -157,6 +160,7 @@ export interface Span {
  * `from`.
  */
 export function mailAddressAround(text: string, atSignIndex: number, from: number): Span | null {
+  // Scan backwards over the local part, which is the part before the `@`.
   let start = atSignIndex;
   while (start > from && atSignIndex - start < MAX_LOCAL_PART) {
     const before = text.charAt(start - 1);
@@ -165,8 +169,9 @@ export function mailAddressAround(text: string, atSignIndex: number, from: numbe
   }
 
   const before = text.charAt(start - 1);
-  // The scan hit its limit in the middle of the local part.
+  // If the local part continues before `start`, the scan stopped at `from` or at the maximum length.
   const isCut = LOCAL_PART_CHAR.test(before) && !isUnspaced(before);
+  // Leading punctuation is not part of the address.
   while (start < atSignIndex && !isWordChar(text.charAt(start))) start += 1;
 
   const end = hostEnd(text, atSignIndex + 1);
@@ -180,7 +185,11 @@ export function mailAddressAround(text: string, atSignIndex: number, from: numbe
     : { start, end };
 }
 
-/** Groups of digits, some in brackets, separated by spaces or punctuation. */
+/**
+ * Groups of digits, some in brackets, as in `+49 (0)30 1234-56`. Only the first may have a `+`. The separator
+ * is a space, a slash, dot or dash, or one of those three with spaces around it. A group in brackets needs
+ * none. `\u00a0` and `\u202f` are no-break spaces, and `\u2010-\u2013` are dashes.
+ */
 const PHONE_DIGITS =
   /^(?:\(\+?\d{1,4}\)\d*|\+?\d+)(?:(?:[ \u00a0\u202f][/.\u2010-\u2013-]?[ \u00a0\u202f]?|[/.\u2010-\u2013-][ \u00a0\u202f]?)(?:\(\d{1,4}\)\d*|\d+)|\(\d{1,4}\)\d*)*/;
 const MAX_DIGITS = 15;
@@ -211,7 +220,8 @@ export function phoneAt(
   if (/^\(?\+/.test(typed))
     return digits.length < 8 ? null : { end, number: `+${typed.replace('(0)', '').replaceAll(/\D/g, '')}` };
 
-  // A national number begins with 0 and an area code. A North American one looks like `(212) 555-0100`.
+  // A national number begins with 0 and an area code, and then has a separator, or else 10 or 11 digits in
+  // all. A North American one looks like `(212) 555-0100`, perhaps after a 1.
   const isNational = /^(?:\(?0\d+\D|0[1-9]\d{8,9}$)/.test(typed) && digits.length >= 9 && digits.length <= 14;
   const isAmerican = /^(?:1\D)?(?:\([2-9]\d\d\)|[2-9]\d\d)\D+\d{3}\D\d{4}$/.test(typed);
   return isNational || isAmerican ? { end, number: digits } : null;

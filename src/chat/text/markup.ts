@@ -44,7 +44,10 @@ function read(text: string): readonly Markup[] {
   return new BlockParser(codes).read(masked + withoutPlaceholders(text.slice(from)), 0);
 }
 
-/** A text without any of these characters has no markup. */
+/**
+ * A quick test that every text with markup passes. It looks for a character that markup, a link or a phone
+ * number needs, for `www.`, or for a dash that may begin a list item.
+ */
 const MAY_HAVE_MARKUP = /[*_~`@#[•>:+(|\d]|www\.|^ {0,3}-/im;
 /** Replaces placeholder characters that the user typed, so that each remaining one stands for code. */
 const withoutPlaceholders = (text: string): string => text.replaceAll(CODE_PLACEHOLDER, '\ufffd');
@@ -55,6 +58,7 @@ const QUOTED = /^>(?: |$)/;
 const HEADING = /^(#{1,6}) +(?=\S)/;
 /** The start of a list item. Captures its indentation and its number, if any. */
 const LIST_ITEM = /^( {0,3})(?:[-*•]|(\d{1,9})[.)]) +(?=\S)/;
+/** An indented line, which continues the list item above it. */
 const CONTINUATION = /^ {2,}\S/;
 /** A cell of the row below a table's header, such as `--:`. */
 const DELIMITER = /^:?-+:?$/;
@@ -72,6 +76,7 @@ class BlockParser {
 
   /**
    * Parses a text into blocks and inline markup.
+   * @param depth how many quotes and lists enclose the text.
    * @param minItems the fewest items that form a list.
    */
   read(text: string, depth: number, minItems = 2): readonly Markup[] {

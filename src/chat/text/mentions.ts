@@ -9,7 +9,10 @@ import { webAddressAt, type Span } from './links.ts';
  */
 
 const URL_START = /https?:\/\/|www\./gi;
-/** Finding the code and URLs in a text takes this many times as long as reading it. */
+/**
+ * Finding the code and URLs in a text takes this many times as long as reading it. `countBytes` and
+ * `countEntries` add such work to a counter, by which a long query knows when to yield.
+ */
 const PARSING_PASSES = 3;
 
 /**
@@ -60,7 +63,8 @@ export function proseCursor(text: string): (offset: number) => boolean {
   let next = 0;
   let end = 0;
   return (offset) => {
-    // Advance until the offset is in the part before `next`. That is prose if its index is even.
+    // Advance until the offset is in `parts[next - 1]`, which ends at `end`. Prose has the even indexes, so
+    // that part is prose if `next` is odd.
     while (end <= offset && next < parts.length) end += parts[next++]?.length ?? 0;
     return next % 2 === 1;
   };
@@ -70,14 +74,20 @@ const WORD_PART = String.raw`[\w.\p{M}${ALPHABETS}-]`;
 /** One or two letters before a slash, as in `w/` and `cc/`. */
 const ABBREVIATION = String.raw`(?<!\/|${WORD_PART})[a-zA-Z]{1,2}`;
 /**
- * The pattern for an `@` that can begin a mention. It is not inside a word, as in `josé@example.com`, or a
- * path, as in `example.com/@ann`. `@ann/@bob` and `w/@ann` are no paths. A mark counts only on a letter,
- * because emoji end with marks too.
+ * The pattern for an `@` that can begin a mention. Its lookbehind rejects three cases, in this order:
+ * - The `@` follows an ASCII letter, a digit, `_`, `.` or `-`, as in `ann@example.com`.
+ * - It follows a letter of an alphabet, as in `josé@example.com`, perhaps with combining marks. Such a mark
+ *   counts only on a letter, because emoji end with marks too.
+ * - It follows a word and a slash, as in the path `example.com/@ann`. That word must be neither a mention nor
+ *   an abbreviation, so `@ann/@bob` and `w/@ann` are no paths.
  */
 export const MENTION_START = String.raw`@(?<![\w.-]@|[${ALPHABETS}]\p{M}*@|(?<!@|${WORD_PART})${WORD_PART}+(?<!${ABBREVIATION})\/@)`;
 /** The pattern for the end of a mention. Neither a word nor a path continues there. */
 export const MENTION_END = `(?![./-]*${CONTINUES_WORD})`;
-/** The first lookahead rejects each shorter name in one step, which keeps the search linear. */
+/**
+ * Matches a mention, and captures the name. `(?![\w.-])` makes the name take all its characters. If the end
+ * does not fit, each shorter name then fails in one step, which keeps the search linear.
+ */
 const MENTIONS = new RegExp(String.raw`${MENTION_START}([\w.-]+)(?![\w.-])${MENTION_END}`, 'gu');
 const MENTION_HERE = new RegExp(MENTIONS, 'uy');
 
@@ -146,6 +156,8 @@ export function mentionMatcher(account: string, isBot = false): (text: string) =
     let isProse: ((offset: number) => boolean) | undefined;
     for (const found of text.matchAll(MENTIONS)) {
       const { start, name, typed } = toMention(found);
+      // `@ann.` mentions both `ann` and `ann.`, so a name must cover `name`, and may extend into the rest of
+      // `typed`.
       if (!names.some((own) => own.length >= name.length && typed.toLowerCase().startsWith(own))) continue;
       isProse ??= proseCursor(text);
       if (isProse(start)) return true;

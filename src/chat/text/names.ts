@@ -23,7 +23,7 @@ export interface Named {
  */
 export type NameResolver = (typed: string) => readonly string[];
 
-/** The UTF-16 code units in which a name is looked for. The longest display name needs fewer. */
+/** How many UTF-16 code units of a text are searched for a name. The longest display name has fewer. */
 export const MAX_NAME_UNITS = 256;
 
 const lowerAscii = (text: string): string => text.replaceAll(/[A-Z]+/g, (run) => run.toLowerCase());
@@ -176,6 +176,7 @@ export function readLeadingName(
   const name = names[0] ?? addressIn(typed);
   if (name === null) return null;
 
+  // Before a text, the name ends early if a prefix is its exact address. Otherwise it takes the longest one.
   const exactAddress =
     next === 'text' ? prefixes.find((it) => addressIn(text.slice(0, it.end)) === name) : undefined;
   const { end } = exactAddress ?? longest;

@@ -49,6 +49,8 @@ export const isValidQuietHours = (text: string): boolean => parseQuietHours(text
 /** Returns the minutes of local time until the quiet hours end, or 0 outside them. */
 function minutesLeft({ from, to, clock }: QuietHours, timeMs: number): number {
   const now = minuteOfDay(...clock.format(timeMs).split(':'));
+  // Counting from the start makes hours that span midnight an ordinary range. For 22:00-07:00, the end is
+  // minute 540, and 23:00 is minute 60, so 480 minutes are left.
   const minutesSinceStart = (minute: number): number => (minute - from + DAY_MINUTES) % DAY_MINUTES;
   return Math.max(0, minutesSinceStart(to) - minutesSinceStart(now));
 }

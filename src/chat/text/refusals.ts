@@ -307,8 +307,9 @@ function buildTemplates(): readonly Template[] {
     ...Object.entries(NODE_REFUSALS),
   ];
 
-  // Sort by the length of the leading literal text, longest first. A template that begins with a placeholder
-  // must be tried last, because it could match another refusal that quotes user input.
+  // Sort by the length of the leading literal text, and then by the whole length, longest first. A template
+  // that begins with a placeholder must be tried last, because it could match another refusal that quotes
+  // user input.
   return texts
     .map(([reason, text]): Template => [reason, text.split(PLACEHOLDER)])
     .sort(

@@ -17,7 +17,10 @@ const MARKS = /(\p{M}{1,30})\p{M}*/gu;
  */
 export const limitCombiningMarks = (text: string): string => text.replaceAll(MARKS, '$1');
 
-/** Matches texts that need no normalization besides lower case, which is most texts. */
+/**
+ * Matches texts that need no normalization besides lower case, which is most texts. The ranges are ASCII, the
+ * Russian letters except й and ё, hiragana, katakana, the common Chinese characters, and Korean syllables.
+ */
 const PLAIN = /^[\0-\x7fа-зик-я\u3041-\u3096\u30a1-\u30fa\u30fc\u4e00-\u9fff\uac00-\ud7a3]*$/;
 /** Matches runs of the characters that `PLAIN` does not allow. */
 const NOT_PLAIN = /[^\0-\x7fа-зик-я\u3041-\u3096\u30a1-\u30fa\u30fc\u4e00-\u9fff\uac00-\ud7a3]+/g;
@@ -63,6 +66,7 @@ const LONGEST_CACHED = 12;
 export function foldForSearch(text: string): string {
   const lower = text.toLowerCase();
   if (PLAIN.test(lower)) return lower;
+  // Without combining marks, each run of other characters can be folded on its own, and so be cached.
   return COMBINING.test(lower) ? fold(lower) : lower.replace(NOT_PLAIN, foldCached);
 }
 

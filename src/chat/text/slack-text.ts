@@ -53,11 +53,11 @@ const SKIPPED_FIELDS = new Set(['confirm', 'placeholder', 'options', 'option_gro
 /** The fields that hold the text of a Slack message. */
 const MESSAGE_FIELDS = new Set(['text', 'blocks', 'attachments']);
 
-/** Slack's own fallback for a message that has only blocks. */
+/** The placeholder that Slack puts in `text` if a message has only blocks. */
 const STUB_TEXT = /^This (?:content|message) (?:can.t be displayed|contains interactive elements)\.?$/;
 /**
- * At most this many times the result's maximum length is read, because markup and repetition make the input
- * longer than the result.
+ * The input that is read may be this many times as long as the result's maximum length. Markup and repeated
+ * lines take up input without appearing in the result.
  */
 const INPUT_FACTOR = 5;
 
@@ -335,6 +335,7 @@ class SlackReader {
     const name = joinLines(this.#textLines(title));
     const [first = '', ...others] = this.#textLines(value);
     if (name !== '' && first !== '') yield `${name}${name.endsWith(':') ? '' : ':'} ${first}`;
+    // At least one of the two is empty. Show the other, unless both are.
     else if (name !== first) yield `${name}${first}`;
     yield* others;
   }
@@ -416,6 +417,7 @@ const toCount = (value: unknown): number => Math.max(0, Math.floor(asNumber(valu
 
 /* Slack's inline markup: `<https://…|words>`, `<!channel>`, `&lt;`. */
 
+/** Lines of the resulting text, which are produced only as far as they are read. */
 type Lines = Generator<string, void>;
 
 /** Longer strings are truncated, as Slack does. */

@@ -39,8 +39,9 @@ export interface ReceivedMessage {
 }
 
 /**
- * Whether a message is unread. Either mark clears an entry that its room shows. The room's mark never clears
- * a comment, because the page hides comments in the room.
+ * Whether a message is unread. A message that is an entry of Activity is read once either mark covers it. A
+ * comment is the exception: the conversation's mark never covers it, because the page hides comments in the
+ * room.
  * @param entries null if the message is not an entry of Activity.
  */
 export function isUnread(
@@ -51,8 +52,8 @@ export function isUnread(
   const isReadInActivity = entries !== null && (id <= entries.upTo || entries.also.includes(id));
   if (isReadInActivity) return false;
 
-  // A full list drops its oldest IDs, and those comments must not become unread again. So once it is full,
-  // everything below its oldest ID counts as read.
+  // When `entries.also` is full, it drops its oldest IDs, and those comments must not become unread again. So
+  // everything below its oldest ID then counts as read. While it is shorter, `at` finds nothing.
   if (isComment) {
     const oldestOfFullList = entries?.also.at(-MAX_READ_ENTRIES) ?? NO_MESSAGE;
     return !isSettled && id > oldestOfFullList;

@@ -40,6 +40,7 @@ const FLAG_OR_UNPRINTABLE =
 const HARMLESS = /[\u{34f}\u{ad}\u{61c}\u{180e}\u{200b}\u{200e}\u{200f}\u{2060}-\u{2064}\u{feff}]/u;
 /** Matches the unprintable characters other than newlines, tabs and harmless ones. Few texts have one. */
 const SUSPECT = new RegExp(`${UNPRINTABLE.source}(?<![\\n\\t]|${HARMLESS.source})`, 'u');
+/** The invisible characters that begin or end a change of the text's direction ("bidi controls"). */
 const BIDI_CONTROLS = /[\u{202a}-\u{202e}\u{2066}-\u{2069}]/gu;
 
 /** Escapes one line of a message, including newlines. Harmless invisible characters are kept. */
@@ -68,6 +69,11 @@ function escapeLine(line: string, allowed: string): string {
   });
 }
 
+/**
+ * The kinds of bidi control; LTR is left to right, and RTL right to left. An embedding sets the direction of
+ * a passage, and an override forces it on each letter. `POP_FORMATTING` terminates both. An isolate is an
+ * embedding that does not affect the text around it, and `POP_ISOLATE` terminates it.
+ */
 const LTR_EMBEDDINGS = '\u{202a}\u{2066}';
 const LTR_OVERRIDE = '\u{202d}';
 const RTL_OVERRIDE = '\u{202e}';
@@ -104,7 +110,10 @@ const LETTER = /\p{L}/u;
 class BidiControls {
   /** The offsets of the controls that have proved harmless. */
   readonly harmless = new Set<number>();
-  /** The offset after which no letter has been seen so far. */
+  /**
+   * The end of the last stretch between two controls that had a letter. A control at or after this offset has
+   * not applied to any letter so far.
+   */
   lettersEnd = 0;
   /** The controls that still apply, innermost last. */
   readonly #open: { readonly sign: string; readonly at: number }[] = [];
@@ -159,6 +168,7 @@ class BidiControls {
 export const quoteInput = (text: string): string => {
   if (text.length <= MAX_QUOTED_LENGTH) return visibleText(text);
 
+  // Cut between characters, each of which has at most two UTF-16 units.
   const characters = Array.from(text.slice(0, 2 * MAX_QUOTED_LENGTH));
   return `${visibleText(characters.slice(0, MAX_QUOTED_LENGTH).join(''))}…`;
 };
@@ -224,7 +234,8 @@ export function profileFault(field: ProfileText, text: string): string | null {
   const maxLength = MAX_LENGTHS[field];
   if (text.includes('|')) return refusalText('profile-bar', { subject: field });
 
-  // A name is checked more strictly, and may not even have the invisible characters that are harmless.
+  // A name is checked more strictly. It must show more than combining marks, and may not even have the
+  // invisible characters that are harmless. A text has a forbidden character if escaping changes it.
   const isBlankName = field === 'name' && text !== '' && /^\p{M}*$/u.test(visibleForm(text));
   const escape = field === 'name' ? visibleText : safeLine;
   if (isBlankName || escape(text) !== text) return refusalText('profile-invisible', { subject: field });

@@ -55,6 +55,8 @@ const NAMED_COLORS = new Map([
  * Shows an attachment's color as a red, yellow or green circle. Other colors state no result, and get none.
  */
 export function colorMark(color: string): string {
+  // A color is a name, or 3 or 6 hex digits. The short form doubles each digit, so `f00` is `ff0000`. Any
+  // other text counts as black, which is gray.
   const [, hex = ''] = /^#?([\da-f]{3}|[\da-f]{6})$/i.exec(NAMED_COLORS.get(color) ?? color) ?? [];
   const [red = 0, green = 0, blue = 0] = Buffer.from(
     hex.length === 3 ? hex.replace(/./g, '$&$&') : hex,
