@@ -48,7 +48,7 @@ import { groupName } from './talk.ts';
 const NO_ACCOUNT = accountIndex(0);
 
 /** The conversation to create if it does not exist yet. */
-const conversationSpec = oneOf('conversationSpec', {
+const conversationSpecField = oneOf('conversationSpec', {
   /** `aside` is the new name for an existing room that has `name`. It is empty if `name` is free. */
   room: { name: text, topic: text, aside: text },
   /** A direct conversation. */
@@ -80,7 +80,7 @@ const line = group('importedLine', {
  * The members and settings that a room gets when its import is complete. The first member owns it. A room
  * whose import was completed earlier only gains the members who have no membership record there yet.
  */
-const roomSetup = group('roomSetup', {
+const roomSetupField = group('roomSetup', {
   members: list(group('importedMember', { account, rank: word('member', 'speaker', 'operator') })),
   entry: word('open', 'invited'),
   shows: word('joining', 'all'),
@@ -100,13 +100,13 @@ export const importBatch = defineInternalCommand('bring', {
     /** The source chat, and the conversation's ID there. */
     origin: text,
     /** How to create the conversation if it does not exist yet. */
-    beginning: conversationSpec,
+    beginning: conversationSpecField,
     /** The time of the conversation's last line, as the importer expects it; 0 for a new conversation. */
     after: whole,
     authors: list(author),
     lines: list(line),
     /** Set in the last batch of a conversation, and completes its import. */
-    opening: optional(roomSetup),
+    opening: optional(roomSetupField),
     /**
      * Set if the lines are "late", which means that they must follow native ones. They then get the current
      * time. `after` and the result still hold the original time of the last imported line.
@@ -242,7 +242,7 @@ function refuseIfNoSpaceToImport(state: ChatState, count: number): Decision<neve
   return refuseIfNoSpaceForLine(state);
 }
 
-type ConversationSpec = ValueOf<typeof conversationSpec>;
+type ConversationSpec = ValueOf<typeof conversationSpecField>;
 type SpecOf<Kind> = Extract<ConversationSpec, { readonly kind: Kind }>;
 
 /** The settings of a room until its import is complete. */
@@ -389,7 +389,7 @@ function completeRoom(
   index: ConversationIndex,
   conversationSpec: ConversationSpec,
   lineCount: number,
-  { members, ...settings }: ValueOf<typeof roomSetup>,
+  { members, ...settings }: ValueOf<typeof roomSetupField>,
 ): readonly Change[] {
   // Undefined if this command creates the conversation.
   const existing = state.conversations.table.get(index);

@@ -76,18 +76,18 @@ export const star = defineCommand('star', {
   fields: { conversation: text, star: flag },
   sender: 'account',
   sinceVersion: VERSION_WITH.favourites,
-  decide(state, caller, { conversation: conversationName, star: isStarred }) {
+  decide(state, caller, { conversation: conversationName, star: wantsStar }) {
     const target = findConversation(state, caller.index, conversationName);
     if (typeof target === 'string') return refuse(target, conversationName);
 
     const level = levelOf(state, target, caller.index);
     return done(
-      isStarred ? 'starred' : 'unstarred',
+      wantsStar ? 'starred' : 'unstarred',
       { subject: target.kind === 'room' ? target.name : conversationName },
       [
         {
           kind: 'setLevel',
-          level: { conversation: target.index, account: caller.index, level, star: isStarred },
+          level: { conversation: target.index, account: caller.index, level, star: wantsStar },
         },
       ],
     );

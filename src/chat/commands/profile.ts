@@ -29,10 +29,10 @@ const PAUSE_EXTENSION = {
 /**
  * The error for an unknown part. It is a released text, so it omits `until` and `hours`, which came later.
  */
-const USAGE =
+const UNKNOWN_PART_ERROR =
   'profile takes name, status, away, bot or quiet, as in profile|name|Anna Müller; profile|name| clears it';
 /** Status expiry and quiet hours. The version before them replies as it does to any unknown part. */
-const SCHEDULE_EXTENSION = { sinceVersion: VERSION_WITH.quietHours, ifUnsupported: USAGE };
+const SCHEDULE_EXTENSION = { sinceVersion: VERSION_WITH.quietHours, ifUnsupported: UNKNOWN_PART_ERROR };
 
 /**
  * Parses a time in milliseconds since 1970, as `parseValue` put it into the command. Returns 0 if there is
@@ -132,7 +132,7 @@ export const profile = defineCommand('profile', {
   parse(rest) {
     const [typed = '', ...others] = rest?.split('|') ?? [];
     const part = PARTS.find((it) => it === typed.trim().toLowerCase());
-    if (part === undefined || others.length === 0) return fault(USAGE, PAUSE_EXTENSION);
+    if (part === undefined || others.length === 0) return fault(UNKNOWN_PART_ERROR, PAUSE_EXTENSION);
 
     return parseValue(part, normalText(others.join('|')));
   },

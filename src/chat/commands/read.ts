@@ -36,9 +36,9 @@ export const read = defineCommand('read', {
 
     const last = state.conversations.lines.of(target.index).last ?? messageId(NO_MESSAGE);
     // The mark is in the caller's side of a direct conversation (a `pair`), or in their membership of a room.
-    const mark = target.kind === 'pair' ? sideOf(target, caller.index) : memberOf(target, caller.index);
+    const marks = target.kind === 'pair' ? sideOf(target, caller.index) : memberOf(target, caller.index);
     // The read mark never goes back, nor beyond the conversation's last line.
-    const upTo = messageId(Math.max(mark?.readUpTo ?? NO_MESSAGE, Math.min(id, last)));
+    const upTo = messageId(Math.max(marks?.readUpTo ?? NO_MESSAGE, Math.min(id, last)));
 
     return done('read', { subject: conversation, id: upTo }, [
       { kind: 'markRead', account: caller.index, conversation: target.index, upTo, seen },

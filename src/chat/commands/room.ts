@@ -48,12 +48,15 @@ const POSTING_EXTENSION = {
  * The error for an unknown setting, since `POSTING_EXTENSION`. It is a released text, so it omits `display`,
  * which came later.
  */
-const USAGE =
+const UNKNOWN_SETTING_ERROR =
   'room changes name, entry, shows, writes or topics, as in room|#room|name|#new, room|#room|writes|operators';
 /**
  * The setting `display` is a second extension. Before it, `display` gets the error for an unknown setting.
  */
-const DISPLAY_EXTENSION = { sinceVersion: VERSION_WITH.roomDisplayNames, ifUnsupported: USAGE };
+const DISPLAY_EXTENSION = {
+  sinceVersion: VERSION_WITH.roomDisplayNames,
+  ifUnsupported: UNKNOWN_SETTING_ERROR,
+};
 
 /** Stands in for the text of the announcement if the setting already has the value. */
 const ALREADY_SET = '';
@@ -128,7 +131,7 @@ export const room = defineCommand('room', {
 
     const [, typed = '', value = ''] = rest?.split('|').map((it) => it.trim()) ?? [];
     const setting = SETTINGS.find((it) => it === typed.toLowerCase());
-    if (setting === undefined) return fault(USAGE, POSTING_EXTENSION);
+    if (setting === undefined) return fault(UNKNOWN_SETTING_ERROR, POSTING_EXTENSION);
 
     if (setting === 'display') {
       // The display name is the whole rest of the line, without a leading `#`.

@@ -45,7 +45,7 @@ export const welcome = defineCommand('welcome', {
       if (!isAllowed) continue;
 
       // A missing room gets the next free index, after those that this command has already created.
-      const index = room?.index ?? conversationIndex(state.conversations.createdCount + 1 + createdCount);
+      const index = room?.index ?? conversationIndex(state.conversations.next + createdCount);
       if (room === null) {
         changes.push({ kind: 'addRoom', room: { name, entry: 'open', shows: 'all', owner: caller.index } });
         createdCount += 1;

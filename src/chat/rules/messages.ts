@@ -191,20 +191,22 @@ export function setBlock<const Action extends 'blocked' | 'unblocked'>(
   const isDeleted = (account: AccountIndex): boolean => state.accounts.get(account) === undefined;
   const oldBlocks = endBlocks(state, blocksOf(state, caller.index), isDeleted);
 
-  const limit = state.conversations.limits.blocked;
+  const activeLimit = state.conversations.limits.blocked;
   const active = oldBlocks.filter(isActive);
   const isNewBlock = action === 'blocked' && !active.some(({ blocked }) => blocked === person.index);
-  if (isNewBlock && active.length >= limit) return refuse('too-many-blocked', person.name, limit);
+  if (isNewBlock && active.length >= activeLimit) return refuse('too-many-blocked', person.name, activeLimit);
 
-  let updated = oldBlocks;
+  let newBlocks = oldBlocks;
   if (isNewBlock)
-    updated = [...oldBlocks, { blocked: person.index, after: state.messages.length, upTo: null }];
-  if (action === 'unblocked') updated = endBlocks(state, oldBlocks, (account) => account === person.index);
+    newBlocks = [...oldBlocks, { blocked: person.index, after: state.messages.length, upTo: null }];
+  if (action === 'unblocked') newBlocks = endBlocks(state, oldBlocks, (account) => account === person.index);
 
   // Bound the ended blocks: by dropping the oldest, or from version 6 on by refusing a new block.
   const keepsEndedBlocks = state.rules >= VERSION_WITH.lastingBlocks;
-  const blocks = pruneBlocks(state, updated, keepsEndedBlocks ? Infinity : limit);
-  const refusal = keepsEndedBlocks && isNewBlock ? refuseIfTooManyBlocks(state, blocks.length, limit) : null;
+  const maxEnded = keepsEndedBlocks ? Infinity : activeLimit;
+  const blocks = pruneBlocks(state, newBlocks, maxEnded);
+  const refusal =
+    keepsEndedBlocks && isNewBlock ? refuseIfTooManyBlocks(state, blocks.length, activeLimit) : null;
   if (refusal !== null) return refusal;
 
   return done(action, { subject: person.name }, [{ kind: 'setBlocks', account: caller.index, blocks }]);
@@ -241,7 +243,7 @@ function refuseIfTooManyBlocks(state: ChatState, count: number, activeLimit: num
  * Drops the ended blocks that no longer hide a stored message. Of the other ended ones, it keeps the newest
  * `maxEnded`. Active blocks are always kept.
  */
-function pruneBlocks(state: ChatState, blocks: readonly Block[], limit: number): readonly Block[] {
+function pruneBlocks(state: ChatState, blocks: readonly Block[], maxEnded: number): readonly Block[] {
   const { trimmedTo } = state.conversations;
   let pinned: readonly MessageId[] | undefined;
   const needed = blocks.filter(({ after, upTo }) => {
@@ -257,9 +259,10 @@ function pruneBlocks(state: ChatState, blocks: readonly Block[], limit: number):
     return firstPin !== undefined && firstPin <= upTo;
   });
 
-  // If too many are left, keep only the newest `limit` of the ended ones.
-  if (needed.length <= limit) return needed;
-  const newestEnded = new Set(needed.filter((it) => !isActive(it)).slice(-limit));
+  // A shortcut: if so few blocks are left in all, the ended ones among them cannot be too many.
+  if (needed.length <= maxEnded) return needed;
+
+  const newestEnded = new Set(needed.filter((it) => !isActive(it)).slice(-maxEnded));
   return needed.filter((it) => isActive(it) || newestEnded.has(it));
 }
 
