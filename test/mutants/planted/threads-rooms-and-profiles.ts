@@ -106,8 +106,8 @@ export const threadRoomAndProfileBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Ended blocks are dropped to stay within the limit, so the messages that they hid reappear.',
     file: 'src/chat/rules/messages.ts',
-    find: 'keepsEndedBlocks ? Infinity : limit',
-    replace: 'limit',
+    find: 'keepsEndedBlocks ? Infinity : activeLimit',
+    replace: 'activeLimit',
     heldBy: 'test/transport/pipe/lifted-blocks.test.ts',
   },
   {
