@@ -37,8 +37,8 @@ export interface Explanation {
 }
 
 /**
- * Returns the message and exit code for an error. An error with one of our `code` values is expected, and
- * only its message is shown. Any other error is a bug, and is shown with its stack.
+ * Returns the message and exit code for an error. An error that has a `code`, and does not come from a system
+ * call, is expected, and only its message is shown. Any other error is a bug, and is shown with its stack.
  */
 export function explainError(error: unknown): Explanation {
   if (
@@ -87,8 +87,9 @@ export const inFolder = (folder: string, command: string): string => `cd ${shell
  * terminal; empty for the default one.
  */
 export function configArgument(config: ClusterConfig, folder: string): string {
-  // The default file is looked up twice, with and without this environment, because another terminal may lack
-  // `CONCLAVE_CONFIG`. A wrapper script sets that variable in every terminal.
+  // Another terminal may lack this one's `CONCLAVE_CONFIG`. So the argument is omitted only if the file is
+  // the default both with this environment and with an empty one. The second check is needless with a wrapper
+  // script, which sets that variable in every terminal.
   const hasWrapperScript = (process.env['CONCLAVE_COMMAND'] ?? '') !== '';
   const defaults = [
     configFilePath(undefined, folder),
@@ -129,12 +130,14 @@ export function ownCommand(
   const pathFolders = (environment['PATH'] ?? '').split(delimiter);
   if (isBinLink && !isRunByNpx && pathFolders.includes(dirname(script))) return 'conclave';
 
-  // npx finds the program anywhere inside the clone, or inside the project that installed it.
+  // npx finds the program anywhere inside the clone, or inside the project that installed it. That project is
+  // the part of the path before `node_modules`.
   const projects = [program, ...(isBinLink ? [script] : [])].map(
     (location) => location.split(`${sep}node_modules${sep}`)[0] ?? location,
   );
   if (projects.some((project) => isWithin(folder, project))) return NPX_COMMAND;
 
+  // Elsewhere only a full path works. A link that npx has run may be temporary, so it is not used.
   const fullPath = shellQuote(isBinLink && !isRunByNpx ? script : join(program, 'bin', 'conclave.js'));
   return JSON_SAFE_TEXT.test(fullPath) ? fullPath : NPX_COMMAND;
 }
@@ -168,6 +171,7 @@ export function commandToRestart(node: string, up?: readonly Pick<NodeStatus, 'n
  * command finds the same file by itself.
  */
 export function configVariable(argv: readonly string[], folder: string): string {
+  // Split `--config=FILE` after its nine-character prefix, so that both spellings are two words.
   const words = argv.flatMap((word) => (word.startsWith('--config=') ? ['--config', word.slice(9)] : word));
   const given = words.includes('--config') ? words[words.lastIndexOf('--config') + 1] : undefined;
   const file = configFilePath(given, folder);
@@ -184,6 +188,7 @@ export function rewriteCommands(text: string): string {
   const folder = currentFolder();
   const command = ownCommand(process.argv[1] ?? '', folder, process.env);
   const variable = configVariable(process.argv, folder);
+  // A line that passes `--config` itself needs no variable.
   return text.replace(/^.*$/gm, (line) =>
     line.replace(NPX_PATTERN, () => (line.includes(' --config ') ? command : `${variable}${command}`)),
   );

@@ -36,7 +36,10 @@ export interface SavedSnapshot {
   /** The names of all members. Any of them may have a file's only copy. */
   readonly members: readonly string[];
   readonly files: readonly ReferencedFile[];
-  /** False if its node has already counted the download as a backup, as nodes before 0.7.1 do. */
+  /**
+   * Whether the cluster still has to be told that the backup is complete, so that monitoring sees it. A node
+   * before 0.7.1 needs no such request, because it counts the download itself as a backup.
+   */
   readonly needsConfirmation: boolean;
 }
 
@@ -115,7 +118,8 @@ export class BackupDownloads {
       const { statuses } = this.#nodes;
       if (statuses.some((node) => isForeign(node, clusterId))) return 'sent a backup of another cluster';
 
-      // Whatever was acknowledged before the command had been committed by then.
+      // `statuses` date from the start of the command. A snapshot that ends before any of their commit
+      // indexes may lack an acknowledged message, so ask for a newer one.
       if (statuses.some(({ commitIndex }) => commitIndex > chat.index)) continue;
 
       return {
@@ -176,7 +180,7 @@ export class BackupDownloads {
     file: ReferencedFile,
     path: string,
   ): Promise<FileAnswer> {
-    // The other nodes are asked in turn, so this one need not wait for a copy from them.
+    // `wait=0` keeps a node that lacks the file from waiting for a copy. The other nodes are asked anyway.
     const ask = async (): Promise<HttpReply> =>
       (await this.#download(address, `${fileUrlPath(file)}?wait=0`, path, FILE_TIMEOUT_MS)).reply;
     const isSaved = async ({ status }: HttpReply): Promise<boolean> =>

@@ -22,12 +22,14 @@ import {
 import { linkOrCopy } from '../../node/backups/restore-files.ts';
 import { isFileId, type ReferencedFile } from '../../uploads/upload.ts';
 
-/** Matches what a draft appends to a name. Releases before 0.7.1 appended only `.part`. */
+/** Matches a draft's suffix, such as `.3fa94c01.part`. Releases before 0.7.1 appended only `.part`. */
 const DRAFT_SUFFIX = /^(\.[0-9a-f]{8})?\.part$/;
 
 /**
  * A backup that is being written. Its snapshot and its new files have temporary names, so an older backup of
  * the same name stays whole until `publish`. All methods but `discard` throw the system's errors.
+ * A backup has up to three parts: the snapshot at `path`, a `.files` folder with the uploaded files, and a
+ * "note", which is a file that lists the uploads that no node had.
  */
 export class BackupDraft {
   /** The backup's final path. */

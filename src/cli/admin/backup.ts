@@ -129,7 +129,8 @@ async function findNodes(options: ClusterOptions): Promise<BackupNodes> {
   const credentials = operatorCredentials(options);
   const found = await queryCluster(options, credentials);
 
-  // A member's address may lead to another cluster, whose chat must never replace a backup of this one.
+  // A member's address may lead to another cluster, whose chat must never replace a backup of this one. So
+  // nodes of other clusters count as down. With `--ask`, the node at that address decides which one is meant.
   const askedAddress = parseAddress(options.ask ?? '');
   const asked = askedAddress === undefined ? null : await statusAt(askedAddress, credentials);
   const { answers, members } = withinCluster(found, asked?.clusterId ?? clusterIdOf(found));
@@ -153,8 +154,8 @@ const distinctAddresses = (addresses: readonly string[]): readonly string[] =>
   [...new Set(addresses)].filter((address) => address !== '');
 
 /**
- * Ranks a node as a backup source; lower is better. It needs disk space for the snapshot, and the leader is
- * already busy.
+ * Ranks a node as a backup source; lower is better. Nodes whose disk cannot take the snapshot come last.
+ * Among equals, a follower comes before the leader, which is already busy.
  */
 function sourcePenalty({ diskFull, folderGone, role }: NodeStatus): number {
   return (diskFull || folderGone ? 2 : 0) + (role === 'leader' ? 1 : 0);

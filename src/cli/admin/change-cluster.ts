@@ -137,6 +137,7 @@ export function transferCommand(id: string | undefined, options: ClusterOptions)
  * so the command compares them first and reports them afterwards.
  */
 export async function upgradeCommand(options: ClusterOptions): Promise<number> {
+  // Null stands for no local configuration, so the nodes' addresses come from the cluster alone.
   const before = await settingsOfNodes(await queryCluster(options), null);
   refuseDifferentSettings(before);
 
@@ -169,6 +170,7 @@ async function untilSettingsShared(cluster: ClusterAnswers): Promise<void> {
  * must not change another node's behaviour.
  */
 function refuseDifferentSettings(reports: readonly SettingsReport[]): void {
+  // No statuses are passed, so that a setting counts even if it only waits for a node's restart.
   const different = differentSettings(reports, [], isShared);
   if (different.length > 0)
     throw new CliError(

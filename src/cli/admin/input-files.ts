@@ -31,6 +31,8 @@ export async function readSecret(file: string): Promise<string> {
   const bytes = await readBytes(file);
   const text = decodeText(bytes);
 
+  // A replacement character marks bytes that could not be decoded, unless the file is valid UTF-8 and really
+  // contains one.
   const isGarbled = text.includes('\0') || (text.includes(REPLACEMENT_CHARACTER) && !isUtf8(bytes));
   if (isGarbled) throw new CliError(`${file} is neither UTF-8 nor UTF-16. Save it as UTF-8.`);
   return text.trim();

@@ -180,7 +180,8 @@ async function refuseIfSecretLost({ secretFile, nodes }: ClusterConfig): Promise
 function createFirstSecret(config: ClusterConfig, nodes: readonly MemberAddresses[]): number {
   const file = join(dirname(config.file), SECRET_FILE_NAME);
 
-  // An existing file was copied from another machine, or left by an earlier attempt.
+  // An existing file was copied from another machine, or left by an earlier attempt. It is kept, and is read
+  // only to throw if it is invalid.
   if (existsSync(file)) readSecretFile(file);
   else {
     writeSecretFile(file, { secrets: [newSecret()], plainPeers: 'taken', operators: [] });
@@ -214,6 +215,7 @@ function addSecretFileToConfig(file: string): void {
   const edits = modify(text, ['secretFile'], `./${SECRET_FILE_NAME}`, { formattingOptions });
   // Write in place, so that the file keeps its owner and permissions.
   writeFileSync(file, applyEdits(text, edits));
+  // Throws if the edit has made the file invalid.
   loadConfig(file);
 }
 
@@ -305,6 +307,7 @@ const MAX_ATTEMPTS = 10;
 /**
  * Fetches the nodes' status, and retries while a node times out, because it may be running with the old
  * secret.
+ * @param without the nodes whose timeouts the operator has accepted with `--without`.
  */
 async function queryWithRetries(
   { file }: ClusterConfig,
@@ -351,6 +354,7 @@ interface LocalKeys {
  */
 function loadLocalConfig(option: string | undefined): ClusterConfig {
   const file = configFilePath(option, process.cwd());
+  // The built-in file counts as the operator's own if the command runs in its folder, as in a clone.
   const isBuiltIn = option === undefined && file === programFile('cluster.config.json');
   if (isBuiltIn && !isDirectlyIn(process.cwd(), file))
     throw new CliError(
@@ -383,7 +387,7 @@ const UNKNOWN_ADDRESS = { host: '', port: 0 } as const;
 
 /**
  * Returns the members' addresses. It prefers the running cluster's list, because the configuration may list a
- * replaced machine. Call it before the keys change.
+ * replaced machine. Call it before changing the secret file, from which the query takes its credentials.
  */
 async function memberAddresses(config: ClusterConfig): Promise<readonly MemberAddresses[]> {
   const { members } = await queryCluster({ config: config.file });

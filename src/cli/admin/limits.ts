@@ -65,7 +65,8 @@ export async function limitsCommand(changes: readonly string[], options: LimitsO
   // A dry run counts what the lower limits would delete, so that the operator can confirm it.
   const dryRun = { ...request, body: { ...body, dryRun: true } };
   const reply = await sendAdminRequest(http, dryRun, cluster.credentials);
-  // Nodes before 0.6.1 reject the unknown key `dryRun`, and change nothing. Continue without counts then.
+  // Nodes before 0.6.1 reject the unknown key `dryRun` by name, and change nothing. Continue without counts
+  // then. Otherwise, `deletes` has the estimated count for each limit.
   if (reply.code !== 'done' && !reply.message.includes('"dryRun"')) return fail(reply.message);
   const { deletes = {} } = reply as { readonly deletes?: Limits };
   for (const [name, describe] of lowered)

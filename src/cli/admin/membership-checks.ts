@@ -26,6 +26,8 @@ export function requireRoomFor(members: readonly MemberStatus[], id: string, rep
 const ignoresFiles = ({ postponedRemovals }: NodeStatus): boolean => postponedRemovals === undefined;
 
 /**
+ * Protects the uploaded files of `old`, the node that is to leave. Any voter may be the leader by then, and
+ * an "older" one, of a release before 0.7.1, removes a member without waiting until its files are copied.
  * @param change `replace` if a new voter takes the node's place. That voter has no files at first.
  * @throws {CliError} if an older node may remove a running node whose files are still needed.
  */
@@ -33,6 +35,7 @@ export function requireSafeRemoval(cluster: ClusterAnswers, old: string, change:
   const voters = cluster.members.filter(({ role }) => role === 'voter').map(({ id }) => id);
   const running = runningNodes(cluster).filter(({ node }) => voters.includes(node));
   const older = running.filter(ignoresFiles).map(({ node }) => node);
+  // `count` is the number of files in the chat, and `missing` how many of those the node lacks.
   const hasFiles = running.some(
     ({ node, files }) => node === old && (files?.count ?? 0) > (files?.missing ?? 0),
   );

@@ -14,6 +14,11 @@ import { warningAboutLastCopy } from './membership-checks.ts';
 
 /** What a change is waiting for. */
 export interface Stage {
+  /**
+   * An admission passes through these in order: the new `node` responds, there is a `leader`, and the node
+   * copies the `chat`. Before an old node leaves, the leader runs a `check` of who has which uploaded files,
+   * the missing `files` are copied, and the `removal` is committed.
+   */
   readonly kind: 'node' | 'leader' | 'chat' | 'check' | 'files' | 'removal';
   /** The progress line. */
   readonly text: string;
@@ -37,7 +42,9 @@ export class Progress {
   readonly #least = new Map<Stage['kind'], number>();
   /** The time spent in each stage since the last progress. */
   readonly #stalledMs = new Map<Stage['kind'], number>();
+  /** When `report` was last called. */
   #reportedAtMs = 0;
+  /** The stage of the last printed line, and when that was printed. */
   #printed: { readonly stage: Stage; readonly atMs: number } | null = null;
 
   /** @returns why the change is stuck; null if it is not. */
@@ -143,6 +150,7 @@ export function removalStage(id: string, cluster: ClusterAnswers): Stage {
   const leader = findLeader(runningNodes(cluster));
   if (leader === null) return waitingForLeader(cluster);
 
+  // The leader lists a removal as postponed while it waits for files. Its counts are null until it has them.
   const removal = leader.postponedRemovals?.find(({ node }) => node === id);
   if (removal === undefined) {
     const cause = `${id} is still a member (${judgeCluster(cluster.answers).line})`;

@@ -1,8 +1,8 @@
 /*
- * Declares `conclave users`, `rooms` and the other nouns for Commander, and `people`, their released
- * spelling. people.ts implements them, and is loaded only when one runs. The commands that only read are
- * written out here. The others are generated from the declarations of operator commands, which are the
- * changes that an operator can make, such as a ban.
+ * Declares the commands of the form `conclave NOUN VERB`, such as `users ban` and `rooms list`, for
+ * Commander. Earlier releases had a single noun, `people`, which still works. people.ts implements them all,
+ * and is loaded only when one runs. The commands that only read are written out here. The others are
+ * generated from the declarations of operator commands, which are the changes that an operator can make.
  */
 
 import { type Command, Argument } from 'commander';
@@ -83,7 +83,8 @@ function addSpellings(add: AddVerb, declaration: DeclaredOperatorCommand, finish
   const hasVerb = words.length - placeholders.length > 1;
   if (hasVerb) addOperatorCommand(add(usage, help), declaration, placeholders, finish);
 
-  // The switches are the verbs `on` and `off`. Each passes itself as the command's first argument.
+  // `switches` has the help texts of the verbs `on` and `off`. Each verb passes itself as the first argument,
+  // so `push on` runs `push <push>` with `on`. Without a verb of its own, the command's options go here too.
   const [noun] = words;
   const firstArgument = nameIn(placeholders[0] ?? '');
   for (const [state, description] of Object.entries(switches ?? {})) {
@@ -95,7 +96,7 @@ function addSpellings(add: AddVerb, declaration: DeclaredOperatorCommand, finish
     });
   }
 
-  // The verbs of `people` are the kinds in the log, with one exception.
+  // Under `people`, the verb is the command's `kind`, which is its name in the log. Only `logout` differs.
   const releasedVerb = kind === 'log-out' ? 'logout' : kind;
   if (sinceVersion <= LAST_VERSION_OF_PEOPLE)
     addOperatorCommand(add(`people ${releasedVerb}`, help), declaration, placeholders, finish);
@@ -179,7 +180,7 @@ function addListOptions(command: Command, option: string, description: string): 
   const collect = (value: string, earlier: readonly string[] = []): readonly string[] => [...earlier, value];
   command.option(`--${option} <text>`, `${description}; can be repeated`, collect);
 
-  // `people` keeps its released options.
+  // The older noun `people` gets no new options, so it has no `-file` form.
   if (command.parent?.name() !== 'people')
     command.option(
       `--${option}-file <file>`,
@@ -211,7 +212,8 @@ function addOperatorCommand(
   }
   addOptions(command, parameters, argumentNames);
 
-  // A trailing reason needs no quotes, as in `ban spammer too loud`.
+  // An optional last argument of the type `note`, such as a reason, takes all remaining words. So it needs no
+  // quotes, as in `ban spammer too loud`.
   const lastName = argumentNames.at(-1) ?? '';
   const isLastOptional = placeholders.at(-1)?.startsWith('[') === true;
   const endsWithFreeText = isLastOptional && parameters[lastName]?.type === 'note';

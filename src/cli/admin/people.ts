@@ -220,6 +220,7 @@ export async function setWebhooksEnabled(state: 'on' | 'off', options: ClusterOp
     '/webhooks',
   );
 
+  // `off` also bans the webhooks that a restore has turned off, so that they no longer await a decision.
   const toChange =
     state === 'on'
       ? webhooks.filter(isTurnedOffWithAll)
@@ -262,6 +263,8 @@ export async function runOperatorCommand(
   values: CommandArguments,
   options: ClusterOptions,
 ): Promise<number> {
+  // Three commands are not a single change: `export` reads pages, `registration` without a value only shows
+  // the setting, and `clear` is repeated.
   if (declaration.kind === 'export') return printUserData(String(values['name']), options);
   if (declaration.kind === 'registration' && values['registration'] === undefined)
     return showRegistration(options);
@@ -295,6 +298,7 @@ async function bodyValue(
   type: Parameter<unknown>['type'],
   values: CommandArguments,
 ): Promise<unknown> {
+  // Commander stores `--to` as `to`, and `--to-file` as `toFile`.
   const { [name]: value, [`${name}File`]: file } = values;
   if (value === undefined && file === undefined) return undefined;
   if (type === 'number') return Number(value);

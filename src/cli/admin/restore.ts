@@ -81,7 +81,8 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
   const summary = describeChat(chat);
   const checked = await checkBackupFiles(chat, resolve(file));
 
-  // A restored copy must not contact external services until an operator allows it.
+  // A restored copy must not contact external services until an operator allows it. `undecided` then lists
+  // the services that stay off until then, in which `login` stands for single sign-on.
   chat.machine.suspendIntegrations();
   const settings = mergeSharedSettings(chat.machine, config, options);
   const externalServices = chat.machine.integrations();
@@ -127,9 +128,11 @@ function mergeSharedSettings(
   config: ClusterConfig,
   options: StartOptions,
 ): readonly string[] {
+  // The backup's shared settings. Null if its cluster did not store any yet.
   const stored = valuesOfStored(machine.people()?.sharedSettings ?? null);
   if (stored === null) return [];
 
+  // The state machine keeps each value as JSON, and null resets a setting.
   const overrides = overridesOf(config, stored);
   machine.overrideSharedSettings(
     new Map(
@@ -197,7 +200,7 @@ const ACCESS_RIGHTS_REMINDER = [
 
 /**
  * Whether a folder has ever been part of a cluster. A node that only waited for its peers has a folder, but
- * no cluster.
+ * no cluster. `forgotCluster` marks a folder whose earlier data was set aside.
  */
 function belongsToCluster({ path }: NodeFolder): boolean {
   const identity = readIdentity(new NodeDisk(path));
@@ -218,7 +221,7 @@ export interface RecoverOptions extends StartOptions {
 export async function recoverCommand(id: string | undefined, options: RecoverOptions): Promise<number> {
   const folder = process.cwd();
   const config = configToStart(options, folder);
-  // Only for its error about an unknown node.
+  // The result is not needed. The call throws if the configuration does not list this node.
   if (id !== undefined) chooseBootstrapNode(config, id);
 
   const configuredAnswers = await queryLeaderlessNodes(config.nodes, options.config);
@@ -304,9 +307,9 @@ const isBefore = (a: FolderEnd, b: FolderEnd): boolean =>
   a.term === b.term ? a.index < b.index : a.term < b.term;
 
 /**
- * Reports up to what time the data is complete. Everything that was acknowledged before the last entry was
- * written precedes that entry in the log. The reported time is earlier than that entry's, because a
- * partitioned leader may have kept writing for an election timeout after another took over.
+ * Reports up to what time the data is complete. `atMs` is the time of the log's last entry, and messages that
+ * were acknowledged earlier precede that entry. But a leader that was cut off may have kept writing after
+ * another took over, and then lacks its successor's messages. So two election timeouts are subtracted.
  */
 function describeLoss({ atMs, problem }: FolderChat, { timings }: ClusterConfig): readonly string[] {
   const lost = problem === null ? [] : [`Anything later is lost from its disk: ${problem}`];

@@ -35,7 +35,8 @@ export function auditedCommand(
   const declaration = declarations.find(({ kind, usage }) => kind === action && usage !== '');
   if (declaration === undefined) return UNDECLARED_SPELLINGS.get(action) ?? action;
 
-  // A word that is still in use, such as `ban`, stays. The newer verbs need their nouns: three are `create`.
+  // A kind that is still the command's noun or verb, such as `ban`, is shown as it is. Any other is shown as
+  // noun and verb, because a verb such as `create` belongs to several nouns.
   const [noun, verb] = spellingOf(declaration).split(' ');
   if (action === noun || action === verb) return action;
 
@@ -83,6 +84,7 @@ export function suggestSpellings(
   });
 }
 
+/** Returns the commands that the user may have meant by `word`, which is not a verb of `typedNoun`. */
 function spellingsFor(
   typedNoun: string,
   word: string,
@@ -102,7 +104,8 @@ function spellingsFor(
   const ofOwnNoun = all.filter((spelling) => spelling.startsWith(`${ownNoun} `));
   if (ofOwnNoun.length > 0) return ofOwnNoun;
 
-  // Somebody who types `rooms add` does not want `users create`.
+  // A shared verb that the typed noun lacks gets no suggestion: somebody who types `rooms add` does not want
+  // `users create`.
   const isAboutOwnNoun = Object.hasOwn(SYNONYMS, verb) && nouns.some((noun) => noun.name() === ownNoun);
   return isAboutOwnNoun ? [] : all;
 }

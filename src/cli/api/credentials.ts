@@ -123,6 +123,7 @@ const credentialsForKey = (
 
 function secretFileOf(config: string | undefined): string | null {
   const file = configFilePath(config, process.cwd());
+  // A file with an error yields its last valid settings. The error is not reported here.
   return existsSync(file) ? (loadLeniently(file, () => undefined).secretFile ?? null) : null;
 }
 
@@ -144,6 +145,7 @@ function folderKeys(options: StartOptions): readonly SharedKey[] {
     const { dataDir } = configToRun(options, process.cwd());
     return readdirSync(dataDir).flatMap((node) => {
       const secret = readFolderKey(folderKeyFile(join(dataDir, node)));
+      // The key is derived as from a cluster secret, with the node as the user and a fixed name as the host.
       return secret === null ? [] : [secretReaderKey(secret, node, FOLDER_HOST)];
     });
   } catch {

@@ -44,7 +44,8 @@ export function clusterIdOf(cluster: ClusterAnswers): string | null {
   const main = nodes.find(({ role }) => role === 'leader') ?? nodes[0];
   if (main === undefined) return null;
 
-  // After a restore, a member may still run with its old folder. It must be possible to remove it.
+  // After a restore, a member may still run with its old folder, and so report the old cluster's ID. If the
+  // leader lists it and it does not lead, it is no rival, so that the operator can still remove it.
   const isOutdatedMember = ({ node, role }: NodeStatus): boolean =>
     main.role === 'leader' && role !== 'leader' && main.members.some(({ id }) => id === node);
   const rivals = nodes.filter((status) => isForeign(status, main.clusterId) && !isOutdatedMember(status));
@@ -60,6 +61,7 @@ export async function statusAt(
   http: Address,
   credentials: readonly Credentials[],
 ): Promise<NodeStatus | null> {
+  // `isUnproved` means that the node rejected the key. It is then asked again without one.
   const withKey = await queryAddress(http, credentials);
   const answer =
     withKey.kind === 'down' && withKey.isUnproved === true ? await queryAddress(http, PLAIN) : withKey;

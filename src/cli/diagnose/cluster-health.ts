@@ -115,6 +115,7 @@ export function splitClusterAdvice(up: readonly NodeStatus[]): string | null {
     (a, b) => nodesOf(b).length - nodesOf(a).length || (String(a) < String(b) ? -1 : 1),
   );
 
+  // Each of the other clusters is backed up through the HTTP address of its leader.
   const backupCommands = otherClusters.map((id) => {
     const { node, members = [] } = up.find((candidate) => candidate.node === leaders.get(id)) ?? {};
     return `npx --no conclave backup ${node}.backup --ask ${members.find((candidate) => candidate.id === node)?.http ?? 'ADDRESS'}`;
@@ -157,7 +158,8 @@ function toleranceText(spareVotes: number, copies: Copies): string {
 
 /**
  * Whether missing file copies limit how many nodes can be lost, in which case the summary line mentions them.
- * `lacking` lists the nodes that lack files, and `spare` is how many nodes the copies allow to be lost.
+ * `lacking` lists the nodes that lack files, and `spare` is how many nodes the copies allow to be lost. The
+ * copies are the limit if they allow fewer losses than the votes do, or if neither allows any.
  */
 const isLimitedByFileCopies = (spareVotes: number, { spare, lacking }: Copies): boolean =>
   lacking.length > 0 && spare !== null && (spare < spareVotes || (spare === 0 && spareVotes === 0));
@@ -182,6 +184,7 @@ function unwritableReason(
   if (followers.length < quorum)
     return `leader ${node}, term ${term}, has no majority: ${followers.length} of ${voterCount} follow it, need ${quorum}`;
 
+  // A majority follows, but those whose folder is gone or whose disk is full cannot store new entries.
   const gone = followers.filter(({ folderGone }) => folderGone).map((status) => status.node);
   const full = followers
     .filter(({ diskFull, folderGone }) => diskFull && !folderGone)

@@ -34,9 +34,11 @@ const CHANGED_DEFAULTS = new Set(Object.keys(KEEP_HISTORY).map((name) => `limits
 const NOT_SET = 'not set';
 
 /**
- * Lists each setting that differs between nodes, with each node's value. A node is skipped for settings that
- * its version lacks. Settings that wait for a restart are skipped too, because they are reported elsewhere.
- * Pure.
+ * Lists each setting that differs between nodes, with each node's value. Pure.
+ * A setting has two dotted names. Its `path` is its place in a report, such as `publicUrl.n1`. Its `key` is
+ * what the operator calls it, such as `n1.publicUrl`. The two differ only for a node's public addresses.
+ * @param up the running nodes. Settings that wait for their restart are skipped, and are reported elsewhere.
+ * @param isCompared selects the keys to compare.
  */
 export function differentSettings(
   all: readonly SettingsReport[],
@@ -50,6 +52,8 @@ export function differentSettings(
   return [...paths].flatMap((path) => {
     const sourcesByValue = new Map<string, string[]>();
     for (const { source, values } of reports) {
+      // A report may lack a setting because it is not set, which is a difference. Or the node's release may
+      // be too old to report it, and then the node is left out.
       const isKnownToVersion = values.get(path) !== undefined || wouldReport(values, path);
       if (!isKnownToVersion) continue;
       const value = values.get(path) ?? NOT_SET;
@@ -57,7 +61,7 @@ export function differentSettings(
     }
     if (sourcesByValue.size < 2) return [];
 
-    // A report has `publicUrl.n1` for the key that the configuration calls `n1.publicUrl`.
+    // The values differ. Turn the path into the key, by which settings are exempted and named.
     const [group = '', node] = path.split('.');
     const key = isAdvertised(group) ? `${node}.${group}` : path;
     if (waiting.has(key) || CHANGED_DEFAULTS.has(key) || !isCompared(key)) return [];
@@ -83,8 +87,8 @@ function keysInFiles(all: readonly SettingsReport[], matches: (name: string) => 
 }
 
 /**
- * Whether any file's value differs from the cluster's (`inForce`). One is enough, because other nodes may
- * lag.
+ * Whether any node reports that its file's value (`inFile`) differs from the cluster's (`inForce`). One such
+ * node is enough, because the others may not have applied the latest change yet.
  */
 const isOutdated = (name: string, all: readonly SettingsReport[]): boolean =>
   all.flatMap(ignoredSettings).some((it) => it.name === name && it.inFile !== it.inForce);
@@ -162,9 +166,10 @@ export async function fetchJson(
 const isAdvertised = (group: string): boolean => (ADVERTISED as readonly string[]).includes(group);
 
 /**
- * Whether a node's version would report a missing setting if it were set. This is known only for per-node
- * addresses: it would if it reports another of the same group. The list of trusted proxies
- * (`strangers.httpProxies`) is as old as `publicUrl`, so that group stands in for it.
+ * Whether the release that wrote this report knows a setting that the report lacks. That can be told only for
+ * the nodes' public addresses: a report with `publicUrl.n1` would also have `publicUrl.n2` if that were set.
+ * The trusted proxies (`strangers.httpProxies`) have been reported since the same release as `publicUrl`, so
+ * any public URL in the report shows that they are known too.
  */
 function wouldReport(values: ReadonlyMap<string, string>, path: string): boolean {
   const [group = ''] = path === 'strangers.httpProxies' ? ['publicUrl'] : path.split('.');

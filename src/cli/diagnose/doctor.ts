@@ -163,7 +163,10 @@ async function fetchUnlinked(
   return isSupported ? readAsOperator<UnlinkedAccounts>(options, '/login/unlinked').catch(() => null) : null;
 }
 
-/** Only a note, because guests may have no account at the provider. Pure. */
+/**
+ * Lists the accounts that can log in without single sign-on, although it is required. That is information and
+ * not a problem, because guests may have no account at the provider. Pure.
+ */
 export function unlinkedNote(unlinked: UnlinkedAccounts | null): readonly string[] {
   if (unlinked === null || unlinked.count === 0) return [];
   const { count, names } = unlinked;
@@ -205,8 +208,8 @@ const runningNodes = ({ answers }: Examination): readonly NodeStatus[] =>
 
 const DAY_MS = 24 * 3_600_000;
 /**
- * How many days before a certificate expires the warnings start. This command warns between `doctor` and
- * `alarm` days. After that, the node warns by itself.
+ * How many days before a certificate expires the warnings start: 21 for this command, and 7 for the node's
+ * own alarm. In those last days, this command shows the node's alarm instead of a warning of its own.
  */
 const CERTIFICATE_DAYS = { alarm: 7, doctor: 21 } as const;
 const SLOW_SYNC_MS = 250;
@@ -338,7 +341,10 @@ function slowSyncs(slowSyncMs: number): readonly string[] {
       ];
 }
 
-/** Warns if the process's limit on open files leaves room for few clients. `limit` is null if unknown. */
+/**
+ * Warns if the process's limit on open files leaves room for few clients. `limit` is null if unknown, and
+ * `clients` is how many clients the node accepts.
+ */
 function lowOpenFileLimit({
   limit,
   clients,
@@ -346,7 +352,8 @@ function lowOpenFileLimit({
   readonly limit: number | null;
   readonly clients: number;
 }): readonly string[] {
-  // The configuration allows fewer clients than the limit on open files would.
+  // `connectionBounds` with `Infinity` gives the clients that this limit allows if nothing else restricts
+  // them. If the node accepts fewer, its configuration is the cause, and a higher limit would not help.
   const isConfiguredLower = limit !== null && clients < connectionBounds(Infinity, limit).clients;
   return limit === null || clients >= MIN_CLIENTS || isConfiguredLower
     ? []
@@ -377,8 +384,8 @@ function checkDisks(up: readonly NodeStatus[]): Findings {
 }
 
 /**
- * Warns if the disk is filling fast or has too little space. `shrunk` is how far its free space fell, in what
- * time.
+ * Warns if the disk is filling fast or has too little space. Its free space has fallen by `shrunk.bytes` in
+ * the last `shrunk.inMs` milliseconds.
  */
 function lowDiskSpace(
   { freeBytes, shrunk }: DiskStatus,
@@ -394,7 +401,8 @@ function lowDiskSpace(
       `${free}, ${formatSize(shrunk.bytes)} less than ${durationText(shrunk.inMs)} ago. It will be full in about ${durationText(remainingMs)}. Free up space, or use a larger disk`,
     ];
 
-  // The previous snapshot is kept while a new one is written, and the old history while a snapshot is loaded.
+  // Allow for a second copy of both: the previous snapshot is kept while a new one is written, and the old
+  // history file while a snapshot is loaded.
   const needed = MIN_FREE_BYTES + 2 * (snapshot?.bytes ?? 0) + (history?.fileBytes ?? 0);
   return freeBytes < needed ? [`${free}, but needs ${formatSize(needed)}. Free up space`] : [];
 }
@@ -443,10 +451,12 @@ function checkFiles(up: readonly NodeStatus[], { copies, spare, healthy }: Verdi
 /** Warns if the disk will be full before the limit for files is reached. */
 function diskTooSmall({ files: fileStatus, disk }: NodeStatus): readonly string[] {
   if (fileStatus?.mostBytes === undefined || !disk) return [];
+  // `mostBytes` is the limit for all uploaded files, and `bytes` their present size.
   const remainingBytes = fileStatus.mostBytes * (1 + OVERSHOOT) - fileStatus.bytes;
   if (disk.freeBytes >= remainingBytes) return [];
 
-  // The largest file limit that fits this disk, rounded down to 100 MB.
+  // Files can use what they have now and the free space, less the log's share. The largest limit that fits
+  // leaves room for the overshoot within that, and is rounded down to a multiple of 100 MB.
   const fitsMB =
     100 * Math.floor((fileStatus.bytes + disk.freeBytes - MIN_FREE_BYTES) / (1 + OVERSHOOT) / MEGABYTE / 100);
   const fix =
@@ -473,7 +483,8 @@ function checkBackups(up: readonly NodeStatus[], nowMs: number): Findings {
   const ageMs = nowMs - Math.max(...times);
   if (ageMs < MAX_BACKUP_AGE_MS) return { toDo: [], unknown: [] };
 
-  // A node that is new or has lost its data has no record of the backups that its predecessor served.
+  // No recent backup is known. But a node that is new or has lost its data has no record of the backups that
+  // its predecessor served. `recordedMs` is the period that the records of all nodes cover.
   const recordStarts = reporting.map(({ backupsKnownSince, startedAt }) =>
     Date.parse(backupsKnownSince ?? startedAt),
   );

@@ -81,9 +81,10 @@ export function historyRetention(up: readonly NodeStatus[]): readonly string[] {
 export function historyFull(up: readonly NodeStatus[], withinDays = WARN_DAYS): readonly string[] {
   const status = mostUpToDate(up);
   if (status === undefined || status.history.lines === 0) return [];
+  // `linesLeft` more lines fit until the limit that `limitedBy` names is reached.
   const { linesLeft, limitedBy, addedPerDay, deletedPerDay } = status.history;
 
-  // `room` is the status field for memory use.
+  // For memory, suggest twice the present limit, which the status calls `room.limitBytes`.
   const fix =
     limitedBy === 'storedMessages'
       ? `Raise the limit: ${KEEP_COMMAND}`

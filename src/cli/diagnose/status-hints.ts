@@ -26,9 +26,9 @@ const NO_SECRET_HINT =
   'the cluster has no secret, so traffic between nodes is not encrypted. To create one: npx --no conclave secret new';
 
 /**
- * Whether a node has remote peers and no secret, but has no warning about that among its `alarms`. That is
- * true of version 0.3.0, which reports `keys: null`. Earlier versions omit `keys`, and warn once they are
- * upgraded.
+ * Whether this command must warn that a node has remote peers and no secret, because the node's own `alarms`
+ * do not. That concerns version 0.3.0, which reports `keys: null` for no secret. Earlier versions omit `keys`
+ * and get no hint here. They raise the alarm themselves once they are upgraded.
  */
 const lacksSecretWarning = ({ keys, members, alarms }: NodeStatus): boolean =>
   keys === null &&
@@ -111,6 +111,8 @@ const MAX_LISTED = 6;
 export function restartHints(up: readonly NodeStatus[]): readonly string[] {
   const nodesByReason = new Map<string, string[]>();
   for (const { node, waitingSettings = [], alarms } of up) {
+    // `waitingSettings` are the changes that apply at the next start. A node raises `DO_NOT_RESTART` if that
+    // start would fail.
     if (waitingSettings.length === 0 || alarms.some((alarm) => alarm.startsWith(DO_NOT_RESTART))) continue;
     const why = restartReason(waitingSettings, node);
     nodesByReason.set(why, [...(nodesByReason.get(why) ?? []), node]);

@@ -107,6 +107,7 @@ function overallState(
   const storing = answers.filter((it) => it.kind === 'up' && storesFor(leader, it.status));
   // Learners count too. After `recover` or `restore`, all nodes but one are learners.
   const lacksCopy = membersOf(answers).some(({ id }) => !storing.some(({ node }) => node === id));
+  // At full strength, a cluster can lose all voters beyond its quorum, such as 2 of 5.
   return lacksCopy || followers < voters || spare < voters - quorumOf(voters) ? 'degraded' : 'ok';
 }
 

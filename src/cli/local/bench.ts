@@ -189,7 +189,10 @@ export async function runClosedLoop(plan: LoadPlan): Promise<LoadResult> {
   }
 }
 
-/** Collects the counts and latencies of a run. */
+/**
+ * Collects the counts and latencies of a run, which `LoadResult` explains. All but `acknowledgedInAll` count
+ * only between `begin` and `end`.
+ */
 class RunStatistics {
   readonly acknowledged = new Latencies();
   readonly pushed = new Latencies();
@@ -265,6 +268,7 @@ export class Latencies {
     if (this.#count === 0) return Number.NaN;
     if (!this.#sorted) this.#samplesMs.subarray(0, this.#count).sort();
     this.#sorted = true;
+    // The nearest rank: of 200 sorted samples, quantile 0.99 is the 198th, which has the index 197.
     const index = Math.min(this.#count - 1, Math.max(0, Math.ceil(q * this.#count) - 1));
     return this.#samplesMs[index] ?? Number.NaN;
   }

@@ -284,7 +284,9 @@ class NodeStream {
   #request: ClientRequest | null = null;
   #response: IncomingMessage | null = null;
   #timer: NodeJS.Timeout | undefined;
+  /** The state of the connection to the node, as last reported to `link`. */
   #connectionState: 'unknown' | 'open' | 'closed' = 'unknown';
+  /** `closed` once the owner has called `close`, which ends the reconnecting. */
   #state: 'open' | 'closed' = 'open';
 
   constructor(host: string, port: number, events: NodeStreamEvents) {

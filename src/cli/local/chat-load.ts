@@ -74,6 +74,7 @@ export class ChatLoad {
   async prepare(onPasswords?: () => void): Promise<void> {
     if (this.#options.mailboxes === 0) return;
 
+    // Recipient 0 shows whether accounts need passwords. The workers share the others, from number 1 on.
     const connection = await LineConnection.open(this.#nodeAddress(0));
     const hasPassword = (await connection.createAccount(this.#offlineRecipientName(0))) === 'with-password';
     connection.close();
@@ -97,6 +98,7 @@ export class ChatLoad {
 
   /** Opens a sender's connection, logged in to a new account. */
   async open(): Promise<SenderConnection> {
+    // Senders are numbered from 1. Sender 1 connects to node 0, and its online recipient to node 1.
     this.#senderCount += 1;
     const sender = this.#senderCount;
     const name = this.#accountName(sender, 't');
@@ -129,8 +131,8 @@ export class ChatLoad {
 
   /**
    * Returns an account name. Its last letter is `t` for a sender, `l` for an online recipient, and `m` for an
-   * offline one. A last digit would not do, because a name like `x1123` collides with the ID of the account
-   * `x1`.
+   * offline one. The name must not end in a digit: an account's ID is its name followed by `123`, so the name
+   * `x1123` would collide with the ID of `x1`.
    */
   #accountName(index: number, role: 't' | 'l' | 'm'): string {
     return `${this.prefix}n${index}${role}`;
@@ -184,8 +186,12 @@ const DELAY_AFTER_REFUSAL_MS = 5;
 export class LoadSender {
   readonly #connection: SenderConnection;
   readonly #events: SenderEvents;
-  /** A ring buffer of send times. Replies and deliveries each read it with their own counter. */
+  /** A ring buffer with the send time of each message, by its number. */
   readonly #sentAtMs: Float64Array;
+  /**
+   * How many messages were sent, answered by the node, and delivered to the online recipient. All three
+   * happen in order, so each count is also the number of the next message to which it will happen.
+   */
   #sent = 0;
   #answered = 0;
   #delivered = 0;
@@ -255,6 +261,7 @@ export class LoadSender {
       this.#events.onReply(meaning, this.#sendTime(this.#answered), nowMs);
       this.#answered += 1;
     });
+    // Replace each answered message: the acknowledged ones at once, and the refused ones after a delay.
     this.send(this.#answered - answeredBefore - refused);
     if (refused > 0) setTimeout(() => this.send(refused), DELAY_AFTER_REFUSAL_MS);
   }

@@ -40,7 +40,7 @@ import { NodeControls, LinkTokens } from './node-controls.ts';
 
 /**
  * `conclave up`: runs all nodes as child processes and prints their logs, until it is asked to stop.
- * @param hasAdministrators whether this release supports the role.
+ * @param hasAdministrators whether users can be administrators in this release.
  * @returns the exit code: 0 after a stop, 1 if no node is left.
  * @throws {CliError} if so many nodes cannot start that no majority is left.
  */
@@ -51,8 +51,8 @@ export async function upCommand(options: StartOptions, hasAdministrators: boolea
 
   // In a terminal, the routine lines of a start would push the summary off the screen.
   const startupLog = process.stdout.isTTY && config.log.level === 'info' ? 'warnings' : 'all';
-  // Nodes log the configuration's notices about the data folder themselves, if the file sets that folder.
-  // Print the notices here if it was set in another way, or if routine log lines are hidden.
+  // `notices` are remarks about the data folder. If the configuration file sets that folder, the nodes log
+  // them as routine lines. Print them here if the nodes will not, or if routine lines are hidden.
   if (config.dataDirSource !== 'file' || startupLog === 'warnings')
     for (const notice of config.notices ?? []) process.stdout.write(`${notice}\n`);
 
@@ -128,6 +128,7 @@ class TerminalCluster implements LaunchedCluster {
   readonly #clusterPage: ClusterPage;
   /** Aborts the wait for the cluster to be ready. */
   readonly #abortWait = new AbortController();
+  /** Set as soon as the shutdown begins. `#resolve` passes it to `outcome` once all nodes have ended. */
   #finalOutcome: Outcome | null = null;
   #resolve: (outcome: Outcome) => void = () => undefined;
 

@@ -3,24 +3,15 @@
 import { setFlagsFromString } from 'node:v8';
 
 /**
- * The V8 flags of a node's process.
- * - A small young generation makes scavenges frequent but short. Messages in transit are still garbage before
- *   V8 would copy them. Scavenges use one thread, because more would compete for the cores that the nodes
- *   need.
- * - A full collection runs when the heap is four times its size after the last one, or halfway to its limit.
- *   Messages are stored off-heap, so the heap is usually small. By default V8 would collect after every 8
- *   MiB, which is almost constantly on a follower under load. The cost is more memory in a chat with many
- *   accounts.
- * - V8 gets one worker thread instead of four, because their marking and compiling takes cores from the main
- *   thread.
- * - Objects always start in the young generation. By default, a line of code whose objects once survived
- *   allocates in the old one from then on. Log entries survive during a start and not afterwards, and their
- *   garbage would hold its buffers until a full collection.
- * - Bytecode is never flushed. By default V8 discards it for functions that have not been called for a long
- *   time.
+ * The V8 flags of a node's process. V8 creates objects in the "young generation", and frees the dead ones
+ * there in short collections, called scavenges. Objects that survive move to the old generation, which only a
+ * full collection cleans.
  */
 export const NODE_FLAGS: readonly string[] = [
+  // A small young generation makes scavenges frequent but short. It is still large enough that the objects of
+  // a message in transit die before a scavenge would have to copy them.
   '--max-semi-space-size=8',
+  // One worker thread instead of four, because their marking and compiling takes cores from the main thread.
   '--v8-pool-size=1',
   ...runtimeFlags(),
 ];
@@ -28,9 +19,18 @@ export const NODE_FLAGS: readonly string[] = [
 /** Returns the flags that V8 also accepts in a running process. */
 export function runtimeFlags(): readonly string[] {
   return [
+    // Scavenges use one thread, because more would compete for the cores that the nodes need.
     '--no-parallel-scavenge',
+    // A full collection runs once the heap has grown by 300% since the last one, or halfway to its limit.
+    // Messages are stored off-heap, so the heap is usually small. By default V8 would collect it after every
+    // 8 MiB, which is almost constantly on a follower under load. The cost is more memory in a chat with many
+    // accounts.
     '--heap-growing-percent=300',
+    // Keeps the bytecode of functions that have not been called for a long time, which V8 would discard.
     '--no-flush-bytecode',
+    // Objects always start in the young generation. By default, once the objects from one line of code have
+    // survived, V8 creates that line's later objects in the old one. Log entries survive only while a node
+    // starts. Later ones would die in the old generation, and keep their buffers until a full collection.
     '--no-allocation-site-pretenuring',
   ];
 }
@@ -38,16 +38,17 @@ export function runtimeFlags(): readonly string[] {
 /**
  * Makes V8 optimize functions after an eighth of the default number of calls. With few messages in flight, a
  * function runs only a few hundred times a second. By default it would stay slow for minutes, with the
- * compiler busy throughout. Node.js 20 has V8 11, and later versions use another counter.
+ * compiler busy throughout. The flag for this differs between V8 11, which Node.js 20 has, and later ones.
  */
 export const OPTIMIZE_EARLY = process.versions.v8.startsWith('11.')
   ? '--interrupt-budget=8000'
   : '--invocation-count-for-turbofan=375';
 
 /**
- * Environment variables that tune glibc's allocator. It uses 2 MB pages (from glibc 2.35 on). It serves
- * allocations up to 32 MB from its own heap, so freed blocks are reused. It returns memory to the system only
- * once 64 MiB are free at the top of that heap.
+ * Environment variables that tune glibc's allocator. In order, they make it:
+ * - serve allocations up to 32 MiB from its own heap, so that freed blocks are reused;
+ * - return memory to the system only once 64 MiB are free at the top of that heap;
+ * - use 2 MB pages (from glibc 2.35 on).
  * By default, each off-heap block of messages would be faulted in page by page. Where page faults are slow,
  * as in some virtual machines, that took a fifth of all work, and half of the startup time with much data.
  */

@@ -139,6 +139,8 @@ async function configFor(id: string, options: NodeOptions, release: Release): Pr
 function withUsableKeyFiles(config: ClusterConfig, node: string): ClusterConfig {
   // The copy of its last valid settings that the node keeps in its data folder.
   const saved = savedConfig(config, node);
+  // Only a copy that came from the file, and not from `--join`, is compared with it. A configuration with a
+  // `fault` runs as usual, and the node reports the fault as a warning.
   const fault = saved?.origin === 'file' ? movedKeyFileError(saved, config) : null;
   return saved === null || fault === null
     ? config
@@ -147,8 +149,8 @@ function withUsableKeyFiles(config: ClusterConfig, node: string): ClusterConfig 
 
 /**
  * Returns the saved settings of a node that the file does not list, because it joined later or its id is
- * misspelled there. Those saved by `--join` come first. Otherwise `lastValidConfig` finds the copy from the
- * node's last run, and attaches the given error to it.
+ * misspelled there. Those saved by `--join` come first. If there are none, or they are unreadable,
+ * `lastValidConfig` finds the copy from the node's last run, and notes in it the error that made it needed.
  */
 function configOfUnlistedNode({ file, dataDir }: ClusterConfig, node: NodeId): ClusterConfig | null {
   try {
@@ -416,6 +418,7 @@ class NetworkCable {
 
   #pauseSocket(socket: HttpSocket): void {
     if (this.#state.kind === 'plugged-in' || this.#pausedSockets.has(socket)) return;
+    // Plain HTTP on the exempt port goes on. A WebSocket there, which has no parser, is paused.
     if (socket.localPort === this.#state.exemptPort && socket.parser !== null) return;
     this.#pausedSockets.add(socket);
     socket.cork();

@@ -59,11 +59,12 @@ export function configToStart(
 
   const isExplicit = options.config !== undefined || Boolean(process.env['CONCLAVE_CONFIG']);
   const isBuiltIn = !isExplicit && file === programFile('cluster.config.json');
-  // Keep the configured folder when running inside a clone, or if the clone's file was edited to point
-  // elsewhere.
+  // A user's own file decides the data folder. So does the built-in one, if the command runs inside the
+  // program's folder (a clone), or if the file was edited to point outside that folder.
   if (!isBuiltIn || isWithin(folder, PROGRAM_FOLDER) || !isWithin(config.dataDir, PROGRAM_FOLDER))
     return config;
 
+  // Otherwise the data would end up inside the program, so use the same relative path in the current folder.
   const localFolder = resolve(folder, relative(PROGRAM_FOLDER, config.dataDir));
   return withLegacyDataFolder(config, localFolder, folder, nodes ?? config.nodes.map(({ id }) => id));
 }
@@ -175,6 +176,7 @@ export function withConfigKey(error: unknown, config: ClusterConfig, node: NodeC
   if (index === -1) return new CliError(`--${endpoint} ${error.message}`, { cause: error });
   const key = `nodes[${index}].${endpoint}`;
 
+  // The built-in configuration of an installed package should not be edited, so suggest a copy.
   if (isBelowNodeModules(config.file)) {
     const copy = `cp ${shellPath(config.file, process.cwd())} .`;
     return new CliError(

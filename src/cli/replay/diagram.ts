@@ -4,6 +4,10 @@
  * A node's recording holds the recent inputs of its Raft core. A step is one such input, with its effects and
  * the core's state `before` and `after`. A stretch is a run of one node's consecutive steps. The core
  * identifies peers by server ID, which `nodeOf` turns into a node ID.
+ * A replay runs a fresh core on the recorded inputs. A divergence is a point at which that core does
+ * something else than the node did. It is a `mismatch` if both are of the same release, so that the node must
+ * be faulty. Otherwise the recording is only `unverified`. `checkResult` lists the steps that keep Raft's
+ * rules (`legal`), and those that break one (`illegal`).
  */
 
 import type { NodeId } from '../../base/ordered-log.ts';
@@ -73,8 +77,8 @@ const LAST_ROWS = 40;
 const STEPS_BEFORE_FAILURE = 12;
 
 /**
- * Selects what to show: the last steps of a node that differs from its core, failed or broke a rule, or else
- * the last election. Null if there is none of these.
+ * Selects what to show. If a node has a mismatch, stopped with an error or broke a rule, those are its last
+ * steps. Otherwise it is the last election. Null if there is none of these.
  */
 export function buildDiagram(
   replays: readonly ReplayedRecording[],
@@ -119,8 +123,8 @@ export function buildDiagram(
 }
 
 /**
- * Builds the diagram of a node's last steps before it differed from its core. The last row has no arrows and
- * no state, because the node's own are not known.
+ * Builds the diagram of a node's last steps before a divergence. The divergence is the last row. That row has
+ * no arrows and no state, because what the node really sent and stored there is not known.
  */
 function untilDivergence(
   { node, stretches: ownStretches }: ReplayedRecording,
@@ -165,6 +169,7 @@ function lastSteps(
     id,
     role: id === shown[0]?.node ? shown[0].before.role : 'unrecorded',
   }));
+  // Only this node's steps have rows, so the other end of each arrow has none (null).
   const arrows = shown.flatMap(({ node, input, effects }, row) => [
     ...(input.kind === 'receive' ? [arrowOf(ids, nodeOf(input.from), node, input.message, null, row)] : []),
     ...effects.flatMap((effect) =>
@@ -181,7 +186,16 @@ function lastSteps(
   };
 }
 
-/** Builds the diagram of an election, from the old leader's last message to the new leader's first commit. */
+/**
+ * Builds the diagram of an election, from the old leader's last message to the new leader's first commit.
+ * The functions below use these milestones of the `Election`:
+ * - `lastContacts` has each follower's last step that heard the old leader, earliest first. It is empty if
+ *   that leader handed over, or if no such step is recorded.
+ * - `baseStep` is time zero. It is the latest of the `lastContacts`, if there are any.
+ * - `positions` are indexes into `steps`: the first step to show (`begin`), the first of the vote that
+ *   follows the pre-votes (`campaign`), and the first that knows the winner (`elected`).
+ * - `noopIndex` is the log index of the empty entry that the winner appends first.
+ */
 function electionDiagram(election: Election, checkResult: CheckResult): Diagram {
   const { timeLine, baseStep, lastContacts } = election;
   const timeOf = (step: Step): number => timeLine.steps.get(step) ?? 0;
@@ -231,6 +245,7 @@ function explainElection(election: Election): ExplainedStep[] {
   }
 
   const rows = foldRounds(explainedSteps);
+  // If time zero is the old leader's last message, that message gets the first row.
   const beginsWithSilence = baseStep === lastContacts.at(-1);
   if (beginsWithSilence) rows.unshift({ step: baseStep, explained: explainSilence(baseStep, oldLeader) });
   return rows;

@@ -187,6 +187,7 @@ function explainCommit({ node, before, after }: Step, noopIndex: number): StepEx
       'It can now apply everything up to there.',
     );
 
+  // The entries of earlier terms that lie between the previous commit index and the empty entry.
   const older = noopIndex - before.commit - 1;
   const suffix =
     older === 0 ? '' : ` This also commits the ${older === 1 ? 'entry' : `${older} entries`} before it.`;
@@ -220,6 +221,7 @@ function explainReceive(step: Step, sender: NodeId, message: Message): StepExpla
   }
 
   if (message.kind === 'request-vote') {
+    // A repeated request changes nothing, and gets no row.
     if (before.vote === after.vote && before.term === after.term) return null;
     return explanation(
       'vote',
@@ -253,7 +255,7 @@ function explainRefusal(step: Step): StepExplanation | null {
   const why = refusals.map((refusal) => refusal.why).join(' ');
   if (message.kind === 'request-vote')
     return explanation('vote', first.section, `${node} does not vote for ${nodeLabel(from)}`, why);
-  // Only loyalty to a leader ends by itself.
+  // Say "yet" if the only reason is that the node still hears a leader, because that passes by itself.
   const yet = refusals.length === 1 && step.hasLiveLeader ? ' yet' : '';
   return explanation('pre-vote', first.section, `${node} would not vote for ${nodeLabel(from)}${yet}`, why);
 }
@@ -290,8 +292,9 @@ const describeEffects = (effects: readonly Effect[]): string =>
     )
     .join('; ');
 
-/** The fields that hold a server ID, and those that say nothing or that a recording lacks. */
+/** The fields that hold a server ID, which is shown as a node ID. */
 const SERVER_FIELDS = new Set(['to', 'from', 'leader', 'votedFor']);
+/** The fields that are left out, because they tell the reader nothing or because a recording lacks them. */
 const HIDDEN_FIELDS = new Set(['kind', 'standing', 'clusterTimeMs']);
 
 /** Lists an object's fields, without empty ones and payloads. A list is shown by its length. */

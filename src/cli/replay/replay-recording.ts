@@ -80,6 +80,7 @@ export function replayRecording(recording: Recording): ReplayedRecording {
   const { server, release, segments, error, isErrorOutsideCore = false } = recording;
   const node = nodeOf(server);
   const hasChecksums = release !== undefined && segments.every(({ checksums }) => checksums !== undefined);
+  // `CORE_RELEASE` is the release of the core that runs here. Another release may rightly behave differently.
   const mustMatch = hasChecksums && release === CORE_RELEASE;
 
   const stretches: Stretch[] = [];
@@ -123,7 +124,7 @@ class Player {
   fatalStep: Step | null = null;
   readonly #clockMs: number;
   readonly #core: Raft;
-  /** The tape being played. It is set only during a step. */
+  /** The tape from which the core's callbacks read their recorded numbers. It is set only during a step. */
   #tape: TapeReader | null = null;
   /** The checksum of the segment being played. */
   #checksum: EffectsChecksum | null = null;
@@ -231,7 +232,10 @@ class Player {
     return { step: { node, atMs, input, effects, before, after, lastTerm, hasLiveLeader }, error };
   }
 
-  /** Applies the core's own rule to a copy of its private state. */
+  /**
+   * Whether this input asks for a vote or pre-vote while the node still has a live leader. The core's state
+   * is private, so its own rule is applied to a copy.
+   */
   #hasLiveLeader(input: Input): boolean {
     if (input.kind !== 'receive' || !['pre-vote', 'request-vote'].includes(input.message.kind)) return false;
     const { role, suspectedLeader, settings } = JSON.parse(this.#core.copy(), jsonReviver) as StateCopy;

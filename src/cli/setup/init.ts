@@ -54,7 +54,7 @@ type LaterStep = readonly [text: string, command: string];
 /**
  * `conclave init HOST…`: writes the configuration and the secret for a new cluster, and prints the next
  * steps.
- * @param hasAdministrators whether this release supports the role.
+ * @param hasAdministrators whether users can be administrators in this release.
  */
 export async function initCommand(
   hosts: readonly string[],
@@ -172,6 +172,7 @@ function withFullPaths({ data, cert, key }: InitOptions): InitOptions {
  * overwrite. @throws {CliError}
  */
 function checkMachines(nodes: readonly NodeConfig[], files: readonly string[]): void {
+  // Prints the path of `conclave` and of each file that exists. It ends in `true`, so only ssh can fail.
   const probeCommand = `command -v conclave; ls ${files.map(shellQuote).join(' ')} 2> /dev/null; true`;
   for (const host of nodes.map(({ peer }) => peer.host).filter((host) => !isThisMachine(host))) {
     const outputLines = ssh(host, probeCommand)?.split('\n');

@@ -88,7 +88,8 @@ export async function joinCommand(hostArgument: string, options: JoinOptions): P
     return EXIT.failed;
   }
 
-  // This machine's file still lists the replaced node if that was the only one.
+  // Drop the replaced node from this machine's file. `startNode` has kept it there if the file listed no
+  // other node, because a node that starts alone in its file founds a new cluster.
   const { cluster } = outcome;
   replaceFile(file, withNode(readText(file), node, replacedId));
   const otherHosts = cluster.members.flatMap(({ id, peer }) =>
@@ -128,11 +129,14 @@ async function startNode(host: string, unitTemplate: string, options: JoinOption
   if (options.replace !== undefined && !memberIds.includes(node.id))
     requireSafeRemoval(cluster, options.replace, 'replace');
 
+  // Add the node to the configuration. `entryToDrop` picks an entry that leaves for it: the replaced node's,
+  // or else another if the list is full. At least one entry besides the new one always stays.
   const oldText = readText(file);
   const listedIds = config.nodes.map(({ id }) => id);
   const text = withNode(oldText, node, entryToDrop(listedIds, node.id, options.replace, memberIds));
   const newConfig = resolveConfig(text, file);
   const unit = `${unitTemplate}${node.id}`;
+  // If the node runs already, this is a resumed join, and its folder must survive a rollback.
   if (!isActive(unit)) {
     const folder = nodeDataDir(newConfig, node.id);
     if (existsSync(folder))
@@ -149,6 +153,7 @@ async function startNode(host: string, unitTemplate: string, options: JoinOption
 
   printLines(
     `This machine is ${node.id}:`,
+    // The addresses, without the first field, which is the ID.
     ...Object.entries(entryOf(node))
       .slice(1)
       .map(([key, value]) => `  ${key.padEnd(10)}${value}`),
@@ -340,8 +345,8 @@ async function withGivenTlsName(
 }
 
 /**
- * Adds the node to another machine's configuration, and preserves its other settings. @returns whether that
- * file is up to date now.
+ * Adds the node to another machine's configuration, and preserves its other settings.
+ * @returns false if that file needs a change that could not be made.
  */
 function updateRemoteConfig(
   host: string,
@@ -354,10 +359,12 @@ function updateRemoteConfig(
   const oldText = ssh(host, `cat ${path}`);
   if (oldText === null) return false;
   try {
-    // In a cluster that is larger than the limit, a file may be full of members already.
+    // A file lists at most `MAX_NODES` nodes, but a cluster may have more members. A file that is full of
+    // current members stays as it is, without the new node. It only has to lead to the cluster.
     const listed = resolveConfig(oldText, file).nodes.map(({ id }) => id);
     if (listed.filter((id) => id !== node.id && memberIds.includes(id)).length >= MAX_NODES) return true;
 
+    // The replaced node's entry leaves. If there is none and the list is full, a former member's leaves.
     const text = withNode(oldText, node, entryToDrop(listed, node.id, replacedId, memberIds));
     // Throws if the edit has made the file invalid.
     resolveConfig(text, file);

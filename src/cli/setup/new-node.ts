@@ -103,6 +103,7 @@ export class OwnCertificate {
 
   /** Returns a name in the certificate that resolves to this machine. @throws {CliError} if there is none. */
   async findOwnHostName(address: string): Promise<string> {
+    // A loopback name is of use only if the node itself is on a loopback address.
     for (const name of new Set([...this.#names(), address, hostname()]))
       if ((!isLocal(name) || isLocal(address)) && this.#covers(name) && (await canListenOn(name)))
         return name;
@@ -169,7 +170,8 @@ export function entryToDrop(
   if (others.length <= 1) return undefined;
   if (replaced !== undefined && others.includes(replaced)) return replaced;
 
-  // A full list makes room. It only has to locate the cluster.
+  // A full list drops a former member, or else its last entry. It need not have all members, because it only
+  // has to lead to the cluster.
   if (others.length < MAX_NODES) return undefined;
   return others.find((other) => !members.includes(other)) ?? others.at(-1);
 }

@@ -53,7 +53,8 @@ export async function restartCommand(
   const unit = `${unitTemplate}${id}`;
   const cluster = connectToCluster(options);
 
-  // `spareSinceMs` is when the cluster last could not spare the node. Staggered restarts count from then.
+  // `spareSinceMs` is the time since which the node has waited for nothing but its turn. Under an old leader,
+  // the delay of a staggered restart counts from then.
   const startedAtMs = performance.now();
   let spareSinceMs = startedAtMs;
   let lastPrinted = '';
@@ -111,8 +112,8 @@ function connectToCluster(options: RestartOptions): RestartCluster {
 /**
  * Makes one attempt to get the leader's restart permit, which lets only one node restart at a time. A leader
  * first transfers leadership, because the permit would not survive its restart.
- * @param waitedMs how long the cluster has been able to spare the node. If this were the total wait, one slow
- *   restart would make all later nodes due at once.
+ * @param waitedMs for staggered restarts, how long the cluster has been able to spare the node. If this were
+ *   the total wait, one slow restart would make all later nodes due at once.
  * @returns null if the node may restart now, or else a sentence about what it waits for.
  * @throws {CliError} if the node is unknown, or would not start again.
  */
@@ -164,5 +165,6 @@ function neededReason(id: string, answers: readonly NodeAnswer[]): string | null
   const withoutNode = answers.map((answer): NodeAnswer =>
     answer.node === id ? { kind: 'down', node: answer.node, why: '' } : answer,
   );
+  // A cluster that can lose no further node can still do without one that is down or lagging already.
   return spare > 0 || judgeCluster(withoutNode).healthy ? null : `The cluster needs it (${line}).`;
 }
