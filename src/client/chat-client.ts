@@ -230,6 +230,8 @@ export class ChatShell implements AccountClient {
     this.#showsNotices = notices;
     this.#isBot = bot;
     this.#requestedKind = options.as ?? 'program';
+    // With `onMessage`, a message is acknowledged once it is passed on (`when-shown`). Otherwise it waits in
+    // the inbox until `markRead` is called for it (`when-read`).
     const acknowledge = callbacks.onMessage === undefined ? 'when-read' : 'when-shown';
     this.#shell = new ClientShell({ ...options, acknowledge, catchUp: 'all' }, platform, (event) =>
       this.#onEvent(event),
@@ -404,6 +406,7 @@ export class ChatShell implements AccountClient {
 
   /** Updates the inbox and reports its size for flow control, then passes the event to the callbacks. */
   #onEvent(rawEvent: ClientEvent): void {
+    // A device gets every message in the form of a conversation's line, even from an older cluster.
     const event =
       rawEvent.kind === 'message' && this.#requestedKind === 'device'
         ? { ...rawEvent, message: withPlainAuthor(asConversationLine(rawEvent.message)) }

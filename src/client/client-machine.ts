@@ -28,6 +28,7 @@ export class ClientMachine {
   readonly #rotation: NodeRotation;
   readonly #session: ClientSession;
   readonly #failedNodes = new FailedNodes();
+  /** Flow control: how many more lines the node may push, given the backlog that the user has not taken. */
   readonly #credit = new LineCredit();
   #clientId: string;
   #clientKind: 'program' | 'device';
@@ -37,6 +38,7 @@ export class ClientMachine {
   /** How often a node has sent `replaced` (see `#onReplaced`) since the last stable connection. */
   #replacedCount = 0;
   #nowMs = 0;
+  /** What the current input has caused so far. `#takeEffects` returns both lists, and empties them. */
   #events: ClientEvent[] = [];
   #networkEffects: ClientEffect[] = [];
 
@@ -148,6 +150,7 @@ export class ClientMachine {
       this.#events.push({ kind: 'refused', ticket: input.requestId, reason: 'closed', text });
       return;
     }
+    // `answers` is the ID of a received message, which counts as read once the answer to it is queued.
     if (this.#session.enqueue(input) === 'accepted' && input.answers !== undefined)
       this.#session.shown.markRead(input.answers, this.#nowMs);
     if (this.#link.kind === 'resting' && this.#session.outbox.unanswered > 0) this.#connect();
@@ -215,6 +218,7 @@ export class ClientMachine {
 
     for (const line of split.lines) {
       this.#onLine(parseServerLine(line, this.#clientKind));
+      // The line may have made the client drop this connection. Its remaining lines are then ignored.
       if (attemptOf(this.#link) !== attempt) return;
     }
   }
@@ -291,6 +295,7 @@ export class ClientMachine {
       case 'logged-out':
         return this.#session.shown.loggedOut();
       case 'replaced':
+        // With the text `forgotten`, no other connection has taken over: the cluster has dropped the client.
         return this.#applyAction({ kind: text === 'forgotten' ? 'expired' : 'replaced' });
       case 'place':
         // The node reports the position of a login in its queue of password checks. The reply is still to
@@ -358,8 +363,9 @@ export class ClientMachine {
   }
 
   /**
-   * Drops the connection and moves to the next node. `nodeState` is `up` if the current one still responds,
-   * but cannot run commands.
+   * Drops the connection and moves to the next node.
+   * @param socket whether the connection still has to be closed.
+   * @param nodeState `up` if the current node still responds, but cannot run commands.
    */
   #failOver(why: string, socket: 'close' | 'closed-already', nodeState: 'gone' | 'up' = 'gone'): void {
     const link = this.#link;
@@ -370,6 +376,7 @@ export class ClientMachine {
     if (link.kind === 'ready')
       this.#emitStatus({ kind: 'lost', node: link.node, why, ...(nodeState === 'up' ? { isUp: true } : {}) });
 
+    // A node that was reached but did not serve the client explains an outage better than a silent one.
     const isRefusal = link.kind === 'greeting' || nodeState === 'up';
     this.#failedNodes.record(link.node, isRefusal ? 'refused' : 'not-reached', why);
     const delayMs = this.#rotation.advanceAfterFailure();
@@ -415,9 +422,10 @@ export class ClientMachine {
   }
 
   /**
-   * Sends what is due, but nothing while a `hello` is unanswered. A `hello` that arrives late on an abandoned
-   * connection moves the client back to that connection. Commands sent after it would then run before older
-   * ones that the node had refused.
+   * Sends what is due: a ping, a confirmation of replies, and commands.
+   * Commands wait while a `hello` is unanswered. The cluster assigns a client to the connection of its latest
+   * `hello`, so one that arrives late on an abandoned connection takes the client back there. Commands sent
+   * behind that `hello` would then run before older ones that the node had refused.
    */
   #send(): void {
     const link = this.#link;

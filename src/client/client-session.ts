@@ -56,8 +56,8 @@ export class ClientSession {
   /** The earliest deadline of a command; Infinity if none has one. */
   #firstDeadlineMs = Infinity;
   /**
-   * The queued login change for which messages have already been acknowledged, so that this happens only
-   * once.
+   * Shown messages are acknowledged before a command that changes the login. This is the waiting command for
+   * which that was last done, so that newly arriving messages cannot keep delaying it.
    */
   #acknowledgedBefore: WaitingCommand | null = null;
   /** The number of replies that no `hello` has confirmed yet. See also `#forceHello`. */
@@ -70,6 +70,7 @@ export class ClientSession {
     this.#shown = new ShownMessages(
       options.saved?.shown ?? [],
       options.saved?.login ?? null,
+      // With this callback, a message counts as read only after `markRead`.
       options.acknowledge === 'when-read' ? (ids) => emit({ kind: 'withdrawn', ids }) : null,
     );
     if (options.saved !== null) this.#outbox.restore(options.saved);
@@ -237,7 +238,10 @@ export class ClientSession {
     return Math.min(...times.filter((atMs) => atMs > nowMs));
   }
 
-  /** Returns the next command that may be sent. Resends go before new commands. */
+  /**
+   * Returns the next command that may be sent. Resends go before new commands. Nothing is sent behind a login
+   * change that is in flight, or while an earlier command waits for the time of its retry (`blocked`).
+   */
   #nextToSend(nowMs: number): NumberedCommand | undefined {
     const freeSlots = this.#options.maxInFlight - this.#outbox.inFlight;
     if (freeSlots <= 0 || (this.#outbox.inFlight > 0 && this.#loginChangeInFlight())) return undefined;
@@ -305,6 +309,7 @@ export class ClientSession {
     this.#outbox.retryAt(command, nowMs + backoffMs({ minMs, maxMs, random }, command.refusedTries + 1));
     // `busy` may mean that the cluster stores too many replies. A hello lets it discard them.
     this.#forceHello();
+    // Tell the user of the delay only at the command's first refusal, which `retryAt` has just counted.
     if (command.refusedTries === 1 && command.purpose.kind === 'user')
       this.#emit({ kind: 'status', status: { kind: 'held', code, text } });
   }
@@ -357,8 +362,8 @@ export class ClientSession {
 
     const messageOwner = this.#shown.loginSettled(outcome, nowMs);
     if (lines.length === 0) return messageOwner;
-    // After a switch from one account to another, the lines could belong to either. After a logout, they are
-    // dropped.
+    // If an account's login has ended, the lines are dropped. After a logout, nobody is left to show them to.
+    // After a switch to another account, they could belong to either.
     if (outcome.kind === 'changed' && previousLogin !== null)
       return outcome.login === null ? 'clear' : 'unclear';
     for (const line of lines) this.onPush(line, nowMs);

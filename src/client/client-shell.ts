@@ -92,10 +92,12 @@ export class ClientShell {
   readonly #emit: (event: ClientEvent) => void;
   readonly #machine: ClientMachine;
   readonly #pendingRequests = new Map<number, PendingRequest>();
+  /** The input that is being handled, followed by those that its callbacks have raised. */
   readonly #inputs: ClientInput[] = [];
   #connection: { readonly attempt: number; readonly connection: Connection } | null = null;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #lastRequestId = 0;
+  /** Whether a message was read after `close` sent `bye`. A second `bye` then has to acknowledge it. */
   #hasReadSinceBye = false;
   #closing: Promise<CloseOutcome> | null = null;
   /** The error of a failed save, which has stopped the client for good. */

@@ -56,7 +56,7 @@ export interface ClientMachineOptions extends ClientLimits {
    * the device loads the history itself.
    */
   readonly catchUp?: 'all' | 'with-gap';
-  /** Whether lines include `isComment` and `isContinued`. */
+  /** Whether received lines have flags such as `isComment`, which marks a reply that stays in its thread. */
   readonly flags?: boolean;
   /** The saved state of an earlier run; null for a new client. */
   readonly saved: SavedState | null;
@@ -127,6 +127,7 @@ export interface ClientLimits {
 export const defaultLimits: ClientLimits = {
   maxWaiting: 1_000,
   maxInFlight: 256,
+  // The nodes' 8 KiB, less room for the tag with the command's number (`#17|`) and the line ending.
   maxCommandBytes: 8 * 1024 - 32,
   maxLineBytes: 16 * 1024 * 1024,
   maxReplyBytes: 64 * 1024 * 1024,

@@ -103,6 +103,7 @@ export function fileMethods({ runCommand, escapeField }: CommandSender): FileCli
     },
     readFile: (file, options = {}) =>
       withRetries(options, async () => {
+        // An upload URL for zero bytes is requested only to learn the HTTP address of the connected node.
         const url = new URL(fileUrlPath(file), await requestUploadUrl(0, options));
         return new Uint8Array(await (await httpRequest(url, options, {})).arrayBuffer());
       }),

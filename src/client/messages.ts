@@ -260,6 +260,7 @@ export function messageMethods({ runCommand, escapeField }: CommandSender): Mess
       const id = messageIdOf(message);
       const { conversation } = await show(id, options);
       const { lines } = await runCommand(`reactions|${conversation}|${id}`, options);
+      // A line has the message's ID, and then its reactions.
       return lines.flatMap((line) => readReactions(line.slice(line.indexOf('|') + 1)));
     },
     async pin(message, options = {}) {

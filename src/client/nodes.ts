@@ -100,6 +100,7 @@ export class NodeRotation {
   #index: number;
   /** Failed connections in a row, across all nodes. */
   #failures = 0;
+  /** The ID of the node to try after the next failure; see `prefer`. */
   #preferred: string | null = null;
 
   constructor(
@@ -151,6 +152,7 @@ export class NodeRotation {
     const next = (this.#index + 1) % this.#nodes.length;
     this.#index = preferred === -1 || preferred === this.#index ? next : preferred;
     this.#preferred = null;
+    // A round is as many failures as there are nodes. Of three nodes, the third failure brings the first wait.
     const failedRounds = Math.floor(this.#failures / this.#nodes.length);
     return failedRounds === 0 ? 0 : backoffMs(this.#backoff, failedRounds);
   }

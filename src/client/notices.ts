@@ -57,6 +57,7 @@ export function readChange(name: string, text: string): Change | null {
   const [first = '', second = '', third = ''] = text.split('|', 3);
   switch (name) {
     case 'reactions': {
+      // The reactions contain `|` themselves, so take everything after two fields and their separators.
       const reactions = readReactions(text.slice(first.length + second.length + 2));
       return { kind: 'reactions', conversation: first, message: Number(second), reactions };
     }

@@ -40,6 +40,7 @@ export type LoginEffect =
  * `123`.
  */
 export function loginEffect(line: string): LoginEffect {
+  // The second field names the account. Only `register` has the new account's name in the third.
   const [verb = '', account = '', name = ''] = line.split('|');
   switch (verb.trim()) {
     case '1':
@@ -287,9 +288,10 @@ export class Outbox {
   }
 
   /**
-   * Restarts the numbering for a new session. Requeues the commands that certainly did not run. Removes and
-   * returns those in doubt. The attempts in flight add no doubt, because a connection's commands run and are
-   * answered in order, so they came after the expiry too.
+   * Restarts the numbering after the cluster has reported that the session expired. Requeues the commands
+   * that certainly did not run. Removes and returns those in doubt.
+   * An attempt that is still in flight does not put its command in doubt. A connection's commands run and are
+   * answered in order, so such an attempt follows the one that found the session expired, and cannot run.
    */
   resetSession(): readonly NumberedCommand[] {
     this.#inFlight = 0;

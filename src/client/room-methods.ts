@@ -193,6 +193,7 @@ export function roomMethods({ runCommand, escapeField }: CommandSender): RoomCli
       const { entry = 'open', past = 'hidden' } = options;
       assertOneOf('entry', entry, ['open', 'invited']);
       assertOneOf('past', past, ['shown', 'hidden']);
+      // The protocol's options: `invited` closes the room, and `all` shows new members the whole history.
       const settings = `${entry === 'invited' ? '|invited' : ''}${past === 'shown' ? '|all' : ''}`;
       await runCommand(`create|${room}${settings}`, options);
     },

@@ -80,7 +80,10 @@ export interface ConversationLine extends PushedMessage {
   readonly isSettled?: true;
 }
 
-/** Removes the `~` from the name of a former author. The library's `from` has always been the plain name. */
+/**
+ * Restores the plain name in `from`, as programs expect it. If the author's account is gone, the parser below
+ * marks that name with a `~`, so that it cannot be taken for a later user of the same name.
+ */
 export const withPlainAuthor = <Message extends PushedMessage>(message: Message): Message =>
   'isAuthorGone' in message ? { ...message, from: formerNameIn(message.from) ?? message.from } : message;
 

@@ -37,6 +37,12 @@ export interface Acknowledgement {
  * cluster.
  */
 export class ShownMessages {
+  /*
+   * Three sets of IDs follow a message. It is in `#shown` from when it is passed to the user until the
+   * cluster accepts its acknowledgement. It is in `#acknowledgeable` too while it certainly belongs
+   * to the current login and connection. With explicit reads, it is also in `#unread` until `markRead`.
+   */
+
   /** The IDs of messages that were shown, and are not known to be acknowledged, in the order of showing. */
   readonly #shown: Set<number>;
   /** The IDs that may be acknowledged, in the order in which they were pushed. */
@@ -45,7 +51,7 @@ export class ShownMessages {
   #login: string | null;
   /**
    * For a device (a client that receives all conversations of an account), the ID of the last line shown, and
-   * the account that it belongs to.
+   * the account that it belongs to. Unlike `#login`, that account is kept after a logout.
    */
   #cursor: { readonly login: string | null; readonly last: number };
   /** The messages that arrived while the login was uncertain; null when it is certain. */
@@ -66,7 +72,8 @@ export class ShownMessages {
   ) {
     this.#shown = new Set(shown);
     this.#login = login;
-    // With explicit reads, an older message may still be unread, so only the saved IDs count as read.
+    // Without explicit reads, all lines up to the newest saved ID were shown, so the cursor starts there.
+    // With them, an older line may still be unread, so only the saved IDs themselves are skipped.
     const canResumeAfterNewest = login !== null && onWithdrawn === null;
     this.#cursor = { login, last: canResumeAfterNewest ? Math.max(NO_MESSAGE, ...shown) : NO_MESSAGE };
     this.#onWithdrawn = onWithdrawn;
@@ -97,6 +104,7 @@ export class ShownMessages {
    * ID, so one at or below the cursor was already shown or was left out on purpose.
    */
   recordDevicePush(id: number, nowMs: number): 'new' | 'shown-before' {
+    // Adding the ID first makes `recordPush` report it as shown before.
     if (id <= this.#cursor.last) this.#shown.add(id);
     else this.#cursor = { ...this.#cursor, last: id };
     return this.recordPush(id, nowMs);
@@ -190,7 +198,7 @@ export class ShownMessages {
       return null;
     }
     // IDs are not always in push order, because a withdrawn message may be pushed again after newer ones.
-    // Higher IDs get a separate acknowledgement.
+    // After the pushes 7, 9 and 8, this acknowledges 8 and covers 7 and 8. A later one acknowledges 9.
     return { id, covers: read.filter((readId) => readId <= id) };
   }
 
@@ -212,6 +220,7 @@ export class ShownMessages {
     const unread = pushed.filter((id) => this.#unread.has(id));
     const [firstUnread] = unread;
     if (firstUnread === undefined) return pushed;
+    // A message must come before every unread one, both in push order and by ID.
     const lowestUnread = unread.reduce((lowest, id) => Math.min(lowest, id), firstUnread);
     return pushed.slice(0, pushed.indexOf(firstUnread)).filter((id) => id < lowestUnread);
   }

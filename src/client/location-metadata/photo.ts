@@ -105,6 +105,7 @@ function cleanExif(tiff: Uint8Array, isLittle: boolean, budget: { left: number }
  */
 function cleanIptc(bytes: Uint8Array, nameOffset: number): boolean {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  // Skip the length byte and the name, rounded up to an even size. Names of 0 and 1 bytes both take 2.
   const start = nameOffset + 2 * Math.floor(((bytes[nameOffset] ?? 0) + 2) / 2);
   if (start + 4 > bytes.length) return false;
   const end = Math.min(bytes.length, start + 4 + view.getUint32(start));
@@ -153,6 +154,7 @@ function blankEncodedTexts(png: Uint8Array): boolean {
     const isCompressedXmp = keyword === XMP && png[start + XMP.length] === 1;
     if (!keyword.startsWith(RAW_PROFILE) && !isCompressedXmp) continue;
 
+    // Fill the content with spaces. Then write the new type, in the four bytes before it, and the keyword.
     png.fill(0x20, start, end);
     png.set(new TextEncoder().encode(`tEXt${COMMENT}`), start - 4);
     found = true;

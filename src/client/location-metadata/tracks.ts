@@ -47,7 +47,7 @@ export async function dropTracks(
   for (const track of boxes.children({ start: 0, content: BOX_HEADER_BYTES, end: moov.length }, 'trak')) {
     const [media] = boxes.children(track, 'mdia');
     const [handler] = media === undefined ? [] : boxes.children(media, 'hdlr');
-    // A track that states no type is treated as video, and kept.
+    // `hdlr` has the track's type after 8 other bytes. A track without one is treated as video, and kept.
     const trackType = handler === undefined ? 'vide' : boxes.fourCc(handler.content + 8);
     if (media === undefined || KEPT_TRACKS.has(trackType)) continue;
 

@@ -100,6 +100,7 @@ function cleanMoov(moov: Uint8Array): boolean {
   }
 
   for (const { index } of text.matchAll(LOCI)) {
+    // The box starts with its length, four bytes before the matched type.
     const end = index - 4 + new DataView(moov.buffer).getUint32(index - 4);
     if (end > moov.length) continue;
     moov.set(FREE, index);

@@ -60,7 +60,10 @@ export class Conversations {
   /** The IDs of the latest lines that were sent from this terminal. */
   readonly #sentIds = new Set<number>();
 
-  /** What the account has read in Activity; null if the cluster does not store that. */
+  /**
+   * What the account has read in Activity, its list of mentions and thread replies. Null if the cluster does
+   * not store that.
+   */
   readEntries: ReadEntries | null = null;
   /** Displayed replies that `takeShownMention` has not checked yet, by ID. */
   readonly #shownReplies = new Map<number, ConversationLine>();
@@ -83,7 +86,8 @@ export class Conversations {
     const countsAsUnread =
       ['text', 'notice'].includes(kind) && !isSameName(from, me) && !this.isMuted(conversation);
     const { count = 0 } = this.#unread.get(conversation) ?? {};
-    // As in the cluster's count, comments and further files are left out.
+    // As in the cluster's count, two kinds of line are left out: a comment, which is a reply that stays in
+    // its thread, and a further file of the same message (`isContinued`).
     if (countsAsUnread && isComment !== true && isContinued !== true)
       this.#unread.set(conversation, { count: count + 1, lastId: id });
     return 'elsewhere';
@@ -119,7 +123,10 @@ export class Conversations {
     forgetOldest(this.#shown);
   }
 
-  /** Records lines that are on the screen, as opposed to those that are only quoted. */
+  /**
+   * Records lines that are on the screen themselves. `recordShown` alone is for a message that was fetched
+   * only to be quoted. Replies among these lines are also queued for `takeShownMention`.
+   */
   recordDisplayed(lines: readonly ConversationLine[]): void {
     for (const line of lines) this.recordShown(line);
     for (const line of lines) if (line.about > NO_MESSAGE) this.#shownReplies.set(line.id, line);
@@ -132,7 +139,8 @@ export class Conversations {
   takeShownMention(me: string | null): number | undefined {
     for (const [id, line] of this.#shownReplies) {
       this.#shownReplies.delete(id);
-      // Only Activity's own marks matter here, as for a comment.
+      // Only the marks of Activity matter here. So the line is checked as a comment, which the conversation's
+      // read mark does not cover, and `NOTHING_READ` stands in for that mark.
       const isNew =
         this.readEntries !== null && isUnread({ id, isComment: true }, NOTHING_READ, this.readEntries);
       if (isNew && this.addressesUser(line, me)) return id;

@@ -292,6 +292,8 @@ export class Keyboard {
       this.#listener.end();
       return;
     }
+
+    // Ctrl-E and Ctrl-U clear the input line.
     readline.write(null, { ctrl: true, name: 'e' });
     readline.write(null, { ctrl: true, name: 'u' });
     readline.prompt();

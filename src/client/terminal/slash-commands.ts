@@ -81,6 +81,7 @@ export const SLASH_WORDS: readonly string[] = [...new Set(FORMS.map(verbOf))].to
  */
 export function findForm(verb: string, rest: string): KnownForm | undefined {
   const forms = FORMS.filter((form) => verbOf(form) === (ALIASES[verb] ?? verb));
+  // Choose the form for a room exactly if the arguments start with `#`.
   return forms.find(({ usage }) => usage.includes(' #') === rest.startsWith('#')) ?? forms[0];
 }
 

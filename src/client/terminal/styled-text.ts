@@ -14,8 +14,8 @@ export type TextStyle = 'bold' | 'dim' | 'italic' | 'strikethrough' | 'underline
 export type Paint = (style: TextStyle, text: string) => string;
 
 /**
- * The maximum width of a table column. Longer cells are not aligned, so that one of them cannot multiply the
- * size of the output.
+ * The maximum width of a table column. A longer cell sticks out of its column. Otherwise every row would be
+ * padded to its length, which could multiply the size of the output.
  */
 const MAX_COLUMN_WIDTH = 30;
 

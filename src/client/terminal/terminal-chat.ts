@@ -75,6 +75,7 @@ class InteractiveChat {
   readonly #highlighted: LineStyle;
   readonly #conversations = new Conversations();
   readonly #displayNames = new DisplayNames((line) => this.#client.send(line));
+  /** Runs named background tasks, and merges requests for one that is already running. */
   readonly #background = new Coalescer();
   readonly #quit = new AbortController();
 
@@ -229,6 +230,7 @@ class InteractiveChat {
     if (/^(help|quit|exit|bye)$/i.test(name)) return this.#chat.enter(`/${name}`);
     const nameError = nameFault(name);
     if (nameError !== null) {
+      // Derives a valid name from the typed one, or else uses `user`. No name counts as taken.
       const suggestion = accountName([name, 'user'], () => false);
       this.#keyboard.print(`${nameError}\nTry ${suggestion}. /name sets a display name later.`);
       return 'not-sent';
@@ -323,6 +325,7 @@ class InteractiveChat {
   #showLine(line: ConversationLine, where: Where): void {
     const conversations = this.#conversations;
     const isMuted = where === 'elsewhere' && conversations.isMuted(line.conversation);
+    // The line is not printed, so what is on the screen of its conversation now has a gap.
     if (isMuted) return conversations.resetShownRange(line.conversation);
 
     // Skip the events for the user's own joins and for their removals of others. The reply to a join has
@@ -512,7 +515,9 @@ export class StatusReporter {
   #lostNode: string | null = null;
   /** How the node was lost, as a phrase for the message. */
   #lossPhrase = '';
+  /** The node of the last connection; null before the first. */
   #previousNode: string | null = null;
+  /** Whether "no node is available" has been printed since the last connection. */
   #hasReportedOutage = false;
 
   /** The line to show, or null. */

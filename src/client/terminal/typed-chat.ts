@@ -77,6 +77,7 @@ export class TypedChat {
   readonly conversations: Conversations;
   readonly #client: LineSender;
   readonly #output: ChatOutput;
+  /** Runs named background tasks, and merges requests for one that is already running. */
   readonly #background = new Coalescer();
   /** The account whose deletion the next line can confirm. */
   #deletionToConfirm: string | null = null;
@@ -103,7 +104,8 @@ export class TypedChat {
     const deletionToConfirm = this.#deletionToConfirm;
     this.#deletionToConfirm = null;
 
-    // A script names addresses, and its lines must not change their meaning when a user picks a display name.
+    // A person may type display names, which `withAddresses` turns into the names of accounts and rooms. A
+    // script may not, because its lines must not change their meaning when a user picks a display name.
     const hasNames = mode === 'person' && this.#client.as === 'device' && typed.startsWith('/');
     const line = hasNames ? await withAddresses(typed, (it) => this.#request(it)) : typed;
     if (typeof line !== 'string') return this.#execute({ kind: 'explain', text: line.explain }, null);
@@ -289,6 +291,7 @@ export class TypedChat {
       this.conversations.recordOpened(alias, firstUnread);
     }
 
+    // `seenUpTo` is `NO_MESSAGE` if the first unread line is older than this page.
     if (this.conversations.seenUpTo(name) === NO_MESSAGE)
       this.#output.printHint('earlier messages are still unread; /history shows them');
     this.markRead(name, 'opened');
@@ -311,7 +314,7 @@ export class TypedChat {
 
   /**
    * Moves the account's read mark, but never past a line that was not on the screen. `received` means that a
-   * line arrived in the open conversation.
+   * line arrived in the open conversation. `opened` adds `seen`, which also ends a "mark as unread".
    */
   markRead(name: string, reason: 'opened' | 'received' = 'received'): void {
     void this.#background.run(`${reason} ${name}`, async () => {
@@ -330,6 +333,7 @@ export class TypedChat {
     const reply = await this.#request(`history|${name}|${from}${count}`);
     const context = await this.#loadContext(reply, 'shown');
 
+    // Only a person gets a context. Their page leaves out the lines about edits and deletions.
     const shown = context === undefined || reply === null ? reply : withoutChanges(reply);
     const outcome = this.#printReply(shown, 'reply', context);
 

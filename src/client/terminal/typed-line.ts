@@ -208,7 +208,23 @@ type ReadPlaceholder = (
   nextPlaceholders: readonly string[],
 ) => string | MissingArgument | undefined;
 
-/** The placeholders that take one typed word, each with the question to show if it is missing. */
+/*
+ * Each field of a template gets its value by the first of these rules that applies:
+ * 1. `ROOM` is the open room, unless an extra last word names another (`readRoomArgument`). It differs from
+ *    `#ROOM`, which is a room that must be typed, and falls under the next rule.
+ * 2. A placeholder in `PLACEHOLDERS` is read by its function there. That table includes the
+ *    `IMPLICIT_PLACEHOLDERS`, which are listed apart because rule 1 expects no typed word for them.
+ * 3. A field such as `open/invited/all` takes any of these options.
+ * 4. Any other placeholder in `ONE_WORD_PROMPTS` takes the next typed word.
+ * 5. Anything else is a literal, such as `name` in `profile|name|WORDS`.
+ * If a field gets no value, the protocol line ends there if the field is optional. Otherwise the user is
+ * asked for it. A text (`TEXT_PLACEHOLDERS`) always has a value, so it counts as missing if it is empty.
+ */
+
+/**
+ * The question to show if a one-word argument is missing. Some of these placeholders, such as NAME, also have
+ * a function in `PLACEHOLDERS`, which normalizes the word.
+ */
 const ONE_WORD_PROMPTS: Readonly<Record<string, string>> = {
   NAME: 'Who',
   TO: 'To whom',
@@ -226,8 +242,8 @@ const ONE_WORD_PROMPTS: Readonly<Record<string, string>> = {
 };
 
 /**
- * The placeholders that take the rest of the line. For the WORDS placeholder, a typed `-` means an empty
- * text.
+ * The placeholders that take the rest of the line as a text. They differ only in that a typed `-` gives WORDS
+ * an empty text, which is how a setting such as the topic is cleared.
  */
 const TEXT_PLACEHOLDERS = new Set(['TEXT', 'WORDS']);
 
@@ -257,13 +273,16 @@ const IMPLICIT_PLACEHOLDERS: Readonly<Record<string, ReadPlaceholder>> = {
   WHERE: (args, { currentConversation }) =>
     (isCount(args.first) ? undefined : args.take()) ??
     currentConversation ?? { missing: 'No conversation is open. Type /to NAME first, or name one:' },
+  /** The typed number of lines, or else the default. */
   COUNT: (args) => (isCount(args.first) ? args.take() : `${DEFAULT_COUNT}`),
+  /** A script's password, if it gives one. A person must not type it here, where it would be visible. */
   PASSWORD(args, { mode }) {
     if (mode === 'script') return args.count === 0 ? undefined : args.takeAll();
     return args.count === 0
       ? undefined
       : { missing: 'Leave out the password; a hidden prompt follows. Type only' };
   },
+  /** Takes any further words, so that they cause no error. */
   IGNORED: (args) => args.takeAll(),
 };
 
@@ -285,6 +304,7 @@ const PLACEHOLDERS: Readonly<Record<string, ReadPlaceholder>> = {
     const word = args.take();
     return word === undefined ? undefined : accountId(word);
   },
+  /** A room that must be typed, with or without its `#`. */
   '#ROOM': (args) =>
     args.count === 0 ? { missing: 'Which room? /rooms shows them:' } : roomName(args.take()),
   /** A message that must be named. */
@@ -330,6 +350,7 @@ function readForm(
     if (value === undefined && mayBeOmitted(field, usage)) break;
     if (value === undefined) return { explain: `${ONE_WORD_PROMPTS[field] ?? 'What'}? ${usage}` };
 
+    // A setting that was cleared with `-` is empty on purpose.
     const isEmptyText = TEXT_PLACEHOLDERS.has(field) && value === '' && !args.wasCleared;
     if (isEmptyText && !mayBeOmitted(field, usage))
       return { explain: `The text is missing: ${usage}${field === 'WORDS' ? '. Use - to clear it.' : ''}` };
@@ -356,7 +377,8 @@ function readRoomArgument(
   args: TypedArguments,
   { currentConversation }: ArgumentContext,
 ): string | null {
-  // The other placeholders that the user must type. Fields in lowercase are literals or options.
+  // The other placeholders that each need a typed word, such as NAME in `invite|ROOM|NAME`. Fields in
+  // lowercase are literals or options.
   const typedPlaceholders = placeholders.filter(
     (placeholder) =>
       placeholder === placeholder.toUpperCase() &&
