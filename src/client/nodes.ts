@@ -152,7 +152,7 @@ export class NodeRotation {
     const next = (this.#index + 1) % this.#nodes.length;
     this.#index = preferred === -1 || preferred === this.#index ? next : preferred;
     this.#preferred = null;
-    // A round is as many failures as there are nodes. Of three nodes, the third failure brings the first wait.
+    // A round has one failure for each node. With three nodes, the third failure brings the first wait.
     const failedRounds = Math.floor(this.#failures / this.#nodes.length);
     return failedRounds === 0 ? 0 : backoffMs(this.#backoff, failedRounds);
   }
