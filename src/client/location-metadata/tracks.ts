@@ -20,6 +20,8 @@ interface Box extends Range {
 }
 
 const BOX_HEADER_BYTES = 8;
+/** A row of `stsc` has three 4-byte numbers: its first chunk, the samples per chunk, and their format. */
+const STSC_ROW_BYTES = 12;
 /**
  * The track types that are always kept: video, audio and timecode. Any other type except subtitles holds
  * metadata.
@@ -112,29 +114,39 @@ class Boxes {
     if (sizes === null || counts === null || offsets === null) return [];
     const offsetBytes = co64 === undefined ? 4 : 8;
 
-    // If all samples have the same size, `stsz` states it once. Otherwise it has 0 here, followed by a list
-    // of sizes.
+    // A table has its version and flags at byte 0, its number of entries at 4, and the entries from 8 on.
+    // `stsz` has one more field, at 4: the size that all samples share, or 0 if they differ. Only with 0 does
+    // it list each sample's size, from byte 12 on.
     const uniformSize = this.#uint32(sizes.content + 4);
-    const ranges: Range[] = [];
-    let sample = 0;
-    let row = 0;
+    const chunkCount = this.#uint32(offsets.content + 4);
+    const sizeOffsetOf = (sample: number): number => sizes.content + 12 + sample * 4;
+    const rowOffsetOf = (row: number): number => counts.content + 8 + row * STSC_ROW_BYTES;
 
-    for (let chunk = 0; chunk < this.#uint32(offsets.content + 4); chunk++) {
+    // A row of `stsc` applies from its first chunk up to the next row's. The file counts chunks from 1, and
+    // this code from 0. Past the last row, `firstChunkOf` returns -1, which matches no chunk.
+    const firstChunkOf = (row: number): number => this.#uint32(rowOffsetOf(row), counts.end) - 1;
+    const samplesPerChunkOf = (row: number): number => this.#uint32(rowOffsetOf(row) + 4, counts.end);
+
+    const ranges: Range[] = [];
+    let nextSample = 0;
+    let currentRow = 0;
+
+    for (let chunk = 0; chunk < chunkCount; chunk++) {
       const at = offsets.content + 8 + chunk * offsetBytes;
       if (at + offsetBytes > offsets.end) break;
-      // A row of `stsc` has 12 bytes, and starts with its first chunk (counted from 1) and the samples per
-      // chunk. It applies up to the next row's first chunk.
-      while (this.#uint32(counts.content + 8 + (row + 1) * 12, counts.end) - 1 === chunk) row += 1;
-      const count = this.#uint32(counts.content + 8 + row * 12 + 4, counts.end);
+      while (firstChunkOf(currentRow + 1) === chunk) currentRow += 1;
+      const sampleCount = samplesPerChunkOf(currentRow);
 
       // The chunk's length is the sum of its samples' sizes.
       const start = offsetBytes === 4 ? this.#uint32(at) : Number(this.#view.getBigUint64(at));
-      const listedSizes = uniformSize === 0 ? count : 0;
-      let end = start + count * uniformSize;
-      for (let index = 0; index < listedSizes; index++, sample++) {
-        const sizeOffset = sizes.content + 12 + sample * 4;
-        if (sizeOffset + 4 > sizes.end) break;
-        end += this.#uint32(sizeOffset);
+      let end = start;
+      if (uniformSize > 0) end += sampleCount * uniformSize;
+      else {
+        for (let index = 0; index < sampleCount; index++, nextSample++) {
+          const sizeOffset = sizeOffsetOf(nextSample);
+          if (sizeOffset + 4 > sizes.end) break;
+          end += this.#uint32(sizeOffset);
+        }
       }
 
       ranges.push({ start, end });

@@ -117,7 +117,7 @@ function readSlash(typed: string, context: ParseContext): TypedLine {
  * or deletes the last message.
  */
 function readAction(action: KnownForm['action'], parts: readonly string[], context: ParseContext): TypedLine {
-  const [, first = '', second = ''] = parts;
+  const [, firstField = '', secondField = ''] = parts;
   const line = parts.join('|');
 
   switch (action) {
@@ -127,27 +127,28 @@ function readAction(action: KnownForm['action'], parts: readonly string[], conte
       if (context.mode === 'script') return commandLine(line);
       return mayMeanRoom(context)
         ? invalidLine(
-            `Did you mean /create #${first}, which creates a room? To log out and create another account, repeat /create ${first}`,
+            `Did you mean /create #${firstField}, which creates a room? To log out and create another account, repeat /create ${firstField}`,
           )
-        : { kind: 'create', name: first };
+        : { kind: 'create', name: firstField };
     case 'login':
-      return { kind: 'login', id: first, password: second };
+      return { kind: 'login', id: firstField, password: secondField };
     case 'delete':
-      return { kind: 'delete', id: first };
+      return { kind: 'delete', id: firstField };
     case 'switch':
-      return { kind: 'partner', name: first, text: second, first: null };
+      return { kind: 'partner', name: firstField, text: secondField, first: null };
     case 'enter':
-      return { kind: 'partner', name: first, text: '', first: line };
+      // The line itself joins or creates the room, so it has to run `first`.
+      return { kind: 'partner', name: firstField, text: '', first: line };
     case 'history':
-      return { kind: 'history', conversation: first, count: Number(second) };
+      return { kind: 'history', conversation: firstField, count: Number(secondField) };
     case 'rewrite':
-      return { kind: 'rewrite', line, text: parts.length > 2 ? second : null };
+      return { kind: 'rewrite', line, text: parts.length > 2 ? secondField : null };
     case 'file':
-      return { kind: 'file', typed: second };
+      return { kind: 'file', typed: secondField };
     case 'help':
-      return { kind: 'help', page: first };
+      return { kind: 'help', page: firstField };
     case 'raw':
-      return { kind: 'raw', line: first };
+      return { kind: 'raw', line: firstField };
     case 'quit':
       return { kind: 'quit' };
     default:
