@@ -43,6 +43,7 @@ export interface ApplyVisitor<Result> {
   versionRaised(versions: Versions): void;
 }
 
+/** The time that is left in the current turn. */
 type Budget = Pick<TurnTime, 'hasTimeLeft'>;
 
 /** The position before the first entry. */
@@ -67,6 +68,7 @@ interface ComparableState {
 export class Applier<Result> {
   readonly #machine: StateMachine<Result>;
   readonly #supportedVersions: SupportedVersions;
+  /** Maps each node name to the one string that is used for it. See `#intern`. */
   readonly #internedNames = new Map<NodeId, NodeId>();
   #sessions = new Sessions();
   #versions: Versions = FIRST_VERSIONS;
@@ -77,7 +79,11 @@ export class Applier<Result> {
    * about as long to replay those entries.
    */
   msSinceSnapshot = 0;
-  /** The state at `appliedIndex` while the next entry is partly applied. Null otherwise. */
+  /**
+   * An entry holds a batch of commands, and a turn may run out of time between two of them. The entry is then
+   * *partly applied*, and this field keeps the hash and the sessions from before its first command. Null
+   * between entries.
+   */
   #beforeEntry: ComparableState | null = null;
 
   constructor(machine: StateMachine<Result>, program: SupportedVersions) {
@@ -94,7 +100,10 @@ export class Applier<Result> {
     return this.#versions;
   }
 
-  /** The metadata of a snapshot taken now. */
+  /**
+   * The last applied entry's index, term and time, and the membership at that entry. A snapshot taken now
+   * would have this metadata.
+   */
   get lastApplied(): SnapshotMeta {
     return this.#lastApplied;
   }
@@ -122,8 +131,8 @@ export class Applier<Result> {
   }
 
   /**
-   * Returns the nodes that have output for their clients since the last call. See
-   * `StateMachine.takeConcerned`.
+   * Returns the nodes that have something to send to their clients, because of the commands that were applied
+   * since the last call.
    */
   takeConcerned(): Iterable<NodeId> {
     return this.#machine.takeConcerned?.() ?? [];
@@ -204,8 +213,9 @@ export class Applier<Result> {
    * call skips those commands as duplicates.
    */
   #applyCommands(entry: Entry, visitor: ApplyVisitor<Result>, time: Budget | null): void {
-    // Find the batch's first new command. There is none if the batch is a duplicate, follows a gap, or
-    // belongs to another incarnation.
+    // Find `from`, the number of the batch's first new command. The batch has new commands only if it
+    // continues its node's session exactly (`next`), or begins with duplicates (`overlaps`). It is skipped if
+    // it has only duplicates, follows a gap, or belongs to another incarnation.
     const batch = this.#supportedVersions.batches.decode(entry.payload);
     const position = this.#sessions.classify(batch);
     if (position.kind !== 'next' && position.kind !== 'overlaps') return;
@@ -271,7 +281,7 @@ export class Applier<Result> {
     visitor.incarnationChanged(payload.node, incarnation, payload.nonce);
   }
 
-  /** Versions only increase. An entry with an equal or older version changes nothing. */
+  /** Raises the cluster's versions to those in the entry. A version that is not higher changes nothing. */
   #applyVersion(entry: Entry, visitor: ApplyVisitor<Result>): void {
     const before = this.#versions;
     const requested = decodeVersions(entry.payload);
@@ -321,7 +331,10 @@ export class ApplyTurn<Result> {
   readonly #time: TurnTime;
   readonly #copies = new CommandCopies();
   #readsReady: ReadyRead[] = [];
-  /** The entry within which the last turn ended. The log may have evicted it since. */
+  /**
+   * The entry that the last turn applied only in part. It is kept here because the log may have dropped its
+   * bytes from memory since.
+   */
   #partlyApplied: Entry | null = null;
 
   constructor({ ownSession, runner, time }: Replica<Result>, parts: ReplicaParts<Result>) {
@@ -337,8 +350,8 @@ export class ApplyTurn<Result> {
   }
 
   /**
-   * Times out waiting reads. A node with a full disk keeps following but applies nothing new, so they could
-   * wait forever.
+   * Fails the reads that have waited for `silenceTicks`. They could otherwise wait forever, because a node
+   * with a full disk keeps following its leader but applies nothing new.
    */
   tick(): void {
     const { listener, settings } = this.#parts;
@@ -353,8 +366,8 @@ export class ApplyTurn<Result> {
   }
 
   /**
-   * Fails the waiting reads so that they are retried. A new leader may have a shorter log that never reaches
-   * their index.
+   * Called when the leader may have changed. Fails the waiting reads so that they are retried, because a new
+   * leader may have a shorter log that never reaches their index.
    */
   failReads(): void {
     for (const { id } of this.#readsReady.splice(0)) this.#parts.listener.readFailed(id, 'leadership-lost');
@@ -380,7 +393,7 @@ export class ApplyTurn<Result> {
     const { applier, memory, settings, nowMs } = this.#parts;
     const from = logIndex(applier.appliedIndex + 1);
 
-    // Applying is timed only if a setting makes snapshots depend on that time.
+    // Applying is timed only if one of the two settings is set that make snapshots depend on that time.
     const { everyApplyMs, heavyLoadShare } = settings.snapshots;
     const isTimed = everyApplyMs !== undefined || heavyLoadShare !== undefined;
     const beganMs = isTimed ? nowMs() : null;
@@ -412,6 +425,7 @@ export class ApplyTurn<Result> {
     const hasEntriesToApply = to < core.commitIndex;
     const hasCommandsToSubmit = !this.#ownSession.isIdle;
     const needsIncarnation = this.#ownSession.incarnation === null;
+    // What was applied may let this node send its next commands, or request an incarnation.
     if (hasEntriesToApply || hasCommandsToSubmit || needsIncarnation) schedule();
   }
 
@@ -444,6 +458,7 @@ export class ApplyTurn<Result> {
   }
 }
 
+/** The size of a *slab*, which is a buffer that the copies of many short payloads share. */
 const SLAB_BYTES = 64 * 1024;
 
 /** Copies commands out of the log's reused memory, because a state machine may keep references to them. */
@@ -458,8 +473,8 @@ export class CommandCopies {
   }
 
   /**
-   * Short payloads share a slab, which is never overwritten. A buffer for each would cost more than applying
-   * it.
+   * Copies a payload. Those of up to 4 KiB go into the current slab, because allocating a buffer for each
+   * would cost more than applying it. A full slab is replaced, and never overwritten.
    */
   #copy(payload: Uint8Array): Uint8Array {
     if (payload.length > SLAB_BYTES / 16) return new Uint8Array(payload);

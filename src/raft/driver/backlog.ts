@@ -16,7 +16,7 @@ import type { SupportedVersions } from './versions.ts';
 const READ_AHEAD_BYTES = 1024 * 1024;
 /**
  * The most entries that are read ahead. More would wait so long that V8 moves them to its old generation,
- * which it rarely collects.
+ * which it rarely collects. This limit and `READ_AHEAD_BYTES` together define the read-ahead *window*.
  */
 const READ_AHEAD_ENTRIES = 1_024;
 /**
@@ -37,11 +37,14 @@ export const unreadableEntriesError = (after: LogIndex): DiskError =>
 
 interface BacklogParts {
   readonly core: Raft;
+  /** The index of the last applied entry, and the sessions as of that entry. */
   readonly applier: AppliedSessions;
   readonly store: Pick<ReplicaStore, 'readEntries'>;
+  /** Its `batches` decodes the batch of commands in an entry. */
   readonly program: Pick<SupportedVersions, 'batches'>;
   /** Bytes of entries that may wait in memory. */
   readonly waitingLogBytes: number;
+  /** Schedules another pass of the applier. */
   readonly schedule: () => void;
 }
 
@@ -52,10 +55,11 @@ interface BacklogParts {
  * evicted, and read back from disk when needed. A long log is read the same way after a restart. The node
  * keeps following, voting and acknowledging meanwhile.
  *
- * To drop duplicate commands, a leader needs each node's *session*: the number of its last command in the
- * log. The backlog computes the sessions before it evicts entries, so that the node can lead at once. That is
- * impossible while a snapshot is loading, and for commands that have not been in memory since the restart. If
- * the node is elected and cannot apply such entries within an election timeout, it transfers leadership.
+ * Eviction must not keep the node from leading. To drop duplicate commands, a leader needs each node's
+ * *session*: the number of its last command in the log. So the backlog scans entries for their sessions
+ * before it evicts them. It cannot do so while a snapshot is loading, or for commands that have not been in
+ * memory since the restart. A leader learns those sessions only by applying the entries, and transfers
+ * leadership if that takes longer than an election timeout.
  */
 export class Backlog {
   readonly #parts: BacklogParts;
@@ -63,7 +67,10 @@ export class Backlog {
   #readState: 'idle' | 'reading' | 'retry-on-tick' = 'idle';
   /** The number of consecutive failed reads. */
   #failures = 0;
-  /** The sessions as of the last evicted entry, which a leader needs. */
+  /**
+   * The scan of the unapplied entries that are evicted. Its `appliedIndex` is the last scanned index, and its
+   * `sessions` are those as of that index. Null until such an eviction is first needed.
+   */
   #evictedSessions: LogEndSessions | null = null;
 
   constructor(parts: BacklogParts) {
@@ -99,8 +106,9 @@ export class Backlog {
     // While a snapshot is loading, the sessions cannot be computed, so keeping entries would gain nothing.
     if (appliedIndex < log.baseIndex) return commitIndex;
 
-    // Record the sessions of the entries before they are evicted. If the scan is blocked by an entry that is
-    // already evicted, the sessions stay unknown, and there is no point in keeping the later entries.
+    // Scan some more entries for their sessions, and allow eviction as far as the scan has come. The scan is
+    // *blocked* if its next entry is already evicted. The sessions then stay unknown whatever is kept, so all
+    // committed entries may be evicted.
     this.#evictedSessions ??= new LogEndSessions(applier);
     this.#evictedSessions.scan(log, applier, program.batches, commitIndex);
     return this.#evictedSessions.isBlocked ? commitIndex : this.#evictedSessions.appliedIndex;
@@ -179,9 +187,11 @@ export class Backlog {
 }
 
 /**
- * Entries that were read from disk and are not applied yet, in a ring by index. They never collide, because
- * reads end at most `READ_AHEAD_ENTRIES` after the applied index. A `Map` would keep applied entries alive
- * until a full garbage collection, through the hash tables that it has outgrown.
+ * Entries that were read from disk and are not applied yet, in a ring by index. Two of them never need the
+ * same slot, because reads end at most `READ_AHEAD_ENTRIES` after the applied index.
+ *
+ * A `Map` would use more memory. The hash tables that it has outgrown still refer to applied entries, and
+ * keep them alive until a full garbage collection.
  */
 class ReadBackEntries {
   readonly #ring = Array.from<Entry | undefined>({ length: READ_AHEAD_ENTRIES });
@@ -194,7 +204,7 @@ class ReadBackEntries {
     return entry?.index === index ? entry : undefined;
   }
 
-  /** Ignores an entry that a snapshot has overtaken while it was being read. */
+  /** Adds an entry, unless it is no longer needed because a snapshot was installed during its read. */
   add(entry: Entry): void {
     if (entry.index <= this.#droppedUpTo) return;
     this.#ring[entry.index % READ_AHEAD_ENTRIES] = entry;

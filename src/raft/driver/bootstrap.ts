@@ -35,8 +35,8 @@ export interface NodeSelf {
   /** True if it only joins an existing cluster, and never bootstraps one. */
   readonly joining: boolean;
   /**
-   * True if the node once belonged to a cluster, but has "forgotten" it: its folder no longer has that
-   * cluster's log, as when the log was set aside (renamed and no longer used). It then takes no part in
+   * True if the node once belonged to a cluster, but its folder no longer has that cluster's log. That
+   * happens when the log is set aside (renamed and no longer used). Such a node takes no part in
    * bootstrapping another cluster.
    */
   readonly forgotCluster: boolean;
@@ -216,13 +216,15 @@ function clusterFromFirstEntry(self: NodeSelf, bytes: Uint8Array): DiscoveredClu
 }
 
 /**
- * Returns the frame that lets a peer with an empty folder join, or null if it may not join now.
+ * Returns the frame that lets a peer with an empty folder join, or null if it may not join now. The arguments
+ * are this node's Raft state, the current membership, its encoding (`payload`), and the peer's greeting.
  * - An initial member with its original folder gets the first entry, if that is still in the log.
- * - Any other member gets the membership, whose encoding is `payload`.
+ * - Any other member gets the current membership.
  *
  * While there is no leader, a member with a wiped folder gets no frame, because no node could send it the
- * log. If most folders are lost, it thus stays free to join the cluster that an operator recovers. A member
- * with its recorded folder gets the frame even then, because its vote counts.
+ * log. Its folder stays empty, so it can still join a new cluster that an operator recovers from one node's
+ * data. A member whose folder ID is the recorded one gets the frame even without a leader, because its vote
+ * can help to elect one.
  */
 export function frameForEmptyNode(
   { log, commitIndex, leader }: Raft,
@@ -248,7 +250,10 @@ export function frameForEmptyNode(
 const hasMemberWithFolder = (members: readonly ClusterMember[], node: NodeId, folder: string): boolean =>
   members.some(({ id, folderId }) => id === node && folderId === folder);
 
-/** The IDs of the processes that connected with one name and folder. */
+/**
+ * The processes that connected with one name and folder. Each has a random ID, which it sends as `process` in
+ * its greeting.
+ */
 interface Processes {
   readonly folderId: string;
   newest: string;
@@ -265,8 +270,9 @@ interface Duplicate {
 }
 
 /**
- * Remembers for a while under which names a second process tried to connect while the member of that name was
- * connected.
+ * Detects and remembers *duplicates*: second processes that connect under the name of a member that is
+ * already connected. It has two independent tables. `#processes` shows which of two processes on copies of
+ * one folder is the older. `#seen` keeps a warning about each rejected duplicate for `rememberTicks`.
  */
 export class DuplicateNodes {
   readonly #rememberTicks: number;
@@ -292,8 +298,8 @@ export class DuplicateNodes {
   }
 
   /**
-   * Whether a newer process has connected with the same folder. If this older one still connects, both are
-   * running.
+   * Whether the greeting comes from a process that was followed by a newer one with the same name and folder.
+   * A process that was restarted never connects again, so such a greeting means that both are running.
    */
   isSuperseded({ from, folderId, process }: Greeting): boolean {
     const known = this.#processes.get(from);

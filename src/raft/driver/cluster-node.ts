@@ -51,9 +51,15 @@ export type { ClusterNodeParts, RaftSettings } from './make-replica.ts';
 /** The supported versions of the peer protocol, which defines greetings and frames. */
 export const PEER_PROTOCOL = { lowest: 1, highest: 1 } as const;
 
-/** How long a duplicate process is remembered, in multiples of `silenceTicks`. */
+/**
+ * How long the status warns of a second process under a member's name, in multiples of `silenceTicks`. That
+ * setting is the time after which a leader gives up on a silent node.
+ */
 const DUPLICATE_MEMORY_TIMEOUTS = 10;
 
+/**
+ * A node with an empty folder passes through these phases in order. A node with a log starts in `running`.
+ */
 type Phase<Result> =
   | { readonly kind: 'bootstrapping'; waitingFor: string | null }
   /** The cluster's first record is being written to disk. */
@@ -76,21 +82,29 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   readonly #parts: ClusterNodeParts<Result>;
   readonly #supportedVersions: SupportedVersions;
   readonly #listener: LogListener<Result>;
+  /** The queue of this node's own commands. It accepts them even before the node has a cluster. */
   readonly #submitter: Submitter;
   readonly #peers = new Peers();
   readonly #duplicates: DuplicateNodes;
   readonly #processId: string;
+  /** Why the log cannot store this node's name, or null if it can. */
   readonly #nameProblem: string | null;
   readonly #lostMajority: LostMajorityWatch;
-  /** Peers for which `arriving` was already passed to the core in this tick. */
+  /** The peers whose unfinished large frame was already reported to the core in this tick. */
   readonly #arriving = new Set<NodeId>();
+  /** Reads that were started before the node had a cluster. The next turn reports their failure. */
   #failedReads: ReadId[] = [];
   #phase: Phase<Result> = { kind: 'bootstrapping', waitingFor: null };
   /** Why this node did not join a new cluster that lists it as an initial member. */
   #configMismatch: string | null = null;
+  /** A disk error from storing the cluster ID, which the next turn throws. Null if there was none. */
   #startFailure: unknown = null;
   #nextReadId = 1;
   #stopping = false;
+  /**
+   * An idle node sleeps through several *ticks* (the core's units of time). This object counts how many must
+   * be delivered to the core when a message or the timer wakes the node.
+   */
   readonly #passedTicks: PassedTicks;
   #ticksUntilAnnounce = 0;
 
@@ -182,7 +196,10 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     return this.#replica === null ? null : this.#recordingOf(this.#replica, null);
   }
 
-  /** Whether an entry is partly applied (see `splitsEntries`). The state then belongs to no log index. */
+  /**
+   * Whether the last turn ended between two commands of a log entry, which the setting `splitsEntries`
+   * allows. The state then belongs to no log index.
+   */
   get isMidEntry(): boolean {
     return this.#replica?.isMidEntry === true;
   }
@@ -221,12 +238,16 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     };
   }
 
+  /**
+   * The timings as text, which peers compare with their own. Undefined if this node does not compare them.
+   */
   get #timings(): string | undefined {
     const { tickMs, settings, timingsDiffer } = this.#parts;
     if (tickMs === undefined || timingsDiffer === undefined) return undefined;
     return `electionTimeoutMs ${settings.electionTicks * tickMs} and heartbeatMs ${settings.heartbeatTicks * tickMs}`;
   }
 
+  /** Decides whether to accept the connection of the peer that sent this greeting. */
   admit(greeting: Greeting): Admission {
     if (this.#phase.kind !== 'running') return admitToBootstrap(this.#parts.self, greeting);
 
@@ -279,7 +300,8 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   received(from: NodeId, frames: readonly Uint8Array[]): void {
     this.#runTicks(this.#passedTicks.takeBeforeMessage(this.#parts.nowMs()));
 
-    // The phase is checked for each frame, because a frame can end the bootstrapping.
+    // The phase is checked for each frame, because a frame can end the bootstrapping. Any frame also shows
+    // that its sender has joined the cluster, even if it greeted with an empty folder.
     const folderId = this.#peers.incomingFolder(from);
     for (const bytes of frames) {
       if (this.#phase.kind === 'running') {
@@ -297,6 +319,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     this.#enqueue({ kind: 'arriving', from });
   }
 
+  /** Tells the network which frames are short and urgent, so that it may send them ahead of queued ones. */
   readonly mayOvertake = mayOvertake;
 
   /** Call this on every tick or, if `tickMs` is set, when `nextTickMs` is reached. */
@@ -336,6 +359,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     this.#reportLostMajority(this.#phase.replica);
   }
 
+  /** Tells the operator if no leader can be elected, because most voters came back with other folders. */
   #reportLostMajority({ core, members }: Replica<Result>): void {
     const { self, observer } = this.#parts;
     const folderOf = (node: NodeId): string | undefined =>
@@ -440,6 +464,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   }
 
   #recordingOf({ core }: Replica<Result>, error: string | null): string {
+    // Recorded times come from the monotonic clock. The difference converts them to wall-clock time.
     return JSON.stringify(core.recorder.recording(Date.now() - this.#parts.nowMs(), error));
   }
 
@@ -449,7 +474,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
 
   /**
    * Refuses a second process while the member of that name is connected. Otherwise the two would displace
-   * each other forever.
+   * each other forever. Events and the status call such processes `twins`.
    */
   #admitUnlessDuplicate(replica: Replica<Result>, greeting: Greeting): Admission {
     const { from, folderId } = greeting;
@@ -467,7 +492,8 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     const { from, folderId } = greeting;
     const isSilent = (replica.leadership.ticksSinceHeard(from) ?? 0) >= this.#parts.settings.silenceTicks;
 
-    // If two processes run on copies of the member's folder, the newer one wins, unless it has gone silent.
+    // If two processes run on copies of the member's folder, the older one (which is "superseded") is the
+    // duplicate. It is admitted again once the newer one has gone silent.
     if (folderId === memberFolderId) return !isSilent && this.#duplicates.isSuperseded(greeting);
 
     // A process with another folder may be the member itself, after a wipe. It is a duplicate only while the
@@ -588,7 +614,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     const why = recoveringReason(replica.membershipNotifier.votingStatus, doubt?.what ?? null, self);
     if (why !== null) observer({ kind: 'recovering', why });
 
-    // Catch up on what happened before the replica existed: peers have connected, and `stop` may have been
+    // Tell the replica what happened before it existed: peers have connected, and `stop` may have been
     // called.
     for (const peer of this.#peers.greetings.keys()) replica.enqueue({ kind: 'peer-connected', peer });
     this.#announceToEmptyNodes(replica);

@@ -96,6 +96,7 @@ export function decodeCommandBatch(payload: Uint8Array): CommandBatch {
   for (let offset = 2; offset < nameEnd; offset += 1) name += String.fromCharCode(payload[offset] ?? 0);
   const node = nodeId(name);
 
+  // After the name come 4 bytes of incarnation, 8 of the first number (low half first), and 4 of count.
   const incarnation = u32At(payload, nameEnd);
   const firstSeq = u32At(payload, nameEnd + 4) + u32At(payload, nameEnd + 8) * 2 ** 32;
   const count = u32At(payload, nameEnd + 12);

@@ -24,13 +24,14 @@ export class DiskBackedSends {
   readonly #queues = new Map<NodeId, AppendEntries[]>();
 
   /**
-   * Counts failed reads. Reads of overlapping ranges share one counter, keyed by a log index that they all
-   * include.
+   * How often reading a range of entries has failed. Overlapping ranges share one counter, whose key is a log
+   * index that they all include.
    */
   readonly #failures = new Map<LogIndex, number>();
   /**
-   * For each peer that waits for a disk read: the last log index that it needs, and for how many ticks the
-   * wait has blocked commits. The record stays after a transient failure.
+   * The peers that wait for a disk read. `index` is the last entry that the peer needs, and `ticks` is how
+   * long nothing could be committed during its wait. A peer stays in this table if its read fails
+   * transiently, so that retries do not restart the count.
    */
   readonly #outstandingReads = new Map<NodeId, { readonly index: number; ticks: number }>();
   #commitIndexAtLastTick = 0;
@@ -82,8 +83,9 @@ export class DiskBackedSends {
   }
 
   /**
-   * Calls `stepDown` once a responsive follower has waited two election timeouts for a read, while nothing
-   * was committed. Each step-down doubles that time, or leaders with slow disks would take turns forever.
+   * Gives up leadership, through `stepDown`, if this node's disk is so slow that it blocks commits. That is
+   * the case once a responsive follower has waited two election timeouts for a read, while nothing was
+   * committed. Each step-down doubles that time, or leaders with slow disks would take turns forever.
    */
   tick(core: Raft, electionTicks: number, stepDown: () => void): void {
     const { commitIndex, log } = core;
@@ -114,7 +116,8 @@ export class DiskBackedSends {
     const evicted = message.entries.filter(isOnlyOnDisk);
     const lastIndex = evicted.at(-1)?.index ?? NO_INDEX;
 
-    // The peer may still wait for the entries of an earlier read that failed. That wait goes on.
+    // Record the wait. If an earlier read for this peer failed transiently, its wait continues, with the
+    // ticks counted so far. `coversEarlier` is true if this read reaches at least as far as that one.
     const earlier = this.#outstandingReads.get(to) ?? { index: NO_INDEX, ticks: 0 };
     const coversEarlier = lastIndex >= earlier.index;
     this.#outstandingReads.set(to, { index: Math.max(earlier.index, lastIndex), ticks: earlier.ticks });
@@ -123,7 +126,8 @@ export class DiskBackedSends {
       const isQueueDropped = this.#queues.get(to) !== queue;
       if (isQueueDropped) return;
 
-      // The wait ends once the disk has given a final result for all that the peer needs.
+      // A result is final if it is a success or a permanent failure. The wait ends with a final result for
+      // all the entries that the peer needs.
       const isFinal = transient === undefined;
       if (isFinal && coversEarlier) this.#outstandingReads.delete(to);
 
@@ -144,13 +148,15 @@ export class DiskBackedSends {
     });
   }
 
+  /** Counts a failed read of these entries, and reports them as unreadable once the attempts are used up. */
   #countFailure(evicted: readonly Entry[]): void {
     const [first] = evicted;
     const last = evicted.at(-1);
     if (first === undefined || last === undefined) return;
 
-    // A follower advances by one entry between failures, so overlapping reads count as the same read. For
-    // example, a failed read of 5 to 9 is counted under 9, and so is the next one, of 6 to 10.
+    // A retry may ask for a slightly later range, because the follower has advanced meanwhile. So overlapping
+    // reads count as the same read. For example, a failed read of 5 to 9 is counted under 9, and so is the
+    // next one, of 6 to 10.
     const key = [...this.#failures.keys()].find((at) => at >= first.index && at <= last.index) ?? last.index;
     const failureCount = (this.#failures.get(key) ?? 0) + 1;
     if (this.#failures.size === MAX_TRACKED_FAILURES) this.#failures.clear();

@@ -5,8 +5,8 @@
  * A node records its core's inputs, and this checksum after each step. `conclave replay` runs the same inputs
  * through another core. If the checksums match, the node did what the replay shows.
  *
- * It covers nothing that a replay lacks: no payloads, sizes or cluster times. A change to it makes the
- * recordings of all earlier releases unverified.
+ * The checksum leaves out payloads, sizes and cluster times, because a replay does not have them. If its
+ * calculation changes, the recordings of earlier releases can no longer be verified.
  */
 
 import type { Effect } from '../core/effect.ts';
@@ -30,8 +30,9 @@ export class EffectsChecksum {
   readonly #lastOldIndex: number;
 
   /**
-   * `lastOldIndex` is the log's last index at the segment's start. A replay knows only the terms of the
-   * entries up to there, so their kinds are left out when they are sent.
+   * `lastOldIndex` is the log's last index at the segment's start. A replay knows the terms of the entries up
+   * to there, but not their kinds. So when a message carries such an entry, its kind is left out of the
+   * checksum.
    */
   constructor(lastOldIndex: number) {
     this.#lastOldIndex = lastOldIndex;
@@ -46,8 +47,8 @@ export class EffectsChecksum {
   }
 
   /**
-   * Adds the range of a random draw. A replay does not draw, but uses the recorded number. So a node that
-   * drew from a wrong range would otherwise have the same effects as its replay.
+   * Adds the upper bound of a random draw. A replay uses the recorded number instead of drawing one. Without
+   * the bound in the checksum, it could not notice that the node drew from a wrong range.
    */
   addRandomRange(bound: number): void {
     this.#add(bound);

@@ -88,6 +88,7 @@ const TAGS = {
 const REFUSAL_REASONS = ['gap', 'too-much-uncommitted', 'not-leader', 'no-room'] as const;
 const DISK_SPACE_STATUSES: readonly DiskSpaceStatus[] = ['enough', 'short'];
 
+/** 1 byte for the reason, 4 for the incarnation, and 8 for the expected sequence number. */
 const REFUSAL_BYTES = 13;
 
 function tagged(tag: number, body: Uint8Array): Uint8Array {
@@ -126,8 +127,9 @@ export function encodeFrame(frame: Frame): Uint8Array {
 }
 
 /**
- * Whether a frame may be sent ahead of queued ones. True for all Raft messages except AppendEntries, because
- * they are short and independent of earlier ones.
+ * Whether an encoded frame may be sent ahead of queued ones. True for all Raft messages except AppendEntries,
+ * because they are short and independent of earlier ones. Byte 0 is the frame's tag, and byte 1 the kind of
+ * the Raft message.
  */
 export const mayOvertake = (frame: Uint8Array): boolean =>
   frame[0] === TAGS.raft && !isAppendEntries(frame[1]);
@@ -251,11 +253,12 @@ export interface SnapshotProgress {
 export const MAX_CHUNK_BYTES = 64 * 1024;
 
 export function encodeSnapshotChunk({ term, file, offset, bytes }: SnapshotChunk): Uint8Array {
+  // The other fields take 48 bytes: term 8, file ID 28, offset 8, and the chunk's length 4.
   const writer = new ByteWriter(bytes.length + 48).u64(term);
   return writeFileId(writer, file).u64(offset).bytes(bytes).finish();
 }
 
-/** Throws `CodecError`. The chunk's bytes are a view. */
+/** Throws `CodecError`. The chunk's bytes are a view of `body`, not a copy. */
 export function decodeSnapshotChunk(body: Uint8Array): SnapshotChunk {
   const reader = new ByteReader(body);
   const chunk = {
@@ -299,15 +302,17 @@ type AppendEntries = Extract<Message, { kind: 'append-entries' }>;
 
 /**
  * Collects the frames of a turn (one pass over the queued inputs) for each peer, to send them with one write.
- * A heartbeat that carries only a new commit index is held back until the next frame for that peer or the
- * next tick. Most peers do not need it urgently.
+ *
+ * A heartbeat whose only news is its commit index is *held back*, because most peers do not need it urgently.
+ * It waits until another frame is queued for that peer, until the next tick, or until `release`.
  */
 export class Outbox {
   readonly #frames = new Map<NodeId, Frame[]>();
   /** The newest heartbeat that each peer was sent. */
   readonly #lastHeartbeats = new Map<NodeId, Heartbeat>();
-  /** The AppendEntries that was encoded last in this turn. */
+  /** The AppendEntries that was encoded last in this turn, whose bytes the next follower may need too. */
   #encoded: { readonly message: AppendEntries; readonly bytes: Uint8Array } | null = null;
+  /** What the next `flush` sends. It is `everything` only in a turn with a tick. */
   #nextFlush: 'everything' | 'all-but-held-back' = 'all-but-held-back';
 
   add(to: NodeId, frame: Frame): void {
@@ -393,9 +398,11 @@ export class Outbox {
   }
 
   /**
-   * Whether these frames wait for the next frame or tick. Nothing is held back in a turn with a tick, because
-   * that turn's heartbeat checks that the peer is alive. A heartbeat is answered at once, whereas an
-   * AppendEntries that replaced it would wait for the peer's disk.
+   * Whether these frames wait for the next frame or tick.
+   *
+   * Nothing is held back in a turn with a tick, because that turn's heartbeat checks that the peer is alive.
+   * If it were held back, an AppendEntries could replace it. The peer answers a heartbeat at once, but an
+   * AppendEntries only after writing to its disk.
    */
   #isHeldBack(to: NodeId, frames: readonly Frame[]): boolean {
     return this.#nextFlush === 'all-but-held-back' && this.#isCommitOnlyHeartbeat(to, frames);
@@ -403,7 +410,7 @@ export class Outbox {
 
   /**
    * Whether the only queued frame is a heartbeat that differs from the last one at most in its commit index.
-   * A new `readSeq` would mean that a read waits for the reply.
+   * A leader raises `readSeq` to confirm its leadership for a read, so a heartbeat with a new one is urgent.
    */
   #isCommitOnlyHeartbeat(to: NodeId, [first, second]: readonly Frame[]): boolean {
     if (second !== undefined || first?.kind !== 'raft' || first.message.kind !== 'heartbeat') return false;
@@ -442,8 +449,8 @@ function isSameAppend(one: AppendEntries, other: AppendEntries): boolean {
 }
 
 /**
- * An AppendEntries that starts after a heartbeat's commit index replaces it, because it lets the follower
- * commit at least as far.
+ * Whether `newer` is an AppendEntries that lets the follower commit at least as far as the heartbeat `older`
+ * would. It must start after the heartbeat's commit index, and carry a commit index that is no lower.
  */
 function carriesCommit(newer: Message, older: Message): boolean {
   return (

@@ -41,16 +41,22 @@ export class LeaderDuties<Result> {
   readonly #diskSpace: DiskSpace<Result>;
   readonly #failureDetector: FailureDetector;
   readonly #clock = new ClusterClock();
-  /** Null unless this node is the leader. */
+  /**
+   * Chooses the membership changes. It exists exactly while this node leads, so the methods below test it for
+   * null to find out whether the node is the leader.
+   */
   #policy: MembershipPolicy | null = null;
+  /** The voters that came back with a new folder, and receive the log as guests. */
   #newFolders = new NewFolders();
+  /** True if the last tick found the membership committed, and no reason of its own to change it. */
   #areMembersSettled = false;
   /**
-   * Collects the accepted commands. Null until a leader can accept any, because it may still be loading a
-   * snapshot, or scanning its log.
+   * A new leader cannot recognize duplicates until it knows the sessions at the end of its log. It first
+   * finishes loading any snapshot, and then `#logEndScan` computes those sessions, a slice of entries per
+   * turn. When the scan is complete, `#intake` is created, and collects the accepted commands.
    */
   #intake: LeaderIntake | null = null;
-  /** The scan that computes the sessions at the end of the log, which `#intake` needs. */
+  /** Null until the scan has begun. The scan is *blocked* while its next entry is only on disk. */
   #logEndScan: LogEndSessions | null = null;
   /**
    * Each node's latest incarnation request that arrived while `#intake` was null. Its sender would repeat it
@@ -71,6 +77,7 @@ export class LeaderDuties<Result> {
   #changeRefusal: ChangeRefusal | null = null;
   /** The operator's `raise-version` request whose entry has not been applied yet. */
   #pendingRaise: { readonly writes: number; readonly done: AdminDone } | null = null;
+  /** Ticks until a leader that cannot accept commands may try again to transfer leadership. */
   #ticksUntilTransfer = 0;
   /**
    * How long this leader has been unable to accept commands, because its state machine is loading or far
@@ -197,7 +204,8 @@ export class LeaderDuties<Result> {
       return;
     }
 
-    // Keep the request until there is an intake. A node that ends its incarnation is stopping, not ready.
+    // Keep the request until there is an intake. The nonce `ENDED` asks to end the sender's incarnation, so
+    // that node is stopping, not ready.
     if (payload.nonce !== ENDED) this.#readyNodes.add(from);
     this.#earlyRequests.set(from, payload);
   }
@@ -225,7 +233,8 @@ export class LeaderDuties<Result> {
 
     const { proposals, from } = intake.take(this.#parts.nowMs());
     this.#proposalRefusal = null;
-    // Tells the core whether clients of other nodes wait for these entries, or only this node's clients.
+    // If only this node's clients wait for these entries (`here`), the core may defer sending them to the
+    // followers that a majority does not need.
     const awaited = from.size === 1 && from.has(this.#parts.id) ? 'here' : 'anywhere';
     this.#runner.step({ kind: 'propose', proposals, awaited });
 
@@ -292,6 +301,10 @@ export class LeaderDuties<Result> {
     return applier.appliedIndex < core.log.baseIndex;
   }
 
+  /**
+   * Proposes to end the node's incarnation, unless it has ended already. A session's `nonce` identifies the
+   * process that holds the incarnation, and the special value `ENDED` means that none does.
+   */
   #endIncarnation(node: NodeId, intake: LeaderIntake): void {
     const session = intake.sessions.get(node);
     if (session.nonce === ENDED) return;
@@ -374,7 +387,7 @@ export class LeaderDuties<Result> {
     return stillCopying;
   }
 
-  /** Asks the core to append the membership `next`. Returns the reason for a refusal, or null if it did. */
+  /** Asks the core to append the membership `next`. Returns null if it was appended, or else the reason. */
   #proposeMembers(current: MembersPayload, next: MembersPayload): ChangeRefusal | null {
     const { core, nowMs } = this.#parts;
 
@@ -419,8 +432,8 @@ export class LeaderDuties<Result> {
   }
 
   /**
-   * True if the policy has nothing to do. No member awaits promotion or replaces another, and all folders and
-   * addresses match the log.
+   * True if the membership needs no change. No member awaits promotion or replaces another, and all folders
+   * and addresses match the log.
    */
   #areSettled({ members }: MembersPayload): boolean {
     const { id: self, folderId, peers } = this.#parts;
@@ -450,7 +463,7 @@ export class LeaderDuties<Result> {
 
   /**
    * Transfers leadership if this leader cannot accept commands, because its disk is full or it is still
-   * starting. It tries at most once per election timeout.
+   * starting (see `#ticksUnready`). It tries at most once per election timeout.
    */
   #transferIfUnable(): void {
     const { core, settings } = this.#parts;
@@ -506,7 +519,8 @@ export class LeaderDuties<Result> {
       return done({ kind: 'done', what });
     }
 
-    // The core ignored the request. Work out why.
+    // The core ignored the request. It does so if there is no suitable voter, if `to` is not a voter, or if
+    // `to` is this node.
     if (to === null)
       return done({ kind: 'refused', why: 'cannot transfer leadership: no other voter is reachable' });
     if (to !== core.id)
@@ -556,6 +570,10 @@ export class LeaderDuties<Result> {
     this.#pendingRaise = null;
   }
 
+  /**
+   * Refuses the pending `raise-version` request, if any. `inDoubt` says that its entry may still be
+   * committed.
+   */
   #failPendingRaise(why: string, doubt: { readonly inDoubt?: true } = {}): void {
     this.#pendingRaise?.done({ kind: 'refused', why, ...doubt });
     this.#pendingRaise = null;

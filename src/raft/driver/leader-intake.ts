@@ -60,8 +60,9 @@ export class LeaderIntake {
   }
 
   /**
-   * Accepts the new commands of a batch, ignores duplicates, and returns null. If there is a gap before the
-   * batch, it returns the first missing sequence number instead.
+   * Accepts the new commands of a batch, and returns null. A batch that `overlaps` the session loses the
+   * duplicates at its start, and one that is `known` has only duplicates. If there is a gap before the batch,
+   * nothing is accepted, and the first missing sequence number is returned.
    */
   acceptCommands(from: NodeId, batch: CommandBatch): number | null {
     const position = this.#sessions.classify(batch);
@@ -193,7 +194,9 @@ export class FailureDetector {
     }
   }
 
-  /** Records a follower's match index. */
+  /**
+   * Records a follower's match index. Its log is not stalled if it has grown, or has all committed entries.
+   */
   recordMatchIndex(peer: NodeId, matchIndex: number, commitIndex: number): void {
     const node = this.#nodes.get(peer);
     if (node === undefined) return;
@@ -213,7 +216,7 @@ export class FailureDetector {
   }
 }
 
-/** Scanning this many entries takes a few milliseconds. */
+/** The most entries that one call of `scan` reads. That takes a few milliseconds. */
 const ENTRIES_PER_SLICE = 5_000;
 
 /** Sessions as of a log index. */
@@ -223,10 +226,10 @@ export interface AppliedSessions {
 }
 
 /**
- * Computes the sessions at the end of a new leader's log, from the applied sessions and the unapplied
- * entries. After a restart of the whole cluster there may be many of those, so they are scanned in slices
- * while the log is being applied and compacted. Unapplied entries are never dropped from the log, but may
- * have been evicted from memory.
+ * Computes the sessions at the end of a new leader's log. It starts from the applied sessions, and scans the
+ * unapplied entries. After a restart of the whole cluster there may be many of those, so they are scanned in
+ * slices, while the applier keeps working. Unapplied entries are never dropped from the log, but their bytes
+ * may be only on disk.
  */
 export class LogEndSessions implements AppliedSessions {
   #sessions: Sessions;
@@ -242,6 +245,7 @@ export class LogEndSessions implements AppliedSessions {
     return this.#sessions;
   }
 
+  /** The last scanned index. It has this name so that a scan can stand in for the applier. */
   get appliedIndex(): LogIndex {
     return this.#scannedIndex;
   }
@@ -293,6 +297,7 @@ export class LogEndSessions implements AppliedSessions {
 export class ClusterClock {
   /** The reference timestamp, and the monotonic time at which it was observed. */
   #reference: { readonly stampMs: number; readonly atMs: number } | null = null;
+  /** The highest timestamp that `stamp` has returned. */
   #latestMs = 0;
 
   /**

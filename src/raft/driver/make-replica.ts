@@ -109,8 +109,8 @@ export interface RaftSettings extends ReplicaTimings {
   /** Bytes of entries that were sent to one follower and are not yet acknowledged. */
   readonly maxInflightBytes: number;
   /**
-   * Bytes of entries that may be deferred until the next tick for a follower that the majority does not need.
-   * Default 0, which sends at once.
+   * A leader may defer ("put off") sending entries until the next tick, to a follower that the majority does
+   * not need. This is the limit of the deferred bytes. Default 0, which sends at once.
    */
   readonly putOffBytes?: number;
   /**
@@ -133,9 +133,12 @@ export interface RaftSettings extends ReplicaTimings {
    * each batch. Default false.
    */
   readonly splitsEntries?: boolean;
-  /** The size of the slabs that `reusesMemory` uses. Default 2 MiB. */
+  /** With `reusesMemory`, the size of the buffers (slabs) that hold the commands. Default 2 MiB. */
   readonly slabBytes?: number;
-  /** A leader repeats its heartbeats before it copies a command of this size. Default 8 MiB. */
+  /**
+   * A leader repeats its heartbeats before it copies a command of at least this size, because the copy delays
+   * the next regular ones. Default 8 MiB.
+   */
   readonly longCopyBytes?: number;
   /** Limits for queueing and batching the node's own commands. */
   readonly submitter: SubmitterLimits;
@@ -190,8 +193,9 @@ export interface ClusterNodeParts<Result> {
   readonly rememberVoters?: (voters: readonly NodeId[]) => 'noted' | 'no-room';
   /**
    * Durably records in the folder that its disk has lost acknowledged data, with the evidence in `what`. At
-   * the next start the node rejoins as a new server. It keeps its log, unless `log` is `useless`. Throws
-   * `DiskError`. Without this callback the node still stops, but restarts as the same server.
+   * the next start the node rejoins as a new server, which votes only after it has caught up. It keeps its
+   * log if `log` is `incomplete`, and sets it aside if `log` is `useless`. Throws `DiskError`. Without this
+   * callback the node still stops, but restarts as the same server.
    */
   readonly noteForgotten?: (what: string, log: ForgottenLog) => void;
   /**
@@ -265,8 +269,8 @@ export interface ReplicaParts<Result> extends Pick<
   /** Bytes of applied commands that stay in memory, for followers that are a little behind. */
   readonly keptLogBytes: number;
   /**
-   * The memory that holds commands until they are evicted. Null if it is not reused, since other code may
-   * still refer to it.
+   * The reused memory that holds commands until they are evicted. Null without `reusesMemory`, in which case
+   * evicted commands are left to the garbage collector.
    */
   readonly memory: ReusedSlabs | null;
   /** Generates the random value that identifies a process in the log. */

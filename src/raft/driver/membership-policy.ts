@@ -64,8 +64,9 @@ export type AdminDone = (answer: AdminAnswer) => void;
 /** The leader's state, as input for `MembershipPolicy`. */
 export interface PolicyInput {
   readonly self: NodeId;
-  /** The membership in force, and whether it is committed. */
+  /** The membership in force. */
   readonly members: MembersPayload;
+  /** Whether `members` is committed. */
   readonly committed: boolean;
   readonly lastIndex: number;
   /** Each follower's match index. */
@@ -104,13 +105,19 @@ const FINAL_REFUSALS: ReadonlyMap<ChangeRefusal, string> = new Map([
  * object through a `MembershipGate`. One instance lasts for one leadership.
  */
 export class MembershipPolicy {
+  /** One election timeout. A refused change waits this long, and new addresses must be stable this long. */
   readonly #retryTicks: number;
   readonly #catchUp: CatchUpTracker;
   readonly #gate: MembershipGate;
+  /**
+   * The operators' requests, oldest first. A request passes three stages:
+   * - It waits in this queue.
+   * - `tick` returns its change. It is now also `#proposed`, but stays first in the queue in case the core
+   *   refuses.
+   * - The core appends the change. It leaves the queue, and is `#uncommitted` until it is committed.
+   */
   readonly #queue: PendingRequest[] = [];
-  /** The request whose change is in the log and not committed yet. */
   #uncommitted: PendingRequest | null = null;
-  /** The request whose change `tick` returned last. */
   #proposed: PendingRequest | null = null;
   /** Ticks until the next proposal, after a refusal. */
   #ticksUntilRetry = 0;
@@ -147,7 +154,8 @@ export class MembershipPolicy {
    * `appended` or `refused`.
    */
   tick(input: PolicyInput): MembersPayload | null {
-    // These two count ticks, so they run even when no change can be proposed.
+    // Finding a promotion and finding new addresses both count ticks, so they run even when no change can be
+    // proposed.
     const promoted = this.#promotion(input);
     const moved = this.#relocation(input);
     if (this.#ticksUntilRetry > 0) this.#ticksUntilRetry -= 1;
@@ -228,8 +236,8 @@ export class MembershipPolicy {
 
   /**
    * Demotes a member that reconnected with a different data folder to a learner, one member at a time. It has
-   * lost its log, so Raft must treat it as a new node. The majority is not harmed, because the old folder's
-   * vote is missing anyway.
+   * lost its log, so Raft must treat it as a new node. The cluster loses no usable vote, because the old
+   * folder is gone anyway. A voter in `stillCopying` is demoted only after its new folder has copied the log.
    */
   #demotion({ members, folders, stillCopying }: PolicyInput): MembersPayload | null {
     const withNewFolder = members.members.filter(
@@ -240,7 +248,8 @@ export class MembershipPolicy {
     const demoted = withNewFolder.find(({ role }) => role === 'learner') ?? withNewFolder[0];
     if (demoted === undefined) return null;
 
-    // Its progress was that of the old folder. A former voter is promoted again once it has caught up.
+    // Forget the member's catch-up progress, which was made with the old folder. A former voter is promoted
+    // again once it has caught up.
     this.#catchUp.forget(demoted.id);
     const learner: ClusterMember = {
       ...demoted,
@@ -279,6 +288,7 @@ export class MembershipPolicy {
     );
   }
 
+  /** Whether to promote this learner now. One that has not caught up is promoted only where that helps. */
   #mayVote({ id, replaces }: ClusterMember, status: CatchUpStatus, hasEvenVoters: boolean): boolean {
     if (status === 'caught-up') return true;
 
@@ -290,8 +300,9 @@ export class MembershipPolicy {
     // failure. So even a slow learner is promoted.
     if (status === 'lagging') return true;
 
-    // For the same reason, one election timeout of waiting is enough, however far behind the learner is. The
-    // exception is a replacement, whose promotion removes a node that has the whole log.
+    // The learner is still catching up. Since its promotion does no harm, it waits only one election timeout,
+    // however far behind it is. The exception is a replacement, whose promotion removes a node that has the
+    // whole log.
     return replaces === null && this.#catchUp.hasWaitedOneTimeout(id);
   }
 
@@ -300,7 +311,8 @@ export class MembershipPolicy {
    * processes with copies of one folder would otherwise take turns changing them.
    */
   #relocation({ members, folders, addresses }: PolicyInput): MembersPayload | null {
-    // Only a node that is connected with its recorded folder may change its addresses.
+    // Only a node that is connected with its recorded folder may change its addresses. `moved` has those that
+    // announce other addresses than the log has, each with its new ones.
     const known = members.members.filter(({ id, folderId }) => folders.get(id) === folderId);
     const moved = movedMembers(known, addresses);
 
@@ -338,6 +350,7 @@ function hasNewFolder({ id, folderId }: ClusterMember, folders: ReadonlyMap<Node
  * Null if there is none.
  */
 function withoutReplaced(current: MembersPayload, gate: MembershipGate): MembersPayload | null {
+  // Find a voter that is to replace another member, where that member is still there and may be removed.
   const successor = current.members.find(
     ({ role, replaces }) =>
       role === 'voter' &&
@@ -478,7 +491,8 @@ function replacement(old: NodeId, member: NewMember, current: MembersPayload): M
 function removal(id: NodeId, current: MembersPayload): MembersChange {
   if (!current.members.some((member) => member.id === id)) return notAMember(id, current);
 
-  // Clear `replaces`, or the replacement would remove this member again if it is added back.
+  // A member that was to replace the removed one no longer does. Otherwise it would remove that node again if
+  // the node were added back.
   const rest = current.members
     .filter((member) => member.id !== id)
     .map((member) => (member.replaces === id ? { ...member, replaces: null } : member));
@@ -512,9 +526,11 @@ interface Followers {
 
 /**
  * Tracks voters that reconnected with a different data folder, and delays their demotion to learners.
- * With an even number of voters there is no delay, because removing one lowers the majority. With an odd
- * number, removing one gains nothing, so the old folder keeps its vote until the new one has copied the log.
- * Meanwhile the old folder may return, for example if its volume only failed to mount.
+ *
+ * With an even number of voters there is no delay, because demoting one lowers the majority, as from 3 of 4
+ * to 2 of 3. With an odd number it gains nothing: 2 of 3 becomes 2 of 2. So the old folder stays a voter
+ * until the new one has copied the log as a guest. Meanwhile the old folder may return, for example if its
+ * volume only failed to mount.
  */
 export class NewFolders {
   readonly #copying = new Map<NodeId, CopyingFolder>();
@@ -584,7 +600,10 @@ export class CatchUpTracker {
     return this.#lagging;
   }
 
-  /** Whether the learner has been present for an election timeout, however slow it is. */
+  /**
+   * Whether the learner has been catching up for an election timeout. That is certain in its second round,
+   * which begins only after a first one that took longer.
+   */
   hasWaitedOneTimeout(id: NodeId): boolean {
     const round = this.#rounds.get(id);
     return round !== undefined && (round.number > 1 || round.ticks >= this.#electionTicks);

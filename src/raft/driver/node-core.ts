@@ -49,6 +49,7 @@ export class NodeCore extends Raft {
   readonly #folders: PeerFolders;
   readonly #leaders: TermLeaders;
   readonly recorder: FlightRecorder;
+  /** The core's member list as last seen, with server IDs, and its translation to node names. */
   #members: readonly Member[] = [];
   #membershipByName: Membership = { members: [] };
 
@@ -80,7 +81,7 @@ export class NodeCore extends Raft {
   }
 
   override step(input: Input): readonly Effect[] {
-    // A message from a second leader of this term never reaches the core.
+    // Translate the input to server IDs. A message from a second leader of this term never reaches the core.
     const coreInput = this.#withServerIds(input);
     if (
       coreInput.kind === 'receive' &&
@@ -137,7 +138,8 @@ export class NodeCore extends Raft {
     const { guests } = this;
     const peers = super.peers.map(withName).filter(({ id }) => !guests.some((guest) => guest.id === id));
 
-    // Drop a removed (`leaving`) server if its node also appears as a member, or later in the list.
+    // A `leaving` server was removed, but still gets the log so that it learns of that. Drop it if the same
+    // node also appears as a member, or as another leaving server later in the list.
     const isSuperseded = ({ id, leaving }: PeerProgress, position: number): boolean =>
       leaving && peers.some((other, at) => other.id === id && (!other.leaving || at > position));
     return peers.filter((peer, position) => !isSuperseded(peer, position));
@@ -166,7 +168,8 @@ export class NodeCore extends Raft {
       case 'arriving':
         return { ...input, from: this.#incomingServer(input.from) };
       case 'snapshot-received': {
-        // Another process may use that name by now. The snapshot came from the leader of `input.term`.
+        // The snapshot came from the leader of `input.term`. Prefer that server, because a process with
+        // another folder may have connected under the sender's name since.
         const leader = this.#leaders.leaderOf(input.term);
         const isFromThatLeader = leader !== null && nodeOf(leader) === input.from;
         return { ...input, from: isFromThatLeader ? leader : this.#incomingServer(input.from) };
@@ -247,7 +250,10 @@ export class NodeCore extends Raft {
     return { term: super.term, leader: super.leader, log: super.log };
   }
 
-  /** Returns the server to which the leader sends the log under this node name. */
+  /**
+   * Returns the server to which the leader sends the log under this node name. That is the connected folder
+   * if the core replicates to it, and otherwise the folder in the membership.
+   */
   #followerServer(node: NodeId): NodeId {
     const connected = this.#outgoingServer(node);
     const isFollowing =
@@ -305,8 +311,8 @@ const nodeOrNull = (server: NodeId | null): NodeId | null => (server === null ? 
 const withName = <T extends { readonly id: NodeId }>(server: T): T => ({ ...server, id: nodeOf(server.id) });
 
 /**
- * The content of a no-op, the first entry of a term. It names its term's leader and, in `before`, the leader
- * of the previous entry's term if that is known.
+ * The content of a no-op, which is the first entry of a term. `leader` is the leader of the no-op's own term.
+ * `before` has the term of the preceding entry and that term's leader, or is null if that leader is unknown.
  */
 interface NoopLeaders {
   readonly leader: NodeId;
@@ -453,8 +459,11 @@ export const SUPERSEDED_REASON = `its data folder is outdated: the cluster knows
 export const REMOVED_REASON = 'it was removed from the cluster, and does not vote';
 
 /**
- * Explains why a node cannot vote yet, or returns null. `standing` is its voting status, and `folderProblem`
- * describes the problem found with its folder at this start, if any.
+ * Explains why a node cannot vote yet. Returns null if it votes, or is a learner that is not meant to
+ * (`neverVotes`).
+ * - `standing` is `voting` if the node is a member with its current folder, and `recovering` otherwise.
+ * - `folderProblem` describes the problem found with its folder at this start, if any.
+ * - `joining` is true if it was started to join an existing cluster.
  */
 export function recoveringReason(
   {
@@ -493,6 +502,7 @@ export function recordDataLoss(
   error: DiskForgotError,
   recordInFolder: ((what: string, log: ForgottenLog) => void) | undefined,
 ): never {
+  // A log with a rival leader's entries is useless. After any other loss it is only incomplete, and is kept.
   const mustDiscardLog = error instanceof DifferentHistoryError;
   if (recordInFolder === undefined) throw error;
 

@@ -41,7 +41,7 @@ export interface Greeting {
   readonly to: NodeId;
   /** The random ID of the sender's data folder, 32 hex digits. */
   readonly folderId: string;
-  /** Now always empty. Nodes of releases 0.1 and 0.2 list their earlier folders here. */
+  /** The IDs of the sender's earlier folders. Only releases 0.1 and 0.2 list any; later ones send none. */
   readonly formerFolderIds: readonly string[];
   /** The random ID of the sender's process. Undefined from releases up to 0.3. */
   readonly process?: string | undefined;
@@ -345,9 +345,11 @@ export class MembershipNotifier<Result> {
   }
 
   /**
-   * True if this node was removed, so its commands and reads will never be answered. A node that joins or
-   * rejoins first copies older memberships that lack it. That does not count, because such a node was never a
-   * member or has a leader.
+   * True if this node was removed, so its commands and reads will never be answered.
+   *
+   * `isRemoved` alone does not show that. A node that joins or rejoins first copies older memberships that
+   * lack it, and looks removed meanwhile. But such a node has a leader, or has not been a member since it
+   * started.
    */
   get isLeftOut(): boolean {
     const { core, applier } = this.#parts;
@@ -356,8 +358,9 @@ export class MembershipNotifier<Result> {
   }
 
   /**
-   * This node's voting status (`standing`), as input for `recoveringReason`. A joining node copies older
-   * memberships that lack it, but has a leader, so it does not count as removed.
+   * The facts from which `recoveringReason` explains why this node does not vote. `standing` says whether it
+   * is a member with its current folder, and `neverVotes` that it is a learner that is not to be promoted. A
+   * joining node copies older memberships that lack it, but has a leader, so it does not count as removed.
    */
   get votingStatus(): {
     readonly standing: VotingStatus;
@@ -401,7 +404,8 @@ export class MembershipNotifier<Result> {
   }
 
   /**
-   * Handles a peer's membership report. Ignores it unless the peer's commit index is ahead of this node's.
+   * Handles the committed membership that a peer sent with `informPeer`. Ignores it unless the peer's commit
+   * index is ahead of this node's.
    */
   onReport(from: NodeId, { commitIndex, members }: MembershipReport): void {
     const { core, observer } = this.#parts;
@@ -452,16 +456,17 @@ export class MembershipNotifier<Result> {
       peers.set(id, { id, address, places: candidates });
     }
 
-    // If no address is known, keep the network's own list. A cluster of one is the exception, because it
-    // really has no peers.
+    // If no address is known, the network may have been given the peers directly, so its list is left alone.
+    // A cluster of one is the exception, because it really has no peers.
     const isAnyKnown = [...peers.values()].some(({ address }) => address !== '');
     if (isAnyKnown || members.length === 1) network.setPeers([...peers.values()]);
   }
 
   /**
-   * Orders a peer's candidate addresses. The log is stale if all nodes moved while stopped, and the
-   * configuration is stale if it was not updated here. An address that entered the log after this process
-   * read its configuration is certainly newer.
+   * Returns a peer's address in the log and its configured address, the likelier one first. Either may be
+   * stale: the log if all nodes moved while stopped, and the configuration if it was not updated on this
+   * node. The configured address goes first, unless the address in the log has changed since this process
+   * started, and is therefore the newer.
    */
   #candidateAddresses(id: NodeId, inLog: string): readonly string[] {
     const configured = this.#parts.nodes.find((node) => node.id === id)?.peer ?? '';
@@ -518,6 +523,7 @@ export class DiskSpace<Result> {
   readonly #runner: CoreRunner<Result>;
   /** Bytes of commands already accepted in this turn. */
   #reservedBytes = 0;
+  /** For how many consecutive ticks the log has been unwritable. */
   #ticksFull = 0;
   #ticksSinceReport = 0;
 
@@ -545,7 +551,7 @@ export class DiskSpace<Result> {
 
   /**
    * Trims a leader's message to the entries that fit on disk, as if the leader had sent no more. Returns null
-   * if none fits. Votes, no-ops and memberships use reserved space.
+   * if none fits. Votes, no-ops and memberships always fit, because the store keeps space for them.
    */
   trimToFit(message: Message): Message | null {
     if (message.kind !== 'append-entries') return message;
@@ -557,7 +563,10 @@ export class DiskSpace<Result> {
     return firstTooLarge === 0 ? null : { ...message, entries: entries.slice(0, firstTooLarge) };
   }
 
-  /** Reserves disk space for `bytes` of commands in this turn. */
+  /**
+   * Reserves disk space for `bytes` of commands in this turn. `store.roomBytes` is how many bytes of commands
+   * the log accepts now.
+   */
   reserve(bytes: number): 'reserved' | 'no-room' {
     if (this.#reservedBytes + bytes > this.#parts.store.roomBytes) return 'no-room';
     this.#reservedBytes += bytes;
@@ -573,8 +582,8 @@ export class DiskSpace<Result> {
     if (core.log.termAt(index) === term) return true;
 
     // Commands from before the leader's term are still accepted. They precede the leader's no-op, and no read
-    // is answered until that is committed (§8). They go into `store.reserveBytes`, the unused rest of the
-    // last log file.
+    // is answered until that is committed (§8). They go into the log's emergency space, `store.reserveBytes`,
+    // which is the unused rest of its last file. (`#reservedBytes` only counts what this turn has accepted.)
     if (term === leaderTerm || this.#reservedBytes + byteLength > store.reserveBytes) return false;
     this.#reservedBytes += byteLength;
     return true;

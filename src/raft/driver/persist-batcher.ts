@@ -7,8 +7,13 @@ import type { LogBatch } from '../storage/stores.ts';
 export type Persist = Extract<Effect, { kind: 'persist' }>;
 
 /**
- * Merges the core's persist effects of one turn (one pass over the queued inputs) into one batch. It takes
- * one write and one sync, and is confirmed by the highest write sequence number, which effects call `ticket`.
+ * Merges the Raft core's `persist` effects of one turn (one pass over the queued inputs) into one batch,
+ * which takes one write and one sync.
+ *
+ * An effect may have four parts: a new term and vote (`hardState`), an order to discard the whole log
+ * (`reset`), an order to remove the entries from an index on (`truncateFrom`), and `entries` to append. Each
+ * effect has a write sequence number (`ticket`). The batch has the last one, which confirms all earlier ones
+ * too.
  */
 export class PersistBatcher {
   #writeSeq: WriteSeq | null = null;

@@ -22,8 +22,8 @@ import type { ReplicaInput, ReplicaParts } from './make-replica.ts';
 import { Snapshots } from './snapshots.ts';
 
 /**
- * A leader counts as late after this fraction of the shortest election timeout without a message. It sends at
- * least three heartbeats per timeout.
+ * A follower considers its leader late after this fraction of the shortest election timeout without a
+ * message. A leader sends at least three heartbeats per timeout, so by then two were due.
  */
 const ON_TIME_SHARE = 2 / 3;
 
@@ -97,7 +97,8 @@ export class Replica<Result> {
     const { role, timer, ticksUntilDue } = this.#core;
     if (role === 'leader') return ticksUntilDue;
 
-    // A follower sleeps at most until its leader would be late.
+    // A follower sleeps at most until its leader would be late. Its election timer has run for `elapsedTicks`
+    // since the leader's last message.
     const onTimeTicks = Math.floor(this.#parts.settings.electionTicks * ON_TIME_SHARE);
     return Math.max(1, Math.min(ticksUntilDue, onTimeTicks - timer.elapsedTicks));
   }
@@ -130,7 +131,8 @@ export class Replica<Result> {
    * Runs one turn. Throws `RaftInvariantError` if a Raft invariant is violated, and the node must then stop.
    */
   turn(): void {
-    // Part 1: process the inputs, and let the components react to them.
+    // Part 1: process the inputs, and let the components react to them. This node sends its own commands to
+    // the leader, and a leader proposes all the commands that it has accepted.
     this.#core.recorder.beginTurn(this.time.begin());
     this.#processInbox();
     this.#advanceStop();
@@ -138,14 +140,14 @@ export class Replica<Result> {
       this.ownSession.sendPending(this.#stopping === null ? 'staying' : 'leaving');
     this.leadership.proposeAccepted();
 
-    // Send and store all that they caused. `hedge` first adds the entries for followers that were deferred
-    // for too long.
+    // Send and store the messages and entries that this has produced. A leader defers sending entries to the
+    // followers that its majority does not need, and `hedge` adds those if the commit takes too long.
     this.runner.hedge();
     this.runner.flush();
     this.runner.persist();
 
-    // Drop old commands from memory. This takes only entries that were committed before this turn, and all
-    // messages have been sent by now.
+    // Drop old commands from memory. That is safe here, because it drops only entries that were committed
+    // before this turn, and this turn's messages have been sent.
     this.runner.evictCommands(this.#parts.backlog);
     this.diskSpace.endTurn();
 
@@ -190,7 +192,10 @@ export class Replica<Result> {
     );
   }
 
-  /** True if pending work needs the next tick. */
+  /**
+   * True if pending work needs the next tick, so that the process must not sleep through it. `store.lacks`
+   * names the resource, such as disk space, for which a write is waiting.
+   */
   get #needsNextTick(): boolean {
     return (
       this.#inbox.length > 0 ||
@@ -206,8 +211,9 @@ export class Replica<Result> {
   }
 
   /**
-   * Records on disk how far the log is durable, but only in turns with a tick. Usually the next batch is
-   * written sooner, and records the same more cheaply.
+   * Records on disk how far the log is durable, so that a later loss of its end can be detected. It does so
+   * only in turns with a tick, because usually the next batch is written sooner, and records the same more
+   * cheaply.
    */
   #markDurableEnd(): void {
     if (!this.#hasTicked) return;
@@ -239,7 +245,7 @@ export class Replica<Result> {
         this.#tick();
         return;
       case 'frame':
-        // Ignore frames that an earlier process with the same name sent.
+        // Ignore the frame if its sender has reconnected with another data folder since it was queued.
         if (input.folderId === this.#parts.peers.incomingFolder(input.from))
           this.#handleFrame(input.from, input.bytes);
         return;
@@ -261,9 +267,11 @@ export class Replica<Result> {
         return;
       case 'snapshot-taken':
         this.runner.step(input);
+        // The core has dropped the entries that the snapshot replaces, so the disk can drop them too.
         this.snapshots.dropFromDisk();
         return;
       case 'snapshot-received':
+        // A newer snapshot may have arrived and replaced this one on disk while the input was queued.
         this.runner.step({ ...input, meta: this.snapshots.newestFrom(input.meta) });
         return;
       case 'persisted':
@@ -354,8 +362,8 @@ export class Replica<Result> {
   }
 
   /**
-   * Whether the log now ends with this message's entries. A node with a full disk accepts none, and may
-   * receive them again for days.
+   * Whether the log has just appended this message's entries. Their memory must be given back otherwise,
+   * because a node with a full disk accepts none, and may be sent the same ones for days.
    */
   #hasAppended(message: Message | null): boolean {
     const last = message?.kind === 'append-entries' ? message.entries.at(-1) : undefined;
@@ -488,7 +496,10 @@ interface StopProgress {
   readonly ended: boolean;
 }
 
-/** The next action of a stop, unless it is already in progress. A failed transfer is retried. */
+/**
+ * What a stopping node must do in its current phase. It is returned in every turn of that phase, so a failed
+ * attempt is repeated.
+ */
 type StopAction = 'transfer' | 'end-incarnation' | 'nothing';
 
 const STOP_PHASES: readonly StopPhase[] = ['handing-over', 'settling', 'ending', 'stopped'];

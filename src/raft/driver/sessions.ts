@@ -2,6 +2,9 @@
  * Makes each command take effect exactly once. A node numbers its commands within an *incarnation*, which is
  * one run of its process. `Sessions` records each node's last number, and `OwnSession` sends and resends this
  * node's commands.
+ *
+ * A process gets its incarnation through a log entry, which carries the process's *nonce*: a random value by
+ * which it recognizes its own request. An entry with the special nonce `ENDED` ends an incarnation.
  */
 
 import type { Incarnation, LogListener, NodeId } from '../../base/ordered-log.ts';
@@ -121,8 +124,8 @@ export type LeaderMessage =
   | { readonly kind: 'incarnation'; readonly payload: IncarnationPayload };
 
 /**
- * The slowest link that is assumed, in bytes per election timeout. After a resend, the next probe waits until
- * the resent bytes could have crossed such a link.
+ * The slowest link that is assumed, in bytes per election timeout. It is used to estimate how long resent
+ * commands may take to reach the leader.
  */
 const BYTES_PER_TIMEOUT = 256 * 1024;
 
@@ -141,9 +144,15 @@ const NO_GAP = 0;
 
 /**
  * Sends this node's commands to the leader under its current incarnation, and delivers their results to the
- * listener. Whenever a send may have been lost, it probes for the first command that the leader lacks, and
- * resends in order from there. A new leader or connection gets all commands that have not been applied here
- * yet.
+ * listener. The `Submitter` queues and numbers the commands. This class decides when to send them again,
+ * which it does in four cases:
+ * - The leader or the connection to it is new. All commands that are not applied here yet are resent.
+ * - The leader refuses a batch with `gap`, because it lacks earlier commands. They are resent from the first
+ *   missing one.
+ * - No command is applied for an election timeout (a *stall*). A probe is sent, which the leader answers with
+ *   `gap`.
+ * - The leader refuses a batch for another reason, such as a full disk. A pause (the *backoff*) is followed
+ *   by a probe.
  */
 export class OwnSession<Result> implements ApplyVisitor<Result> {
   readonly #replica: Replica<Result>;
@@ -152,21 +161,33 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
   readonly #listener: LogListener<Result>;
   readonly #submitter: Submitter;
   readonly #ownIncarnation: OwnIncarnation;
-  /** After this many ticks without progress, the leader is probed. */
+  /** One election timeout. It is the length of a stall that causes a probe, and the longest backoff. */
   readonly #resendTicks: number;
+  /**
+   * The backoff. Nothing is sent for `#backoffTicks` more ticks, and the next refusal causes a pause of
+   * `#nextBackoffTicks`.
+   */
   #backoffTicks = 0;
   #nextBackoffTicks = FIRST_BACKOFF_TICKS;
+  /**
+   * The stall. For this many ticks, commands have been in flight while the number of the last applied one has
+   * stayed at `#progressSeq`.
+   */
   #ticksWithoutProgress = 0;
-  /** The last applied sequence number as of the previous tick. */
   #progressSeq = 0;
   /**
-   * The first sequence number of the last gap that was resent. Late refusals for the same gap are ignored.
+   * The last resend. When the leader reports that it lacks the commands from number 8 on, they are resent,
+   * `#lastResentGap` becomes 8, and `#resentBytes` an upper bound of their size. Further reports of the gap
+   * at 8 are then ignored, because they answer batches from before the resend.
    */
   #lastResentGap = NO_GAP;
-  /** An upper bound of the bytes that were resent for that gap. */
   #resentBytes = 0;
-  /** No commands are sent until a probe is answered, so that the answer covers all commands in flight. */
+  /**
+   * The probe. It is `due` until any backoff has ended, then `sent`, and `none` again once it is answered.
+   * Commands are sent only while it is `none`, so that the answer covers all commands in flight.
+   */
   #probe: 'none' | 'due' | 'sent' = 'none';
+  /** False if the log cannot store this node's name. The node then never requests an incarnation. */
   readonly #hasValidName: boolean;
 
   constructor(replica: Replica<Result>, parts: ReplicaParts<Result>) {
@@ -200,9 +221,9 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     if (!isStalled) this.#nextBackoffTicks = FIRST_BACKOFF_TICKS;
     this.#progressSeq = appliedSeq;
 
-    // Probe after a stall of one election timeout. But after a resend, refusals of earlier batches may still
-    // arrive, and would look like the response to a probe. So until the gap is filled, wait as long as the
-    // resent bytes may need to get through.
+    // Probe after a stall of one election timeout. The wait is longer while the first command of the last
+    // resend is unapplied, because late refusals of earlier batches would look like the answer to a probe. It
+    // then lasts as long as the resent bytes may need to arrive: four timeouts for 1 MiB.
     const resentBytes = this.#lastResentGap > appliedSeq ? this.#resentBytes : 0;
     const timeouts = Math.max(1, resentBytes / BYTES_PER_TIMEOUT);
     if (this.#ticksWithoutProgress >= timeouts * this.#resendTicks) this.#startProbe();
@@ -232,8 +253,8 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
   refused(from: NodeId, refusal: Refusal): void {
     if (from !== this.#parts.core.leader || refusal.incarnation !== this.#ownIncarnation.current) return;
 
-    // A gap is also the answer to a probe. Every batch in flight after a gap is refused, but one resend is
-    // enough.
+    // The leader lacks the commands from `expected` on. This is also how it answers a probe. It refuses every
+    // batch in flight after a gap, but one resend is enough.
     if (refusal.reason === 'gap') {
       if (refusal.expected === this.#lastResentGap) return;
       this.#lastResentGap = refusal.expected;
@@ -450,7 +471,9 @@ class OwnIncarnation {
     }
 
     if (this.#phase.kind !== 'live') {
-      // Another incarnation won the compare-and-set. Retry at once against the newer one.
+      // This process is still waiting, and the change was not its request: it came from an earlier process of
+      // this node, or the leader ended that one's incarnation. The pending request names an outdated
+      // incarnation to replace, so a new request goes out at once.
       this.#phase = { kind: 'wanted', ticksUntilRequest: 0 };
       return 'not-ours';
     }
@@ -467,6 +490,8 @@ class OwnIncarnation {
    */
   onSnapshotInstalled(incarnation: Incarnation, nonce: Nonce): IncarnationChange | 'still-ours' {
     const { current } = this;
+    // Every change of a node's incarnation raises its number and brings another nonce. So if either is still
+    // this process's own, the snapshot covers no change.
     const isStillOurs = current !== null && (nonce === this.#nonce || incarnation === current);
     return isStillOurs ? 'still-ours' : this.changed(incarnation, nonce);
   }

@@ -179,16 +179,18 @@ interface SnapshotLoaderParts<Result> {
 interface Loading {
   readonly stored: StoredSnapshot;
   readonly reader: SnapshotReader;
+  /** Builds the state machine's new state from its pieces. */
   readonly restore: StateRestore;
   readonly startedMs: number;
   readonly headReader: SnapshotHeadReader;
   readonly joiner: PieceJoiner;
+  /** Null until `headReader` has read all pieces of the head. */
   head: SnapshotHead | null;
   /** Pieces that wait to be processed. */
   waiting: Uint8Array[];
   /**
-   * The result of the read-ahead, or null while it is pending. Null `pieces` without an error mean the end of
-   * the file.
+   * The result of the next disk read, which runs while the `waiting` pieces are processed. It is null until
+   * that read ends. At the end of the file, both `error` and `pieces` are null.
    */
   readAhead: { readonly error: Error | null; readonly pieces: readonly Uint8Array[] | null } | null;
 }
@@ -333,8 +335,8 @@ const HEAD_FORMAT = 1;
 const MAX_SESSION_BYTES_PER_PIECE = MAX_PIECE_BYTES - 1_024;
 
 /**
- * Encodes the head as JSON pieces, all but the last marked `more`. It takes about 100 bytes per past or
- * present member, so one piece holds hundreds of nodes.
+ * Encodes the head as JSON pieces, all but the last marked `more`. The head has about 100 bytes for each past
+ * or present member, so one piece usually holds all of it.
  */
 export function encodeSnapshotHead({ versions, sessions }: SnapshotHead): readonly Uint8Array[] {
   const groups = splitSessions(sessions.entries());
@@ -394,6 +396,7 @@ function decodeHeadPiece(
   return { writes: versions.writes, behaviour: versions.behaviour, sessions, more: more === true };
 }
 
+/** A session's nonce, which identifies a process, is 8 bytes in hex. */
 const NONCE = /^[0-9a-f]{16}$/;
 
 function isVersions(value: unknown): value is Versions {
@@ -416,6 +419,7 @@ const isNonce = (value: unknown): value is Nonce => typeof value === 'string' &&
  * stored that way too. All other pieces are stored unchanged, as in earlier releases.
  */
 const SPLIT_MAGIC = new TextEncoder().encode('conclave: parts\n');
+/** The header is `SPLIT_MAGIC`, followed by the length of the whole piece as a u64. */
 const SPLIT_HEADER_BYTES = SPLIT_MAGIC.byteLength + 8;
 
 const isSplitHeader = (piece: Uint8Array): boolean =>

@@ -2,8 +2,17 @@
  * Decides when a node takes a snapshot and how much log it then drops, and coordinates the components that
  * write, send, receive and load snapshots. The settings are at the end of the file.
  *
+ * A snapshot is due for one of four reasons:
+ * - An operator requests it.
+ * - It would replace a damaged snapshot, or an unreadable part of the log.
+ * - The log has grown by a threshold of bytes since the last snapshot.
+ * - Applying has taken a threshold of time since then, which a restart would have to spend again.
+ *
+ * Both thresholds are higher under *heavy load*, which means that applying takes a large share of the time.
+ *
  * The *core* is the Raft algorithm. It holds the log in memory, and drops entries when it gets the input
- * `snapshot-taken`. Timers count *ticks*. "§7" refers to the Raft paper.
+ * `snapshot-taken`. Its followers are `peers` and `guests`, which receive the log without being members.
+ * Timers count *ticks*. "§7" refers to the Raft paper.
  */
 
 import type { NodeId } from '../../base/ordered-log.ts';
@@ -20,26 +29,29 @@ import type { SnapshotChunk, SnapshotProgress } from './frames.ts';
 import { SnapshotLoader, SnapshotTaker, type LoadedSnapshot } from './snapshot-state.ts';
 import { SnapshotOutbox, SnapshotReceiver } from './snapshot-transfer.ts';
 
-/** A replica that has more committed entries than this still to apply is catching up. */
+/** A replica counts as *catching up* while it has more than this many committed entries to apply. */
 const CATCHING_UP_ENTRIES = 64;
-/** Multiplies the log size that triggers a snapshot, while a replica catches up or is under heavy load. */
+/**
+ * While a replica catches up or is under heavy load, the log must grow this many times as much to trigger a
+ * snapshot.
+ */
 const BUSY_BYTES_FACTOR = 2;
-/** Multiplies the time of applying that triggers a snapshot, under heavy load. */
+/** Under heavy load, applying must take this many times as long to trigger a snapshot. */
 const BUSY_TIME_FACTOR = 4;
 /** The period over which the load is measured. */
 const LOAD_PERIOD_MS = 500;
 /**
- * After a heavy load, a postponed snapshot waits for the random `jitter` times this long, or times
- * `SPREAD_SNAPSHOTS` durations of the last snapshot if that is longer.
+ * After a heavy load, a postponed snapshot waits for a random fraction of a time span. The span is
+ * `SPREAD_MS`, or `SPREAD_SNAPSHOTS` times the duration of the last snapshot if that is longer.
  */
 const SPREAD_MS = 10_000;
 const SPREAD_SNAPSHOTS = 10;
-/** The resolution of the random `jitter`. */
+/** A random fraction (a *jitter*) is drawn from this many evenly spaced values. */
 const JITTER_STEPS = 1_024;
 /** The largest overhead of an entry in the log on disk. */
 const ENTRY_OVERHEAD_BYTES = recordBytes(1);
 
-/** A request for a snapshot, which only one that covers `index` completes. */
+/** An operator's request for a snapshot. It is complete once a snapshot reaches at least up to `index`. */
 interface SnapshotRequest {
   readonly index: number;
   readonly done: AdminDone;
@@ -67,16 +79,25 @@ export class Snapshots<Result> {
    */
   #ticksUntilRetry: number | null = null;
   /**
-   * After a start that spent a long time applying, the ticks until that time may trigger a snapshot. Other
-   * nodes may still be starting, and clients are reconnecting.
+   * A start may spend so long applying the log that a snapshot is due by time at once. That snapshot waits
+   * for this many more ticks, because other nodes may still be starting, and clients are reconnecting.
    */
   #startupGraceTicks = 0;
-  /** The fraction by which the next snapshot's thresholds are raised. See `SnapshotSettings.jitter`. */
+  /**
+   * The random fraction by which the next snapshot's thresholds are raised, so that the nodes do not all take
+   * their snapshots at once.
+   */
   #jitter: number;
   #lastTookMs = 0;
-  /** The clock and the applier's `msSinceSnapshot` when the current `LOAD_PERIOD_MS` began. */
+  /**
+   * The start of the period in which the load is being measured, and the applier's total time of applying
+   * (`msSinceSnapshot`) at that start.
+   */
   #loadPeriod = { beganMs: -Infinity, appliedMs: 0 };
-  /** Until when a heavy load postpones snapshots. Infinite while it lasts; null if none does. */
+  /**
+   * Until when snapshots are postponed. It is infinite during a heavy load, then the end of a random delay,
+   * and null otherwise.
+   */
   #postponedUntilMs: number | null = null;
 
   constructor(replica: Replica<Result>, parts: ReplicaParts<Result>) {
@@ -179,7 +200,8 @@ export class Snapshots<Result> {
 
   /**
    * Takes a snapshot of everything applied so far, at an operator's request. If a snapshot of an earlier
-   * state is being written, another one follows it.
+   * state is being written, another one follows it. Afterwards the log is dropped up to `dropLogUpTo`, even
+   * if it would be kept for slow followers.
    */
   requestSnapshot(done: AdminDone, dropLogUpTo = 0): void {
     if (this.#loader.isBusy || this.#receiver.isBusy) {
@@ -213,8 +235,9 @@ export class Snapshots<Result> {
     const { guests, peers, commitIndex } = this.#parts.core;
     this.#outbox.tick((peer) => peers.some(({ id, matchIndex }) => id === peer && matchIndex >= commitIndex));
 
-    // The core may wait for a transfer that has ended, because the node connected with another folder
-    // meanwhile.
+    // The core marks a follower that it expects to be sent a snapshot with the progress `snapshot`. If no
+    // such transfer is running, tell the core. That happens when the node has reconnected with another data
+    // folder.
     for (const { id, progress } of [...guests, ...peers])
       if (progress === 'snapshot' && !this.#outbox.isSendingTo(id))
         this.#replica.enqueue({ kind: 'snapshot-not-sent', to: id });
@@ -262,8 +285,9 @@ export class Snapshots<Result> {
    * Advances taking, sending and loading, once for each pass over the replica's inputs. Returns a snapshot
    * that has finished loading.
    *
-   * Throws if a stored snapshot cannot be read, or an uncommitted entry that a follower needs. No snapshot
-   * can replace such an entry, and this leader's heartbeats would keep the others from electing another.
+   * Throws if the snapshot that is being loaded cannot be read. It also throws if a follower needs an
+   * uncommitted entry that cannot be read, because no snapshot can replace such an entry. The node must stop
+   * then, or its heartbeats would keep the others from electing a leader that can continue.
    */
   turn(): LoadedSnapshot | null {
     const { core, settings } = this.#parts;
@@ -437,8 +461,9 @@ export class Snapshots<Result> {
     this.#lastTookMs = tookMs;
     this.#parts.observer({ kind: 'snapshot-taken', index: meta.index, bytes, tookMs });
 
-    // Drop the log that the snapshot covers, except for a tail for slow followers, and what transfers need.
-    // An unreadable entry is of no use to them, and is dropped anyway if the snapshot covers it.
+    // Drop the log that the snapshot covers. Keep a tail of `trailingBytes` for slow followers, and the
+    // entries that followers need after a snapshot transfer. But if the snapshot covers an unreadable entry,
+    // drop at least up to that entry, which no follower could be sent anyway.
     const { log, peers } = this.#parts.core;
     const beforeTail = dropIndexKeeping(log, meta.index, this.#parts.settings.snapshots.trailingBytes);
     const unneeded = this.#outbox.droppableUpTo(beforeTail, peers);
@@ -476,8 +501,8 @@ export class Snapshots<Result> {
 }
 
 /**
- * Finds by binary search the index up to which to drop the log, so that at most `trailingBytes` on disk
- * remain up to `index`.
+ * Returns the lowest index up to which the log can be dropped, so that the entries from there to `index` take
+ * at most `trailingBytes` on disk. It uses binary search.
  */
 function dropIndexKeeping(log: LogView, index: LogIndex, trailingBytes: number): LogIndex {
   let low: number = log.baseIndex;
@@ -504,9 +529,10 @@ export interface SnapshotSettings {
   /** A snapshot is due after at least this many bytes of entries have been applied since the last one. */
   readonly everyLogBytes: number;
   /**
-   * Raises `everyLogBytes` to at least this many bytes per byte of the last snapshot. With 1/4, snapshots
-   * write four times as much as the log, whatever the state's size. The log to replay at a start is then
-   * about a quarter of the state at most. With 0, the size does not matter.
+   * Makes a large state wait for more log than `everyLogBytes`: at least this many bytes per byte of the last
+   * snapshot. For example, with 1/4, a snapshot of 400 MB is followed by the next after 100 MB of log.
+   * Snapshots then write four times as much as the log, and a start replays at most about a quarter of the
+   * state's size. With 0, the size does not matter.
    */
   readonly logPerSnapshotByte: number;
   /**
@@ -515,9 +541,10 @@ export interface SnapshotSettings {
    */
   readonly everyApplyMs?: number;
   /**
-   * While applying takes more than this share of the time, a snapshot waits for twice the log and four times
-   * the applying. It would slow the clients down, and a later one covers more. A crash under such load
-   * lengthens the next start accordingly. Default: a snapshot never waits.
+   * The load is heavy while applying takes more than this share of the time. The threshold of log bytes is
+   * then doubled, and `everyApplyMs` counts four times. A snapshot would slow the clients down, and a later
+   * one covers more. A crash under such load lengthens the next start accordingly. Default: the load is never
+   * heavy.
    */
   readonly heavyLoadShare?: number;
   /**

@@ -2,6 +2,9 @@
  * Queues this node's commands until they are applied, and forms the batches that go to the leader.
  * `Submitter` is the queue, `BatchPacing` decides when to send, `CommandPool` stores the commands' bytes, and
  * `BatchPieces` gathers those of one batch.
+ *
+ * A command is *waiting* until it gets a sequence number. From then until it is applied, it is in the
+ * *window*.
  */
 
 import {
@@ -19,8 +22,8 @@ export interface SubmitterLimits extends BatchLimits {
   /** The most commands that may wait for a sequence number. */
   readonly waitingCommands: number;
   /**
-   * The byte limit for waiting commands, and separately for numbered ones. Above it no more are accepted or
-   * numbered.
+   * A byte limit that applies twice. No command is accepted while the waiting ones have this many bytes, and
+   * none is numbered while the window has this many.
    */
   readonly waitingBytes: number;
   /** The most commands that may be numbered and not applied yet. */
@@ -39,8 +42,12 @@ export class Submitter {
   readonly #limits: SubmitterLimits;
   readonly #pool = new CommandPool();
   readonly #pacing: BatchPacing;
-  /** Withdrawn commands stay in this queue until they reach the front. */
+  /** The commands without a number, oldest first. A withdrawn one stays here until it reaches the front. */
   readonly #waiting = new Deque<QueuedCommand>();
+  /**
+   * The numbered commands that are not applied yet. With `#appliedSeq` 7 and `#sentSeq` 9, it starts with the
+   * commands 8 and 9, which are in flight. Any after them must still be sent, or sent again.
+   */
   readonly #window = new Deque<QueuedCommand>();
   #waitingBytes = 0;
   #windowBytes = 0;
@@ -158,8 +165,8 @@ export class Submitter {
   }
 
   /**
-   * Rewinds to `expected`, the first number that the leader lacks. Returns an upper bound of the bytes to
-   * resend.
+   * Rewinds so that sending continues with `expected`, the first number that the leader lacks. It never skips
+   * an unsent command, and never goes back to an applied one. Returns an upper bound of the bytes to resend.
    */
   resendFrom(expected: number): number {
     this.#sentSeq = Math.max(this.#appliedSeq, Math.min(this.#sentSeq, expected - 1));
@@ -186,8 +193,10 @@ export class Submitter {
   }
 
   /**
-   * Returns the next batch for the leader in `format`, or null. Returns `next-input` if the batch should wait
-   * for one more input. Numbers waiting commands while the window has room.
+   * Returns the next batch for the leader in `format`, and numbers waiting commands for it while the window
+   * has room. Returns null if nothing is to be sent now. Returns `next-input` if more commands are expected
+   * at any moment, so that the caller should ask again after the node's next input, such as a message or a
+   * tick.
    */
   nextBatch(format: BatchFormat = FIRST_BATCH_FORMAT): CommandBatch | 'next-input' | null {
     if (this.#incarnation === null) return null;
@@ -245,7 +254,10 @@ export class Submitter {
     return queued;
   }
 
-  /** Frees the withdrawn commands at the front of the queue. Without a leader, nothing else would. */
+  /**
+   * Frees the withdrawn commands at the front of the queue. `withdraw` calls this too, because the queue does
+   * not advance while there is no leader.
+   */
   #dropWithdrawn(): void {
     for (let first = this.#waiting.at(0); first?.status === 'withdrawn'; first = this.#waiting.at(0)) {
       this.#waiting.shift();
@@ -340,6 +352,7 @@ export class BatchPacing {
   }
 }
 
+/** The usual size of a slab, which is a buffer for many commands. A larger command gets its own slab. */
 const SLAB_BYTES = 64 * 1024;
 const LENGTH_BYTES = 4;
 /** The limit of empty slabs kept for reuse. */
@@ -417,6 +430,7 @@ const newSlab = (bytes: number): CommandSlab => ({ bytes: allocateUncounted(byte
 /** Collects the commands of one batch as byte ranges, and merges adjacent ones. */
 export class BatchPieces {
   readonly #pieces: Uint8Array[] = [];
+  /** The piece that is still growing lies in this slab, from `#from` to `#to`. */
   #slab: CommandSlab | null = null;
   #from = 0;
   #to = 0;

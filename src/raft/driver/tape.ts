@@ -43,11 +43,11 @@ export const MESSAGE_FIELDS: Fields = {
 /** The word that precedes a timestamp. */
 const TIME = 'time';
 const INITIAL_LENGTH = 16_384;
-/** No tape holds more inputs, because each takes at least one number. */
+/** The most inputs on one tape. Each takes at least one number, and none begins on a full tape. */
 export const MAX_INPUTS = INITIAL_LENGTH;
 /**
- * The free slots at which a tape counts as full. They are usually enough for one step, and a tape grows if
- * they are not.
+ * A tape counts as full once fewer than this many slots are free. They are usually enough to finish recording
+ * the current input, and the tape grows if they are not.
  */
 const FULL_MARGIN = 1_024;
 const NO_BYTES = new Uint8Array();
@@ -59,6 +59,7 @@ export const readRecordedMembership: ReadMembership = (payload) =>
 /** Encodes the core's inputs for the flight recorder. See `TapeContents` for the format. */
 export class Tape {
   #numbers = new Float64Array(INITIAL_LENGTH);
+  /** Each word, with its position in the list of words. */
   readonly #words = new Map<unknown, number>();
   #used = 0;
   #fullAt = INITIAL_LENGTH - FULL_MARGIN;
@@ -116,7 +117,8 @@ export class Tape {
         for (const { kind } of input.proposals) this.#addWord(kind);
         return;
       case 'change-members':
-        // This input and the next two are stored in two words: all but their membership, and then that.
+        // This input and the two about snapshots contain a membership. Each is stored as two words: the input
+        // without its membership, and then the membership.
         this.#addWord({ ...input, payload: null });
         return this.#addMembers(input.payload);
       case 'snapshot-taken':
@@ -138,8 +140,8 @@ export class Tape {
   }
 
   /**
-   * Copies the payload, because its memory may be reused. Only the members reach the recording, without
-   * addresses or initial state.
+   * Appends an encoded membership as a word. It is copied, because its memory may be reused. `recorded` later
+   * reduces it to the list of members, without addresses or initial state.
    */
   #addMembers(payload: Uint8Array): void {
     this.#addWord(new Uint8Array(payload));
