@@ -29,8 +29,8 @@ const MAX_READINGS = 8;
  */
 const MAX_OFFSET_MS = 2_000;
 /**
- * Timestamps pause instead of going back, for at most this long. A larger gap means that the earlier ones
- * were wrong.
+ * If the common clock is set back, timestamps stand still until it has caught up, but for at most this long.
+ * After a larger jump, the earlier timestamps are taken to be wrong, and the new ones do go back.
  */
 const MAX_STALL_MS = 600_000;
 /** How long the median is cached, because every message needs it. */
@@ -48,7 +48,9 @@ export class CommonClock {
   readonly #own: OwnClocks;
   /** The timestamp of the last message applied on this node; 0 if there is none. */
   readonly #lastSentMs: () => number;
+  /** Each peer's latest readings. A reading is the peer's wall clock minus this process's monotonic clock. */
   readonly #readings = new Map<NodeId, readonly number[]>();
+  /** The last result of `nowMs`. */
   #latestMs = 0;
   /** The cached offset of the median from the monotonic clock, and when it was computed. */
   #cachedMedian = { offsetMs: 0, atMs: -Infinity };
@@ -97,6 +99,7 @@ export class CommonClock {
       .filter(({ aheadMs }) => Math.abs(aheadMs) > MAX_OFFSET_MS);
   }
 
+  /** The common clock's offset from the monotonic clock. */
   #offset(): number {
     const nowMs = this.#own.monotonicMs();
     if (nowMs - this.#cachedMedian.atMs > CACHE_MS)
@@ -106,6 +109,7 @@ export class CommonClock {
 
   #median(nowMs: number): number {
     const offsets = [...this.#offsets().values()].toSorted((a, b) => a - b);
+    // Of 3 clocks, `lower` is the second. Of 4, `lower` is the second and `upper` the third.
     const middle = Math.ceil(offsets.length / 2) - 1;
     const [lower = 0, upper = lower] = offsets.slice(middle);
     if (offsets.length % 2 === 1) return lower;
@@ -195,7 +199,8 @@ export function sharedClock(wallMs: () => number, monotonicMs: () => number): ()
   let originMs = -Infinity;
   return () => {
     const nowMs = monotonicMs();
-    // The wall clock truncates the fraction, so the largest origin is the most accurate.
+    // The origin is the wall-clock time at which the monotonic clock was 0. The wall clock is rounded down to
+    // whole milliseconds, so each estimate is up to 1 ms too low, and the largest is the most accurate.
     originMs = Math.max(originMs, wallMs() - nowMs);
     return originMs + nowMs;
   };

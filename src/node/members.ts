@@ -169,10 +169,12 @@ const ENDPOINTS = ['peer', 'client', 'http'] as const;
 
 /**
  * Describes the corrections that a configuration file needs; null if there are none. Pure.
- * The file's nodes are compared with `members`, from the log. Its addresses are compared with
- * `reportedAddresses`, which connected nodes report for themselves, so those of disconnected nodes are not
- * checked. Nothing is checked if the log does not list this node, which is a bigger problem. Nor is the copy
- * of the settings that `--join` has saved (origin `joined`), which is expected to be out of date.
+ * - The file's list of nodes is compared with `members`, from the log.
+ * - The file's addresses are compared with `reportedAddresses`, which the connected nodes report for
+ *   themselves. The addresses of disconnected nodes are therefore not checked.
+ *
+ * Nothing is checked if the log does not list this node, which is a bigger problem. Nothing is checked either
+ * if the file is the copy that `--join` has saved (origin `joined`), which is expected to be out of date.
  */
 export function disagreementWith(
   config: Pick<ClusterConfig, 'file' | 'nodes' | 'origin'>,
@@ -183,7 +185,8 @@ export function disagreementWith(
   if (config.origin === 'joined' || !members.some(({ id }) => id === self)) return null;
   const configured = config.nodes.map(memberAddresses);
 
-  // A cluster can have more members than the file may list, for example during a replacement.
+  // A file may list only `MAX_NODES` nodes, but a cluster can have more members, for example during a
+  // replacement. So advise adding only as many unlisted members as fit beside the listed ones.
   const unlisted = members.filter((member) => !isAmong(configured, member));
   const freeEntries = Math.max(0, MAX_NODES - (members.length - unlisted.length));
   const corrections = [

@@ -16,7 +16,9 @@ import type { PostponedRemoval } from '../status/node-status.ts';
 import { RemovalGuard, type SurveySource } from './removal-guard.ts';
 
 interface MembershipChangesParts {
-  /** A function, because the node is created with this gate. */
+  /**
+   * Returns the Raft node. It is a function because the node is created later, with this object as a part.
+   */
   readonly node: () => Pick<ClusterNode<unknown>, 'administer' | 'core' | 'status'>;
   readonly files: SurveySource;
   readonly timings: { readonly tickMs: number; readonly electionTimeoutMs: number };
@@ -24,6 +26,7 @@ interface MembershipChangesParts {
   readonly isCurrentWithin: (ms: number) => Promise<boolean>;
 }
 
+/** How long the leader may take to apply the log, which it needs to know all files, before it checks them. */
 const CATCH_UP_MS = 3_000;
 /** A member counts as dead after this much silence, or after two election timeouts if those are longer. */
 const MIN_SILENCE_MS = 3_000;
@@ -79,8 +82,9 @@ export class MembershipChanges implements MembershipGate {
   }
 
   /**
-   * The member whose files must be checked before the request is answered, if any. A replacement is accepted
-   * in any case, so it is checked only for the warning about a node that is gone.
+   * The member whose files must be checked before the request is answered, if any. A request to replace a
+   * member is accepted at once, because the old member leaves only later. Its files are checked now only if
+   * it is unreachable, to warn the operator that it may have the last copy of some.
    */
   #memberToCheck(request: AdminRequest): NodeId | null {
     if (request.kind === 'remove-member') return request.id;

@@ -131,12 +131,15 @@ export class NodeFiles implements FileService, SurveySource {
     return Array.from(this.#context?.views.files()?.all() ?? [], ({ id, bytes }) => ({ id, bytes }));
   }
 
+  /** Lists the files on the disk of a node, which may be this one. */
   async inventoryOf(node: NodeId, wanted: FileSurvey['files'], earlier?: Inventory): Promise<Inventory> {
     const inventory = await (node === this.#self ? this.#inventory.list() : this.peers.inventoryOf(node));
     if (inventory !== null) return inventory;
 
-    // A node of release 0.7.0 or earlier is asked for each file that it is not yet known to have. The
-    // response's headers are enough.
+    // A node of release 0.7.0 or earlier cannot list its files. Start from what it `held` in its `earlier`
+    // inventory, and request each other `wanted` file. The response's headers give the size, so the body is
+    // discarded. `arriving` (partly received files) and `problem` (a failed fetch) are unknown for such a
+    // node.
     const held = new Map(earlier?.held);
     for (const { id } of wanted.filter((file) => !held.has(file.id))) {
       const file = await this.peers.fetch(node, id);
@@ -159,7 +162,8 @@ export class NodeFiles implements FileService, SurveySource {
   /** Issues an upload ticket under a new file ID, or passes the reason for refusing it to `done`. */
   issueUploadTicket(account: AccountIndex, bytes: number, done: (answer: UploadTicketAnswer) => void): void {
     const key = this.#context?.views.files()?.uploadKey ?? null;
-    // A state that was just restored has no cluster time until its next command.
+    // A ticket is signed with `key`, and records the cluster time of its issue (`ticketClusterMs`). In a
+    // state that was just restored, that time is 0 until the next command.
     if (key === null || this.#context?.views.files()?.ticketClusterMs === 0)
       return done({
         why: 'this node is not ready for files yet: try again in a moment',
@@ -179,7 +183,8 @@ export class NodeFiles implements FileService, SurveySource {
    * if this node accepts no files yet.
    */
   importUploadTicket(id: string, account: number): string | null {
-    // An import that was undone and is repeated needs new IDs, because those of deleted files are refused.
+    // The IDs of deleted files are refused, which matters if an import was undone and is repeated. So derive
+    // a new ID from the old one. A hash gives the same new ID on every attempt.
     if (this.store.wasDeleted(id))
       return this.importUploadTicket(createHash('sha256').update(id).digest('hex').slice(0, 32), account);
 

@@ -139,8 +139,8 @@ const peerCredentialsOf = ({ secrets, plainPeers }: ClusterKeys): readonly Crede
   credentialsFor(secrets.map(peerKey), plainPeers);
 
 /**
- * Summarizes the keys for `/status`. Its field `file` holds a fingerprint, for comparing the secret files of
- * nodes without revealing them.
+ * Summarizes the keys for `/status`. The summary's field `file` is a fingerprint of the secret file, by which
+ * the nodes' files can be compared without revealing them.
  */
 export function keysStatusOf(keys: ClusterKeys): KeysStatus {
   const { secrets, plainPeers, operators } = keys;

@@ -92,7 +92,10 @@ export class PeerThreads implements RemoteThreads {
     return this.#peers.reduce((sum, peer) => sum + this.#threadsOf(peer), 0);
   }
 
-  /** Sends a job to a node with a free thread. Returns false if none can take it. */
+  /**
+   * Sends a job to a node with a free thread. Returns false if none can take it. Other nodes compute only
+   * keys of the standard length and cost.
+   */
   run({ password, salt, keyBytes, cost }: ScryptJob, done: OnKey): boolean {
     if (keyBytes !== HASH_BYTES || !isDeepStrictEqual(cost, SCRYPT_COST)) return false;
 

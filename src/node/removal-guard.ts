@@ -45,7 +45,15 @@ export interface RemovalGuardParts {
   readonly nowMs: () => number;
 }
 
-/** `files` are the chat's files, and `earlier` is the IDs of those that the watch's first survey found. */
+/**
+ * The result of one survey. It inherits three fields:
+ * - `files` are the files that the chat's messages refer to.
+ * - `inventories` has an inventory for each member that responded. Its `held` lists the member's complete
+ *   files.
+ * - `earlier` has the IDs of the files that the watch's first survey found. Each of those needs a copy on a
+ *   majority of the remaining voters. A newer file needs only one, or a busy chat would delay the removal
+ *   forever.
+ */
 interface Survey extends FileSurvey {
   readonly startedAtMs: number;
   readonly endedAtMs: number;
@@ -75,12 +83,15 @@ type Verdict =
   | { readonly kind: 'unknown' | 'files-missing'; readonly removal: PostponedRemoval };
 
 /**
- * The wait before the first survey. An upload that has just reached a majority of the previous voters gets
- * its message meanwhile, and is then included.
+ * The wait before the first survey. A file is uploaded before the message that refers to it is sent. The wait
+ * lets the messages of recent uploads arrive, so that the survey includes their files.
  */
 const SETTLE_MS = 1_000;
 const MIN_PAUSE_MS = 500;
-/** Well below the time without progress after which a command gives up. */
+/**
+ * The longest pause between surveys. It is well below the time after which an operator's command gives up if
+ * it sees no progress.
+ */
 const MAX_PAUSE_MS = 20_000;
 /** The pause after a survey, as a multiple of its duration. Listing a large folder keeps the disk busy. */
 const PAUSE_FACTOR = 4;
@@ -88,7 +99,10 @@ const PAUSE_FACTOR = 4;
 const FRESH_MS = 5_000;
 /** How long a watch lasts after the last question. */
 const WATCH_MS = 15_000;
-/** How long a request waits for a survey. With the commit, it must fit into `ADMIN_TIMEOUT_MS`. */
+/**
+ * How long an operator's request waits for a survey. The wait and the commit of the removal must together fit
+ * into the request's timeout, `ADMIN_TIMEOUT_MS`.
+ */
 const REQUEST_WAIT_MS = 5_000;
 const POLL_MS = 50;
 /** How often a member that has not yet listed its files is checked for signs of life. */
@@ -119,8 +133,8 @@ export class RemovalGuard {
     const watch = this.#consider(members, id);
 
     while (this.#watch === watch && nowMs() - startMs < REQUEST_WAIT_MS) {
-      // A permission ends the wait at once, because it must be used before it is stale. A refusal ends it
-      // only if its survey began after this request, so that the operator sees a current count.
+      // `allowed` ends the wait at once, because it must be used before it is stale. `files-missing` ends it
+      // only if the survey began after this request, so that the operator sees a current count.
       const { kind } = this.#verdict(watch, id);
       const isSurveyNew = watch.survey !== null && watch.survey.startedAtMs >= startMs;
       if (kind === 'allowed' || (kind === 'files-missing' && isSurveyNew)) break;
@@ -137,8 +151,8 @@ export class RemovalGuard {
     const hasFolder = members.some((member) => member.id === id && member.folderId !== '');
     if (!hasFolder) return null;
 
-    // Count the files that no reachable node has. That number does not depend on the voters, so none are
-    // passed.
+    // Count the files that no reachable node has. That number does not depend on the remaining voters, so
+    // their list is left empty.
     const { unavailable } = assessRemoval(survey, []);
     return unavailable === 0 ? null : lastCopyWarning(id, unavailable);
   }
@@ -244,6 +258,7 @@ const hasExpired = ({ askedAtMs }: Watch, nowMs: number): boolean =>
 
 /** Decides on the removal of one member. Pure. */
 function judge(survey: Survey, members: readonly ClusterMember[], id: NodeId): Verdict {
+  // Assess how well the files would be replicated on the voters that remain.
   const voters = members.filter((it) => it.role === 'voter' && it.id !== id).map((it) => it.id);
   const risk = assessRemoval(survey, voters);
 

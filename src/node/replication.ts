@@ -65,9 +65,10 @@ interface ReplicationParts {
   readonly random: Random;
   readonly randomBytes: (count: number) => Uint8Array;
   readonly network: PeerNetwork;
+  /** The other nodes, with which requests for password resets are shared. */
   readonly peers: ResetPeers;
   readonly files: FileService & SurveySource & { readonly status: FilesStatus; poll(): void };
-  /** Called whenever the node has done work. */
+  /** Measures pauses of the event loop. Its `measure` is called whenever the node has done work. */
   readonly watch: EventLoopWatch;
   /** The current limit for client connections. */
   readonly maxConnections: () => number;
@@ -75,8 +76,10 @@ interface ReplicationParts {
 
 /** How long a graceful shutdown waits for commands whose outcome is unknown, and for stalled sockets. */
 const CLOSE_TIMEOUT_MS = 2_000;
+/** The bounds of the time that a graceful shutdown allows for transferring leadership. */
 const MIN_HAND_OVER_MS = 1_000;
 const MAX_HAND_OVER_MS = 3_000;
+/** The intervals of the frequent and the less frequent periodic work in `#poll`. */
 const FAST_POLL_MS = 100;
 const SLOW_POLL_MS = 1_000;
 const READ_RETRY_MS = 500;
@@ -108,7 +111,9 @@ export class Replication {
   /** Single sign-on and email. */
   readonly ssoAndMail: SsoAndMail;
   readonly #parts: ReplicationParts;
+  /** Raises a newly created cluster to the newest version, and then applies the configured limits. */
   readonly #initialUpgrade: InitialUpgrade;
+  /** Removes deleted text from the Raft log and the snapshot every few days. */
   readonly #purge: LogPurge;
   readonly #turns = new Turns(() => this.#turn());
   /** Created together with `node`, because each needs the other. */
@@ -120,7 +125,8 @@ export class Replication {
   /** The pending call of `#waitUntil`, if any. */
   #pendingWait: { readonly condition: () => boolean; readonly resolve: () => void } | null = null;
   /**
-   * Whether to check the members after this turn. It is set at startup, on a membership change, and when this
+   * Whether to compare the members with the configuration after this turn. It is set at startup, and whenever
+   * the result may have changed: after a reload, a membership change or a peer's connection, and when this
    * node has caught up.
    */
   #shouldCheckMembers = true;
@@ -154,8 +160,8 @@ export class Replication {
       this.#turns.schedule();
     });
 
-    // The chat's state. Many components below need each other. They get functions such as `() => this.node`,
-    // which are called only once all exist.
+    // The chat's state, and the history file that holds its old (`cold`) messages. Many components below need
+    // each other. They get functions such as `() => this.node`, which are called only once all exist.
     this.history = new NodeHistory({
       folderPath: parts.folderPath,
       machine: () => this.machine,
@@ -241,6 +247,7 @@ export class Replication {
         return this.#service;
       },
     );
+    // The node has copied the log entries that were read at startup, so the folder can let go of them.
     releaseRecoveredLog(folder);
 
     // Background work that needs the node.
@@ -308,8 +315,8 @@ export class Replication {
       };
 
       const requestRead = (): void => {
-        // A linearizable read. The first callback says whether to abandon it, and the second is called on
-        // success.
+        // Start a linearizable read, which succeeds once this replica is up to date. The first callback says
+        // whether to abandon the read, and the second is called on success.
         this.#service.whenCurrent(
           () => isSettled,
           () => settle(true),
@@ -324,8 +331,9 @@ export class Replication {
   }
 
   /**
-   * Whether this node is voting, and has applied the log record of its current run (its incarnation), and so
-   * all entries from before its start.
+   * Whether this node has caught up since its start, and is not recovering from lost data. It gets an
+   * `incarnation` when it applies the log entry that records this run of its process, and by then it has
+   * applied all earlier entries.
    */
   get isCurrent(): boolean {
     const { incarnation, standing } = this.node.status();
@@ -367,8 +375,8 @@ export class Replication {
       get isLeader() {
         return node.core?.role === 'leader';
       },
-      // The callback runs in the turn that handles the request, which may not be the next one. A null target
-      // lets Raft choose.
+      // The promise resolves in the turn that handles the request, which may not be the next one. Without a
+      // target, Raft chooses the new leader, and refuses if there is no candidate.
       transfer: () =>
         new Promise((resolve) => {
           node.administer({ kind: 'transfer', to: null }, ({ kind }) =>
@@ -379,7 +387,9 @@ export class Replication {
     };
   }
 
-  /** Long enough for three attempts, but within the time allowed for stopping. */
+  /**
+   * The time for transferring leadership: three attempts of one election timeout each, within fixed bounds.
+   */
   get #handOverTimeoutMs(): number {
     const { electionTimeoutMs } = this.#parts.settings.inForce.timings;
     return Math.min(MAX_HAND_OVER_MS, Math.max(MIN_HAND_OVER_MS, 3 * electionTimeoutMs));
@@ -438,6 +448,7 @@ export class Replication {
     this.#parts.alarms.setClientAlarms((problem) => this.#service.hasProblem(problem));
     if (!this.#isShuttingDown) {
       this.ssoAndMail.poll(this.node.core?.role === 'leader' ? 'leader' : 'other');
+      // On the leader, submit the periodic commands that are due, such as logging out expired sign-ons.
       this.#service.nodeCommands.recurring.submitDue('with-upkeep');
     }
     this.#clockLog.check();
@@ -465,7 +476,7 @@ export class Replication {
     if (this.#pendingWait?.condition() === true) this.#pendingWait.resolve();
 
     this.#poll();
-    // This turn may have changed when the next tick is needed.
+    // This turn may have changed when the next tick is needed, and `look` resets the timer for it.
     this.#ticker?.look();
   }
 

@@ -81,6 +81,7 @@ export function adminSource(parts: NodeParts, folder: RaftFolder, backupNotes: B
 
     // Accounts and conversations.
     people: {
+      // `rules` lists the versions of the chat's rules from 1 on, so its length is the newest version.
       newestRules: parts.release.rules.length,
       // The URL of the chat page on this node, and on all nodes.
       page: site,

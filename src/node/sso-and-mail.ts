@@ -56,7 +56,8 @@ export class SsoAndMail {
     const signingKey = (): string | null => views.files()?.uploadKey ?? null;
     const nowMs = wallTimeMs;
 
-    // Here and for `ProviderClient`, `undefined` selects a parameter's default.
+    // The `undefined` arguments here and for `ProviderClient` are for tests, which pass their own certificate
+    // authority or monotonic clock.
     this.#mailer = new Mailer(undefined, site);
     this.logins = new SingleSignOn({
       provider: () => views.people()?.provider ?? null,
@@ -81,6 +82,7 @@ export class SsoAndMail {
     this.#missedMail = new MissedMail({
       views,
       recordMailed: (account, upTo, done) => submit({ kind: 'mailed', account, upTo }, done),
+      // `claim` runs just before the email's text is sent, and can still cancel it.
       send: (email, claim) => this.accountMail.sendOnce(email, claim),
       unsubscribeUrlOf: (account) => this.accountMail.unsubscribeUrlOf(account),
       site,
@@ -116,7 +118,10 @@ export class SsoAndMail {
     this.#parts.submit({ kind: 'sign-uploads', key }, () => undefined);
   }
 
-  /** Submits the command of a confirmed email link. */
+  /**
+   * Submits the command of an email link that the user has confirmed. `set-mail` changes an account's
+   * address, and then also sends a notice to the old one.
+   */
   submitLinkCommand(body: ExternalCommand, done: TaskDone): void {
     if (body.kind !== 'set-mail') {
       this.#parts.submit(body, done);
@@ -126,8 +131,8 @@ export class SsoAndMail {
     const { mail: oldAddress = '', name = '' } = this.#parts.views.people()?.at(body.account) ?? {};
     const isChanged = oldAddress !== '' && oldAddress.toLowerCase() !== body.mail.toLowerCase();
     this.#parts.submit(body, (outcome, result) => {
-      // If the command succeeded (`ordered`), notify the old address, because an attacker may have set the
-      // new one to reset the password.
+      // The result `ordered` means success. The old address is notified because an attacker may have set the
+      // new one, in order to reset the password.
       if (isChanged && result?.kind === 'ordered')
         this.accountMail.send(addressChangedEmail(oldAddress, name));
       done(outcome, result);

@@ -85,6 +85,8 @@ export async function startNode(options: StartNodeOptions): Promise<RunningNode>
   const folderPath = nodeDataDir(config, nodeId);
   const halt = new Halt();
   const alarms = new Alarms(logger);
+  // `onAlarm` reports writes that fail for now, `onFolder` that the folder has vanished or is back, and
+  // `onFailure` a disk error that stops the node.
   const folder = await openRaftFolder({
     path: folderPath,
     nodeId,
@@ -252,6 +254,7 @@ interface ClusterParts {
 function createClusterParts(startup: Startup, configuration: Configuration): ClusterParts {
   const { self, ownConfig, logger, release, folder, folderPath, halt, alarms, resources } = startup;
   const { settings, sharedSettings, config, keys, connectionLimits } = configuration;
+  // Without a secret, nodes connect to each other with neither authentication nor encryption (`PLAIN`).
   const credentials = () => keys?.credentials ?? PLAIN;
 
   const files = new NodeFiles({ self, folderPath, logger, credentials });

@@ -47,8 +47,8 @@ export async function openServers(parts: AssembledNode): Promise<Servers> {
   const ircContext = ircContextOf(parts);
   const irc = createIrcServer(parts, ircContext);
 
-  // The status describes the certificate, which is loaded with the TLS ports at the end. Those in turn need
-  // the HTTP server that serves the status.
+  // The status describes the certificate, but that is loaded last, with the TLS ports, which need the HTTP
+  // server and so the status. The status therefore reads it through a function.
   let certificate: Certificate | undefined;
   const source = statusSourceOf(parts, irc, () => certificate);
 
@@ -107,6 +107,7 @@ function ircContextOf({ config, self, logger, release, replication, files, site 
     server: `${self}.conclave`,
     version: release.version,
     startedAtMs: Date.now(),
+    // `page` is this node's public URL, if it has one. `site` is its URL for browsers, whether public or not.
     get page() {
       return config.nodes.find(({ id }) => id === self)?.publicUrl ?? null;
     },
@@ -194,12 +195,14 @@ async function openHttpServer(
   const uploads: UploadSource = {
     store: files.store,
     views: () => replication.machine.files(),
+    // An account may upload if it exists and is not banned.
     mayUpload: (account) => replication.machine.people()?.at(account)?.ban === null,
   };
 
   return startHttpServer({
     address: ownConfig.http,
     listenHosts: await listenHosts(ownConfig.http),
+    // The HTTPS port passes its decrypted connections to this server, which must know that port's hosts.
     extraHosts: ownConfig.https === undefined ? [] : await listenHosts(ownConfig.https),
 
     // Routes for operators and monitoring.
@@ -254,6 +257,7 @@ async function openHttpServer(
       get publicUrls() {
         return config.nodes.flatMap(({ publicUrl = [] }) => publicUrl);
       },
+      // Whether the proxy settings come from the cluster's log instead of the file.
       isShared: () => config.shared !== undefined,
       onTrouble: (proxy, why) => alarms.httpProxy(proxy, why),
     },

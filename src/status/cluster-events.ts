@@ -142,6 +142,10 @@ export interface StreamPeer {
 
 export interface StreamTraffic {
   readonly to: string;
+  /**
+   * The kind of message. `answer` is a response to a heartbeat or an accepted append, `rejected` a refused
+   * append, and `other` a request or response for a linearizable read.
+   */
   readonly what: 'heartbeat' | 'append' | 'answer' | 'rejected' | 'other';
   readonly messages: number;
   /** Entries in all these messages together. */
@@ -209,6 +213,7 @@ export interface ControlledNode {
   readonly state: ProcessState;
 }
 
+/** `cut-off` means that the process runs, but `up` has simulated a network outage for it. */
 export type ProcessState = 'running' | 'paused' | 'cut-off' | 'ended';
 
 /** The state of the stream between a node and `conclave up`. */

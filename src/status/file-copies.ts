@@ -30,11 +30,11 @@ export interface Copies {
 
 /**
  * Assesses how well files are replicated, by counting the nodes that have every file. Nothing more is
- * certain, because a node reports how many files it lacks, not which.
+ * certain, because a node reports how many files it lacks, not which. Pure.
  *
- * Files that no node has are ignored. So are those of the last minute, which a majority had when they were
- * sent and which are still being copied. But once a node lacks older files, recent ones count too, because it
- * may have been in that majority and lost its disk since. This function is pure.
+ * Files that no node has are ignored. Files of the last minute are usually ignored too, because a majority
+ * had them when they were sent, and the rest are still copying them. But they do count once any node lacks
+ * older files. That node may have lost its disk, and may have been part of that majority.
  */
 export function assessCopies(nodes: readonly RunningNode[]): Copies {
   const reports = nodes.flatMap(({ node, appliedIndex, files }): Report[] =>
@@ -54,22 +54,27 @@ export function assessCopies(nodes: readonly RunningNode[]): Copies {
 function countLost(reports: readonly Report[]): number {
   const reportedLost = Math.max(...reports.map(({ lost }) => lost ?? 0));
 
-  // A file that one node has is not lost, even if the others do not know of that copy yet. So no more are
-  // lost than any up-to-date node is missing.
+  // A node reports a file as lost when it knows of no copy, but it may not have heard of one yet. A file that
+  // is really lost is missing on every node. So the smallest `missing` of the up-to-date nodes is an upper
+  // bound.
   const upToDate = reports.filter(({ isCatchingUp }) => isCatchingUp !== true);
   return Math.min(reportedLost, ...upToDate.map(({ missing }) => missing));
 }
 
 /** Lists the nodes that lack files which could still be copied to them. `reports` must not be empty. */
 function findLacking(reports: readonly Report[], lost: number): Copies['lacking'] {
-  // A lagging node also lacks the files that it has no record of yet. The node that has applied the most
-  // knows how many there are. Those of the last minute are left out.
+  // A node lacks two kinds of files: those that it reports as missing, apart from lost ones, and those that
+  // it has not heard of because it is behind in the log. The node that has applied the most knows the total,
+  // of which `olderFiles` leaves out the `recent` ones of the last minute. For example, with 100 older files
+  // and 1 lost, a node that knows of 90 and misses 5 lacks 4 + 10.
   const newest = reports.reduce((one, other) => (other.appliedIndex > one.appliedIndex ? other : one));
   const olderFiles = newest.count - (newest.recent ?? 0);
   const countLacking = ({ count }: Report, missing: number): number =>
     Math.max(0, missing - lost) + Math.max(0, olderFiles - count);
 
-  // Nothing counts as lacking while all nodes have caught up, and miss only files that are recent or lost.
+  // Nothing counts as lacking while all nodes have caught up, and miss only files that are recent or lost. A
+  // node's own `overdue` leaves out the files that it considers lost, so the two add up to its old missing
+  // files.
   const isSettled = reports.every((report) => {
     const { missing, overdue = missing, lost: lostHere = 0 } = report;
     const missingAndOld = Math.min(missing, overdue + lostHere);

@@ -27,9 +27,9 @@ export interface NodeStatus {
   /** The Raft role in the current term; `starting` before the node takes part. */
   readonly role: 'starting' | 'follower' | 'pre-candidate' | 'candidate' | 'leader';
   /**
-   * Whether the node's data is complete. A `recovering` node neither votes nor counts toward a majority until
-   * the others readmit it. Neither does a `starting` node. Its folder belongs to no cluster yet, because none
-   * exists or the folder was emptied.
+   * Whether the node's data is complete. Only a `voting` node votes and counts toward a majority.
+   * - `recovering`: it may have lost data, and waits for the others to readmit it.
+   * - `starting`: its folder belongs to no cluster yet, because none exists or the folder was emptied.
    */
   readonly standing: 'voting' | 'recovering' | 'starting';
   /** Why the node is recovering, or what its disk may have lost; otherwise null. */
@@ -101,7 +101,7 @@ export interface NodeStatus {
   readonly setAside: { readonly files: number; readonly bytes: number };
   /** The state of the cluster's secret; null if it has none. Earlier releases omit it. */
   readonly keys?: KeysStatus | null;
-  /** Disk space; null if unknown. Earlier releases omit this and all following optional fields. */
+  /** Disk space; null if unknown. Earlier releases omit this field, and all optional fields below it. */
   readonly disk?: DiskStatus | null;
   /**
    * The 99th percentile of the time to store a batch of entries, over the last minutes. Null if there were
@@ -116,7 +116,7 @@ export interface NodeStatus {
    * The open-file limit (null if unlimited or unknown), and the number of client connections that it allows.
    */
   readonly openFiles?: { readonly limit: number | null; readonly clients: number };
-  /** No operator has turned push notifications on or off yet. */
+  /** Present while no operator has turned push notifications on or off. */
   readonly pushUndecided?: true;
   /** When this node last sent a complete backup, ISO 8601. Null if it has no record of one. */
   readonly backupAt?: string | null;
@@ -217,7 +217,7 @@ export interface MemberStatus {
   readonly http: string;
   /** A learner that becomes a voter once it has caught up. */
   readonly promote: boolean;
-  /** The member that it replaces. */
+  /** The member that is removed once this one is a voter; null if there is none. */
   readonly replaces: string | null;
 }
 

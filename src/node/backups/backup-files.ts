@@ -77,7 +77,9 @@ const LostFiles = z.object({ onNoNode: z.array(z.object({ id: z.string(), name: 
 
 type LostFile = Pick<ReferencedFile, 'id' | 'name'>;
 
-/** Reads a backup's note. One that is absent or damaged excuses no file. */
+/**
+ * Returns the files that a backup's note lists as lost. An absent or damaged note counts as an empty list.
+ */
 export function readLostFiles(backup: string): readonly LostFile[] {
   try {
     return LostFiles.parse(JSON.parse(readFileSync(lostFilesNote(backup), 'utf8'))).onNoNode;

@@ -17,7 +17,7 @@ export interface RestoredFiles extends CheckedFiles {
 
 /**
  * Copies the intact files of a saved chat into a node's data folder. The originals stay in place.
- * @param sourceFolder the folder in which they were checked.
+ * @param sourceFolder the folder that has the originals, and that `checked` describes.
  * @param method `linked` uses hard links, which share the disk space and the owner.
  */
 export async function restoreFiles(

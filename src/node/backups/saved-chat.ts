@@ -123,8 +123,12 @@ export async function readBackup(file: string): Promise<SavedChat> {
 /**
  * Bootstraps a cluster of the configured nodes from a saved chat. It writes the data folder of
  * `bootstrapNode`, which must be empty.
- * The old cluster may have run on after the chat was saved. So the sessions of clients are expired, or a
- * client could resend a command that had already run there. Message numbers skip all that it may have issued.
+ *
+ * The old cluster may have kept running after the chat was saved, so two precautions are taken:
+ * - The sessions of clients are expired. Otherwise a client could resend a command that had already run
+ *   there.
+ * - Message numbers jump beyond any that the old cluster can have assigned. Otherwise a device that has seen
+ *   those numbers would mistake new messages for old ones.
  */
 export async function createClusterFrom(
   { machine, applier, atMs }: SavedChat,

@@ -9,29 +9,35 @@ import type { ColdMessages, PrepareSearch } from '../../chat/state/messages/cold
 import type { HistoryFile } from '../../disk/history-file.ts';
 
 /**
- * An erasure pass starts once in this many sweeps. The file overwrites an old slab at most seven sweeps
- * later.
+ * An erasure pass starts once in this many sweeps. It writes new copies of slabs. The old copies, which still
+ * have the deleted text, are overwritten at most seven sweeps later.
  */
 const SWEEPS_BETWEEN_ERASURES = 6;
+/** Background work pauses while more than this many bytes wait in memory to be written to the file. */
 const MAX_UNWRITTEN_BYTES = 2 * 2 ** 20;
 
 export interface HistoryKeeperParts {
   readonly file: Pick<HistoryFile, 'retry' | 'sweep' | 'status'>;
   /** Returns the messages in the history file. It is a function because a snapshot can replace the state. */
   readonly messages: () => ColdMessages;
+  /** Computes a slab's search text, which is its messages' text in the form that searches scan. */
   readonly prepare: PrepareSearch;
   readonly sweepEveryMs: number;
-  /** Sweeps wait for an open snapshot, which uses bytes that the current state does not retain. */
+  /**
+   * Whether a snapshot is being taken or loaded. Sweeps wait meanwhile, because the snapshot may need bytes
+   * that the current state no longer uses.
+   */
   readonly isSnapshotOpen?: () => boolean;
 }
 
-/** Schedules that work one slab at a time, and retries failed writes. */
+/** Schedules the sweeps, the erasures and the preparation of searches, and retries failed writes. */
 export class HistoryKeeper {
   readonly #parts: HistoryKeeperParts;
   #sweptAtMs: number | null = null;
   #sweeps = 0;
   /** The number of the slab up to which deleted text is erased in this pass; null between passes. */
   #erasedUpTo: number | null = null;
+  /** True while a slab is being erased or prepared. Only one is at a time. */
   #isWorking = false;
   #load: 'idle' | 'busy' = 'idle';
 

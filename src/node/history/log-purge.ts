@@ -42,7 +42,7 @@ export class LogPurge {
     this.#dueAtMs ??= nowMs + HOUR_MS * (1 + jitter);
     if (nowMs < this.#dueAtMs) return;
 
-    // A step that fails or never calls back is retried.
+    // Plan a retry in an hour, in case this step fails or never calls back. A success replaces this time.
     this.#dueAtMs = nowMs + HOUR_MS;
 
     // Step 1: end the current segment, so that all text written so far is in ended ones.

@@ -21,17 +21,21 @@ import type { Alarms } from '../monitoring/operator-log.ts';
 
 const SECOND_MS = 1_000;
 const HOUR_MS = 3_600_000;
+/** From this many messages on, the statistics in the status are cached. */
 const LARGE_CHAT_MESSAGES = 100_000;
 /**
  * A node that stores more messages than this between two polls is busy. Preparing searches takes a whole
  * core, which slows even a single sender.
  */
 const BUSY_MESSAGES = 50;
+/** The thread that prepares searches ends after this long without work. */
 const THREAD_IDLE_MS = 10_000;
+/** The disk space that the history file leaves free for the Raft log. */
 const LOG_RESERVE_BYTES = 128 * 2 ** 20;
 
 /** Opens a history file in this folder. The file is unlinked immediately. */
 export const openHistoryFile = (folder: string, onFailure: (error: HistoryReadError) => void): HistoryFile =>
+  // The callback can refuse to let the file grow to `toBytes`.
   new HistoryFile(
     new UnnamedFile(join(folder, `history-${process.pid}.tmp`), (toBytes) =>
       checkReserve(toBytes, diskSpace(folder).freeBytes),
@@ -40,9 +44,9 @@ export const openHistoryFile = (folder: string, onFailure: (error: HistoryReadEr
   );
 
 /**
- * Throws unless the disk keeps space for the log, and for a snapshot as large as the history file. A node
- * works without the history file, but stores nothing without its log, and the disks of all nodes fill at the
- * same pace.
+ * Throws unless the free space is enough for the log, and for a snapshot as large as the history file. The
+ * log has priority, because a node works without its history file, but can store nothing without its log. The
+ * other nodes could not take over, because all disks fill at the same pace.
  */
 export function checkReserve(fileBytes: number, freeBytes: number): void {
   if (freeBytes < fileBytes + LOG_RESERVE_BYTES)
@@ -63,11 +67,13 @@ interface NodeHistoryParts {
  */
 export class NodeHistory {
   readonly file: HistoryFile;
+  /** The record of failed reads, which later starts warn about. */
   readonly failures: HistoryFailures;
   readonly #parts: NodeHistoryParts;
   readonly #keeper: HistoryKeeper;
   readonly #thread = new SearchThread();
   #hasFailed = false;
+  /** The number of the chat's newest message at the last poll. */
   #lastMessageNumber = NO_MESSAGE;
   #cachedStats: { readonly key: string; readonly value: HistoryStats | null } | null = null;
 
@@ -131,8 +137,8 @@ export class NodeHistory {
     this.#parts.machine().poison(error);
     this.#parts.halt(error);
 
-    // Until the process has reported the error and exited, every timer and socket that uses the state throws
-    // it.
+    // Every timer and socket that uses the state now throws this error too. Ignore those exceptions, so that
+    // the process can report the error and exit in order.
     process.on('uncaughtException', () => undefined);
     this.failures.record(Date.now());
   }

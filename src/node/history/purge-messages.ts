@@ -1,12 +1,18 @@
 /*
- * Carries out an operator's purge of the messages that one account has written. It takes two kinds of
- * replicated commands: one `PurgeCommand`, which records the purge in the audit log, and then
- * `RemovalCommand`s, which each list some of the messages. Both have the stored kind `unsay`, and succeed
- * with the result kind `ordered`.
- * A conversation's history consists of lines (messages and events). `AuthoredLines` has the account's lines
- * in one conversation: `waiting` lists the undelivered ones, `received` the others, and `texts` counts those
- * that are neither events nor deleted.
- * A deletion by date runs in the same way, with the kinds `delete-messages` and `delete-before`.
+ * Carries out an operator's request to remove many messages. That is either a *purge* of all that one account
+ * has written, or a *deletion by date* of everybody's messages before a time.
+ *
+ * One replicated command (`PurgeCommand`) records the request in the audit log. Its kind is `unsay` for a
+ * purge, and `delete-messages` for a deletion by date. Further commands then each list some of the messages:
+ * `RemovalCommand`s for a purge, and `DeletionCommand`s for a deletion by date. All succeed with the result
+ * kind `ordered`.
+ *
+ * A conversation's history consists of lines (messages and events). `AuthoredLines` has the lines to remove
+ * from one conversation:
+ * - `waiting` lists the IDs of the undelivered lines, and `received` those of the others, oldest first.
+ * - `mail` lists undelivered messages from before the chat had conversations.
+ * - `texts` counts the lines that are neither events nor deleted.
+ * - `kilobytes` has the size of each message that is longer than one kilobyte.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -22,7 +28,10 @@ import { CATCH_UP_TIMEOUT_MS } from '../../transport/http/timeouts.ts';
 type PurgeCommand = Extract<OperatorCommand, { readonly kind: 'unsay' | 'delete-messages' }>;
 type RemovalCommand = Extract<ExternalCommand, { readonly kind: 'unsay' }>;
 type DeletionCommand = Extract<CommandBody, { readonly kind: 'delete-before' }>;
-/** The line that is added to a conversation to say that messages were removed. */
+/**
+ * Asks for a line in a conversation that says that messages from `first` to `last` were removed. `isSeen` is
+ * true if some of them had been received. A command lists its notices in the field `ended`.
+ */
 type PurgeNotice = RemovalCommand['ended'][number];
 /** How a submitted command ended (`in-doubt` means unknown), and its result. */
 type Outcome = Parameters<TaskDone>;
@@ -32,15 +41,19 @@ type Outcome = Parameters<TaskDone>;
  * to apply the command. A long message counts once for each kilobyte.
  */
 const MAX_REMOVED_PER_COMMAND = 100;
-/** Messages that are in flight to a recipient are removed in a later round. */
+/**
+ * A message that is in flight to a recipient only loses its text at first, and its line stays. So the search
+ * and the removal are repeated, up to this many rounds, with a pause of `PAUSE_MS` in between.
+ */
 const MAX_ROUNDS = 3;
 const PAUSE_MS = 500;
+/** How often one command is submitted before the purge is reported as in doubt. */
 const MAX_TRIES = 20;
 
 type Parts = Pick<Replication, 'isCurrentWithin'> & {
   readonly service: { readonly nodeCommands: Pick<NodeCommands, 'operate' | 'submit'> };
   readonly machine: Pick<Replication['machine'], 'people' | 'conversations'>;
-  /** The default is half a second. */
+  /** The pause between rounds and between tries. The default is half a second. */
   readonly pauseMs?: number;
 };
 
@@ -66,7 +79,8 @@ export async function purgeMessages(
   );
   if (outcome !== 'done' || purgeResult?.kind !== 'ordered') return [outcome, purgeResult];
 
-  // Remove what was found, and then search again for what a round had to leave.
+  // Remove what was found, and then search again for what a round had to leave. The result's `subject` is the
+  // name of the purged account.
   const account = parts.machine.people()?.byName(purgeResult.subject)?.account;
   let remaining = found;
   let removedCount = 0;
@@ -133,7 +147,10 @@ export function* deletionCommands(
 
 type ItemOf<List extends keyof AuthoredLines> = Extract<AuthoredLines[List], readonly unknown[]>[number];
 
-/** Regroups the items of these lists into batches for one command each. */
+/**
+ * Goes through the named `lists` of all conversations, and regroups their items into batches for one command
+ * each. A batch is full when its weight, which counts a long message once per kilobyte, reaches the limit.
+ */
 function* batchesOf<List extends 'mail' | 'waiting' | 'received'>(
   found: readonly AuthoredLines[],
   lists: readonly List[],
@@ -181,8 +198,9 @@ export function* removalCommands(
     for (const lines of authored) {
       const { conversation, texts, received } = lines;
       const ids = lines[deliveryState].toReversed();
-      // A conversation's `received` lines come last, unless it has only `waiting` ones. A later round that
-      // only finds leftovers of in-flight messages adds no second notice.
+      // The notice belongs to the conversation's last group of IDs. That is `received`, or `waiting` if
+      // nothing was received. A later round may find only lines that have already lost their text, and then
+      // adds no second notice.
       const isLastGroup = deliveryState === 'received' || received.length === 0;
       const needsNotice = isLastGroup && (texts > 0 || round === 1);
 
@@ -190,7 +208,8 @@ export function* removalCommands(
         messages.push(id);
         weight += weightOf(lines, id);
 
-        // The notice goes with the last of the conversation's IDs.
+        // The notice goes with the group's last ID, which is its oldest. An undelivered one may be older
+        // still.
         if (needsNotice && index === ids.length - 1) {
           const oldestId = messageId(Math.min(id, lines.waiting[0] ?? id));
           notices.push({ conversation, first: oldestId, last: newestId, isSeen: received.length > 0 });

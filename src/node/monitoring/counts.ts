@@ -14,6 +14,7 @@ export class RaftCounts {
   leaders = 0;
   snapshots = 0;
   snapshotsFailed = 0;
+  /** The last terms that `elections` and `leaders` have counted, so that each counts a term only once. */
   #campaignTerm = 0;
   #lastTermWithLeader = 0;
 
@@ -50,6 +51,7 @@ export class RaftCounts {
   }
 }
 
+/** The upper bounds of the histogram's buckets. */
 const BOUNDS_SECONDS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10];
 const WINDOW_MS = 300_000;
 /** The minimum sample size. With fewer syncs, a single slow one would set the percentile. */

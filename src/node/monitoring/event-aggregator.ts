@@ -88,7 +88,9 @@ const MAX_PENDING_APPENDS = 1_000;
 /** Measures rates, commit latency and disk latency between two samples. */
 class Meters {
   #periodStartMs: number;
+  /** The commands that were appended in this period. */
   #commands = 0;
+  /** The entries that were committed in this period. */
   #committed = 0;
   #commitIndex: number;
   /** The last index and the time of each uncommitted append of this leader. */

@@ -61,7 +61,10 @@ export class ClusterEvents implements EventStream {
   /** Null while there are no subscribers. */
   #sampling: { readonly aggregator: EventAggregator; readonly timer: NodeJS.Timeout } | null = null;
   #seq = 0;
-  /** The last known leader. When a role change is reported, the core already has the new state. */
+  /**
+   * The last known leader. An event about a role change needs the previous leader, which the Raft core has
+   * already forgotten by then.
+   */
   #leader: string | null = null;
   /** Whether the next commit is the first of this leader's term. */
   #awaitsFirstCommit = false;
@@ -164,7 +167,10 @@ export class ClusterEvents implements EventStream {
     );
   }
 
-  /** Sends a message to all subscribers. Samples are `replaceable`, because the next one supersedes them. */
+  /**
+   * Sends a message to all subscribers. A slow subscriber may miss `replaceable` messages. Those are the
+   * samples, because the next one supersedes them.
+   */
   #send(message: StreamMessage, priority: 'needed' | 'replaceable'): void {
     if (this.#subscribers.size === 0) return;
     const json = JSON.stringify(message);
@@ -187,8 +193,8 @@ export class ClusterEvents implements EventStream {
 }
 
 /**
- * Votes have their own limit, because a node without a majority requests them endlessly, which would evict
- * all other events.
+ * How many events are kept. Votes have their own limit, because a node without a majority requests them
+ * endlessly, which would evict all other events.
  */
 const MAX_VOTES = 200;
 const MAX_OTHERS = 300;

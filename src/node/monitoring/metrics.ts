@@ -147,7 +147,10 @@ export const counter = (
 const countVoters = ({ members }: NodeStatus): number =>
   members.filter(({ role }) => role === 'voter').length;
 
-/** Whether the node counts toward the majority for a new command. `conclave status` uses the same rule. */
+/**
+ * Whether the node counts toward the majority for a new command. `conclave status` uses the same rule. A
+ * node's `standing` is `voting` unless it is starting, or recovering from lost data.
+ */
 function isInQuorum({ node, members, standing, leader, diskFull, folderGone }: NodeStatus): boolean {
   const isVoter = members.some(({ id, role }) => id === node && role === 'voter');
   return isVoter && standing === 'voting' && leader !== null && !diskFull && !folderGone;
@@ -261,8 +264,8 @@ const CHAT: readonly Definition[] = [
   gauge(
     'conclave_chat_memory_limit_bytes',
     'Memory limit of the chat.',
-    // `room` is the status field for memory use. Before the cluster has started, there is no limit and it is
-    // 0.
+    // `room` is the status field for the chat's memory. Its limit is 0 until the cluster has started, and the
+    // metric is omitted then.
     ({ status }) => status.room.limitBytes || null,
   ),
   gauge(

@@ -21,6 +21,7 @@ import { joinWithAnd } from '../../base/join-with-and.ts';
 export interface StatusParts {
   /** The version of the program, such as `0.5.0`. */
   readonly version: string;
+  /** The systemd unit that runs this process, if any. */
   readonly unit?: string | null;
   readonly raftStatus: () => NodeSnapshot;
   readonly views: ChatViews;
@@ -31,6 +32,9 @@ export interface StatusParts {
   readonly clock: Pick<CommonClock, 'nowMs' | 'errors' | 'knownCount'>;
   readonly membershipMonitor: Pick<MembershipMonitor, 'disagreement' | 'ignoredLimits' | 'snapshotAt'>;
   readonly unreached: Pick<UnreachedPeers, 'list'>;
+  /**
+   * `aside` counts the files that a repair has set aside, and `isGone` says whether the folder has vanished.
+   */
   readonly folder: Pick<RaftFolder, 'aside' | 'isGone'>;
   readonly watch: Pick<EventLoopWatch, 'longestPauseMs'>;
   readonly keys: () => KeysStatus | null;
@@ -214,7 +218,8 @@ function memoryWarning(views: ChatViews, { versions }: NodeSnapshot): readonly s
   const percent = limitBytes === 0 ? 0 : Math.floor((100 * usedBytes) / limitBytes);
   if (percent < NEARLY_FULL_PERCENT) return [];
 
-  // `behaviour` is the version of the chat's rules. Older ones have no command that changes the limit.
+  // `behaviour` is the version of the chat's rules. Before `limitChat.sinceVersion`, no command changes the
+  // limit. Otherwise the advice suggests a limit that is half as large again.
   const advice =
     versions.behaviour < limitChat.sinceVersion
       ? 'The limit was fixed when the cluster was created. Neither more memory nor limits.stateHeapPercent changes it'
@@ -225,7 +230,8 @@ function memoryWarning(views: ChatViews, { versions }: NodeSnapshot): readonly s
 const wholeMB = (bytes: number): number => Math.floor(bytes / 2 ** 20);
 
 /**
- * Warns while push notifications, webhooks, single sign-on or email are off and await an operator's decision.
+ * Warns while push notifications, webhooks, single sign-on or email are suspended. A restore from a backup
+ * suspends them until an operator decides whether to turn them on again.
  */
 function suspensionWarning(views: ChatViews): readonly string[] {
   const integrations = views.integrations();

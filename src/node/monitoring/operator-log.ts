@@ -39,6 +39,7 @@ const CLIENT_RECOVERIES: Readonly<Record<Problem, string>> = {
 const NO_SECRET_WARNING =
   'the cluster is reachable from other machines but has no secret. Anyone who reaches a peer port can pose as a node and read everything, and admin commands through a proxy are refused. To fix this, run npx --no conclave secret new';
 
+/** The most HTTP proxies that are warned about. */
 const MAX_PROXIES = 4;
 
 /**
@@ -50,7 +51,11 @@ export class Alarms {
   /** The text of each active warning, by a key for its subject. */
   readonly #active = new Map<string, string>();
   readonly #reportedProxies = new Set<string>();
+  /** The names of the settings that have a warning from `setIgnoredAlarms`. */
   #ignoredSettings: readonly string[] = [];
+  /**
+   * Whether `proxiedWithoutSecret` was called. The warning about the missing secret is then never cleared.
+   */
   #isProxied = false;
 
   constructor(logger: Logger) {
@@ -258,7 +263,10 @@ interface FailedAttempts {
 export class UnreachedPeers {
   readonly #logger: Logger;
   readonly #attempts = new Map<NodeId, FailedAttempts>();
-  /** Peers that have connected to this node since they last went down. */
+  /**
+   * Peers that have connected to this node since they last went down. Such a peer is running, so if this node
+   * cannot reach it, the address is probably wrong.
+   */
   readonly #connectedInbound = new Set<NodeId>();
 
   constructor(logger: Logger) {
@@ -287,8 +295,8 @@ export class UnreachedPeers {
   }
 
   /**
-   * Records that a peer's process has ended, so its earlier incoming connection no longer suggests a wrong
-   * address.
+   * Records that a peer's process has ended. Its earlier connection to this node then no longer shows that it
+   * is running.
    */
   gone(peer: NodeId): void {
     this.#connectedInbound.delete(peer);

@@ -16,6 +16,7 @@ import type { DiskStatus } from '../../status/node-status.ts';
 
 /** The minimum interval between two measurements. */
 const MIN_MEASURE_INTERVAL_MS = 5;
+/** The length of the periods for which the longest pause is kept. */
 const WINDOW_MS = 60_000;
 
 /**
@@ -65,13 +66,13 @@ export class EventLoopWatch {
 const activeMs = (): number => performance.eventLoopUtilization().active;
 
 /**
- * File descriptors reserved for the log, snapshots, peers and the process itself. With a low limit, a quarter
- * is reserved.
+ * File descriptors reserved for the log, snapshots, peers and the process itself. A quarter of the open-file
+ * limit is reserved instead if that is less.
  */
 const MAX_RESERVED_FILES = 512;
 /**
- * The limit for HTTP connections, which serve monitors and operators. With a low file limit, they get an
- * eighth of it.
+ * The limit for HTTP connections, which serve monitors and operators. It is an eighth of the open-file limit
+ * instead if that is less.
  */
 const MAX_HTTP_CONNECTIONS = 512;
 
@@ -108,7 +109,7 @@ function limitFromProc(): string | null {
   }
 }
 
-/** A shell that this process starts has the same limit. */
+/** Asks a shell for the limit, on systems without `/proc`. The shell inherits this process's limit. */
 function limitFromShell(): string | null {
   try {
     return execFileSync('/bin/sh', ['-c', 'ulimit -n'], {
@@ -130,8 +131,10 @@ export function ownUnit(): string | null {
 }
 
 /**
- * Extracts the systemd unit from a control group. Only template instances match, because only they imply the
- * unit names of other nodes. A process started from a terminal is in a scope, and does not match. Pure.
+ * Extracts the systemd unit from the path of a control group: `/system.slice/conclave@n1.service` gives
+ * `conclave@n1.service`. Only a name with `@` matches, because only from such a name can the units of the
+ * other nodes be derived. A process that was started from a terminal ends in `.scope`, and does not match.
+ * Pure.
  */
 export const unitIn = (cgroup: string): string | null =>
   /\/([A-Za-z0-9:_.-]+@[A-Za-z0-9:_.-]+\.service)$/m.exec(cgroup)?.[1] ?? null;

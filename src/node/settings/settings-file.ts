@@ -1,10 +1,12 @@
 /*
  * Reloads a running node's configuration file. Three versions of the settings are involved:
- * - those in the file (`inFile`);
+ * - those in the file (`written`, and `inFile` for a single value);
  * - shared settings, which the cluster stores in its log for all nodes, and which override the file;
  * - those in effect (`inForce`). A setting that needs a restart is `waiting` until then.
- * A node that was added with `--join` may have no operator's file. It then runs on a generated `joined.json`.
- * The functions after the class compute the effective settings and describe differences.
+ *
+ * A node that was added with `--join` may have no operator's file. It then runs on a generated `joined.json`,
+ * and its configuration has the `origin` `joined`. The functions after the class compute the effective
+ * settings and describe differences.
  */
 
 import { existsSync, statSync } from 'node:fs';
@@ -53,25 +55,46 @@ export class SettingsFile {
   readonly #self: NodeId;
   readonly #logger: Logger;
   readonly #alarms: FileAlarms;
+  /** Watches the file for changes. Null if the file is a pipe, which cannot be reloaded. */
   readonly #watched: WatchedFiles | null;
   readonly #listeners: ((changed: ReadonlySet<string>) => void)[] = [];
   #waiting: readonly WaitingSetting[] = [];
+  /** The last valid contents of the file, without the shared settings. */
   #fileConfig: ClusterConfig;
   /** The settings that the cluster stores in its log, which override the file. Null if it stores none. */
   #shared: SharedValues | null = null;
-  /** The file as it was when last compared with the shared settings, possibly before a restart. */
+  /**
+   * The file as it was when last compared with the shared settings, possibly before a restart. This field and
+   * the next two serve to report shared settings whose value in the file is ignored. If the value differs
+   * from the one in this copy, the operator has edited it.
+   */
   #lastCompared: ClusterConfig;
-  /** The warnings about shared settings that were edited in the file. */
+  /**
+   * The warnings about ignored values that the operator has edited. They stay raised, also after a restart.
+   */
   #editWarnings: string[];
-  /** The logged notes about values in the file that `conclave settings` has superseded. */
+  /**
+   * The notes about ignored values that were not edited, but superseded by `conclave settings`. Each is
+   * logged once.
+   */
   #loggedNotes: readonly string[] = [];
   #readFailures = 0;
+  /**
+   * The text that `#save` copies into the data folder. `#isSaved` says whether the last attempt succeeded.
+   */
   #lastValidText: string | undefined;
+  /**
+   * The timer of the periodic checks. `begin` sets it, so undefined also means that the node is still
+   * starting.
+   */
   #timer: NodeJS.Timeout | undefined;
   #isSaved = false;
   /** The last valid contents of the file if some of them need a restart, otherwise null. */
   #configAtRestart: ClusterConfig | null = null;
-  /** Contents to retry, because they name a key file that may not have been copied yet. */
+  /**
+   * Contents of the file that were rejected because they name an unusable secret or certificate file. They
+   * are read again periodically, because the operator may not have copied that file yet.
+   */
   #bytesToRetry: Uint8Array | null = null;
   #restartCheck: Promise<void> = Promise.resolve();
 
@@ -115,6 +138,8 @@ export class SettingsFile {
 
   /**
    * Overrides the file's settings with the shared settings from the log. Null means that the log has none.
+   * With `silently`, which is for startup, all values take effect at once, and nothing is logged or passed to
+   * the listeners.
    */
   applyShared(shared: SharedValues | null, how?: 'silently'): void {
     if (shared === null && this.#shared === null) return;
@@ -221,7 +246,8 @@ export class SettingsFile {
     // No operator writes `joined.json`.
     if (shared === null || fileConfig.origin === 'joined') return this.#alarms.setIgnoredAlarms(new Map());
 
-    // These lists also have settings whose value in the file equals the cluster's.
+    // List the shared settings that the file sets, at the last comparison and now. Each has its value
+    // `inFile` and the cluster's value `inForce`, which may be equal.
     const before = ignoredSettings(this.#lastCompared, shared);
     const now = ignoredSettings(fileConfig, shared);
 
@@ -280,8 +306,8 @@ export class SettingsFile {
     const next = effectiveConfig(this.inForce, fileConfig, this.#self);
     const changes = differences(this.inForce, next, this.#self);
 
-    // Other nodes' addresses are not reported as pending. They are only held back while a change of this
-    // node's own address is pending.
+    // What still differs from the file waits for a restart. Other nodes' addresses are left out of that list.
+    // They differ only while a change of this node's own address waits, and that change is listed.
     const waiting = differences(next, fileConfig, this.#self).filter(
       ({ key }) => !isOtherNodesKey(key, next, this.#self),
     );
@@ -330,7 +356,10 @@ export class SettingsFile {
 /** The addresses of other nodes that clients need, and that the Raft log does not store. */
 const ADVERTISED_ENDPOINTS = ['clientTls', 'https'] as const;
 
-/** Returns the effective configuration of a running node whose file changed to `fileConfig`. Pure. */
+/**
+ * Returns the effective configuration of a running node whose file changed to `fileConfig`. A setting with
+ * the scope `restart` keeps its current value, and the others take the file's. Pure.
+ */
 function effectiveConfig(current: ClusterConfig, fileConfig: ClusterConfig, self: NodeId): ClusterConfig {
   const next = withValues(current, (setting) =>
     valueIn(setting.scope === 'restart' ? current : fileConfig, setting),
@@ -340,7 +369,8 @@ function effectiveConfig(current: ClusterConfig, fileConfig: ClusterConfig, self
   const limits = { ...next.limits };
   if (longestFrame(limits) > limits.peerFrameBytes) limits.lineBytes = current.limits.lineBytes;
 
-  // Enabling TLS needs a restart, because its ports are opened at startup.
+  // New certificate files take effect at once. Turning TLS on or off needs a restart, because its ports are
+  // opened at startup.
   const tls = current.tls && fileConfig.tls ? fileConfig.tls : (current.tls ?? null);
 
   const nodes = effectiveNodes(current, fileConfig, self);
@@ -390,7 +420,10 @@ function describeEdit({ key, inForce, inFile }: WaitingSetting, file: string): s
   return `${key} ${inForce === null ? 'was set' : `changed from ${inForce}`} to ${inFile} in ${file}`;
 }
 
-/** The settings that differ between two configurations. Pure. */
+/**
+ * The settings that differ between two configurations. Each has its value in `from` as `inForce`, and its
+ * value in `to` as `inFile`. Pure.
+ */
 function differences(from: ClusterConfig, to: ClusterConfig, self: NodeId): readonly WaitingSetting[] {
   const before = flattenSettings(from, self);
   const after = flattenSettings(to, self);
@@ -404,7 +437,9 @@ function differences(from: ClusterConfig, to: ClusterConfig, self: NodeId): read
 const isOtherNodesKey = (key: string, { nodes }: ClusterConfig, self: NodeId): boolean =>
   nodes.some(({ id }) => id !== self && key.startsWith(`${id}.`));
 
-/** All settings that are set, by their keys. */
+/**
+ * All settings that are set, as JSON texts by dotted keys, such as `limits.connections` or `n1.publicUrl`.
+ */
 function flattenSettings(config: ClusterConfig, self: NodeId): ReadonlyMap<string, string> {
   const { dataDir, secretFile, tls, nodes } = config;
   const { openAccounts, ...groups } = settingsOf(config);

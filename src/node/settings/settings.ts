@@ -45,7 +45,9 @@ export function raftSettings({ timings, limits, storage }: ClusterConfig): RaftS
     splitsEntries: true,
     snapshots: {
       everyLogBytes: storage.snapshotBytes,
-      // For a large state, wait for a quarter of its size in new log, or for 3 s of applying.
+      // For a large state, wait until the new log is a quarter of the last snapshot's size. A snapshot is
+      // also due after 3 s of applying. It is postponed while applying takes over 5% of the time. `jitter`
+      // raises the thresholds by up to a half at random, so that the nodes do not act together.
       logPerSnapshotByte: 1 / 4,
       everyApplyMs: 3_000,
       heavyLoadShare: 1 / 20,
@@ -68,8 +70,8 @@ export function raftSettings({ timings, limits, storage }: ClusterConfig): RaftS
 }
 
 /**
- * How many passwords are hashed concurrently. Node's thread pool has four threads unless the operator sets
- * its size, and two are left for disk I/O.
+ * How many passwords are hashed concurrently: all threads of Node's pool except two for disk I/O, but at
+ * least two. The pool has four threads unless the operator sets `poolSize`, and never more than 1,024.
  */
 export const passwordsAtOnce = (poolSize = ''): number =>
   Math.max(2, Math.min(1_024, Number.parseInt(poolSize, 10) || 4) - 2);
@@ -94,8 +96,8 @@ export function pipeOptions(
     maxHeldBytes: Math.min(DEFAULT_PIPE_OPTIONS.maxHeldBytes, heapBytes * OUTPUT_HEAP_SHARE),
     maxConnections,
     connectionsPerAddress: limits.connectionsPerAddress,
-    // Clients on the node's own machine are exempt from the limit per address, unless the operator has set
-    // one.
+    // Clients on the node's own machine are exempt from the limit per address, unless the operator has
+    // changed that limit from its default.
     ownMachine: limits.connectionsPerAddress === CONNECTIONS_PER_ADDRESS ? 'any-number' : 'as-others',
     clientLimits: abuseLimits,
     // Each node counts wrong passwords separately, and an attacker may try all nodes, so the allowance is
@@ -185,9 +187,10 @@ export function limitsCommandHint(
     const current = inForce[key] ?? inFile;
     if (inFile === current) return false;
 
-    // The difference may also come from `conclave limits`, and then needs no hint. An edit since the start
-    // differs from `atStart`. An earlier edit shows only as a value that is not a default and exceeds the
-    // limit in force.
+    // The file differs from the cluster. That needs a hint if the operator has edited the file, but not if
+    // `conclave limits` has changed the cluster. An edit since this node's start is certain, because the
+    // value differs from `atStart`. An earlier edit can only be guessed: the value is not a default, and is
+    // higher than the limit in force.
     const isEditedSinceStart = inFile !== atStart[key];
     const isDefault = inFile === DEFAULT_LIMITS[key] || inFile === EARLIER_DEFAULTS[key];
     return isEditedSinceStart || (!isDefault && inFile > current);
@@ -200,9 +203,10 @@ export function limitsCommandHint(
 
 /**
  * Describes configured limits that differ from those fixed when the cluster was created; null if there are
- * none.
- * The memory limit is excluded, because it does not depend on the file alone, and has its own warning when it
- * is nearly reached. `canChange` means that `conclave limits` can change most of them. Pure.
+ * none. With `canChange`, the limits that `conclave limits` can change do not count as fixed. Pure.
+ *
+ * The memory limit is not compared, because it also depends on the heap of the node that created the cluster.
+ * It has its own warning when it is nearly reached.
  */
 export function ignoredLimitsWarning(
   { file, limits }: Pick<ClusterConfig, 'file' | 'limits'>,
@@ -215,7 +219,8 @@ export function ignoredLimitsWarning(
 
   const differences = fixedLimits
     .filter((key) => limits[key] !== inForce[key])
-    // Ignore the default of `storedMessages`, because earlier releases created clusters with a lower one.
+    // Say nothing if the file has the default of `storedMessages`. Earlier releases created clusters with a
+    // lower default, so the difference is no edit.
     .filter((key) => key !== 'storedMessages' || limits[key] !== KEEP_HISTORY.storedMessages)
     .map((key) => `limits.${key} is ${inForce[key]}, not ${limits[key]}`);
   if (differences.length === 0) return null;
@@ -229,7 +234,10 @@ const MEGABYTE = 2 ** 20;
  * needs some memory for its work.
  */
 const MAX_HEAP_PERCENT = 45;
-/** A chat of every tested shape fits at this share. Some run out of memory at `MAX_HEAP_PERCENT`. */
+/**
+ * The share of the heap that the advice aims for. All tested chats fit at this share, whereas some run out of
+ * memory at `MAX_HEAP_PERCENT`.
+ */
 const ADVISED_HEAP_PERCENT = 35;
 
 /**

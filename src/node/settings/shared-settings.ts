@@ -67,8 +67,9 @@ export const settingsReplica = ({ machine, node, service }: Replication): Settin
 });
 
 /**
- * The two settings methods of `AdminSource`. They read the replica, which can briefly be ahead of the
- * effective settings.
+ * The two methods with which the admin routes read settings. `settings` reports this node's settings, for
+ * comparison with other nodes, and `sharedSettings` those in the log. Both read the replica, which can
+ * briefly be ahead of the effective settings.
  */
 export function settingsSource(
   file: Pick<SettingsFile, 'inForce' | 'written'>,
@@ -88,7 +89,8 @@ export function settingsSource(
       return { ...(shared === null ? settings : reportWithShared(settings, file.written, shared)) };
     },
 
-    // A release whose rules cannot store settings omits this method.
+    // A release omits this method if its newest version of the chat's rules (`rules.length`) cannot store
+    // settings.
     ...(rules.length >= VERSION_WITH.sharedSettings && {
       sharedSettings: () => ({
         stored: currentValues(),
@@ -123,6 +125,7 @@ export class SharedSettings {
   readonly #path: string;
   /** The JSON of the stored settings that were last applied. Null until the node has caught up. */
   #appliedJson: string | null = null;
+  /** The shared settings in effect, which are also saved in the data folder. Null while the file applies. */
   #values: SharedValues | null;
   /** When to write the copy in the data folder next. Infinity if it is up to date. */
   #saveAtMs = Infinity;
@@ -130,7 +133,10 @@ export class SharedSettings {
    * The earliest time for the next attempt to copy settings into the log. Infinity while one is in flight.
    */
   #copyAtMs = 0;
-  /** Whether the node has yet to use the cluster's settings for the first time. */
+  /**
+   * True until the node first uses the cluster's settings, and false from the start if it has a saved copy.
+   * Only before that first use may the node add its own URL to them.
+   */
   #awaitsFirstUse: boolean;
 
   constructor(parts: SharedSettingsParts) {
@@ -149,7 +155,7 @@ export class SharedSettings {
     const missing = this.#valuesToCopy(replica);
     if (missing !== null && nowMs >= this.#copyAtMs) this.#copyIntoLog(missing, replica, nowMs);
 
-    // The file stays in force until the cluster has stored what it lacks.
+    // Before the first use, the file stays in force until the `missing` values have reached the log.
     if (missing !== null && this.#awaitsFirstUse) return;
     if (stored?.has(MOVED_FROM) === true) this.#awaitsFirstUse = false;
 

@@ -74,12 +74,14 @@ export async function restartAlarm(
     const { clientTls, https, ircTls } = next.nodes.find(({ id }) => id === self) ?? {};
     if (next.tls && (clientTls ?? https ?? ircTls)) checkCertificate(next.tls);
 
-    // A restart frees the node's own ports, so for those only the host is tried.
+    // The running node occupies its own ports, but a restart would free them. So for those, only the host is
+    // tested, with port 0, which picks any free port.
     for (const { host, port } of addressesIn(next))
       await tryToListen({ host, port: ownPorts.has(port) ? 0 : port });
     return null;
   } catch (error) {
-    // Remove the placeholder port 0 from the address in the message.
+    // If the message begins with an address with that port 0, remove the port: `example.com:0 …` becomes
+    // `example.com …`.
     return `${DO_NOT_RESTART}, because it would fail to start: ${(error as Error).message.replace(/^(\S+):0 /, '$1 ')}`;
   }
 }

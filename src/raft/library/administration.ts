@@ -155,7 +155,8 @@ export class PromisedAdmin implements ReplicaAdmin {
   #request(options: WaitOptions | undefined, buildRequest: () => AdminRequest): Promise<void> {
     const signal = signalIn(options);
     return new Promise((resolve, reject) => {
-      // Up to here the node has seen nothing, so no failure is in doubt. These calls accept null as options.
+      // Check the call. The node has seen nothing yet, so none of these failures is in doubt. Unlike
+      // `propose`, the administrative methods treat null options as omitted.
       if (this.#ended) throw stoppedError({ inDoubt: false });
       const problem = optionsProblem(options ?? undefined);
       if (problem !== null) throw new AdminError('REFUSED', problem);
@@ -193,7 +194,8 @@ function toAdminError(answer: AdminAnswer): AdminError | null {
     case 'done':
       return null;
     case 'refused':
-      // The answer serves as the error's options, because it has `inDoubt`.
+      // The third argument is the leader, which only `NOT_LEADER` names. The answer serves as the error's
+      // options, because it has `inDoubt`.
       return new AdminError('REFUSED', `Refused: ${answer.why}.`, null, answer);
     case 'not-leader': {
       const { leader } = answer;

@@ -39,7 +39,9 @@ export class Conditions {
   readonly #waiters = new Map<Waiter, () => void>();
   #hasEnded = false;
 
-  /** `status` may compute its fields when they are read. */
+  /**
+   * `status` returns the replica's current status. Its costly fields are lazy: they are computed when read.
+   */
   constructor(status: () => ReplicaStatus) {
     this.#status = status;
   }
@@ -83,7 +85,7 @@ export class Conditions {
       this.#take(waiter).reject(new WaitError('STOPPED', HAS_STOPPED));
   }
 
-  /** An error of the condition rejects its own promise, and does not stop the replica. */
+  /** Resolves the waiter if its condition holds. If the condition throws, only that waiter is rejected. */
   #checkOne(waiter: Waiter, status: ReplicaStatus): void {
     try {
       // A promise is truthy, so an async condition would always seem to hold.

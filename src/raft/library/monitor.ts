@@ -46,6 +46,7 @@ export class Monitor {
   };
   /** The last warning of each code, to suppress repeats. */
   readonly #lastWarnings = new Map<ReplicaWarning['code'], string>();
+  /** The leader that was last reported to `onLeaderChanged`. */
   #leader: string | null = null;
   #lastTermWithLeader = 0;
   #hasEnded = false;

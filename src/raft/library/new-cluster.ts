@@ -27,8 +27,8 @@ import {
 } from './replica-options.ts';
 
 /**
- * The options of `recoverReplica` and `foundCluster` (which bootstraps a cluster), a subset of those of
- * `startReplica`.
+ * The options of `recoverReplica` and of `bootstrapCluster`, which the library exports as `foundCluster`.
+ * They are a subset of those of `startReplica`.
  */
 export type RecoverOptions<Result> = Pick<ReplicaOptions<Result>, 'id' | 'nodes' | 'folder' | 'machine'>;
 
@@ -126,7 +126,8 @@ export async function bootstrapCluster<Result>(options: RecoverOptions<Result>):
     throw new ReplicaOptionsError(`${folder} already exists. A new cluster needs a new folder.`);
   mkdirSync(dirname(folder), { recursive: true });
 
-  // A snapshot must name the last log entry that it covers, so apply one no-op first.
+  // The new folder will hold the state as a snapshot, which must name the last log entry that it covers. So
+  // pass one no-op entry through an `Applier`, the component that applies log entries to a machine.
   const noop = sealEntry(term(1), logIndex(1), {
     kind: 'noop',
     clusterTimeMs: 0,
@@ -138,6 +139,7 @@ export async function bootstrapCluster<Result>(options: RecoverOptions<Result>):
   await bootstrapFromState(applier, newClusterOptions(resolve(folder), options));
 }
 
+/** Describes the new cluster. The addresses are empty, because in the library the network knows them. */
 const newClusterOptions = (
   path: string,
   { id, nodes }: Pick<RecoverOptions<unknown>, 'id' | 'nodes'>,

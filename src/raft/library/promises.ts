@@ -114,8 +114,16 @@ export class PromisedLog<Result> implements LogListener<Result> {
   readonly #reads = new Waiters<ReadId, void>();
   /** The wake-up functions of failed reads that wait to retry. */
   readonly #retryWaiters = new Set<() => void>();
-  /** Why all requests are refused (the replica was stopped or removed), or null. */
+  /** Why all requests are refused: `HAS_STOPPED`, `WAS_REMOVED`, or null while they are accepted. */
   #refusalReason: string | null = null;
+  /**
+   * A replica learns of its removal in two stages:
+   * - It sees a membership that lacks it. `#isRemoved` then refuses new requests, but only if
+   *   `#hasBeenReady`. A joining replica that is not ready yet also sees such memberships, because it copies
+   *   the older ones first.
+   * - It is *left out*: it has also lost its leader and applied all it has, so no answer can come any more.
+   *   `#refusalReason` then becomes `WAS_REMOVED`, and the pending requests are rejected too.
+   */
   #isRemoved = false;
   #hasBeenReady = false;
 
@@ -134,6 +142,7 @@ export class PromisedLog<Result> implements LogListener<Result> {
 
     const answer = this.#log.submit(command);
     if (answer.kind === 'refused') {
+      // `reason` is a code, such as `full`. Some refusals also have `why`, which is more precise.
       const why = 'why' in answer ? String(answer.why) : answer.reason;
       return Promise.reject(new ProposalError('NOT_DONE', `The command was refused: ${why}.`));
     }
@@ -177,8 +186,8 @@ export class PromisedLog<Result> implements LogListener<Result> {
   }
 
   /**
-   * Sets whether the cluster has removed this replica. If so, pending and new requests are rejected until it
-   * is added again.
+   * Sets whether this replica is left out, which is the second stage of a removal. If so, pending and new
+   * requests are rejected until it is added again.
    */
   setLeftOut(isLeftOut: boolean): void {
     // A stop is final.
@@ -192,9 +201,8 @@ export class PromisedLog<Result> implements LogListener<Result> {
   }
 
   /**
-   * Sets whether the newest membership that this replica knows lacks it. New requests are then rejected,
-   * unless it is still starting, because a joining replica first copies older memberships. Pending requests
-   * wait for `setLeftOut`, as the leader may still answer them.
+   * Sets whether the newest membership that this replica knows lacks it, which is the first stage of a
+   * removal. Pending requests keep waiting, because the leader may still answer them.
    */
   setRemoved(isRemoved: boolean): void {
     this.#isRemoved = isRemoved;
@@ -206,6 +214,7 @@ export class PromisedLog<Result> implements LogListener<Result> {
     this.#proposals.resolve(id, result);
   }
 
+  /** The command will never be applied. */
   voided(id: SubmissionId): void {
     this.#proposals.reject(
       id,
@@ -216,6 +225,7 @@ export class PromisedLog<Result> implements LogListener<Result> {
     );
   }
 
+  /** The command may have been applied, but this replica skipped its entry and has no result. */
   lost(id: SubmissionId): void {
     this.#proposals.reject(
       id,

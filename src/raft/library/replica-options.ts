@@ -231,7 +231,9 @@ export const SEGMENT_BYTES = 16 * 1024 * 1024;
 
 /**
  * Returns the settings that `startReplica` uses, for ticks of 10 ms. Use them as a basis for your own
- * `ClusterNode`. `startReplica` also sets `splitsEntries`, which there needs a fast `stateHash`.
+ * `ClusterNode`. `startReplica` also turns on `splitsEntries`, which lets the node pause between two commands
+ * of an entry. Do that in your own node only if the machine's `stateHash` is fast, because the node then
+ * calls it before each batch of commands.
  * @param snapshotEveryBytes bytes of log after which a snapshot is taken, unless a quarter of the last
  *   snapshot's size is more.
  */
@@ -333,15 +335,16 @@ export function withDefaultMethods<Result>(
     beginRestore: () => machine.beginRestore(),
   };
 
-  // `takeConcerned` is optional for the node too, so it needs no default.
+  // `takeConcerned`, a hint about which nodes' clients wait for output, is optional for the node too. So it
+  // needs no default.
   return machine.takeConcerned === undefined
     ? withDefaults
     : { ...withDefaults, takeConcerned: () => machine.takeConcerned?.() ?? [] };
 }
 
 /**
- * Requests the first piece immediately. A generator starts only then, and it must start before another
- * command is applied.
+ * Returns the snapshot's pieces as an iterator, and requests the first piece immediately. The body of a
+ * generator does not run before that, and it must capture the state before another command is applied.
  */
 function startIteration(
   snapshot: Iterable<Uint8Array> | Iterator<Uint8Array, unknown>,
@@ -354,6 +357,7 @@ function startIteration(
   return continueIteration(pieces, pieces.next());
 }
 
+/** Yields the piece that was already requested (`first`), and then the remaining ones. */
 function* continueIteration(
   pieces: Iterator<Uint8Array, unknown>,
   first: IteratorResult<Uint8Array, unknown>,

@@ -1,6 +1,7 @@
 /*
- * `ReplicaStatus`, the result of a replica's `status()`, and how it is built from the node's own status. That
- * one is a `NodeSnapshot`, which has older field names.
+ * `ReplicaStatus`, the result of a replica's `status()`, and how it is built from the status of the
+ * underlying `ClusterNode`. Despite its name, the type of that status, `NodeSnapshot`, is no snapshot of the
+ * state.
  */
 
 import type { RoleName } from '../core/effect.ts';
@@ -91,6 +92,7 @@ export function lazyStatus<Result>(node: ClusterNode<Result>, sources: StatusSou
     votedFor,
     leader,
     transferTarget: node.core?.transferTarget ?? null,
+    // A node gets an incarnation once it has caught up, and the log has recorded this run of its process.
     ready: own.incarnation !== null && !removed,
     commitIndex,
     appliedIndex,
@@ -129,6 +131,7 @@ function memberStatus(own: NodeSnapshot, member: ClusterMember, address = member
     replaces,
     matchIndex,
     lagging: own.lagging.includes(id),
+    // `shortOfRoom` lists the nodes whose disks are full.
     diskFull: own.shortOfRoom.includes(id),
   };
 }

@@ -39,7 +39,10 @@ import { lazyStatus, type ReplicaStatus } from './replica-status.ts';
  * `ReplicaHost` drives the node, and `publicInterfaceOf` wraps it as the `RunningReplica` that callers get.
  */
 
-/** An open data folder. `tend` runs its periodic maintenance. */
+/**
+ * An open data folder. `tend` runs its periodic maintenance, and `keepRecording` saves the node's last inputs
+ * in it when a Raft invariant is violated.
+ */
 type Folder = OpenedFolder & Pick<RaftFolder, 'tend' | 'close' | 'keepRecording'>;
 
 /**
@@ -189,6 +192,8 @@ async function openDataFolder<Result>(
   { folder: path, id, ...options }: ReplicaOptions<Result>,
   failure: Failure,
 ): Promise<Folder> {
+  // `onAlarm` reports writes that fail for now, `onFolder` that the folder has vanished or is back, and
+  // `onFailure` a disk error that stops the replica.
   const folder = platform.openFolder({
     path,
     nodeId: id,
@@ -205,6 +210,7 @@ async function openDataFolder<Result>(
 
 const asError = (thrown: unknown): Error => (thrown instanceof Error ? thrown : new Error(String(thrown)));
 
+/** Collects the dependencies of the `ClusterNode`. `ClusterNodeParts` documents each field. */
 function buildNodeParts<Result>(
   platform: Platform,
   options: ReplicaOptions<Result>,
@@ -230,8 +236,8 @@ function buildNodeParts<Result>(
     snapshots,
     machine: {
       ...withDefaultMethods(options.machine, () => monitor.warn('async-apply', ASYNC_APPLY_WARNING)),
-      // With `splitsEntries`, the node would hash before each batch, and a machine's hash may be slow. The
-      // replica adds it to a status instead.
+      // The node would call `stateHash` before each batch of commands, and a machine's hash may be slow. So
+      // the node gets an empty one, and `ReplicaHost` adds the real hash when a status is requested.
       stateHash: () => '',
     },
     genesis: options.genesis ?? new Uint8Array(),
@@ -272,6 +278,7 @@ class ReplicaHost<Result> {
   readonly #turns: ReturnType<Platform['turns']>;
   /** Null until `start`. A turn may run earlier, while the network is still being created. */
   #ticker: ReturnType<Platform['ticker']> | null = null;
+  /** True while `#work` runs a task. */
   #isWorking = false;
   #maintainedAtMs = 0;
 
@@ -280,6 +287,7 @@ class ReplicaHost<Result> {
   readonly #stopped = new Promise<void>((resolve) => {
     this.#onStopped = resolve;
   });
+  /** Resolves when the folder and the network are closed. Null until `kill` is first called. */
   #closed: Promise<void> | null = null;
 
   constructor(platform: Platform, options: ReplicaOptions<Result>, folder: Folder, failure: Failure) {
@@ -305,6 +313,7 @@ class ReplicaHost<Result> {
       requests = new PromisedLog<Result>(log, () => network.maxCommandBytes, platform.after);
       return requests;
     });
+    // The node has copied the log entries that were read at startup, so the folder can let go of them.
     releaseRecoveredLog(folder);
 
     this.requests = requests;
@@ -331,7 +340,8 @@ class ReplicaHost<Result> {
 
   /** Returns the status in its deprecated form. */
   olderStatus(): NodeSnapshot {
-    // This form cannot express that there is no hash within an entry, so the entry is finished first.
+    // A partly applied entry leaves the state without a valid hash. The current form reports null then, but
+    // this form must have a hash, so the rest of the entry is applied first.
     if (this.#options.machine.stateHash !== undefined) this.#work(() => this.node.finishEntry());
 
     const own = this.node.status();
@@ -409,7 +419,8 @@ class ReplicaHost<Result> {
     this.monitor.end();
     this.#onStopped();
 
-    // `#close` reports these errors to the caller that kills or stops the replica.
+    // An error is ignored here. `#close` awaits the same promise, and reports it to the caller of `kill` or
+    // `stop`.
     this.#network.close().catch(() => undefined);
   }
 

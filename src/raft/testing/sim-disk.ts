@@ -37,8 +37,9 @@ interface Operation extends PendingOperation {
   /** Applies the effect of a failure, after a full disk or a failed sync. */
   readonly fail: () => void;
   /**
-   * Applies the effect that may survive if the process dies before completion. Called only if `KeepSector`
-   * returns true.
+   * Applies the operation's effect if the process dies while it is pending, and the test's `KeepSector`
+   * function says that it still happened. Null if it then has no effect, or if `SimFile` decides that, as for
+   * a write.
    */
   readonly interrupt: (() => void) | null;
   readonly done: DiskDone;
@@ -73,6 +74,7 @@ export class SimDisk implements Disk {
   readonly #unpublished = new Set<string>();
   /** Files removed since the folder was last synced. A power failure may restore them. */
   readonly #removed = new Map<string, SimFile>();
+  /** The failures that `failNext` has ordered, and that have not happened yet. */
   readonly #failures: { readonly kind: PendingKind; readonly code: DiskErrorCode }[] = [];
   #pending: Operation[] = [];
   #lastCallId = 0;
@@ -279,6 +281,7 @@ export class SimDisk implements Disk {
     this.#enqueue('publish', from, 0, finish, done, { ...NO_SIDE_EFFECTS, interrupt: finish });
   }
 
+  /** A blocking removal. If the power fails during it, `keep` decides whether the file stays. */
   removeNow(names: readonly string[]): void {
     for (const name of names) {
       const remove = (): void => this.#remove(name);
@@ -371,7 +374,7 @@ export class SimDisk implements Disk {
     this.#syncFolder();
   }
 
-  /** Makes the removals so far durable. */
+  /** Makes the removals so far durable, by forgetting the files that a power failure could have restored. */
   #syncFolder(): void {
     this.#removed.clear();
   }

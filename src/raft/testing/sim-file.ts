@@ -26,10 +26,11 @@ export interface SimWrite {
  */
 export class SimFile {
   readonly #name: string;
+  /** The content that is certain to survive a power failure. */
   #durable: Uint8Array;
   /**
-   * After a failed sync, the content that the page cache treats as clean. Reads return it, but a power
-   * failure reverts to `#durable`.
+   * `#durable` plus the writes whose sync has failed; null if none has. The system keeps such writes in its
+   * cache, but no longer tries to store them. So reads return them until a power failure.
    */
   #cached: Uint8Array | null = null;
   /** The content that reads return, including unsynced writes. */

@@ -55,7 +55,8 @@ export class SnapshotCheck<Result> {
         return result;
       },
       takeSnapshot: () => this.#begin(inner),
-      // A replica never reads a snapshot beyond the start of a restore, or two at once.
+      // A real replica stops reading its snapshot before it restores another, so the check must not read
+      // later than that either.
       beginRestore: () => {
         this.#finish();
         return inner.beginRestore();
@@ -74,7 +75,10 @@ export class SnapshotCheck<Result> {
     if (this.#open.commands >= MAX_COMMANDS) this.#finish();
   }
 
-  /** Takes both snapshots, and returns the first one's pieces for the replica to store. */
+  /**
+   * Takes both snapshots, and returns the first one's pieces for the replica to store. An earlier check is
+   * finished first, because a real replica never has snapshots of two moments open.
+   */
   #begin(machine: StateMachine<Result>): Pieces {
     this.#finish();
 
@@ -123,7 +127,8 @@ export class SnapshotCheck<Result> {
     for (const piece of pieces) restore.add(new Uint8Array(piece));
     restore.finish();
 
-    // A machine without `stateHash` gives an empty one. Its pieces are sorted, so their order does not count.
+    // For a machine without `stateHash`, the hash is empty. The digests of its snapshot's pieces are used
+    // then, sorted so that their order does not count.
     const hash = machine.stateHash();
     if (hash) return hash;
     return digestsOf(readAll(machine.takeSnapshot())).toSorted().join();

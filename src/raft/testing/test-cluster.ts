@@ -65,6 +65,7 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
   readonly #running = new Map<string, RunningNode<Machine>>();
   /** The reason why each stopped node is down. */
   readonly #downReasons = new Map<string, string>();
+  /** The first error that must fail the test. The next `advance`, `until` or `settle` throws it. */
   #failure: Error | null = null;
 
   private constructor(options: TestClusterOptions<Machine>) {
@@ -153,7 +154,8 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
       onFault: (message, cause) => (this.#failure ??= new Error(`${id}: ${message}`, { cause })),
     });
 
-    // Later fields win, so a test's options may override `joining`, but not the fields after them.
+    // A name that is not among the initial nodes joins the cluster. A test's options may override `joining`,
+    // but not the fields that follow them below.
     const joining = !this.#initialNodes.includes(id);
     const replica = await startOn(this.#platformOf(this.disk(id)), {
       joining,
@@ -288,6 +290,7 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
       randomBytes,
       openFolder: async (options) => {
         const folder = openFolder({ ...options, disk, randomBytes, segmentBytes: SEGMENT_BYTES });
+        // `tend` is the folder's periodic maintenance. Here it only retries preallocating the next log file.
         return { ...folder, tend: () => folder.store.retryReserve(), close: async () => undefined };
       },
       turns: (turn) => turnsOn(clock, turn),
