@@ -340,9 +340,9 @@ const MAX_SESSION_BYTES_PER_PIECE = MAX_PIECE_BYTES - 1_024;
  */
 export function encodeSnapshotHead({ versions, sessions }: SnapshotHead): readonly Uint8Array[] {
   const groups = splitSessions(sessions.entries());
-  return groups.map((sessions, position) => {
+  return groups.map((group, position) => {
     const more = position < groups.length - 1 ? { more: true } : {};
-    return Buffer.from(JSON.stringify({ format: HEAD_FORMAT, versions, sessions, ...more }), 'utf8');
+    return Buffer.from(JSON.stringify({ format: HEAD_FORMAT, versions, sessions: group, ...more }), 'utf8');
   });
 }
 

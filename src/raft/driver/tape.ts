@@ -257,11 +257,11 @@ export class TapeReader {
     if (kind !== 'append-entries') return { kind, ...fields } as unknown as Message;
 
     const entries = Array.from({ length: this.number() }, (_, position) => {
-      const kind = this.#nextValue();
+      const entryKind = this.#nextValue();
       const term = this.number();
-      const payload = kind === 'members' ? this.#readMembers() : NO_BYTES;
+      const payload = entryKind === 'members' ? this.#readMembers() : NO_BYTES;
       const index = (fields['prevLogIndex'] as number) + position + 1;
-      return { term, index, kind, clusterTimeMs: 0, payload, bytes: NO_BYTES };
+      return { term, index, kind: entryKind, clusterTimeMs: 0, payload, bytes: NO_BYTES };
     });
     return { kind, ...fields, entries } as unknown as Message;
   }
