@@ -113,8 +113,9 @@ export class Arrival {
 export type Arrivals = Map<string, { readonly arrival: Arrival; readonly account: number }>;
 
 /**
- * Whether the account may start an upload. If the node is at its limit, this makes room by aborting the
- * oldest upload of the busiest account, provided that account has at least two more uploads than this one.
+ * Whether the account may start an upload. If the node already has `MAX_ARRIVALS` in progress, this makes
+ * room by aborting the oldest upload of the busiest account, provided that account has at least two more
+ * uploads than this one.
  */
 export function admitUpload(
   arrivals: Arrivals,

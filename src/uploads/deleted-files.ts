@@ -42,8 +42,8 @@ export class DeletedFiles {
    * have been used.
    */
   isCompleteSince(sinceMs: number): boolean {
-    // A full list may have dropped deletions from before its oldest entry. Any other list has dropped none
-    // (0).
+    // A full list may have dropped deletions from before its oldest entry. A shorter list has dropped only
+    // those older than a day, so `oldestMs` is 0 for it.
     const [oldestMs = 0] = this.#deletedAtMs.size < MAX_DELETED ? [] : this.#deletedAtMs.values();
     return sinceMs > Math.max(oldestMs, Date.now() - KEEP_UNREFERENCED_MS);
   }

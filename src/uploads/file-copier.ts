@@ -133,6 +133,7 @@ export class FileCopier {
    */
   async fetchUnsent(id: string): Promise<boolean> {
     const { members, self, peers } = this.#options;
+    // This node is the first that lacks the file. An unreachable node does not count, because it may have it.
     let lacking = 1;
     for (const { id: from } of members()) {
       if (from === self || this.#keeper.has(id)) continue;

@@ -18,7 +18,7 @@ const CHECK_SPACE_EVERY_BYTES = 16 * 2 ** 20;
 
 /**
  * What a read does after an error such as EACCES or EIO. Most callers can treat the file as absent, and fetch
- * it again. A caller that concludes that a file is lost must not.
+ * it again. A caller that would report an absent file as lost must choose `throw`.
  */
 export type OnReadError = 'treat-as-absent' | 'throw';
 
@@ -259,6 +259,8 @@ export class IncomingFile {
     await writeQueue
       .run(async () => {
         // Checked within the queue. A node then accepts one file per ID, so only one can reach a majority.
+        // The message's checksum decides, or else that of a file already stored under this ID. With neither,
+        // this file is the first, and is accepted.
         const acceptedChecksum = expectedChecksum ?? (await this.#folder.storedChecksum(this.id)) ?? checksum;
         if (acceptedChecksum !== checksum)
           throw new FileFolderError('taken', 'a different file already has this name');

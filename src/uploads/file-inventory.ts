@@ -31,7 +31,10 @@ export class FileInventory {
   readonly #store: FileStore;
   readonly #folder: FileFolder;
   readonly #findReferenced: (id: string) => ReferencedFile | null;
-  /** Damaged files on this disk, with their modification times. Another time means another file. */
+  /**
+   * The modification times of the damaged files on this disk, by ID. If a file's time differs from the
+   * recorded one, the file has been replaced, and no longer counts as damaged.
+   */
   readonly #damaged = new Map<string, number>();
   /** The last failure that was this node's own fault, and the last that was not. */
   readonly #problems = new Map<'local' | 'remote', { readonly why: string; readonly atMs: number }>();

@@ -49,7 +49,7 @@ interface Retry {
 
 /** A missing file. It is requested in rounds, each of which tries every other node once. */
 interface MissingFile extends Retry {
-  /** How many nodes reported in this round that they lack it. */
+  /** How many nodes reported in this round that they lack the file. */
   absent: number;
 }
 
@@ -196,7 +196,10 @@ export class FileKeeper {
     this.#markMissing(id);
   }
 
-  /** The file's message was deleted, or the file was evicted to free space. */
+  /**
+   * Forgets the file, and removes it from this disk. Its message was deleted, it was evicted to free space,
+   * or it is an upload that can never be sent.
+   */
   removeReferenced(id: string): void {
     this.#referenced.delete(id);
     this.#recent.delete(id);
@@ -232,6 +235,7 @@ export class FileKeeper {
     if (replication === undefined) return;
     replication.copying.delete(to);
     const tries = (replication.failed.get(to)?.tries ?? 0) + 1;
+    // The pause doubles with each failure, from half a second to four seconds.
     replication.failed.set(to, { tries, notBeforeMs: nowMs + COPY_RETRY_MS * 2 ** Math.min(tries, 4) });
   }
 
@@ -284,7 +288,7 @@ export class FileKeeper {
     else this.#lost.delete(id);
     missingFile.absent = 0;
 
-    // The pause doubles with each round.
+    // The pause is half a second after the first round, and doubles with each further one.
     const rounds = missingFile.tries / nodesPerRound;
     missingFile.notBeforeMs = nowMs + Math.min(MAX_ROUND_PAUSE_MS, 250 * 2 ** Math.min(rounds, 10));
 
@@ -381,8 +385,9 @@ export class FileKeeper {
 }
 
 /**
- * Until when a file counts as recent; null if it does not. A node that was cut off learns of files long after
- * they were sent.
+ * Until when a file counts as recent, so that it is not yet overdue on a node that lacks it. That is a minute
+ * from now, if its message was sent within a minute of now. Otherwise it is null, as for a node that was cut
+ * off and learns of the file long after it was sent.
  */
 export function recentUntil(sentMs: number, nowMs: number): number | null {
   return Math.abs(nowMs - sentMs) < RECENT_MS ? nowMs + RECENT_MS : null;

@@ -31,7 +31,8 @@ const PARSERS = new Map([
 function webpHeaderAsFile(firstBytes: Uint8Array): Uint8Array {
   const header = Uint8Array.from(firstBytes.subarray(0, 30));
   const lengths = new DataView(header.buffer);
-  // Set the lengths of the RIFF container and of its first chunk, so that both end at byte 30.
+  // Set the lengths of the RIFF container and of its first chunk, so that both end at byte 30. Each length
+  // counts the bytes after its own four: 30 - 8 for the one at offset 4, and 30 - 20 for the one at 16.
   lengths.setUint32(4, 22, true);
   lengths.setUint32(16, 10, true);
   return header;
@@ -59,7 +60,8 @@ function gifWithFrames(firstBytes: Uint8Array): ReturnType<typeof gif> {
   // The blocks follow the 13-byte header, whose flags are in byte 10.
   for (let at = skipColorTable(byte(10), 13); at < firstBytes.length && byte(at) !== GIF.trailer; at += 1) {
     if (byte(at) === GIF.frame) {
-      // A frame begins with its left, top, width and height, then its flags.
+      // After its marker, a frame has its left, top, width and height (two bytes each), and its flags at byte
+      // 9. Its color table and one byte of code size come before the data, hence 10 + 1.
       size.width = Math.max(size.width, u16(at + 1) + u16(at + 5));
       size.height = Math.max(size.height, u16(at + 3) + u16(at + 7));
       at = skipColorTable(byte(at + 9), at + 11);

@@ -74,8 +74,10 @@ export class FileStore {
   readonly #waiters = new FileWaiters();
   /** The operations in progress, which `close` waits for. */
   readonly #operations = new Set<Promise<unknown>>();
+  /** Whether the node had caught up with the log when `#readLogChanges` last ran. */
   #isCaughtUp = false;
   #ticker: NodeJS.Timeout | null = null;
+  /** This and the other `…AtMs` fields hold when each background check last ran. See the intervals above. */
   #tickedAtMs = 0;
   #sweptAtMs = 0;
   #listedAtMs = 0;
@@ -130,7 +132,9 @@ export class FileStore {
     return this.#track(this.#rescanFolder('throw'));
   }
 
-  /** Whether the disk fails to tell if it has this file. */
+  /**
+   * Whether looking for the file fails with an error such as EIO, so that it is unknown whether it exists.
+   */
   isUnreadable(id: string): Promise<boolean> {
     return this.#options.folder.statFile(id, 'throw').then(
       () => false,
@@ -203,7 +207,11 @@ export class FileStore {
     return this.#deleted.has(id) && this.#findReferenced(id) === null;
   }
 
-  /** Whether the replicated state refuses the upload's ticket. It has the deletions that this node missed. */
+  /**
+   * Whether the replicated state refuses the upload's ticket, because its file was sent or may have been.
+   * Unlike `#deleted`, this also covers files whose deletion this node missed. A ticket without a cluster
+   * time cannot be checked this way.
+   */
   #isSpent({ id, account, clusterMs }: Upload | IncomingUpload): boolean {
     if (clusterMs === undefined) return false;
     return this.#options.referencedFiles()?.isSpent(id, account, clusterMs) === true;
@@ -259,8 +267,9 @@ export class FileStore {
       this.#assertUnused(incoming);
       if (outcome === 'safe') return upload;
 
-      // Remove the file, because it cannot be sent and must not count against the account's limit. An earlier
-      // upload with this ID stays.
+      // Remove the file, because it cannot be sent and must not count against the account's limit.
+      // `removeReferenced` deletes a file whether or not it has a message. An earlier upload with this ID
+      // stays.
       if (!wasHeld) this.#keeper.removeReferenced(id);
       throw new UploadError('not-spread', 'the file could not be copied to a majority of the nodes');
     } catch (error) {
@@ -462,6 +471,10 @@ export class FileStore {
     }
   }
 
+  /**
+   * Verifies the next piece of a file. Each tick calls this until all files are verified, which starts the
+   * pause until the next pass.
+   */
   async #scrub(nowMs: number): Promise<void> {
     if (await this.#scrubber.step()) this.#scrubbedAtMs = nowMs;
   }
@@ -472,8 +485,9 @@ export class FileStore {
     const changes = referenced?.takeChanges();
     if (referenced === null || changes === undefined) return;
 
-    // Files sent before this node caught up never count as recent, because the node may lack them after
-    // losing its disk.
+    // A missing file is not reported as overdue while it is "recent", because it may still be in transit.
+    // Files that were sent before this node caught up never count as recent, because the node may lack them
+    // after losing its disk.
     const wasCaughtUp = this.#isCaughtUp;
     this.#isCaughtUp = this.#options.isCurrent();
 
@@ -554,6 +568,10 @@ export class FileStore {
     }
   }
 
+  /**
+   * Writes a client's bytes to the file, checks the limits after each piece, and slows the client down to the
+   * node's pace. The pause grows with the time for which the disk was busy (`takeBusyMs`).
+   */
   async #writeBody(
     file: IncomingFile,
     arrival: Arrival,

@@ -27,9 +27,10 @@ export interface RemovalRisk {
 /**
  * Finds the files that must be copied before only `voters` remain. Pure.
  *
- * A file needs a majority of them, unless it was sent during the wait. In a busy chat some new file is always
- * on its way to the last voter, so the wait might never end. Such a file was stored on a majority of the
- * current voters, and it is enough that one of those remains.
+ * A file must be on a majority of those voters. The exception is a file that was sent while the removal was
+ * waiting: in a busy chat some new file is always on its way to the last voter, so the wait might never end.
+ * Such a file was stored on a majority of the current voters, and it is enough that one of its copies
+ * remains.
  */
 export function assessRemoval(
   { files, earlier, inventories }: FileSurvey,

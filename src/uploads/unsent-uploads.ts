@@ -1,16 +1,23 @@
 /**
  * Limits on one node for *unsent* uploads, which no chat message refers to yet. They are rare, because the
  * web client posts each file as soon as it is uploaded.
+ *
+ * There are two tiers. The *regular space* is `MAX_TOTAL_BYTES`. An account may start an upload of any size
+ * there while it uses less than `MAX_BYTES_PER_ACCOUNT`, and less than its share of what is free. The
+ * *reserve* is further space, which admits only small uploads of accounts that have used little.
  */
 const MAX_BYTES_PER_ACCOUNT = 250 * 2 ** 20;
 const MAX_TOTAL_BYTES = 2 ** 30;
 /** Each file counts as at least this many bytes, to cover its metadata file and folder entries. */
 const MIN_BYTES_PER_FILE = 8_192;
-/** An account may use this share of the remaining space, so a few accounts cannot take all of it. */
+/** An account may use this share of the free regular space, so a few accounts cannot take all of it. */
 const ACCOUNT_SHARE = 1 / 3;
-/** Further space, for accounts that have used little when the rest is taken. */
+/** The size of the reserve. */
 const RESERVE_BYTES = 2 ** 29;
-/** The first account gets 16 MiB of the reserve, and the hundredth still gets over 600 KiB. */
+/**
+ * In the reserve, an account may use this share of all free space. Once the regular space is full, the first
+ * account gets 16 MiB, and the hundredth still gets over 600 KiB.
+ */
 const RESERVE_SHARE = 1 / 32;
 
 /** The reason for a refusal by these limits. */
@@ -24,11 +31,14 @@ interface CountedUpload {
 
 /** The uploads of one account. */
 interface Uploader {
-  /** The account that they count against. */
+  /**
+   * The account whose limit they count against: the creator for the bot of a user's webhook, and otherwise
+   * the account itself.
+   */
   owner: number;
   bytes: number;
   count: number;
-  /** The keys of those that `takeUnreviewed` has not returned. */
+  /** The keys of the uploads that `takeUnreviewed` has not returned yet. */
   readonly unreviewed: Set<unknown>;
 }
 
@@ -47,7 +57,10 @@ export class UnsentUploads {
   readonly #uploaders = new Map<number, Uploader>();
   readonly #bytesByOwner = new Map<number, number>();
   #totalBytes = 0;
-  /** The total, with each upload as `cappedSize` counts it. */
+  /**
+   * Like `#totalBytes`, but no upload counts as more than `MAX_BYTES_PER_ACCOUNT`. The reserve uses this
+   * total, because an operator can allow files so large that a single one would otherwise take all of it.
+   */
   #cappedBytes = 0;
 
   constructor(ownerOf: (account: number) => number = (account) => account) {
@@ -59,7 +72,11 @@ export class UnsentUploads {
     return this.#uploaders.keys();
   }
 
-  /** The IDs of the account's finished uploads that no earlier call has returned. They stay counted. */
+  /**
+   * The IDs of the account's finished uploads that no earlier call has returned. After an account is deleted,
+   * `FileStore` calls this at every tick to "review" each upload once: it removes those that can no longer be
+   * sent. The others stay counted.
+   */
   takeUnreviewed(account: number): readonly string[] {
     const unreviewed = this.#uploaders.get(account)?.unreviewed;
     const ids = [...(unreviewed ?? [])].filter((key) => typeof key === 'string');
@@ -109,6 +126,9 @@ export class UnsentUploads {
 
     // `hasRoom` ignores the size of the upload, so enough accounts can take all of the regular space. In the
     // reserve the size counts, so each account leaves most of it to the next.
+    //
+    // Compare what the account would use with this upload to what is free without it. An upload in progress
+    // is in the totals already, with `countedBytes`, so that is subtracted from both.
     const countedBytes = this.#uploads.get(key)?.bytes ?? 0;
     const wantedBytes = this.#usedBy(account) - countedBytes + Math.max(bytes, MIN_BYTES_PER_FILE);
     const freeBytes = MAX_TOTAL_BYTES + RESERVE_BYTES - (this.#cappedBytes - cappedSize(countedBytes));
@@ -157,5 +177,5 @@ export class UnsentUploads {
   }
 }
 
-/** The size of an upload for the reserve. Operators can allow files that would take all of it. */
+/** The size with which an upload enters `#cappedBytes`. */
 const cappedSize = (bytes: number): number => Math.min(bytes, MAX_BYTES_PER_ACCOUNT);

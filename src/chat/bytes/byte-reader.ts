@@ -11,8 +11,8 @@ const SLOTS = 4_096;
 
 /**
  * A cache of short ASCII strings, keyed by their bytes. A lookup is cheaper than decoding, and reusing one
- * string object makes map lookups faster. The cache is direct-mapped, so it never grows. The result depends
- * only on the bytes.
+ * string object makes map lookups faster. The hash of the bytes selects one of `SLOTS` slots, and each slot
+ * holds one string, so the cache never grows. The result depends only on the bytes.
  */
 class ShortTextCache {
   readonly #texts: string[] = Array.from({ length: SLOTS }, () => '');
@@ -103,7 +103,10 @@ export class ByteReader {
     return value;
   }
 
-  /** Reads an unsigned varint of up to 2^53 - 1. */
+  /**
+   * Reads a varint of up to 2^53 - 1. It has seven bits in each byte, the lowest first. The high bit (0x80)
+   * says that another byte follows.
+   */
   whole(): number {
     const first = this.byte();
     if (first < 0x80) return first;
@@ -221,7 +224,7 @@ export class ByteReader {
 
 /**
  * Whether these bytes are valid UTF-8, by the same rules as a strict decoder. ASCII is skipped four bytes at
- * a time.
+ * a time: the mask 0x80808080 shows that none of the four has its high bit set.
  */
 export function isUtf8(view: DataView, start: number, end: number): boolean {
   let at = start;

@@ -32,7 +32,10 @@ export class ByteWriter {
   #dataView = new DataView(this.#buffer.buffer);
   /** The cached views, indexed by length. */
   #views = emptyViewCache();
-  /** Where the command that is being written begins. */
+  /**
+   * The bytes that are being written run from the offset `#start` to the offset `#length` of the slab. The
+   * bytes before them were handed out by `take`.
+   */
   #start = 0;
   #length = 0;
 
@@ -84,9 +87,11 @@ export class ByteWriter {
   text(value: string): void {
     if (value.length <= SHORT_TEXT_LENGTH && this.#tryWriteShortAscii(value)) return;
 
+    // One UTF-16 unit takes at most three bytes in UTF-8.
     this.#reserve(LENGTH_BYTES + 3 * value.length);
 
-    // Leaves space for the length prefix of an ASCII text, and moves the bytes if the real prefix is longer.
+    // The length in bytes comes first, but is known only after encoding. So leave space for the prefix that
+    // an ASCII text would have, and move the bytes if the real prefix is longer.
     const at = this.#length + varintBytes(value.length);
     const written = this.#buffer.write(value, at);
     const textStart = this.#length + varintBytes(written);
@@ -189,7 +194,8 @@ const BITS_28 = 2 ** 28;
 export function putVarint(bytes: Uint8Array, at: number, value: number): number {
   if (value < BITS_28) return putSmallVarint(bytes, at, value);
 
-  // Four bytes at a time, so that nearly all of it is done in small integers.
+  // Bit operations are limited to 32 bits, so split the number. Its lower 28 bits fill exactly four bytes,
+  // and the rest is a small varint.
   const high = Math.floor(value / BITS_28);
   let low = value - high * BITS_28;
   for (let byte = 0; byte < 4; byte += 1) {
@@ -243,7 +249,10 @@ export const plainText = (text: string | TextInPlace): string =>
 export const asBytes = ({ view, start, end }: BytesInPlace): Uint8Array =>
   new Uint8Array(view.buffer, view.byteOffset + start, end - start);
 
-/** Copies the bytes to this offset in a loop. Meant for at most `SHORT_BYTES`. */
+/**
+ * Copies the bytes to this offset in a loop, four at a time and then the last ones singly. Meant for at most
+ * `SHORT_BYTES`.
+ */
 export function putInPlace(to: DataView, at: number, { view, start, end }: BytesInPlace): void {
   const length = end - start;
   const wordBytes = length & ~3;

@@ -56,7 +56,8 @@ function* writeItems(state: FrozenState, writer: ByteWriter): Generator<void> {
   for (const table of state.tables) yield* table.writeItems(writer);
   yield* writeMessages(state.messages, writer);
 
-  // An undelivered message is in one of these three places. They follow the messages that they refer to.
+  // An undelivered message is in a mailbox, held by a client's stored result, or in flight to a node's
+  // connection. These items refer to messages by ID, so they come after the messages.
   yield* writeMailboxes(state, writer);
   yield* writeClients(state, writer);
   yield* writeNodes(state, writer);
@@ -239,7 +240,8 @@ class PieceFiller {
 
   /** Appends an item. Yields each full piece, which is valid until the next is requested. */
   *add(item: Uint8Array): Generator<Uint8Array> {
-    // The item's length comes first, as a varint.
+    // The item's length comes first, as a varint: seven bits a byte, with the high bit set in all but the
+    // last. Any byte can fill the piece, and `#putByte` then returns true.
     let length = item.length;
     while (length >= 0x80) {
       if (this.#putByte((length & 0x7f) | 0x80)) yield this.#piece;

@@ -104,8 +104,9 @@ export class ClientBuilder {
   readonly #messages: MessageBuilder;
   #client: Client | null = null;
   /**
-   * The account that the last client is logged in as. The login is applied once it is clear whether that
-   * client is a device.
+   * The account that the last client is logged in as, until that login is applied. If a `device` item
+   * follows, the client becomes one of the account's devices. Otherwise `finishClient` makes it the account's
+   * "session", which is its one login that is not a device.
    */
   #pendingLogin: Account | null = null;
   /** The messages of the result that was read last, until all of its items have been read. */
@@ -175,7 +176,8 @@ export class ClientBuilder {
     client.results.set(number, stored);
     this.#state.hash.add(resultFact(client.key, number, stored));
 
-    // The account 0 means that the result holds no messages.
+    // `account` owns the mailbox whose messages the result holds, or is 0 if it holds none. Their IDs follow
+    // in `held` items.
     if (account !== 0)
       this.#pendingHeld = { client, number, owner: this.#messages.writableAccount(account), messages: [] };
   }
@@ -192,7 +194,10 @@ export class ClientBuilder {
     } while (reader.leftBytes > 0);
   }
 
-  /** Finishes the client, or the result, that was read last. */
+  /**
+   * Applies `#pendingHeld` and `#pendingLogin`. Call it when an item shows that nothing more can follow for
+   * them.
+   */
   finishClient(): void {
     this.#finishResult();
     if (this.#pendingLogin === null || this.#client === null) return;
@@ -225,6 +230,7 @@ export class ClientBuilder {
 export class ConnectionBuilder {
   readonly #state: ChatState;
   readonly #messages: MessageBuilder;
+  /** The node and the connection that were read last, and the ordinal of that connection's last message. */
   #node: NodeId | null = null;
   #connection: Connection | null = null;
   #lastOrdinal = 0;
@@ -241,6 +247,7 @@ export class ConnectionBuilder {
   }
 
   connection(reader: ByteReader): void {
+    // The item has only the connection's number. Its node is the one that was read last.
     const connection: Connection = Connection.read(reader);
     const ref = this.#newRef(connection.ref.number);
     connection.ref = ref;
@@ -280,6 +287,7 @@ export class ConnectionBuilder {
     }
 
     this.#lastOrdinal = ordinal;
+
     this.#messages.addReference(entry.message);
     connection.inFlight.add(entry);
     owner.outstanding += 1;

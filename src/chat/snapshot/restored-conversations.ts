@@ -58,6 +58,8 @@ export class ConversationBuilder {
     const { conversations, messages } = this.#state;
     if (conversations.firstLine !== NO_MESSAGE) throw new SnapshotError('its conversations begin twice');
     Object.assign(conversations, ConversationScalars.read(reader));
+    // `firstLine` is at most the next ID to be assigned. `trimmedTo`, up to which old history is removed, is
+    // at most the last ID.
     const { firstLine, trimmedTo } = conversations;
     if (firstLine < 1 || firstLine > messages.length + 1 || trimmedTo > messages.length)
       throw new SnapshotError('its conversations begin at a message that cannot be');
@@ -166,7 +168,7 @@ export class ConversationBuilder {
     yield* this.#deriveMetadata();
     conversations.ended = conversations.ended.toSorted((a, b) => a - b);
 
-    // Find out who is online.
+    // Find out who is online. `flush` checks the connections of the accounts that were marked as dirty.
     for (const { index, session, devices } of state.accounts.values()) {
       const isLoggedIn = session !== null || devices.length > 0;
       if (isLoggedIn) state.presence.markDirty(index);
@@ -218,8 +220,8 @@ function isReadable(state: ChatState, it: Readonly<Conversation>): boolean {
 }
 
 /**
- * Units of work, where skipping one ID costs 1. A line costs more, because it may have to be read from the
- * disk.
+ * `countUnread` yields after `WORK_PER_YIELD` units of work. Skipping an ID costs 1, and a waiting line costs
+ * `WORK_PER_LINE`, because it may have to be read from the disk.
  */
 const WORK_PER_LINE = 100;
 const WORK_PER_YIELD = 20_000;
@@ -234,7 +236,10 @@ export class MessageBuilder {
   /** How many messages belong to no conversation, and how many references to such messages were read. */
   #stored = 0;
   #referenced = 0;
-  /** Order-independent checksums over the IDs of the stored messages, and over the referenced IDs. */
+  /**
+   * Checksums over the IDs of those messages, and over the referenced IDs. Each is a 32-bit sum of the
+   * scrambled IDs (`avalanche`), so the order in which they are read does not matter.
+   */
   #storedChecksum = 0;
   #referencedChecksum = 0;
   /** The lowest and highest ID of the conversation lines that are still undelivered. */
@@ -283,8 +288,9 @@ export class MessageBuilder {
   }
 
   /**
-   * Moves the undelivered lines from the history's count to the unread count. Iterates by ID, because mailbox
-   * order would read each page of the history file many times.
+   * Moves the undelivered lines from the history's count to their senders' counts of unread messages.
+   * `records` counted every line as history, because the references come later in a snapshot. Iterates by ID,
+   * because mailbox order would read each page of the history file many times.
    */
   *countUnread(): Pausing<void> {
     const { messages, conversations } = this.#state;

@@ -113,6 +113,8 @@ export class ItemSplitter {
     while (at < piece.length) {
       const end = this.#readItemEnd(piece, at, piece.length);
       if (end === null || end > piece.length) {
+        // The piece ends within this item. If even its length prefix is cut off, ask for one more byte at a
+        // time. Otherwise wait for the whole item.
         this.#append(piece.subarray(at));
         this.#neededBytes = end === null ? this.#bufferedBytes + 1 : end - at;
         return;
@@ -169,6 +171,7 @@ export class ItemSplitter {
     for (let i = 0; i < 4; i++) {
       const byte = at + i < end ? bytes[at + i] : undefined;
       if (byte === undefined) return null;
+      // Each byte has seven bits of the length, the lowest first. Its high bit says that another follows.
       length |= (byte & 0x7f) << (7 * i);
       if (byte >= 0x80) continue;
       if (length === 0 || length > MAX_ITEM_BYTES) break;

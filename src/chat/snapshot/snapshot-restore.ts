@@ -295,12 +295,14 @@ class StateBuilder {
 }
 
 /**
- * Reads the `PeopleScalars` item. Its `countedFrom` is a message ID, and is 0 in the state until the item is
- * read.
+ * Reads the cluster-wide values about users. One of them is `countedFrom`, the ID of the first message that
+ * counts against its sender's quota of unread messages. It is 0 in the state until this item is read.
  */
 function readPeople({ people, messages, conversations }: ChatState, reader: ByteReader): void {
   if (people.countedFrom !== NO_MESSAGE) throw new SnapshotError('its people begin twice');
   Object.assign(people, PeopleScalars.read(reader));
+  // `countedFrom` is at most the next ID to be assigned. The rules gained conversations before they gained
+  // this item, so the first message of conversations (`firstLine`) must have been read already.
   const { countedFrom } = people;
   if (countedFrom < 1 || countedFrom > messages.length + 1 || conversations.firstLine === NO_MESSAGE)
     throw new SnapshotError('its people begin at a message that cannot be');
@@ -311,6 +313,7 @@ function readPeople({ people, messages, conversations }: ChatState, reader: Byte
  * but their owner need no entry, because `isConsistent` checks the owner that their table declares.
  */
 const RECORD_CHECKS: Readonly<Record<number, (state: ChatState, record: never) => boolean>> = {
+  // A departure is an account that is deleted, but has not left all its rooms yet.
   [Departure.item]: ({ accounts }, { account }: Departure) => accounts.get(account) === undefined,
   [Invitation.item]: ({ people }, { number }: Invitation) => number <= people.invitationsEver,
   [AuditEntry.item]: ({ people }, { number }: AuditEntry) =>
@@ -319,11 +322,13 @@ const RECORD_CHECKS: Readonly<Record<number, (state: ChatState, record: never) =
   [Level.item]: ({ accounts, people, conversations }, { account, conversation }: Level) =>
     (accounts.get(account) !== undefined || people.departures.has(account)) &&
     conversations.of(account).includes(conversation),
+  // A webhook's bot is a member of its room, and no other webhook has the same secret code.
   [Hook.item]: ({ conversations, hooksByKey }, { account, room, key }: Hook) => {
     const conversation = conversations.table.get(room);
     const isInRoom = conversation?.kind === 'room' && memberOf(conversation, account) !== null;
     return isInRoom && hooksByKey.count(key) === 1;
   },
+  // A further room of a webhook needs that webhook, differs from its first room, and has its bot as a member.
   [HookRoom.item]: ({ conversations, hooks }, { account, room }: HookRoom) => {
     const conversation = conversations.table.get(room);
     const isFurtherRoom = (hooks.get(account)?.room ?? room) !== room;

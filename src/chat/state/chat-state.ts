@@ -101,12 +101,14 @@ export class ChatState {
   readonly nameList = new ChunkedList<string>();
   readonly messages: MessageStore;
   readonly clients = new RecordTable<ClientKey, Client>(Client.copy);
-  /** The clients that are not bound to an account, as they are by logging in. In no particular order. */
+  /**
+   * The clients that are bound to no account, in no particular order. A login binds a client to its account.
+   */
   readonly unboundClients = new Set<ClientKey>();
   readonly nodes = new Map<NodeId, NodeRecord>();
   /**
    * The nodes with connections that were marked as dirty since `ChatMachine.takeConcerned` was last called. A
-   * hint, not part of the state.
+   * "hint" like this only tells a node where to look for new output. It is not part of the state.
    */
   readonly dirtyNodes = new Set<NodeId>();
   /**
@@ -118,8 +120,11 @@ export class ChatState {
   clientUses = 0;
   readonly conversations = new ConversationTables();
   /**
-   * The tables whose hashing and snapshot encoding follow from their record declarations. Those with
-   * `ownedByAccount` or `indexedByOwner` lose an account's records when it is deleted.
+   * The registry of the tables whose hashing and snapshot encoding follow from their record declarations.
+   * `tables.of(Type, keyOf)` creates such a table, and `indexedBy` adds a lookup by another field.
+   *
+   * With `ownedByAccount` or `indexedByOwner`, each record is "owned" by an account, and is deleted together
+   * with that account.
    */
   readonly tables = new StoredTables(this.hash);
   readonly people = new PeopleTables(this.tables);
@@ -131,8 +136,9 @@ export class ChatState {
   readonly files = new FileIndex();
   readonly pins = this.tables.of(Pins, (it) => it.conversation);
   /**
-   * Notification levels and stars, per conversation and account. They go when the account leaves the
-   * conversation, which can be later than its deletion, so it does not own them.
+   * Notification levels and stars, per conversation and account. A record is removed when its account leaves
+   * the conversation. A deleted account may need several more commands to leave all its rooms, so these
+   * records are not declared as owned.
    */
   readonly levels = this.tables.of(Level, (it) => levelKey(it.conversation, it.account));
   /** Webhooks, by their bot accounts. The next two index them by first room and by their code's digest. */
@@ -253,8 +259,9 @@ export class ChatState {
   }
 
   /**
-   * The part of `bytes` that does not count against `limits.stateBytes`: the texts of history, which nodes
-   * keep on disk. The index of history and the messages' metadata always count.
+   * The part of `bytes` that does not count against `limits.stateBytes`: the stored messages of history
+   * (`history.lineBytes`), which nodes keep on disk. It is capped at `MAX_EXEMPT_FACTOR` times the limit. The
+   * index of history and the messages' metadata always count.
    */
   get exemptBytes(): number {
     if (this.rules < VERSION_WITH.historyOnDisk) return 0;
@@ -318,6 +325,8 @@ function withScalars(sum: StateHash, it: Scalars): string {
   hash.add(countersFact(it.accountsEver, it.messagesEver, it.clientUses));
 
   // A feature's values enter the hash only once the rules have it, so that older states keep their hashes.
+  // `firstLine` is the first message that belongs to a conversation, and `countedFrom` the first that counts
+  // against its sender's quota. Each is `NO_MESSAGE` until the rules gain that feature.
   const { conversations } = it;
   if (conversations.firstLine !== NO_MESSAGE) {
     hash.add(conversationLimitsFact(conversations.limits));
@@ -371,6 +380,9 @@ export function recomputeBytes(state: FrozenState): number {
   const bytes = sumOfFacts(state).bytes + messages.chunkBytes + state.nameList.chunkBytes;
   if (rules < VERSION_WITH.historyOnDisk || conversations.firstLine === NO_MESSAGE) return bytes;
 
+  // Recompute `exemptBytes`, for which the live state has the running total `history.lineBytes`. History is
+  // every message that belongs to a conversation (from the ID `firstLine` on), except the direct messages
+  // that still wait for their recipient.
   let historyBytes = 0;
   for (const { id, start, end } of messages.records())
     if (id >= conversations.firstLine && !messages.isWaiting(id))

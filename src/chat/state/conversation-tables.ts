@@ -54,8 +54,8 @@ export const conversationLimitsFact = factOf(
 );
 
 /**
- * Bounds for `pairKey`. Two account indexes below `SMALL_INT_LIMIT` fit into a small integer, which is the
- * fastest map key. Below `DOUBLE_LIMIT`, they fit into a double.
+ * Bounds for `pairKey`, which packs two account indexes into one number. Two indexes below `SMALL_INT_LIMIT`
+ * fit into a small integer, which is the fastest map key. Below `DOUBLE_LIMIT`, they fit into a double.
  */
 const SMALL_INT_LIMIT = 2 ** 15;
 const DOUBLE_LIMIT = 2 ** 26;
@@ -66,11 +66,18 @@ const LONG_LIST = 1_024;
 const SCANS_PER_INDEX = 512;
 /** The entry in `#owners` for a direct conversation, which has no owner. */
 const PAIR = -1;
-/** Limits the work for one name, because imports and older versions allow any number of look-alikes. */
+/**
+ * The most rooms that are indexed as looking alike. It limits the work for one name, because imports and
+ * older versions allow any number of look-alikes.
+ */
 const MAX_LOOK_ALIKES = 32;
 const NONE: readonly never[] = [];
 
-/** A flooder's history is removed up to the message `trimmedTo`, as all history is up to the chat's own. */
+/**
+ * A "flooder" is an account that wrote more than a quarter of all history. When space runs out, its oldest
+ * lines are removed before anyone else's. The mark records the progress: that account's lines are removed up
+ * to the message `trimmedTo`.
+ */
 export type FloodMark = ValueOf<typeof floodMark>;
 const floodMark = group('floodMark', { account, trimmedTo: whole });
 
@@ -139,7 +146,10 @@ export class ConversationTables implements ConversationScalars {
   readonly #formerRooms = new Map<string, ConversationIndex>();
   /** Rooms by `#` and their display name. No other room can take that as a name. */
   readonly #displayedRooms = new Map<string, ConversationIndex>();
-  /** Rooms by the `lookKeys` of their names. For checks before submission; no decision depends on it. */
+  /**
+   * Rooms by the `lookKeys` of their names, which are equal for names that look alike, such as `#general` and
+   * `#generaI`. Nodes check it before they submit a command; no decision depends on it.
+   */
   readonly #roomsByLook = new Map<string, readonly ConversationIndex[]>();
   /** Imported conversations by their origin, which is their identity in the export. */
   readonly #byOrigin = new Map<string, ConversationIndex>();
@@ -151,25 +161,30 @@ export class ConversationTables implements ConversationScalars {
   /** The rooms that each account is a member of, and the number of its group conversations. */
   readonly #joinedRooms = new Map<AccountIndex, ConversationIndex[]>();
   readonly #joinedGroups = new Map<AccountIndex, number>();
-  /** The lists that `of` returns. */
+  /** Each account's direct conversations, and the rooms in which it is a member, invited or banned. */
   readonly #conversationsByAccount = new Map<AccountIndex, ConversationIndex[]>();
   /**
-   * Each conversation's position in an account's list. Built for a long list after many removals, since
-   * leaving all would otherwise take quadratic time.
+   * For a few accounts, each conversation's position in the account's list in `#conversationsByAccount`. It
+   * makes removals from a long list fast, since leaving all conversations would otherwise take quadratic
+   * time.
    */
   readonly #positions = new Map<AccountIndex, Map<ConversationIndex, number>>();
+  /**
+   * How many removals have had to scan a long list, of any account. It decides when to build `#positions`.
+   */
   #longScans = 0;
   /**
-   * Each conversation's owner. A scan of this array is a hundred times as fast as a lookup of each record.
+   * Each conversation's owner, or `PAIR`, by the conversation's index. A scan of this array is a hundred
+   * times as fast as a lookup of each record.
    */
   #owners = new Float64Array(INITIAL_CAPACITY);
   /** Conversations that nobody can read any more, ascending. Their lines are removed step by step. */
   ended: readonly ConversationIndex[] = [];
 
   /**
-   * Per conversation and sender, the ID up to which all of the sender's messages were received. A cache for
-   * views; no decision depends on it. The key is the conversation's index, or `~index` for its second
-   * account.
+   * Per direct conversation and sender, the ID up to which all of the sender's messages were received. A
+   * cache for views; no decision depends on it. The key is the conversation's index for its first account,
+   * and `~index` (a negative number) for its second.
    */
   readonly receipts = new Map<number, MessageIdOrNone>();
 
@@ -184,7 +199,10 @@ export class ConversationTables implements ConversationScalars {
     return conversationIndex(this.createdCount + 1);
   }
 
-  /** The message up to which this sender's history is removed. Pinned and waiting lines go later. */
+  /**
+   * The message up to which this sender's history is removed, by the chat's retention or as a flooder's.
+   * Earlier lines stay only while they are pinned, or wait for their recipient.
+   */
   trimmedToOf(sender: AccountIndex): number {
     return Math.max(
       this.trimmedTo,
@@ -450,8 +468,8 @@ function addTo<Key>(counts: Map<Key, number>, key: Key, delta: number): void {
 }
 
 /**
- * The map key of two accounts in any order. The smallest form is negated so that it cannot collide with the
- * next.
+ * The map key of two accounts in any order. It has three forms, by the size of the higher index: a small
+ * integer, a double, or a string. Small integers are negated, so that none equals the double of another pair.
  */
 function pairKey(a: AccountIndex, b: AccountIndex): number | string {
   const [low, high] = a < b ? [a, b] : [b, a];
@@ -559,6 +577,9 @@ export function setClock(
   if (conversations.clocks.size > 0) conversations.offsetMs = wallClockOffset(conversations.clocks);
 }
 
+/**
+ * Adds a stored line to the history's counts of messages and bytes, which retention compares with its limits.
+ */
 export function countAsHistory(
   { conversations: { history }, messages }: ChatState,
   conversation: ConversationIndex,

@@ -122,7 +122,10 @@ export const membershipField = oneOf('membership', {
   },
   invited: {
     by: added(account),
-    /** The inviter's `liftedBans` at the time, unless that was 0. */
+    /**
+     * How many bans of the inviter had been lifted when they invited; unset for none. A different count later
+     * shows that they were banned in between, which voids the invitation.
+     */
     inviterLiftedBans: added(whole),
     /** Set if the invitee was `barred` before. */
     wasBarred: added(flag),
@@ -135,7 +138,10 @@ export const membershipField = oneOf('membership', {
 /** An account's status in a room: member, invited, barred or banned. Immutable. */
 export type RoomMembership = ValueOf<typeof membershipField>;
 
-/** The accounts of a group conversation. The field is only written if it is not null. */
+/**
+ * The accounts of a group conversation. The cast is safe, because null is the field's default, and a default
+ * is never written.
+ */
 const groupAccountsField = list(account) as Field<readonly AccountIndex[] | null>;
 
 /** A room or a group conversation. It ends when its last member leaves. */
@@ -162,7 +168,10 @@ export const Room = record(
       (): Map<AccountIndex, RoomMembership> => new CountedMap(),
       (it) => new CountedMap(it),
     ),
-    /** From this message on, new members may read lines from before they joined; 0: only `shows` applies. */
+    /**
+     * While `shows` is `all`, the first message that members may read from before they joined; 0: they may
+     * read everything.
+     */
     opensFrom: addedWithDefault(0, messageOrNone),
     /** The previous name, which still finds the room. */
     formerName: addedWithDefault('', text),
@@ -335,8 +344,9 @@ export function marksIn(
 }
 
 /**
- * The first message that a member may read: the lower of the member's own bound and, if the room shows its
- * history, the room's `opensFrom`. 0 means everything.
+ * The first message that a member may read; 0 means everything. The member's own bound is their join
+ * (`since`), or the earlier `readsFrom` if that is set. A room that shows all its history lowers the bound to
+ * its `opensFrom`.
  */
 export function firstReadable(
   { shows, opensFrom }: Readonly<Room>,
@@ -350,7 +360,8 @@ export function firstReadable(
 export const LEVELS = ['all', 'mentions', 'none'] as const;
 
 /**
- * An account's notification level and star for a conversation. Only stored if they differ from the default.
+ * An account's notification level and star for a conversation. The record is stored only if one of them
+ * differs from its default.
  */
 export type Level = ValueOf<typeof Level>;
 export const Level = record(
@@ -463,7 +474,7 @@ export function lastBlock(blocks: readonly Block[], blocked: AccountIndex, id = 
   return low > 0 && sorted[low - 1]?.blocked === blocked ? sorted[low - 1] : undefined;
 }
 
-/** Whether `account` currently blocks `other`. */
+/** Whether `account` currently blocks `other`, so that its last block against `other` has no end yet. */
 export const isBlocked = (state: ChatState, account: AccountIndex, other: AccountIndex): boolean =>
   // Blocks are rare.
   state.conversations.blocks.size > 0 && lastBlock(blocksOf(state, account), other)?.upTo === null;

@@ -11,7 +11,10 @@ const INITIAL_CAPACITY = 4_096;
  */
 export class HistoryUsage {
   readonly linesBySender = new SenderUsage();
-  /** Excludes metadata, or reactions could make a message's author a flooder. */
+  /**
+   * Excludes the messages' metadata. Otherwise other users' reactions could make an author count as a
+   * flooder, whose lines are removed first.
+   */
   readonly bytesBySender = new SenderUsage();
   #messages = 0;
   #bytes = 0;

@@ -72,7 +72,10 @@ export const providerOf = (state: WithSettings): Provider | null =>
 /** The name of the setting that is `on` if accounts with a single sign-on identity may use no password. */
 export const SSO_REQUIRED = 'login.required';
 
-/** False while single sign-on is off, because nobody with an identity could log in otherwise. */
+/**
+ * Whether accounts with a single sign-on identity must log in that way. It is false while single sign-on is
+ * off, because those accounts could then not log in at all.
+ */
 export const isSsoRequired = (state: WithSettings): boolean =>
   state.settings.get(SSO_REQUIRED)?.value === 'on' && isOn(state, 'login');
 
@@ -123,8 +126,9 @@ const ADDRESS = /^[\w.!#$%&'*+/=?^`{}~-]{1,64}@[A-Za-z0-9-]{1,63}(?:\.[A-Za-z0-9
 export const isMailAddress = (text: string): boolean => text.length <= 254 && ADDRESS.test(text);
 
 /**
- * Converts an international domain to Punycode, the form that is stored and that every mail server accepts.
- * The URL parser does the conversion. Any other text is returned unchanged.
+ * Converts the international domain of an address to Punycode, the form that is stored and that every mail
+ * server accepts. For example, `ann@bücher.de` becomes `ann@xn--bcher-kva.de`. The URL parser does the
+ * conversion. Any other text is returned unchanged.
  */
 export function asciiAddress(text: string): string {
   const [, user, domain = ''] = /^([^@]{1,64})@([\p{L}\p{M}\p{N}.-]{1,253})$/u.exec(text) ?? [];
@@ -134,7 +138,10 @@ export function asciiAddress(text: string): string {
     : `${user}@${new URL(url).hostname}`;
 }
 
-/** Removes the display name from `"Lee, Ann" <ann@example.com>`. It may have separators, or an `@`. */
+/**
+ * Removes the quoted display name from `"Lee, Ann" <ann@example.com>`. Such a name may contain commas or an
+ * `@`, which would confuse the search for addresses.
+ */
 export const withoutQuotedNames = (text: string): string => text.replaceAll(/"[^"]{0,200}" ?</g, ' <');
 
 /**

@@ -94,13 +94,20 @@ export const Pins = record(
 /** The maximum number of pinned messages per conversation. */
 export const MAX_PINS = 20;
 
-/** A message's reactions without deleted accounts. `deleted` is the number of those when it was computed. */
+/**
+ * A message's reactions, without those of deleted accounts. `deleted` is how many accounts the chat had
+ * deleted when this was computed. The entry is stale once that number has grown.
+ */
 interface CachedReactions {
   readonly deleted: number;
   readonly reactions: readonly Reaction[];
 }
 
-/** An entry also keeps its key in memory, which is the stored reactions before a later change. */
+/**
+ * Creates a cache of 4 MiB, whose keys are the messages' stored lists of reactions. An entry keeps its key in
+ * memory even after the message has got a new list, so the estimate of its size covers both: 400 bytes, plus
+ * 500 for each emoji and 24 for each account.
+ */
 export const newReactionCache = (): BoundedCache<readonly Reaction[], CachedReactions> =>
   new BoundedCache('reactions', 4 * 2 ** 20, (_, stored) =>
     stored.reduce((bytes, { by }) => bytes + 500 + 24 * by.length, 400),
@@ -149,7 +156,8 @@ const isEmpty = ({ edit, reactions, file }: MessageMetadata): boolean =>
   edit === NO_MESSAGE && reactions.length === 0 && file === null;
 
 /**
- * Rebuilds what is derived from restored metadata while the messages are loaded. Afterwards, each message
+ * Rebuilds the index of files and the history's byte counts from the metadata in a snapshot. That needs each
+ * message's conversation and sender, so it is done while the messages are loaded. Afterwards, each message
  * would have to be read back from the disk.
  */
 export class RestoredMetadata {
@@ -248,8 +256,9 @@ export const hasTooManyFiles = (state: ChatState): boolean =>
   state.files.bytes > 0 && state.files.bytes > fileLimits(state).inAll;
 
 /**
- * Removes the oldest files until both the total and the quota of `sender`, who has just sent one, are within
- * their limits. Their messages stay. A sender that exceeds its quota only displaces its own files.
+ * Removes the oldest files until all files together, and those of `sender`, are within their limits. Their
+ * messages stay. A sender that exceeds its quota only displaces its own files.
+ * @param sender the account that has just sent a file; null to enforce only the limit for all files.
  */
 export function evictFiles(state: ChatState, { sender }: { sender: AccountIndex | null }): void {
   const { files, messageMetadata } = state;

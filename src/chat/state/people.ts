@@ -118,7 +118,10 @@ export const Person = record(
     isAdministrator: addedWithDefault(false, flag),
     /** Whether an administrator set `ban`, and not an operator. Only then may an administrator lift it. */
     isBanByAdministrator: addedWithDefault(false, flag),
-    /** How often a ban was lifted. It dates the user's invitations to rooms (`membershipIn`). */
+    /**
+     * How often a ban of this user was lifted. Their invitations to rooms store this count, so that one from
+     * before a ban stays void after the ban is lifted (`membershipIn`).
+     */
     liftedBans: addedWithDefault(0, whole),
   },
 );
@@ -375,6 +378,10 @@ class UnreadBySender {
   }
 }
 
+/**
+ * The position in `#inConversation`. Conversation n has the counter 2n for the messages of the account with
+ * the lower index, and 2n + 1 for those of the other.
+ */
 const counterIndex = (
   sender: AccountIndex,
   recipient: AccountIndex,
@@ -400,7 +407,7 @@ export function nameKey(name: string): string {
  */
 export const mailKey = (address: string): string => nameKey(address);
 
-/** The account with this ID, without regard to case. */
+/** The account with this ID, ignoring case. An ID is the name followed by `123`, such as `ann123`. */
 export function accountWithId(state: ChatState, id: string): Readonly<Account> | undefined {
   const key = nameKey(id);
   const name = nameOfId(key);

@@ -20,7 +20,7 @@ import type { ChatState } from './chat-state.ts';
 import type { Account, Client, Connection } from './records.ts';
 import { memberOf } from './conversation.ts';
 
-/** The connection's client, unless the client has moved or was forgotten. */
+/** The connection's client, unless that client has moved to another connection, or was evicted. */
 export function currentClient(
   state: ChatState,
   connection: Readonly<Connection> | undefined,
@@ -100,7 +100,8 @@ export function unreceivedBy(state: ChatState, index: AccountIndex): readonly Me
   const account = state.accounts.get(index);
   if (account === undefined) return [];
   const inMailbox = account.mailbox.after(0, Infinity);
-  // Messages are rarely outside the mailbox here. It happens while another connection is reading it.
+  // `outstanding` counts the messages that are in flight or held. Finding them scans all connections and
+  // clients, but there rarely are any: only while another connection is reading the mailbox.
   return account.outstanding === 0
     ? inMailbox
     : [...inMailbox, ...outstandingOf(state, index)].sort((a, b) => a - b);
@@ -282,7 +283,9 @@ const emptyChangeSet = (): MutableChangeSet => ({
 });
 
 /**
- * Collects changes for each node that has called `take` before. That is nearly always just the local node.
+ * Collects the changes that nodes must push. Each method but `take` records one change in the `ChangeSet`
+ * field that it is named after. There is one set for each node that has called `take` before, which is nearly
+ * always just the local node.
  */
 export class PendingChanges {
   readonly #pending = new Map<NodeId, MutableChangeSet>();

@@ -113,6 +113,11 @@ const hashSession = (digest: FactDigest, it: Session | null): void => {
 /** Shared by all accounts without clients, which are most. */
 const NO_CLIENTS: readonly ClientKey[] = [];
 
+/**
+ * An account. `initially` gives a field its value in a new record. A `derived` field is neither written nor
+ * hashed with the record, and its two functions create and copy its value. A `notInItem` field is only hashed
+ * with the record, and a `notInHash` field only written with it.
+ */
 export type Account = MutableRecord<typeof Account, 'index' | 'name' | 'mailbox'>;
 export const Account = record(
   'account',
@@ -191,18 +196,19 @@ export const Connection = record(
 );
 
 /**
- * The stored result of a numbered request, so that a retry gets the same reply. A `collected` result is
- * stored without its messages, which are in `held`.
+ * The stored result of a numbered request, so that a retry gets the same reply. The result of reading a
+ * mailbox (`collected`) is stored without its messages, which are in the client's `held`.
  */
 export interface StoredResult {
+  /** Identifies the request's content, to detect that its number is reused for another command. */
   readonly fingerprint: string;
   readonly result: ChatResult;
 }
 
 const held = group('held', { account, messages: list(message) });
 /**
- * The mailbox messages that a numbered request returned. They count as delivered once the client's `floor`
- * passes that number, which proves that the reply arrived.
+ * The mailbox messages that a numbered request returned. They count as delivered once the client has
+ * confirmed that the reply arrived, by raising its `floor` above that number.
  */
 export type HeldMessages = ValueOf<typeof held>;
 
@@ -213,8 +219,9 @@ export type HeldMessages = ValueOf<typeof held>;
 export const EXPIRED_FLOOR = Number.MAX_SAFE_INTEGER;
 
 /**
- * The codec of the account that a client is logged in as. That can only be its `boundTo`, so a snapshot
- * stores just a flag, and `read` returns account 0 as a placeholder that the restore replaces.
+ * The codec of the account that a client is logged in as. That can only be the account in the client's field
+ * `boundTo`, so a snapshot stores just a flag. `read` returns account 0 as a placeholder, which the restore
+ * replaces.
  */
 const login: Field<AccountIndex | null> = {
   ...orNone(account),
@@ -338,8 +345,9 @@ export const messageFact = (id: MessageId, bytes: Uint8Array): FactDigest =>
   scratch.begin(MESSAGE.fact, MESSAGE.bytes).whole(id).raw(bytes);
 
 /**
- * Computes `messageFact` while the message is being written. Its first `head` bytes are already in `to`, at
- * offset `start`. `rest` is hashed and copied after them.
+ * Computes `messageFact` while the message is being written to the buffer `to`, so that one pass both hashes
+ * and copies it. The message begins at the offset `start`, and its first `head` bytes are there already.
+ * `rest` is copied after them.
  */
 export const messageFactCopied = (
   id: MessageId,

@@ -58,7 +58,10 @@ const MAX_DROPS = 64;
  * shrinks gradually.
  */
 const GRADUAL_DROPS = 4;
-/** How many flooders keep their `FloodMark`. One that lost it is scanned from the start again. */
+/**
+ * How many flooders have their own `trimmedTo` stored, in a `FloodMark`. For one whose mark was dropped, the
+ * scan begins again at the oldest kept line.
+ */
 const MAX_FLOOD_MARKS = 8;
 
 type LimitKind = 'messages' | 'bytes';
@@ -107,7 +110,7 @@ function lastExpiredId({ conversations, messages, atMs }: ChatState): number {
   const [firstHour] = hours;
   if (firstHour === undefined) return conversations.trimmedTo;
 
-  // The common case.
+  // Usually no recorded hour has expired, so only messages from before the first one can be too old.
   if (firstHour.hour >= oldestKeptHour) return firstHour.first - 1;
 
   const firstKeptHour = hours.find(({ hour }) => hour >= oldestKeptHour);
@@ -137,7 +140,9 @@ const isNearByteLimit = ({ limitedBytes, limits }: ChatState): boolean =>
 /** Works on the largest flooder that has lines left to examine. Returns false if there is none. */
 function trimFlooders(state: ChatState, exceeded: LimitKind, maxDrops: number): boolean {
   const { history } = state.conversations;
-  // While all text is exempt from the byte limit, a line takes the same memory at any length.
+  // Choose whether flooders are measured in bytes or in lines. Bytes matter only if the byte limit is
+  // exceeded, and history has more text (`lineBytes`) than is exempt from that limit. While all text is
+  // exempt, a line takes the same memory at any length.
   const isTextCounted = exceeded === 'bytes' && history.lineBytes > state.exemptBytes;
   const usage = isTextCounted ? history.bytesBySender : history.linesBySender;
   return usage.flooders().some((account) => trimFlooder(state, account, usage, maxDrops));
@@ -145,7 +150,8 @@ function trimFlooders(state: ChatState, exceeded: LimitKind, maxDrops: number): 
 
 /**
  * Removes a flooder's oldest lines, except the chat's newest line. Returns whether it removed any, or has
- * more to examine. Others' lines must stay until the scan has reached the flood.
+ * more to examine. The caller then removes nothing else, so other users keep their lines while this scan is
+ * still on its way to the flooder's.
  */
 function trimFlooder(state: ChatState, account: AccountIndex, usage: SenderUsage, maxDrops: number): boolean {
   const { conversations, messages } = state;
@@ -244,8 +250,8 @@ function isPinnedAnywhere(state: ChatState, id: MessageId): boolean {
 /** Drops the `Hour` records that no kept message needs. */
 function dropOldHours({ conversations, hash }: ChatState): void {
   const { hours, trimmedTo } = conversations;
-  // Keeps the last hour that begins at or before the oldest kept message, so that the message's age stays
-  // known.
+  // The oldest kept message is `trimmedTo + 1`. Its age comes from its hour, which is the first one whose
+  // successor begins after that message. All earlier hours can go.
   const firstKept = hours.findIndex((_, at) => (hours[at + 1]?.first ?? Infinity) > trimmedTo + 1);
 
   if (firstKept <= 0) return;

@@ -148,7 +148,10 @@ export const Hook = record(
   },
 );
 
-/** A further room of a webhook, from version 7 of the rules on. */
+/**
+ * A further room of a webhook, besides its first one. Webhooks can have such rooms from version 7 of the
+ * rules on.
+ */
 export type HookRoom = ValueOf<typeof HookRoom>;
 export const HookRoom = record(
   'hookRoom',
@@ -158,7 +161,10 @@ export const HookRoom = record(
     room: conversation,
     /** The line that records the bot's join. It orders the rooms. */
     since: message,
-    /** The time of the last post to this room. A shared time would reveal the posts to private rooms. */
+    /**
+     * The time of the last post to this room. With one time for all rooms, members here could tell when the
+     * webhook posts to private rooms.
+     */
     usedMs: initially(0, whole),
   },
 );
@@ -166,7 +172,7 @@ export const HookRoom = record(
 export const hookRoomKey = ({ account, room }: Pick<HookRoom, 'account' | 'room'>): string =>
   `${account} ${room}`;
 
-/** The webhook as one of its further rooms sees it. */
+/** A copy of the webhook in which `room` and `usedMs` are those of one of its further rooms. */
 const seenFrom = (hook: Hook, { room, usedMs }: HookRoom): Hook => ({ ...hook, room, usedMs });
 
 /** A copy of the webhook for each of its rooms, in the order in which they were added. */
@@ -209,7 +215,11 @@ export const NO_PASSWORD = `$scrypt$ln=1,r=8,p=1$AA$${'A'.repeat(43)}`;
 export const MAX_BURST = 60;
 const POST_INTERVAL_MS = 1_000;
 
-/** The webhook's `busyUntilMs` after a post at this time; null if the post exceeds the rate limit. */
+/**
+ * The webhook's `busyUntilMs` after a post at this time; null if the post exceeds the rate limit. Each post
+ * adds one second, so 60 posts at once put it a minute ahead. The next post is refused until a second has
+ * passed.
+ */
 export function busyAfterPost({ busyUntilMs }: Pick<Hook, 'busyUntilMs'>, nowMs: number): number | null {
   const nextBusyUntilMs = Math.max(busyUntilMs, nowMs) + POST_INTERVAL_MS;
   return nextBusyUntilMs - nowMs > MAX_BURST * POST_INTERVAL_MS ? null : nextBusyUntilMs;

@@ -38,7 +38,10 @@ const expiryMinute = ({ files }: SpentIds): number =>
 export class SpentUploads {
   readonly #table;
   readonly #byExpiry;
-  /** Caches the earliest expiry for one version of the index, because every command needs it. */
+  /**
+   * Caches the earliest minute in `#byExpiry`, because every command needs it. `version` is the version of
+   * that index for which it was computed.
+   */
   #next = { version: 0, minute: 0 };
 
   constructor(tables: StoredTables) {
@@ -50,10 +53,14 @@ export class SpentUploads {
     return this.#filesOf(sender).some((it) => it.id === id);
   }
 
-  /** Whether a file with a ticket from `clusterMs` may have been sent, and its ID dropped since. */
+  /**
+   * Whether a ticket that was issued at `clusterMs` must be refused at `atMs`, because its file may have been
+   * sent, and its ID dropped since.
+   */
   isTooOld(sender: AccountIndex, clusterMs: number, atMs: number): boolean {
-    // An ID is dropped a day after it was sent, or when `MAX_SPENT` newer ones follow it. In the second case,
-    // it was sent no later than the oldest ID of the full list. Its ticket was issued before it was sent.
+    // An ID is dropped a day after it was sent, or when `MAX_SPENT` newer ones follow it. So a dropped ID was
+    // sent at least a day ago, or no later than the oldest ID of a full list. A ticket is issued before its
+    // file is sent, so a ticket that is newer than both times cannot belong to a dropped ID.
     const oldestOfFullList = this.#filesOf(sender).at(-MAX_SPENT);
     return clusterMs <= Math.max(atMs - SPENT_FOR_MS, oldestOfFullList?.sentMs ?? -1);
   }

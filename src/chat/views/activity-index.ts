@@ -99,6 +99,8 @@ export class ActivityIndexer {
    */
   *#withinLimits(state: ChatState): Pausing<ActivityIndex> {
     const index = this.#index;
+    // A new index would have at most `#maxLines` of the stored lines. With over twice as many, most lines of
+    // this one are gone or too old.
     const maxIndexed = 2 * Math.min(state.messages.live, this.#maxLines) + MIN_LINES_FOR_REBUILD;
     if (index !== null && index.memory.bytes <= this.#maxBytes && index.indexedCount <= maxIndexed)
       return index;
@@ -117,6 +119,8 @@ export class ActivityIndexer {
 function* idBeforeNewest({ messages }: ChatState, lines: number): Pausing<number> {
   if (messages.live <= lines) return NO_MESSAGE;
 
+  // At least `lines` stored lines follow `low`. At most that many follow `high`: exactly that many if none of
+  // the newest IDs was removed, and otherwise fewer.
   const countAfter = (id: number): number => messages.countBetween(id + 1, messages.length + 1);
   let low = 0;
   let high = messages.length - lines;
@@ -166,6 +170,7 @@ export class ActivityIndex {
   readonly #ids = new Column(this.memory, Float64Array);
   readonly #rooms = new Column(this.memory);
   readonly #senders = new Column(this.memory);
+  /** The row of the previous text in the same room. It lets a scan visit one room only. */
   readonly #previousInRoom = new Column(this.memory);
   /**
    * The two 32-bit halves of the filter of mentioned accounts. An account sets `bitsOf(account)` in the low
@@ -180,18 +185,26 @@ export class ActivityIndex {
   readonly #previousReplies = new Column(this.memory);
   readonly #parentAuthors = new Column(this.memory);
 
-  /** Threads by their first message, with the row of their last reply and a Bloom filter of their writers. */
+  /**
+   * `#threads` numbers the threads, by the ID of their first message. For each thread, `#lastReplies` has the
+   * row of its last reply, and `#writerBits` a Bloom filter of the accounts that wrote in it.
+   */
   readonly #threads = new PairIndex(this.memory);
   readonly #lastReplies = new Column(this.memory);
   readonly #writerBits = new Column(this.memory);
   /**
-   * Pairs of a thread and an account that wrote in it, with the rows of its first reply (0 for the
-   * thread's author) and its last reply.
+   * `#writers` numbers the pairs of a thread and an account that wrote in it. For each pair, `#writersSince`
+   * has the row of the account's first reply (0 for the thread's author), and `#writersUntil` that of its
+   * last reply.
    */
   readonly #writers = new PairIndex(this.memory);
   readonly #writersSince = new Column(this.memory);
   readonly #writersUntil = new Column(this.memory);
-  /** Pairs of a room and an account that wrote in it, with the row of its last text that is not a reply. */
+  /**
+   * `#posters` numbers the pairs of a room and an account that wrote in it. For each pair, `#lastPosts` has
+   * the row of the account's last text that is not a reply. The pair of a room and `ANY_SENDER` has the
+   * room's last row of any kind.
+   */
   readonly #posters = new PairIndex(this.memory);
   readonly #lastPosts = new Column(this.memory);
 
@@ -362,6 +375,8 @@ export class ActivityIndex {
 
   /** Adds a reply to its parent's thread. The first reply creates the thread. */
   #indexReply(row: number, sender: AccountIndex, parent: MessageId, parentAuthor?: AccountIndex): void {
+    // If the parent is a reply, this reply joins its thread. Otherwise the parent is the thread's first
+    // message.
     const thread = this.#threadOfRow.get(this.#rowOf(parent)) || this.#threads.add(parent);
     const previous = this.#lastReplies.get(thread);
 
@@ -404,7 +419,11 @@ export class ActivityIndex {
 
 const hasAll = (filter: number, bits: number): boolean => (filter & bits) === bits;
 
-/** Up to three of 32 bits, which stand for a number in a Bloom filter. */
+/**
+ * The bits that stand for a number in a Bloom filter of 32 bits. The number is scrambled, and three groups of
+ * five bits of the result each select one bit. (A shift uses only the lowest five bits of its count.) Two
+ * groups may select the same bit.
+ */
 function bitsOf(value: number): number {
   const mixed = Math.imul(value, 0x9e37_79b1);
   const hash = Math.imul(mixed ^ (mixed >>> 15), 0x85eb_ca6b);

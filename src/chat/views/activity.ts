@@ -100,7 +100,7 @@ export interface ActivityMatch {
   /** Whether the line is a reply in a thread that the account had written in. */
   readonly isAnswer?: boolean;
   readonly thread: MessageIdOrNone;
-  /** As in `ReceivedMessage`. */
+  /** Whether the line needs no read mark, because the account has joined, posted or replied since. */
   readonly isSettled?: boolean;
 }
 

@@ -38,7 +38,10 @@ export interface AuthoredLines extends Readonly<Counts> {
   readonly received: readonly MessageId[];
   /** Messages from before conversations existed. They have an entry of their own, with conversation 0. */
   readonly mail?: readonly MailboxEntry[];
-  /** The size in kilobytes of each message that has more than one. Removing a message reads all of it. */
+  /**
+   * The size in kilobytes of each message that is larger than 1 kB. It tells how much work a removal is,
+   * because removing a message reads all of it.
+   */
   readonly kilobytes?: ReadonlyMap<MessageId, number>;
 }
 
@@ -206,7 +209,7 @@ function* findMail(
   return [{ conversation: conversationIndex(0), waiting: [], received: [], mail, kilobytes, ...counts }];
 }
 
-/** Adds the message to `kilobytes` if it has more than one. */
+/** Adds the message's size to `kilobytes` if it is larger than 1 kB. */
 function recordSize(messages: ChatState['messages'], id: MessageId, kilobytes: Map<MessageId, number>): void {
   const { start = 0, end = 0 } = messages.bytesOf(id) ?? {};
   if (end - start > 1_000) kilobytes.set(id, Math.ceil((end - start) / 1_000));

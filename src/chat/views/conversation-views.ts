@@ -321,7 +321,10 @@ export class ConversationViews {
     return resolveRoom(this.#state, account, typed);
   }
 
-  /** A room other than `own` that looks like this new name; null if there is none. */
+  /**
+   * A room whose name looks like this new name; null if there is none. `own` is the room that is being
+   * renamed, which does not count.
+   */
   lookAlikeRoom(account: AccountIndex, name: string, own?: string): string | null {
     return lookAlikeRoom(this.#state, account, name, own);
   }
@@ -389,6 +392,7 @@ export class ConversationViews {
   *thread(account: AccountIndex, query: ThreadQuery, scope?: ReadScope): Pausing<Thread | null> {
     const reader = this.#reader(account, scope);
     const page = yield* threadOf(reader, query);
+    // The state may have changed while the page was read. `refreshed` applies later edits and deletions.
     return page && { ...page, lines: yield* reader.refreshed(page.lines) };
   }
 
@@ -430,7 +434,7 @@ export class ConversationViews {
     return this.#reader(account).head(id) !== undefined;
   }
 
-  /** The indexes behind the names in a line. Null if the account does not see the line. */
+  /** The indexes of a line's sender and conversation. Null if the account does not see the line. */
   originOf(account: AccountIndex, id: MessageId): Pick<LineHead, 'sender' | 'conversation'> | null {
     const head = this.#reader(account).head(id);
     return head === undefined ? null : { sender: head.sender, conversation: head.conversation };

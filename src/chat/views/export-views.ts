@@ -340,8 +340,11 @@ export class ExportViews {
       ? importedEnd(this.#state, index)
       : { importedMs: 0, lastMs: this.#state.conversations.lines.latestMs(index) };
 
-    // A repeated import continues after `lateMs`. If that is 0, either no lines were imported, and it may add
-    // all, or the imported lines are all gone, and nobody knows where to continue. `shownFrom` tells which.
+    // A repeated import continues after the original time of the last imported line. That is `importedMs`, or
+    // the conversation's `lateMs` if newer lines had to be appended after lines written in this chat.
+    //
+    // The time 0 has two causes. If nothing was ever imported (`shownFrom` is unset), the import may add all
+    // lines. Otherwise the imported lines are all gone, and nobody knows where to continue.
     const lateMs = Math.max(conversation.lateMs, importedMs);
     const isEndKnown = lateMs > 0 || conversation.shownFrom === NO_MESSAGE;
     const hasLateMs = this.supportsImportUpdates && isImported && isEndKnown;

@@ -106,11 +106,14 @@ function spaceLeft(state: ChatState): Pick<HistoryStats, 'linesLeft' | 'limitedB
   const isMeasurable = lines >= MIN_LINES_TO_MEASURE;
   const isExempt = state.rules >= VERSION_WITH.historyOnDisk;
 
-  // What one more line counts against the memory limit. Once history is on disk, its text is exempt.
+  // What one more line counts against the memory limit: `lineBytes` for itself, and `indexBytes` for its
+  // entry in the index. Once history is on disk, the line itself is exempt.
   const assumed = isExempt ? { line: 0, index: USUAL_INDEX_BYTES } : { line: USUAL_LINE_BYTES, index: 0 };
   const lineBytes = isMeasurable ? (bytes - exemptBytes) / lines : assumed.line;
   const indexBytes = isMeasurable ? messages.chunkBytes / messages.live : assumed.index;
 
+  // Each term is the space that is left, divided by what one line takes of it. The first is for history's
+  // share of the limit, and the second for the whole state, which includes the index.
   const fitInMemory = Math.min(
     (limits.stateBytes * HISTORY_SHARE - (bytes - exemptBytes)) / lineBytes,
     (limits.stateBytes * NEARLY_FULL - state.limitedBytes) / (lineBytes + indexBytes),
@@ -121,6 +124,7 @@ function spaceLeft(state: ChatState): Pick<HistoryStats, 'linesLeft' | 'limitedB
     limits.storedMessages * NEARLY_FULL - messages.live,
   );
 
+  // In all, history may take the largest possible exemption plus its share of the limit.
   const maxBytes = limits.stateBytes * (MAX_EXEMPT_FACTOR + HISTORY_SHARE);
   const fitInTextCap = (maxBytes - bytes) / (isMeasurable ? bytes / lines : USUAL_LINE_BYTES);
 

@@ -38,7 +38,8 @@ export function* pageOf(
     if (typeof access === 'string') return access;
     if (scanned >= scanBudget) return { lines: [], more: true, hiddenTo: cursor };
 
-    // Take one ID more than a page holds, which shows whether there is another page.
+    // Take one ID more than a page holds, which shows whether there is another page. `readsFrom` is the first
+    // message that the account may read.
     const { readsFrom, conversation } = access;
     const lines = reader.state.conversations.lines.of(conversation.index);
     const ids =
@@ -91,6 +92,7 @@ export function* summaryOf(
   const counted = yield* unread.count(reader, access, marks, isAdjusted ? ~index : index);
 
   const { conversation } = access;
+  // A room's lines wait for nobody, so all count as received, up to the last visible one.
   const received = conversation.kind === 'pair' ? yield* receivedUpTo(reader, conversation) : counted.last;
   if (counted.last !== NO_MESSAGE) yield* reader.loadWithParents([counted.last]);
   return summarize(reader, index, marks, counted, received);
@@ -162,7 +164,8 @@ function* receivedUpTo(reader: MessageReader, pair: Readonly<Pair>): Pausing<Mes
   const { account } = reader;
   const { conversations } = reader.state;
 
-  // Received messages stay received, so the next call continues from there. Each side has its own key.
+  // Received messages stay received, so the result is cached in `receipts`, and the next call continues from
+  // there. The key is the conversation's index for its first account, and `~index` for its second.
   const key = account === pair.first.account ? pair.index : ~pair.index;
   let upTo = conversations.receipts.get(key) ?? NO_MESSAGE;
 
@@ -196,7 +199,10 @@ function quotaShowsAllReceived({ state, account }: MessageReader, pair: Readonly
   return unreadBySender.messagesTo(account, otherSide(pair, account).account, pair.index) === 0;
 }
 
-/** Whether the account sent this waiting message, and it is not delivered while it is read from the disk. */
+/**
+ * Whether the account sent this waiting message. Reading its sender may yield for the disk, so it also checks
+ * that the message still waits afterwards.
+ */
 function* isOwnAndStillWaiting(reader: MessageReader, pair: Readonly<Pair>, id: MessageId): Pausing<boolean> {
   const { state, account } = reader;
 

@@ -99,7 +99,10 @@ export class IntegrationViews {
     return pushSource(this.#state, id);
   }
 
-  /** The push notification about a message for an account, or null. */
+  /**
+   * The push notification about a message for an account, or null.
+   * @param activityMatch whether the message is in the account's Activity. The default says that it is not.
+   */
   noticeFor(account: AccountIndex, id: MessageId, activityMatch = NO_ACTIVITY_MATCH): PushNotice | null {
     return buildNotification(new MessageReader(this.#state, account), id, activityMatch);
   }
@@ -170,7 +173,9 @@ function isWanted(
   const level = levelForLine(reader, conversation, line);
   if (level !== 'mentions') return level === 'all';
 
-  // `@here` alone puts a line in Activity, but is no reason for a push notification.
+  // At this level, entries of Activity notify, and so do mentions. `@here` alone puts a line in Activity, but
+  // is no reason for a push notification. So an entry with `@here` must be a reply in one of the account's
+  // threads (`isAnswer`), or pass `isMention`, whose last argument makes it ignore `@here`.
   const isEntry = activityMatch.isEntry && (activityMatch.isAnswer === true || !line.text.includes(HERE));
   return isEntry || isMention(reader, line, true);
 }
@@ -182,6 +187,7 @@ function isUnseen(
   line: Line,
   activityMatch: ActivityMatch,
 ): boolean {
+  // A line is "settled" if the account has responded to it. Activity's index knows that only for rooms.
   const isSettled = activityMatch.isSettled ?? hasResponded(reader, conversation, line);
 
   // A message that was marked as unread again has been seen, so it causes no notification.

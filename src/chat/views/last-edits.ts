@@ -4,10 +4,13 @@ import type { ChatState } from '../state/chat-state.ts';
 
 /** Lines scanned in one batch. */
 const LINES_PER_BATCH = 256;
-/** It fits the edits of the longest conversation, which has a million lines. */
+/** The size of the cache. It fits the edits of the longest conversation, which has a million lines. */
 const MAX_BYTES = 32 * 2 ** 20;
 
-/** A map has slots of 28 bytes, and doubles their number when it is full. */
+/**
+ * The memory of a cache entry. A map has slots of 28 bytes, and doubles their number when it is full, so its
+ * size is rounded up to a power of two.
+ */
 const bytesOf = ({ edits }: CachedEdits): number => 500 + 28 * 2 ** Math.ceil(Math.log2(edits.size));
 
 /** The edited messages that have been found in a conversation so far. */

@@ -61,6 +61,10 @@ function* linesOverLength(state: ChatState, maxLines: number): Generator<number>
   }
 }
 
+/**
+ * How many lines must go so that history is within its share of the limit, and all stored messages together
+ * are no longer close to it.
+ */
 function linesOverCount({ conversations, messages }: ChatState, maxMessages: number): number {
   const lines = conversations.history.messages;
   const excess = Math.max(0, lines - maxMessages * HISTORY_SHARE, messages.live - maxMessages * NEARLY_FULL);
@@ -92,6 +96,8 @@ function shareThatFits(state: ChatState, limitBytes: number): number {
   const { bytes, lineBytes } = state.conversations.history;
   // Text that is stored on disk is exempt from the limit, up to `MAX_EXEMPT_FACTOR` times the limit.
   const exemptBytes = state.rules >= VERSION_WITH.historyOnDisk ? lineBytes : 0;
+  // The share of `total` bytes that fits into `space`. Two bounds apply: the part that is not exempt must fit
+  // into the space, and the whole must fit into the space plus the largest possible exemption.
   const fittingShare = (total: number, space: number): number =>
     Math.min(space / (total - exemptBytes), (space + MAX_EXEMPT_FACTOR * limitBytes) / total);
 

@@ -15,8 +15,8 @@ import { countEntries } from '../../base/work.ts';
 import type { MessageReader } from './message-reader.ts';
 
 /**
- * Up to this many new messages per conversation, scanning all messages is faster than merging the
- * conversations.
+ * If the whole chat has at most this many new messages for each of the account's conversations, checking
+ * every new ID is faster than merging the conversations.
  */
 const FULL_SCAN_THRESHOLD = 2;
 /** Each batch of IDs from a conversation is this many times as large as the last, up to `MAX_BATCH`. */
@@ -114,7 +114,9 @@ export function* mergeConversationIds(
     if (first.done !== true) sources.push({ next: sign * first.value, rest });
   }
 
-  // Build a min-heap of the sources. Each ID then takes few steps, however many conversations there are.
+  // Build a min-heap of the sources: the one at position n has a lower `next` than its two children, at 2n +
+  // 1 and 2n + 2. Each ID then takes few steps, however many conversations there are. Only the first half of
+  // the positions has children.
   for (let at = sources.length >> 1; at >= 0; at -= 1) {
     while (turn.isOver()) yield;
     const source = sources[at];
@@ -143,7 +145,7 @@ function* drain(sources: MergeSource[], sign: number): IdSequence {
   }
 }
 
-/** Puts `source` at this position of the heap, and sifts it down. */
+/** Puts `source` at this position of the heap, and moves it down while a child has a lower `next`. */
 function siftDown(heap: MergeSource[], source: MergeSource, start = 0): void {
   let at = start;
   for (;;) {

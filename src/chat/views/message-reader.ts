@@ -53,15 +53,19 @@ export type ReadScope = 'own' | 'with-open-rooms';
 export class MessageReader {
   readonly state: ChatState;
   readonly account: AccountIndex;
-  /** Paces the query that uses this reader. */
+  /** Tells the query that uses this reader when it has done enough work, and must yield to the event loop. */
   readonly turn = new Turn();
   readonly #scope: ReadScope;
-  /** The account's rights in each conversation, as of `#revision` of the state. */
+  /** Caches the account's rights in each conversation. */
   readonly #viewers = new Map<ConversationIndex, Viewer | null>();
   /** The head that was read last, because a view asks several things about one line. */
   #last: { readonly id: MessageId; readonly head: LineHead | undefined } | null = null;
+  /** The state's revision for which the two caches above are valid. Every change of the state raises it. */
   #revision: number;
-  /** The state's revision when the reader was made. While it is the same, nothing that was read is stale. */
+  /**
+   * The state's revision when the reader was made. While the state still has it, nothing that was read is
+   * stale.
+   */
   readonly #firstRevision: number;
 
   constructor(state: ChatState, account: AccountIndex, scope: ReadScope = 'own') {

@@ -101,7 +101,11 @@ export function pushedLine(reader: MessageReader, id: MessageId): Line | null {
   return { id, conversation: from, from, wallTimeMs, kind: 'text', about: NO_MESSAGE, text };
 }
 
-/** Whether `pushedLine` returns a line. History from before `shownFrom` must be requested. */
+/**
+ * Whether `pushedLine` returns a line. A message below the ID `firstLine` is from before conversations
+ * existed, and is stored only until it is received. Any other line must be visible, and not older than
+ * `shownFrom`, which is the account's join or the end of an import. Clients must request older history.
+ */
 function isPushed(reader: MessageReader, id: MessageId): boolean {
   if (id < reader.state.conversations.firstLine) return reader.isStored(id);
   const head = reader.head(id);

@@ -75,7 +75,7 @@ export interface OwnedRooms {
   readonly first: readonly (Pick<RoomListing, 'address' | 'owner'> & { readonly hasEnded: boolean })[];
 }
 
-/** How many accounts are not linked to the provider, and the names of the oldest ones. */
+/** How many accounts have no single sign-on identity, and the names of the oldest ones. */
 export interface UnlinkedAccounts {
   readonly count: number;
   readonly names: readonly string[];
@@ -210,8 +210,9 @@ export class PeopleViews {
   emailCandidates(
     wallTimeMs: number,
     /**
-     * For an account whose email is recorded as sent but is still waiting, returns that `mailedUpTo`, so that
-     * it stays a candidate. Null for other accounts.
+     * An email is recorded in `mailedUpTo` before it is sent. For an account whose email is recorded but not
+     * sent yet, this returns the recorded value, so that the account stays a candidate. Null for other
+     * accounts.
      */
     pendingEmailOf: (account: AccountIndex) => number | null = () => null,
   ): readonly AccountIndex[] {
@@ -293,8 +294,9 @@ export class PeopleViews {
   }
 
   /**
-   * The accounts that required single sign-on does not cover, without banned accounts and the bots of
-   * webhooks. Finds none unless it is required. Yields about every millisecond.
+   * The accounts without a single sign-on identity, which can use a password although single sign-on is
+   * required. Banned accounts and the bots of webhooks are left out. Finds none unless single sign-on is
+   * required. Yields about every millisecond.
    */
   *unlinkedAccounts(): Pausing<UnlinkedAccounts> {
     const { accounts, people, hooks } = this.#state;

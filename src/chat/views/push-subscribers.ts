@@ -28,7 +28,10 @@ export function pushCandidates(
   return subscribers.in(state, conversation).filter((user) => user !== head.sender);
 }
 
-/** Whose share of a node's queue the notifications of a message use. */
+/**
+ * A node's queue of push notifications is shared out among senders and conversations. This names the two
+ * whose shares a message uses.
+ */
 export interface PushSource {
   /** The message's author. For a webhook that a user made, it is that user. */
   readonly sender: AccountIndex;
@@ -39,7 +42,8 @@ export function pushSource({ messages, hooks }: ChatState, id: MessageId): PushS
   const head = messages.lineHead(id);
   if (head === undefined) return null;
 
-  // The maker of an operator's webhook is 0, and each of those has its own share.
+  // `maker` is the user who created the sending webhook. It is 0 for an ordinary sender and for an operator's
+  // webhook, which both use their own share.
   const maker = hooks.get(head.sender)?.maker ?? 0;
   return { sender: maker === 0 ? head.sender : maker, conversation: head.conversation };
 }

@@ -81,8 +81,9 @@ export function roomFor(state: ChatState, account: AccountIndex, name: string): 
 }
 
 /**
- * Resolves a typed room name like a `NameResolver`, among the rooms that the account can see. Returns none
- * for a name that the state machine knows, which keeps its room even if that is hidden.
+ * Returns the names of the visible rooms that a typed name can mean, in any case and Unicode form. Returns
+ * none if the state machine finds a room by the name as typed. The name then means that room, even if it is
+ * hidden from the account.
  */
 export function resolveRoom(state: ChatState, account: AccountIndex, typed: string): readonly string[] {
   if (typed.length > MAX_NAME_UNITS || state.conversations.findRoom(typed) !== undefined) return [];
@@ -90,8 +91,10 @@ export function resolveRoom(state: ChatState, account: AccountIndex, typed: stri
 }
 
 /**
- * Returns a room that looks like the new name of the room `own`, or null. A hidden room is reported under
- * that new name. An exact match is left to the state machine.
+ * Returns the name of an existing room that looks like the new name `name`, or null. If that room is hidden
+ * from the account, `name` itself is returned, so that the real name stays secret. A name that is taken
+ * exactly gives null, because the state machine deals with it.
+ * @param own the room that is being renamed, which does not count; empty for a new room.
  */
 export function lookAlikeRoom(
   state: ChatState,
@@ -135,9 +138,16 @@ function roomNamed({ conversations }: ChatState, name: string): Readonly<Room> |
   return room?.kind === 'room' ? room : null;
 }
 
-/** Building a room's summary takes as long as looking up this many entries. */
+/**
+ * The work that a room's summary is counted as (`base/work.ts`). It takes as long as looking up this many
+ * entries.
+ */
 const SUMMARY_UNITS = 7;
 
+/**
+ * Null if the room is hidden from the account: it is by invitation, and the account is neither in it nor
+ * invited.
+ */
 function summaryFor(state: ChatState, room: Readonly<Room>, account: AccountIndex): RoomSummary | null {
   const { name, entry, shows, members, topic, writes, topics } = room;
   const role = roleIn(state, room, account);
@@ -359,7 +369,8 @@ export function* reactionsIn(
       ? lines.before(Infinity, NEWEST_LINES).toReversed()
       : lines.after(between.first - 1, budgets.reactionLines).filter((id) => id <= between.last);
 
-  // All names are listed for a single message, and if there is no range.
+  // All names are listed if the range is a single message, or if there is no range, so that both sides are
+  // undefined.
   const maxNames = between?.first === between?.last ? Infinity : MAX_NAMES;
 
   const messages: MessageReactions[] = [];

@@ -70,7 +70,7 @@ class PageScan {
   *step(descending: Iterator<MessageId>): Pausing<number | null> {
     const matcher = this.#matcher;
     const { ids, downTo } = yield* nextCandidates(this.#reader, descending, matcher.keyWord);
-    // The search does at least one step of work before it may stop, so that each request makes progress.
+    // The search may stop only after `searchStep` more lines, so that each request makes progress.
     const stepEnd = matcher.scannedLines + budgets.searchStep;
 
     for (const id of ids) {
@@ -88,7 +88,7 @@ class PageScan {
       if (matcher.scannedLines >= stepEnd && this.#shouldStop()) return id;
     }
 
-    // A short list of candidates counts as a whole step, because many lines were skipped for it.
+    // A batch with few candidates still counts as `searchStep` lines, because many were skipped to find them.
     matcher.scannedLines = Math.max(matcher.scannedLines, stepEnd);
     return downTo === SCAN_COMPLETE || this.#shouldStop() ? downTo : null;
   }
@@ -160,7 +160,12 @@ class Matcher {
   /** The word that selects the lines to check. It is the longest, which is usually the rarest. */
   readonly keyWord: string;
   readonly #reader: MessageReader;
+  /**
+   * What a match must contain, the longest word first. A filter for files adds `HAS_FILE`, a marker that the
+   * searchable text of every line with a file has.
+   */
   readonly #words: readonly string[];
+  /** The names after `from:`. If there are any, one of them must be the author's. */
   readonly #from: readonly string[];
   /**
    * The names after `from:` that no account has. Only these match an author whose account is gone. The user
@@ -227,9 +232,11 @@ class Matcher {
   /** The IDs of the readable lines with the other files of this line's message. */
   *#otherLines(id: MessageId, text: string): Pausing<readonly MessageId[]> {
     const reader = this.#reader;
-    // Only an edit can remove the file from such a line.
+    // A line without a file is a whole message, unless an edit has removed its file.
     if (!text.includes(HAS_FILE) && reader.head(id)?.kind !== 'edited') return [];
 
+    // A message's lines have consecutive IDs, and all but the first are `continued`. `messageAround` finds
+    // them by calling `partAt` for the neighboring IDs. It needs no texts.
     const partAt = (at: number) => {
       const head = reader.head(messageId(at));
       const isContinued = ((head?.flags ?? 0) & FLAG.continued) !== 0;

@@ -92,8 +92,8 @@ class ThreadMembership {
         continue;
       }
 
-      // Cache the result for the whole chain. Skip a lone line outside the thread, because nearly all lines
-      // are such.
+      // Cache the result for the whole chain. A single line outside the thread is not cached, because nearly
+      // all scanned lines are of that kind.
       if (!isInThread && path.length === 1) return false;
       for (const message of path) {
         while (turn.isOver()) yield;

@@ -36,10 +36,11 @@ const COMMENT_REMINDER_MS = 7 * 24 * 3_600_000;
 interface MentionQuery {
   readonly room: ConversationIndex;
   readonly summary: ChatSummary;
-  /** The entries of Activity that the account has read. */
+  /** The entries of Activity that the account has read: all up to `upTo`, and those in `also`. */
   readonly entries: ReadEntries;
   /** An email reminder leaves out `@here`. */
   readonly isForEmail: boolean;
+  /** Whether mentions in comments are counted too, as they are for an email reminder. */
   readonly addsComments: boolean;
 }
 
@@ -76,7 +77,8 @@ export function* withUnreadMentions(
   const counter = new MentionCounter(reader, index, query);
   yield* counter.scan();
 
-  // The scan is limited, so it may have missed mentions that the summary has counted.
+  // The scan is limited, so it may have missed mentions that the summary has counted. So take the higher of
+  // two counts: the scan's own, and the summary's without the mentions that the scan found cleared.
   const { inRoom, cleared, comments } = counter;
   const total = Math.max(inRoom, notifications.mentions - cleared) + comments;
   const mentions = Math.min(total, budgets.unreadTexts);
@@ -151,7 +153,8 @@ class MentionCounter {
     if (!addsComments) return this.#lastRead;
 
     // The room's read mark clears no comment, so the scan continues below that mark while the lines are
-    // recent. It need not go below the mark of Activity, which does clear comments.
+    // recent. It need not go below the mark of Activity (`entries.upTo`), which does clear comments. Cluster
+    // time plus `offsetMs` is the current wall-clock time.
     const sinceMs = state.atMs + state.conversations.offsetMs - COMMENT_REMINDER_MS;
     const firstRecent = yield* readWithoutBlocking(state, () => reader.firstSince(room, sinceMs));
     const commentsAfter = Math.max(entries.upTo, Math.min(summary.readUpTo, firstRecent - 1));

@@ -19,7 +19,9 @@ import { budgets } from '../state/budgets.ts';
 import { activityMarksOf } from '../state/activity-marks-and-pictures.ts';
 import { mentionMatcher, withoutHere } from '../text/mentions.ts';
 
-/** It fits about 30,000 counts without unread texts. Evicted ones are counted again. */
+/**
+ * The size of the cache. It fits about 30,000 counts without unread texts. Evicted ones are counted again.
+ */
 const MAX_CACHED_BYTES = 32 * 2 ** 20;
 
 /** An account's unread counts in one conversation. */
@@ -64,15 +66,19 @@ interface CachedCount {
    * reference is weak, because each count could otherwise keep another outdated list in memory.
    */
   readonly blocks: WeakRef<readonly Block[]>;
-  /** Unread texts of others, the newest first. */
+  /**
+   * The IDs of other users' unread texts, the newest first. Unlike the number in `unread`, it includes texts
+   * that an edit hides from the account.
+   */
   readonly texts: readonly MessageId[];
   /**
    * `more` means that the scan stopped early, so there may be unread texts older than the last of `texts`.
    */
   readonly below: 'more' | 'nothing';
   /**
-   * The account's own last text. While it exists, nothing below it is unread. 0 if the scan stopped at the
-   * read mark or at `budgets.unreadTexts`.
+   * The account's own last text that is not a reply. Writing counts as reading, so nothing below this text is
+   * unread while it exists. 0 if the scan stopped before it found one, at the read mark or at
+   * `budgets.unreadTexts`.
    */
   readonly ownLastText: MessageIdOrNone;
   /** The account's newest reply among the scanned lines, or 0. */
@@ -96,6 +102,7 @@ interface CacheEntry {
   running: RunningCount | undefined;
 }
 
+/** Estimates an entry's memory: a fixed part, its two lists of IDs, and a suspended scan. */
 const bytesOf = ({ count, running }: CacheEntry): number =>
   1_000 + 12 * (count?.texts.length ?? 0) + 8 * (count?.inputs.muted.length ?? 0) + (running?.bytes ?? 0);
 
@@ -119,6 +126,7 @@ export class UnreadTexts {
     if (previous !== undefined && isSameInputs(previous.inputs, inputs)) return previous.unread;
 
     const scan = countUnread(reader, access, inputs, previous);
+    // Estimate the memory that the scan holds while it is suspended.
     const bytes = 10_000 + 64 * access.blocks.length;
     return yield* this.#finish(reader, key, entry, { scan, bytes, step: scan.next() });
   }
@@ -150,8 +158,8 @@ export class UnreadTexts {
       while (reader.turn.isOver()) yield;
       yield* reader.load(step.value);
 
-      // Unset during the step, because a scan that has thrown cannot be resumed. Another query may have taken
-      // the step while this one yielded.
+      // Take the next step, unless another query has taken it while this one yielded. `running` is unset
+      // meanwhile, so that nobody tries to resume a scan that has thrown.
       entry.running = undefined;
       if (count.step === step) count.step = count.scan.next();
     }
@@ -265,6 +273,9 @@ class TextCollector {
   /** Whether the account has marked a message as unread again. That overrides its read mark. */
   readonly #isMarkedUnread: boolean;
   readonly #readUpTo: number;
+  /**
+   * `#texts` has all unread texts that were found, and `#unread` those whose text the account can see now.
+   */
   readonly #texts: MessageId[] = [];
   readonly #unread: MessageId[] = [];
 

@@ -98,7 +98,7 @@ type Visibility = 'whole' | 'hidden-by-edit' | 'unseen';
 function visibilityOf(viewer: Viewer, message: MessageId, sender: AccountIndex): Visibility {
   const { blocks } = viewer;
   if (!wasVisibleTo(viewer, message, sender)) return 'unseen';
-  // Without blocks, the time of an edit does not matter. That is the usual case.
+  // If the viewer has never blocked the sender, the time of an edit does not matter. That is the usual case.
   if (lastBlock(blocks, sender) === undefined) return 'whole';
   const lastEdit = lastEditOf(viewer, message);
   return lastEdit !== NO_MESSAGE && isHidden(blocks, sender, lastEdit) ? 'hidden-by-edit' : 'whole';

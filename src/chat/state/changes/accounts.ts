@@ -63,7 +63,7 @@ export function createAccount(
 
 /**
  * Deletes the account and the records that belong to it. `by` is the requesting connection, which gets no
- * logout notice. Messages in flight to it count as read.
+ * logout notice. The account's messages that are in flight to that connection count as delivered.
  */
 export function deleteAccount(
   state: ChatState,
@@ -112,6 +112,7 @@ export function removeHookBot(
   if (hook === undefined) return;
 
   // The first of the other rooms becomes the webhook's first room, so it needs no `HookRoom` any more.
+  // `inEachRoom` returns a copy of the webhook for each of its rooms, so `first` is the new record.
   const first = inEachRoom(state, hook).find((it) => it.room !== room);
   if (first !== undefined) {
     state.hooks.set(first);
@@ -276,7 +277,11 @@ export function createClient(state: ChatState, { client: key }: { client: Client
   state.hash.add(Client.fact(client));
 }
 
-/** Moves the client, its login and its unacknowledged messages to this connection. */
+/**
+ * Moves the client, its login and its unacknowledged messages to this connection. This counts as a use of the
+ * client: `lastUse` gets the next value of the counter `clientUses`, and the clients with the lowest values
+ * are evicted first.
+ */
 export function moveClient(
   state: ChatState,
   { client: key, to }: { client: ClientKey; to: ConnectionRef },
@@ -337,8 +342,9 @@ export function forgetClient(state: ChatState, { client: key }: { client: Client
 }
 
 /**
- * Forgets the client, but leaves a tombstone in which all request numbers are used up. Its connection stays.
- * This counts as a use, so that the newest tombstone is evicted last.
+ * Forgets the client, but leaves a tombstone: an empty record whose `floor`, the lowest request number that
+ * may still be executed, is above all numbers. Its connection stays. This counts as a use, so that the newest
+ * tombstone is evicted last.
  */
 export function expireClient(state: ChatState, { client }: { client: ClientKey }): void {
   forgetClient(state, { client });
@@ -417,7 +423,8 @@ export function makeDevice(state: ChatState, { client }: { client: ClientKey }):
 /**
  * Logs a device in, without ending any other login. The device starts before the account's oldest unreceived
  * message, or resumes from its position if it was last logged in to the same account.
- * @param after for a new device, how far another device of the same client has read, if there is one.
+ * @param after an earlier position for a new device to start from. An IRC client becomes a new device at each
+ *   login, and passes the position of its previous one.
  */
 export function beginDeviceLogin(
   state: ChatState,

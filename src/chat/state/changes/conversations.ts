@@ -44,7 +44,11 @@ import { addLine, alterConversation, endConversation, countLatestAsUnread, type 
 import type { ConnectionRef } from '../records.ts';
 import { markDevicesDirty, markReaderDirty } from '../presence.ts';
 
-/** Adds a direct message to the conversation, and sends it to the recipient. */
+/**
+ * Adds a direct message to the conversation, and sends it to the recipient. It counts against the sender's
+ * quota of unread messages until it is received.
+ * @param pushTo the recipient's connection; with null, the message goes into their mailbox.
+ */
 export function sendDirect(
   state: ChatState,
   { to, line, pushTo }: { to: AccountIndex; line: NewLine; pushTo: ConnectionRef | null },
@@ -226,7 +230,8 @@ export function setBlocks(
   if (blocks.length === 0) conversations.blocks.delete(account);
   else conversations.blocks.set(account, { account, blocks });
 
-  // The first lookup indexes the list. It happens here, because a query cannot yield meanwhile.
+  // Called only for its side effect: the first lookup in a list of blocks sorts and caches that list. This is
+  // done here, because a query could not yield during the sort.
   isBlocked(state, account, account);
 }
 
@@ -375,8 +380,8 @@ export function setRoom(state: ChatState, { room, to }: { room: ConversationInde
 }
 
 /**
- * Stores in each membership how far back the member can read now, so that a change of the room's history
- * visibility does not reduce that. The change of that setting must follow.
+ * Stores in each membership how far back the member can read now (`readsFrom`), so that a change of the
+ * room's history visibility takes nothing away from them. The change of that setting must follow.
  */
 export function preserveReadAccess(state: ChatState, { room: index }: { room: ConversationIndex }): void {
   const room = state.conversations.table.write(index);
@@ -387,6 +392,7 @@ export function preserveReadAccess(state: ChatState, { room: index }: { room: Co
     // `firstReadable` returns 0 for "everything". As a `readsFrom`, that would mean that nothing from before
     // joining may be read, so the lowest real ID takes its place.
     const readsFrom = messageId(firstReadable(room, membership) || 1);
+    // A member can always read from their join (`since`) on, so only an earlier bound needs to be stored.
     if (readsFrom >= membership.since || readsFrom === membership.readsFrom) continue;
 
     storeMembership(state, room, account, { ...membership, readsFrom });

@@ -133,12 +133,13 @@ export function importLines(
   recordHour(state, first);
 
   if (pinned.length > 0) setPins(state, { conversation, messages: pinned });
-  // Keep only the newest `MAX_PINS` pins, because each adds a cost to every later line, and pins never
-  // expire.
+  // Keep only the newest `MAX_PINS` pins. Pins never expire, and each one makes every later line of the
+  // conversation slower to add.
   for (const id of pinned.slice(0, -MAX_PINS)) unpin(state, { conversation, message: id });
 
-  // As for any new line, up to two old ones may go. One makes room for it, and the other lets a conversation
-  // shrink that was too long before.
+  // If the conversation is over its line limit, remove up to two old lines for each imported one, as
+  // `addLine` does. One makes room for the new line, and the other lets a conversation shrink that was too
+  // long before.
   trimToLineLimit(state, conversation, limits.historyLines, 2 * imported.length);
 
   skipImportedLines(state, conversation, lastBeforeImport, messageId(state.messages.length));
@@ -220,6 +221,8 @@ export function importedEnd({ conversations, messages }: ChatState, index: Conve
   const [last] = lines.before(shownFrom, 1);
   const importedMs = last === undefined ? 0 : (messages.line(last)?.wallTimeMs ?? 0);
 
+  // Look at the lines from `shownFrom` on. Taking one more than `MAX_EVENTS` shows whether there are too
+  // many.
   const linesAfter = lines.after(shownFrom - 1, MAX_EVENTS + 1);
   const hasOnlyEvents =
     linesAfter.length <= MAX_EVENTS &&

@@ -56,8 +56,8 @@ export interface NewLine {
 }
 
 /**
- * The time of a new line. It is cluster time converted to wall-clock time, and always later than the previous
- * line.
+ * The time of a new line. It is cluster time (`atMs`) converted to wall-clock time by `offsetMs`, and always
+ * later than `latestMs`, the time of the conversation's previous line.
  */
 export const timeOfLine = (
   { conversations, atMs }: ChatState,
@@ -100,8 +100,8 @@ export function addLine(
 }
 
 /**
- * Removes at most `max` of the oldest lines above `limit`, and stops at one that is still waiting. Pinned
- * lines stay, and do not count. Returns `longer` if there are more lines to remove.
+ * Shortens a conversation to `limit` lines, by removing at most `max` of its oldest. It stops at a line that
+ * is still waiting. Pinned lines stay, and do not count. Returns `longer` if there are more lines to remove.
  */
 export function trimToLineLimit(
   state: ChatState,
@@ -158,11 +158,14 @@ export function dropLines(state: ChatState, { messages }: { messages: readonly M
   for (const id of messages) dropLine(state, id);
 }
 
-/** Whether retention has passed this line, and no pin protects it. */
+/**
+ * Whether the line is due for removal: retention has already removed its sender's history up to this ID, and
+ * no pin protects it. Such a line still exists only because it was waiting or pinned at the time.
+ */
 export const isExpired = (state: ChatState, id: MessageId, { conversation, sender }: LineHead): boolean =>
   id <= state.conversations.trimmedToOf(sender) && !isProtected(state, conversation, id);
 
-/** Removes those of the lines that only a pin has kept. */
+/** Removes those of these lines that have expired and are not waiting. Call it after they have lost a pin. */
 export function dropExpired(state: ChatState, ids: readonly MessageId[]): void {
   for (const id of ids) {
     const line = state.messages.lineHead(id);
@@ -171,7 +174,11 @@ export function dropExpired(state: ChatState, ids: readonly MessageId[]): void {
   }
 }
 
-/** Removes a line. Other lines of its message go too if they are expired, and lose their pin with it. */
+/**
+ * Removes a line. A message with several files has one line for each, and a pin on any of them protects all.
+ * Removing one of its lines can end that protection for the others, which are then removed too if they have
+ * expired.
+ */
 export function dropLine(state: ChatState, id: MessageId): void {
   const line = state.messages.lineHead(id);
   if (line === undefined || !isProtected(state, line.conversation, id)) return removeLine(state, id, line);

@@ -291,8 +291,8 @@ function onReceived(state: ChatState, recipient: AccountIndex, id: MessageId): v
 }
 
 /**
- * Handles the receipt of a conversation's line. It becomes history, or is removed if retention has already
- * passed it.
+ * Handles the receipt of a conversation's line. It stops counting against its sender's quota, and becomes
+ * history. If it expired while it was waiting, it is removed instead.
  */
 function onLineReceived(state: ChatState, recipient: AccountIndex, id: MessageId): void {
   const encoded = state.messages.bytesOf(id);
@@ -331,7 +331,8 @@ export function dropMail(state: ChatState, { mail }: { mail: readonly MailboxEnt
 
 /** Removes the message from its mailbox and conversation, unless it was read meanwhile. */
 function dropUnread(state: ChatState, account: AccountIndex, id: MessageId): void {
-  // A message from before conversations existed is stored only for the mailbox.
+  // Only a conversation's line is ever marked as waiting. A message from before conversations existed is
+  // stored only for the mailbox, so taking it out of there removes it.
   if (!state.messages.isWaiting(id)) return removeFromMailbox(state, { from: account, message: id });
 
   const mailbox = state.accounts.write(account)?.mailbox;

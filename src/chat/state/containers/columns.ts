@@ -4,7 +4,10 @@ import { countCopy } from '../../../base/work.ts';
 
 const CHUNK_BITS = 12;
 const CHUNK = 2 ** CHUNK_BITS;
-/** Reading or writing a cell takes as long as copying this many entries. */
+/**
+ * The work that one access to a cell is counted as (`base/work.ts`). It takes as long as copying this many
+ * entries.
+ */
 const CELL_COPIES = 2;
 const BUCKETS = 2 ** 18;
 
@@ -41,8 +44,9 @@ export class Column {
 }
 
 /**
- * The bucket of a pair. Consecutive keys of one account get consecutive buckets, so they collide only if they
- * are a multiple of `BUCKETS` apart.
+ * The bucket of a pair. Multiplying by 2^32 divided by the golden ratio scatters the accounts over the
+ * buckets. Consecutive keys of one account get consecutive buckets, so they collide only if they are a
+ * multiple of `BUCKETS` apart.
  */
 const bucketOf = (key: number, account: number): number =>
   (key + Math.imul(account, 0x9e37_79b1)) & (BUCKETS - 1);

@@ -11,8 +11,8 @@ import { group } from '../../schema/group.ts';
 import { countCopy, countEntries } from '../../../base/work.ts';
 
 /**
- * IDs in a chunk. A contiguous list would be copied whenever it outgrows its buffer, and lists of equal
- * length would do so at the same time.
+ * How many IDs an `IdList` keeps in one chunk. A single array would be copied whenever it outgrows its
+ * buffer, and many lists of equal length would all do so in the same command.
  */
 const CHUNK_SIZE = 256;
 /** Most lists are empty, and share these two arrays, which always stay empty. */
@@ -21,8 +21,11 @@ const NO_TAIL: MessageId[] = [];
 
 /**
  * An ascending list of message IDs, such as a mailbox or the lines of a conversation. IDs are appended at the
- * end, and mostly removed from the front. A copy shares its arrays with the original, because neither reads
- * past its own size. Whichever grows first keeps the shared tail, and the other copies it.
+ * end, and mostly removed from the front. They are stored in immutable chunks, followed by a "tail": the
+ * array to which new IDs are appended until it becomes a chunk.
+ *
+ * A copy shares all these arrays with the original, because neither list reads past its own size. The list
+ * that grows first appends to the shared tail. The other one copies the tail when it grows.
  */
 export class IdList {
   /** The full chunks. Immutable. */
@@ -147,7 +150,8 @@ export class IdList {
     countCopy(this.#size);
     return Array.from({ length: this.#chunks.length + 1 }, (_, chunk) => {
       const { ids, start, end } = this.#rangeOf(chunk);
-      // A copy may add to the tail.
+      // A whole chunk is returned as it is. The tail is always sliced, because a copy of this list may append
+      // to it.
       return ids !== this.#tail && start === 0 ? ids : ids.slice(start, end);
     });
   }

@@ -5,7 +5,8 @@
  * snapshot.
  *
  * A table can declare that accounts own its records, with `ownedByAccount` or `indexedByOwner`. The records
- * are then deleted with their account, and a snapshot that has one without its account is refused.
+ * are then deleted with their account. A snapshot that has an owned record but not its account is refused,
+ * unless the table sets `allowsOrphans`.
  */
 
 import { countEntries } from '../../../base/work.ts';
@@ -88,7 +89,10 @@ class StoredTable<K extends Key, V> {
     for (const record of this.#ownership?.recordsOf(account) ?? []) this.delete(this.#keyOf(record));
   }
 
-  /** The account without which a snapshot must not have this record; null if there is none. */
+  /**
+   * The account that a snapshot must contain if it has this record. Null if the record has no owner, or the
+   * table allows orphans.
+   */
   requiredOwnerOf(record: V): AccountIndex | null {
     if (this.#ownership === null || this.#ownership.allowsOrphans) return null;
     return this.#ownership.ownerOf(record);
@@ -232,7 +236,10 @@ class TableIndex<Field extends Key, K extends Key, V> {
   readonly #keyOf: (record: V) => K;
   readonly #get: (key: K) => V | undefined;
   readonly #keys = new Map<Field, Set<K>>();
-  /** Increases whenever a value is newly added to the index. */
+  /**
+   * Increases whenever the indexed field takes a value that no record had. Callers use it to tell whether a
+   * cache of `fields()` may lack a value.
+   */
   version = 0;
 
   constructor(fieldOf: (record: V) => Field | null, keyOf: (record: V) => K, get: (key: K) => V | undefined) {

@@ -1,7 +1,8 @@
 /*
  * Messages are stored in "slabs", large blocks of bytes. An old slab moves to the history file on disk, and
- * is then "cold". This file reads cold messages without blocking the event loop: its generators yield a
- * pending read, and the caller resumes them when that is done.
+ * is then "cold". That file is read and cached in "pages" of 16 KiB. The code here reads cold messages
+ * without blocking the event loop: its generators yield a pending read, and the caller resumes them when that
+ * is done.
  *
  * A "view" is a read-only function of the state. A slab's "search texts" are its texts, normalized and
  * concatenated for fast scanning. A "shortlist" is the messages of a range that may match a search.
@@ -19,10 +20,14 @@ import type { MessageSlab } from './message-slab.ts';
 import { messagesWith } from './search-texts.ts';
 
 /**
- * `read` runs its view again for each uncached page. It blocks instead after this many attempts, or after
- * `MAX_HITS` cached reads in one.
+ * `read` aborts its view at each page that is not cached, loads that page, and runs the view again from the
+ * start. After this many attempts it gives up, and lets the view block on the disk.
  */
 const MAX_ATTEMPTS = 256;
+/**
+ * `read` also gives up if one attempt made more reads from the cache than this, because every further attempt
+ * would repeat them all.
+ */
 const MAX_HITS = 10_000;
 
 /** The lines of a range that may match a search. */
@@ -58,8 +63,9 @@ const isUnprepared = (slab: MessageSlab | undefined): slab is MessageSlab =>
   slab !== undefined && slab.cold !== null && slab.searchTexts === undefined;
 
 /**
- * Starts to scan the search texts of the slabs with many lines, which is cheaper than reading each line.
- * Their `matches` are set once the returned reads are done.
+ * Starts to scan the search texts of each slab that has at least `budgets.readsPerSearchTexts` of the range's
+ * lines. From that number on, one scan is cheaper than reading each line. The slabs' `matches` are set once
+ * the returned reads are done.
  */
 function findMatches(slabs: LineRange['slabs'], word: string): PendingReads {
   const pending = new PendingReads();
@@ -126,7 +132,8 @@ export class ColdMessages {
       const result = withoutBlocking(view);
       if (!(result instanceof CacheMiss)) return result;
 
-      // If the view got no further than last time, the cache has evicted what it read before.
+      // `hits` counts the reads from the cache before the miss. If it has not grown, the view got no further
+      // than last time, because the cache has evicted what it read before.
       if (result.hits <= previousHits || result.hits > MAX_HITS) break;
       previousHits = result.hits;
 
@@ -154,7 +161,10 @@ export class ColdMessages {
     return { ids, downTo };
   }
 
-  /** Takes lines until the budget of lines or of pages is used up, and counts them per cold slab. */
+  /**
+   * Takes lines until there are too many, or reading them would take too many pages from the disk. Also
+   * counts them per cold slab.
+   */
   #takeRange(descending: Iterator<MessageId>): LineRange {
     const candidates: MessageId[] = [];
     const slabs = new Map<MessageSlab, SlabLines>();
@@ -170,8 +180,9 @@ export class ColdMessages {
         if (lines === undefined) slabs.set(slab, (lines = { count: 0, matches: null }));
         lines.count += 1;
 
-        // Each of a slab's first lines costs about one page. Further ones are not counted, because the
-        // slab's search texts are then usually read instead.
+        // Estimate the disk reads. A line that is read by itself costs about one page. Once a slab has
+        // `readsPerSearchTexts` lines, `findMatches` usually scans its search texts instead, which costs
+        // about as much as that many pages. So further lines of the slab add nothing.
         if (lines.count <= budgets.readsPerSearchTexts) pages += 1;
       }
 

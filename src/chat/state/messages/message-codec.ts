@@ -87,8 +87,8 @@ export type TextOrigin = Pick<LineHead, 'conversation' | 'sender'>;
 export type MayRead = (id: MessageId, origin: TextOrigin) => boolean;
 
 /**
- * The first bytes of a message that has a `LineHead`. Older messages begin with the length of a name, which
- * is never encoded like this.
+ * The first bytes of a message that has a `LineHead`. Older messages begin with the length of a name, as a
+ * varint. These two bytes would be a padded varint for 0, which the writer never produces.
  */
 const LINE_MARKER = [0x80, 0x00] as const;
 
@@ -97,7 +97,7 @@ const isLine = ({ view, start, end }: BytesInPlace): boolean =>
   view.getUint8(start) === LINE_MARKER[0] &&
   view.getUint8(start + 1) === LINE_MARKER[1];
 
-/** The marker, the kind, and three numbers of at most eight bytes. */
+/** The marker (2 bytes), the kind (1), and three numbers of at most 8 bytes each. */
 export const MAX_LINE_HEAD_BYTES = 27;
 
 /** Writes the head at this offset, and returns its end offset. */

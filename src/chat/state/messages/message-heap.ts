@@ -28,11 +28,14 @@ export class MessageHeap {
   #sealedLiveBytes = 0;
   readonly #index: MessageIndex;
   readonly #cold: ColdStore | null;
-  /** The numbers of the full slabs that are still in memory, the oldest first, and their bytes. */
+  /** `#warm` has the numbers of the warm slabs, the oldest first, and `#warmMeter` their total size. */
   readonly #warm = new Set<number>();
   readonly #warmMeter: { bytes: number };
   #coldSlabs = 0;
-  /** The memory of slabs that have moved to disk. Reusing it saves about as much time as the write cost. */
+  /**
+   * The buffers of slabs that have moved to disk, which new slabs reuse. Not allocating a buffer saves about
+   * as much time as writing the slab took.
+   */
   readonly #spare: Uint8Array[] = [];
   readonly #recycle = (memory: Uint8Array): void => {
     if (memory.length === this.#cold?.slabBytes && this.#spare.length < MAX_SPARE) this.#spare.push(memory);
@@ -118,6 +121,7 @@ export class MessageHeap {
    */
   store(number: number, loaded: MessageSlab): void {
     if (this.#cold === null) return;
+    // A record is still in use if the index points to it. `erased` overwrites all others with zeros.
     const slab = loaded.hasWaste ? loaded.erased((id, at) => this.#index.isStoredAt(id, number, at)) : loaded;
     slab.moveTo(this.#cold, this.#recycle);
     this.#slabs[number] = slab;

@@ -27,6 +27,11 @@ type MessageLocation = number;
 
 const WAITING = 1;
 
+/**
+ * These pack and unpack a location. It has more than 32 bits, so the slab number needs a multiplication and a
+ * division. `>>> 0` takes the lower 32 bits, and `& ~3` clears the lowest two, which are not part of the
+ * offset.
+ */
 const locationOf = (slab: number, at: number): MessageLocation => slab * OFFSET_LIMIT + at;
 export const slabOf = (location: MessageLocation): number => (location / OFFSET_LIMIT) | 0;
 export const offsetOf = (location: MessageLocation): number => ((location >>> 0) & ~3) >>> 0;
@@ -61,7 +66,10 @@ export class MessageIndex {
   /** The page of the last added message, cached because the next one nearly always goes there too. */
   #latest: IndexPage | null = null;
   #version = 0;
-  /** How many missing pages were skipped in a row, and the last of them. */
+  /**
+   * For `skipGap`: how many missing pages its recent calls have skipped in a row, and the last of those
+   * pages.
+   */
   #skippedPages = 0;
   #lastSkippedPage = -1;
 
@@ -178,6 +186,7 @@ export class MessageIndex {
     page.locations[slotOf(id)] = 0;
     page.live -= 1;
 
+    // Keep the page if it has other messages, or if its highest ID has not been assigned yet.
     if (page.live > 0 || page.firstId + PAGE_SIZE - 1 > last) return;
     this.#pages.delete(pageOf(id));
     this.#latest = null;
@@ -192,7 +201,8 @@ export class MessageIndex {
   }
 
   /**
-   * Treats the IDs up to `to` as assigned. `from` is the last ID so far. Its page is freed if it is empty.
+   * Skips the IDs after `from`, the last one assigned so far, up to `to`. No message will be added to the
+   * page of `from` any more, so that page is freed if it is empty.
    */
   skip(from: number, to: number): void {
     const page = this.#pages.get(pageOf(messageId(from)));

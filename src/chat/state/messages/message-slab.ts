@@ -97,7 +97,9 @@ export class MessageSlab {
   #liveBytes: number;
   /** The size of the removed records whose contents have been overwritten with zeros. */
   #erasedBytes = 0;
-  /** Whether a reader may keep a view of `#bytes`, so that they must never be reused. */
+  /**
+   * Whether a reader may still refer to `#bytes`. If so, that buffer must never be reused for another slab.
+   */
   #isShared = false;
   /**
    * The search texts of a cold slab (`search-texts.ts`). Undefined: not prepared yet. Null: preparing them
@@ -304,8 +306,8 @@ export class MessageSlab {
   }
 
   /**
-   * Writes a length-prefixed text, and returns its end offset. This fast path handles ASCII with a one-byte
-   * length.
+   * Writes a length-prefixed text, and returns its end offset. This fast path handles up to 127 (0x7f) ASCII
+   * characters, whose length fits into one byte.
    */
   #putText(at: number, text: string): number {
     const bytes = this.#bytes;

@@ -28,13 +28,16 @@ import { countBytes, countEntries } from '../../../base/work.ts';
 
 /** The approximate maximum size of a run of records that are read together. */
 const RUN_BYTES = 8 * 1_024;
-/** Decoding a line's head takes as long as looking up this many entries. */
+/**
+ * The work that decoding a line's head is counted as (`base/work.ts`). It takes as long as looking up this
+ * many entries.
+ */
 const HEAD_UNITS = 15;
 /** How many cold slabs a snapshot reads ahead. */
 const SLABS_AHEAD = 8;
 /**
- * The maximum memory of an index page, besides its messages. Decisions depend on it, so only new rules may
- * change it.
+ * The memory that is charged for each page of the index, which has the locations of 64 messages. It counts
+ * against the state's size limit, on which decisions depend, so only new rules may change it.
  */
 const PAGE_BYTES = 1_500;
 /** The maximum overhead of a message, besides its text and three bytes per character of its sender's name. */
@@ -305,7 +308,8 @@ export class MessageStore {
 
       const to = this.#heap.slabFor(end - start);
       this.#index.move(id, this.#heap.newest, to.usedBytes);
-      // The record is copied with its digest, because the state's hash includes that digest.
+      // The whole record is copied, so that it keeps the hash in its header. The state's hash includes that
+      // value.
       to.append(slab.part(at, next));
       this.#heap.discard(slabNumber, at);
     }
@@ -372,6 +376,7 @@ class RunReader {
   readonly #record = newSlabRecord();
   /** Cold slabs that were read ahead, by their numbers; null while the read is running. */
   readonly #ahead = new Map<number, MessageSlab | null>();
+  /** The reader's position: the slab in memory, its number, and the offset of its next record. */
   #slab: MessageSlab | undefined;
   #number = 0;
   #at = 0;
@@ -387,6 +392,7 @@ class RunReader {
     for (; this.#number < this.#slabs.length; this.#advance()) {
       const slab = this.#slab;
       if (slab === undefined) continue;
+      // A run begins at the next stored record, and ends at a removed one, or after about `RUN_BYTES`.
       this.#skip(slab, 'removed', Infinity);
       const start = this.#at;
       this.#skip(slab, 'stored', start + RUN_BYTES);
@@ -401,11 +407,14 @@ class RunReader {
    */
   #advance(): void {
     const slabNumber = (this.#number += 1);
+    // Take the slab from the read-ahead if it is ready. A read that is still running (null) removes its own
+    // entry when it ends.
     const loaded = this.#ahead.get(slabNumber);
     if (loaded !== null) this.#ahead.delete(slabNumber);
     this.#slab = loaded ?? this.#slabs[slabNumber]?.loadSync();
     this.#at = 0;
 
+    // Start the next read-ahead.
     const aheadNumber = slabNumber + SLABS_AHEAD;
     const slab = this.#slabs[aheadNumber];
     if (slab === undefined || slab.cold === null || this.#ahead.size >= SLABS_AHEAD) return;
@@ -420,6 +429,7 @@ class RunReader {
     const record = this.#record;
     while (this.#at < Math.min(end, slab.usedBytes)) {
       const next = slab.read(this.#at, record);
+      // The newest slab is shared with the live store, so it may have messages from after the freeze.
       const isStored = record.id <= this.#length && this.#index.isStoredAt(record.id, this.#number, this.#at);
       if (isStored !== (which === 'stored')) return;
       this.#at = next;

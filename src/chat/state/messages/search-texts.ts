@@ -1,8 +1,12 @@
 /*
  * The search texts of a slab (a block of stored messages) are its texts, normalized for searching and
  * concatenated. One `indexOf` then replaces decoding and normalizing 2,000 messages.
- * Layout: the number of texts, four u32 for each (its end, and its message's offset in the slab, conversation
- * and sender), then the texts in UTF-8.
+ *
+ * The layout has three parts:
+ * - The number of texts, as a u32.
+ * - A table with one row of four u32 for each text: the offset at which it ends within the third part, its
+ *   message's offset in the slab, its conversation, and its sender.
+ * - The texts in UTF-8.
  */
 
 import { NO_MESSAGE, accountIndex, conversationIndex } from '../../ids.ts';
@@ -53,6 +57,7 @@ export function messagesWith(word: string, searchTexts: Uint8Array): ReadonlyMap
   const needle = Buffer.from(word);
   const matches = new Map<number, TextOrigin>();
 
+  // `field` reads from the table's current row. The 1 skips the number of texts in front of the table.
   let row = 0;
   const field = (at: number): number => bytes.readUInt32LE(U32 * (1 + FIELDS * row + at));
 
