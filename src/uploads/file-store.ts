@@ -182,8 +182,9 @@ export class FileStore {
     if (!this.#unsent.accepts(account, 0)) throw new UploadError('too-many', TOO_MANY_UNSENT);
     const owner = this.#uploaders.ownerOf(account);
     const busyError = new UploadError('too-many', TOO_MANY_UPLOADS);
-    if (!admitUpload(this.#arrivals, owner, (...other) => this.#abortUpload(...other, busyError)))
-      throw busyError;
+    const abortOther = (otherId: string, other: Arrival): void =>
+      this.#abortUpload(otherId, other, busyError);
+    if (!admitUpload(this.#arrivals, owner, abortOther)) throw busyError;
 
     const arrival = new Arrival(this.#options.folder.pathOf(id));
     this.#arrivals.set(id, { arrival, account: owner });

@@ -130,8 +130,11 @@ export class UnsentUploads {
     // Compare what the account would use with this upload to what is free without it. An upload in progress
     // is in the totals already, with `countedBytes`, so that is subtracted from both.
     const countedBytes = this.#uploads.get(key)?.bytes ?? 0;
-    const wantedBytes = this.#usedBy(account) - countedBytes + Math.max(bytes, MIN_BYTES_PER_FILE);
-    const freeBytes = MAX_TOTAL_BYTES + RESERVE_BYTES - (this.#cappedBytes - cappedSize(countedBytes));
+    const ownOtherBytes = this.#usedBy(account) - countedBytes;
+    const allOtherBytes = this.#cappedBytes - cappedSize(countedBytes);
+
+    const wantedBytes = ownOtherBytes + Math.max(bytes, MIN_BYTES_PER_FILE);
+    const freeBytes = MAX_TOTAL_BYTES + RESERVE_BYTES - allOtherBytes;
     return wantedBytes <= freeBytes * RESERVE_SHARE;
   }
 

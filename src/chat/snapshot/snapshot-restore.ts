@@ -331,7 +331,8 @@ const RECORD_CHECKS: Readonly<Record<number, (state: ChatState, record: never) =
   // A further room of a webhook needs that webhook, differs from its first room, and has its bot as a member.
   [HookRoom.item]: ({ conversations, hooks }, { account, room }: HookRoom) => {
     const conversation = conversations.table.get(room);
-    const isFurtherRoom = (hooks.get(account)?.room ?? room) !== room;
+    const hook = hooks.get(account);
+    const isFurtherRoom = hook !== undefined && hook.room !== room;
     return isFurtherRoom && conversation?.kind === 'room' && memberOf(conversation, account) !== null;
   },
 };

@@ -333,7 +333,7 @@ export class ConversationTables implements ConversationScalars {
       if (conversation.displayName !== '')
         this.#displayedRooms.set(nameKey(`#${conversation.displayName}`), conversation.index);
       this.#indexGroup(conversation);
-      this.#indexLooks(conversation, [conversation.index]);
+      this.#updateLookAlikes(conversation, 'add');
       return;
     }
 
@@ -354,7 +354,7 @@ export class ConversationTables implements ConversationScalars {
       if (conversation.displayName !== '')
         this.#displayedRooms.delete(nameKey(`#${conversation.displayName}`));
       this.#unindexGroup(conversation);
-      this.#indexLooks(conversation, NONE);
+      this.#updateLookAlikes(conversation, 'remove');
       return;
     }
 
@@ -365,14 +365,17 @@ export class ConversationTables implements ConversationScalars {
     this.removeForAccount(second.account, index);
   }
 
-  /** Replaces the room's entries in `#roomsByLook` with `entry`. Only the newest look-alikes are kept. */
-  #indexLooks(room: Readonly<Room>, entry: readonly ConversationIndex[]): void {
+  /** Adds the room to `#roomsByLook` under each of its names, or removes it. A key keeps its newest rooms. */
+  #updateLookAlikes(room: Readonly<Room>, change: 'add' | 'remove'): void {
     if (room.groupAccounts !== null) return;
+
     const names = [room.name, room.formerName, room.displayName && `#${room.displayName}`];
     for (const key of new Set(names.filter((it) => it !== '').flatMap(lookKeys))) {
-      const rooms = (this.#roomsByLook.get(key) ?? NONE).filter((it) => it !== room.index);
-      if (rooms.length + entry.length === 0) this.#roomsByLook.delete(key);
-      else this.#roomsByLook.set(key, [...rooms, ...entry].slice(-MAX_LOOK_ALIKES));
+      const rooms = this.#roomsByLook.get(key)?.filter((it) => it !== room.index) ?? [];
+      if (change === 'add') rooms.push(room.index);
+
+      if (rooms.length === 0) this.#roomsByLook.delete(key);
+      else this.#roomsByLook.set(key, rooms.slice(-MAX_LOOK_ALIKES));
     }
   }
 
@@ -415,13 +418,10 @@ export class ConversationTables implements ConversationScalars {
   removeForAccount(account: AccountIndex, conversation: ConversationIndex): void {
     const list = this.#conversationsByAccount.get(account);
     if (list === undefined) return;
-    // After many linear scans of long lists, index the positions of this one.
-    if (list.length > LONG_LIST && !this.#positions.has(account) && ++this.#longScans % SCANS_PER_INDEX === 0)
-      this.#positions.set(account, new Map(list.map((it, position) => [it, position])));
 
+    this.#indexPositionsIfDue(account, list);
     const positions = this.#positions.get(account);
-    const at = positions === undefined ? list.indexOf(conversation) : (positions.get(conversation) ?? -1);
-    if (positions === undefined) countCopy(at === -1 ? list.length : at + 1);
+    const at = positions === undefined ? scanFor(list, conversation) : (positions.get(conversation) ?? -1);
     if (at === -1) return;
 
     // Fill the gap with the last element, unless that was the one to remove.
@@ -434,6 +434,19 @@ export class ConversationTables implements ConversationScalars {
       list[at] = last;
       positions?.set(last, at);
     }
+  }
+
+  /**
+   * Builds `#positions` for the account if its list is long, and scans have cost as much as an index would.
+   * One counter serves all accounts, so every `SCANS_PER_INDEX`-th scan of any long list indexes that list.
+   * An account that leaves thousands of conversations causes most scans, and so soon gets its index.
+   */
+  #indexPositionsIfDue(account: AccountIndex, list: readonly ConversationIndex[]): void {
+    if (list.length <= LONG_LIST || this.#positions.has(account)) return;
+
+    this.#longScans += 1;
+    if (this.#longScans % SCANS_PER_INDEX === 0)
+      this.#positions.set(account, new Map(list.map((it, position) => [it, position])));
   }
 
   freeze(): FrozenConversations {
@@ -455,7 +468,14 @@ export interface FrozenConversations extends ConversationScalars {
   readonly hours: readonly Hour[];
 }
 
-/** Charges one pass over a list, because its reader may scan or copy it. */
+/** The conversation's position in the list, or -1. Counts the entries that it passes as work. */
+function scanFor(list: readonly ConversationIndex[], conversation: ConversationIndex): number {
+  const at = list.indexOf(conversation);
+  countCopy(at === -1 ? list.length : at + 1);
+  return at;
+}
+
+/** Counts one pass over a list as work (`base/work.ts`), because the caller may scan or copy it. */
 function counted(list: readonly ConversationIndex[]): readonly ConversationIndex[] {
   countCopy(list.length);
   return list;
