@@ -1,10 +1,15 @@
 /*
  * Web Push notifications ("notices"). `PushNotices` decides when to send them, and is the entry to `push/`.
  *
- * A message waits until it is due. Its candidates are then checked, and each browser of those who want a
- * notification gets a delivery in the queue of its push service. A user can pause notifications, which is
- * called being "quiet". Those that fall into the pause are deferred until it ends. In all these stages, a
- * notification counts against one `PushBudget`.
+ * A pending notification is one of three kinds of item, which all count against one `PushBudget`:
+ * 1. A `Batch` is a message with its "candidates", the accounts that may want a notification. It waits until
+ *    it is due, and then its candidates are checked one by one.
+ * 2. A `Delivery` is the notification for one browser of an account that wants it. It waits in the queue of
+ *    that browser's push service.
+ * 3. A `Deferral` is a notification for a user who is "quiet", that is, has paused notifications. It becomes
+ *    a batch again when the pause ends.
+ *
+ * An item's "source" is the sender and the conversation of its message. The sources take turns in each queue.
  */
 
 import { BoundedCache } from '../base/caches.ts';
@@ -40,7 +45,7 @@ interface PushNoticesParts {
 
 /** The delay for online users, so that a message read on a computer causes no notification on the phone. */
 const ONLINE_DELAY_MS = 30_000;
-/** A notification is retried for this long, and waits this long for its turn. */
+/** A notification is given up if it waits this long in a queue, or still fails this long after it was due. */
 const PATIENCE_MS = 600_000;
 /** The interval for resubmitting a new signing key, which is lost if there is no leader. */
 const KEY_RETRY_MS = 10_000;
@@ -58,11 +63,12 @@ export class PushNotices {
   readonly #parts: PushNoticesParts;
   readonly #warnings: PushWarnings;
   readonly #budget = new PushBudget();
-  /** The messages that were scheduled recently, by sender. */
+  /** The messages that were scheduled recently, so that none is scheduled twice. Its sender owns an entry. */
   readonly #scheduled = new BoundedCache<MessageId, true>('notified messages', 2 ** 20, () => 120);
-  /** What is not due yet, or has become due since the last poll. */
+  /** The items that are in no queue yet. `poll` moves each to its queue once it is due. */
   readonly #waiting = new Set<Batch | Delivery>();
   readonly #deferrals = new Deferrals();
+  /** The batches that are due. A batch stays in the queue until its last candidate is checked. */
   readonly #checks = new FairQueue<Batch>({
     work: (batch) => this.#checkNext(batch),
     isHeld: (source) => this.#queuedDeliveries(source) >= MAX_QUEUED_DELIVERIES,
@@ -149,6 +155,7 @@ export class PushNotices {
     if (isOverdue || batch.checked === accounts.length) this.#remove(batch);
     if (isOverdue || account === undefined) return;
 
+    // A batch has several messages only after a pause, newest first. The account is notified of at most one.
     for (const id of ids) {
       if ((await this.#noticeFor(account, id)) === null) continue;
       if (this.#isQuiet(account)) return this.#defer({ kind: 'deferral', source, id, account });
@@ -180,7 +187,7 @@ export class PushNotices {
 
     const outcome = await sender.send(browser, notice, { key, contact, services });
     if ('why' in outcome) this.#warnings.warn('failed', outcome.why);
-    // `end-push` deletes the subscription.
+    // `gone` means that the browser's subscription has ended, so `end-push` deletes it from the chat's state.
     if (outcome.kind === 'gone') submit({ kind: 'end-push', address });
     else if (outcome.kind === 'later') this.#retry(delivery, outcome.afterMs);
   }
@@ -189,7 +196,7 @@ export class PushNotices {
     delivery.dueMs = this.#parts.nowMs() + afterMs;
     if (delivery.dueMs <= delivery.untilMs) return this.#addWaiting(delivery);
 
-    // The rest of the address is the browser's secret.
+    // The warning names only the origin, because the rest of the address is the browser's secret.
     const origin = URL.canParse(delivery.address) ? new URL(delivery.address).origin : 'its service';
     this.#warnings.warn(
       'given-up',
@@ -205,6 +212,7 @@ export class PushNotices {
     return true;
   }
 
+  /** Keeps a notification until its user's pause ends. That may displace another of the same conversation. */
   #defer(deferral: Deferral): void {
     const superfluous = this.#admit(deferral) ? this.#deferrals.add(deferral) : undefined;
     if (superfluous !== undefined) this.#remove(superfluous);

@@ -53,6 +53,7 @@ export const loginErrorText = (reply: ChatReply): string =>
 export function* logIn(session: IrcSession, login: Login, sendReply: (reason: string | null) => void): Flow {
   const { registration, person } = session;
 
+  // `attach` logs in, and `proceed` sends the welcome once the rest of IRC's handshake is done.
   if (person === null) {
     yield* waitUntilCaughtUp(session);
     const reply = yield* registration.attach(login);
@@ -110,6 +111,9 @@ function* refuseNick(session: IrcSession, { name }: Person, nick: string): Flow 
  */
 function* replaceGuest(session: IrcSession, guest: Person, login: Flow<ChatReply>): Flow<ChatReply> {
   const { rooms, feed, links, mask } = session;
+
+  // Pause the delivery of messages, and open the second connection. After a success, `announceNick` resumes
+  // the delivery.
   feed.hold();
   links.add();
   session.formerGuest = guest;
@@ -122,7 +126,8 @@ function* replaceGuest(session: IrcSession, guest: Person, login: Flow<ChatReply
     return reply;
   }
 
-  // A client cannot merge two members of a room, so it leaves the rooms that the account is already in.
+  // A client cannot merge two members of a room. So it is sent a PART (`forget`) for each of the guest's
+  // rooms that the account is already in. The account then joins the guest's other rooms.
   const joinedRooms = new Set(session.views.roomNamesOf(session.account).map((name) => name.toLowerCase()));
   for (const room of rooms.all) if (joinedRooms.has(room.toLowerCase())) rooms.forget(room, mask);
   for (const room of rooms.all) yield* request(session, `join|${room}`);
@@ -166,7 +171,7 @@ export function recordQuit(
 
 // ---- new accounts ----
 
-/** Handles `REGISTER account email password`. */
+/** Handles `REGISTER account email password`. The account `*` stands for the client's current nick. */
 export function* register(session: IrcSession, account: string, password: string): Flow {
   const { person, registration } = session;
   const name = account === '*' ? (person?.name ?? registration.nick ?? '') : account;

@@ -47,8 +47,8 @@ export type ChatPush =
   | { readonly kind: 'notice'; readonly word: string; readonly rest: string };
 
 /**
- * After this many commands, the link acknowledges their results. The chat stores only a limited number of
- * them.
+ * After this many commands, the link acknowledges their results, because the chat stores only a limited
+ * number of unacknowledged results.
  */
 const ACKNOWLEDGE_EVERY = 256;
 /** The most characters to buffer. Above that, the connection is not read. */
@@ -61,11 +61,13 @@ const CUT_OFF_REPLY: ChatReply = { code: 'unavailable', text: 'the connection ha
 export class ChatLink implements ChatListener {
   readonly #pipe: ChatPipe;
   #onPush: (push: ChatPush) => void;
+  /** The unanswered commands, oldest first. A command's tag is its number, the `7` in `#7|join|#tea`. */
   readonly #pendingByTag = new Map<
     string,
     { readonly onReply: (reply: ChatReply) => void; readonly lines: string[] }
   >();
   #nextNumber = 1;
+  /** The results of all commands with a lower number have been acknowledged. */
   #acknowledgedBelow = 1;
   /**
    * For a `client`, the service stores each command's result until the link acknowledges it. An `anonymous`
@@ -319,9 +321,11 @@ export function handlePush(session: IrcSession, push: ChatPush): void {
 
   const notice = readNotice(push.word, push.rest);
   switch (notice?.kind) {
+    // The service has skipped lines, because the client is far behind.
     case 'gap':
       session.feed.onGap(notice);
       return;
+    // The account's list of conversations may have changed.
     case 'chats':
       session.rooms.changed(session.context.clock.nowMs());
       return;
@@ -343,7 +347,7 @@ export function handlePush(session: IrcSession, push: ChatPush): void {
       return;
     case 'logged-out':
       // Ignore it while a login is still pending, because it then concerns an earlier login of the same
-      // device.
+      // device. During a first login both fields are null, and while a guest logs in both are that guest.
       if (session.person === session.formerGuest) return;
       session.close(LOGOUT_MESSAGES[notice.reason] ?? 'you were logged out');
       return;

@@ -50,6 +50,7 @@ export function conversationLines(session: IrcSession, stored: Line): readonly S
   const { from, conversation, kind, text, about } = line;
 
   switch (kind) {
+    // `edited` is a message whose text was changed, and `edit` is the later line that records the change.
     case 'text':
     case 'edited':
       return textLines(session, line, 'PRIVMSG', text);
@@ -79,6 +80,7 @@ export function conversationLines(session: IrcSession, stored: Line): readonly S
       const params = [targetOf(session, line), `${from} ${text}`];
       return [{ tags: tagsOf(session, line), command: 'NOTICE', params }];
     }
+    // `deleted` is what remains of a message, and `deletion` the later line that records that.
     case 'deletion':
       return session.capabilities.has('draft/message-redaction') ? [redactLine(session, line)] : [];
     case 'deleted':
@@ -203,6 +205,7 @@ function textLines(
   const target = targetOf(session, line);
   const body = bodyOf(session, line, text);
 
+  // The pieces of a split text are a little shorter than a text that is sent in one line may be.
   const capacity = textCapacity(command, target, source);
   const fitsOneLine = !body.includes('\n') && Buffer.byteLength(body) <= capacity.line;
   const bytesPerPiece = fitsOneLine ? capacity.line : capacity.piece;
@@ -241,6 +244,7 @@ function bodyOf(session: IrcSession, line: Line, text: string): string {
   const isOld = clock.wallTimeMs() - line.wallTimeMs > OLD_AFTER_MS;
   if (!isOld || session.capabilities.has('server-time')) return body;
 
+  // Takes `09:30` from `2026-05-04T09:30:00.000Z`.
   const hoursAndMinutes = timeTag(line.wallTimeMs).slice(11, 16);
   return `[${hoursAndMinutes}] ${body}`;
 }
@@ -297,8 +301,8 @@ export const realNameOf = ({ context }: IrcSession, { name, displayName }: Publi
   displayName === '' ? (guestNamed(context, name)?.realName ?? name) : displayName;
 
 /**
- * The bound of a connection's cached reactions, which show which reaction has changed. It fits one message
- * with the most reactions, or hundreds of usual ones.
+ * A connection caches each message's last known reactions, to find out which one has changed. This bound fits
+ * one message with the most reactions allowed, or hundreds of usual messages.
  */
 const MAX_CACHED_BYTES = 256 * 1_024;
 
@@ -326,8 +330,8 @@ export class Reactions {
     const session = this.#session;
     if (session.state !== 'open') return;
 
-    // Only a client without tags needs the message itself, because it gets a NOTICE that quotes it. Null
-    // selects `TAGMSG`.
+    // A client without tags gets a NOTICE that quotes the message, and only if its user wrote that message.
+    // If `lineForNotice` is null, the changes are sent as `TAGMSG` instead.
     const lineForNotice = session.capabilities.has('message-tags')
       ? null
       : session.views.line(session.account, id as Line['id']);
@@ -360,7 +364,8 @@ export class Reactions {
   }
 
   /**
-   * Guesses the previous reactions of a message that is not cached. Only a lone reaction is known to be new.
+   * Guesses the previous reactions of a message that is not cached. A lone reaction counts as new. Among
+   * several, the new one cannot be told, so none is reported.
    */
   #guessPrevious(current: ReactionSet): ReactionSet {
     return current.size === 1 ? new Set() : current;

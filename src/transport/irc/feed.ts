@@ -17,7 +17,7 @@ import { findLine, findMissedLines, isMessage, type Range } from './missed-lines
 import { Receipts } from './receipts.ts';
 import type { IrcSession } from './session.ts';
 
-/** The scan budget of a search for the line at a read mark. */
+/** The most hidden lines to skip in the search for the line at a read mark. */
 const READ_MARK_SCAN_BUDGET = 100;
 /** The limit of characters buffered while the feed is paused. */
 const MAX_BUFFERED_CHARACTERS = 64 * 1_024;
@@ -46,6 +46,7 @@ export class Feed {
    * if at all, so the feed skips them.
    */
   readonly #ownIds = new Set<number>();
+  /** The ID of the last line that was sent or left out. Pushed lines up to it are ignored. */
   #sentUpTo = NO_MESSAGE;
   /**
    * Messages in the mailbox that a client with `chathistory` has not fetched yet, and when they are sent
@@ -63,7 +64,8 @@ export class Feed {
   open(): void {
     const { capabilities, registration, views } = this.#session;
 
-    // A client with `chathistory` requests missed messages itself, and would otherwise get them twice.
+    // The feed begins after what the user has already received. But a client with `chathistory` requests
+    // missed messages itself, so its feed begins after the chat's newest line, `views.last`.
     const fetchesMissed = capabilities.has('draft/chathistory');
     const after = fetchesMissed ? views.last : registration.receivedUpTo;
     this.#sentUpTo = after;
@@ -76,8 +78,8 @@ export class Feed {
   }
 
   /**
-   * Gives the client time to fetch its mailbox. If nothing is waiting there, acknowledges everything up to
-   * `upTo` with pipe command `6`.
+   * Gives the client time to fetch the messages in its mailbox, which are not acknowledged meanwhile. If the
+   * mailbox has none, acknowledges everything up to `upTo` at once, with pipe command `6`.
    */
   #awaitFetch(upTo: number): void {
     const session = this.#session;
@@ -135,7 +137,8 @@ export class Feed {
     const session = this.#session;
     const line = id === NO_MESSAGE ? null : session.views.line(session.account, id as Line['id']);
     if (line === null) return;
-    // Messages to oneself are shown as received, too.
+
+    // The feed will skip this line, unless it is a message to oneself, which is also shown as received.
     if (!session.isMe(line.conversation)) this.#ownIds.add(id);
     if (isMessage(line.kind) && !session.capabilities.has('echo-message')) return;
     for (const ircLine of this.#linesOf(line)) session.answer(ircLine);
@@ -148,7 +151,8 @@ export class Feed {
       this.#buffered.push(text);
       this.#bufferedCharacters += text.length;
     } else {
-      // The buffer is full, so only the ID is noted, with which a pushed line begins.
+      // The buffer is full, so the line is only added to the range of IDs that is read from history later.
+      // A pushed line begins with its ID.
       const id = Number.parseInt(text, 10);
       this.#overflow = { after: this.#overflow?.after ?? id - 1, upTo: id };
     }
@@ -172,6 +176,8 @@ export class Feed {
     const { views, account } = this.#session;
     const readUpTo = views.readUpTo(account, conversation) ?? NO_MESSAGE;
     if (readUpTo === NO_MESSAGE) return 0;
+
+    // `from` is exclusive, so this finds the line at the mark, or else the last visible one before it.
     const query = { direction: 'before', from: readUpTo + 1, max: 1 } as const;
     const page = views.page(account, conversation, query, READ_MARK_SCAN_BUDGET);
     // A string is a refusal to read the conversation.
@@ -256,6 +262,7 @@ export class Feed {
         return [...lines, ...this.#awayLines(from)];
 
       case 'left':
+        // A departure may become a QUIT or get a reason, and may leave the room with a new owner.
         return [...rooms.departureLines(line, lines), ...rooms.newOwnerLines(conversation)];
 
       case 'topic':

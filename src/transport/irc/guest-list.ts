@@ -29,14 +29,17 @@ interface Reason {
   readonly after: number;
 }
 
-/** The bound of the guests, and of the quits. Each fits over 10,000 usual ones. */
+/** The memory for the table of guests, and again for that of quits. Each fits over 10,000 usual entries. */
 const MAX_BYTES = 6 * 2 ** 20;
 /** How many names are kept for `WHOWAS`. */
 const MAX_PAST_GUESTS = 200;
 /** How long a reason is kept. */
 const REASON_TTL_MS = 10_000;
 
-/** The memory of an entry. Its texts must be copies, because a slice keeps a whole line in memory. */
+/**
+ * Estimates an entry's memory as a fixed overhead plus two bytes a character. That holds only if its texts
+ * are copies (`structuredClone`), because a slice of a client's line keeps the whole line in memory.
+ */
 const bytesOf = (entry: object): number => 300 + 2 * JSON.stringify(entry).length;
 
 /**
@@ -87,8 +90,9 @@ export class GuestList {
   }
 
   /**
-   * Returns the reason recently given for an action, or an empty string. A `line` that is older than the
-   * reason gets none, because it may be from an earlier account with the same name.
+   * Returns the reason recently given for an action, or an empty string. `line` is the ID of the line that
+   * reports the action. One that is older than the reason gets none, because it may be from an earlier
+   * account with the same name.
    */
   reasonFor(key: string, nowMs: number, line = Infinity): string {
     const reason = this.#reasons.get(key);

@@ -127,7 +127,8 @@ export function formatIrcLine({ tags = {}, source, command, params }: ServerLine
 
   const sourcePrefix = COMMANDS_WITHOUT_SOURCE.has(command) ? '' : `:${source ?? server} `;
   const line = `${command}${middle.join('')}${trailing}`;
-  // The 2 is for the CRLF.
+  // `line` has neither the source prefix nor the 2 bytes of CRLF. Both count towards IRC's limit, except that
+  // a relayed message has a limit of its own.
   const maxBytes = MESSAGE_COMMANDS.has(command)
     ? MESSAGE_BYTES
     : LINE_BYTES - 2 - Buffer.byteLength(sourcePrefix);
@@ -136,15 +137,17 @@ export function formatIrcLine({ tags = {}, source, command, params }: ServerLine
 
 const MESSAGE_COMMANDS: ReadonlySet<string> = new Set(['PRIVMSG', 'NOTICE']);
 /**
- * The length limit of a relayed message, chosen so that one line from the sender stays one line. It excludes
- * the source prefix, because clients accept longer lines than they may send. It allows for a colon that the
- * sender may have omitted.
+ * The length limit of a relayed message such as `PRIVMSG #tea :hello`, chosen so that one line from the
+ * sender stays one line. The sender had 512 bytes, minus 2 for CRLF. The server may add 1 byte, the colon
+ * before a text of one word. That makes 511. The source prefix comes on top, which is safe because clients
+ * accept longer lines than they may send.
  */
 const MESSAGE_BYTES = LINE_BYTES - 1;
 
 /**
- * Returns the bytes available for a message's text. `line` is for a text that fits in one line. `piece` is
- * for a split text, and leaves room for the source prefix.
+ * Returns the bytes available for a message's text. `line` is for a text that is sent in one line. `piece` is
+ * for each part of a text that must be split anyway, and keeps to IRC's own limit. So it leaves room for the
+ * source prefix, and gives back the 1 byte that `MESSAGE_BYTES` allows for an added colon.
  */
 export function textCapacity(
   command: string,
@@ -246,6 +249,7 @@ export class LineReader {
   }
 
   #decode(line: Uint8Array): ReadLine {
+    // The tags and the rest have separate limits. The line comes without the 2 bytes of its CRLF.
     const tagBytes = line[0] === AT ? line.indexOf(SPACE) + 1 : 0;
     if (tagBytes > CLIENT_TAG_BYTES || line.length - tagBytes > LINE_BYTES - 2) return { kind: 'too-long' };
     try {
@@ -295,6 +299,7 @@ export function fromIrc(text: string): string | null {
  */
 export function toIrc(text: string, bytes: number): readonly string[] {
   const isAction = text.startsWith(ME);
+  // An action is wrapped in `ACTION` and one closing `CTCP` byte, which leaves less room for its text.
   const textBytes = isAction ? bytes - ACTION.length - 1 : bytes;
   const body = isAction ? text.slice(ME.length) : text;
 
@@ -354,7 +359,8 @@ const truncateBytes = (text: string, bytes: number): string =>
 
 /** Truncates a text to at most `maxCharacters` code points, at a grapheme boundary. */
 export function firstCharacters(text: string, maxCharacters: number): string {
-  // The length in UTF-16 code units, of which a code point has at most two.
+  // Find how many UTF-16 code units the first `maxCharacters` code points have. Each has at most two, so the
+  // rest of a long text is cut off first.
   const { length } = Array.from(text.slice(0, 2 * maxCharacters))
     .slice(0, maxCharacters)
     .join('');
@@ -392,7 +398,10 @@ const segmenter = new Intl.Segmenter(undefined, { granularity: 'grapheme' });
 class Graphemes {
   readonly #text: string;
   readonly #segments: Intl.Segments;
-  /** The grapheme at the last cut. It is cached because it can have any number of combining marks. */
+  /**
+   * The grapheme at the last cut. With very many combining marks, one grapheme can span several cuts, and is
+   * then not searched for again at each.
+   */
   #lastGrapheme = { start: 0, end: 0 };
 
   constructor(text: string) {
@@ -416,6 +425,7 @@ class Graphemes {
     return start > from && start < end ? start : end;
   }
 
+  /** Returns the end of the code points from `from` on that fit into `bytes` bytes of UTF-8. */
   #offsetAfter(from: number, bytes: number): number {
     let bytesLeft = bytes;
     let offset = from;

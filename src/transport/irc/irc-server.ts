@@ -50,7 +50,7 @@ const CLOSE_INTERVAL_MS = 100;
 export interface IrcServerParts {
   readonly context: IrcContext;
   readonly pipe: PipeServer;
-  /** From where guests may connect. It is named after the setting, and may change at runtime. */
+  /** From where guests may connect. This is the setting for accounts without a password, and may change. */
   readonly openAccounts: 'loopback' | 'everywhere' | 'nowhere';
   /** Whether this node is the leader, which deletes the abandoned guest accounts of all nodes. */
   readonly isLeader: () => boolean;
@@ -123,8 +123,8 @@ export class IrcServer {
     const { stream, tcp, remoteAddress } = accepted;
     const { context, pipe } = this.#parts;
 
-    // Limnoria and others read 1,024 bytes and then wait on the socket, even if the rest of a larger TLS
-    // record is buffered.
+    // Keep TLS records small. Some clients, such as the bot Limnoria, read 1,024 bytes and then wait on the
+    // socket, even if the rest of a larger record is already in their buffer.
     if (stream instanceof TLSSocket) stream.setMaxSendFragment(1_024);
 
     // The pipe service treats the session's connection to it as if it came from the client's own socket.
@@ -170,6 +170,7 @@ export class IrcServer {
     const sessions = Array.from(this.#connections, ({ session }) => session);
     for (const session of sessions.toSorted((one, other) => one.openedAtMs - other.openedAtMs)) {
       if (session.state === 'ended') continue;
+      // A logged-in client is closed after the usual pause, or later if its connection is still too young.
       const ageMs = this.#parts.context.clock.nowMs() - session.openedAtMs;
       const waitMs =
         session.state === 'open' ? Math.max(CLOSE_INTERVAL_MS, MIN_CONNECTION_AGE_MS - ageMs) : 0;
@@ -263,7 +264,9 @@ class IrcConnection implements SessionOutput {
   readonly session: IrcSession;
   readonly #stream: Duplex;
   readonly #connectToChat: (onClose: () => void) => Duplex;
+  /** The session's open connections to the chat, each with the receiver of its output. */
   readonly #chatStreams = new Map<Duplex, ChatListener>();
+  /** Puts this connection into the server's run queue, from which `work` is called. */
   readonly #onWork: () => void;
   readonly #onError: (error: unknown) => void;
   readonly #guestPolicy: () => 'welcome' | 'refused';

@@ -13,6 +13,7 @@ import type { IrcSession } from './session.ts';
 const MAX_BYTES = 4_000;
 const MAX_LINES = 100;
 export const MULTILINE = 'draft/multiline';
+/** The tag of a line in a multiline batch that continues the previous one without a line break. */
 export const CONCATENATED = 'draft/multiline-concat';
 
 /** A multiline message that is being received. `reference` is the name that the client gave its batch. */
@@ -108,7 +109,10 @@ export class MultilineInput {
       this.#refuse('MULTILINE_MAX_BYTES', [`${MAX_BYTES}`], 'The message is too long', batch);
   }
 
-  /** Sends an error under the batch's label, and marks the batch as refused. */
+  /**
+   * Sends an error, and marks the batch as refused. If the batch's tags have a label (see `Responses`), the
+   * error carries it. Where there is no batch to refuse, `batch` has only tags, or is left out.
+   */
   #refuse(
     code: string,
     context: readonly string[],
@@ -293,8 +297,8 @@ const labelled = (line: ServerLine, label: string): ServerLine => ({
 });
 
 /**
- * Whether the lines so far all belong to one batch, such as a multiline message. The last line may close that
- * batch.
+ * Whether the lines so far all belong to one batch, such as a multiline message. It is called after each new
+ * line. So they do if the first is `BATCH +name`, unless the line before the new one was `BATCH -name`.
  */
 const isOneBatch = (lines: readonly ServerLine[]): boolean => {
   const [first] = lines;

@@ -2,7 +2,7 @@
  * Finds the lines (messages and events) that an IRC client has missed, and chooses those to show. Line IDs
  * increase across the whole chat. The mailbox holds the direct messages that the account has not received.
  *
- * A long absence must not cost unlimited work, so history is scanned only for the newest IDs. For a client
+ * A long absence must not cost unlimited work, so only the newest 100,000 IDs are scanned. For a client
  * that has the lines up to 1,000, while the chat is at 500,000:
  * - From 1,001 to 400,000, only the messages in the mailbox are found.
  * - From 400,001 to 500,000, all messages and invitations are found.

@@ -24,9 +24,15 @@ const PING_PREFIX = 'upto-';
  * so a `PING` follows the lines. The client's `PONG` *confirms* that they have arrived. Only then does this
  * class *acknowledge* them to the chat, which marks them as delivered. If the connection breaks earlier, the
  * next one gets the lines again.
+ *
+ * For example, lines 41 to 43 are sent, followed by `PING upto-43`. The client answers `PONG upto-43`, and
+ * the chat is told that everything up to 43 has arrived.
+ *
+ * The class also marks confirmed mentions as read in Activity, the user's list of mentions and replies.
  */
 export class Receipts {
   readonly #session: IrcSession;
+  /** The IDs of the last line sent, and of the last one confirmed. A PING may be needed while they differ. */
   #sentUpTo = NO_MESSAGE;
   #confirmedUpTo = NO_MESSAGE;
   /** The ID of the last line sent that is from another user. */
@@ -35,6 +41,7 @@ export class Receipts {
   #directUpTo = NO_MESSAGE;
   /** Lines from this ID on are not acknowledged. See `holdFrom`. */
   #heldFrom = Infinity;
+  /** The last tick at which no line was unconfirmed. */
   #allConfirmedAtMs = 0;
   /** The ID of the last line that the unanswered PING covers; null if no PING is pending. */
   #pingedUpTo: number | null = null;
@@ -43,6 +50,7 @@ export class Receipts {
   #clientThrottles = false;
   /** Mentions in threads that were sent, and are not marked as read in Activity yet. */
   #mentionIds: number[] = [];
+  /** Whether the command that marks one of those mentions as read is under way. */
   #isMarking = false;
 
   constructor(session: IrcSession) {
@@ -61,8 +69,9 @@ export class Receipts {
   }
 
   /**
-   * Records that a message was sent. If it is a reply that mentions or answers the user, it is marked as read
-   * in Activity once the client has confirmed it, because `MARKREAD` does not cover comments.
+   * Records that a message was sent. If it is a reply in a room that mentions or answers the user, it is
+   * marked as read in Activity once the client has confirmed it. The client cannot do that itself, because a
+   * room's read mark (`MARKREAD`) does not cover the replies in threads, which the chat calls comments.
    */
   recordShown({ id, conversation, from, about, text }: Line): void {
     const session = this.#session;
@@ -72,6 +81,7 @@ export class Receipts {
     if (!isReplyInRoom || session.isMe(from)) return;
     if (views.rules < VERSION_WITH.activityMarks) return;
 
+    // Skip a reply that is already read in Activity: up to its mark, or as one of the entries opened singly.
     const { readUpTo: upTo, opened: also } = views.activityMarks(account);
     if (!isUnread({ id, isComment: true }, NOTHING_READ, { upTo, also })) return;
     const concernsUser = mentions(text, nick) || session.isMe(views.line(account, about)?.from ?? '');
@@ -80,7 +90,10 @@ export class Receipts {
     this.#mentionIds = [...this.#mentionIds.filter((it) => it !== id), id].slice(-MAX_READ_ENTRIES);
   }
 
-  /** Marks the next confirmed mention as read. One command at a time keeps the user's own from waiting. */
+  /**
+   * Marks the next confirmed mention as read. Only one such command is sent at a time, so that the user's own
+   * commands do not wait behind many.
+   */
   #markMention(): void {
     const [id] = this.#mentionIds;
     if (this.#isMarking || id === undefined || id > this.#confirmedUpTo) return;
@@ -166,6 +179,7 @@ export class Receipts {
     const [lastPingMs = Number.NEGATIVE_INFINITY] = this.#pingTimesMs;
     if (this.#othersUpTo <= this.#confirmedUpTo) return this.#allConfirmedAtMs + SLOW_PING_INTERVAL_MS;
 
+    // A burst is used up if the last `PING_BURST` PINGs were all sent within one window.
     const burstStartMs = this.#pingTimesMs[PING_BURST - 1] ?? Number.NEGATIVE_INFINITY;
     const isThrottled = this.#clientThrottles && lastPingMs - burstStartMs < BURST_WINDOW_MS;
     return lastPingMs + (isThrottled ? SLOW_PING_INTERVAL_MS : PING_INTERVAL_MS);

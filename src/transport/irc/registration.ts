@@ -53,6 +53,7 @@ export class Registration {
   readonly #session: IrcSession;
   /** The requested nick; null if there is none, or it was refused. */
   nick: string | null = null;
+  /** Whether the client has sent `NICK` at all, even with a nick that was refused. */
   #hasRequestedNick = false;
   /** The names from `USER`; null until that arrives. */
   #user: Pick<Guest, 'user' | 'realName'> | null = null;
@@ -110,6 +111,7 @@ export class Registration {
 
   /** Handles `USER`. Its names are shown only for guests. */
   handleUser(user: string, realName: string): void {
+    // Keep only the characters that are safe in `nick!user@host`, and only the part before an `@`.
     const [name = ''] = user
       .replace(/[^A-Za-z0-9_.@-]/g, '')
       .slice(0, MAX_USER_CHARACTERS)
@@ -290,9 +292,9 @@ export class Registration {
   }
 
   /**
-   * Creates a guest account. The connection first registers with `hello` as a device (a client that receives
-   * all its account's conversations), with 1 as its first command number. Otherwise other users would see the
-   * guest leave and return.
+   * Creates a guest account. The connection first says `hello` as a device (a client that receives all its
+   * account's conversations), with 1 as its first command number. If it did that after creating the account,
+   * other users would see the guest leave and return.
    */
   *createGuest(nick: string): Flow<ChatReply> {
     const session = this.#session;

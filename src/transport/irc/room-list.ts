@@ -38,6 +38,7 @@ interface JoinedRoom {
  */
 export class RoomList {
   readonly #session: IrcSession;
+  /** The joined rooms, by their names in lower case. */
   readonly #joined = new Map<string, JoinedRoom>();
   /** The deleted accounts for which a QUIT has been sent. */
   readonly #quitSentFor = new Set<string>();
@@ -119,6 +120,7 @@ export class RoomList {
 
   /** Handles a joined room whose name is no longer among the account's rooms. */
   #goneOrRenamed(name: string): void {
+    // `find` also knows a room by its previous name. If the user is still in that room, it was renamed.
     const room = this.find(name);
     if (room !== null && room.role !== 'none' && room.role !== 'invited')
       this.renamed(name, { name: this.#session.nick });
@@ -126,8 +128,8 @@ export class RoomList {
   }
 
   /**
-   * Sends a PART or KICK for a room that the account is no longer in. `by` is the user who removed it, or
-   * null if it left.
+   * Sends a PART or KICK for a room that the account is no longer in. `by` is who removed this client's user,
+   * or null if the user has left on their own.
    */
   left(name: string, by: Actor | null): void {
     const room = this.indexOf(name);
@@ -178,8 +180,8 @@ export class RoomList {
   }
 
   /**
-   * Returns the IRC lines for another user leaving a room. `lines` is the default. A deleted account leaves
-   * all rooms, which is one `QUIT` in IRC.
+   * Returns the IRC lines for another user leaving a room. `lines` is the plain PART or KICK, which gets its
+   * reason here. A deleted account leaves all its rooms, so its PARTs are replaced by a single `QUIT`.
    */
   departureLines(left: Line, lines: readonly ServerLine[]): readonly ServerLine[] {
     const { id, from, text, conversation } = left;
@@ -202,7 +204,10 @@ export class RoomList {
     return [{ source: this.#session.maskOf(from), command: 'QUIT', params: [this.#quitMessageOf(left)] }];
   }
 
-  /** The quit message for a deleted account's departure. Earlier guests may have had the same name. */
+  /**
+   * The quit message for a deleted account's departure. Earlier guests may have had the same name, so the
+   * guest is identified by the index of the account that the line is from.
+   */
   #quitMessageOf({ id, from }: Line): string {
     const { views, account, context } = this.#session;
     const sender = views.originOf(account, id)?.sender ?? null;
@@ -301,6 +306,7 @@ export class RoomList {
 
   #readMarkLine(name: string): ServerLine {
     const { context, feed, nick } = this.#session;
+    // Take the later of two times: that of the last line read, and the last one sent in a `MARKREAD`.
     const readMs = Math.max(feed.readTimeOf(name), findReadMark(context, nick, name));
     return { command: 'MARKREAD', params: [name, readMs === 0 ? '*' : `timestamp=${timeTag(readMs)}`] };
   }
@@ -349,6 +355,7 @@ export const MAX_WATCHED = 100;
  */
 export class PresenceWatch {
   readonly #session: IrcSession;
+  /** The monitored nicks as the client wrote them, by their form in lower case. */
   readonly #names = new Map<string, string>();
   /** The monitored users that were last reported as online. */
   readonly #online = new Set<string>();

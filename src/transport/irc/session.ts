@@ -41,6 +41,7 @@ const RATE_LIMIT = { perSecond: 10, atOnce: 60 };
 const COST_OF_LINE = 1 / 100;
 /** The most input bytes to buffer. Above that, the socket is not read. */
 const MAX_INPUT_BYTES = 16 * 1_024;
+/** How long a new client may take for IRC's handshake, which ends with the welcome. */
 const REGISTER_WITHIN_MS = 30_000;
 /** How long a welcomed client may take to log in, which allows for typing the password. */
 const IDENTIFY_WITHIN_MS = 120_000;
@@ -94,7 +95,10 @@ export class IrcSession {
   readonly #jobs = new Jobs();
   /** Lines written or examined in the current step. */
   #linesInStep = 0;
-  /** How many pending operations the current command waits for. */
+  /**
+   * How many operations the current command waits for, such as replies of the chat. The client's next command
+   * starts only when none is left.
+   */
   #pendingOperations = 0;
   /** How many chat commands the current command has sent. */
   #chatRequestCount = 0;
@@ -103,6 +107,7 @@ export class IrcSession {
   #input: 'open' | 'ended' = 'open';
   /** Commands received before the login, to run after it. */
   #postponed: IrcLine[] = [];
+  /** Callbacks that `tick` runs once their time has come. Each counts as a pending operation until then. */
   #delayed: { readonly atMs: number; readonly run: () => void }[] = [];
   #lastInputAtMs: number;
   /** The login deadline. Time spent waiting for the chat does not count. */
@@ -135,6 +140,8 @@ export class IrcSession {
     this.#isPinged = false;
     this.#reader.push(bytes);
     this.#handleReceiptPong();
+
+    // Count for the metrics that this input has to wait only because of the rate limit.
     if (this.#pendingOperations === 0 && this.#bucket.isEmpty(this.#lastInputAtMs))
       this.context.counts.slowed += 1;
   }
@@ -167,8 +174,8 @@ export class IrcSession {
     this.#runDelayed(nowMs);
     this.#checkSilence(nowMs);
 
-    // The feed is held while a guest switches accounts. These ticks must wait then, because their commands
-    // would use up command numbers on the new chat connection.
+    // The feed is held (paused) while a guest switches accounts, among other times. The next two ticks must
+    // wait then, because their commands would use up command numbers on the new chat connection.
     if (!this.feed.isHeld) {
       if (this.state === 'open') this.rooms.tick(nowMs);
       this.feed.tick(nowMs);
@@ -230,7 +237,8 @@ export class IrcSession {
   /** Whether `work` can make progress now. */
   get hasWork(): boolean {
     if (this.state === 'ended') return false;
-    // A client that reads nothing must not keep a node from stopping.
+    // With a full output, only the end of a chat connection is handled. Otherwise a client that reads nothing
+    // could keep a node from stopping.
     if (this.#output.isFull) return this.links.hasEnded;
     if (this.#jobs.isLoading) return false;
     return !this.#jobs.isIdle || this.links.hasLine || this.links.hasEnded || this.#canRunCommand;
@@ -258,8 +266,8 @@ export class IrcSession {
   }
 
   /**
-   * Charges for items that were examined but not sent, such as members of a room. Ten cost as much as one
-   * line.
+   * Charges the current step and the rate limit for items that were examined but not sent, such as members of
+   * a room. Ten items cost as much as one line that is sent.
    */
   chargeWork(items: number): void {
     const lines = items / 10;
@@ -304,6 +312,7 @@ export class IrcSession {
 
   // ---- output ----
 
+  /** Sends a line that belongs to no reply, such as a message from another user. */
   write(line: ServerLine): void {
     if (this.state === 'ended') return;
     this.#linesInStep += 1;
@@ -437,7 +446,8 @@ export class IrcSession {
     if (person?.isGuest === true) guests.push(person);
     if (formerGuest?.isGuest === true && formerGuest !== person) guests.push(formerGuest);
 
-    // Deleting a guest's account shows as its QUIT, so the other nodes need the quit messages first.
+    // Deleting a guest's account shows as its QUIT, so the other nodes need the quit messages first. That is
+    // why `endLinks`, which deletes the accounts, runs only once the last guest's quit has been broadcast.
     const endLinks = (): void => {
       if (this.formerGuest !== null) this.links.endGuest(this.formerGuest.name);
       if (person?.isGuest === true && person !== formerGuest) this.links.first.endGuest(person.name);
@@ -495,6 +505,7 @@ export class IrcSession {
     return name.includes(' ') ? this.context.server : `${name}!${this.userOf(name)}@${HOST}`;
   }
 
+  /** The `user` part of a hostmask. It is what a guest sent in `USER`, and the nick for anyone else. */
   userOf(name: string): string {
     return guestNamed(this.context, name)?.user ?? name;
   }

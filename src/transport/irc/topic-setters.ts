@@ -62,6 +62,8 @@ export class TopicSetters {
  */
 function* searchNewLines(session: IrcSession, room: string, known: Searched): Pausing<Searched | null> {
   const upTo = session.views.last;
+
+  // `from` is exclusive, so the lines left to search are those between `known.upTo` and `from`.
   let from = upTo + 1;
   for (let searched = 0; searched < MAX_LINES && from > known.upTo + 1;) {
     const max = Math.min(searched === 0 ? FIRST_PAGE_SIZE : PAGE_SIZE, MAX_LINES - searched);
@@ -74,10 +76,13 @@ function* searchNewLines(session: IrcSession, room: string, known: Searched): Pa
     const found = page.lines.findLast(({ kind }) => kind === 'topic');
     if (found !== undefined && found.id > known.upTo) return { upTo, line: found.id };
 
+    // Give up if the user can see no older lines, although the known part is not reached yet.
     const [oldest] = page.lines;
     if (oldest === undefined || (!page.more && oldest.id > known.upTo)) return null;
     from = oldest.id;
     searched += max;
   }
+
+  // No newer change was found, so the known line remains the best answer.
   return { upTo, line: known.line };
 }

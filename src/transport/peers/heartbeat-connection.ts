@@ -9,6 +9,7 @@ export const BACKLOG_BYTES = 256 * 1024;
  * hold bytes that Node no longer counts.
  */
 const BACKLOG_MS = 3_000;
+/** The shortest interval between two attempts to open the heartbeat connection. */
 const REDIAL_MS = 1_000;
 
 /**
@@ -38,7 +39,7 @@ export class HeartbeatConnection {
 
   /**
    * During a backlog, sends copies of the frames that may overtake it. Call this before writing them to the
-   * main connection. `queuedBytes` includes them.
+   * main connection. `queuedBytes` is the size that its queue will have with all these frames.
    */
   copy(
     frames: readonly Uint8Array[],
@@ -79,6 +80,7 @@ export class HeartbeatConnection {
     });
   }
 
+  /** Makes this the current socket. With a key, the TCP socket is adopted first, and then the TLS one. */
   #adoptSocket(socket: Socket): Socket {
     this.#socket = socket;
     return socket

@@ -4,7 +4,11 @@
  * 1. `secureConnection` authenticates it by TLS with a shared key, unless `plain` connections are allowed.
  * 2. `IncomingConnection` reads its *greeting*, the first frame, which identifies the node.
  * 3. Once it is admitted, `IncomingLinks` makes it that peer's current connection, and its frames go to the
- *    listener.
+ *    *listener*, which is the Raft node.
+ *
+ * Two other kinds of connection arrive at the same port, and differ from stage 2 on. A *heartbeat connection*
+ * carries copies of a peer's short frames past a backlog on its main connection. An HTTP connection exchanges
+ * files. A *credential name* says which key a connection has used, or is `plain`.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -55,7 +59,7 @@ interface AdmittedPeer {
   readonly connection: IncomingConnection;
   /** The name of the credentials that it used. See `credentialName`. */
   readonly credentialName: string;
-  /** Its sequence number among all incoming connections. */
+  /** Its sequence number among all incoming connections. A connection accepted later has a higher one. */
   readonly sequence: number;
 }
 
@@ -254,6 +258,7 @@ type State =
   | { readonly kind: 'heartbeats'; readonly main: IncomingConnection }
   | { readonly kind: 'over' };
 
+/** How often a receipt is sent even without traffic, because it also carries this node's wall clock. */
 const CLOCK_INTERVAL_MS = 10_000;
 /**
  * A main connection that delivers nothing for this long counts as stalled. That is longer than TCP takes to
@@ -275,6 +280,7 @@ class IncomingConnection {
   #state: State = { kind: 'unidentified' };
   /** Before admission, the greeting timeout. Afterwards, the timer for a pending receipt. */
   #timer: NodeJS.Timeout | undefined;
+  /** When the last receipt was sent. */
   #receiptAtMs = 0;
   /** Sends our clock to the peer, even while it sends nothing. */
   #clockTimer: NodeJS.Timeout | undefined;
@@ -283,7 +289,9 @@ class IncomingConnection {
    * folder named in this one's greeting.
    */
   #heartbeatToken: string | undefined;
+  /** The heartbeat connection that has presented the token, if any. */
   #heartbeats: IncomingConnection | undefined;
+  /** When the admitted peer's bytes were last read from this connection. */
   #readAtMs = -Infinity;
 
   constructor(socket: Socket, options: PeerLinksOptions, events: IncomingConnectionEvents) {
@@ -400,6 +408,7 @@ class IncomingConnection {
     const outdatedReason = this.#events.outdatedReason(greeting.from);
     if (outdatedReason !== null) return this.close(outdatedReason);
 
+    // The greeting must be valid, from any node (`from: null`). Then the listener decides about that node.
     const greetingCheck = checkGreeting(greeting, { self, from: null, versions });
     const admission = greetingCheck.kind === 'admitted' ? listener.admit(greeting) : greetingCheck;
     if (admission.kind === 'refused') return this.#refuse(greeting.from, admission.why);
@@ -433,8 +442,8 @@ class IncomingConnection {
   }
 
   /**
-   * Sends or schedules a receipt. Under steady traffic, incoming data triggers the receipts, so that no timer
-   * has to wake the process.
+   * Sends a receipt if the last one is `receiptMs` old, and otherwise schedules one. The timer is longer than
+   * that, so under steady traffic incoming data triggers the receipt first, and no timer wakes the process.
    */
   #scheduleReceipt(): void {
     const { receiptMs } = this.#timeouts;
@@ -511,8 +520,8 @@ function secureConnection(
 }
 
 /**
- * Detects a TLS handshake by its record type (0x16) and version (3.x). A greeting cannot start like one,
- * because its length prefix would be above the limit.
+ * Detects a TLS handshake by its record type (0x16) and version (3.1 or later). A greeting cannot start like
+ * one, because those bytes, read as its length prefix, would be above the limit for greetings.
  */
 const beginsTls = ([first, second, third = 0]: Buffer): boolean =>
   first === 0x16 && second === 0x03 && third > 0;

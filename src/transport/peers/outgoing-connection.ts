@@ -76,11 +76,12 @@ export class OutgoingConnection {
   #otherCredentials: readonly Credentials[];
   readonly #parser = new FrameParser({ firstFrameBytes: MAX_GREETING_BYTES, frameBytes: MAX_GREETING_BYTES });
   #state: 'opening' | 'open' | 'over' = 'opening';
-  /** The timeout for opening, and later for unread data. */
+  /** Ends the connection if opening takes too long, or later if sent frames get no receipt in time. */
   #deadline: NodeJS.Timeout | undefined;
   /** A second connection, on which heartbeats overtake a backlog. Null if the peer does not support it. */
   #heartbeats: HeartbeatConnection | null = null;
   #reportedQueueFull = false;
+  /** The `at` and the `addresses` of `ConnectionEnd`. The DNS lookup updates both. */
   #addressLabel: string;
   #addressCount = 1;
 
@@ -272,6 +273,7 @@ export class OutgoingConnection {
     }
   }
 
+  /** A receipt may carry the peer's wall clock. Passes on the newest one, if the nodes exchange clocks. */
   #readReceipts(chunk: Uint8Array): void {
     const { clocks } = this.#options;
     if (clocks === undefined) return;
@@ -280,7 +282,10 @@ export class OutgoingConnection {
     if (clockMs !== undefined) clocks.onPeerClock(this.#peer, clockMs, 'receipt');
   }
 
-  /** Checks the peer's greeting, and opens or ends the connection. */
+  /**
+   * Checks the peer's greeting, and opens or ends the connection. `clockMs` is the peer's wall clock, and
+   * `token` allows a heartbeat connection to it. A peer may send neither.
+   */
   #handleGreeting(greeting: Greeting, clockMs: number | undefined, token: string | undefined): void {
     const { self, versions, listener, clocks } = this.#options;
     const greetingCheck = checkGreeting(greeting, { self, from: this.#peer, versions });
@@ -445,8 +450,8 @@ export function addressesOf(name: string): Promise<Addresses> {
 }
 
 /**
- * A `lookup` for `connect` that picks a name's nth address, or its last if it has fewer. `found` receives
- * that address and the total count.
+ * A `lookup` for `connect` that picks a name's nth address, or its last if it has fewer. `onResolved`
+ * receives that address and the total count.
  */
 function lookupNth(nth: number, onResolved: (address: string, count: number) => void): LookupFunction {
   return (name, _options, callback) => {

@@ -36,6 +36,7 @@ const MAX_UNLISTED = 8;
 export class PeerLinks implements PeerNetwork {
   readonly #options: PeerLinksOptions;
   readonly #incoming: IncomingLinks;
+  /** The links to the nodes in the peer list, and to the admitted nodes outside it that are dialled back. */
   readonly #members = new Map<NodeId, OutgoingLink>();
   readonly #unlisted = new Map<NodeId, OutgoingLink>();
   #state: 'not-open' | 'open' | 'closed' = 'not-open';
@@ -85,7 +86,7 @@ export class PeerLinks implements PeerNetwork {
     this.#incoming.closeAllExcept(new Set(listed.keys()));
     for (const id of this.#members.keys()) if (!listed.has(id)) this.#hangUp(this.#members, id);
 
-    // `places` is the public name of all the addresses at which a peer may be.
+    // A peer's optional `places` lists all the addresses at which it may be.
     for (const { id, address, places: addresses = [address] } of listed.values())
       this.#dial(this.#members, id, addresses);
 
@@ -532,8 +533,9 @@ const MIN_BACKOFF_MS = 50;
 const MAX_BACKOFF_MS = 1_000;
 
 /**
- * Returns the delay before redialling after this many consecutive failures (from 1). It doubles from 50 ms to
- * 1 s. Jitter reduces it by up to half, so that nodes that disconnected together do not dial in step.
+ * Returns the delay before redialling after this many consecutive failures (from 1). It is 100 ms after the
+ * first, and doubles up to 1 s. Jitter reduces it by up to half, so that nodes that disconnected together do
+ * not dial in step.
  * @param random a random number in [0, 1)
  */
 export function backoffMs(failures: number, random: number): number {

@@ -31,9 +31,11 @@ type ParseResult =
  */
 export class FrameParser {
   readonly #frameBytes: number;
+  /** The limit for the frame being read: `firstFrameBytes` at first, and `#frameBytes` from then on. */
   #maxBytes: number;
   readonly #header = new Uint8Array(HEADER_BYTES);
   #headerFilled = 0;
+  /** The content of the frame being read that came with earlier chunks. */
   #parts: Uint8Array[] = [];
   /** Bytes of the frame being read that have not arrived; 0 while its header is being read. */
   #missingBytes = 0;
@@ -166,6 +168,7 @@ const HEX_32 = /^[0-9a-f]{32}$/;
 /** 1 to 300 characters, none of them a control character. */
 const ADDRESS = /^\P{C}{1,300}$/u;
 const HIGHEST_VERSION = 1_000_000;
+/** The longest refusal that is accepted. This node cuts its own to half of that. */
 const MAX_REFUSAL_CHARACTERS = 2_000;
 
 const decoder = new TextDecoder('utf-8', { fatal: true });
@@ -229,6 +232,7 @@ export function decodeOpening(frame: Uint8Array): Opening | null {
 /** Ignores unknown fields, because a later version may add some and must still get a proper refusal. */
 function parseGreeting(fields: Fields): Greeting | null {
   const { from, to, folderId, clusterId, formerFolderIds, address } = fields;
+  // `versions` are those of the peer protocol, and `reads` those of the log and snapshot formats.
   const versions = parseVersionRange(fields['versions']);
   const reads = parseVersionRange(fields['reads']);
 

@@ -1,8 +1,8 @@
 /*
  * Admission control for client connections. `ConnectionLimits` is the entry point. It uses `ProxyHandshakes`
  * to learn the client's address behind a proxy, `ConnectionSlots` to count connections against the limits,
- * and `IdleConnections` to make room by eviction. An "address key" is a client's address in the form that
- * limits are counted by.
+ * and `IdleConnections` to make room by eviction. Limits are counted by "address key", which is a client's
+ * IPv4 address or the /64 network of its IPv6 address. The last two classes only ever see such keys.
  */
 
 import { connectionNumber } from '../../chat/ids.ts';
@@ -58,6 +58,7 @@ export class ConnectionLimits {
    */
   received(socket: SocketId, bytes: Uint8Array): Uint8Array | null {
     const client = this.#proxyHandshakes.received(socket, bytes);
+    // `none` means that the header is invalid, and null that there is nothing to admit yet.
     if (client === 'none') {
       this.#service.problems.note('no-proxy-header', this.#service.context.clock.nowMs());
       this.#refuse(socket, NO_PROXY_HEADER);
@@ -117,6 +118,7 @@ export class ConnectionLimits {
     const idle = this.#idle.chooseVictim(address, refusal.where, this.#service.all, nowMs);
     if (idle === undefined) return refusal.why;
 
+    // The victim is not logged in, so it normally closes at once and frees its slot for a second attempt.
     this.#service.signOff.begin(idle, formatReply(null, nothingDone(EVICTED)));
     return this.#slots.enter(address)?.why ?? null;
   }
@@ -130,7 +132,7 @@ export class ConnectionLimits {
 
 /**
  * Returns the framing and rate settings that all connections share. The getters always read the current
- * options.
+ * options. With `lines` only a newline ends a command. With `guesses`, so does a pause of `unframedAfterMs`.
  */
 export const connectionRulesFrom = (options: PipeOptions): ConnectionRules => ({
   lines: {

@@ -4,6 +4,10 @@
  * A reply is an iterator of text `Pieces`. `Answers` runs these iterators as jobs, in short slices within a
  * time budget per turn of the event loop. A job pauses while its socket is full or it waits for the disk. The
  * scheduler comes first, and then the two producers of jobs: queries, and lists of account names.
+ *
+ * A request's `progress` shows how far its job is. It is `preparing` (a query) or `listing` (a name list)
+ * until the first text is written, then `streaming`, and finally `written`. A request with a `tag` comes from
+ * a program, and one without from a person, who gets a more readable answer.
  */
 
 import { QUERIES } from '../../chat/commands/index.ts';
@@ -63,7 +67,10 @@ interface Job {
   readonly connection: Connection;
   readonly pending: PendingRequest;
   readonly pieces: Pieces;
-  /** Set while the rest of the answer is being buffered for a slow reader. */
+  /**
+   * Set while the rest of the answer is being buffered for a slow reader. Each step of this generator buffers
+   * one piece. It returns the buffered pieces, which then replace `pieces`.
+   */
   readonly buffering?: Generator<undefined, Pieces>;
 }
 
@@ -122,8 +129,8 @@ export class Answers {
   }
 
   /**
-   * Handles a timeout. If the answer is already being computed, the reply is `busy`, because another node
-   * would be no faster.
+   * Handles a request's timeout. If its answer is already being computed, the reply is `busy`, because
+   * another node would be no faster. All other timeouts are left to the caller.
    */
   expire(pending: PendingRequest): 'answered' | 'not-handled' {
     const { progress, request } = pending;
@@ -144,8 +151,8 @@ export class Answers {
   }
 
   /**
-   * Runs queued jobs within one turn's time budget. A `new` turn also compiles one pattern. Returns whether
-   * runnable work remains.
+   * Runs queued jobs within one turn's time budget, and returns whether runnable work remains. The first call
+   * of a turn (`new`) resets the budget and compiles one pattern. Later calls (`same`) use what is left.
    */
   work(turn: Turn): 'more' | 'idle' {
     this.#budget.begin(turn);
@@ -215,8 +222,9 @@ export class Answers {
     // A step without output needs no buffer space.
     if (value === '' || !this.#isFull(connection)) return 'more';
 
-    // The socket is full. A query's remaining answer is buffered, once, because the state may change. Lists
-    // and mailboxes read the rest from the state when they resume.
+    // The socket is full, so the job must pause. A query first computes the rest of its answer into a buffer,
+    // unless it has done so already, because the state may change during the pause. Lists and mailboxes need
+    // no buffer, and produce the rest when they resume.
     const isBuffered = connection.answerCharacters !== 0;
     const shouldBuffer = pending.request.kind === 'query' && !isBuffered;
     if (shouldBuffer) this.#enqueue({ ...job, buffering: bufferRest(connection, pieces) });
@@ -285,6 +293,7 @@ export class Answers {
     query: ConversationQuery,
   ): Generator<string, string | Reply> {
     const { views, files, clock, options } = this.#context;
+    // `isLate` tells a handler that half of the request's time is used up.
     const lateAtMs = clock.nowMs() + options.commandTimeoutMs / 2;
     const reader = tag === null ? 'person' : 'program';
     const context: QueryContext = {
@@ -317,6 +326,7 @@ export class Answers {
   *#pausesAsPieces(answering: Pausing<Answer>): Generator<string, Answer> {
     for (let step = answering.next(); ; step = answering.next()) {
       if (step.done === true) return step.value;
+      // A pause yields the disk reads that it waits for, or nothing if it only lets other work run.
       if (step.value?.isDone === false) this.#awaitedReads = step.value;
       yield '';
     }

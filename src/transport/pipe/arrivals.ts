@@ -4,9 +4,10 @@ import { keyOf, unacknowledgedBy } from './tcp-table.ts';
 
 /**
  * Reading the kernel's TCP table blocks the node for a millisecond or more. The pause after a read is the
- * read's duration times this factor, so reads take at most 2% of the time, or 50% if they are urgent.
+ * read's duration times this factor. So reads take at most 1/50 of the time, or 1/2 if they are urgent.
  */
 const PAUSE_AFTER_READ = { soon: 49, 'at-once': 1 };
+/** A faster read counts as this long when the pause after it is computed. */
 const SHORTEST_READ_MS = 0.5;
 /** Without the table, bytes count as arrived if the connection is still open after this time. */
 const ASSUME_ARRIVED_AFTER_MS = 100;
@@ -52,8 +53,8 @@ export class Arrivals {
     clearTimeout(this.#nextRead?.timer);
 
     const inMs = atMs - performance.now();
-    // Read before the next write. A closed client answers a write with a reset, which removes the table
-    // entry.
+    // An urgent read that is due runs as a microtask, so that it comes before the next write to the socket.
+    // A client that has closed would answer that write with a reset, which removes its entry from the table.
     if (when === 'at-once' && inMs <= 0) {
       queueMicrotask(() => this.#read());
       this.#nextRead = { atMs, timer: undefined };
@@ -89,14 +90,16 @@ export class Arrivals {
     for (const { id, tcp, takenBytes } of watched) {
       const entry = table?.get(keyOf(tcp));
       if (entry !== undefined) {
+        // `entry.bytes` are still unacknowledged. All others that the kernel has accepted have arrived.
         this.#missingFromTable.delete(tcp);
         this.#onArrived(id, takenBytes - entry.bytes, entry.hasEnded ? 'ended' : 'open');
       } else if (table === null || this.#missingFromTable.has(tcp)) {
-        // There is no table, or the socket was missing from it twice.
+        // There is no table, or the socket was missing from it twice. If it stays open, assume arrival.
         const arrived = (): void => this.#onArrived(id, takenBytes, 'open');
         setTimeout(() => ifOpen(tcp, arrived), ASSUME_ARRIVED_AFTER_MS).unref();
       } else {
-        // The connection was probably reset. But Linux can also skip an entry while the table changes.
+        // The connection was probably reset. But Linux can also skip an entry while the table changes, so
+        // look once more.
         this.#missingFromTable.add(tcp);
         ifOpen(tcp, () => this.checkArrival(id, 'soon'));
       }

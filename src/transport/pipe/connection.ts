@@ -7,7 +7,7 @@
  * - A direct message is "in flight" until its delivery is confirmed. Its "ordinal" is its sequence number
  *   among those sent to this connection.
  * - A "collect" is the request that reads the mailbox.
- * - A "turn" is one of the event loop.
+ * - A "turn" is one pass of the event loop.
  */
 
 import { Deque } from '../../base/deque.ts';
@@ -32,8 +32,8 @@ export type Role =
   | { readonly kind: 'plain' }
   | { readonly kind: 'client'; readonly clientId: string; readonly as: 'program' | 'device' }
   /**
-   * The hello failed. No command is executed until another hello succeeds, because it could be an undetected
-   * retry.
+   * The hello failed, and commands get `reply` until another hello succeeds. Without the client's identity,
+   * the cluster could not recognize a retried command, and would execute it twice.
    */
   | { readonly kind: 'refused-client'; readonly reply: Reply };
 
@@ -87,16 +87,23 @@ export class Connection {
   role: Role = { kind: 'plain' };
   phase: Phase = { kind: 'open' };
   socketReading: 'on' | 'paused' = 'on';
-  /** The last request that was started, while it may still block the next one. See `allowsPipelining`. */
+  /** The request that was started last, as long as the next one may have to wait for it. */
   blockingRequest: PendingRequest | null = null;
 
-  /** The number of logins and hellos whose outcome is pending or will never be known. */
-  openBindings = 0;
-  /**
-   * Whether a login or hello has succeeded. If so, or while one is pending, the node must submit a logout
-   * when the connection ends.
+  /*
+   * A request such as a login or hello "binds" the connection: it gives it a record in the replicated state.
+   * If there is or may be such a record, the node must submit a logout when the connection ends.
    */
+
+  /** The number of binding requests whose outcome is pending or will never be known. */
+  openBindings = 0;
+  /** Whether a binding request has succeeded. */
   isBound = false;
+
+  /*
+   * A direct message is written to the connection once, either as a push or in the reply to a collect. These
+   * fields track which messages were written, and which of them the cluster knows to be delivered.
+   */
 
   /** All in-flight messages up to this ordinal were written, by a push or by a reply. */
   pushedOrdinal = 0;
@@ -108,16 +115,19 @@ export class Connection {
   readonly carriedByReply = new Set<MessageId>();
   /** The ordinal up to which the node has reported deliveries to the cluster. */
   deliveredOrdinal = 0;
+
   /** The result of the connection's last password check. A newly hashed password counts as right. */
   lastPassword: 'none' | 'right' | 'wrong' = 'none';
+  /** Why the cluster has ended its login, as of the last check for pushes; null if it has not. */
   loggedOutBecause: LoggedOutBecause = null;
   /** Whether the cluster has forgotten its client. It closes once its requests are answered. */
   isForgotten = false;
   /**
    * The name of the app password (a separate password for one program) of the current login, as of the last
-   * check. Empty for other logins.
+   * check for pushes. Empty for other logins.
    */
   app = '';
+
   /** The connection's position in its feed; null if it has none. */
   feed: Feed | null = null;
   /** How many more feed lines the device accepts; null if there is no limit. */
@@ -141,6 +151,7 @@ export class Connection {
   wantsQueuePosition = false;
   /** The lowest position in the password queue that it was sent so far. */
   sentQueuePosition = Infinity;
+
   /** Characters of an answer that are buffered until the socket has room. */
   answerCharacters = 0;
   /**
@@ -152,7 +163,7 @@ export class Connection {
   readsUntilMs = Number.POSITIVE_INFINITY;
   /** Whether output is buffered, to be written at the end of the turn. */
   waitsForFlush = false;
-  /** Whether commands were applied in this turn. The connection then advances once for all of them. */
+  /** Whether commands of it were just applied. Their replies are written together, after the log's batch. */
   waitsForReplies = false;
 
   constructor(
@@ -263,7 +274,8 @@ const WAITING: Progress = { kind: 'waiting' };
 type Wait = (done: (outcome: never) => void) => void;
 
 /**
- * A request handler written as a coroutine. It returns the reply, or a result from which the reply is made.
+ * A request handler written as a coroutine. It yields each operation that it has to wait for, and is resumed
+ * with that operation's outcome. It returns the reply, or a result from which the reply is made.
  */
 export type Steps<Outcome = Reply | ChatResult> = Generator<Wait, Outcome, never>;
 
@@ -279,6 +291,7 @@ export function* wait<Outcome>(begin: (done: (outcome: Outcome) => void) => void
 export class PendingRequest {
   readonly kind = 'request';
   readonly connection: Connection;
+  /** The `7` of a line that begins with `#7|`, which the reply repeats. Null if the line has no tag. */
   readonly tag: string | null;
   /** The line without its tag. */
   readonly command: string;
@@ -375,13 +388,14 @@ export class RequestQueue {
    * The requests that were not answered yet, oldest first. The caller may remove requests while it iterates.
    */
   *unsettled(): Iterable<PendingRequest> {
+    // `number` counts from the connection's first request, so it stays valid when the front is removed.
     for (let number = this.#removed; number < this.#removed + this.length; number += 1) {
       const pending = this.#requests.at(number - this.#removed);
       if (pending !== undefined && !pending.isSettled) yield pending;
     }
   }
 
-  /** Sets the deadline of this request and all after it. */
+  /** Sets the deadline of the unanswered request `first`, and of all unanswered ones after it. */
   setDeadlineFrom(dueAtMs: number, first: PendingRequest): void {
     let isReached = false;
     for (const pending of this.unsettled()) {

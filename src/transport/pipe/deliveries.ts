@@ -53,7 +53,8 @@ export class Deliveries {
     const { clock, options } = this.#service.context;
     const nowMs = clock.nowMs();
     const dueAtMs = this.#pendingReports.get(connection)?.dueAtMs ?? nowMs + options.deliveredAfterMs;
-    // Messages that arrive in the second half of the delay wait for the next report.
+    // A pending report keeps its due time, and takes in further messages during the first half of its delay.
+    // Later ones wait for the next report, so that each message is delayed by at least that half.
     if (dueAtMs - nowMs >= options.deliveredAfterMs / 2)
       this.#pendingReports.set(connection, { upTo, dueAtMs });
   }
@@ -69,7 +70,8 @@ export class Deliveries {
     const previous = connection.isDevice ? null : views.plainLoginOf(account);
     if (previous === null || sameConnection(previous, { node, number: connection.number })) return;
 
-    // The previous connection has lost this account's login, or has no message in flight.
+    // The wait is over once the previous connection has lost this account's login, or has no message in
+    // flight. `inFlightAfter(0, 1)` returns at most one message, the first.
     const isConfirmed = (): boolean => {
       const view = views.connection(previous.node, previous.number);
       return view?.account?.index !== account || view.inFlightAfter(0, 1).length === 0;
@@ -121,6 +123,7 @@ export class Deliveries {
       { connection: connection.number, request: null, body: { kind: 'delivered', upTo } },
       { kind: 'delivered', connection },
     );
+    // If the log refuses the command, a pending report stays pending, and `tick` tries it again.
     if (answer.kind === 'refused') return;
 
     this.#pendingReports.delete(connection);
@@ -142,8 +145,8 @@ export class Deliveries {
 }
 
 /**
- * Whether there is a delivery to report. On a broken connection, it is unknown whether the latest messages
- * were read.
+ * Whether there is a delivery to report. There is none once the socket has closed (`isAbandoned`), because it
+ * is unknown whether the latest messages were read.
  */
 const hasUnreportedDelivery = ({ deliveredOrdinal, outbox, role }: Connection, upTo: number): boolean =>
   upTo > deliveredOrdinal && !outbox.isAbandoned && role.kind !== 'client';

@@ -33,8 +33,8 @@ type DeviceLoginRequest = Extract<Request, { readonly kind: 'attach' }>;
 
 interface Device {
   /**
-   * It has a form that no client can send in `hello`, so the device cannot be taken over without the
-   * password.
+   * For example `irc:7:laptop`, for account 7. No client can send an ID of this form in `hello`, so the
+   * device cannot be taken over without the password.
    */
   readonly clientId: string;
   /** The hash of `clientId`, under which the cluster stores the device. */
@@ -67,6 +67,7 @@ export class DeviceLogins {
   constructor(service: PipeService) {
     this.#service = service;
     const { nodes = [], node } = service.context;
+    // The slots are dealt out in turn: of three nodes, the first prefers `/1` and `/4`, and the second `/2`.
     const isPreferred = (index: number): boolean => nodes[index % nodes.length]?.id === node;
     this.#unnamedSlots = [
       ...UNNAMED_SLOTS.filter((_, index) => isPreferred(index)),
@@ -81,7 +82,8 @@ export class DeviceLogins {
     const { connection } = pending;
     const { id, password } = request;
 
-    // Verify the password first, because the next step takes the device from its previous connection.
+    // Verify the password first, because the next step takes the device from its previous connection. It may
+    // be an app password, which needs no slow check. An account without a password passes too.
     yield* reads.untilReadable(pending);
     passwords.reportUnknownId(connection, id);
     const appKey = passwords.appKeyFor(id, password);
@@ -107,10 +109,13 @@ export class DeviceLogins {
     const reply = replyTo(request, result as ShortResult);
     if (result.kind !== 'logged-in') return reply;
 
-    // A user without a position begins where the pushes begin. The client fetches older messages itself.
+    // The node pushes the messages after `pushedAfter`, the position that the cluster has for the device now.
+    // The IRC service fetches older ones itself. A user who had no position begins where the pushes begin.
     const pushedAfter = views.client(device.key)?.receivedUpTo ?? NO_MESSAGE;
     const receivedUpTo = device.receivedUpTo === NO_MESSAGE ? pushedAfter : device.receivedUpTo;
-    // For the IRC service: the next command number, the user's position, and where the pushes begin.
+
+    // The reply begins with a line for the IRC service, which has the next command number, the account's
+    // name, the user's position (`after`), and where the pushes begin (`from`).
     const details = `next=${device.nextCommandNumber + 1};name=${result.name};after=${receivedUpTo};from=${pushedAfter}`;
     return { ...reply, before: [details] };
   }
@@ -131,6 +136,7 @@ export class DeviceLogins {
     const slots = this.#unnamedSlots.map((name) => this.#findDevice(account, name));
     const { views } = this.#service.context;
     for (const pending of this.#reserved.keys()) if (pending.isSettled) this.#reserved.delete(pending);
+
     // A user's clients may connect at the same moment, as after a node failure. They need different slots, or
     // one would disconnect the other.
     const reservedKeys = new Set(this.#reserved.values());
@@ -190,7 +196,7 @@ export function parseInternalLine(text: string, { role }: Connection): ParsedLin
     };
   }
 
-  // `settle` is a repeated `hello` with a higher floor.
+  // `settle` becomes a repeated `hello`, whose `floor` is the lowest command number that still needs a reply.
   if (word === 'settle' && role.kind === 'client')
     return {
       tag,

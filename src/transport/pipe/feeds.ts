@@ -39,9 +39,13 @@ const BATCH_CHARACTERS = 16_384;
  */
 type Outcome = 'done' | 'held' | 'more' | 'loading';
 
+/**
+ * The `lines` to send, and the ID `upTo` which the search for them has reached. `matches` has each line's
+ * reason to be in the account's Activity, such as a mention. It is null unless the connection watches that.
+ */
 type Batch = NextLines & { readonly matches: ReadonlyMap<MessageId, ActivityMatch | null> | null };
 
-/** Formats a line for a connection. `match` is its result of `activityMatches`, if it has one. */
+/** Formats a line for a connection. `match` is the line's entry in the batch's `matches`, if it has one. */
 type Format = (line: Line, match?: ActivityMatch | null) => string;
 
 /** A connection's position in the lines of its account's conversations. */
@@ -100,14 +104,15 @@ export class Feeds {
   /** Writes one batch of the available lines. */
   send(connection: Connection, view: ConnectionView): Outcome {
     const views = this.#service.context.views.conversations();
-    // Without a login there is no feed. The room lines so far are not pushed after a later login either.
+    // Without a login there is no feed. `views.last` is the newest line's ID. Moving `readsRoomsFrom` there
+    // ensures that a later login does not get the room lines of the meantime.
     if (views === null || view.account === null) {
       connection.feed = null;
       if (views !== null && connection.readsRoomsFrom !== null) connection.readsRoomsFrom = views.last;
       return 'done';
     }
 
-    // Only a device has a `receivedUpTo`.
+    // Only a device has a `receivedUpTo`, the ID up to which it has received every line.
     if (view.receivedUpTo !== null) return this.#sendToDevice(connection, view, view.receivedUpTo, views);
 
     // A plain connection gets room lines only after its first command about rooms.
@@ -177,6 +182,7 @@ export class Feeds {
     if (this.#isFull(connection)) return 'held';
 
     const account = feed.account as AccountIndex;
+    // `views.read` turns a synchronous view into a read that can be suspended.
     const lines = this.#read(connection, feed, views, () =>
       views.read(() =>
         views.unreceivedLines(account, gap.from, gap.end, batchSizeFor(connection), BATCH_CHARACTERS),
@@ -230,6 +236,7 @@ export class Feeds {
     if (feed.upTo >= views.last) return 'done';
     if (this.#isFull(connection)) return 'held';
 
+    // `scanBudget` limits the lines that are looked at, including those that the account may not see.
     const query = { max: batchSizeFor(connection), of, scanBudget: 4 * BATCH, characters: BATCH_CHARACTERS };
     const next = this.#read(connection, feed, views, () =>
       readBatch(views, account, feed.upTo, query, of === 'all' && connection.watchesActivity),

@@ -86,7 +86,8 @@ export function* sendFile(service: PipeService, pending: PendingRequest, request
   const uploads = yield* gatherUploads(service, pending, request, account.index);
   if (!Array.isArray(uploads)) return uploads;
 
-  // Newer rules check who uploaded the files, and when. Older ones refuse a command that has this `ticket`.
+  // A command's `ticket` is not the signed token. It only says who uploaded the files, and when. Newer rules
+  // check that, while older ones refuse a command that has the field.
   const rulesCheckTickets = views.files()?.ticketClusterMs !== undefined;
   const ticket = rulesCheckTickets ? ticketOf(account.index, uploads) : undefined;
   if (request.kind === 'picture') return yield* setPicture(service, pending, uploads[0], ticket);
@@ -121,8 +122,9 @@ function* gatherUploads(
 
   const uploads: ReplicatedUpload[] = [];
   for (const id of ids) {
-    // Refuse to send a file again. Before version 7, the rules do not know the uploader, and would accept
-    // it if its message were deleted first. Whether it may be a picture is left to the rules.
+    // A file that the state knows was sent before, and this node refuses to send it again. The rules before
+    // version 7 do not know the uploader, and would accept the file if its message were deleted first. Only a
+    // request for a profile picture goes on, and the rules decide it.
     const alreadySent = views.files()?.find(id) ?? null;
     if (alreadySent !== null) {
       if (request.kind !== 'picture') return refuse('file-sent', alreadySent.name);
@@ -158,7 +160,7 @@ function* setPicture(
   return yield* runner.submitAndWait(pending, { kind: 'picture', ticket, file });
 }
 
-/** Each file is one line. The first one carries the caption. */
+/** Returns the text and the file record of one chat line for each upload. The first line has the caption. */
 export const partsOf = (
   caption: string,
   uploads: readonly ReplicatedUpload[],
@@ -170,7 +172,8 @@ export const partsOf = (
 
 /** The `ticket` of a command with these uploads of the account. Undefined if one has no cluster time. */
 export function ticketOf(account: AccountIndex, uploads: readonly ReplicatedUpload[]): CommandTicket {
-  // The oldest upload counts. The minimum is infinite if a time is missing, or if there is no upload.
+  // The ticket has the time of the oldest upload. The minimum is -Infinity if an upload has no time, and
+  // Infinity if there is no upload.
   const clusterMs = Math.min(...uploads.map((it) => it.clusterMs ?? -Infinity));
   return Number.isFinite(clusterMs) ? { account, clusterMs } : undefined;
 }

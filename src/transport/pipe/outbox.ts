@@ -17,6 +17,7 @@ interface Checkpoint {
   /** The total number of bytes written to the socket, up to and including the message at `ordinal`. */
   readonly atByte: number;
   readonly ordinal: number;
+  /** When the message was written. */
   readonly atMs: number;
 }
 
@@ -29,7 +30,11 @@ export class Outbox {
   #writtenBytes = 0;
   #acceptedBytes = 0;
   #lastProgressAtMs = 0;
-  /** The last message that was added, the last that has a checkpoint, and the last that has arrived. */
+  /**
+   * The ordinals of the last message that was added, the last that was written to the socket, and the last
+   * that has arrived. For example, messages 4 and 5 are added, and a write that ends at byte 900 makes the
+   * checkpoint (900, 5). Once the client has acknowledged 900 bytes, both messages have arrived.
+   */
   #addedOrdinal = 0;
   #checkpointOrdinal = 0;
   #arrivedOrdinal = 0;

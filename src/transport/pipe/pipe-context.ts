@@ -38,7 +38,10 @@ interface SsoService {
   } | null;
 }
 
-/** Sends emails that confirm an address, reset a password, or invite a new user. */
+/**
+ * Sends emails that confirm an address, reset a password, or invite a new user. `languages` is the browser's
+ * `accept-language` header. The result is `off` if email is not set up, and `too-many` above a rate limit.
+ */
 interface AccountMailService {
   confirm(
     account: { readonly index: AccountIndex; readonly name: string },

@@ -81,7 +81,7 @@ export class PipeServer implements PipeOutput {
   #scheduledFlush: NodeJS.Immediate | null = null;
   /** Whether the last flush used up its time budget, and left work undone. */
   #hasBacklog = false;
-  /** Runs only while there are connections, or logouts that the log has not accepted yet. */
+  /** The timer of the next tick. Null while no connection is left and no logout waits for a retry. */
   #timer: NodeJS.Timeout | null = null;
   /** The tick interval: `usual` is the fast one, and `quiet` the slow one. */
   #pace: 'usual' | 'quiet' = 'quiet';
@@ -143,8 +143,9 @@ export class PipeServer implements PipeOutput {
    * for the event loop.
    */
   flush(): void {
-    // `flush` may run twice in one turn of the event loop. While work is left over, only the call that `wake`
-    // has scheduled gets a new time budget, so that sockets are read in between.
+    // `flush` has two callers: the log, and the immediate that `wake` schedules. Normally each call gets a
+    // `new` time budget, and makes the scheduled one unnecessary. But during a backlog, a call from the log
+    // continues the `same` budget. Only the scheduled call renews it, so that sockets are read in between.
     const turn = this.#hasBacklog && this.#scheduledFlush !== null ? 'same' : 'new';
     if (turn === 'new' && this.#scheduledFlush !== null) {
       clearImmediate(this.#scheduledFlush);
@@ -329,8 +330,10 @@ export class PipeServer implements PipeOutput {
   }
 }
 
+/** Matches 127.x.x.x, ::1, and 127.x.x.x written as an IPv6 address. */
 const LOOPBACK = /^(127\.|::1$|::ffff:127\.)/;
 
+/** Describes a plain TCP listener. With `guess` framing, a pause can end a command that has no newline. */
 const listenerOf = (server: Server): PipeListener => {
   const address = server.address();
   const isLoopback = address !== null && typeof address === 'object' && LOOPBACK.test(address.address);
@@ -356,6 +359,7 @@ export class PipeSocket<Socket extends Writable> {
   takenBytes = 0;
   /** The size of the write in progress; 0 if there is none. */
   #writingBytes = 0;
+  /** The queued output: first these buffers, and then the text that is not converted yet. */
   #queuedBuffers: Buffer[] = [];
   #queuedText = '';
   #state: 'open' | 'ending' = 'open';
@@ -369,7 +373,7 @@ export class PipeSocket<Socket extends Writable> {
   write(text: string, bytes: number): void {
     if (this.#writingBytes === 0 && bytes <= MAX_WRITE_BYTES) {
       this.#writingBytes = bytes;
-      // For ASCII, Latin-1 is the fastest encoding.
+      // A text with one byte for each character is ASCII, for which Latin-1 is the fastest encoding.
       this.socket.write(text, bytes === text.length ? 'latin1' : 'utf8', this.#onWritten);
       return;
     }

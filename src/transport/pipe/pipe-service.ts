@@ -144,6 +144,7 @@ export class PipeService implements LogListener<ChatResult> {
 
   /** Handles a half-close. The client sends nothing more, but may still be reading. */
   ended(socket: SocketId): void {
+    // A proxy has ended its input before its PROXY header was complete, so the socket has no connection.
     if (this.#connectionLimits.forget(socket)) {
       this.context.output.end(socket);
       return;
@@ -155,7 +156,8 @@ export class PipeService implements LogListener<ChatResult> {
     connection.phase = { kind: 'finishing', by: 'client' };
 
     // Messages pushed since the socket was last read may have been written after the client left, so they do
-    // not count as delivered. A mailbox that it requested still does.
+    // not count as delivered. Those up to `collectedOrdinal` are tracked again, because the client has asked
+    // for them by reading its mailbox.
     connection.outbox.ignoreDeliveriesSince(this.flow.readUpToMs);
     this.writes.markWrittenUpTo(connection, connection.collectedOrdinal);
     this.deliveries.submitNow(connection);
@@ -208,8 +210,8 @@ export class PipeService implements LogListener<ChatResult> {
     if (connection === undefined) return;
 
     const { phase } = connection;
-    // If the input has just ended, record nothing, because `ended` is about to be called and decides which
-    // messages count.
+    // If the kernel has seen the end of the input while the connection is still `open`, record nothing.
+    // `ended` is about to be called, and decides which messages count as delivered.
     if (phase.kind !== 'open' || input === 'open') connection.outbox.arrived(bytes);
     if (phase.kind === 'open') this.deliveries.scheduleReport(connection);
     else this.deliveries.submitNow(connection);
@@ -264,6 +266,7 @@ export class PipeService implements LogListener<ChatResult> {
   flush(turn: Turn = 'new'): void {
     this.flow.processWaitingLines(turn);
     this.notices.catchUp(turn);
+    // `catchUp` returns the connections whose client was replaced or forgotten. They close with no last text.
     for (const connection of this.pushes.catchUp(turn)) this.signOff.begin(connection, '');
     this.writes.flush();
   }
@@ -405,6 +408,7 @@ export class PipeService implements LogListener<ChatResult> {
       this.flow.advance(connection);
     }
 
+    // Each connection whose record in the state has changed is checked for pushes at the end of the turn.
     for (const number of this.context.views.takeChangedConnections(this.context.node)) {
       const connection = this.#byNumber.get(number);
       if (connection !== undefined) this.pushes.markStale(connection);
@@ -428,6 +432,7 @@ export class PipeService implements LogListener<ChatResult> {
   nodesChanged(nodes: readonly ReachableNode[]): void {
     if (this.knownNodes.change(nodes) === 'nothing-new') return;
     this.#notifyClients(({ listener }) => this.knownNodes.noticeFor(listener) ?? '');
+    // `left` means that this node itself was removed from the cluster.
     if (this.redirect.setMembers(nodes.map(({ id }) => id)) === 'left') this.#redirectClients();
   }
 

@@ -70,15 +70,21 @@ export class ProxyHandshakes {
 
 /** The maximum length of a version 1 header, such as `PROXY TCP4 192.0.2.7 192.0.2.1 50000 6666`. */
 const MAX_TEXT_BYTES = 107;
+/** Captures the client's address. A proxy that has none to pass on sends `UNKNOWN`. */
 const TEXT_HEADER = /^PROXY (?:UNKNOWN\b.*|TCP[46] (\S+) \S+ \d+ \d+)$/;
+/** A version 2 header has a head, which begins with this signature, and a body with the addresses. */
 const BINARY_SIGNATURE = Buffer.from('0d0a0d0a000d0a515549540a', 'hex');
 const BINARY_HEAD_BYTES = 16;
 
-/** The values in a version 2 header. The only other command marks a connection of the proxy itself. */
+/** The head's `command` for a client's connection. Otherwise the connection is the proxy's own. */
 const PROXIED_CONNECTION = 1;
+/** The values of the head's address `family`. */
 const IPV4_FAMILY = 1;
 const IPV6_FAMILY = 2;
-/** The body begins with the client's address, the address that it called, and their two ports. */
+/**
+ * The body begins with the client's address, the address that it called, and their two ports. That makes
+ * 4 + 4 + 2 + 2 bytes for IPv4, and 16 + 16 + 2 + 2 for IPv6.
+ */
 const IPV4_BODY_BYTES = 12;
 const IPV6_BODY_BYTES = 36;
 
@@ -95,6 +101,7 @@ type ProxyHeader =
 
 /** Reads the PROXY protocol's header, version 1 or 2, from the first bytes of a connection. */
 function readProxyHeader(bytes: Buffer): ProxyHeader {
+  // The signature may be incomplete, so compare only as many of its bytes as have arrived.
   const looksBinary = BINARY_SIGNATURE.subarray(0, bytes.length).equals(
     bytes.subarray(0, BINARY_SIGNATURE.length),
   );

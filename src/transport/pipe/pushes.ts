@@ -56,8 +56,11 @@ const TURN_MS = 5;
 const CONNECTIONS_PER_TURN = 256;
 
 /**
- * `behind`: a later check writes more lines. `replaced`: the client has moved to another connection.
- * `forgotten`: the cluster has evicted it.
+ * The result of checking a connection for things to push.
+ * - `current`: nothing more can be written now.
+ * - `behind`: a later check writes more lines.
+ * - `replaced`: the client has moved to another connection, so this one must close.
+ * - `forgotten`: the cluster has evicted the client's record, so the connection must close.
  */
 type Status = 'current' | 'behind' | 'replaced' | 'forgotten';
 
@@ -73,7 +76,10 @@ export class Pushes {
   readonly #stale = new Set<Connection>();
   /** Connections whose pushes are paused, because their output buffer is full or their credit is used up. */
   readonly #paused = new Set<Connection>();
-  /** Connections that close once they have the lines up to this ID. Later ones would never let them close. */
+  /**
+   * Connections that want to close, each with the ID of the last line that it must get first. If they waited
+   * for newer lines too, a busy chat would never let them close.
+   */
   readonly #closing = new Map<Connection, number>();
   readonly #budget: TimeBudget;
   /**
@@ -113,8 +119,8 @@ export class Pushes {
   }
 
   /**
-   * Checks as many stale connections as fit into a turn. Returns those whose client has moved to another
-   * connection.
+   * Checks as many stale connections as fit into a turn. Returns those that the caller must close, because
+   * their client was replaced or forgotten.
    */
   catchUp(turn: Turn): readonly Connection[] {
     const replaced: Connection[] = [];
@@ -124,6 +130,7 @@ export class Pushes {
       this.#stale.delete(connection);
 
       this.#budget.spend(() => {
+        // Advancing its requests makes a closing connection ask `mayClose` again.
         if (this.#closing.has(connection)) this.#service.flow.advance(connection);
         const status = this.#check(connection);
         if (status !== 'replaced' && status !== 'forgotten') return;
@@ -168,7 +175,7 @@ export class Pushes {
     this.#closing.delete(connection);
   }
 
-  /** Checks one connection at once. */
+  /** Checks one connection at once. If it has to close, that is left to the next `catchUp`. */
   checkNow(connection: Connection): Status {
     const status = this.#check(connection);
     if (status === 'replaced' || status === 'forgotten') this.markStale(connection);
@@ -221,6 +228,7 @@ export class Pushes {
     connection.loggedOutBecause = view.loggedOutBecause;
     if (view.loggedOutBecause === null) return;
 
+    // `view.client` is `current` for a client's connection, and `none` for one that has sent no `hello`.
     const notice = view.client === 'current' ? clientLoggedOutNotice : loggedOutNotice;
     this.#service.writes.write(connection, notice(view.loggedOutBecause, app));
   }
@@ -251,7 +259,8 @@ export class Pushes {
     view: ConnectionView,
     format: typeof pushLine,
   ): 'more' | 'wait' | 'done' {
-    // A reply may have carried a whole mailbox, which is skipped without decoding it.
+    // `carriedByReply` has the messages that were already written in the reply to a collect. That may be a
+    // whole mailbox, so those that come next are skipped by their IDs, without decoding the messages.
     const { size } = connection.carriedByReply;
     if (size > 0)
       for (const entry of view.inFlightIdsAfter(connection.pushedOrdinal, size))
@@ -261,8 +270,8 @@ export class Pushes {
     for (const item of items) {
       if (skipIfCarried(connection, item, item.message.id)) continue;
 
-      // A connection that has ended its input may be gone. It only gets the messages that it collected, and
-      // the pushes before them.
+      // If a connection without `hello` has ended its input, its user may be gone. Pushes then continue only
+      // while collected messages still lie ahead, because those can only count as delivered in order.
       if (mayBeGone(connection) && connection.carriedByReply.size === 0) return 'done';
       // A pending reply will carry this message. It is only pushed if that reply fails.
       if (item.by === 'collect' && connection.openCollects > 0) return 'wait';
@@ -311,7 +320,9 @@ const NOTICES_PER_STEP = 16;
 
 /**
  * Sends devices notices about changes other than lines, and sends presence notices to connections that asked
- * for them. Connections are served in rotation, and a large backlog takes several turns.
+ * for them. A "change set" lists what a batch of applied commands has changed. Each connection has a queue of
+ * them, from which its notices are made. Connections are served in rotation, and a large backlog takes
+ * several turns.
  */
 export class ChangeNotices {
   readonly #service: PipeService;
@@ -468,7 +479,11 @@ interface PendingNotices {
 const isListening = ({ watchesPeople, isDevice, feed }: Connection): boolean =>
   watchesPeople || (isDevice && feed !== null);
 
-/** Yields the notices for a device of this account. */
+/**
+ * Yields the notices for a device of this account. In `changes`, `history` means that the history limits or
+ * the version of the rules have changed, and `everything` that the details are unknown. `CHANGED_NOTICE`
+ * tells the device to fetch its list of conversations again.
+ */
 function* noticesFor(account: AccountIndex, changes: ChangeSet, views: ConversationViews): Generator<string> {
   if (changes.history) yield historyNotice(views.limits);
   if (changes.history || changes.everything) yield statusNotices(account, views);

@@ -18,6 +18,7 @@ const IPV6_GROUPS = 8;
 
 /** Returns the key for per-address limits, which is an IPv4 address or the /64 network of an IPv6 address. */
 export function rateLimitKey(address: string): string {
+  // `::ffff:192.0.2.7` is an IPv4 address written as IPv6.
   const unmapped = address.replace(/^::ffff:(?=\d+\.)/i, '');
   if (!isIPv6(unmapped) || unmapped === '::1') return unmapped;
 
@@ -73,7 +74,7 @@ export class TokenBucket {
 }
 
 const SECONDS_PER_HOUR = 3_600;
-/** The memory for addresses whose last connection may have ended. It fits over 10,000. */
+/** The memory for all addresses' quotas. At 500 bytes each, it fits over 10,000. */
 const MAX_QUOTA_BYTES = 5 * 2 ** 20;
 
 /** The shared limits of all connections from one address: on commands, and on creating accounts. */
@@ -119,12 +120,14 @@ export class AddressQuotas {
   }
 }
 
+/** The wait after a wrong password doubles from the first of these values up to the second. */
 const FIRST_WAIT_MS = 1_000;
 const LONGEST_WAIT_MS = 60_000;
 /** Failures are forgotten after this time without a wrong password. */
 const FORGOTTEN_AFTER_MS = 15 * 60_000;
 /**
- * It fits over 10,000 entries. Passwords are checked slowly, so an attacker needs minutes to evict one.
+ * The memory for the records of wrong passwords. At 400 bytes each, it fits over 10,000. Passwords are
+ * checked slowly, so an attacker needs minutes to evict a record by making that many others.
  */
 const MAX_GUESSER_BYTES = 4 * 2 ** 20;
 
@@ -198,7 +201,7 @@ const WARNING_THRESHOLDS: Readonly<Record<Problem, number>> = {
 };
 const WINDOW_MS = 60_000;
 
-/** Counts problems, and forgets them after a minute or two. */
+/** Counts problems in windows of a minute. Only the current window and the one before it count. */
 export class Problems {
   #previousWindow = new Map<Problem, number>();
   #currentWindow = new Map<Problem, number>();

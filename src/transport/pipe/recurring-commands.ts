@@ -19,7 +19,7 @@ import type { PipeContext } from './pipe-context.ts';
 
 /**
  * When the leader checks whether a command is due.
- * - `every-tick`: every few milliseconds, or ten times a second on a node without connections.
+ * - `every-tick`: every 10 ms while connections are busy, and otherwise at most about ten times a second.
  * - `every-second`: once a second, after the node has reported its wall clock if that has jumped.
  * - `with-upkeep`: also once a second, but with the upkeep of a real node (`node/replication.ts`). That
  *   stops when a shutdown begins, and the simulator has none.

@@ -55,9 +55,11 @@ export class RequestFlow {
   }
 
   /**
-   * Resumes connections whose rate limit or pause has ended. All unpaused sockets are read between two ticks.
+   * Resumes the connections that are below their rate limit again, and those whose unfinished line has become
+   * a command.
    */
   tick(nowMs: number): void {
+    // All unpaused sockets are read between two ticks, so whatever arrived before the last one has been read.
     this.#readUpToMs = this.#lastTickMs;
     this.#lastTickMs = nowMs;
 
@@ -122,7 +124,7 @@ export class RequestFlow {
       outcome = this.#writeReplies(connection);
     }
 
-    // Only the turn's budget holds back the remaining lines, so they continue in a later turn.
+    // If lines are left (`hasBacklog`) only because the share is used up, they continue in a later turn.
     if (share <= 0 && isActive(connection) && connection.framer.hasBacklog && this.#hasRoom(connection))
       this.#waitForTurn(connection);
 
@@ -133,7 +135,10 @@ export class RequestFlow {
       this.#awaitingPause.add(connection);
   }
 
-  /** Sends the last pushes, and starts closing unless more follow. The work counts against the turn. */
+  /**
+   * Sends the last pushes, and starts closing unless more follow. The turn's budget is charged for this by
+   * `workDone`, a running count of the work that reads of the chat's state have done.
+   */
   #beginClosing(connection: Connection): void {
     const workBefore = workDone();
     if (this.#service.pushes.mayClose(connection)) this.#service.signOff.begin(connection, '');
@@ -157,6 +162,7 @@ export class RequestFlow {
       const line = connection.framer.next(nowMs, this.#readUpToMs);
       if (line === null) break;
 
+      // The line counts against the rate limits of both the connection and its address.
       connection.bucket.take();
       connection.quota?.commands.take();
 
@@ -220,6 +226,7 @@ export class RequestFlow {
       queue.shift();
       if (connection.blockingRequest === pending) connection.blockingRequest = null;
       this.#writeReply(connection, pending);
+      // If the cluster has forgotten the client, a check of its pushes closes it after the last reply.
       if (connection.isForgotten) this.#service.pushes.markStale(connection);
     }
     return outcome;
@@ -234,11 +241,13 @@ export class RequestFlow {
       pushes.markStale(connection);
     }
 
-    // The rest concerns a request that reads the mailbox. The messages in its reply must not be pushed again.
+    // The rest concerns a "collect", the request that reads the mailbox. `carries` lists the messages in its
+    // reply, which must not be pushed again.
     if (pending.carries === null) return;
     connection.openCollects -= 1;
     for (const message of pending.carries) connection.carriedByReply.add(message);
-    // Check at once, because the next login must see that messages are on their way to the socket.
+    // This check records the messages as written. It must come at once, because a login that is next in the
+    // queue has to wait for their arrival.
     pushes.checkNow(connection);
   }
 
@@ -284,7 +293,7 @@ const isActive = (connection: Connection): boolean =>
 const isFinished = ({ phase, queue, framer }: Connection): boolean =>
   phase.kind === 'finishing' && queue.length === 0 && !framer.hasBacklog;
 
-/** Whether the event loop has polled its sockets since the budgets were last reset. */
+/** `new` if the event loop has polled its sockets since the budgets were last reset, which renews them. */
 export type Turn = 'new' | 'same';
 
 /**
@@ -366,7 +375,10 @@ class LineScheduler {
     this.#linesLeft = LINES_PER_TURN;
   }
 
-  /** How many lines of the connection may be processed now. */
+  /**
+   * How many lines of the connection may be processed now. While none waits, it may use all that is left of
+   * the turn. Otherwise it gets a small portion, or nothing if it is in the queue and must wait for `next`.
+   */
   shareOf(connection: Connection): number {
     if (this.#waiting.size === 0) return this.#linesLeft;
     return this.#waiting.has(connection) ? 0 : Math.min(this.#linesLeft, LINES_AT_A_TIME);

@@ -46,6 +46,7 @@ export function guard(
 
     case 'create':
     case 'register':
+      // Names such as NickServ are reserved for IRC's services.
       if (endsInServ(request.name)) return reservedNameReply(request.name);
       if (!isOpenToNetwork(connection, options)) return null;
       return refuseMisleadingName(confusableNames, request.name);
@@ -116,7 +117,10 @@ function newRoomNames(request: Request): readonly string[] {
   return request.setting === 'name' ? [request.to] : [];
 }
 
-/** The `lookKeys` of the room names in pending requests, each of which is compared with all later ones. */
+/**
+ * Caches the `lookKeys` of each request's new room names. Two names look alike if they share such a key. The
+ * cache helps because a pending request is compared with every later one of its connection.
+ */
 const lookKeysByRequest = new WeakMap<Request, readonly string[]>();
 
 function lookKeysOf(request: Request): readonly string[] {
@@ -126,7 +130,7 @@ function lookKeysOf(request: Request): readonly string[] {
   return lookKeysByRequest.get(request) ?? [];
 }
 
-/** Whether an earlier request of the connection is about to give a room a name that `guard` must compare. */
+/** Whether the request must wait, because an earlier one is about to give a room a name that looks alike. */
 export function awaitsLookAlike({ queue }: Connection, pending: PendingRequest): boolean {
   const keys = lookKeysOf(pending.request);
   if (keys.length === 0) return false;
@@ -143,9 +147,9 @@ export function awaitsLookAlike({ queue }: Connection, pending: PendingRequest):
 const ROOM_FIELDS = ['room', 'conversation', 'to', 'args', 'query', 'target'];
 
 /**
- * Replaces the room in a request with its address, if it is spelled in a way that the rules do not know.
- * An ambiguous name stays, and comes with a refusal. For example, a request may name a room by its display
- * name, while the rules know only its address.
+ * Returns the request with its room replaced by that room's address, such as `#general`. The rules know only
+ * addresses, but a user may type another spelling, such as the display name. If several rooms match, the name
+ * stays, and the second result is a refusal.
  */
 export function withRoomAddress(
   { node, views }: PipeContext,
@@ -153,6 +157,8 @@ export function withRoomAddress(
   request: Request,
 ): readonly [Request, Reply | null] {
   let refusal: Reply | null = null;
+
+  // Descends through `ROOM_FIELDS` to the room's name, and copies each object on the way if the name changes.
   const resolved = (value: unknown): unknown => {
     if (typeof value === 'string' && value.startsWith('#')) {
       const account = views.connection(node, connection.number)?.account?.index;

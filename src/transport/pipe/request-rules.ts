@@ -121,8 +121,8 @@ export const downgraded = <Parsed extends ParsedCommand>(version: number, reques
 };
 
 /**
- * The cluster's version of the rules, as far as this node knows. Conversations came with version 2, and the
- * views of people with version 3.
+ * The cluster's version of the rules, as far as this node knows. A view is null under rules that lack its
+ * feature: `conversations` came with version 2, and `people` with version 3.
  */
 export function rulesVersionOf(views: ChatViews): number {
   if (views.conversations() === null) return 1;
@@ -134,6 +134,7 @@ export const isSupported = (version: number, request: Request): boolean => {
   switch (request.kind) {
     case 'query':
       return (SINCE_VERSION_BY_KIND.get(request.query.kind) ?? 1) <= version;
+    // `attach` is the login of a device, so it needs the same version as a device's `hello`.
     case 'attach':
       return helloDevice.sinceVersion <= version;
     case 'hello':

@@ -97,6 +97,7 @@ export class RequestRunner {
   startNext(connection: Connection): void {
     const { queue } = connection;
     for (let pending = queue.nextToStart; pending !== undefined; pending = queue.nextToStart) {
+      // `blockingRequest` is the request that was started last. Some keep the next one from starting.
       if (connection.blockingRequest !== null && !allowsPipelining(connection.blockingRequest)) return;
       connection.blockingRequest = null;
 
@@ -130,6 +131,7 @@ export class RequestRunner {
   /** Checks the request, and then refuses or dispatches it. Runs again from the top if a check must wait. */
   #start(connection: Connection, pending: PendingRequest): void {
     const { options, views } = this.#service.context;
+    // `request` names its room by address. `ambiguity` is a refusal if the typed name fits several rooms.
     const [request, ambiguity] = withRoomAddress(this.#service.context, connection, pending.request);
     const rulesVersion = rulesVersionOf(views);
     const reply = validate(connection, pending, options, rulesVersion);
@@ -181,11 +183,11 @@ export class RequestRunner {
         this.#runHandler(pending, this.#service.passwords.change(pending, request.typed));
         return;
 
-      // Creates a login code, which `enter` redeems.
+      // Creates a login code, which `enter` redeems. Secret codes enter the log only as a hash, their `key`.
       case 'make-pass':
         this.submit(connection, pending, { kind: 'make-pass', key: loginCodeKeyOf(request.code) });
         return;
-      // Creates an app password. Like the other secret codes, it enters the log only as a hash.
+      // Creates an app password, a separate password for one program.
       case 'app':
         this.submit(connection, pending, { kind: 'app', name: request.name, key: appKeyOf(request.code) });
         return;
@@ -247,12 +249,14 @@ export class RequestRunner {
         return;
 
       case 'hello': {
+        // `floor` is the lowest command number whose result the client still needs.
         const client = clientKeyOf(request.clientId);
         const kind = request.as === 'device' ? 'hello-device' : 'hello';
         this.submit(connection, pending, { kind, client, floor: request.floor });
         return;
       }
 
+      // An emoji has several encodings. The command must use the one that the message's reactions have.
       case 'react':
       case 'unreact': {
         const { node, views } = this.#service.context;
@@ -277,7 +281,8 @@ export class RequestRunner {
       case 'invalid':
         return;
 
-      // All other requests are commands that need no work of this node.
+      // All other requests are commands as they are. Only a device's escapes are decoded, and the parts that
+      // the cluster's rules lack are left out.
       default:
         if (isAboutConversations(request)) this.#startRoomFeed(connection);
         this.submit(
@@ -372,8 +377,8 @@ export class RequestRunner {
     body: CommandBody,
     request: ClientRequest | null,
   ): void {
-    // Two reports must precede the command in the log. The end of a login returns unreported messages to the
-    // mailbox, and the command may need a timestamp.
+    // Two reports must precede the command in the log. One is of delivered messages, because the end of a
+    // login returns unreported ones to the mailbox. The other is of the wall clock, for timestamps.
     if (endsLogin(pending.request)) this.#service.deliveries.submitNow(connection);
     this.#service.nodeCommands.reportClock();
 
@@ -388,7 +393,8 @@ export class RequestRunner {
       return;
     }
 
-    // Count the login or the collect as open until its outcome is known.
+    // Until its outcome is known, a request such as a login counts as an open binding, so that the connection
+    // gets a logout. A `collect` (reading the mailbox) holds back the pushes of the messages that it returns.
     pending.progress = { kind: 'submitted', id: answer.id };
     if (opensSession(pending.request)) connection.openBindings += 1;
     if (body.kind === 'collect') {
@@ -421,6 +427,10 @@ export class RequestRunner {
     else onResult(result);
   }
 
+  /**
+   * Turns a result into the request's reply. A mailbox (`collected`) can be long, so it is streamed, and
+   * `carries` keeps its messages from being pushed too.
+   */
   #answerWith(pending: PendingRequest, result: ChatResult): void {
     const { connection } = pending;
     if (result.kind === 'not-recognized') this.#service.passwords.reportUnknownId(connection, result.id);
@@ -464,10 +474,13 @@ export class RequestRunner {
   /** Returns the stored result if the request is the retry of an executed command. */
   storedResult(connection: Connection, pending: PendingRequest): ChatResult | undefined {
     const { node, views } = this.#service.context;
+
+    // A `hello` has no number. It was executed if the state has its client on this connection.
     if (pending.request.kind === 'hello') {
       const client = clientKeyOf(pending.request.clientId);
       return views.clientAt(node, connection.number) === client ? { kind: 'hello' } : undefined;
     }
+
     const request = numberingOf(connection, pending);
     if (request === null || connection.role.kind !== 'client') return undefined;
     return views.storedResult(clientKeyOf(connection.role.clientId), request);
@@ -475,7 +488,7 @@ export class RequestRunner {
 
   /**
    * Gives up on the request. Replies `nothing was done` if that is certain, and otherwise that the outcome is
-   * unknown. `reason` is set if it is not the deadline.
+   * unknown. The reply gives `reason` as the cause, or by default the timeout.
    */
   expire(connection: Connection, pending: PendingRequest, reason: string | null = null): void {
     const { context } = this.#service;
@@ -505,9 +518,9 @@ export class RequestRunner {
   }
 
   /**
-   * Refuses the requests that follow a refused one. A client retries refused commands, and later ones must
-   * not overtake them. On a plain connection, the commands between two logins are meant for the first login's
-   * account.
+   * Refuses the commands that follow a refused one. A client retries the refused command, and later ones must
+   * not overtake it. On a plain connection, the commands after a refused login were meant for that login's
+   * account, so they are refused up to the next login.
    */
   #refuseRest(connection: Connection): void {
     for (const pending of connection.queue.unsettled()) {
@@ -574,8 +587,8 @@ const roleAfterHello = (
   // Copy the ID, because a slice of the text would keep the whole input chunk in memory.
   if (reply.code === 'ok') return { kind: 'client', clientId: Buffer.from(clientId).toString(), as };
 
-  // The hello has failed. The role stays only if an earlier hello has set it, and this one either conflicts
-  // with it or has repeated the same client ID without finding it expired.
+  // The hello has failed. A role from an earlier hello stays in two cases: the new hello conflicts with it,
+  // or it repeats the same client ID and has failed for another reason than that the ID has expired.
   if (reply.code === 'conflict' && previous.kind !== 'plain') return previous;
   if (reply.code === 'expired') return { kind: 'refused-client', reply };
   if (previous.kind === 'client' && previous.clientId === clientId) return previous;

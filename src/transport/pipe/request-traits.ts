@@ -11,7 +11,8 @@ import type { Connection, PendingRequest } from './connection.ts';
 
 /**
  * The parts of a command's declaration that these predicates read.
- * - `runsAlone`: when it must not run concurrently with the connection's other requests.
+ * - `runsAlone`: when it must not run concurrently with the connection's other requests: `always`, `never`,
+ *   or `if-logged-in`.
  * - `bindsConnectionTo`: what it ties the connection to, such as a login.
  * - `isNumbered`: whether a client's retry is recognized by its number.
  * - `scope`: whether it concerns the account or conversations.
@@ -26,7 +27,10 @@ const ALONE: Traits = {
 };
 const PIPELINED: Traits = { ...ALONE, runsAlone: 'never' };
 
-/** The traits of requests that are not commands in the log. */
+/**
+ * The traits of requests that are not commands in the log. `attach` is the login of an IRC user, and `irc` is
+ * a line from an IRC client that has connected to the wrong port.
+ */
 const NON_COMMAND_TRAITS: Readonly<Record<Exclude<Request['kind'], ParsedCommand['kind']>, Traits>> = {
   list: ALONE,
   query: { ...ALONE, scope: 'conversations' },
@@ -90,12 +94,16 @@ export const isAboutConversations = ({ kind }: Request): boolean => TRAITS[kind]
 export const allowsPipelining = (pending: PendingRequest): boolean => {
   if (pending.isSettled) return true;
   const { progress, request } = pending;
-  // A read lets others start once it has taken its data from the state.
+
+  // A read lets others start once it has taken its data from the state, so that they cannot change its reply.
   if (request.kind === 'query' || request.kind === 'list')
     return progress.kind === 'listing' || progress.kind === 'streaming';
+
+  // Once such a request is `submitted` to the log, later commands cannot overtake it.
   const { runsAlone } = TRAITS[request.kind];
   if (runsAlone === 'if-logged-in') return progress.kind === 'submitted';
-  // A request that is `reading` or `preparing` still waits for the version of the rules, or for a file to be
-  // replicated.
+
+  // Even a request that never runs alone must not be overtaken before it is submitted. It is `reading` or
+  // `preparing` while it waits, for example for the version of the rules or for a file to be replicated.
   return runsAlone === 'never' && progress.kind !== 'reading' && progress.kind !== 'preparing';
 };

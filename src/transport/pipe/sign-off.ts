@@ -32,6 +32,9 @@ export class SignOff {
   /** Advances the closing as far as possible. */
   proceed(connection: Connection): void {
     const { phase, outbox, needsLogout } = connection;
+
+    // `needsLogout` means that the cluster may have a record of the connection. If so, the logout waits until
+    // the output has arrived, or the time is up. Any other connection closes at once.
     if (phase.kind === 'draining') {
       const hasOutputArrived =
         outbox.isAbandoned || (outbox.bufferedBytes === 0 && !connection.hasUnconfirmedMessages);
@@ -103,6 +106,7 @@ export class Deadlines {
 
     let pace: 'usual' | 'quiet' = 'quiet';
     let heldBytes = 0;
+    // There is a reason while this node cannot serve clients, because it is catching up or is no member.
     const redirectReason = this.#service.redirect.reason;
     for (const connection of this.#service.all) {
       if (redirectReason !== null) this.#redirectHello(connection, redirectReason);
@@ -148,8 +152,8 @@ export class Deadlines {
     const front = connection.queue.front;
     if (front !== undefined && front.dueAtMs <= nowMs) {
       if (connection.outbox.isAbandoned) {
-        // The socket is closed and others are waiting, so expire all remaining requests too. Earlier requests
-        // have had their time.
+        // The socket is closed, and its oldest request has run out of time. Give up the later requests and
+        // the unparsed input too, so that they do not delay other connections.
         connection.framer.discard();
         connection.queue.setDeadlineFrom(front.dueAtMs, front);
       }

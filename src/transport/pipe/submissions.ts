@@ -44,6 +44,7 @@ export class Submissions {
   readonly #counts: PipeCounts;
   /**
    * Indexed by ID minus `#oldestId`. A settled submission leaves a gap until all earlier ones are settled.
+   * For example, if 7 and 9 are pending and 8 is settled, `#oldestId` is 7 and the second slot is undefined.
    */
   readonly #pending = new Deque<Submission | undefined>();
   #oldestId = 0;
@@ -181,7 +182,10 @@ export class NodeCommands {
   readonly recurring: RecurringCommands;
   readonly #service: PipeService;
   #nextPeriodicWorkMs = Number.NEGATIVE_INFINITY;
-  /** The wall clock minus the monotonic clock at the last report; null before the first report. */
+  /**
+   * The state machine reads no clock, so each node "reports" its wall clock with a `clock` command. This is
+   * the wall clock minus the monotonic clock at the last report. While it is null, a report is needed.
+   */
   #reportedOffsetMs: number | null = null;
 
   constructor(service: PipeService) {
@@ -245,17 +249,17 @@ export class NodeCommands {
   leaderChanged(): void {
     if (this.#reportedOffsetMs === null) return;
     this.#reportedOffsetMs = null;
-    // Report at once, because a node without connections makes no first report.
+    // Report at once. To `tick`, null means that there was no report yet, and an idle node then makes none.
     this.reportClock();
   }
 
   /**
-   * Does the periodic work of a node without connections, which gets no ticks. Call it regularly, whether or
-   * not there are connections.
+   * Call this regularly, whether or not there are connections. The service gets no ticks without connections,
+   * so this then does all the periodic work. Otherwise it only adds a check of the `every-tick` commands.
    */
   poll(): void {
-    // No recurring command is overdue at the first poll, because the node's start has just advanced cluster
-    // time.
+    // Some commands are submitted at long intervals even without work, to advance the state's time. The
+    // node's start has just done that, so those intervals count from the first poll.
     this.recurring.startIntervals();
 
     if (this.#service.isIdle) this.tick('idle');
@@ -276,7 +280,8 @@ export class NodeCommands {
     this.#nextPeriodicWorkMs = nowMs + PERIODIC_WORK_EVERY_MS;
     if (views.conversations() === null) return;
 
-    // If the wall clock has jumped since the last report, forget that report, so that a new one is made.
+    // If the wall clock has jumped since the last report, forget that report, so that a new one is made. It
+    // has jumped if its offset from the monotonic clock has changed.
     const needsClock = activity === 'serving' || this.#reportedOffsetMs !== null;
     const clockDriftMs = Math.abs(clock.wallTimeMs() - nowMs - (this.#reportedOffsetMs ?? 0));
     if (clockDriftMs > CLOCK_JUMP_MS) this.#reportedOffsetMs = null;

@@ -4,7 +4,11 @@
  * acknowledged yet.
  *
  * A table has one line per connection. Its columns begin with: index, local address:port, remote
- * address:port, state, unacknowledged:unread bytes, timer, retransmissions, user ID, and window probes.
+ * address:port, state, unacknowledged:unread bytes, timer, retransmissions, user ID, and window probes. All
+ * but the index and the last two are hexadecimal. This connection has 32 unacknowledged bytes, and has
+ * retransmitted them 7 times:
+ *
+ *     4: 0100007F:1A0A 0100007F:C350 01 00000020:00000000 01:00000A00 00000007  1000        0 ...
  */
 
 import { createReadStream, readFileSync } from 'node:fs';
@@ -19,8 +23,8 @@ const TABLES = { IPv4: '/proc/net/tcp', IPv6: '/proc/net/tcp6' };
 const MAX_RETRANSMISSIONS = 7;
 
 /**
- * Matches an open connection that has retransmissions (hexadecimal) or window probes (decimal). Captures the
- * local port, the remote address and port, and both counts.
+ * Matches an open connection (state 01 or 08) that has retransmissions or window probes. The lookahead skips
+ * lines in which both counts are zero. Captures the local port, the remote address and port, and both counts.
  */
 const RETRANSMITTING_LINE =
   /^ *\d+: \w+:(\w{4}) (\w+):(\w{4}) 0[18] \w+:\w+ \w+:\w+ (?!00000000 +\d+ +0 )(\w{8}) +\d+ +(\d+) /gm;

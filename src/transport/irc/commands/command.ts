@@ -100,8 +100,8 @@ export const readView = <Result>(
 ): Pausing<Result> => session.views.read(() => view(session.views));
 
 /**
- * A stack of one client's multi-step jobs. The most recently started job runs first, together with any jobs
- * that it starts.
+ * A stack of one client's multi-step jobs. New jobs go before those that are running, in the order in which
+ * they were started. If a step of job A starts B and C, then B runs to its end, then C, and then A continues.
  */
 export class Jobs {
   #stack: IrcJob[] = [];

@@ -50,8 +50,8 @@ export function dispatch(session: IrcSession, line: IrcLine): IrcJob | void {
 }
 
 /**
- * Returns the command's parameters with each typed room name replaced by its channel. Returns null if all its
- * targets were refused.
+ * Returns the command's parameters with each typed room name replaced by that room's IRC channel name (see
+ * below). Returns null if all its targets were refused.
  */
 function withChannels(session: IrcSession, { command, params }: IrcLine): readonly string[] | null {
   const at = ROOMS_AT.get(command);
@@ -73,8 +73,9 @@ const ROOMS_AT: ReadonlyMap<string, number> = new Map([
 ]);
 
 /**
- * Returns the channel for a typed room name, such as a display name. A channel is always named by the room's
- * address. An ambiguous name is refused, and gives null.
+ * Returns the channel for a typed room name. A channel is always named by the room's address, such as
+ * `#general`, but a user may also type its display name or previous name. A name that fits no room is
+ * returned unchanged. One that fits several is refused, and gives null.
  */
 function channelFor(session: IrcSession, typed: string, command: string): string | null {
   if (!typed.startsWith('#') || session.rooms.has(typed)) return typed;
@@ -86,7 +87,7 @@ function channelFor(session: IrcSession, typed: string, command: string): string
     return null;
   }
 
-  // A client matches a batch of history to the name that it asked for.
+  // A client matches a batch of history to the name that it asked for, so a previous name is not replaced.
   if (command === 'CHATHISTORY' && names.length === 0) return typed;
 
   // Keep the typed spelling if it differs from the address only in case.

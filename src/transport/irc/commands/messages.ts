@@ -259,8 +259,8 @@ class HistoryReader {
   }
 
   /**
-   * Returns the IDs of up to `max` wanted lines between `from` and `upTo`, oldest first. Texts are loaded
-   * later, because keeping them for slow readers would take much memory.
+   * Walks from `fromId` towards `upTo`, both exclusive, until it has `max` wanted lines. Returns their IDs,
+   * oldest first. Texts are loaded later, because keeping them for slow readers would take much memory.
    */
   *findIds(
     direction: PageQuery['direction'],
@@ -278,7 +278,9 @@ class HistoryReader {
       const page = yield* this.#session.views.loadPage(account, this.#name, query, MAX_HISTORY);
       // A string is a refusal, for example if the user may not read the conversation.
       if (typeof page === 'string') break;
-      // `hiddenTo` is set if the scan stopped among lines that this user may not see. It continues there.
+
+      // A scan skips about `MAX_HISTORY` lines at most that this user may not see. If it stops among such
+      // lines, the page has a `hiddenTo`, and the client is charged for the skipped lines instead.
       this.#session.chargeWork(page.hiddenTo === undefined ? WORK_PER_LINE * page.lines.length : MAX_HISTORY);
 
       const inOrder = direction === 'after' ? page.lines : page.lines.toReversed();
@@ -288,6 +290,7 @@ class HistoryReader {
         if (isWanted(line)) found.push(line.id);
       }
 
+      // The next page begins where this scan has stopped.
       cursor = page.hiddenTo ?? inOrder.at(-1)?.id ?? cursor;
       if (!page.more) break;
       yield;
@@ -295,7 +298,12 @@ class HistoryReader {
     return oldestFirst(found, direction);
   }
 
-  /** Converts a time to a position. Lines at exactly this time lie between the two bounds. */
+  /**
+   * Converts a time to a position, from which paging in either direction skips the lines at exactly that
+   * time. `firstSince` returns the ID of the first line at or after a time. For example, lines 18 and 19 were
+   * written at 10:00:00.000, and line 20 later. For that time `before` is 18. The first line from one
+   * millisecond later on is 20, so `after` is 19.
+   */
   positionAt(timeMs: number): HistoryPosition {
     const { views, account } = this.#session;
     const first = views.firstSince(account, this.#name, timeMs);
@@ -318,6 +326,7 @@ const UNBOUNDED: HistoryPosition = { before: END_OF_HISTORY, after: START_OF_HIS
 function parsePosition(reader: HistoryReader, text: string): HistoryPosition | null {
   if (text === '*') return UNBOUNDED;
   const [kind, value = ''] = text.split('=');
+  // An ID may have a suffix, as in `18.1`, which is ignored.
   if (kind === 'msgid' && /^\d+(\.\d+)?$/.test(value)) {
     const id = Number.parseInt(value, 10);
     return { before: id, after: id };
@@ -496,7 +505,11 @@ function* targets(session: IrcSession, [from = '', to = '', count = '']: readonl
   ]);
 }
 
-/** Handles `MARKREAD`, which reports or advances the read mark of a conversation. */
+/**
+ * Handles `MARKREAD`, which reports or advances the read mark of a conversation. There are two marks to move.
+ * IRC's is the exact time that the client has sent, and each node keeps it in memory. The chat's is the ID of
+ * the last line read, and moves only if that time covers a further line.
+ */
 function markRead(session: IrcSession, [target, mark]: readonly string[]): void {
   if (target === undefined) {
     session.fail('MARKREAD', 'NEED_MORE_PARAMS', 'Expected a conversation');
@@ -517,10 +530,12 @@ function markRead(session: IrcSession, [target, mark]: readonly string[]): void 
     return;
   }
 
+  // Move IRC's mark on this node.
   const { context, views, account, nick } = session;
   const readMark = { account: nick, conversation: target, timeMs };
   raiseReadMark(context, nick, target, timeMs);
 
+  // Move the chat's mark, `readUpTo`, if the lines up to that time reach further.
   const readUpTo = views.readUpTo(account, target);
   const after = readUpTo === null ? NO_MESSAGE : reader.positionAt(timeMs).after;
   if (readUpTo !== null && after > readUpTo) {

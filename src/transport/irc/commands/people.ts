@@ -79,6 +79,7 @@ const flagsOf = (profile: PublicProfile, rankPrefix: string): string =>
  * to echo.
  */
 function* who(session: IrcSession, [mask = '*', options = '']: readonly string[]): IrcJob {
+  // For `%tcn,7`, the letters are `tcn` and the token is `7`. Anything before the `%` is ignored.
   const [, letters = '', token = '0'] = /^[^%]*%([a-z]*)(?:,(\w+))?/i.exec(options) ?? [];
   const format = { letters, token };
 
@@ -115,6 +116,7 @@ function sendWhoEntry(
   const realName = realNameOf(session, profile);
   const user = session.userOf(name);
   const flags = flagsOf(profile, rankPrefix);
+  // In the classic reply, the real name follows the number of hops, which is always 0.
   if (letters === '') return session.reply('352', room, user, HOST, NO_SERVER, name, flags, `0 ${realName}`);
 
   // The fields are always sent in this order, whatever the order of the requested letters.

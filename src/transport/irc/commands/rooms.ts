@@ -148,6 +148,7 @@ export function topic(session: IrcSession, [name = '', text]: readonly string[])
 
   if (text === undefined) session.startJob(session.rooms.topic(room));
   else
+    // The chat reads a backslash as the start of an escape, so each one is doubled.
     session.requestAndEcho(`topic|${name}|${text.replaceAll('\\', '\\\\')}`, (reply) =>
       refuse(session, reply.code, name, errorText(reply)),
     );
@@ -226,8 +227,9 @@ function kickOne(session: IrcSession, room: string, name: string, reason: string
     session.requestAndEcho(`remove|${room}|${name}`, (reply) =>
       refuse(session, reply.code, room, errorText(reply)),
     );
-    // Removal also blocks rejoining, but an IRC kick is not a ban. The rank is cleared without waiting for
-    // the reply, because many clients rejoin at once. If the user is still a member, this changes nothing.
+    // The chat's `remove` also gives the user a rank that blocks rejoining, but an IRC kick is not a ban. So
+    // that rank is cleared, without waiting for the first reply, because many clients rejoin at once. If the
+    // removal was refused and the user is still a member, this changes nothing.
     session.request(`rank|${room}|${name}|none`, () => undefined);
   });
 }

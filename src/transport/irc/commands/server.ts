@@ -128,8 +128,9 @@ const NAME_CHARACTERS = 32;
 export const REAL_NAME_CHARACTERS = 64;
 
 /**
- * The mode letters and member prefixes for a version of the rules. Posting rights added `m`, `t` and `v`.
- * `withParameter` lists the modes that take a nick or mask.
+ * The room modes for a version of the rules. Posting rights added `m`, `t` and `v`. `all` consists of
+ * `rooms`, the modes without a parameter, and `withParameter`, those that take a nick or mask. `prefixes`
+ * pairs modes with the signs before members' nicks: `o` shows as `@`, and `v` as `+`.
  */
 const modesForVersion = (
   version: number,
@@ -184,6 +185,7 @@ export function welcome(session: IrcSession): void {
   // The away message belongs to the account, and may have been set on another device or long ago.
   if (away !== '') session.reply('306', `You are still marked as being away: ${away}`);
 
+  // Send a JOIN for each of the account's rooms, and then start delivering presence and messages.
   session.rooms.refresh();
   session.watch.subscribeIfNeeded();
   feed.open();

@@ -290,7 +290,10 @@ const NICKSERV_COMMANDS: readonly ServiceCommand[] = [
 
 // ---- ChanServ ----
 
-/** Builds a ChanServ command that runs `MODE`. It applies to the sender if no nick is given. */
+/**
+ * Builds a ChanServ command that runs `MODE`. With `+o`, `OP #tea ann bob` becomes `MODE #tea +oo ann bob`.
+ * It applies to the sender if no nick is given.
+ */
 const modeCommand =
   (modes: string) =>
   ({ session, words: [room = '', ...names] }: ServiceCall): void => {
@@ -329,6 +332,7 @@ const LIST_CHARACTERS = 400;
 
 function* listOperators({ session, say, words: [name = ''] }: ServiceCall): IrcJob {
   const members = yield* session.rooms.members(name);
+  // The list has everyone with a prefix, that is, operators (`@`) and members with voice (`+`).
   const names = members.filter((member) => prefixOf(member) !== '').map((member) => member.name);
   if (names.length === 0) say(`You are not in ${name}`);
   for (const line of wrapWords(names, ' ', LIST_CHARACTERS)) say(`Operators of ${name}: ${line}`);

@@ -22,6 +22,7 @@ export const HASH_BYTES = 32;
 /** After a failed check, further checks for that account are not delegated to other nodes for this long. */
 const NO_DELEGATION_MS = 15 * 60_000;
 
+/** Matches `$scrypt$ln=15,r=8,p=3$salt$hash`. `ln` is log2 of N, and the salt and the hash are in base64. */
 const STORED_HASH_PATTERN =
   /^\$scrypt\$ln=([0-9]{1,2}),r=([0-9]{1,2}),p=([0-9]{1,2})\$([A-Za-z0-9+/]{1,88})\$([A-Za-z0-9+/]{1,88})$/;
 
@@ -94,7 +95,8 @@ export class PasswordHasher {
       return;
     }
 
-    // Only the first attempt at an account may run on another node, so that guessing gets no faster.
+    // Only the first attempt at an account may run on another node, so that guessing gets no faster. An
+    // attempt counts as the first again after a success, or after a pause of `NO_DELEGATION_MS`.
     const nowMs = this.#nowMs();
     const isFirstAttempt = nowMs - (this.#lastAttemptMs.get(passwordHash) ?? -Infinity) >= NO_DELEGATION_MS;
     this.#lastAttemptMs.set(passwordHash, nowMs);

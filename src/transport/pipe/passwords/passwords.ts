@@ -4,8 +4,10 @@
  *
  * Hashing is too slow for the replicated state machine. So this node checks the password against its replica,
  * and submits only the verdict, a `LoginProof`. If the password has changed by then, the result is
- * `check-again`. An account's `id` is its name followed by `123`. A request's "stored result" is the result
- * of its first attempt, if it is a client's retry.
+ * `check-again`. In the protocol, an account's `id` is its name followed by `123`, as in `ann123`.
+ *
+ * A client may retry a request that was already executed. The cluster then has a "stored result", which the
+ * retry must get. So this node skips some of its own refusals if there is one.
  */
 
 import { NO_MESSAGE } from '../../../chat/ids.ts';
@@ -67,7 +69,7 @@ export class PasswordRequests {
     const { quota } = pending.connection;
 
     if (this.#registrationRefusal(code) !== null) {
-      // This replica may not have applied the invitation yet.
+      // This replica may not have applied the invitation yet, so check again once it is up to date.
       yield* reads.untilReadable(pending);
       const why = this.#registrationRefusal(code);
       if (why !== null && runner.storedResult(pending.connection, pending) === undefined)
@@ -77,6 +79,7 @@ export class PasswordRequests {
     const weakness = password === null ? null : this.#refuseIfWeak(pending, name, password);
     if (weakness !== null) return weakness;
 
+    // Each address may create only so many accounts an hour. Loopback has no quota.
     if (quota?.accounts.isEmpty(context.clock.nowMs()) === true)
       return oneLine('full', tooManyAccounts(context.options.clientLimits.accountsPerHour));
     quota?.accounts.take();
@@ -115,8 +118,8 @@ export class PasswordRequests {
   }
 
   /**
-   * Logs a failed login for an unknown ID. Call it only once the cluster has confirmed that, because this
-   * replica may have been behind.
+   * Logs a failed login if no account has this ID. Call it only after a linearizable read or a command's
+   * result, because a replica that is behind may lack the account.
    */
   reportUnknownId(connection: Connection, id: string): void {
     const { context, reports } = this.#service;
@@ -355,7 +358,10 @@ export class PasswordRequests {
     );
   }
 
-  /** Checks one password, unless its address has guessed too often. Records the result for throttling. */
+  /**
+   * Checks one password, and records the result for throttling. If the client has guessed too often, the
+   * request is answered as `busy` instead, and the calling handler is never resumed.
+   */
   #check(
     pending: PendingRequest,
     { id, password, credential, hasMoreAttempts = false }: Guess,
