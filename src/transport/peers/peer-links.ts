@@ -237,6 +237,9 @@ export type PeerLinkEvent =
  */
 const STABLE_MS = 300;
 
+/** The ways in which a connection can fail to open. Only one that was open can be `lost`. */
+type DialFailure = Exclude<ConnectionEnd['kind'], 'lost'>;
+
 type LinkState =
   /** It has a connection, which is either being opened or open (`connection.isOpen`). */
   | { readonly kind: 'dialled'; readonly connection: OutgoingConnection; readonly target: DialTarget }
@@ -372,7 +375,10 @@ class OutgoingLink {
   /** Called when the connection was lost, or could not be opened. */
   #ended(end: ConnectionEnd, target: DialTarget): void {
     // Set the next state before any report, because the listener may call back into this link.
-    const delay = end.kind === 'lost' ? this.#delayAfterLoss() : this.#delayAfterFailedDial(end, target);
+    const delay =
+      end.kind === 'lost'
+        ? this.#delayAfterLoss()
+        : this.#delayAfterFailedDial(end.kind, target, end.addresses);
     this.#state = delay === 'at-once' ? this.#dial() : this.#waitToDial(delay);
 
     if (end.kind === 'lost') this.#reportLost(end.why);
@@ -407,8 +413,11 @@ class OutgoingLink {
     return 'at-once';
   }
 
-  /** Chooses the next target after a failed dial. Returns the delay in milliseconds before it is dialled. */
-  #delayAfterFailedDial({ kind, addresses }: ConnectionEnd, target: DialTarget): number | 'at-once' {
+  /**
+   * Chooses the next target after a failed dial. Returns the delay in milliseconds before it is dialled.
+   * `addresses` is the number of IP addresses that the failed target's host name has.
+   */
+  #delayAfterFailedDial(kind: DialFailure, target: DialTarget, addresses: number): number | 'at-once' {
     // A reset just after a loss may come from a process that is still exiting. The same target is tried
     // again, to see whether it has stopped listening by now.
     if (this.#exitDetector.dialFailed(kind) === 'dial-at-once') {
@@ -506,8 +515,8 @@ export class ExitDetector {
    * Records a failed dial, and returns whether to dial again immediately. `broken-off` is a reset during the
    * handshake, and `not-listening` a refused connection, which confirms the exit.
    */
-  dialFailed(end: ConnectionEnd['kind']): 'dial-at-once' | 'dial-later' {
-    if (this.#state !== 'suspected' || end === 'lost') return 'dial-later';
+  dialFailed(end: DialFailure): 'dial-at-once' | 'dial-later' {
+    if (this.#state !== 'suspected') return 'dial-later';
 
     if (end === 'broken-off' && this.#resetRetries < MAX_RESET_RETRIES) {
       this.#resetRetries += 1;
