@@ -227,9 +227,9 @@ function kickOne(session: IrcSession, room: string, name: string, reason: string
     session.requestAndEcho(`remove|${room}|${name}`, (reply) =>
       refuse(session, reply.code, room, errorText(reply)),
     );
-    // The chat's `remove` also gives the user a rank that blocks rejoining, but an IRC kick is not a ban. So
-    // that rank is cleared, without waiting for the first reply, because many clients rejoin at once. If the
-    // removal was refused and the user is still a member, this changes nothing.
+    // The chat's `remove` also bars the user from rejoining, but an IRC kick is not a ban. The rank `none`
+    // lifts that bar. It is sent without waiting for the first reply, because many clients rejoin at once. If
+    // the removal was refused and the user is still a member, this changes nothing.
     session.request(`rank|${room}|${name}|none`, () => undefined);
   });
 }
