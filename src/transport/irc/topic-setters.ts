@@ -65,8 +65,8 @@ function* searchNewLines(session: IrcSession, room: string, known: Searched): Pa
 
   // `from` is exclusive, so the lines left to search are those between `known.upTo` and `from`.
   let from = upTo + 1;
-  for (let searched = 0; searched < MAX_LINES && from > known.upTo + 1;) {
-    const max = Math.min(searched === 0 ? FIRST_PAGE_SIZE : PAGE_SIZE, MAX_LINES - searched);
+  for (let lineCount = 0; lineCount < MAX_LINES && from > known.upTo + 1;) {
+    const max = Math.min(lineCount === 0 ? FIRST_PAGE_SIZE : PAGE_SIZE, MAX_LINES - lineCount);
     const query = { direction: 'before', from, max } as const;
     const page = yield* session.views.loadPage(session.account, room, query, PAGE_SIZE);
     // A string is a refusal to read the room.
@@ -80,7 +80,7 @@ function* searchNewLines(session: IrcSession, room: string, known: Searched): Pa
     const [oldest] = page.lines;
     if (oldest === undefined || (!page.more && oldest.id > known.upTo)) return null;
     from = oldest.id;
-    searched += max;
+    lineCount += max;
   }
 
   // No newer change was found, so the known line remains the best answer.

@@ -123,7 +123,7 @@ export class Pushes {
    * their client was replaced or forgotten.
    */
   catchUp(turn: Turn): readonly Connection[] {
-    const replaced: Connection[] = [];
+    const toClose: Connection[] = [];
     this.#budget.begin(turn);
     for (const connection of this.#stale) {
       if (!this.#budget.hasRemaining) break;
@@ -135,10 +135,10 @@ export class Pushes {
         const status = this.#check(connection);
         if (status !== 'replaced' && status !== 'forgotten') return;
         this.#service.writes.write(connection, status === 'replaced' ? REPLACED_NOTICE : FORGOTTEN_NOTICE);
-        replaced.push(connection);
+        toClose.push(connection);
       });
     }
-    return replaced;
+    return toClose;
   }
 
   /**

@@ -306,9 +306,9 @@ class HistoryReader {
    */
   positionAt(timeMs: number): HistoryPosition {
     const { views, account } = this.#session;
-    const first = views.firstSince(account, this.#name, timeMs);
-    const after = views.firstSince(account, this.#name, timeMs + 1) - 1;
-    return { before: first, after: Math.max(after, first - 1) };
+    const firstAtOrAfter = views.firstSince(account, this.#name, timeMs);
+    const firstLater = views.firstSince(account, this.#name, timeMs + 1);
+    return { before: firstAtOrAfter, after: firstLater - 1 };
   }
 }
 
