@@ -19,10 +19,12 @@ import { countWithNoun, dayOf, section, truncatedList, type CommandFormatter } f
 
 /** How the cluster differs from the export. */
 export interface Differences {
+  /** The rooms and accounts that have more access in the cluster than in the export. */
   readonly review: AccessReview;
   readonly gaps: readonly Gap[];
   /** The rights that the import revokes. `review` describes the cluster after that. */
   readonly lost?: LostRights;
+  /** The members of private channels in the export whom the rooms of an earlier import lack. */
   readonly newMembers?: readonly NewMembers[];
   /**
    * The people who joined each room that allows more than the export, by room origin. Includes those who have
@@ -80,7 +82,11 @@ function peopleWithoutAccount({ people }: Archive, plan: Plan): readonly string[
       ];
 }
 
-/** Reports who can enter the new rooms, and those that are left out or get an ordinary member as owner. */
+/**
+ * Reports who can enter the new rooms, which rooms are left out, and which get an ordinary member as owner. A
+ * planned room's `entry` says who may join it here, and `source.kind` who could in the export. Its `members`
+ * are only those who get an account, with the owner first.
+ */
 function roomAccess(plan: Plan): readonly string[] {
   const rooms = plan.rooms.filter(({ form, status }) => form === 'room' && status === 'new');
   const open = rooms.filter(({ entry }) => entry === 'open');
@@ -183,7 +189,10 @@ function accountFixes(accounts: readonly StaleAccount[], commands: CommandFormat
 }
 
 /**
- * Lists the rooms that allow too much, in three groups. Each group ends with the command that restricts it.
+ * Lists the rooms that allow too much. Each of these groups ends with the command that restricts it:
+ * 1. Rooms that are open or writable only here, or have outsiders (members without access in the export).
+ * 2. Rooms whose only fault is outsiders who were invited or joined here.
+ * 3. Open rooms that this export no longer has (`vanished`).
  */
 function* roomFixes(
   review: AccessReview,
@@ -194,8 +203,7 @@ function* roomFixes(
   const restrictCommand = (rooms: readonly Exposure[]): string =>
     indented(commands.importAgain(`--restrict=${rooms.map(({ room }) => room.name.slice(1)).join(',')}`));
 
-  // In some rooms, the only difference is members who were invited or joined in the cluster. That may be
-  // intended, so they get a separate command.
+  // The test for the second group. Such members may be intended, so their rooms get a separate command.
   const hasOnlyExtraMembers = ({ room, access, isOpen, isWritable, outsiders }: Exposure): boolean =>
     !isOpen &&
     !isWritable &&
@@ -265,6 +273,7 @@ function gapLines(gaps: readonly Gap[], adjective: string): readonly string[] {
   ];
 }
 
+/** Reports the messages that are imported, but only after the posts that users have made in the cluster. */
 function lateMessageLines(gaps: readonly Gap[]): readonly string[] {
   const late = gaps.filter(({ reason }) => reason === 'late');
   return late.length === 0
@@ -275,6 +284,10 @@ function lateMessageLines(gaps: readonly Gap[]): readonly string[] {
       ];
 }
 
+/**
+ * Reports the messages that are not imported, grouped by reason, with advice for each group. `isRemovable`
+ * means that `--undo` can remove the room, so that it can be imported anew.
+ */
 function skippedMessageLines(gaps: readonly Gap[], { importAgain }: CommandFormatter): readonly string[] {
   const group = (
     selected: readonly Gap[],

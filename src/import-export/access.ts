@@ -15,8 +15,9 @@ import { originOf, type Plan, type PlannedRoom } from './plan.ts';
 /** An imported room that allows more in the cluster than in the export. */
 export interface Exposure {
   readonly room: KnownRoom;
+  /** The room's owner, members, invited users and settings in the cluster. */
   readonly access: RoomAccess;
-  /** Every user can join it in the cluster, but not in the export. */
+  /** Every user can join the room in the cluster, but not in the export. */
   readonly isOpen: boolean;
   /** It is archived in the export, but not in the cluster. */
   readonly isWritable: boolean;
@@ -163,12 +164,13 @@ class AccessReviewer {
       const person = this.#personOf(account);
       if (person === undefined || person.category === 'left') return false;
 
+      // Everybody in a public channel's team has access to it, even without being a member.
       const couldJoin = source.kind === 'open' && source.team?.members?.has(person.id) === true;
       return memberIds.has(person.id) || couldJoin;
     };
 
-    // Accounts that were invited in the cluster are exempt. Anybody can join an open room and invite others,
-    // so there an invitation counts only if the inviter has access in the export.
+    // Accounts that a user invited in the cluster are exempt. `invitedBy` pairs each with its inviter.
+    // Anybody can join an open room and invite others, so there the inviter must have access in the export.
     const invitedInCluster = new Set(
       invitedBy
         .filter(([, inviter]) => clusterEntry !== 'open' || hasAccess(this.#accounts.get(inviter)))
@@ -192,6 +194,7 @@ class AccessReviewer {
 
   /** Reports a room that an ordinary member owns, although this export has a creator or admin to own it. */
   wrongOwnerOf({ room, access, plannedRoom }: ImportedRoom): AccessReview['owners'][number] | null {
+    // With `hasFallbackOwner`, this export has no better owner than an ordinary member either.
     if (plannedRoom === undefined || plannedRoom.hasFallbackOwner) return null;
 
     const owner = this.#accounts.get(access.owner);
@@ -199,7 +202,7 @@ class AccessReviewer {
     if (owner === undefined || person === undefined) return null;
 
     // Report only an owner whom the import picked by default, which is the first admitted member. Any other
-    // owner got the room by a transfer in the cluster.
+    // owner got the room by a transfer in the cluster. `owners` lists the export's creator and admins.
     const { owners, members } = plannedRoom.source;
     const isOrdinaryMember = owners?.includes(person.id) === false;
     const isFirstAdmitted = members.find((id) => this.#plan.admitted.has(id)) === person.id;

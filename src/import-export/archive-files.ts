@@ -31,6 +31,7 @@ export interface ArchiveFiles {
 const SYSTEM_FILES = /(?:^|\/)(?:__MACOSX\/|\.DS_Store$|\._|Thumbs\.db$|desktop\.ini$)/;
 /** A safety limit, far above the size of any real export. */
 const MAX_FILES = 5_000_000;
+/** Folders at this depth are not searched. */
 const MAX_DEPTH = 12;
 
 /**
@@ -234,7 +235,10 @@ function entryName({ fileNameRaw, generalPurposeBitFlag, extraFields }: Entry): 
   return name.replaceAll('\\', '/').normalize('NFC');
 }
 
-/** Code page 437, which zip readers assume for names without a declared encoding. */
+/**
+ * The 256 characters of code page 437, each at the index of its byte. Zip readers assume this code page for
+ * names without a declared encoding.
+ */
 const CP437 = yauzl.getFileNameLowLevel(0, Buffer.from(Array.from({ length: 256 }, (_, at) => at)), [], true);
 /** The encodings that zip programs actually use instead of code page 437. */
 const ENCODINGS = [
@@ -322,6 +326,7 @@ export async function* linesOf(
   name: string,
   maxBytes: number,
 ): AsyncGenerator<string | TooLargeError> {
+  // The pieces of the current line, and its size so far.
   let parts: Uint8Array[] = [];
   let bytes = 0;
   let lineNumber = 0;

@@ -273,8 +273,8 @@ const FENCE = '```';
 
 /**
  * Removes control characters, and splits a text that is too long for one line. It cuts at a line or word
- * boundary in the last quarter, if there is one. A code block that is cut is closed, and reopened in the next
- * part.
+ * boundary in the last quarter of a part, if there is one. A code block that is cut is closed, and reopened
+ * in the next part.
  */
 export function* splitText(text: string): Generator<string> {
   let rest = text.replaceAll(CONTROL_CHARACTERS, '');
@@ -283,6 +283,7 @@ export function* splitText(text: string): Generator<string> {
     const boundaries = [rest.lastIndexOf('\n', maxLength), rest.lastIndexOf(' ', maxLength)];
     const end = boundaries.find((boundary) => boundary > (maxLength * 3) / 4) ?? maxLength;
     const part = rest.slice(0, end);
+    // The space or line break at the cut is dropped.
     rest = rest.slice(/[ \n]/.test(rest.charAt(end)) ? end + 1 : end);
 
     // An odd number of fences, which gives an even number of pieces, leaves a code block open.
@@ -294,11 +295,17 @@ export function* splitText(text: string): Generator<string> {
   yield rest;
 }
 
-/** Control characters and terminal color codes, which some programs leave in their messages. */
+/**
+ * Matches a control character other than a line break or a tab, which some programs leave in their messages.
+ * If the rest of a terminal color code follows it, such as `[31m` after ESC, that is matched too.
+ */
 const CONTROL_CHARACTERS = /(?![\n\t])\p{Cc}(?:(?<!\r)\[[\d;]{0,30}m)?/gu;
 
 const encoder = new TextEncoder();
 const lineBuffer = new Uint8Array(MAX_TEXT_BYTES);
 
-/** The length of the longest prefix that fits into a line without splitting a character. */
+/**
+ * The length of the longest prefix that fits into a line without splitting a character. `encodeInto` stops
+ * when the buffer is full, and reports how much of the text it has read.
+ */
 const charactersInLine = (text: string): number => encoder.encodeInto(text, lineBuffer).read;

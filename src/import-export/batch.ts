@@ -36,15 +36,18 @@ export interface BatchLine {
 
 /**
  * What to create if the conversation does not exist yet: a room, a direct conversation (`pair`) or a group
- * conversation (`talk`). Numbers are account IDs. If another room already has `name`, it is renamed to
- * `aside`, unless that is empty.
+ * conversation (`talk`). `one`, `other` and `people` are account numbers. If `aside` is not empty, an
+ * existing room that has `name` is renamed to `aside`, so that the new room can have its name.
  */
 export type ConversationSpec =
   | { readonly kind: 'room'; readonly name: string; readonly topic: string; readonly aside: string }
   | { readonly kind: 'pair'; readonly one: number; readonly other: number }
   | { readonly kind: 'talk'; readonly people: number[]; readonly names: string[]; readonly topic: string };
 
-/** The members and settings that a room gets once its history is imported. */
+/**
+ * The members and settings that a room gets once its history is imported. `entry` says who may join, `shows`
+ * how much history new members see, `writes` who may post, and `topics` who may change the topic.
+ */
 export interface RoomSetup extends Pick<ArchiveRoom, 'shows' | 'writes' | 'topics'> {
   readonly members: { account: number; rank: 'member' | 'speaker' | 'operator' }[];
   readonly entry: 'open' | 'invited';
@@ -83,7 +86,7 @@ const MAX_CHARACTERS = 64 * 1_024;
 interface Destination {
   readonly origin: string;
   readonly beginning: ConversationSpec;
-  /** The time of its last imported line. */
+  /** The time of the conversation's last imported line. */
   readonly lastMs: number;
   /** Whether the lines are appended after posts made in the cluster. They then get the current time. */
   readonly isLate?: boolean;
@@ -120,7 +123,7 @@ export class BatchBuilder {
 
   /**
    * Adds a line. `file` is an `UploadedFile` if its upload succeeded. Otherwise it is the export's file,
-   * which is only named in the text.
+   * which is only named in the text. Only an `UploadedFile` has a checksum.
    */
   add(
     line: SortedLine,
@@ -134,6 +137,7 @@ export class BatchBuilder {
         ? textWithFile(line.text, { ...uploaded, isGone: false })
         : withMissingFile(line.text, file);
 
+    // `size` is the position that this line is about to get.
     if (line.isComment === true && this.#destination.hasComments === true) this.#comments.push(this.size);
     this.#lines.push({
       by: this.#indexOf(author),

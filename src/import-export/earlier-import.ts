@@ -72,6 +72,7 @@ export function withReusedNames(
   const replacementIds = new Map<string, string>();
 
   for (const { id, mail } of archive.people) {
+    // Compare with the account that an earlier import created for this username, if there is one.
     const { name = '', mail: earlierMail = '' } = accountsByOrigin.get(originOf(archive, { id })) ?? {};
     const hasOtherMail = mail !== '' && earlierMail !== '' && mailKey(mail) !== mailKey(earlierMail);
     const isOtherPerson = hasOtherMail && !confirmedNames.has(name.toLowerCase());
@@ -149,7 +150,8 @@ export async function findGaps(
   const exposedOrigins = new Set(review.exposures.filter(isLeaking).map(({ room }) => room.origin));
 
   // Collect the times of the export's messages for each room. Both arrays are indexed like `archive.rooms`. A
-  // room that was not imported before is undefined, and gets no times.
+  // room that was not imported before is undefined, and gets no times. The survey has the messages in ranges
+  // of positions, each of which belongs to one room.
   const clusterRooms = archive.rooms.map((room) => roomsByOrigin.get(originOf(archive, room)));
   const exportTimes = clusterRooms.map((): number[] => []);
   for (const { room, start, end } of lines.ranges())
@@ -166,6 +168,8 @@ export async function findGaps(
 
     const newer = times.filter((ms) => ms > importedUpToMs(room));
     if (newer.length === 0) continue;
+
+    // There is a start time for appending late only if that is both needed and possible.
     const isAppendedLate = lateAppendStartMs(room, times.length, facts.limits.historyLines) !== null;
     const reason = reasonForNewer(room, isAppendedLate, exposedOrigins.has(room.origin));
     if (reason !== null) gaps.push(describeGap(room, reason, newer));

@@ -21,7 +21,10 @@ const FIRST_TONE = 0x1f3fb;
 const TONES = /[\u{1f3fb}-\u{1f3ff}]/gu;
 /** Selects the emoji form of a character that is text by default, such as ☀. */
 const EMOJI_FORM = '\ufe0f';
-/** Matches each person or hand in an emoji that can take a skin tone. The 🤝 between two people takes none. */
+/**
+ * Matches each person or hand in an emoji that can take a skin tone. The lookahead skips a 🤝 (U+1F91D) that
+ * follows a joiner (U+200D), because the hands between two people take no tone.
+ */
 const TONE_BASE = /(?!(?<=\u200d)\u{1f91d})(\p{Emoji_Modifier_Base})\ufe0f?/gu;
 
 const withoutModifiers = (emoji: string): string => emoji.replaceAll(EMOJI_FORM, '').replace(TONES, '');
@@ -44,8 +47,10 @@ for (const shortcodes of [github, iamcal])
 export function emojiByName(name: string): string | undefined {
   const suffix = TONE_SUFFIX.exec(name);
   if (suffix === null) return emojisByName.get(name);
-  // Convert the tones to indexes in `TONE_NAMES`. Slack writes them as numbers, and Mattermost as words. An
-  // emoji with two people can have two tones.
+
+  // Convert the tones to indexes in `TONE_NAMES`. An emoji with two people can have two tones. Slack's
+  // `::skin-tone-2-6` and Mattermost's `_light_skin_tone_dark_skin_tone` both give 0 and 4. Only Slack's form
+  // fills the groups `first` and `second`.
   const [text, first, second = first] = suffix;
   const tones =
     first === undefined
@@ -55,6 +60,8 @@ export function emojiByName(name: string): string | undefined {
           .map((tone) => TONE_NAMES.indexOf(tone.slice(1)))
       : [Number(first) - 2, Number(second) - 2];
   if (tones.includes(-1)) return undefined;
+
+  // Put a tone after each person in the emoji. With more people than tones, the last tone is repeated.
   let nextPerson = 0;
   return emojisByName.get(name.slice(0, suffix.index))?.replace(TONE_BASE, (_, base: string) => {
     const tone = tones[Math.min(nextPerson++, tones.length - 1)] ?? 0;

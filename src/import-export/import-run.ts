@@ -54,6 +54,7 @@ export interface ImportTarget {
     onProgress: (people: number) => void,
   ): Promise<void>;
   importBatch(batch: Batch): Promise<BatchResult>;
+  /** Reads the times of the lines that a conversation already has in the cluster. */
   readonly linesOf: ReadClusterLines;
   /** Returns null if the file no longer exists. */
   upload(file: ArchiveFile, account: number): Promise<UploadedFile | null>;
@@ -64,6 +65,7 @@ export type Progress = { readonly people: number } | { readonly lines: number };
 
 /** The result of an import. */
 export interface ImportResult {
+  /** The number of lines that this run imported. */
   readonly lines: number;
   /** Lines that are not newer than the last imported line of their conversation. */
   readonly alreadyImported: number;
@@ -88,7 +90,10 @@ const CONCURRENCY = 6;
 /** The share of a cluster's capacity that history may use. */
 export const HISTORY_SHARE = 1 / 2;
 
-/** The state of a conversation during its import. */
+/**
+ * The state of a conversation during its import. A `BatchBuilder` takes the fields that say where its lines
+ * go from this.
+ */
 interface RoomProgress {
   readonly planned: PlannedRoom;
   /** The key that links the conversation to the export (see `originOf`). */
@@ -99,7 +104,7 @@ interface RoomProgress {
   readonly members: ReadonlyMap<number, string>;
   /** The room, if an earlier import has already opened it to its members. */
   readonly finishedRoom: KnownRoom | null;
-  /** The time of its last imported line. */
+  /** The time of the conversation's last imported line. The next batch continues after it. */
   lastMs: number;
   /**
    * - `appendable`: lines can be appended.
@@ -186,6 +191,7 @@ export class ImportRun {
     const exposed = new Set(review.exposures.filter(isLeaking).map(({ room }) => room.origin));
     for (const progress of this.#rooms) if (exposed.has(progress.origin)) progress.state = 'exposed';
 
+    // The rooms of an earlier import get their new members now.
     await this.#addNewMembers(
       newcomers,
       findNewMembers(this.#archive, this.#survey, this.#plan, facts, review),
@@ -198,7 +204,8 @@ export class ImportRun {
         `no messages were imported, because no account could be created for ${withoutAccount.name}. Raise the limit "accounts" as a dry run shows, or if the name was just taken, run the command again.`,
       );
 
-    // New rooms get their members only after all history is complete.
+    // If the cluster lacks space, the oldest lines are skipped. New rooms get their members only after all
+    // history is complete.
     await this.#importAll(excessLines(this.#survey.lines.size, this.#archive.origin, facts));
     for (const progress of this.#rooms) if (progress.needsSetup) await this.#setUp(progress);
 
@@ -262,6 +269,7 @@ export class ImportRun {
     // What an earlier import has left. `isComing` marks a room whose import was interrupted.
     const existing = roomsByOrigin.get(origin);
     const finishedRoom = existing?.isComing === false ? existing : null;
+    // There is a start time for appending late only if that is both needed and possible.
     const isLate = lateAppendStartMs(existing, lines, facts.limits.historyLines) !== null;
 
     let state: RoomProgress['state'] = 'appendable';
@@ -313,6 +321,7 @@ export class ImportRun {
    */
   #groupSpecOf(room: ArchiveRoom, members: RoomProgress['members']): ConversationSpec {
     const withAccount = new Set(members.values());
+    // `accountName` makes a valid name of the first usable candidate. No name counts as taken here.
     const participantName = (id: string): string =>
       accountName([this.#plan.person(id) ?? '', 'somebody'], () => false);
     const withoutAccount = room.members
@@ -329,7 +338,12 @@ export class ImportRun {
     };
   }
 
-  /** Adds people who are new in this export, or in a private channel, to the rooms of an earlier import. */
+  /**
+   * Adds two kinds of members to the rooms of an earlier import.
+   * @param newcomers the people whose account this run created or linked. They join all their rooms.
+   * @param found the people who had an account, and have joined a private channel since the earlier import.
+   *   They are added where `isAdded` is set.
+   */
   async #addNewMembers(newcomers: readonly PlannedPerson[], found: readonly NewMembers[]): Promise<void> {
     const newcomerIds = new Set(newcomers.map(({ source }) => source.id));
     const joiners = new Map(
@@ -353,9 +367,10 @@ export class ImportRun {
   }
 
   /**
-   * Imports all lines, a period at a time. Several rooms run concurrently, but each room's ranges run in
-   * order. The first failure stops the import.
-   * @param firstFitting the position of the oldest line that fits into the cluster.
+   * Imports all lines, oldest first. The survey has them in ranges, each with one room's lines of a period of
+   * a month or more. Several rooms run concurrently, but each room's ranges run in order. The first failure
+   * stops the import.
+   * @param firstFitting the position, among all sorted lines, of the first that fits into the cluster.
    */
   async #importAll(firstFitting: number): Promise<void> {
     const running = new Set<Promise<void>>();
@@ -433,7 +448,10 @@ export class ImportRun {
     return false;
   }
 
-  /** Links a reply to its thread's first message, if only an earlier import had that. */
+  /**
+   * Links a reply to its thread's first message, if this export lacks that message but an earlier import had
+   * it. `missingRootMs` is the time of the message, and is set only on such replies.
+   */
   async #linkToEarlierThread(line: SortedLine, progress: RoomProgress): Promise<SortedLine> {
     const { missingRootMs: rootMs = Infinity } = line;
     if (rootMs > progress.lastMs) return line;
@@ -471,8 +489,8 @@ export class ImportRun {
   }
 
   /**
-   * Returns the members and settings that a room gets after its history. An open room without listed members
-   * gets its authors, or else any one account.
+   * Returns the members and settings that a room gets after its history. A room needs a member. If the export
+   * lists none who has an account, the authors of its lines become members, or else any one account does.
    */
   #roomSetupOf(progress: RoomProgress): RoomSetup {
     const { planned, members, authors } = progress;
@@ -497,6 +515,10 @@ export class ImportRun {
     };
   }
 
+  /**
+   * The author of a line, from the ID (`by`) and name (`from`) in the export. An author without an account
+   * has only a name. Conclave's own export has the name that each message showed, so that one is kept.
+   */
   #authorOf({ by, from }: SortedLine): { readonly account: number; readonly name: string } {
     const account = this.#accountsByPersonId.get(by);
     // The cluster shows an account's own name, so `name` is only a placeholder here.
@@ -510,7 +532,8 @@ export class ImportRun {
       const reactors = [...new Set(by)].map((id) => this.#accountsByPersonId.get(id) ?? NO_ACCOUNT);
       const withAccount = new Set(reactors.filter((account) => account !== NO_ACCOUNT));
 
-      // `NO_ACCOUNT` is repeated for each such person. They come last, so that the limit drops them first.
+      // `NO_ACCOUNT` appears once for each person without an account, so that the count is right. These come
+      // last, so that `MAX_REACTIONS` drops them first.
       const withoutAccount = this.#supportsUpdates
         ? reactors.filter((account) => account === NO_ACCOUNT)
         : [];
@@ -572,6 +595,7 @@ export async function addMembers(
     opening: { members, entry: 'invited', shows: 'all', writes: 'all', topics: 'all' },
   } as const;
 
+  // The cluster applies a batch only if `after` is the time of the room's last line, and returns that time.
   let after = room.lastMs;
   for (let tries = 0; tries < MAX_ATTEMPTS; tries += 1) {
     const response = await target.importBatch({ ...batch, after, authors: [], lines: [] });
@@ -589,6 +613,7 @@ export class HistoryFullError extends Error {
 const MAX_MEMBERS = 10_000;
 /** How often adding members is tried, because a concurrent post makes an attempt fail. */
 const MAX_ATTEMPTS = 10;
+/** The most different emoji on one line, and the most people who are kept for each. */
 const MAX_EMOJI = 20;
 const MAX_REACTIONS = 50;
 

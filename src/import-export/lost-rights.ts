@@ -72,6 +72,7 @@ export async function findLostRights(
 
   const review = reviewAccess(archive, plan, facts);
   const rooms = await findRoomRevocations(archive, plan, facts, review.exposures, readClusterLines);
+  // The category `left` marks the people who are deactivated in the export.
   const banned = review.accounts.filter(({ category }) => category === 'left').map(({ name }) => name);
   if (rooms.length + banned.length === 0) return NOTHING_LOST;
 
@@ -101,6 +102,7 @@ async function findRoomRevocations(
 ): Promise<readonly RoomRevocation[]> {
   const exposuresByOrigin = new Map(exposures.map((it) => [it.room.origin, it]));
   const planned = new Map(plan.rooms.map((room) => [originOf(archive, room.source), room]));
+  // The cluster's accounts by number, each with its person's `id` in the export, if the export has them.
   const ids = new Map(archive.people.map((person) => [originOf(archive, person), person.id]));
   const people = new Map(facts.people.map((it) => [it.account, { ...it, id: ids.get(it.origin) }]));
 
@@ -115,7 +117,8 @@ async function findRoomRevocations(
     const demoted = demotedIn(access, plannedRoom, archive.format, people);
     if (exposure === undefined && demoted.length === 0) continue;
 
-    // The room allows more than the export. Its history shows how much of that people chose in the cluster.
+    // The room allows more than the export. Its history shows which of these rights users granted in the
+    // cluster. Those are kept.
     const { joined = [], events = [] } = (await readClusterLines(room.origin)) ?? {};
     const { closes, archives, removed } =
       exposure === undefined ? NO_RESTRICTION : restrictionOf(archive, exposure, joined, events);
@@ -136,7 +139,8 @@ interface Restriction extends Pick<RoomRevocation, 'closes' | 'archives'> {
 const NO_RESTRICTION: Restriction = { closes: false, archives: false, removed: [] };
 
 /**
- * Decides how to restrict a room that allows more than the export.
+ * Decides how to restrict a room that allows more than the export. `isOpen` means that it is open only in the
+ * cluster, and `isWritable` that it is archived only in the export.
  * @param joined the names of the people who joined it after the import.
  * @param events the changes that were made to it in the cluster.
  */
@@ -158,8 +162,8 @@ function restrictionOf(
   }
 
   // A private room loses only the outsiders whom an import added. Clusters before version 6 of the rules did
-  // not store who was invited in the cluster. But everybody who joined a private room was invited, so only
-  // the others came from the import.
+  // not store who was invited in the cluster. But joining a private room needs an invitation. So an outsider
+  // came from the import only if they have neither joined since nor hold an invitation.
   const wasAddedByImport = (it: KnownPerson): boolean =>
     isFrom(archive, it) && !joined.includes(it.name) && !access.invited.includes(it.account);
   return { closes: false, archives, removed: outsiders.filter(wasAddedByImport) };
@@ -173,7 +177,8 @@ const isPromoted = (name: string, events: readonly RoomEvent[]): boolean =>
 
 /**
  * Finds the members who have a higher rank in the cluster than in the export, except the owner and those
- * invited in the cluster. Slack's export lists no operators, so they are kept.
+ * invited in the cluster. Slack's export lists no operators, so they are kept. Speakers are checked only if
+ * the export lets just operators post, because elsewhere that rank grants nothing.
  */
 function demotedIn(
   { owner, operators = [], speakers = [], invitedBy = [] }: RoomAccess,
@@ -191,6 +196,8 @@ function demotedIn(
     const { id, name = '' } = people.get(account) ?? {};
     if (id === undefined || account === owner || invited.has(account)) return [];
 
+    // `rank` is the rank in the export. Nothing changes for an operator there, or for a member who is a
+    // speaker both there and in the cluster. The others are demoted to `rank`.
     const rank = source.ranks.get(id) ?? 'member';
     const keepsRank = rank === 'operator' || (rank === 'speaker' && speakers.includes(account));
     return keepsRank ? [] : [{ account, name, rank }];
@@ -213,6 +220,7 @@ export async function revokeLostRights(
         (a, b) => Number(a.account === room.access?.owner) - Number(b.account === room.access?.owner),
       );
 
+    // A request takes `MAX_REVOKED` members at most. One is sent even without any, to close or archive.
     do {
       const chunk = remaining.splice(0, MAX_REVOKED);
       // The room is closed in the last request, because afterwards the cluster no longer removes members who
@@ -244,6 +252,7 @@ export function afterRevoking(facts: ImportFacts, { rooms, banned }: LostRights)
       const removed = new Set(
         revocation.members.filter(({ rank }) => rank === 'none').map(({ account }) => account),
       );
+      // A room that would lose all its members keeps its owner.
       const staying = access.members.filter((it) => !removed.has(it));
       const newAccess: RoomAccess = {
         ...access,

@@ -11,7 +11,9 @@ import { codeIn } from '../chat/text/code-spans.ts';
  * group 2 the fence. Backticks that close on the same line are a code span instead.
  */
 const OPENING_FENCE = /^([\s>]*(?:(?:[-*+]|\d+[.)]) +)?)(`{3,}(?![^`]*`)|~{3,})/;
+/** Matches a line of only tildes. Group 1 has the quote markers and indentation, and group 2 the tildes. */
 const CLOSING_TILDES = /^([\s>]*)(~+)\s*$/;
+/** How much further than its opening fence a closing fence may be indented. */
 const MAX_FENCE_INDENT = 3;
 const QUOTE_MARKERS = /^(?: {0,3}> ?)+/;
 const INDENTED = /^(?: {4}| {0,3}\t)/;
@@ -29,6 +31,7 @@ export function proseTest(text: string): (index: number) => boolean {
   const withoutBlocks = blankCodeBlocks(text);
   const isVerbatim = new Uint8Array(text.length);
 
+  // Mark what Conclave's own markup treats as code, and then Markdown's code spans and the URLs.
   for (const { start, end } of codeIn(withoutBlocks)) isVerbatim.fill(1, start, end);
   for (const { 0: match, index } of [...withoutBlocks.matchAll(SPAN), ...withoutBlocks.matchAll(URL_REST)])
     isVerbatim.fill(1, index, index + match.length);
@@ -45,6 +48,7 @@ function blankCodeBlocks(text: string): string {
   let openFence: RegExpExecArray | null = null;
   let isInList = false;
 
+  // This is called for each line in order, and keeps the two variables above up to date.
   const isCode = (line: string): boolean => {
     if (openFence !== null) {
       if (closesFence(line, openFence)) openFence = null;
@@ -54,7 +58,11 @@ function blankCodeBlocks(text: string): string {
     const content = line.replace(QUOTE_MARKERS, '');
     const isIndented = INDENTED.test(content);
     const isItem = LIST_ITEM.test(content);
+
+    // A line without indentation begins or ends a list.
     if (!isIndented && content.trim() !== '') isInList = isItem;
+
+    // Outside a list, an indented line is code by itself, so a fence in it opens no block.
     openFence = isIndented && !isInList ? null : OPENING_FENCE.exec(line);
     return openFence !== null || (isIndented && !(isInList && isItem));
   };

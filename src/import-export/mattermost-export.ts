@@ -27,7 +27,10 @@ import { PostReader } from './mattermost-posts.ts';
  * converts.
  */
 
-/** The name of the file with the records; null if this is not a Mattermost export. */
+/**
+ * The name of the file with the records: the `.jsonl` file with the shortest path, or else the only `.json`
+ * file. Null if this is not a Mattermost export.
+ */
 export function mattermostFile(files: ArchiveFiles): string | null {
   const names = [...files.names].filter((name) => /\.jsonl?$/i.test(name));
   const [shortestJsonl] = names
@@ -172,8 +175,8 @@ interface Team {
 }
 
 /**
- * The members of a channel, by role. `ranks` has their extra rights in Conclave, where an operator manages
- * the room, and a speaker may post even if it is restricted.
+ * The members of a channel, by role. Only `conclave export` marks `owners`. `ranks` has the members' extra
+ * rights in Conclave, where an operator manages the room, and a speaker may post even if it is restricted.
  */
 interface Roster {
   readonly owners: string[];
@@ -192,7 +195,7 @@ class DirectoryBuilder {
   firstTeam = '';
   readonly #people = new Map<string, ArchivePerson>();
   readonly #rooms = new Map<string, ArchiveRoom>();
-  /** The records of channels, by room ID. */
+  /** The records of channels, by room ID. `rooms` completes their entries in `#rooms` from them. */
   readonly #channels = new Map<string, Fields>();
   readonly #rosters = new Map<string, Roster>();
   readonly #teams = new Map<string, Team>();
@@ -240,6 +243,7 @@ class DirectoryBuilder {
    */
   people(): ReadonlyMap<string, ArchivePerson> {
     const teams = [...this.#teams.values()];
+    // An export that lists no team members at all says nothing about access, so everybody has it.
     const isOpenToAll =
       teams.some(({ isOpen }) => isOpen) || teams.every(({ members }) => members.size === 0);
     const hasAccess = (id: string): boolean =>
@@ -260,12 +264,14 @@ class DirectoryBuilder {
     const hasMembers = [...this.#teams.values()].some(({ members }) => members.size > 0);
     const teams = new Map<Team, ArchiveTeam>();
     for (const team of this.#teams.values()) {
-      // Null means that everybody can join. System admins can join every team.
+      // Null means that everybody can join, which is also assumed if the export lists no team members at all.
+      // System admins can join every team.
       const members = team.isOpen || !hasMembers ? null : new Set([...team.members, ...this.#systemAdmins]);
       teams.set(team, { name: team.name, members });
     }
 
     return Array.from(this.#rooms.values(), (room) => {
+      // Direct and group conversations have no channel record, and are complete already.
       const channel = this.#channels.get(room.id);
       if (channel === undefined) return room;
 
@@ -320,12 +326,14 @@ class DirectoryBuilder {
   }
 
   #kindAndNamesOf(channel: Fields): Pick<ArchiveRoom, 'kind' | 'name' | 'title'> {
+    // A channel has up to three names: the one in its URL, its display name (`title`), and the room's own
+    // name, which `conclave export` adds if the display name differs from it.
     const urlName = textOf(channel['name']);
     const title = truncatedName(channel['display_name']);
     const conclaveName = this.isConclaveExport ? truncatedName(fieldsOf(channel['conclave'])['name']) : '';
 
-    // A channel's name is part of a URL. If the display name has no Latin letters, Mattermost generates 26
-    // random characters instead, and the display name makes the better room name.
+    // If the display name has no Latin letters, Mattermost generates 26 random characters for the URL, and
+    // the display name makes the better room name. It does in Conclave's own export too.
     const usesTitle = title !== '' && (this.isConclaveExport || /^[a-z0-9]{26}$/.test(urlName));
 
     return {

@@ -41,7 +41,10 @@ interface PostSource {
   readonly folder: string;
 }
 
-/** Matches `~channel` or `:emoji:`, with one group for each. */
+/**
+ * Matches `~channel` or `:emoji:`, with one group for each. The lookarounds exclude the `~` in `~~struck~~`,
+ * in a path such as `/~ann`, and within a word.
+ */
 const ROOM_OR_EMOJI = /(?<![\w~/])~([a-z0-9_-]{1,64})(?![\w~])|:([a-z0-9_+-]{1,100}):/gi;
 
 /** Whether the character at an index of a text is outside code and URLs. */
@@ -68,7 +71,7 @@ function convertMattermostText(original: string, names: NameLookup, team: string
 /** Gives mentioned people their names in the cluster. `@channel` and `@here` become `@all`. */
 function convertMentions(text: string, isProse: ProseTest, names: NameLookup): string {
   return replaceMentions(text, ({ start, name: typed }) => {
-    // In Mattermost, a trailing `_` is punctuation too, so `@ann_` mentions ann.
+    // Split off any trailing `.`, `-` and `_`. In Mattermost they are punctuation, so `@ann_` mentions ann.
     const name = typed.replace(/(?<![._-])[._-]+$/, '');
     const punctuation = typed.slice(name.length);
 
@@ -115,7 +118,7 @@ function kindOf(post: Fields, isNotice: boolean): ArchiveLine['kind'] {
   return asNumber(post['edit_at'] ?? 0) > 0 ? 'edited' : 'text';
 }
 
-/** An earlier time was probably written in seconds. */
+/** A post's time before this one was probably written in seconds instead of milliseconds. */
 const MIN_TIME_MS = Date.UTC(1990, 0);
 /** Rejects five-digit years, which occur because some programs write nanoseconds. */
 const MAX_TIME_MS = Date.UTC(10_000, 0);
@@ -235,8 +238,9 @@ export class PostReader {
   }
 
   /**
-   * The converted text of a post, followed by its attachments. An action (type `me`) loses Mattermost's
-   * italics.
+   * The converted text of a post, followed by that of its message attachments. Those are cards in Slack's
+   * format (`props.attachments`), and not files. An action (type `me`), which Mattermost stores as `*waves*`,
+   * becomes `/me waves`.
    */
   #textOf(post: Fields, props: Fields, team: string): string {
     const message = textOf(post['message']).slice(0, MAX_CHARACTERS);
@@ -261,6 +265,7 @@ export class PostReader {
 
   /** Finds an attached file, below `data/` or next to the records. Returns a list of at most one file. */
   #fileAt(path: string): readonly ArchiveFile[] {
+    // Remove any leading `/` and `./`.
     const relativePath = path.replace(/^(?:\.?\/)+/, '').normalize('NFC');
     const name = relativePath.split('/').at(-1) ?? '';
     if (name === '') return [];

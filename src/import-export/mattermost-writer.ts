@@ -164,12 +164,18 @@ function rankProps(room: Readonly<Room>, account: AccountIndex): object {
 
 /** An account, or an author who has none. */
 interface User {
+  /** The unique name in the export, in lower case. */
   readonly username: string;
+  /** The name in Conclave, without the characters that Mattermost forbids. */
   readonly name: string;
+  /** Null for an author without a current account. */
   readonly person: PersonForExport | null;
 }
 
-/** Imported authors without an account all have the account 0, and differ only by name. */
+/**
+ * Identifies a user by account number. Imported authors without an account all have the number 0, so they are
+ * identified by name.
+ */
 const userKey = (account: AccountIndex, name: string): number | string => (account === 0 ? name : account);
 
 /**
@@ -183,6 +189,7 @@ class RecordWriter {
   readonly #rooms: readonly Readonly<Room>[];
   /** The channel names, which Mattermost uses in URLs. */
   readonly #channels = new Map<ConversationIndex, string>();
+  /** By `userKey`. */
   readonly #users = new Map<number | string, User>();
   readonly #usernames = new Set(RESERVED_USERNAMES);
   #messages = 0;
@@ -195,6 +202,7 @@ class RecordWriter {
     this.#team = `conclave-${source.identity.slice(0, 12)}`;
     this.#rooms = this.#chat.rooms();
 
+    // Give each room a channel name: `#Dev.Ops` becomes `dev-ops`.
     const taken = new Set(RESERVED_CHANNELS);
     for (const { index, name } of this.#rooms) {
       const safeName = name
@@ -223,6 +231,7 @@ class RecordWriter {
       files: this.#files,
       missing: this.#missing,
       closed: roomNames((room) => room.entry === 'open' && !this.#isPublic(room)),
+      // If `opensFrom` is set, new members can read the history only from that message on.
       withHiddenHistory: roomNames(({ shows, opensFrom }) => shows === 'joining' || opensFrom > NO_MESSAGE),
       moderated: roomNames(({ writes }) => writes === 'operators'),
     };
@@ -382,6 +391,7 @@ class RecordWriter {
    * of a thread become posts of their own.
    */
   *#posts(conversation: ConversationIndex): Generator<object> {
+    // `threads` maps the ID of each thread's first message to the IDs of its replies.
     const threads = this.#chat.threadsIn(conversation);
     const replyIds = new Set([...threads.values()].flat());
     const adjusted = this.#adjustedTimes(conversation);
@@ -391,6 +401,7 @@ class RecordWriter {
     for (const line of this.#chat.textsIn(conversation)) {
       if (replyIds.has(line.id)) continue;
 
+      // A long text becomes several posts. The first carries the thread, and the others follow it.
       const [first, ...others] = postsOf(line);
       const replies = (threads.get(line.id) ?? []).flatMap((id: MessageId) => {
         const reply = this.#chat.text(id);
@@ -444,7 +455,11 @@ class RecordWriter {
     });
   }
 
-  /** Converts one line to a post. `about` is the ID of the message that it replies to, or 0. */
+  /**
+   * Converts one line to a post. `sender` is the author's account, and `from` the name that the line shows.
+   * `about` is the ID of the message that it replies to, or 0. `FLAG.thread` marks a reply that appears only
+   * in its thread.
+   */
   #post({
     id,
     kind,
@@ -464,7 +479,8 @@ class RecordWriter {
     const reactions = (metadata?.reactions ?? []).map(({ emoji, by }) => {
       return { emoji, by: by.map((account) => this.#usernameOf(account)) };
     });
-    // If an emoji has no Mattermost name, all reactions are also stored in `props.conclave`.
+    // If an emoji has no Mattermost name that converts back to it, all reactions are also stored in
+    // `props.conclave`.
     const allEmojiHaveNames = reactions.every(({ emoji }) => emojiByName(nameOfEmoji(emoji) ?? '') === emoji);
 
     return {

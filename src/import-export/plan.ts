@@ -66,7 +66,7 @@ interface RoomMembers {
 /** `name` begins with `#`, and is empty for a conversation without a name of its own. */
 export interface PlannedRoom extends Planned<ArchiveRoom>, RoomMembers {
   readonly form: RoomForm;
-  /** The original name, if the cluster can show it and `name` does not. */
+  /** The room's name in the export, if it differs from `name` and the cluster supports display names. */
   readonly displayName?: string;
 }
 
@@ -101,7 +101,8 @@ export interface Plan extends NameLookup {
 
 /**
  * Returns the origin of a person or room, such as `slack T0001 C0042`. In Mattermost, the ID of a direct
- * conversation is a list of its members' IDs, so each word may need replacing.
+ * conversation is a list of its members' IDs, so each word is looked up in `replacementIds`. That has new IDs
+ * for the people whose own ID belonged to somebody else in an earlier import.
  */
 export const originOf = (
   { origin, replacementIds }: Pick<Archive, 'origin' | 'replacementIds'>,
@@ -136,6 +137,7 @@ export function planFor(
   );
   const personNames = namesForMentions(archive, people, facts.people);
 
+  // The first callback chooses a room's form and members. The second names an unnamed room, as in `ann-ben`.
   const { rooms, conflictingRooms, roomRenames } = planRooms(
     archive,
     facts.rooms,
@@ -181,6 +183,7 @@ function namesForMentions(
 /**
  * Chooses a room's members and owner, and whether it is open. A public channel stays open only if every
  * regular member could join it in the source chat. No user is added to a private room just to own it.
+ * The room's `owners` are its creator and admins, best first. `team.members` is null if everybody can join.
  */
 function chooseMembers(
   { kind, team, members, owners = [] }: ArchiveRoom,
@@ -191,7 +194,7 @@ function chooseMembers(
   const couldJoin = (id: string): boolean => kind === 'open' && team?.members?.has(id) !== false;
   const present = new Set(members.filter((id) => admitted.has(id)));
   const candidates = owners.filter((id) => eligibleOwners.has(id));
-  // Prefer a creator or admin who is a member, then one who could have joined.
+  // Prefer a creator or admin who is a member, then one who could have joined, then any eligible member.
   const preferredOwner = candidates.find((id) => present.has(id)) ?? candidates.find(couldJoin);
   const owner = preferredOwner ?? [...present].find((id) => eligibleOwners.has(id));
   return {
@@ -244,7 +247,7 @@ class NamesInUse<Known extends { readonly name: string; readonly origin: string 
   readonly #prefix: string;
   readonly #originPrefix: string;
 
-  /** @param prefix the prefix of all names. @param from the origin of the export. */
+  /** @param prefix `#` for rooms, and empty for accounts. @param from the origin of the export. */
   constructor(known: readonly Known[], prefix: '' | '#', from: string) {
     this.#originPrefix = `${from} `;
     this.#byName = new Map(known.map((it) => [it.name.toLowerCase(), it]));
@@ -253,7 +256,10 @@ class NamesInUse<Known extends { readonly name: string; readonly origin: string 
     this.#taken = new Set(known.flatMap(({ name }) => this.#keysOf(name)));
   }
 
-  /** The keys that a name occupies. The names and IDs of accounts share one namespace. */
+  /**
+   * The keys that a name occupies. An account also occupies its ID, which is its name followed by `123`,
+   * because names and IDs share one namespace.
+   */
   #keysOf(name: string): readonly string[] {
     const key = name.toLowerCase();
     return this.#prefix === '' ? [key, idOfName(key)] : [key];
@@ -277,6 +283,7 @@ class NamesInUse<Known extends { readonly name: string; readonly origin: string 
     const firstSuffix = this.#nextSuffixes.get(key) ?? 2;
 
     // Count the names that `accountName` tries, so that the next caller can begin with the suffix after them.
+    // The first try has no suffix. After `ann`, `ann2` and `ann3`, the next suffix is 2 + 3 - 1 = 4.
     let tries = 0;
     const isTaken = (it: string): boolean => {
       tries += 1;
@@ -338,6 +345,7 @@ function planPeople(
 /**
  * Chooses the name and form of every room.
  * @param takeNames whether an existing room with the same name is renamed to `NAME.old`.
+ * @param shapeOf chooses a room's form, its members, and who can join it.
  * @param nameFromMembers builds a name for a room that has none.
  */
 function planRooms(
@@ -396,7 +404,7 @@ function formInCluster({ name }: KnownRoom, formInExport: RoomForm): RoomForm {
   return formInExport === 'pair' ? 'talk' : formInExport;
 }
 
-/** Where a name is cut, counting its `#`, to leave space for `.old`. */
+/** Where a name is cut to leave space for `.old`. That keeps its `#`, and 28 of at most 32 characters. */
 const MAX_LENGTH_BEFORE_SUFFIX = 29;
 
 const lettersAndDigits = (name: string): string =>
@@ -407,7 +415,7 @@ const lettersAndDigits = (name: string): string =>
 
 /**
  * Gives new rooms their original titles as display names. Rooms can be looked up by display name, so each
- * must differ from all other names.
+ * must differ from all names and other display names. A title that equals the room's own name is left out.
  */
 function withDisplayNames(
   rooms: readonly PlannedRoom[],
@@ -427,7 +435,10 @@ function withDisplayNames(
   });
 }
 
-/** The topic of a room. It begins with the original name if the new names do not show it. */
+/**
+ * The topic of a room. If the room has no display name, and its name in the cluster does not contain its
+ * title in the export, the topic begins with that title, so that it is not lost.
+ */
 export function topicOf({
   source: { name, title = name, topic },
   name: clusterName,
@@ -463,7 +474,7 @@ export function authorNames(people: readonly NamedPerson[]): ReadonlyMap<string,
   const names = new NamesInUse([], '', '');
   return new Map(
     people.map(({ id, name, mail = '', displayName = '' }) => {
-      // Drop the `~`, and leave space for a number.
+      // Drop the `~` that `authorName` appends, and leave space for a number of five digits.
       const candidates = authorName(name, mail.split('@')[0] ?? '', displayName)
         .slice(0, -1)
         .slice(0, MAX_AUTHOR - 5);

@@ -179,6 +179,8 @@ function unsupportedContent(
   { reactions }: Survey,
   { people, supportsUpdates }: Plan,
 ): readonly string[] {
+  // Only a cluster that `supportsUpdates` keeps the reactions of people without an account. `reactions` has
+  // the number of each person's reactions.
   const accounts = new Set(people.map(({ source }) => source.id));
   const dropped = [...reactions].reduce((sum, [id, count]) => sum + (accounts.has(id) ? 0 : count), 0);
   return [
@@ -212,6 +214,7 @@ interface Excess {
   readonly fix: string | null;
 }
 
+/** An excess that raising `limit` to `needed` fixes. `canRaise` is false if the cluster is too old. */
 const excess = (problem: string, limit: string, needed: number, canRaise = true): Excess => ({
   problem,
   fix: canRaise ? `${limit}=${Math.ceil(needed)}` : null,
@@ -221,7 +224,9 @@ const formatCount = (count: number): string => Math.max(0, Math.floor(count)).to
 
 /**
  * Checks the limits on messages per conversation, on all messages, and on memory. History may use only a
- * share of the last two.
+ * share of the last two. That is `HISTORY_SHARE` (a half), or for the memory of a newer cluster
+ * `IMPORT_SHARE` (three quarters). So a suggested limit is what history needs, with headroom, divided by the
+ * share.
  */
 function* historyExcesses(
   archive: Archive,
@@ -249,9 +254,11 @@ function* historyExcesses(
     yield excess(problem, 'storedMessages', (HEADROOM * totalLines) / HISTORY_SHARE, supportsImports);
   }
 
-  // Newer clusters keep old texts on disk (`isTextExempt`). The memory limit must then cover an index entry
-  // for each line, and be large enough for the texts, which may total only `MAX_EXEMPT_FACTOR` times the
-  // limit.
+  // An older cluster keeps the whole lines (`storedBytes`) in memory. A newer one keeps their texts on disk
+  // (`isTextExempt`), and has two conditions instead, of which the stricter one counts:
+  // - The index entries of all lines fit history's share of the limit.
+  // - The whole lines take at most `MAX_EXEMPT_FACTOR` times the limit. The share does not apply to that, so
+  //   this term is multiplied by it, which cancels out in the comparison with `historyMb`.
   const storedBytes = textBytes + lines.size * LINE_BYTES;
   const neededBytes = facts.isTextExempt
     ? Math.max(lines.size * INDEX_BYTES, (storedBytes * IMPORT_SHARE) / MAX_EXEMPT_FACTOR)

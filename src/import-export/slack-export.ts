@@ -97,8 +97,9 @@ export async function openSlack(files: ArchiveFiles, root: string, maxBytes: num
   const days = daysOfRooms([...rooms.values()], daysByFolder(files, root), root, notes);
   const messages = new SlackMessages(files, root, maxBytes, people, notes);
 
-  // The export does not name its workspace. Its origin is the one inferred from the users, or else its first
-  // room. An earlier export may have led to another of these IDs.
+  // The origin identifies the workspace in later imports, but the export does not name its workspace. So the
+  // origin has the workspace ID that is inferred from the users, or else the ID of the first room. An earlier
+  // export may have led to another user's workspace or another room, so all of those are possible origins.
   const origins = new Set([...users.map(teamOf), ...rooms.keys()].map((id) => `slack ${id}`));
   const [firstRoom = ''] = rooms.keys();
 
@@ -163,6 +164,8 @@ function classifyUsers(
   gridWorkspaces: readonly Workspace[],
   notes: ArchiveNotes,
 ): { readonly people: ReadonlyMap<string, ArchivePerson>; readonly workspaceId: string } {
+  // The export covers a whole organization if it has workspace folders, or lists its users only in
+  // `org_users.json`.
   const isOrganization = gridWorkspaces.length > 0 || topUsers.length === 0;
   const gridUsers = gridWorkspaces.map((it) => it.users);
   const classifier = new UserClassifier(isOrganization ? users : topUsers, gridUsers, isOrganization);
@@ -203,7 +206,10 @@ async function readRooms(
   return rooms;
 }
 
-/** Whether some readers of a room must not learn the name of a channel that is mentioned there. */
+/**
+ * Whether a mention of the channel `mentioned` must lose its name in this room. That is so if the channel is
+ * private, and somebody who is not its member can read the room.
+ */
 function isHiddenIn({ kind, members }: ArchiveRoom, mentioned: ArchiveRoom | undefined): boolean {
   if (mentioned === undefined || mentioned.kind === 'open') return false;
   const insiders = new Set(mentioned.members);
@@ -222,6 +228,7 @@ function kindOf(channel: Fields, listKind: ArchiveRoom['kind']): ArchiveRoom['ki
   return hasPrivateId || hasFlag(channel, 'is_private', 'is_group') ? 'invited' : listKind;
 }
 
+/** Topics are converted before people and rooms have their names in the cluster, so none is looked up. */
 const NO_NAMES = { person: () => undefined, room: () => undefined };
 
 function parseRoom(
@@ -238,6 +245,7 @@ function parseRoom(
   const hasName = kind === 'open' || kind === 'invited';
   const topic = textOf(fieldsOf(channel['topic'])['value']) || textOf(fieldsOf(channel['purpose'])['value']);
   const members = textsOf(channel['members']);
+  // A list of one, or empty if the creator is no longer a member.
   const creator = members.filter((member) => member === channel['creator']);
   const writers = writersOf(channel, admins);
 
@@ -250,6 +258,7 @@ function parseRoom(
     ...(team !== null && { team }),
     members: [...new Set([...creator, ...members])],
     owners: hasName ? [...creator, ...admins] : [],
+    // In a room in which only operators post, the rank `speaker` lets a member post too.
     ...(writers !== null && { writes: 'operators', ranks: new Map(writers.map((it) => [it, 'speaker'])) }),
     ...(hasFlag(channel, 'is_archived') && { writes: 'nobody' }),
     folders: (name === '' ? [id] : [name, id]).map((it) => folder + it),
@@ -267,8 +276,9 @@ function writersOf(channel: Fields, admins: readonly string[]): readonly string[
 }
 
 /**
- * Infers who can join a channel that several workspaces share, because the export does not list them. A
- * workspace is included only if some channel member belongs to it and to no other.
+ * Infers who can join a channel that several workspaces share, because the export does not list these
+ * workspaces. One is included only if some channel member belongs to it and to no other. Returns null if
+ * everybody can join.
  */
 function sharedTeam(channel: Fields, gridWorkspaces: readonly Workspace[]): ArchiveTeam | null {
   if (gridWorkspaces.length === 0 || channel['is_global_shared'] === true) return null;

@@ -34,10 +34,12 @@ import { SLACKBOT } from './slack-people.ts';
  * timestamp (`ts`), and a thread by the timestamp of its first message, the root.
  */
 
+/** Slack writes links and mentions in angle brackets, as in `<https://…|words>` and `<@U012>`. */
 const LINK = /<([^<>\n]{1,8000})>/g;
 const CODE = /```[^]*?```|`[^`\n]+`/;
 /** Slack puts URLs into angle brackets, but bots and converters may not. */
 const BARE_URL = /https?:\/\/[^\s<>`]*[^\s<>`*~]/;
+/** The parts in which no markup is converted. Group 1 is code, and group 2 the inside of a link. */
 const VERBATIM = new RegExp(`(${CODE.source})|${LINK.source}|${BARE_URL.source}`, 'gi');
 /** A mention with the user's name, as in older exports. */
 const NAMED_MENTION = /<@(\w{1,30})\|@?([^<>\n]{1,100})>/g;
@@ -69,8 +71,10 @@ export function convertSlackText(text: string, names: NameLookup): string {
   return breakAfterFences(plain.replaceAll('\0', () => verbatimParts[nextIndex++] ?? ''));
 }
 
+/** In code, a link is reduced to its words, or without words to its URL. */
 const linkInCode = (_: string, inside: string): string => inside.split('|').at(-1) ?? '';
 
+/** Converts the inside of angle brackets. `#C012|general` has the target `C012` and the words `general`. */
 function convertLink(inside: string, names: NameLookup): string {
   const { kind, target, words } = referenceIn(inside);
   if (kind === 'person') return `@${names.person(target) ?? words}`;
@@ -123,6 +127,8 @@ export class SlackMessages {
     this.#maxBytes = maxBytes;
     this.#people = people;
     this.#notes = notes;
+
+    // A bundled file has its ID in its path, as in `__uploads/F012AB/a.png` or `attachments/F012AB-a.png`.
     for (const name of files.names) {
       const [, id] = /(?:__uploads\/|attachments\/)(F[A-Z0-9]{5,20})[/-]/.exec(name) ?? [];
       if (id !== undefined) this.#bundledFilePaths.set(id, name);
@@ -164,7 +170,8 @@ export class SlackMessages {
         seenToday.add(key);
         if (isRepeated) continue;
 
-        // A comment on a file does not repeat the file.
+        // Find the line that the message replies to. Slack repeats a file in each comment on it. If the
+        // comment becomes a reply to the line with that file, the file is left out.
         const place = threads.placeOf(message, time, fileId);
         const ownContent = place.commentsOnFile ? { ...message, file: undefined, files: [] } : message;
         const lines = this.#linesOf(ownContent, time, room, names, `${day}, message ${position}`);
@@ -177,13 +184,14 @@ export class SlackMessages {
   }
 
   /**
-   * Reads small files ahead, because an export has around ten thousand, and each takes several disk round
-   * trips.
+   * Yields the content of each day file, in order. It reads small files ahead, because an export has around
+   * ten thousand, and each takes several disk round trips.
    */
   async *#readDays(
     days: readonly string[],
     notes: ArchiveNotes,
   ): AsyncGenerator<{ readonly day: string; readonly content: readonly unknown[] }> {
+    // The reads that have begun, from the current file up to the one before `nextIndex`.
     const pendingReads: Promise<readonly unknown[]>[] = [];
     let nextIndex = 0;
     const isSmall = (at: number): boolean => (this.#files.sizeOf(days[at] ?? '') ?? 0) < SMALL_BYTES;
@@ -255,7 +263,10 @@ export class SlackMessages {
     });
   }
 
-  /** Whether a record is anything but a visible message. The kinds that the report lists are counted. */
+  /**
+   * Whether a record is anything but a visible message. System messages and hidden ones are skipped silently,
+   * and the other kinds are counted for the report.
+   */
   #isSkipped({ type, subtype, hidden }: Fields): boolean {
     if (SYSTEM_SUBTYPES.test(textOf(subtype)) || hidden === true) return true;
 
@@ -289,10 +300,14 @@ export class SlackMessages {
   }
 
   #textOf(message: Fields, names: NameLookup): string {
+    // Slack's "attachments" are cards below a message, and not files. Link previews among them are dropped,
+    // unless the message has no text of its own.
     const text = typedText(message);
     const all = listOf(message['attachments']).map(fieldsOf);
     const attachments = text === '' ? all : all.filter((it) => !isLinkPreview(it));
     this.#notes.addUnsupported('link previews', all.length - attachments.length);
+
+    // `slackText` joins the text, blocks and attachments, and passes their markup through `convert`.
     const context = { convert: (it: string) => convertSlackText(it, names) };
     const words = slackText({ ...message, text, attachments }, MAX_CHARACTERS, context);
     return message['subtype'] === 'me_message' && words !== '' ? `/me ${words}` : words;
@@ -334,7 +349,10 @@ interface Place {
   readonly replyTo: number;
   /** Whether that line has a file on which this message comments. */
   readonly commentsOnFile: boolean;
-  /** What each of its lines says about its thread. */
+  /**
+   * The fields to add to each of its lines. `isComment` keeps a reply in its thread, and `missingRootMs` is
+   * the time of a root that this export lacks.
+   */
   readonly threadFields: Pick<ArchiveLine, 'isComment' | 'missingRootMs'>;
   /** The timestamp of the thread whose root it becomes; null if there is none. */
   readonly beginsThread: string | null;

@@ -15,6 +15,7 @@ export const SLACKBOT = 'USLACKBOT';
 export class UserClassifier {
   /** The ID of the exported workspace. Empty if no user has one. */
   readonly team: string;
+  /** The IDs of all workspaces in the export. Only an Enterprise Grid export has several. */
   readonly #teams: ReadonlySet<string>;
   /** The ID of the Enterprise Grid organization, if the export covers all of it. */
   readonly #organization: string;
@@ -48,6 +49,10 @@ export class UserClassifier {
     return isExternal(user) || !this.#isInWorkspace(user) ? 'external' : 'here';
   }
 
+  /**
+   * Whether the user belongs to the exported organization, or to one of the exported workspaces. A user whose
+   * record names no team is assumed to.
+   */
   #isInWorkspace(user: Fields): boolean {
     const { enterprise_id: organization, teams } = enterpriseOf(user);
     if (this.#organization !== '' && [organization, teamOf(user)].includes(this.#organization)) return true;

@@ -72,7 +72,7 @@ const TARGET_RANGE_LINES = 250;
 /** A safety limit, far above the text that any cluster can hold. */
 const MAX_BYTES = 64 * 2 ** 30;
 
-/** A line with its final position in its room. */
+/** A line after sorting. Its time may have been raised by a few milliseconds, to be unique in its room. */
 export interface SortedLine extends ArchiveLine {
   /** The time of the line that this one replies to; 0 for none. Times are unique within a room. */
   readonly replyToMs: number;
@@ -109,6 +109,7 @@ type StoredLine = readonly [
 export class LineStore implements LineSink {
   readonly #folder: string;
   readonly #file: number;
+  /** The size of the file so far. The lines in `#unwritten` will follow it. */
   #written = 0;
   readonly #unwritten: Uint8Array[] = [];
   #unwrittenBytes = 0;
@@ -128,6 +129,7 @@ export class LineStore implements LineSink {
   /** Line numbers, sorted by period, then by room, then by time. */
   #sorted = new Uint32Array(0);
 
+  /** Caches the `#readBytes` bytes of the file from the offset `#readFrom`. */
   readonly #readBuffer = Buffer.alloc(READ_BYTES);
   #readFrom = 0;
   #readBytes = 0;
@@ -203,7 +205,7 @@ export class LineStore implements LineSink {
     this.#makeTimesUnique(byRoomAndTime);
 
     // Lengthen the period until the average range reaches the target size. If 10,000 lines make 200 ranges of
-    // one month, a target of 250 lines needs periods of five months.
+    // one month, each has 50 lines, and a target of 250 lines needs periods of five months.
     const rangeCount = this.#countMonthlyRanges(byRoomAndTime);
     this.#months = Math.max(1, Math.ceil((this.#targetRangeLines * rangeCount) / Math.max(1, count)));
 
@@ -304,10 +306,7 @@ export class LineStore implements LineSink {
     this.#removeFolder();
   }
 
-  /**
-   * Reads from the temporary file, through a buffer that holds `#readBytes` bytes from the offset
-   * `#readFrom`.
-   */
+  /** Reads from the temporary file, through `#readBuffer` if the bytes fit into that. */
   #bytesAt(start: number, size: number): Buffer {
     if (size > READ_BYTES) {
       const whole = Buffer.alloc(size);

@@ -71,7 +71,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   #maxFileBytes = Infinity;
   /** The number of accounts created. */
   accountsCreated = 0;
-  /** The name of the file with their one-time passwords. */
+  /** The name of the file with the one-time passwords of those accounts. Empty until it is written. */
   welcomeFile = '';
 
   private constructor(
@@ -89,7 +89,8 @@ export class ImportCluster implements ImportTarget, RightsTarget {
 
   /**
    * Finds the cluster's nodes and creates the client.
-   * @param from the export, or only its origin, which identifies the source chat.
+   * @param from the export, or only its origin, which identifies the source chat. An undo needs no more.
+   * @param options `files: false` skips the files that the export only links to.
    */
   static async connect(
     from: Archive | string,
@@ -118,7 +119,8 @@ export class ImportCluster implements ImportTarget, RightsTarget {
 
   /**
    * Imports the accounts. Their one-time passwords are written to `welcome.csv` before the accounts are
-   * created, so none is lost. The status `same` marks a person who already has an account here.
+   * created, so none is lost. The status `same` marks a person who already has an account here. That account
+   * is only linked to the export, so it gets no password.
    */
   async createAccounts(
     people: readonly PlannedPerson[],
@@ -153,7 +155,10 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     }
   }
 
-  /** One person in the body of `POST /import/people`. `forMs` is how long the one-time password is valid. */
+  /**
+   * One person in the body of `POST /import/people`. `forMs` is how long the one-time password is valid. An
+   * email address that another person has too (`hasSharedMail`) is not stored.
+   */
   #recordOf({ source, name, hasSharedMail }: PlannedPerson, account: number, passwordHash: string): object {
     return {
       origin: originOf(this.#archive ?? { origin: this.#origin }, source),
@@ -166,7 +171,10 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     };
   }
 
-  /** Creates an account that can choose its password within an hour. It is not written to `welcome.csv`. */
+  /**
+   * Creates an account with a one-time password that is valid for an hour. The password is returned, and not
+   * written to `welcome.csv`.
+   */
   async addTemporaryAccount(
     name: string,
     origin: string,
@@ -269,7 +277,8 @@ export class ImportCluster implements ImportTarget, RightsTarget {
       const result = await postFile(this.#node, path, body).catch(() => null);
       if (result !== null && result.status !== UNAVAILABLE) return result.file;
 
-      // Either reading the file failed, or the node did.
+      // The upload is tried again on the next node. If the file could not be read, that counts towards
+      // skipping it. If the node failed, only the deadline limits the attempts.
       if (body.errored !== null) readFailures += 1;
       else if (performance.now() > deadlineMs)
         throw new CliError(`the cluster has accepted no file for two minutes. ${RESUME_ADVICE}`);
@@ -339,6 +348,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   }
 }
 
+/** Whether a refusal has a code in `why`, such as `full`, on which the caller can act. */
 const hasReasonCode = (reply: HttpReply): boolean =>
   (reply.exactJson() as { why?: unknown }).why !== undefined;
 
@@ -402,7 +412,10 @@ export async function writeWelcome(rows: readonly string[], folder: string): Pro
   }
 }
 
-/** Captures the account name in a row of `welcome.csv`. */
+/**
+ * Captures the account name in a row of `welcome.csv`. It matches from the end, because the first two fields
+ * may contain commas. An example of a row is `ann@example.com,Ann Lee,ann,k7mq-2vxt-9rhd,URL`.
+ */
 const ACCOUNT_IN_ROW = /,([\w.-]+),[a-z0-9]{4}-[a-z0-9]{4}-[a-z0-9]{4},[^,]*$/;
 
 /**
@@ -423,7 +436,8 @@ export function welcomeText(oldText: string, rows: readonly string[]): string {
  * commas or at semicolons.
  */
 export function csvField(text: string): string {
-  // Put `'` before a cell that starts with `=`, `+`, `@` or `-`.
+  // A cell that starts with `=`, `+`, `@` or `-` would run as a formula, so `'` is put before it. A cell
+  // starts at the beginning of the text, or after a semicolon: `=1;=2` becomes `'=1;'=2`.
   const escaped = visibleText(text).replaceAll(/(^|;)(?=[ "]*[=+@-])/g, "$1'");
   return /[",;]/.test(escaped) ? `"${escaped.replaceAll('"', '""')}"` : escaped;
 }

@@ -45,15 +45,17 @@ import { ImportCluster, WELCOME_DAYS } from './import-cluster.ts';
 import { deleteTemporaryAccounts, restrictRooms } from './restrict-rooms.ts';
 import { undoImport } from './undo-import.ts';
 
-/**
- * The command's options. `same`, `guests` and `restrict` are comma-separated names: of accounts that belong
- * to the same people as in the export, of its guests who get an account, and of rooms to restrict.
- */
+/** The command's options. The names in `same`, `guests` and `restrict` are separated by commas. */
 export interface ImportOptions extends ClusterOptions {
+  /** Carry out the import or the undo. Without it, the command only prints a report. */
   readonly yes?: boolean;
+  /** The existing accounts that belong to the people of the same names in the export. */
   readonly same?: string;
+  /** The export's guests who get an account, or `all`. */
   readonly guests?: string;
+  /** The rooms from which to remove the access that the export does not grant. */
   readonly restrict?: string;
+  /** An imported room keeps its name, and an existing room with that name is renamed. */
   readonly takeNames?: boolean;
   /** Do not revoke rights that users have lost since an earlier import. */
   readonly keepAccess?: boolean;
@@ -66,6 +68,7 @@ export interface ImportOptions extends ClusterOptions {
 
 const MEGABYTE = 2 ** 20;
 const DEFAULT_READ_MB = 100;
+/** Stands in for the cluster's accounts and rooms in a dry run without a cluster. */
 const NO_FACTS = { people: [], rooms: [] };
 const IMPORTS_UNSUPPORTED =
   'this cluster does not support imports yet. Once all nodes run this version, run npx --no conclave upgrade.';
@@ -81,7 +84,8 @@ export async function importCommand(file: string, options: ImportOptions): Promi
   if (options.undo === true)
     return undoImport(file, options, options.readMb * MEGABYTE, followUpCommands(file, options));
 
-  // A string is the reason why no cluster responded. A dry run works without one.
+  // If no cluster responds, `fetched` is a string that says why. A dry run works without a cluster. `reason`
+  // is shown only if an import is impossible, so with a cluster it can only be that the cluster is too old.
   const fetched = await fetchImportFacts(options);
   const facts = typeof fetched === 'string' ? null : fetched;
   const reason =
@@ -149,6 +153,7 @@ function followUpCommands(file: string, options: ImportOptions): CommandFormatte
       .map((name) => (options[name] === undefined ? '' : ` --${name} ${shellQuote(options[name])}`))
       .join('');
 
+  // Every command needs the flags that select the cluster. Only another import needs the choices too.
   const target = flagsFor('config', 'data', 'ask');
   const choices = [
     flagsFor('same', 'guests'),
@@ -248,6 +253,8 @@ async function revokeAndCompare(
   if (mustRevoke) await revokeLostRights(lost, archive.format, cluster);
   const currentFacts = mustRevoke ? await cluster.readFacts() : afterRevoking(facts, lost);
 
+  // Compare three things: who has access, which messages cannot be added (gaps), and which members are new.
+  // The review is incomplete if the node is too old, and the lines of earlier imports are then not read.
   const review = reviewAccess(archive, plan, currentFacts);
   const gaps = await findGaps(archive, surveyed, currentFacts, review, async (origin) =>
     review.isIncomplete ? null : cluster.linesOf(origin),
@@ -295,7 +302,8 @@ async function runImport(
 }
 
 /**
- * Returns the lines that report the result of an import. A gap is a group of messages that cannot be added.
+ * Returns the lines that report the result of an import. A gap is a group of one room's messages that cannot
+ * be added in their original order.
  */
 function summaryLines(
   result: ImportResult,
@@ -305,9 +313,11 @@ function summaryLines(
   // `late` messages were imported after all, only out of order.
   const gaps = allGaps.filter(({ reason }) => reason !== 'late');
   const sum = (group: readonly Gap[]): number => group.reduce((total, { count }) => total + count, 0);
-  // Messages older than the last imported one were skipped as duplicates, although some are missing here.
+  // The run counts every message up to a room's last imported one as already imported. Those in `older` gaps
+  // are among them, but the cluster lacks them, so they are subtracted.
   const present = result.alreadyImported - sum(gaps.filter(({ reason }) => reason === 'older'));
-  // Only rooms are named. Direct messages have no `#`, and the name of a group conversation contains `~`.
+  // The rooms whose skipped messages are counted as gaps, so that they are not reported again below. Only
+  // rooms are named. Direct messages have no `#`, and the name of a group conversation contains `~`.
   const gapRooms = new Set(gaps.map(({ room }) => (/^#[^~]+$/.test(room) ? room : 'a private conversation')));
 
   // Each sentence is printed only if its count is above zero.
@@ -350,6 +360,7 @@ function summaryLines(
 
 /** `conclave import FILE --restrict ROOMS`: takes away the access that the export does not grant. */
 async function restrict({ archive, plan, options, commands }: Job, cluster: ImportCluster): Promise<number> {
+  // An account whose email address differs in this export may be another person's, which decides its access.
   if (plan.mailChanges.length > 0 && options.same === undefined)
     throw new CliError(`nothing was changed. ${sameNamePrompt(plan)}`);
 
@@ -358,6 +369,8 @@ async function restrict({ archive, plan, options, commands }: Job, cluster: Impo
 
   const facts = await cluster.readFacts();
   const names = roomsToRestrict(options.restrict ?? '', archive, facts);
+
+  // `exposures` allow more than the export does. `vanished` rooms are open here, and missing from the export.
   const roomsWithExcessAccess = (currentFacts: ImportFacts): readonly Exposure[] => {
     const { exposures, vanished, isIncomplete } = reviewAccess(archive, plan, currentFacts);
     if (isIncomplete) throw new CliError('--restrict needs this version on all nodes. Upgrade them first.');
@@ -389,7 +402,10 @@ function roomsToRestrict(list: string, archive: Archive, facts: ImportFacts): re
   throw new CliError(`--restrict takes rooms that were imported from this export${detail}.`);
 }
 
-/** Prints what has changed in one room. `remaining` is the excess access that is left, if any. */
+/**
+ * Prints what has changed in one room. The first argument is its excess access before: it was open to all,
+ * was not archived (`isWritable`), or had members whom the export lacks. `remaining` is what is left of that.
+ */
 function printRestrictions(
   { room, isOpen, isWritable, outsiders }: Exposure,
   remaining: Exposure | undefined,

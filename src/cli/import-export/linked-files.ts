@@ -137,6 +137,7 @@ async function startDownload(url: URL, idleTimeoutMs: number): Promise<Download>
   }
 }
 
+/** Returns the body as a stream; null if the response is not the file, or the file is too large. */
 function bodyStream(download: Download, maxBytes: number): Readable | null {
   const { response } = download;
   const contentLength = response.headers.get('content-length');
@@ -176,7 +177,10 @@ async function* bytesOf(
   }
 }
 
-/** Detects the sign-in page that Slack serves for an expired link. */
+/**
+ * Detects the sign-in page that Slack serves for an expired link. An HTML file that somebody uploaded differs
+ * from it by its `Content-Disposition`.
+ */
 const isSignInPage = ({ headers }: Response): boolean =>
   headers.get('content-type')?.startsWith('text/html') === true && !headers.has('content-disposition');
 
