@@ -1,4 +1,7 @@
-/* Bounds the memory that requests hold while they wait, for each sender and in total. */
+/*
+ * Bounds the memory that requests hold while they wait, for each owner and in total. The caller chooses the
+ * owner, such as the sender's address.
+ */
 
 export interface ByteLimits {
   readonly perOwner: number;
@@ -7,7 +10,10 @@ export interface ByteLimits {
 
 /** The bytes of one request or connection. */
 export interface Claim {
-  /** Sets the size. This may evict any claim that is not pinned, and this one even if it is. */
+  /**
+   * Sets the size. If that exceeds a limit, claims are evicted. Those may be other claims that are not
+   * pinned, and this claim itself, pinned or not.
+   */
   resize(bytes: number): void;
   /** Set while an eviction would not free the memory. Other claims then cannot evict this one. */
   isPinned: boolean;
@@ -20,6 +26,7 @@ interface Entry extends Claim {
   readonly onEvicted: () => void;
 }
 
+/** The claims of one owner. */
 interface Share {
   /** Oldest first. */
   readonly entries: Set<Entry>;

@@ -21,9 +21,9 @@ const TEXT_BYTES: RateLimit = { atOnce: 2 * MAX_BURST * MAX_TEXT_BYTES, perSecon
 
 /** In this period, a creator's webhooks can add as many bytes of files as one account can keep. */
 const FILE_PERIOD_MS = 24 * 3_600_000;
-/** The most bots of one creator that can post files in one period. It bounds the list of them. */
+/** The most webhooks of one creator that can post files in one period. It bounds the size of `Usage`. */
 const MAX_BOTS = 1_000;
-/** It fits about 5,000 creators. The least recently active one is dropped. */
+/** The usage of about 5,000 creators, at 800 bytes each. The least recently active one is dropped. */
 const MAX_CACHE_BYTES = 4 * 2 ** 20;
 
 /** Each webhook posts as an account of its own, its `bot`. `creator` is null if an operator created it. */
@@ -82,8 +82,8 @@ export class CreatorLimits {
     if (fileBytes > 0) usage.files ??= { untilMs: this.#nowMs() + FILE_PERIOD_MS, bytesByBot: new Map() };
     const bytesByBot = usage.files?.bytesByBot;
 
-    // The URLs of files can make a post longer than the longest text. It counts for no more than one second
-    // refills, so that one webhook still keeps its rate.
+    // The URLs of files can make a post longer than the longest text. A post is charged at most the bytes
+    // that the bucket regains in a second, so that one webhook can still post once a second.
     const countedTextBytes = Math.min(textBytes, TEXT_BYTES.perSecond);
 
     /** Charges the post with 1, and refunds it with -1. */
@@ -134,9 +134,9 @@ export class CreatorLimits {
   #hasSpaceForFiles({ files }: Usage, bot: AccountIndex, fileBytes: number): boolean {
     const quota = this.#fileQuota();
 
-    // A bot counts for the quota at most, because beyond that it displaces only its own files. So one bot
-    // alone always has space. It counts for a thousandth of the quota at least, so that no more than
-    // `MAX_BOTS` fit.
+    // A bot's bytes are counted within two bounds. The upper one is the quota, because beyond that a bot
+    // displaces only its own files. So one bot alone always has space. The lower one is the quota divided by
+    // `MAX_BOTS`, so that no more bots than that fit.
     const counted = (bytes: number): number => Math.min(Math.max(bytes, quota / MAX_BOTS), quota);
 
     let total = counted((files?.bytesByBot.get(bot) ?? 0) + fileBytes);

@@ -54,7 +54,10 @@ export type UploadSource = Pick<FileRouteSource, 'store' | 'views' | 'mayUpload'
 export const IDLE_TIMEOUT_MS = 60_000;
 /** The timeout for fetching a missing file from the other nodes. */
 const FETCH_TIMEOUT_MS = 20_000;
-/** A node has no more connections than this, so only requests whose clients have gone can exceed it. */
+/**
+ * The most downloads of unknown files that wait for this node to catch up. A node has no more connections
+ * than this, so only requests whose clients have gone can exceed it.
+ */
 const MAX_WAITING_LOOKUPS = 512;
 
 /** Types that browsers can safely show in the page. All others are downloaded. */
@@ -208,8 +211,8 @@ async function findFile(
 }
 
 /**
- * Wraps `run` so that only one call runs at a time, because anybody can request nonexistent files. Calls
- * during a run share the next run. Calls over the limit do not wait for it.
+ * Wraps the catching up (`run`) so that only one runs at a time, because anybody can cause it by requesting a
+ * nonexistent file. Calls during a run share the next run. Beyond `MAX_WAITING_LOOKUPS`, they return at once.
  */
 function coalesced(run: () => Promise<unknown>): () => Promise<unknown> {
   let running: Promise<unknown> = Promise.resolve();
@@ -294,6 +297,8 @@ async function receiveUpload(
 ): Promise<unknown> {
   const { ticket = '', name = '' } = request.query as Readonly<Record<string, unknown>>;
   const maxBytes = source.views()?.limits.file ?? 0;
+  // How far the request got, which decides the cleanup after an error. `hasBegun`: the reading of its body
+  // has begun. `hasFile`: a file was found in the body.
   let hasBegun = false;
   let hasFile = false;
 
@@ -303,8 +308,8 @@ async function receiveUpload(
       expectedBytes: Number(request.headers['content-length'] ?? 0),
       async readFile() {
         hasBegun = true;
-        // Keep the request open after an error, because the client reads the response only when it has sent
-        // everything.
+        // The file is either in a form, or the whole body. The request must stay open after an error, because
+        // the client reads the response only when it has sent everything.
         const wholeBody = { name: '', body: request.raw.iterator({ destroyOnReturn: false }) };
         const file = isForm(request.raw) ? await fileInForm(request.raw, maxBytes) : wholeBody;
         if (file === null) throw new UploadError('broken-off', 'there is no file in this form');
@@ -375,8 +380,8 @@ export async function storeUpload(
     socket.setTimeout(IDLE_TIMEOUT_MS);
     resumeBodyTimeout = pauseBodyTimeout(request.raw);
 
-    // The store reads only an upload that it has counted against its limit. So from its first read on, the
-    // connection need not count against the limit for connections too.
+    // The store limits the uploads in progress, and reads one only after counting it. So its first read emits
+    // `TRANSFER_STARTED`, on which the HTTP server stops counting this socket against its own limit.
     const body = {
       [Symbol.asyncIterator]() {
         server.emit(TRANSFER_STARTED, socket);
@@ -387,6 +392,7 @@ export async function storeUpload(
       id: permit.id,
       account: permit.account,
       clusterMs: permit.clusterMs,
+      // A ticket expires `SENDABLE_FOR_MS` after its issue.
       issuedAtMs: permit.untilMs - SENDABLE_FOR_MS,
       name: sanitizeFileName(file.name),
       body,
@@ -454,7 +460,7 @@ export const isForm = ({ headers }: Pick<IncomingMessage, 'headers'>): boolean =
 /**
  * Returns the file in a form, as `curl -F file=@photo.jpg` sends it; null if there is none. Its body throws
  * if the form is truncated or malformed.
- * @param maxBytes the limit for the file. What the form has besides it counts too.
+ * @param maxBytes the limit for the file. The whole form may be `MAX_FORM_BYTES` larger.
  */
 export function fileInForm(request: IncomingMessage, maxBytes = Infinity): Promise<FormFile | null> {
   const parser = createFormParser(declaredBoundary(request.headers['content-type']), FORM_LIMITS);
@@ -470,7 +476,8 @@ export function fileInForm(request: IncomingMessage, maxBytes = Infinity): Promi
   }
 
   return new Promise((resolve) => {
-    // A file that began before the first excess part is complete, and the other parts are not needed.
+    // Too many parts are no failure. A file that began before the parser stopped is complete, and the other
+    // parts are not needed.
     const formParsed = parseForm(parser, chunks()).catch((error: unknown) => {
       if (!(error instanceof TooManyPartsError)) throw error;
     });
@@ -495,7 +502,7 @@ export function fileInForm(request: IncomingMessage, maxBytes = Infinity): Promi
 
 /**
  * Yields the file's bytes, and finishes only when the whole form has been parsed. Otherwise a truncated file
- * would look complete.
+ * would look complete. It throws as soon as `formFailed` rejects, even while it waits for a chunk.
  */
 export async function* bodyOf(
   file: AsyncIterable<Uint8Array>,

@@ -9,12 +9,18 @@ import { turnBudget } from './http-limits.ts';
 
 /** Every delimiter begins with these bytes, whatever the boundary is. */
 const DELIMITER_START = Buffer.from('\r\n--');
-/** Only this many bytes of a piece can hold delimiters. That is about 200 empty parts, or a millisecond. */
+/**
+ * A piece is cut so that delimiters begin only within this many bytes from its start. That allows about 200
+ * empty parts, which take a millisecond to parse.
+ */
 const PIECE_BYTES = 1_024;
 /** Busboy ignores the rest of a part's header. This fits a file name of 255 percent-encoded characters. */
 const HEADER_LIMITS = { headerPairs: 20, headerSize: 4_096 };
 
-/** All forms share one budget, because many can arrive in the same iteration of the event loop. */
+/**
+ * Runs work at once, or later if parsing has used up its time in this iteration of the event loop. All forms
+ * share that time, because many can arrive in the same iteration.
+ */
 const withinBudget = turnBudget();
 
 export class TooManyPartsError extends Error {

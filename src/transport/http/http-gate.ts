@@ -67,6 +67,7 @@ export class HttpGate {
     return null;
   }
 
+  /** The host names in the nodes' public URLs, and in their other HTTPS origins. */
   #publicHosts(): readonly string[] {
     const sites = this.#nodes().flatMap(({ url, isPublic }) => (isPublic === true ? [url] : []));
     // The nodes' own HTTPS names stay valid when a publicUrl is set.
@@ -122,8 +123,8 @@ export const siteNodes = (
   });
 
 /**
- * Returns the public URLs by node ID. For `members` that the configuration file lacks, they come from the
- * shared settings in the log.
+ * Returns the public URLs by node ID, for the configuration's `nodes` and for any further `members`. A node's
+ * URL is its own `publicUrl`, or else the one in the shared settings, or else that of its HTTPS port.
  */
 export const publicUrls = (
   { nodes, shared = {} }: Pick<ClusterConfig, 'nodes' | 'shared'>,
@@ -181,7 +182,9 @@ const NONE: readonly string[] = [];
 export interface Sender {
   /** The other end of the connection, which may be a proxy. */
   readonly direct: string;
+  /** Whether `direct` is an address of this node's machine. */
   readonly isOwnMachine: boolean;
+  /** Whether the request shows signs of a proxy, such as a forwarding header. */
   readonly isThroughProxy: boolean;
   /** The end of the `X-Forwarded-For` header, or an empty string. */
   readonly forwarded: string;
@@ -250,8 +253,8 @@ export class ClientAddresses {
       return direct;
     }
 
-    // The peer is trusted to name its client. A local proxy that names none would make remote clients look
-    // local.
+    // The peer is a trusted proxy or a local program, so it may name its client. If it names none, the result
+    // is its own address. For a local proxy that is wrong, because remote clients would then look local.
     const clientAddress = this.#firstUntrustedHop(sender);
     const hidesRemoteClient = forwarded === '' && isOwnMachine && this.#isProxied(sender);
     if (isIP(clientAddress) !== 0 && !hidesRemoteClient) return clientAddress;
@@ -282,7 +285,10 @@ export class ClientAddresses {
     return `is not named in strangers.httpProxies. If it is yours, run npx --no conclave settings strangers.httpProxies=${proxies}`;
   }
 
-  /** Whether a client that seems to be on this machine really comes from outside. */
+  /**
+   * Whether a client that seems to be on this machine really comes from outside. Its request then shows signs
+   * of a proxy, or names one of the public URLs.
+   */
   #isProxied(sender: Sender): boolean {
     const publicNames = (this.#rules.publicUrls ?? NONE).map(hostnameOf);
     return sender.isThroughProxy || sender.names.some((name) => publicNames.includes(name));
@@ -303,6 +309,7 @@ const hostnameOf = (url: string): string => (URL.canParse(url) ? new URL(url).ho
  */
 function normalizeAddress(text: string): string {
   const bare = text.trim().replace(/^"(.*)"$/, '$1');
+  // The groups capture the address in `[2001:db8::1]` or `[2001:db8::1]:443`, and in `192.0.2.1:443`.
   const [, inBrackets = '', withPort = ''] = /^(?:\[([^\]]+)\](?::\d+)?|([\d.]+):\d+)$/.exec(bare) ?? [];
   const address = (inBrackets || withPort || bare).replace(/^::ffff:(?=\d+\.)/i, '');
   return isIP(address) === 0 ? bare : address;

@@ -20,6 +20,7 @@ const GRACE_BYTES = 64 * 1_024;
 const handledBodies = new WeakSet<IncomingMessage>();
 export const markBodyAsHandled = (request: IncomingMessage): void => void handledBodies.add(request);
 
+/** The timer of each body that is still arriving. While it is paused, it does nothing when it fires. */
 const bodyTimeouts = new WeakMap<IncomingMessage, { readonly timer: NodeJS.Timeout; isPaused: boolean }>();
 
 /** Suspends the timeout of a body while a file in it is stored. The returned function restarts it. */
@@ -99,7 +100,7 @@ export function limitHandlerTime(app: FastifyInstance): void {
   app.addHook('preHandler', (_request, _reply, done) => admit(done));
 }
 
-/** The objects of a request and its response, and those of each header. */
+/** The memory besides the text, for a request with its response, and for each header name or value. */
 const REQUEST_OVERHEAD_BYTES = 4_096;
 const HEADER_OVERHEAD_BYTES = 32;
 /** Node stops reading a body that nobody consumes once it has this much: a full buffer, and one more read. */
@@ -119,9 +120,11 @@ export const unreadBytes = ({ headers }: IncomingMessage): number =>
     : MAX_UNREAD_BYTES;
 
 /**
- * Events on the HTTP server, with a socket. From `TRANSFER_STARTED` to `TRANSFER_ENDED`, it counts against
- * the limit for uploads instead of that for connections. `CODE_ACCEPTED` means that it has sent a webhook's
- * code. From `WEB_SOCKET_ACCEPTED` on, it counts against the limit of its service.
+ * Events that routes emit on the HTTP server, with a socket as the argument. They change how that socket
+ * counts against the limit for connections:
+ * - From `TRANSFER_STARTED` to `TRANSFER_ENDED`, it counts against the limit for uploads instead.
+ * - After `CODE_ACCEPTED`, it has sent a webhook's code, and counts apart from its address's other sockets.
+ * - From `WEB_SOCKET_ACCEPTED` on, it counts against the limit of its service instead, such as the chat's.
  */
 export const TRANSFER_STARTED = 'conclave.busy';
 export const TRANSFER_ENDED = 'conclave.free';
@@ -214,7 +217,7 @@ export class FairSlots<Holder> {
   }
 }
 
-/** The bound of each limiter. It fits about 10,000 addresses. */
+/** The memory of one `KeyedRateLimiter`. At about 300 bytes a key, it fits 10,000 addresses. */
 const MAX_BYTES = 3 * 2 ** 20;
 
 /** A rate limiter with one token bucket per key, such as an address. It keeps a bounded number of keys. */

@@ -167,6 +167,7 @@ function addWebSockets(
 ): EventSockets | undefined {
   const { pipe, irc, events, proxies, extraHosts = [] } = options;
   const isLoopbackOnly = [...listenHosts, ...extraHosts].every(isLoopback);
+  // Who can reach the server: only programs on this machine, or also others, directly or through a proxy.
   const reach = () => (isLoopbackOnly && !hasProxy(proxies) ? 'loopback' : 'network');
   const addresses = new ClientAddresses(proxies);
 
@@ -283,7 +284,8 @@ function addRequestChecks(
   app.addHook('onRequest', async (request, reply) => {
     setSafetyHeaders(reply);
 
-    // Node's own limit only sets the header, and leaves the connection open.
+    // Close the connection after its last permitted request. Node's `maxRequestsPerSocket` only sends the
+    // header `Connection: close`, and leaves the connection open.
     const count = (requestCounts.get(request.socket) ?? 0) + 1;
     requestCounts.set(request.socket, count);
     if (count === MAX_REQUESTS_PER_SOCKET) reply.header('connection', 'close');
@@ -293,7 +295,8 @@ function addRequestChecks(
     if (origin !== undefined && request.method === 'GET' && gate.hasAllowedOrigin(request.raw))
       reply.headers({ 'access-control-allow-origin': origin, vary: 'origin' });
 
-    // HTTP/1.0 is a sign of a proxy, except in a health check.
+    // Report a proxy in front of a cluster without a secret. HTTP/1.0 is one sign of a proxy, but health
+    // checks use it too, so they don't count.
     if (lacksSecret && !isLegacyHealthCheck(request) && isThroughProxy(request.raw)) onProxied?.();
 
     if (needsHostCheck(request) && !gate.hasAllowedHost(request.raw))
@@ -394,6 +397,8 @@ function addPageRoutes(app: FastifyInstance, { admin, nodes = () => [] }: HttpAp
  * has the most.
  */
 function boundConnections(server: Server, maxConnections: number): void {
+  // Each socket holds a slot on behalf of an owner, which is usually its address. A socket in `uploading` has
+  // given up its slot for now, but stays in `owners`, so that it can take one again.
   const slots = new FairSlots<Socket>(maxConnections);
   const owners = new WeakMap<Socket, string>();
   const uploading = new Set<Socket>();
@@ -420,13 +425,14 @@ function boundConnections(server: Server, maxConnections: number): void {
     socket.once('close', () => releaseSlot(socket));
   });
 
-  // An address's webhooks count apart from its other connections, so that a flood of those spares them.
+  // A connection that has sent a webhook's code gets another owner than the rest of its address. So a flood
+  // of other connections from that address does not evict it.
   server.on(CODE_ACCEPTED, (socket: Socket) => {
     if (owners.has(socket)) takeSlot(socket, `${addressOf(socket)} with a code`);
   });
 
-  // A connection gives up its slot during an upload, because uploads have their own limit. The file store no
-  // longer counts an aborted upload while it cleans up, so that limit is checked here too.
+  // A connection gives up its slot during an upload, because uploads have their own limit, `MAX_ARRIVALS`. It
+  // is checked here too, because the file store stops counting an aborted upload before it has cleaned up.
   server.on(TRANSFER_STARTED, (socket: Socket) => {
     if (uploading.size >= MAX_ARRIVALS) return;
     uploading.add(socket);

@@ -86,6 +86,7 @@ export function addLoginRoutes(app: FastifyInstance, logins: SingleSignOn, addre
 
   app.get('/login/done', admits('anyone'), (request, reply) =>
     attempt(request, reply, async () => {
+      // The query has the provider's response, and the cookie this browser's sign-ins in progress.
       const [, query = ''] = /\?(.*)$/s.exec(request.url) ?? [];
       const cookie = cookieIn(request);
 

@@ -97,6 +97,7 @@ async function describeBot(_poster: HookPoster, sender: Sender): Promise<object>
 }
 
 async function createPost(poster: HookPoster, sender: Sender): Promise<object> {
+  // `withApiKeys` puts the keys in lower case, because Mattermost reads them in any case.
   const json = decode(await readText(sender.request), sender.request.headers['content-type'] ?? '');
   const parsed = parseLenientJson(json);
   const args = isObject(parsed) ? withApiKeys(parsed) : null;
@@ -106,7 +107,9 @@ async function createPost(poster: HookPoster, sender: Sender): Promise<object> {
   const message = messageText(body.message, { attachments }, poster.isAccount);
   const fileIds = body.file_ids ?? [];
 
-  // `root_id` names the post to reply to.
+  // `root_id` names the post to reply to. The reply stays in its thread, and is refused if the room lacks
+  // that post. `channel_id` chooses the room. `namedChannels` serves only to refuse a post that is for a
+  // person.
   const rootId = messageIdIn(body.root_id);
   const posted = await poster.post(sender, {
     text: message,

@@ -51,11 +51,12 @@ const HEAP_TIMEOUT_MS = 3_000;
 const INVENTORY_PATH = '/inventory';
 /** Enough for about three million files. */
 const MAX_INVENTORY_BYTES = 128 * 2 ** 20;
+/** Pairs of a file's ID and its size. */
 const Sizes = z.array(z.tuple([z.string(), z.number()])).transform((entries) => new Map(entries));
 const InventoryBody = z.object({ held: Sizes, arriving: Sizes, problem: z.string().nullable() });
 /**
- * The timeout of encrypted requests. It is long enough for a peer to hash a password on an overloaded
- * machine. After a timeout, the hash would be computed a second time.
+ * The timeout of requests that must be encrypted, with which a node asks a peer to hash a password. It is
+ * long enough for an overloaded machine, because after a timeout the hash would be computed a second time.
  */
 const CONFIDENTIAL_TIMEOUT_MS = 20_000;
 /**
@@ -133,6 +134,7 @@ export class PeerFilesServer {
         return respond(response, isHere ? 200 : 404);
       }
       case 'PUT':
+        // The metadata comes in a trailer, so the store asks for it after it has read the body.
         await this.#store.receiveCopy(id, request, () => parseUploadHeader(request.trailers[UPLOAD_HEADER]));
         return respond(response, 204);
       default:

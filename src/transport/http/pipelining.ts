@@ -17,9 +17,10 @@ const WAITING_BYTES = { perOwner: 8 * 2 ** 20, total: 16 * 2 ** 20 };
 const isWaiting = (response: ServerResponse): boolean => response.socket === null;
 
 /**
- * Lets the waiting requests of a closed connection be collected. The route of its current request may still
- * run, and Node's listeners on the socket and on that response refer to all of them. So does the response's
- * `_onPendingData`, which is private to Node. A test fails if they are no longer collected.
+ * Lets the garbage collector free the waiting requests of a closed connection. The route of its current
+ * request may still run, which keeps the socket and the `current` response alive. Node's listeners on these
+ * two refer to all waiting requests, and so does the response's private `_onPendingData`. This removes those
+ * references. A test fails if the requests are no longer freed.
  */
 function dropBacklog(socket: Socket, current: ServerResponse | undefined): void {
   for (const event of ['data', 'end', 'drain', 'close']) socket.removeAllListeners(event);

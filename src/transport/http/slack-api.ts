@@ -51,7 +51,8 @@ export function addSlackRoute(routes: FastifyInstance, poster: HookPoster): void
           `This method is not supported. Use ${[...METHODS.keys()].join(', ')}.`,
         );
 
-      // A token in the head is checked before the body is read. Without one, the body must have it.
+      // A token in the header or query is checked before the body is read. Otherwise the body must have one.
+      // `withApiKeys` puts the names of the arguments in lower case.
       const token = tokenInHead(request);
       const bearer = token === '' ? null : await poster.authorize(request, token);
       const args = withApiKeys({ ...Object(request.query), ...(await argumentsIn(request)) });
@@ -145,6 +146,8 @@ async function testAuth(poster: HookPoster, sender: Sender): Promise<object> {
 }
 
 async function postMessage(poster: HookPoster, sender: Sender, args: Fields): Promise<object> {
+  // `channel` chooses the room. `namedChannels` has every channel that the request names, and serves only to
+  // refuse a post that is meant for a person.
   const { channel, markdown_text: markdown, ...message } = validated(MESSAGE, args);
   const text = messageText(markdown, message, poster.isAccount);
   const thread = threadOfTs(args);
@@ -192,7 +195,7 @@ async function completeUpload(poster: HookPoster, sender: Sender, args: Fields):
     text: messageText(titles.join('\n'), { text, blocks }, poster.isAccount),
     channel: id || channels,
     namedChannels: channelsIn(args),
-    // On Slack, an upload without a channel stays private.
+    // On Slack, an upload without a channel stays private. So a webhook with several rooms must name one.
     needsChannel: true,
     thread: threadOfTs(args),
     files: uploads,

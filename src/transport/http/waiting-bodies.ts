@@ -1,8 +1,14 @@
 /*
- * Bounds the memory and the time that requests to the webhooks' routes take. A request with a known code in
- * its URL or header counts against its webhook, or the user who created that. One with an unknown code
- * waits for the node to catch up, and one with none must be parsed to find its token. Those count against
- * their address. Each of the three kinds has its own lane, so a flood of one kind cannot displace the others.
+ * Bounds the memory and the time that requests to the webhooks' routes take.
+ *
+ * A webhook's secret is its "code", which Slack's and Mattermost's APIs call a token. What a request has in
+ * its URL or header decides its "owner", whose share of the memory it uses:
+ * - With a known code, the owner is the user who created the webhook. An operator's webhook is its own owner.
+ * - With an unknown code, the owner is the sender's address. The request waits until this node has caught up
+ *   with the cluster, because the webhook may be new.
+ * - Without a code, the owner is the sender's address too. The body must be parsed, as the code may be in it.
+ *
+ * Each of these three kinds has its own `Lane`, so a flood of one kind cannot displace the others.
  */
 
 import { setImmediate } from 'node:timers/promises';
@@ -15,6 +21,7 @@ import { HookError } from './webhook-errors.ts';
 
 const MIB = 2 ** 20;
 
+/** `perOwner` and `total` bound the bytes that the lane's requests hold in memory. */
 interface LaneLimits extends ByteLimits {
   /** A body up to this size is parsed at once. */
   readonly unqueuedBytes: number;
@@ -24,6 +31,7 @@ interface LaneLimits extends ByteLimits {
 
 /** One webhook's share fits its whole burst of posts at the largest size. */
 const WITH_CODE = { perOwner: 20 * MIB, total: 64 * MIB, unqueuedBytes: 2_000 };
+/** The limits of the other two lanes, for an unknown code and for none. */
 const WITHOUT_CODE = { perOwner: 4 * MIB, total: 16 * MIB, unqueuedBytes: 0, bytesPerSecond: 2 * MIB };
 
 /** The limit for bodies that are parsed but not yet answered. As objects, JSON takes up to 20 times more. */
@@ -36,10 +44,12 @@ const CHUNK_OVERHEAD_BYTES = 256;
 /** A promise chain that gives each queued body of all lanes its own iteration of the event loop. */
 let lastTurn = Promise.resolve();
 
+/** A body that has been read, and waits to be parsed. */
 interface Queued {
   /** The key of its queue. */
   readonly queue: string;
   readonly bytes: number;
+  /** Lets the route parse the body. */
   start(): void;
 }
 
@@ -95,8 +105,8 @@ class Lane {
       this.#parsed.add(body);
       this.#parsedBytes += body.bytes;
 
-      // The throttle needs to know how long the parsing took. The route parses the body in microtasks, which
-      // all run before the next tick.
+      // The throttle pauses longer after a body that took longer to parse. The route parses it in microtasks,
+      // which all run before the next tick.
       const startMs = performance.now();
       body.start();
       await new Promise((resolve) => process.nextTick(resolve));
@@ -122,9 +132,16 @@ const tooManyWaiting = (): HookError =>
   new HookError('rate-limited', 'Nothing was done: too many requests are waiting at this node.');
 
 /**
- * The memory of one request, from its arrival to its response. It can be evicted while its body is read,
- * queued or streamed. At other times it waits for the cluster, which an eviction would not end. Its claim on
- * the lane's budget is then "pinned", so that other requests cannot evict it.
+ * The memory of one request, from its arrival to its response. The request holds a claim on its lane's
+ * budget. A claim that grows beyond the budget evicts the largest claim of the largest owner, which may be
+ * itself.
+ *
+ * While a request waits for the cluster, evicting it would free nothing. Its claim is then "pinned": other
+ * requests cannot evict it, and only its own growth can. A request goes through these phases:
+ * 1. From the constructor on, its code is checked. It is pinned.
+ * 2. During `read`, its body arrives and waits to be parsed. It is not pinned.
+ * 3. After `read`, it is parsed and posted. It is pinned.
+ * 4. For a form that may have files, `beginStreaming` follows, and they are stored. It is not pinned.
  */
 export class WaitingBody {
   /** Rejects with a `HookError` if the request has to make room for others. */
@@ -132,7 +149,12 @@ export class WaitingBody {
   readonly #lane: Lane;
   readonly #owner: string;
   readonly #claim: Claim;
+  /**
+   * The bytes that the request is known to hold: its head, and what `add` has counted. This is the size of
+   * the claim, except in phase 1, when the claim also has an estimate for the unread body.
+   */
   #bytes: number;
+  /** The body's entry in the lane, from the end of its reading until the request leaves the lane. */
   #queued: Queued | null = null;
   #isEvicted = false;
 
@@ -153,7 +175,7 @@ export class WaitingBody {
       reject(tooManyWaiting());
     });
 
-    // If there is no room, `resize` evicts this very claim, and so runs the callback above.
+    // Phase 1. If the request does not fit, `resize` evicts this very claim, and so runs the callback above.
     this.#bytes = headBytes(raw);
     this.#claim.isPinned = true;
     this.#claim.resize(this.#bytes + unread);
@@ -162,7 +184,7 @@ export class WaitingBody {
 
   /** Reads chunks until they end or exceed `maxBytes`, and resolves when it is their turn to be parsed. */
   async read(source: AsyncIterable<Buffer>, maxBytes: number): Promise<Buffer> {
-    // From here on, the chunks count instead of the estimate of what Node has buffered.
+    // Phase 2. From here on, the chunks count instead of the estimate of what Node has buffered.
     this.#claim.isPinned = false;
     this.#claim.resize(this.#bytes);
 
@@ -179,7 +201,7 @@ export class WaitingBody {
         this.add(next.value.length + CHUNK_OVERHEAD_BYTES);
       }
     } finally {
-      // After an eviction, this waits for the chunk that was requested, which may never come.
+      // This is not awaited. After an eviction it would wait for the requested chunk, which may never come.
       iterator.return?.().catch(() => undefined);
     }
     if (this.#isEvicted) throw tooManyWaiting();
@@ -193,11 +215,12 @@ export class WaitingBody {
       }),
     );
 
+    // Phase 3.
     this.#claim.isPinned = true;
     return Buffer.concat(chunks);
   }
 
-  /** The rest of the body is streamed. That may take long, so it must not hold up the queue. */
+  /** Begins phase 4. Streaming may take long, so the body leaves the lane, where it would hold up others. */
   beginStreaming(): void {
     this.#claim.isPinned = false;
     this.#leaveQueue();
@@ -256,7 +279,7 @@ export function boundWaitingBodies(routes: FastifyInstance, owners: BodyOwners):
     waitingBodies.set(request, new WaitingBody(lane, owners.addressOf(request), request, unread));
   });
 
-  // This runs even if the client has gone, and only then has the route let go of the body.
+  // The route holds the body until it responds, even if the client has gone before. This hook runs then too.
   routes.addHook('onSend', (request, _reply, payload, done) => {
     waitingBodies.get(request)?.release();
     done(null, payload);

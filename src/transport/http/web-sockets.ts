@@ -127,6 +127,7 @@ export class LivenessCheck {
 
   /** Checks the connection. Call it once per interval, before the next ping. */
   check({ bytesRead, bytesWritten }: Counters): 'there' | 'gone' {
+    // Count the checks in a row before which nothing has arrived from the client, not even a pong.
     this.#silentIntervals = bytesRead === this.#bytesRead ? this.#silentIntervals + 1 : 0;
     this.#bytesRead = bytesRead;
 
@@ -168,6 +169,8 @@ export const pipeSocketHandler =
   (socket, tcp, request) => {
     // Keep only the chosen language, because the whole header would stay in memory while the socket is open.
     const languages = languageFor(request.headers['accept-language']);
+
+    // `listener` describes the connection to the pipe server. A spread would evaluate its getter only once.
     const listener = Object.assign(clientOf(context, request), { framing: 'lines', languages } as const);
     pipe.accept({ stream: new WebSocketStream(socket), tcp, listener, remoteAddress: listener.from() });
   };
@@ -188,7 +191,7 @@ class WebSocketStream extends Duplex {
     this.#socket = socket;
     socket.on('message', (data: Buffer) => {
       const endsWithNewline = data.at(-1) === NEWLINE[0];
-      // Stops reading while the output is full.
+      // While this stream's buffer is full, the socket is paused. `_read` resumes it.
       if (!this.push(endsWithNewline ? data : Buffer.concat([data, NEWLINE]))) socket.pause();
     });
     socket.on('close', () => this.push(null));
@@ -242,7 +245,7 @@ class IrcWebSocket extends Duplex {
     super({ allowHalfOpen: true });
     this.#socket = socket;
     socket.on('message', (data: Buffer) => {
-      // Stops reading while the output is full.
+      // While this stream's buffer is full, the socket is paused. `_read` resumes it.
       if (!this.push(Buffer.concat([data, LINE_END]))) socket.pause();
     });
     socket.on('close', () => this.push(null));

@@ -37,7 +37,10 @@ export const badForm = (): HookError =>
 export const chunksOf = ({ raw }: FastifyRequest): AsyncIterable<Buffer> =>
   raw.iterator({ destroyOnReturn: false });
 
-/** Reads the body until it ends or exceeds the limit for text. */
+/**
+ * Reads the body until it ends or exceeds the limit for text. The request's `WaitingBody` counts these bytes
+ * against the memory for webhooks, and resolves when it is their turn to be parsed.
+ */
 const readBeginning = (request: FastifyRequest): Promise<Buffer> =>
   waitingBodyOf(request).read(chunksOf(request), MAX_BODY_BYTES);
 
@@ -78,7 +81,8 @@ async function streamForm(
   const form = new StreamedForm(receiver);
   const { failed, fail } = form;
 
-  // Text may follow the beginning, and is kept in memory, so the request claims the most that it can be.
+  // The unread rest may have text fields, which are kept in memory. So the request reserves the most that
+  // they can take. If the memory runs out and the request is evicted, the form fails.
   const waiting = waitingBodyOf(request);
   waiting.beginStreaming();
   waiting.evicted.catch(fail);
@@ -111,7 +115,10 @@ class StreamedForm {
 
   readonly #receiver: FileReceiver;
   #textBytes = 0;
-  /** How many more bytes may be read, including those in neither a field nor a file. Each file raises it. */
+  /**
+   * How many more bytes of the body may be read. It starts at twice the limit for text, which leaves space
+   * for the form's delimiters and headers. Each file that begins adds the limit for one file.
+   */
   #bytesLeft = 2 * MAX_BODY_BYTES;
 
   constructor(receiver: FileReceiver) {
@@ -134,7 +141,8 @@ class StreamedForm {
     this.#bytesLeft += this.#receiver.maxBytes;
     stream.on('error', () => this.fail(badForm()));
 
-    // The file does not wait for the end of the form, because the next file could not be read until then.
+    // `bodyOf` can hold back the end of a file until the form is parsed. Here it must not, hence the resolved
+    // promise, because the next file is read only after this one is stored.
     const body = bodyOf(stream, Promise.resolve(), this.failed);
     this.stored = this.stored.then(async () => this.uploads.push(await this.#receiver.store({ name, body })));
     this.stored.catch(this.fail);

@@ -13,7 +13,10 @@ import { createFormParser, declaredBoundary, parseForm } from './form-parser.ts'
 
 export type Form = ReadonlyArray<readonly [name: string, value: string]>;
 
-/** Why a body is not posted. */
+/**
+ * Why a body gives no text. `file`: it is binary, or a form with a file. `bad-form`: it is a form that is
+ * malformed or has too many fields.
+ */
 export type BodyFault = 'file' | 'bad-form';
 
 export interface TextBody {
@@ -40,7 +43,8 @@ export const MAX_FIELDS = 100;
 export async function decodeBody(bytes: Buffer, contentType: string): Promise<Body> {
   const text = decode(bytes, contentType);
 
-  // A multipart body has a `--boundary` line, followed by a `Content-…` header.
+  // A multipart body has a `--boundary` line, followed by a `Content-…` header. Unless it is declared as
+  // multipart, it must begin with them.
   const firstPart = /^--(.{1,100})\r?\ncontent-[\w-]{1,30}:/im.exec(text);
   const hasField = /^content-disposition: *form-data/im.test(text);
   const isDeclaredMultipart = /^multipart\//i.test(contentType);
@@ -61,6 +65,7 @@ export async function decodeBody(bytes: Buffer, contentType: string): Promise<Bo
  * declared charset is used only if the Unicode reading has garbage in it. The fallback is Windows-1252.
  */
 export function decode(bytes: Buffer, contentType: string): string {
+  // `decodeText` detects UTF-16, and otherwise reads UTF-8.
   const unicode = decodeText(bytes);
   if (isUtf8(bytes) && !/utf-16/i.test(contentType)) return unicode;
 
@@ -68,7 +73,8 @@ export function decode(bytes: Buffer, contentType: string): string {
   // oxlint-disable-next-line no-control-regex -- These are the high bytes of UTF-16.
   if (!/[\0-\x06\ufffd]/.test(unicode)) return unicode;
 
-  // At least one multi-byte character was valid.
+  // Without a declared charset, the text stays UTF-8 if at least one multi-byte character was valid.
+  // Otherwise it is read as `latin1`, which `TextDecoder` takes to mean Windows-1252.
   const isMostlyUtf8 = /[\x80-\ufffc]/.test(unicode);
   const [, charset = isMostlyUtf8 ? 'utf-8' : 'latin1'] = /charset="?([\w-]+)/i.exec(contentType) ?? [];
   try {
@@ -93,7 +99,10 @@ const SEPARATOR = /&(?=[\w.%[\]-]{1,64}=|$)/;
 export function formFields(text: string, contentType: string): Form {
   return text.split(SEPARATOR, MAX_FIELDS + 1).map((field) => {
     const [, name = '', value = ''] = FIELD.exec(field) ?? [];
-    // A sender that leaves spaces in a text means its plus signs literally.
+
+    // In a form, `+` stands for a space. But a sender that leaves real spaces in a text has not encoded it,
+    // and means its plus signs literally. Slack's field `payload` is always decoded. `hookKey` ignores its
+    // case.
     const hasLiteralPlus = hookKey(name) !== 'payload' && value.includes(' ');
     return [
       percentDecoded(name, contentType),
@@ -112,8 +121,9 @@ function urlEncodedForm(text: string, contentType: string): Body | null {
 
   // A properly encoded form has no whitespace, and no `&` except between fields.
   const isEncoded = !/\s|&(?![^&=]{1,64}=|$)/.test(text.trim());
+
   // Detects a log line that contains a URL. In `level=error url=https://example.com/?a=1&text=b`, the fields
-  // belong to the URL.
+  // belong to the URL. The signs are whitespace, and then a `?`, before the first `&`.
   const isLogLine = /^(?!text=|payload=)[^\s&]*\s[^&?]*\?[^\s&?]+&/i.test(text);
 
   const provesForm = ([name]: Form[number]): boolean => {
@@ -182,7 +192,7 @@ function percentDecoded(encoded: string, contentType: string): string {
   return decode(bytes.subarray(0, length), contentType);
 }
 
-/** Browsers send an empty name if no file was chosen. */
+/** Whether a part of a form is a file. Browsers send an empty file name if no file was chosen. */
 export const isFilePart = (_field?: string, _type?: string, filename = ''): boolean => filename !== '';
 
 /** Parses a form as `curl -F` sends it, up to its first file. */

@@ -1,6 +1,7 @@
 /*
  * What the holder of a webhook's code can do, whichever API it uses: upload files, and post. The code is the
- * only credential. The cluster stores its hash, the `key`. Failures are thrown as `HookError`.
+ * only credential. The cluster stores its hash, the `key`. A webhook posts as an account of its own, its
+ * `bot`, to one or more rooms. Failures are thrown as `HookError`.
  *
  * This node's state may lag behind the cluster's. So before it refuses a request for something that it cannot
  * find, such as a code or a room, it "catches up": it waits until it has applied everything acknowledged so
@@ -63,7 +64,7 @@ export interface Sender extends HookView {
 
 export interface Post {
   readonly text: string;
-  /** A room's name, or an ID from a response. Empty for the first room. */
+  /** The room to post to, by its name or by an ID from a response. Empty for the webhook's first room. */
   readonly channel: string;
   /** Every channel that the request names anywhere. The post is refused if one of them is a person. */
   readonly namedChannels: readonly string[];
@@ -82,10 +83,14 @@ const isUnsent = (file: PostedFile): file is Upload => 'account' in file;
 /** The message to reply to. */
 export interface Thread {
   readonly id: number;
-  /** Its time in seconds. It tells a `ts` of this chat from one that a script has kept from Slack. */
+  /**
+   * The time that the message must have, in seconds. A script may still send a message's ID from Slack, which
+   * could match another message here, but not with the same time.
+   */
   readonly seconds?: number;
+  /** Whether the reply also appears in the room, and not only in its thread. */
   readonly isBroadcast: boolean;
-  /** Whether to refuse the post if the message is not in the room. Otherwise it is posted to the room. */
+  /** Whether to refuse the post if the room lacks the message. Otherwise it is posted, but not as a reply. */
   readonly isRequired?: true;
 }
 
@@ -101,7 +106,7 @@ export interface Posted {
  * posted.
  */
 const POST_TIMEOUT_MS = 6_000;
-/** How often a node catches up for all addresses that are over their limit of unknown codes. */
+/** Addresses that have sent too many unknown codes share one catch-up, which starts after this delay. */
 const SHARED_CATCH_UP_MS = 100;
 /** A room's ID in both APIs: `C`, and its index with leading zeros. */
 const ROOM_ID = /^c(0\d{9,24})$/i;
@@ -149,7 +154,8 @@ export class HookPoster {
     if (this.#requests.isLimited(key, nowMs)) throw refusalError(refused('hook-busy', '', MAX_BURST));
     this.#requests.consume(key, nowMs);
 
-    // This precedes every lookup, whose outcome would tell a banned bot which rooms and messages exist.
+    // The ban is checked before any room or message is looked up. Otherwise the error would tell a banned bot
+    // which of them exist.
     const sender = { ...hook, key, request };
     await this.#checkActive(sender);
     return sender;
@@ -164,7 +170,8 @@ export class HookPoster {
     const known = find();
     if (known !== undefined) return known;
 
-    // The code may be new, so the node catches up before it refuses. That is the work to limit.
+    // The code may be new, so the node catches up before it refuses. That takes work, so an address over its
+    // limit gets the shared catch-up, which `#lookUp` then waits for instead of starting one.
     const address = rateLimitKey(this.#addresses.of(request.raw));
     const nowMs = performance.now();
     if (this.#wrongCodes.isLimited(address, nowMs)) this.#catchUps.set(request, this.#sharedCatchUp());
@@ -252,7 +259,10 @@ export class HookPoster {
     };
   }
 
-  /** Refuses a post for a person, unless one of the webhook's own rooms has that name. */
+  /**
+   * Refuses a post for a person, which would otherwise appear in the webhook's first room. `@ann` always
+   * names a person. So does what looks like a user's ID, unless one of the webhook's rooms has that name.
+   */
   async #checkNotForPerson(sender: Sender, { namedChannels }: Post): Promise<void> {
     const names = [...new Set(namedChannels.map((channel) => channel.trim()))];
     if (names.some(isMention)) throw directMessageError();
@@ -283,6 +293,7 @@ export class HookPoster {
     return firstRoom;
   }
 
+  /** Chooses the room for a post. An unknown name falls back to the webhook's first room, or is refused. */
   async #roomOf(sender: Sender, post: Post): Promise<ConversationIndex> {
     const { channel, isLenient } = post;
     const name = channel.trim();
@@ -294,8 +305,9 @@ export class HookPoster {
     const room = find();
     if (room !== undefined) return room;
 
-    // The room is unknown. Many senders name any room and never retry, so with only one room, their post must
-    // not fail during an election. Any other fallback needs a current list of rooms.
+    // The room is unknown. The post goes to the first room if it is lenient, or if there is no other room.
+    // The node must have caught up (`isCurrent`) for that, except if both are true. Many such senders name an
+    // arbitrary room and never retry, so their post must not fail during an election.
     const { firstRoom, hasSeveralRooms } = this.#current(sender);
     if (isLenient && !hasSeveralRooms) return firstRoom;
     if (!isCurrent) throw unreachable();
@@ -347,8 +359,8 @@ export class HookPoster {
   }
 
   /**
-   * An upload is sent only once, but the sender may not know that its first attempt succeeded. So a file that
-   * was already sent becomes a link.
+   * Builds the text and files of the command. An upload is sent only once, but the sender may not know that
+   * its first attempt succeeded. So a file that was already sent becomes a link in the text.
    */
   #contentOf(sender: Sender, { text, files = [] }: Post): PostContent {
     const links = files.flatMap((file) =>
@@ -399,7 +411,8 @@ export class HookPoster {
       throw new HookError(fault, `Nothing was uploaded: ${answer.why}.`);
     }
 
-    // The ticket is for the present code, and the sender's may have been replaced during the request.
+    // The webhook may have got a new code during the request. The ticket would be valid under that new code,
+    // so the holder of the old one must not get it.
     if (this.#source.views()?.hook(sender.key) === null) throw refusalError(refused('no-hook', ''));
     return answer.ticket;
   }
@@ -420,6 +433,8 @@ export class HookPoster {
 
           // A file that could not be posted would stay as an unsent upload, once for each retry.
           if (isFirst) this.#creators.checkUpload(sender, Number(request.headers['content-length']) || 0);
+
+          // The size of a file is not known before it is read, which 0 stands for.
           const ticket = await this.uploadTicket(sender, 0);
           return storeUpload(request, await this.#filesOf(sender), {
             ticket,
@@ -454,7 +469,9 @@ function hookErrorOf({ status, code, message }: UploadRefusal): HookError {
 /** Either a `text` alone, or the `parts` of a post with files, which then carry the text. */
 interface PostContent {
   readonly text: string;
+  /** One for each file. The first has the text as its caption. */
   readonly parts?: ReturnType<typeof partsOf>;
+  /** The uploading account, and the cluster time at which the oldest of its upload tickets was issued. */
   readonly ticket?: ReturnType<typeof ticketOf>;
 }
 

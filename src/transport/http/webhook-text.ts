@@ -1,6 +1,10 @@
 /*
  * Extracts the text to post from the body of a webhook request, which is a Slack-style JSON message, a form,
  * or plain text. Malformed JSON is repaired where possible, and credentials are left out.
+ *
+ * Besides the text, a `TextBody` has `settings`, such as the `channel` to post to, and `channels`. Those are
+ * all channels that the body names anywhere, even in broken JSON. They let the caller refuse a post that is
+ * meant for a person.
  */
 
 import { normalizeAllMentions } from '../../chat/text/all-mentions.ts';
@@ -31,9 +35,9 @@ const HEX = '0123456789abcdef';
 const LOOKS_LIKE_JSON = /^\s*(?:\{|\[\s*\{)/;
 /** A message that is still in the quotes of a shell, or was encoded twice. It is posted as plain text. */
 const QUOTED_JSON = /^\s{0,9}['"](?:payload=)?\[?\{/;
-/** A field with a string value in malformed JSON. */
+/** The name and value of a field with a string in malformed JSON, such as `"token": "abc",`. */
 const JSON_FIELD = /["']([\w-]{1,64})["'] {0,9}: {0,9}["']([^"']*)["'],?/g;
-/** A field whose quotes a shell has removed or escaped, as in `{channel:@ann}`. */
+/** The name and value of a field whose quotes a shell has removed or escaped, as in `{channel:@ann}`. */
 const MANGLED_FIELD = /[{,][\s"'\\]{0,20}(\w{1,20})[\s"'\\]{0,9}:[\s"'\\]{0,9}([^\s"'\\,}]{1,64})/g;
 
 type TextOrRefusal = Exclude<Body, { readonly kind: 'form' }>;
@@ -45,7 +49,8 @@ type TextOrRefusal = Exclude<Body, { readonly kind: 'form' }>;
 export function postedText(body: Body, type: string, isAccount: (name: string) => boolean): TextOrRefusal {
   if (body.kind === 'refused') return body;
 
-  // A form's fields, or those appended to a text, may surround a JSON message with settings of its own.
+  // Settings can be on two levels. `outer` has those in a form's fields, or in fields appended to a text.
+  // `inner` has those of a JSON message inside, which win. `hookKey` puts Slack's field names in lower case.
   const form: Form = body.kind === 'form' ? body.form.map(([name, value]) => [hookKey(name), value]) : [];
   const outer =
     body.kind === 'form' ? { settings: Object.fromEntries(form), channels: channelsInForm(form) } : body;
@@ -89,6 +94,7 @@ function textInForm(form: Form): TextBody {
     return { ...found, channels: [...(found.channels ?? []), ...cutOff] };
   }
 
+  // `mayPost` excludes settings and credentials. A field `text` means that the text has Slack's markup.
   const text = form.flatMap(([name, value]) => (mayPost(name) ? value : [])).join('\n');
   const isSlack = form.some(([name]) => name === 'text') && !LOOKS_LIKE_JSON.test(text);
   return isSlack ? textInMessages([{ text }]) : textIn(text);

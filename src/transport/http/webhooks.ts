@@ -43,6 +43,8 @@ export function addHookRoutes(app: FastifyInstance, source: HookSource, addresse
     hooks.removeAllContentTypeParsers();
     hooks.addContentTypeParser('*', (_request, _body, parsed) => parsed(null));
 
+    // Bound the memory of the requests in progress. Each counts against the share of its owner, or without a
+    // known code against that of its address.
     boundWaitingBodies(hooks, {
       codeOf: (request) => (request.params as { readonly code?: string }).code ?? tokenInHead(request),
       ownerOf(code) {
@@ -80,6 +82,8 @@ function addHookRoute(routes: FastifyInstance, poster: HookPoster): void {
     const posted = postedText(body, request.headers['content-type'] ?? '', poster.isAccount);
     if (posted.kind === 'refused') throw BODY_ERRORS[posted.why]();
 
+    // The setting `channel` chooses the room, and an unknown one means the webhook's first room
+    // (`isLenient`). `namedChannels` serves only to refuse a post that is meant for a person.
     const { text, settings = {}, channels = [] } = posted;
     await poster.post(sender, {
       text,

@@ -25,7 +25,7 @@ export interface OperatorRules {
   readonly proxied: 'by a proxy' | 'directly';
 }
 
-/** The caller of a restricted route, or why the caller is refused. */
+/** The caller of a route that is not open to anyone (see `Admits` below), or why the caller is refused. */
 type Caller =
   { readonly kind: 'operator'; readonly name: string } | { readonly kind: 'refused'; readonly why: string };
 
@@ -97,7 +97,8 @@ export class AdminGuard {
     const operator = identity === undefined ? null : (find?.(identity) ?? null);
     if (operator !== null) return { kind: 'operator', name: operator.name };
 
-    // The caller has no valid key. Only a cluster without a secret admits such callers, to some routes.
+    // The caller has no valid key. Only a cluster without a secret admits such callers, and only local
+    // programs to the routes that admit `own-machine`.
     if (keySource === 'secret') return refused(NEEDS_KEY);
     return who === 'operators' ? refused(NEEDS_FOLDER_ACCESS) : this.#authorizeLocal(request);
   }
@@ -222,6 +223,7 @@ export function enableKeyAuth(server: Server, find: FindOperator, timeoutMs: num
         return;
       }
 
+      // The callback runs only if the handshake succeeds. It gets the encrypted socket, and the key's name.
       const keyOf = (identity: string): Buffer | null => find(identity)?.key ?? null;
       acceptPsk(socket, keyOf, (proof) => {
         stopWaiting();

@@ -223,11 +223,18 @@ export const shownFileLimits = (limits: FileLimits | null): Readonly<Record<stri
     ? {}
     : Object.fromEntries(FILE_LIMIT_NAMES.map(([name, limit]) => [name, limits[limit] / MEGABYTE]));
 
+/*
+ * The limits form three groups, each with a command of its own: those of the whole chat (such as `memoryMB`),
+ * those of files, and those of conversations, which are all others.
+ */
 const isChatLimit = (name: string): name is ChatLimitName =>
   (CHAT_LIMITS as readonly string[]).includes(name);
 const isFileLimit = (name: string): boolean => FILE_LIMIT_NAMES.some(([known]) => known === name);
 
-/** The limits that this release can change, for error messages. */
+/**
+ * The limits that this release can change, for error messages. The chat's limits are among them only if its
+ * newest rules have the command `limitChat`.
+ */
 const LIMIT_NAMES = Object.keys(LimitsBody.shape)
   .filter((name) => !isChatLimit(name) || limitChat.sinceVersion <= NEWEST)
   .join(', ');
@@ -273,6 +280,7 @@ function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
     const refusal = await validateChanges(source, changes);
     if (refusal !== null) return send(reply, refusal);
 
+    // A dry run only reports how much each new limit would delete.
     if (dryRun === true)
       return {
         code: 'done',
@@ -322,6 +330,7 @@ async function countDeletions(
 
 /** Returns a refusal if this node can already see that a change is impossible; otherwise null. */
 async function validateChanges(source: AdminSource, changes: readonly Change[]): Promise<AdminReply | null> {
+  // The source returns null for a group of limits that the cluster's rules do not have yet.
   if (source.conversationLimits() === null) return RULES_TOO_OLD;
   if (changes.some(([name]) => isFileLimit(name)) && source.fileLimits() === null) return RULES_TOO_OLD;
 
@@ -380,6 +389,7 @@ async function applyChanges(source: AdminSource, changes: readonly Change[]): Pr
   const deadlineMs = performance.now() + ADMIN_TIMEOUT_MS;
   for (const submit of commandsFor(source, changes)) {
     const [outcome, result] = await outcomeWithin(deadlineMs - performance.now(), submit);
+    // The outcome says whether the cluster ran the command, and the result whether the chat accepted it.
     if (outcome === 'in-doubt') return OUTCOME_UNKNOWN;
     if (outcome === 'refused') return NO_MAJORITY;
     // `noted` is the result of an accepted change.

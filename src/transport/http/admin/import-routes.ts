@@ -84,7 +84,8 @@ const roomName = z.string().refine((name) => name.startsWith('#') && nameFault(n
 /**
  * The body of `POST /import`, which is one batch of a conversation's history. Its fields are those of the
  * import command in the log. `beginning` describes the conversation to create: a `pair` is the direct
- * messages of two users, and a `talk` is a group conversation. `opening` has its members and settings.
+ * messages of two users, and a `talk` is a group conversation. `opening` has the members and settings that it
+ * gets after its history, and is null while more history follows.
  */
 const BatchBody = z.strictObject({
   origin: shortString.min(1),
@@ -154,6 +155,10 @@ const BatchBody = z.strictObject({
   comments: z.array(wholeNumber).max(500).optional(),
 });
 
+/**
+ * The body of `POST /import/people`. `from` is the origin of the source chat. `account` is an existing
+ * account to link to the person, or 0 to create one. `forMs` is how long its one-time password is valid.
+ */
 const PeopleBody = z.strictObject({
   from: shortString,
   people: z
@@ -171,8 +176,13 @@ const PeopleBody = z.strictObject({
     .max(500),
 });
 
+/** The body of `POST /import/undo`: the origins of the source chat, and of the conversations to remove. */
 const UndoBody = z.strictObject({ from: shortString, origins: z.array(shortString.min(1)).max(500) });
 
+/**
+ * The body of `POST /import/revoke`, for one room. `rank` is the highest rank that a member keeps, and `none`
+ * removes them. `closes` makes the room invitation-only, and `archives` makes it read-only.
+ */
 const RevokeBody = z.strictObject({
   origin: shortString.min(1),
   members: z.array(z.strictObject({ account, rank: z.enum(['none', 'member', 'speaker']) })).max(MAX_REVOKED),
@@ -187,6 +197,7 @@ const LinesQuery = z.strictObject({
 
 const UploadTicketBody = z.strictObject({ id: fileId, account: wholeNumber.min(1) });
 
+/* The code `no-leader` has the status 503, after which the importer retries on another node. */
 const NO_SIGNING_KEY = {
   code: 'no-leader',
   message: 'This node does not accept files yet. Try again in a moment.',
@@ -349,7 +360,8 @@ class ImportRequests {
     );
     if (outcome === 'done' && result !== undefined) return result;
 
-    // Both cases are safe to retry, because import commands are idempotent.
+    // The command was either never run (`refused`), or timed out. Both get a 5xx status, after which the
+    // importer retries. That is safe, because import commands are idempotent.
     send(reply, outcome === 'refused' ? { ...NO_MAJORITY, code: 'no-leader' } : OUTCOME_UNKNOWN);
     return null;
   }

@@ -39,6 +39,7 @@ export function addMessageRoutes(app: FastifyInstance, source: AdminSource): voi
       const { before: beforeMs } = body.data;
       if (beforeMs > Date.now()) return send(reply, refusalOf(refuse('future-day', dayOf(beforeMs)).result));
 
+      // Given only a time, `writtenBy` finds everybody's messages. `runView` runs it in small steps.
       const found = await withKeepAlive(reply, () => runView(views.writtenBy({ beforeMs })));
       const { texts: count, files, pinned, undelivered } = totalOf(found);
       const message =
@@ -48,7 +49,8 @@ export function addMessageRoutes(app: FastifyInstance, source: AdminSource): voi
     }),
   );
 
-  // A declared command's argument types are erased, hence `never`. This command has no secret to hash.
+  // `toFields` turns the body into the command's fields. Its second argument is the hash of a generated
+  // secret, which this command lacks. A declared command's argument types are erased, hence `never`.
   const secretHash = '';
   app.post(deleteMessages.path, admits('operators'), (request, reply) =>
     requests.handleCommand(

@@ -30,7 +30,8 @@ export function addOperatorCommandRoutes(
 ): void {
   const { newestRules = NEWEST } = source;
   for (const declaration of Object.values(OPERATOR_COMMANDS) as readonly DeclaredOperatorCommand[]) {
-    // An export is paged, and has a handwritten route, as does a command with an empty `usage`.
+    // An export is paged, so its route is handwritten. An empty `usage` marks the other commands with such a
+    // route.
     const hasOwnRoute = declaration.kind === 'export' || declaration.usage === '';
     const isInThisRelease = declaration.sinceVersion <= newestRules;
     if (!hasOwnRoute && isInThisRelease) addOperatorCommandRoute(app, requests, declaration, source);
@@ -76,6 +77,7 @@ class CommandCall {
   readonly #path: PathParameters;
   readonly #requests: PeopleRequests;
   readonly #source: PeopleSource;
+  /** A new secret. It is used only if the declaration's `secret` names the kind that the command needs. */
   readonly #generatedSecret: string;
   /** Whether a user loses access. The reply then lists what they leave behind. */
   readonly #isDeparture: boolean;
@@ -105,7 +107,10 @@ class CommandCall {
     return { kind, ...toFields(this.#argumentsOf(body), secretHash) } as OperatorCommand;
   }
 
-  /** Builds the response to a successful command, and emails an invitation to its recipients. */
+  /**
+   * Builds the response to a successful command, and emails an invitation to its recipients. `subject` names
+   * what the command acted on, such as an account, and `count` is the number of items that it affected.
+   */
   respond({ subject, count }: CommandResult, body: unknown): PeopleDone {
     const { secret: secretKind, returnsCount, formatReply } = this.#declaration;
     const secret = this.#secretOf(body);
@@ -117,7 +122,8 @@ class CommandCall {
     const keyAdvice = operatorKey === undefined ? '' : revokeKeyAdvice(operatorKey);
     const message = formatReply(details as never, args) + keyAdvice;
 
-    // Only invitations have recipients (in `to`). For other commands no email is sent.
+    // Only invitations have recipients (in `to`). For other commands no email is sent. Without the URL of a
+    // chat page to link to, the email has the same text as the response.
     const { page } = details;
     const emailText = page === null ? message : invitationTo(`${page}/#invitation=${secret}`, args);
     const emailReport = this.#requests.emailInvitation(args, emailText);
@@ -190,6 +196,7 @@ const SECRET_TEXT = z
   .string({ error: 'must be a string' })
   .max(1_000, { error: 'must be at most 1,000 characters long' });
 
+/** A webhook's code that the operator has chosen. Of a whole URL, only the part after `/hooks/` is kept. */
 const CODE_OR_URL = SECRET_TEXT.transform((text) => text.trim().split('/hooks/').at(-1) ?? '').refine(
   (code) => HOOK_CODE.test(code),
   { error: 'must be 16 to 128 of A-Z a-z 0-9 _ -, or a URL that ends with /hooks/ and such a code' },

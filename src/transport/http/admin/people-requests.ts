@@ -82,6 +82,8 @@ export class PeopleRequests {
     this.#admin.logRequest(operator, `${request.method} ${request.url}`);
     const command = await buildCommand(body.data);
 
+    // The declaration has the version of the rules that the command needs, and may have a check that refuses
+    // it before it is submitted. `views.rules` is the cluster's version.
     const { validate: validateCommand, sinceVersion }: DeclaredOperatorCommand =
       OPERATOR_COMMANDS[command.kind];
     if (sinceVersion > views.rules) {
@@ -136,6 +138,7 @@ export class PeopleRequests {
       this.#source.operate(operator, command, onDone),
     );
 
+    // The outcome says whether the cluster ran the command, and the result whether the chat accepted it.
     if (outcome === 'refused') return NO_MAJORITY;
     if (outcome === 'in-doubt' || result === undefined) return OUTCOME_UNKNOWN;
     return result.kind === 'ordered' ? result : refusalOf(result);

@@ -131,6 +131,7 @@ function addExportRoute(app: FastifyInstance, requests: PeopleRequests, source: 
       return page;
     };
 
+    // The page after the one that this operator read last needs no new entry in the audit log.
     const body = ExportBody.safeParse(request.body ?? {});
     if (body.success && exportProgress.isNextPage(operator, name, body.data.after))
       return requests.handleRead(reply, () => servePage(name, body.data.after));
@@ -150,7 +151,10 @@ function addExportRoute(app: FastifyInstance, requests: PeopleRequests, source: 
   });
 }
 
-/** Collects one page of the items with indexes up to `last`. `next` is null on the last page. */
+/**
+ * Collects up to `max` items whose indexes follow `after`, and are at most `last`. `itemAt` returns null for
+ * an index to skip. `next` is the `after` of the next page, and null on the last page.
+ */
 function scanPage<Item>(
   { after, max }: z.infer<typeof PageQuery>,
   last: number,

@@ -75,6 +75,8 @@ export function* exportPage(
       : [...(yield* accountRecords(person, conversations)), ...browserAndWebhookRecords(person, webhooks)];
   yield;
 
+  // Read the next messages from all of the account's conversations. With no limit on the scanning, a page
+  // that is not full means that none are left.
   const { lines } = yield* conversations.loadLines(account, after, {
     max: LINES_PER_PAGE,
     of: 'all',
