@@ -89,7 +89,7 @@ const MAX_CONCURRENT = 3;
 const MAX_UNSENT = 1_000;
 /** The pauses before each retry. */
 const RETRY_AFTER_MS = [60_000, 600_000];
-/** A password link is retried for as long as it leaves the user time to open it. */
+/** A password link is valid for an hour. These pauses add up to 48 minutes, which leaves time to open it. */
 const PASSWORD_RETRY_AFTER_MS = [60_000, 120_000, 300_000, 600_000, 600_000, 600_000, 600_000];
 
 /**
@@ -118,13 +118,17 @@ export type Sent = 'sent' | 'off' | 'too-many';
  * it opens, because mail scanners open links too.
  */
 export class AccountMail {
+  /** The password resets whose link no node has emailed yet. If one node fails to, another takes over. */
   readonly resets: PendingResets;
   readonly #parts: MailParts;
   readonly #emailLimits = new KeyedRateLimiter(EMAIL_BURST, EMAILS_PER_SECOND);
   readonly #resetLimits = new KeyedRateLimiter(RESET_BURST, RESETS_PER_SECOND);
+  /*
+   * An email is in `#waiting` until a connection is free, and counts in `#inFlight` during an attempt. Before
+   * a retry, only a timer holds it. `#unsent` counts the emails in all three states.
+   */
   readonly #waiting: QueuedEmail[] = [];
   #inFlight = 0;
-  /** The number of emails that are queued, being sent, or waiting for a retry. */
   #unsent = 0;
 
   constructor(parts: MailParts) {
@@ -185,6 +189,7 @@ export class AccountMail {
     if (typeof keyOrRefusal === 'string') return keyOrRefusal;
     const { site } = keyOrRefusal;
 
+    // `owner` is the account with this address. It has an `ssoIdentity` if it signs in at the provider.
     const owner = this.#parts.views.people()?.withMail(mail) ?? null;
     const providerName = this.#parts.views.people()?.provider?.name;
     const texts = mailTextsFor(languages);
@@ -208,7 +213,10 @@ export class AccountMail {
     return 'sent';
   }
 
-  /** Queues the link for a request that this node received or took over, unless it cannot or need not. */
+  /**
+   * Queues the link for a request that this node received, or took over from another node. If this node
+   * cannot build the link, or it is no longer needed, only this node forgets the request.
+   */
   #sendPasswordLink({
     id,
     mail,
@@ -232,7 +240,7 @@ export class AccountMail {
     const payload: PasswordResetTicket = { account, credentialVersion, untilMs };
     const ticket = sign(key, PASSWORD_PURPOSE, payload);
 
-    // Mail programs on Android end a link at an unescaped bar.
+    // `%7C` is an escaped `|`. Mail programs on Android end a link at an unescaped one.
     const link = `${site}/#password=${owner.name}%7C${ticket}`;
     const text = fillPlaceholders(texts.passwordText, { name: preventAutolink(owner.name), link });
     const email = { to: owner.mail, subject: texts.passwordSubject, text };
@@ -345,6 +353,7 @@ export class AccountMail {
   /** Makes one delivery attempt. @returns the delay before a retry; null if there will be none. */
   async #attempt({ email, retryAfterMs, reset }: QueuedEmail): Promise<number | null> {
     const server = this.#parts.server();
+    // A reset is no longer pending here once another node has reported it as finished.
     const isSentElsewhere = reset !== undefined && !this.resets.has(reset);
     if (server === null || isSentElsewhere) return null;
 
@@ -368,8 +377,8 @@ export class AccountMail {
   }
 
   /**
-   * Checks that email is on, and charges the rate limits. Returns the signing key and the site, or the reason
-   * not to send.
+   * Checks that email is on, and charges two rate limits: the recipient's, and the requester's in `limiter`.
+   * Returns the signing key and the site, or the reason not to send.
    * @param requester the requester's key in `limiter`.
    */
   #checkAndCharge(

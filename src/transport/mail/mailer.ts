@@ -24,7 +24,10 @@ export interface Email {
 export interface SendOptions {
   /** Runs when the server has accepted the recipient and waits for the text. False cancels the email. */
   readonly claim?: () => Promise<boolean>;
-  /** A timeout for the whole exchange, for use when the caller is waiting for the result. */
+  /**
+   * One timeout for the whole exchange, for a caller who waits for the result. Without it, the steps before
+   * the text and the reply to the text each have a long timeout of their own.
+   */
   readonly withinMs?: number;
 }
 
@@ -79,7 +82,10 @@ export class Mailer {
     return this.#withSmtpSession(server, CHECK_MS, (_smtp, done) => done());
   }
 
-  /** Connects, logs in, and runs `action`, which may replace the deadline. */
+  /**
+   * Connects, logs in, and runs `action`, which ends the session by calling `done`. The session fails after
+   * `withinMs`, unless `action` restarts that timer with `setDeadline`.
+   */
   async #withSmtpSession(server: MailServer, withinMs: number, action: SmtpAction): Promise<void> {
     // Loaded on demand, because most nodes never need it.
     const { default: Connection } = await import('nodemailer/lib/smtp-connection');
@@ -241,7 +247,8 @@ export type Failure = 'final' | 'temporary' | 'in-doubt';
 
 /**
  * Matches the enhanced status codes (RFC 3463) that make a failure final. They concern the recipient's
- * address or mailbox, or the size or content. 5.1.7 and 5.1.8 are excluded, because they concern the sender.
+ * address (5.1.x) or mailbox (5.2.x), or the email's size (5.3.4) or content (5.6.x). 5.1.7 and 5.1.8 are
+ * excluded, because they concern the sender.
  */
 const FINAL_CODE = /^5\.(?:1\.(?![78]$)\d+|2\.\d+|3\.4|6\.\d+)$/;
 /**
@@ -279,6 +286,8 @@ export function failureOf(error: Error): Failure {
     .split(/\s/)
     .filter((word) => !/@|:\/\//.test(word))
     .join(' ');
+
+  // In `550 5.1.1 No such user`, the enhanced code is `5.1.1`.
   const enhanced = /^\d{3}[ -]#?([45]\.\d{1,3}\.\d{1,3})\b/.exec(reply)?.[1];
   const isFinal =
     enhanced === undefined ? responseCode >= 550 && !POLICY_PROBLEM.test(words) : FINAL_CODE.test(enhanced);

@@ -1,6 +1,10 @@
 /*
  * Reminder emails about missed messages. `MissedMail` finds the users who are due one and sends it, and the
  * functions below it write the text. "The log" is the replicated Raft log.
+ *
+ * A reminder is sent at most once. The leader "claims" it, by recording it in the log, after the mail server
+ * has accepted the recipient and before the text is sent. After a failure before the claim, any leader may
+ * retry. If the server rejects the text temporarily, only the leader with the claim retries.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -19,7 +23,10 @@ export interface MissedParts {
   readonly views: Pick<ChatViews, 'people' | 'conversations' | 'integrations'>;
   /** Records in the log that the account was emailed, so that no node does it again. */
   readonly recordMailed: (account: AccountIndex, upTo: MessageId, done: TaskDone) => void;
-  /** Calls `claim` just before the text leaves this node, and cancels the email if it returns false. */
+  /**
+   * Calls `claim` just before the text leaves this node, and cancels the email if it returns false. The
+   * outcome `not-now` asks for a retry, and any other is final.
+   */
   readonly send: (email: Email, claim: () => Promise<boolean>) => Promise<Outcome>;
   /** Returns the account's unsubscribe URL; null if no link can be created now. */
   readonly unsubscribeUrlOf: (account: AccountIndex) => string | null;
@@ -38,11 +45,14 @@ const QUICK_RETRIES = 12;
  * Many mail servers allow only a few connections from one client, and the node's other emails need some, too.
  */
 const MAX_CONCURRENT = 2;
-/** Reminders that are being sent or wait for a connection. */
+/** The most reminders that are being sent or wait for a connection. Each connection has an equal share. */
 const MAX_QUEUED = 10;
 /** The most steps in one call of `poll`. Checking an account usually takes one step. */
 const STEPS_PER_TURN = 50;
-/** `poll` also stops after this much counted work, because one step can read a long history. */
+/**
+ * `poll` also stops after this many units of work, because one step can read a long history. `workDone`
+ * counts these units as the state is read.
+ */
 const UNITS_PER_TURN = 8_192;
 const CONVERSATIONS_PER_STEP = 10;
 /** The interval between scans of the absent users. */
@@ -50,18 +60,21 @@ const SCAN_INTERVAL_MS = 60_000;
 /** The most conversations that one email lists. */
 const MAX_LISTED_CONVERSATIONS = 10;
 
-/** An offline user with missed messages. */
+/**
+ * An offline user with missed messages. `claimedUpTo` and `mailedUpTo` both hold the ID of the last message
+ * that the reminder covers, for the two ways in which it gets into the log. Both start as null.
+ */
 interface AbsentUser {
   /** When the reminder is due; infinite while it is queued or being sent. */
   mailAtMs: number;
   /** The email's ID. Retries keep it, so that mail programs can hide duplicates. */
   readonly id: string;
   /**
-   * The ID of the last message covered by an email that is finished (sent or refused for good), but not yet
-   * recorded in the log.
+   * Set if the email ended without a claim, as when the server refused the recipient for good. The email is
+   * not sent again, but must still be recorded in the log.
    */
   mailedUpTo: MessageId | null;
-  /** The ID of the last message covered by this node's claim (see `MissedMail`); null without a claim. */
+  /** Set once the log has accepted this node's claim, which is the usual way. */
   claimedUpTo: MessageId | null;
   failures: number;
 }
@@ -69,10 +82,6 @@ interface AbsentUser {
 /**
  * Emails users who have been away for an hour a summary of who wrote to them, where, and how often. Only the
  * leader does this, and a new leader restarts the hour.
- *
- * A reminder is sent at most once. The leader claims it, by recording it in the log, after the server has
- * accepted the recipient and before the text is sent. After an earlier failure, any leader may retry. If the
- * server rejects the text temporarily, only this leader retries.
  */
 export class MissedMail {
   readonly #parts: MissedParts;
@@ -128,6 +137,9 @@ export class MissedMail {
   #beginScan(people: PeopleViews): void {
     const { views, nowMs, wallTimeMs } = this.#parts;
     this.#nextScanAtMs = nowMs() + SCAN_INTERVAL_MS;
+
+    // An account whose reminder is in the log is no candidate any more. The callback names this node's
+    // claims, so that their accounts remain candidates for a retry.
     this.#accountsToCheck = people.emailCandidates(
       wallTimeMs(),
       (account) => this.#absent.get(account)?.claimedUpTo ?? null,
@@ -160,6 +172,7 @@ export class MissedMail {
         this.#currentCheck = this.#checkAccount(account, conversations, people);
       }
 
+      // A check is a generator. It yields nothing to end a step, or the disk reads that it needs next.
       const check = this.#currentCheck;
       const { done, value: reads } = check.next();
       if (done === true) this.#currentCheck = null;
@@ -192,6 +205,7 @@ export class MissedMail {
     const { nowMs } = this.#parts;
     if (people.at(account)?.isOnline !== false) return;
 
+    // With `unseen`, a summary leaves out the messages that the user has read and marked as unread again.
     const chats: ChatSummary[] = [];
     for (const [index, conversation] of conversations.conversationsOf(account).entries()) {
       const chat = yield* conversations.fullChat(account, conversation, 'unseen');
@@ -245,6 +259,8 @@ export class MissedMail {
    */
   async #send(absent: AbsentUser, account: AccountIndex, upTo: MessageId, email: Email): Promise<void> {
     const { send, nowMs } = this.#parts;
+
+    // The user's entry is gone or replaced if the reminder has become obsolete while it was queued.
     if (this.#absent.get(account) !== absent) return;
 
     const outcome = await send(email, () => this.#claim(absent, account, upTo));
@@ -254,7 +270,7 @@ export class MissedMail {
       return;
     }
 
-    // The email is finished. A claim has recorded that in the log already.
+    // The email is finished. Without a claim, that must still be recorded in the log.
     if (absent.claimedUpTo === null) {
       absent.mailedUpTo = upTo;
       this.#recordMailed(absent, account, upTo);
@@ -268,7 +284,8 @@ export class MissedMail {
   #claim(absent: AbsentUser, account: AccountIndex, upTo: MessageId): Promise<boolean> {
     return new Promise((resolve) => {
       this.#parts.recordMailed(account, upTo, (outcome, result) => {
-        // The result `ordered` means that the log accepted the claim.
+        // The result `ordered` means that the log accepted the claim. On a retry the log refuses it, but this
+        // node's earlier claim still counts.
         if (result?.kind === 'ordered') absent.claimedUpTo = upTo;
         resolve(outcome === 'done' && absent.claimedUpTo !== null && this.#absent.get(account) === absent);
       });
@@ -299,6 +316,7 @@ interface Missed {
   /** Such as `bob wrote you 3 messages`. */
   readonly lines: readonly string[];
   readonly count: number;
+  /** The ID of the newest message in the conversations that it covers. */
   readonly upTo: MessageId;
 }
 

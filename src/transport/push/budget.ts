@@ -32,12 +32,13 @@ interface Group {
 const keyOf = ({ sender, conversation }: PushSource): string => `${sender} ${conversation}`;
 
 export class PushBudget {
+  /** Holds the total of all flows in `bytes`, and reports it in the node's status. */
   readonly #meter: Meter = meterFor(this, 'push notifications', LIMIT_BYTES);
   readonly #flows = new Map<string, Flow>();
 
   /**
-   * Counts an item. Returns the items that no longer fit, those of the largest holder first. The new item may
-   * be among them.
+   * Counts an item. Returns the items that no longer fit, which the caller must drop. Those of the largest
+   * sender or conversation come first. The new item may be among them.
    */
   add(item: Pending): readonly Pending[] {
     const key = keyOf(item.source);
@@ -76,7 +77,8 @@ export class PushBudget {
     const groups = [...this.#groupedBy('sender'), ...this.#groupedBy('conversation')];
     const dropped: Pending[] = [];
 
-    // A group gives at most half, so that a group of nearly the same size does not keep everything.
+    // The largest groups lose items first, but at most half of their bytes. Otherwise the largest could lose
+    // everything, while one of nearly the same size loses nothing.
     for (const { flows, bytes } of groups.sort((a, b) => b.bytes - a.bytes)) {
       const excessBytes = this.#meter.bytes - targetBytes;
       if (excessBytes <= 0) break;

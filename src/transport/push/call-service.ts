@@ -34,6 +34,7 @@ export function callPushService(
         method: 'POST',
         headers: { ...headers, 'content-length': body.length },
         signal: AbortSignal.timeout(TIMEOUT_MS),
+        // `publicLookup` refuses a host name that resolves to a private address.
         ...(reach === 'public' && { lookup: publicLookup }),
         ...(ca !== undefined && { ca }),
       },

@@ -1,7 +1,7 @@
 /*
  * Runs asynchronous jobs so that a backlog delays only its own source. Senders take turns, and so do the
- * conversations of each. No sender and no conversation may fill all slots, so a job from another source
- * starts at once, even if the running ones hang.
+ * conversations of each sender. A "source" is one sender in one conversation. No sender and no conversation
+ * may fill all slots, so a job from another source starts at once, even if the running ones hang.
  */
 
 import type { AccountIndex, ConversationIndex } from '../../chat/ids.ts';
@@ -42,7 +42,7 @@ export class FairQueue<Item extends { readonly source: PushSource }> {
     const items = conversations.get(conversation) ?? new Set();
     this.#waiting.set(sender, conversations.set(conversation, items.add(item)));
 
-    // Whatever else could run has been started, so starting at once overtakes only blocked items.
+    // Start this source's jobs at once. That is fair, as every other waiting item is held or over a limit.
     while (items.size > 0 && this.#mayStart(item.source)) this.#startFirst(items);
   }
 

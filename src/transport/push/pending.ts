@@ -11,12 +11,15 @@ import type { PushSource } from '../../chat/views/push-subscribers.ts';
 export interface Batch {
   readonly kind: 'batch';
   readonly source: PushSource;
-  /** Only the first of these messages that causes a notification is used. There are several after a pause. */
+  /**
+   * Usually one message. After an account's pause, these are its deferred messages in one conversation, of
+   * which only the first that causes a notification is used.
+   */
   readonly ids: readonly MessageId[];
   readonly accounts: readonly AccountIndex[];
   /** How many of the accounts have been checked. */
   checked: number;
-  /** When it is due. From then on, the time at which it began to wait for its turn. */
+  /** The time at which the batch is due. Once it is queued, the time since which it waits for its turn. */
   dueMs: number;
 }
 
@@ -28,9 +31,9 @@ export interface Delivery {
   readonly account: AccountIndex;
   /** The browser's push address. */
   readonly address: string;
-  /** The `serviceOf` that address. */
+  /** Identifies the push service that this address belongs to. */
   readonly service: string;
-  /** When it is due. From then on, the time at which it began to wait for its turn. */
+  /** The time at which the delivery is due. Once it is queued, the time since which it waits for its turn. */
   dueMs: number;
   /** The deadline for retries. */
   readonly untilMs: number;
@@ -46,9 +49,9 @@ export interface Deferral {
 
 export type Pending = Batch | Delivery | Deferral;
 
-/** An item with its source, and its slots in the budget and in one queue. */
+/** The memory of an item with its source, and of its entries in the budget and in one queue. */
 const ITEM_BYTES = 360;
-/** A number in an array that has grown by half. */
+/** A number in an array takes 8 bytes, and the array may have allocated half as much again. */
 const NUMBER_BYTES = 12;
 
 /** An upper estimate of an item's memory. It never changes while the item is pending. */

@@ -53,6 +53,7 @@ export class PushSender {
     if (target === null) return { kind: 'lost', why: 'nodes may not call the address of this browser' };
 
     const { origin } = target.url;
+    // After a recent failure, this subscription or its whole service gets no requests for a while.
     const pauseMs = this.#backoffs.remainingMs(origin, to);
     if (pauseMs > 0) return { kind: 'later', afterMs: pauseMs };
 
@@ -89,9 +90,9 @@ export class PushSender {
       const call = await callPushService(target, headers, body, this.#ca);
       if (call.kind === 'answered') return this.#afterAnswer(target.url, to, call.status, call.retryAfterMs);
 
-      // Without a connection, the whole service is paused. Without a response, at first only this
-      // subscription is. Retrying is safe. If the service did get the first one, the browser shows only one,
-      // because both have the same tag.
+      // Without a connection, the whole service is paused. Without a response, only this subscription is,
+      // until that has happened for several accounts. A retry is safe even if the service did get this
+      // request. Both notifications have the same tag, so the browser shows only one.
       if (call.kind === 'unreachable') this.#backoffs.pauseService(origin, DEFAULT_BACKOFF_MS);
       else this.#backoffs.onNoAnswer(origin, to, DEFAULT_BACKOFF_MS);
       return {

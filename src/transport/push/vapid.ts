@@ -3,7 +3,7 @@
 import { createECDH } from 'node:crypto';
 import { SignJWT, importJWK } from 'jose';
 
-/** Tokens are valid for 24 hours at most. */
+/** Services accept a token that is valid for 24 hours at most. Ours is renewed after half of its lifetime. */
 const TOKEN_LIFETIME = '12h';
 const TOKEN_RENEWAL_MS = 6 * 3_600_000;
 const MAX_TOKENS = 100;

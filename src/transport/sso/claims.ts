@@ -69,6 +69,10 @@ export function mergeClaims(idToken: Claims, userInfo: Claims): Claims {
   };
 }
 
+/**
+ * Whether the email address may be used, because the provider has verified it or the operator trusts all
+ * addresses. Some values mean "verified" in any claim, and others only in one provider's claim.
+ */
 function isAddressAccepted({ mail }: Provider, claims: Claims): boolean {
   const name = verifiedClaim(claims) ?? 'email_verified';
   const flag = claims[name];
@@ -91,6 +95,7 @@ export const userLabel = (claims: Claims): string =>
 export function ssoUserFrom(provider: Provider, claims: Claims): SsoUser {
   const email = asciiAddress(textIn(claims, 'email'));
 
+  // The full name is the claim `name`, or else `given_name` and `family_name` together.
   const fullName = firstNonEmpty(
     DIFFERENCES.fullName.variants.map((parts) =>
       parts
@@ -125,6 +130,7 @@ function chooseAccountName(candidates: readonly string[]): string {
 export function isAdmitted(only: string, claims: Claims): boolean {
   if (only === '') return true;
 
+  // The value may contain `=` itself. Some providers put a prefix before a group, so `/chat` counts too.
   const [name = '', ...rest] = only.split('=');
   const prefixes = name === 'groups' ? DIFFERENCES.groupPrefix.variants : [''];
   const accepted = new Set(prefixes.map((prefix) => prefix + rest.join('=')));
@@ -140,6 +146,8 @@ const shortened = (text: string): string =>
 /** Describes what the provider sent for one claim. The text follows "the provider sent" in a message. */
 export function describeClaim(name: string, claims: Claims): string {
   if (name in claims) return `${name}=${shortened(JSON.stringify(claims[name]))}`;
+
+  // For a user with very many groups, some providers send a marker claim instead of the list.
   if (name === 'groups' && DIFFERENCES.groupOverage.variants.some((marker) => marker in claims))
     return 'no groups, because the user has too many (require an app role instead)';
   return `no claim "${name}" (claims: ${shortened(Object.keys(claims).toSorted().join(', '))})`;

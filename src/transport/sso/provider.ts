@@ -66,6 +66,7 @@ export type Prompt = 'select_account' | 'login';
 /** `all` adds the scope of the claim that `--only` requires. */
 export type Scopes = 'all' | 'basic';
 
+/** A method by which the chat sends its client secret to the provider. */
 type ClientAuth = (typeof DIFFERENCES.clientAuth.variants)[number];
 
 /** The OpenID Connect client for the single sign-on provider. */
@@ -159,8 +160,9 @@ export class ProviderClient {
     const idToken = tokens.claims();
     if (idToken === undefined) throw new ProviderError('refused', 'the provider sent no ID token');
 
-    // UserInfo is not called if the ID token has the address, the names and the required claim, and if it is
-    // also known whether the address can be trusted.
+    // UserInfo is optional if the ID token has the address, the names and the claim that `--only` requires.
+    // It is not called at all if, besides, the token says whether the address is verified, or all are
+    // trusted.
     const [oidc, config] = await Promise.all([loadOidc(), this.#configOf(provider)]);
     const isUserInfoOptional = isSufficient(idToken, provider);
     const isComplete =
@@ -293,6 +295,7 @@ export class ProviderClient {
     return authorization;
   }
 
+  /** The library's configuration for this provider. Without `method`, it sends no client secret. */
   async #configOf(provider: Provider, method?: ClientAuth): Promise<Oidc.Configuration> {
     const [oidc, server] = await Promise.all([loadOidc(), this.#metadataOf(provider)]);
     const { client } = provider;
@@ -335,7 +338,8 @@ export class ProviderClient {
     try {
       return (await oidc.discovery(new URL(issuer), client, undefined, undefined, options)).serverMetadata();
     } catch (error) {
-      // The library attaches the document if only its issuer differs.
+      // The library rejects a document whose issuer differs from the URL, but attaches it to the error. It is
+      // accepted if the difference is only a final slash.
       const { attribute, body } = Object((error as Error).cause) as Mismatch;
       if (attribute === 'issuer' && body !== undefined) {
         if (DIFFERENCES.issuerSuffix.variants.some((suffix) => body.issuer === issuer + suffix)) return body;
@@ -358,6 +362,8 @@ function clientAuthFor(
   if (secret === '' || method === undefined) return oidc.None();
   if (method === 'client_secret_post') return oidc.ClientSecretPost(secret);
   if (method === 'client_secret_basic') return oidc.ClientSecretBasic(secret);
+
+  // The remaining method is Basic authentication without the form encoding that the library applies.
   const credentials = Buffer.from(`${client}:${secret}`).toString('base64');
   return (_server, _client, _body, headers) => headers.set('authorization', `Basic ${credentials}`);
 }

@@ -2,6 +2,13 @@
  * Single sign-on. `SingleSignOn` carries a sign-in from the chat page to the provider and back, using the
  * OpenID Connect client in `provider.ts`. The end of the file has the encrypted (`seal`) and signed (`sign`)
  * tokens that it needs, which links in emails use too.
+ *
+ * A sign-in has three steps, and keeps no state on the nodes, so any node can take the next one:
+ * 1. The page generates a secret code, and sends its hash. `begin` stores the hash in a cookie, and redirects
+ *    the browser to the provider.
+ * 2. The provider redirects back. `finish` gives the page a signed login ticket, which contains the hash.
+ * 3. The page logs in with the ticket and the code. `verifyLoginTicket` accepts only a matching pair, so an
+ *    attacker's link cannot log a user in to another account.
  */
 
 import {
@@ -90,12 +97,7 @@ interface LoginTicket extends SsoUser {
   readonly untilMs: number;
 }
 
-/**
- * Runs single sign-on without state on the nodes. A sign-in in progress is stored in a cookie, so any node
- * can finish it.
- * The page generates a secret code, and starts the sign-in with its hash. The resulting ticket is valid only
- * with that code, so an attacker's link cannot log a user in to another account.
- */
+/** Runs the steps of a sign-in, and remembers the latest problems for `conclave doctor`. */
 export class SingleSignOn {
   readonly #parts: LoginParts;
   #problems: readonly { readonly atMs: number; readonly text: string }[] = [];
@@ -138,8 +140,9 @@ export class SingleSignOn {
   }
 
   /**
-   * Restarts a sign-in that the provider rejected, without the optional scope or with the prompt `login`.
-   * Returns null if neither can help.
+   * Restarts a sign-in that the provider rejected, with a simpler request. After `invalid_scope`, it asks
+   * only for the `basic` scopes. Otherwise it replaces the prompt `select_account` with `login`. Returns null
+   * if there was no error, if the user was denied access, or if neither change applies.
    */
   async retry(query: string, cookie: string): Promise<SignInRedirect | null> {
     const params = new URLSearchParams(query);
@@ -161,8 +164,9 @@ export class SingleSignOn {
     const { provider, key } = this.#requireSettings();
     const { nowMs, client } = this.#parts;
 
+    // `state` is a random value that the provider echoes, and selects the sign-in among those in the cookie.
+    // An error response may lack it. Then the newest sign-in is used.
     const state = new URLSearchParams(query).get('state');
-    // An error response may lack `state`. Then the newest sign-in is used.
     const signIn = this.#signInsIn(cookie).find((it) => state === null || it.signIn.state === state)?.signIn;
     if (signIn === undefined)
       throw new ProviderError('refused', 'it was started in another browser, or more than ten minutes ago');

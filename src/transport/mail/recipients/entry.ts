@@ -39,6 +39,7 @@ export function readCell(text: string): Entry {
   if (entry.kind !== 'address') return entry;
 
   // `Ann ann@example.com` passes, but `Ask ben@example.com` may name somebody else.
+  // `at` is the position of the address among the `words`.
   const { words, at } = fieldOfAddress(text);
   const hasWordBefore = at > 0;
   return !hasWordBefore || namesOwnerOf(entry.address, words[0] ?? '') ? entry : { kind: 'none', text };
@@ -47,13 +48,19 @@ export function readCell(text: string): Entry {
 /** The longest valid part before the `@`. */
 const MAX_USER_LENGTH = 64;
 
-/** Whether a word of the text occurs before the address's `@`, as `Ann` does in `ann.lee@example.com`. */
+/**
+ * Whether a word of the text is part of the address's user name, as `Ann` is in `ann.lee@example.com`. Single
+ * letters don't count.
+ */
 export function namesOwnerOf(address: string, text: string): boolean {
   const [user = ''] = address.slice(0, MAX_USER_LENGTH).toLowerCase().split('@');
   return (text.toLowerCase().match(/\p{L}{2,}/gu) ?? []).some((word) => user.includes(word));
 }
 
-/** Whether a text without an `@` was probably meant as an address, such as `ben.example.com`. */
+/**
+ * Whether a text without an `@` was probably meant as an address, such as `ben.example.com` or
+ * `ben(at)example`.
+ */
 export const resemblesAddress = (text: string): boolean => /[\w-]{2}\.[a-z]{2}|[([]at[)\]]/.test(text);
 
 /** What ends a name or a field, so that the text beyond it cannot be a part of the address. */
@@ -69,7 +76,7 @@ function fieldOfAddress(text: string): { readonly words: readonly string[]; read
   return { words, at: words.findIndex((word) => word.includes('@')) };
 }
 
-/** Matches in `ann@example,com`. */
+/** Matches a comma that was typed for the period in a domain, as in `ann@example,com`. */
 const COMMA_FOR_PERIOD = /@[\w-]+,[a-z]{2,6}(?![\w@.+-])/;
 
 /**
@@ -112,7 +119,7 @@ function lostItsStart(address: string, before: readonly string[]): boolean {
 function lostItsEnd(address: string, next: string): boolean {
   if (next === '' || next.includes('@')) return false;
 
-  // After `ann@example` or `ann@example.`, anything that can continue a domain does.
+  // After `ann@example` or `ann@example.`, any word that could continue the domain counts as a piece of it.
   const hasWholeDomain = address.includes('.', address.indexOf('@')) && !address.endsWith('.');
   if (!hasWholeDomain) return /^[.a-z\d-]/.test(next);
 

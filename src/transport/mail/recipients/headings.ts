@@ -38,7 +38,10 @@ const MAX_HEADING_LENGTH = 60;
 
 const KNOWN_WORDS = [EMAIL, ADDRESS, WORK, NAME];
 
-/** The meaningful words of a cell, in lower case. `PrimarySmtpAddress2` has `smtp` and `address`. */
+/**
+ * The meaningful words of a cell, in lower case. A capital or a digit after a small letter begins a new word,
+ * so `PrimarySmtpAddress2` has `smtp` and `address`. `primary` and `2` are fillers.
+ */
 function wordsOf(cell: string): readonly string[] {
   const spaced = cell.normalize().replaceAll(/(?<=\p{Ll})(?=[\p{Lu}\d])/gu, ' ');
   const words = spaced.toLowerCase().match(/[\p{L}\d\ufffd]+/gu) ?? [];

@@ -1,6 +1,10 @@
 /*
  * Reads a list of recipients that has no header row. Each line is either a row about one person, such as
  * `Ann,ann@example.com,Sales`, or a series of entries, such as `Lee, Ann <ann@example.com>; bob@example.com`.
+ *
+ * From `entry.ts`, `readEntry` reads one person's text, and fails unless it has exactly one address.
+ * `candidatesIn` lists the words with an `@`. `resemblesAddress` detects a text such as `ben.example.com`,
+ * and `namesOwnerOf` a name that the address repeats, such as `Ann` for `ann.lee@example.com`.
  */
 
 import { withoutQuotedNames } from '../../../chat/state/login-and-mail.ts';
@@ -18,7 +22,8 @@ import { rowsOf, type Row } from './rows.ts';
 export function readLines(text: string, delimiters: readonly string[]): readonly NumberedEntry[] {
   const rows = rowsOf(text, delimiters);
 
-  // Alone, `ann@example.com;Sales` may be two recipients. Lines with equally many cells are a table.
+  // Alone, `ann@example.com;Sales` may be two recipients. But if two or more lines have the same number of
+  // cells, they count as the rows of a table.
   const rowsByWidth = new Map<number, number>();
   for (const { cells } of rows.filter(canBeRow))
     rowsByWidth.set(cells.length, (rowsByWidth.get(cells.length) ?? 0) + 1);
@@ -37,7 +42,8 @@ function canBeRow({ text, cells }: Row): boolean {
   // Outlook puts `; ` after each recipient.
   if (others.length > 0 || /(?:>|@[\w.-]{1,254}) ?; /.test(text)) return false;
 
-  // A row may have a website or a user name such as `ann.lee`, but `ben.example.com` has lost its `@`.
+  // A row may have a website, or a user name such as `ann.lee`. But a cell that ends in the address's domain,
+  // such as `ben.example.com`, is probably a second address that has lost its `@`.
   const [, domain = ''] = address.toLowerCase().split('@');
   const hasLostItsAt = (cell: string): boolean =>
     !/@|^www\.|^https?:/.test(cell) && cell !== domain && cell.endsWith(domain);
@@ -69,7 +75,8 @@ export function readLine(line: string): readonly Entry[] {
   // A separator within a name's quotes or a comment's parentheses separates nothing.
   const text = withoutQuotedNames(line).replaceAll(/\([^()@]{0,200}\)/g, '()');
 
-  // A row with names and several addresses is one entry, because only a header could choose among them.
+  // A row with other cells and several addresses, such as `Ann,ann@example.com,boss@example.com`, is one
+  // faulty entry, because only a header could choose among them. `<` or `; ` would suggest a series instead.
   const cells = text.split(/[,;\t]/).filter(hasContent);
   const isWideRow = !/<|; /.test(text) && cells.some((cell) => !cell.includes('@'));
   if (isWideRow && candidatesIn(text).length > 1 && !cells.some(isMistyped))
@@ -87,6 +94,7 @@ const isMistyped = (field: string): boolean => !field.includes('@') && resembles
 /**
  * Splits at commas and tabs. `Lee, Ann <ann@example.com>` gives one entry, because `Lee` is the start of a
  * name, and so is dropped.
+ * @param isBetweenSemicolons whether the text is one of several parts that semicolons separate.
  */
 function splitAtCommas(text: string, isBetweenSemicolons: boolean): readonly string[] {
   const fields = text.split(/[,\t]/).filter(hasContent);
@@ -125,9 +133,13 @@ function startOfNameTest(
 
   return (earlier) => {
     if (resemblesAddress(earlier)) return false;
+
+    // With only one address, all before it is a name, as in `Lee, Ann <ann@example.com>`. Between semicolons,
+    // that holds even without the brackets.
     if (isOnlyAddress && (hasName || isBetweenSemicolons)) return true;
 
-    // Otherwise the address must repeat the field, or the field must be the one word that the name lacks.
+    // Otherwise the address must repeat the earlier field, or that field must be the one word that the name
+    // lacks, as `Lee` is before `Ann <sales@example.com>`.
     const isOneWord = !/\S\s+\S/.test(earlier);
     return namesOwnerOf(address, earlier) || (hasName && !hasFullName && isOneWord);
   };

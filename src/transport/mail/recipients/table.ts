@@ -1,4 +1,10 @@
-/* Reads a list of recipients that has a header row. The header chooses the column with the addresses. */
+/*
+ * Reads a list of recipients that has a header row. The header chooses the column with the addresses.
+ *
+ * `headingOf` classifies a cell of the header: as `email`, `work-email`, a vague `address` (such as
+ * "Contact"), `name` or `unknown`. `EMAIL_HEADINGS` has the first three, best first. An entry of the kind
+ * `none` has no valid address, and one of the kind `several` has more than one. Either fails the list.
+ */
 
 import { candidatesIn, readCell, readEntry, type Entry, type NumberedEntry } from './entry.ts';
 import { EMAIL_HEADINGS, headingOf } from './headings.ts';
@@ -54,7 +60,10 @@ export function readTable(text: string, delimiters: readonly string[]): readonly
   return body.flatMap((row) => readRow(row, table).map((entry) => ({ ...entry, line: row.line })));
 }
 
-/** Whether a row such as `Ben,,Business Contacts` only happens to have a word that headings have too. */
+/**
+ * Whether the supposed header is really a person's row. `Ben,,Business Contacts` only happens to have a word
+ * of a vague heading, and the column below that word has no addresses.
+ */
 function isPerson({ cells }: Row, columns: readonly number[]): boolean {
   const headings = cells.map(headingOf);
   const isVague = headings.every((heading) => heading === 'address' || heading === 'unknown');
@@ -119,7 +128,9 @@ function readRow(row: Row, table: Table): readonly Entry[] {
   if (cells.length === 1 && !isOneColumn) return readLine(text);
   if (isOneColumn && candidatesIn(text).length > 1) return readLine(text);
 
-  // Such a line can have commas too. It then has an address where other rows have a name or other text.
+  // A line of added addresses can have commas too, and then looks like a row. It shows by an address outside
+  // the email columns. In a column of names, the line is read as a series. In a first column that otherwise
+  // has text, its meaning is unclear, so it fails.
   if (hasOnlyAddresses(row)) {
     const others = [...cells.keys()].filter((column) => cells[column] !== '' && !columns.includes(column));
     if (others.some((column) => headingOf(header.cells[column] ?? '') === 'name')) return readLine(text);
@@ -128,7 +139,7 @@ function readRow(row: Row, table: Table): readonly Entry[] {
 
   if (isShifted(row, header)) return [readShiftedRow(row, table)];
 
-  // Several columns hold addresses, and any of them could be a manager's.
+  // The header does not say which column has people's own addresses, so any could be a manager's.
   if (columns.length === 0) return [text.includes('@') ? { kind: 'several', text } : withoutAddress(row)];
 
   return [readEmailCells(row, table)];
@@ -160,8 +171,9 @@ function readShiftedRow(row: Row, { header, columns }: Table): Entry {
 function readEmailCells(row: Row, { header, columns, hasSecondPerson }: Table): Entry {
   const { cells } = row;
 
-  // Outlook's "E-mail 2 Address" is the same person's, and counts only if the first one is empty. Beside
-  // "Name 2", it is another person's.
+  // A numbered column, such as Outlook's "E-mail 2 Address", has another address of the same person. It
+  // counts only if the columns before it are empty. If the table has "Name 2", it is another person's, and
+  // counts.
   const filled = columns.filter((column) => (cells[column] ?? '') !== '');
   const chosen = filled.filter(
     (column, i) => i === 0 || hasSecondPerson || !/\d/.test(header.cells[column] ?? ''),
