@@ -29,8 +29,8 @@ import { Store, usePageState } from './store.ts';
 import { ClusterStreams } from './streams.ts';
 
 /**
- * The buttons; null on a page without them; `link-was-used` if the one-time link that grants them has been
- * used before.
+ * The connection through which the page's buttons reach `conclave up`. It is null on a page without buttons,
+ * and `link-was-used` if the one-time link that grants them has been used before.
  */
 type ButtonsState = Awaited<ReturnType<typeof openButtons>>;
 
@@ -40,6 +40,7 @@ function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
   const [replay, setReplay] = useState<Replay | null>(null);
 
   const activeReplay = replay === null || isOver(replay, nowMs) ? null : replay;
+  // Each node's current role and presence, in the order of `view.nodes`.
   const live = liveScene(view, nowMs);
   const hasButtons = buttons !== null && buttons !== 'link-was-used';
   const tutorialText = hasButtons ? guideText(guide, view, verdict) : null;
@@ -176,6 +177,8 @@ if (root !== null) {
  */
 function VerdictLine({ verdict }: { readonly verdict: Verdict }): JSX.Element {
   const { kind, text, spare } = verdict;
+
+  // The tone is good only if there is a leader (`led`), and the cluster can lose another node.
   const toneWithQuorum = kind === 'led' && spare > 0 ? 'good' : 'warn';
   const tone = kind === 'no-quorum' ? 'bad' : toneWithQuorum;
   return (

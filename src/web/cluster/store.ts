@@ -52,6 +52,7 @@ export class Store {
   /** Updates the verdict and the tutorial step, and returns the state to render. */
   update(): PageState {
     const nowMs = pageNowMs();
+    // After a stall of the browser, the silence of nodes is measured only from `awakeSinceMs` on.
     if (nowMs - this.#renderedAtMs > BUSY_MS) this.#view = { ...this.#view, awakeSinceMs: nowMs };
     this.#renderedAtMs = nowMs;
 
@@ -95,6 +96,7 @@ export interface Columns {
 
 /** The samples of one interval of `STEP_MS`, aggregated. */
 interface Point {
+  /** The number of the interval, which is its start time divided by `STEP_MS`. */
   readonly step: number;
   commands: number;
   /** The time that the leader's samples cover, for computing the rate. */
@@ -117,7 +119,7 @@ export class History {
     const point = this.#pointAt(Math.floor(atMs / STEP_MS));
     if (point === undefined) return;
 
-    // In a sample's meters, `most` is the maximum.
+    // The meters cover the `overMs` since the node's previous sample. In each of them, `most` is the maximum.
     if (meters.syncMs !== null) keepMax(point.syncMs, node, meters.syncMs.most);
     if (role !== 'leader') return;
 
@@ -131,7 +133,8 @@ export class History {
 
     keepMax(point.lag, node, 0);
     for (const { id, matchIndex } of peers) {
-      // A new leader has no match index for a follower until that follower responds.
+      // `matchIndex` is the last entry that the leader knows a follower to have. A new leader lacks it until
+      // the follower responds, so the follower's own report is used meanwhile.
       const followerIndex = matchIndex === null || matchIndex === 0 ? this.#lastIndexes.get(id) : matchIndex;
       if (followerIndex !== undefined) keepMax(point.lag, id, Math.max(0, lastIndex - followerIndex));
     }

@@ -23,6 +23,7 @@ export class ClusterStreams {
     this.#onMessage = onMessage;
   }
 
+  /** Opens the stream of the server that served the page. */
   start(): void {
     const onBroken = (): void => {
       if (this.#otherStreams === 'unknown') this.#openOtherStreams();
@@ -71,7 +72,8 @@ export class ClusterStreams {
  * Reads a stream, and reopens it whenever it ends. Prefers a WebSocket, because a browser allows only six
  * HTTP connections per server, and each open page would hold one. Falls back to server-sent events for older
  * nodes and for proxies.
- * @param nodes the nodes that this stream is already known to cover.
+ * @param nodes the nodes that this stream is already known to cover. When the stream ends, these and the
+ *   nodes that have introduced themselves on it are reported as closed.
  */
 function readStream(
   url: string,

@@ -48,6 +48,7 @@ export interface NodeView {
   readonly info: NodeInfoMessage | null;
   /** The node's latest periodic report of its Raft state and metrics. */
   readonly sample: Sample | null;
+  /** The offset of the node's clock from the page's, with which its timestamps are corrected. */
   readonly clock: Clock;
 }
 
@@ -70,7 +71,8 @@ const MAX_EVENTS = 2_000;
 
 /**
  * Returns the view updated with one message. `about` describes a node and lists the members, `sample` is a
- * periodic report, `happened` is a Raft event, and `link` is a change of the stream's own state.
+ * periodic report, `happened` is a Raft event, `controls` has the states of the processes, and `link` is a
+ * change of the stream's own state.
  */
 export function applyMessage(view: ClusterView, message: PageMessage, nowMs: number): ClusterView {
   switch (message.kind) {
@@ -148,6 +150,7 @@ function withEvent(
   view: ClusterView,
   { node: id, seq, atMs, what }: NodeEventMessage,
 ): readonly ClusterEvent[] {
+  // Each process numbers its events in `seq`, so the key includes the process.
   const node = view.nodes.find((candidate) => candidate.id === id);
   const pid = node?.info?.pid ?? 0;
   const key = `${id} ${pid} ${seq}`;
@@ -191,7 +194,8 @@ function pageTimeOf(clock: Clock, atMs: number): number {
 
 /**
  * The state of a node, as the page sees it. `opening`: nothing has been received yet. `silent`: the stream is
- * open, but no messages arrive. `cut-off` and `paused`: a button has disconnected or frozen it.
+ * open, but no messages arrive. `cut-off` and `paused`: a button has disconnected or frozen it. `starting`: a
+ * new process runs, but its stream is not open yet.
  */
 type Presence = 'opening' | 'starting' | 'up' | 'silent' | 'cut-off' | 'paused' | 'down';
 
@@ -206,9 +210,7 @@ export function presenceOf(view: ClusterView, node: NodeView, nowMs: number): Pr
   const isSameProcess = latest?.pid === node.info?.pid;
   const state = isSameProcess ? latest?.state : undefined;
 
-  // A new process is running, but its stream is not open yet.
   if (!isSameProcess && latest?.state === 'running' && node.link === 'closed') return 'starting';
-
   if (state === 'ended' || node.link === 'closed') return 'down';
   if (state === 'paused' || state === 'cut-off') return state;
   if (node.heardAtMs === null || node.sample === null) return 'opening';

@@ -42,13 +42,17 @@ export interface Failover {
 }
 
 /**
- * The largest expected difference between the times at which two nodes last heard from a leader. Events this
- * long before the first node lost the leader are ignored.
+ * The largest expected difference between the times at which two nodes last heard from a leader. Evidence
+ * that is further apart than this is taken to belong to another disturbance.
  */
 const MAX_CONTACT_SPREAD_MS = 3_000;
 /** Events up to this long after a failover still belong to it, such as the last votes and new followers. */
 const AFTERMATH_MS = 100;
 
+/**
+ * A node's report of its role and term. `what.leader` is the leader that it follows from then on, and
+ * `what.leaderHeardAtMs` is when it last heard from its previous one.
+ */
 type RoleChange = ClusterEvent & { readonly what: Extract<ClusterEvent['what'], { kind: 'role' }> };
 const isRoleChange = (event: ClusterEvent): event is RoleChange => event.what.kind === 'role';
 
@@ -82,12 +86,13 @@ function buildFailover(
   const eventsBetween = events.filter(({ atMs }) => atMs > oldElection.atMs && atMs <= newElection.atMs);
   const roleChanges = eventsBetween.filter(isRoleChange);
 
-  // When the first node stopped following the old leader. Failing that, when the new leader first changed its
-  // role.
+  // `leaderLostMs` is when the first node stopped following the old leader. If that was not seen, it is when
+  // the new leader first changed its role.
   const ownChanges = changesSinceFollowing(roleChanges, leader, oldLeader);
   const leaderLostMs = leaderLostAt(roleChanges, oldLeader) ?? ownChanges[0]?.atMs ?? newElection.atMs;
 
-  // The failover begins before that. Much earlier events belong to some other disturbance.
+  // A node gives up on a leader only after a while, so the failover began earlier, at `startMs`. The evidence
+  // for that time is in the events from shortly before `leaderLostMs` on.
   const recentEvents = eventsBetween.filter(({ atMs }) => atMs >= leaderLostMs - MAX_CONTACT_SPREAD_MS);
   const disconnection = recentEvents.find((event) => isConnectionLost(event, oldLeader, leader));
   const { startsWith, startMs } = startOf(
@@ -164,6 +169,8 @@ function causeOf(
  */
 function leaderLostAt(roleChanges: readonly RoleChange[], oldLeader: string): number | undefined {
   const nodes = new Set(roleChanges.map(({ node }) => node).filter((node) => node !== oldLeader));
+
+  // Find each node's last report of following the old leader. It lost the leader at its next role change.
   const lostTimes = [...nodes].flatMap((node) => {
     const changes = roleChanges.filter((event) => event.node === node);
     const lastFollowedIndex = changes.findLastIndex(({ what }) => what.leader === oldLeader);
@@ -180,6 +187,7 @@ function leaderLostAt(roleChanges: readonly RoleChange[], oldLeader: string): nu
 
 /** Returns the period of each leader. Pure. */
 export function leaderTermsIn(events: readonly ClusterEvent[]): readonly LeaderTerm[] {
+  // The failover at an election's index is the one that ended this election's term.
   const failovers = failoversIn(events);
   return electionsWon(events).map(({ node, what, atMs }, index) => ({
     leader: node,
@@ -223,6 +231,10 @@ export function stepsOf(failover: Failover): readonly Step[] {
   return [beginning, ...steps];
 }
 
+/**
+ * Explains one event of a failover; null if it is left out. In a `vote` or `peer` event, `what.what` says
+ * which message was sent, or what happened to the connection.
+ */
 function describeEvent(
   { node, what }: ClusterEvent,
   { leader, term }: Failover,
@@ -269,6 +281,7 @@ function describeEvent(
 
 /** The duration of a replay. The real failover takes a fraction of a second. */
 const REPLAY_MS = 9_000;
+/** How long the scene is shown before and after the replayed events. */
 const LEAD_IN_MS = 800;
 const LEAD_OUT_MS = 1_500;
 const FLIGHT_MS = 900;
@@ -298,6 +311,8 @@ export const isOver = ({ startedAtMs }: Replay, nowMs: number): boolean =>
 export function replayScene(replay: Replay, nodes: readonly string[], nowMs: number): readonly DiagramNode[] {
   const { old, events, cause, term } = replay.failover;
   const happened = events.filter(({ atMs }) => replayTimeOf(replay, atMs) <= nowMs);
+
+  // The old leader is drawn as lost from the end of the lead-in, unless it handed over.
   const isLost = nowMs >= replay.startedAtMs + LEAD_IN_MS && cause !== 'planned';
   const lostPresence = cause === 'died' ? 'down' : 'silent';
 

@@ -24,6 +24,7 @@ export function stageAfter(stage: GuideStage, view: ClusterView, verdict: Verdic
     case 'kill':
       return isAnyNodeStopped && verdict.kind === 'led' ? 'cut-off' : stage;
     case 'cut-off':
+      // The user has brought the killed node back instead, so the tutorial starts over.
       if (isFullyUp(view, verdict)) return 'kill';
       return verdict.kind === 'no-quorum' ? 'bring-back' : stage;
     case 'bring-back':

@@ -48,6 +48,7 @@ export function summarizeHealth(view: ClusterView, lastLeaderAtMs: number | null
   if (voters.every((node) => presenceOf(view, node, nowMs) === 'opening'))
     return leaderless('opening', 'connecting to the nodes');
 
+  // `spareVotes` is how many more voters follow the leader than a majority needs. It is negative without one.
   const samples = votersUp.flatMap(({ sample }) => sample ?? []);
   const leader = findLeader(samples);
   const spareVotes = countSpareVotes(followersOf(leader, samples).length, voters.length);
@@ -87,7 +88,10 @@ function ledVerdict(
   return { kind: 'led', text, leader: node, term, spare };
 }
 
-/** Returns the verdict's text without its duration, so that screen readers do not announce every tick. */
+/**
+ * Returns the verdict's text without its duration, such as ` for 2.4 s` or `, 40 ms`, so that screen readers
+ * do not announce every tick.
+ */
 export const withoutDuration = ({ text }: Verdict): string =>
   text.replace(/(,| for) [\d.]+ (ms|s|min|h)(?=$|[:.])/, '');
 

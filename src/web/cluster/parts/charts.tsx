@@ -175,6 +175,8 @@ function plotOptions(element: HTMLElement, names: readonly string[]): UPlot.Opti
     height: HEIGHT,
     legend: { show: false },
     cursor: { show: false },
+    // The x values are seconds. That axis ends at the newest value, and covers the shortest fixed span of
+    // time that fits the data. A span's `marks` are its ticks, in seconds before the end.
     scales: {
       x: { range: (_plot, first, last) => [last - spanFor(last - first).seconds, last] },
       y: { range: (_plot, _min, max) => [0, Math.max(1, (max ?? 0) * 1.1)] },
@@ -190,6 +192,7 @@ function plotOptions(element: HTMLElement, names: readonly string[]): UPlot.Opti
       },
       { ...axis, size: 46, space: 32, values: (_plot, values) => values.map(formatValue) },
     ],
+    // In uPlot, the first series is the x values.
     series: [
       {},
       ...names.map((label, index) => ({
@@ -341,7 +344,7 @@ export function LogEnds({ view }: { readonly view: ClusterView }): JSX.Element {
 }
 
 function Cell({ node: { sample }, index }: { readonly node: NodeView; readonly index: number }): JSX.Element {
-  // `logEnd` has the last entries, so the index counts back from its end.
+  // `logEnd` has the log's last entries. `lastIndex` is at position -1, the index before it at -2, and so on.
   const entry = sample?.logEnd.at(index - sample.lastIndex - 1);
   if (sample === null || entry === undefined || index > sample.lastIndex) return <span class="no-entry" />;
   const state = index <= sample.commitIndex ? 'committed' : 'uncommitted';

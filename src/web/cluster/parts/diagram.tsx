@@ -216,6 +216,8 @@ function pointBetween(from: Point, to: Point, fraction: number): Point {
   const length = Math.hypot(dx, dy);
   // The unit vector of the direction.
   const [ux, uy] = [dx / length, dy / length];
+
+  // The path begins and ends just outside the nodes' timer rings. (-uy, ux) points to its right.
   const gap = TIMER_RADIUS + 6;
   const distance = gap + (length - 2 * gap) * fraction;
   const sideOffset = 7;
@@ -230,5 +232,7 @@ function arc({ x, y }: Point, radius: number, fraction: number): string {
   const clamped = Math.min(Math.max(fraction, 0), 0.9999);
   const angle = 2 * Math.PI * clamped - Math.PI / 2;
   const end = { x: x + radius * Math.cos(angle), y: y + radius * Math.sin(angle) };
+
+  // After its radii and rotation, `A` takes two flags: whether the arc exceeds half a circle, and clockwise.
   return `M ${x} ${y - radius} A ${radius} ${radius} 0 ${clamped > 0.5 ? 1 : 0} 1 ${end.x} ${end.y}`;
 }

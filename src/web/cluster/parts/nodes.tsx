@@ -246,6 +246,7 @@ function lastContact({ sample, heardAtMs }: NodeView, nowMs: number): string {
   const sinceMs = nowMs - heardAtMs;
   if (sinceMs > 1_000) return `${formatDuration(sinceMs)} ago`;
 
+  // A peer's `heardMs` is the time since its last message to this node.
   const contactAgesMs = sample.peers
     .filter(({ id }) => sample.role === 'leader' || id === sample.leader)
     .flatMap(({ heardMs }) => (heardMs === null ? [] : [heardMs]));

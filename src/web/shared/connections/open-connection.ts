@@ -40,7 +40,10 @@ export const openSocket = (url: string): WebSocket =>
 export const openEvents = (url: string): EventSource =>
   cspAllows(url) ? new EventSource(url) : (openRelayed({ kind: 'events', url }) as unknown as EventSource);
 
-/** Whether the page's Content Security Policy allows a direct connection to this URL. */
+/**
+ * Whether the page's Content Security Policy allows a direct connection to this URL. It allows the page's own
+ * server, and the nodes that are listed in its HTML.
+ */
 function cspAllows(url: string): boolean {
   const { origin } = new URL(url, location.href);
   return origin === location.origin || embeddedNodes().some((node) => new URL(node.url).origin === origin);
