@@ -475,10 +475,10 @@ export function authorNames(people: readonly NamedPerson[]): ReadonlyMap<string,
   return new Map(
     people.map(({ id, name, mail = '', displayName = '' }) => {
       // Drop the `~` that `authorName` appends, and leave space for a number of five digits.
-      const candidates = authorName(name, mail.split('@')[0] ?? '', displayName)
+      const wantedName = authorName(name, mail.split('@')[0] ?? '', displayName)
         .slice(0, -1)
         .slice(0, MAX_AUTHOR - 5);
-      return [id, `${names.reserve([candidates, 'somebody'])}~`];
+      return [id, `${names.reserve([wantedName, 'somebody'])}~`];
     }),
   );
 }

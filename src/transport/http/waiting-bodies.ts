@@ -153,7 +153,7 @@ export class WaitingBody {
    * The bytes that the request is known to hold: its head, and what `add` has counted. This is the size of
    * the claim, except in phase 1, when the claim also has an estimate for the unread body.
    */
-  #bytes: number;
+  #heldBytes: number;
   /** The body's entry in the lane, from the end of its reading until the request leaves the lane. */
   #queued: Queued | null = null;
   #isEvicted = false;
@@ -176,9 +176,9 @@ export class WaitingBody {
     });
 
     // Phase 1. If the request does not fit, `resize` evicts this very claim, and so runs the callback above.
-    this.#bytes = headBytes(raw);
+    this.#heldBytes = headBytes(raw);
     this.#claim.isPinned = true;
-    this.#claim.resize(this.#bytes + unread);
+    this.#claim.resize(this.#heldBytes + unread);
     if (this.#isEvicted) throw tooManyWaiting();
   }
 
@@ -186,7 +186,7 @@ export class WaitingBody {
   async read(source: AsyncIterable<Buffer>, maxBytes: number): Promise<Buffer> {
     // Phase 2. From here on, the chunks count instead of the estimate of what Node has buffered.
     this.#claim.isPinned = false;
-    this.#claim.resize(this.#bytes);
+    this.#claim.resize(this.#heldBytes);
 
     const chunks: Buffer[] = [];
     let bytes = 0;
@@ -228,8 +228,8 @@ export class WaitingBody {
 
   /** Counts more bytes that the request keeps in memory. */
   add(bytes: number): void {
-    this.#bytes += bytes;
-    this.#claim.resize(this.#bytes);
+    this.#heldBytes += bytes;
+    this.#claim.resize(this.#heldBytes);
   }
 
   release(): void {

@@ -102,20 +102,20 @@ function splitAtCommas(text: string, isBetweenSemicolons: boolean): readonly str
   if (addressCount === 0) return [text];
 
   const entries: string[] = [];
-  let waiting: string[] = [];
+  let withoutAddress: string[] = [];
   for (const field of fields) {
     if (!field.includes('@')) {
-      waiting.push(field);
+      withoutAddress.push(field);
       continue;
     }
 
     // The fields since the last address are either the start of this name, or entries without an address.
     const isStartOfName = startOfNameTest(field, addressCount === 1, isBetweenSemicolons);
-    for (const other of waiting) if (!isStartOfName(other)) entries.push(other);
+    for (const other of withoutAddress) if (!isStartOfName(other)) entries.push(other);
     entries.push(field);
-    waiting = [];
+    withoutAddress = [];
   }
-  return [...entries, ...waiting];
+  return [...entries, ...withoutAddress];
 }
 
 const MAX_NAME_LENGTH = 200;
