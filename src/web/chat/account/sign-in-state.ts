@@ -90,7 +90,11 @@ export function useSignIn(tab: Tab): SignInState {
     setProblem('');
   };
 
-  /** The account name that the cluster last rejected as taken. */
+  /**
+   * A new account's name is derived from the typed name (`parsedName`). If none can be derived, or the
+   * cluster has rejected it (`takenAccount`), an extra field asks for one. `newName` is the result either
+   * way.
+   */
   const [takenAccount, setTakenAccount] = useState<string | null>(null);
   const parsedName = deriveAccountName(typed.name);
   const isDerivedNameUnusable = parsedName.account === '' || parsedName.account === takenAccount;

@@ -55,7 +55,10 @@ export function Rows({ rows }: { readonly rows: readonly JSX.Element[] }): JSX.E
   );
 }
 
-/** What remains to be done after a deactivation. It may arrive below the edge of the screen. */
+/**
+ * The rows that need attention after an account was deactivated, such as its rooms. They may appear below the
+ * edge of the screen, so the account's row is scrolled into view.
+ */
 export function FollowUp(props: {
   readonly text: string;
   readonly rows: readonly JSX.Element[];

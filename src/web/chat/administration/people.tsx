@@ -58,7 +58,7 @@ export function People(tab: TabProps): JSX.Element {
 
 interface PersonRowProps extends TabProps {
   readonly person: Person;
-  /** Undefined for a bot until the webhooks are loaded. */
+  /** Whether the account is a webhook's bot. For a bot, it is undefined until the webhooks are loaded. */
   readonly isWebhook: boolean | undefined;
 }
 

@@ -33,7 +33,10 @@ interface Choice {
   readonly hint: string;
   /** A warning at the end of the row. */
   readonly note?: string;
-  /** The names whose beginning preselects it. */
+  /**
+   * The names to compare with the typed word. The first option is preselected if one of its names begins with
+   * that word.
+   */
   readonly names: readonly string[];
 }
 
@@ -89,7 +92,7 @@ export function useCompletion(props: CompletionProps): Completion {
   const handleKey = (event: KeyboardEvent): boolean => {
     if (isComposerShortcut(event)) return false;
 
-    // A name that was typed to its end needs no second Enter.
+    // If the word is already a whole name, there is nothing to complete, so Enter sends the message.
     const [best] = choices;
     const isFullyTyped = !isSelectedByUser && best !== undefined && isWholeName(typedWord, best);
     const activeOrFirst = Math.max(activeIndex, 0);
@@ -201,6 +204,7 @@ function useChoices(
   useAsyncEffect([kind], async (isCurrent) => {
     if (kind === 'person') await people().then((found) => isCurrent() && setMentionables(found));
 
+    // Loads the emoji, and tries again for as long as the user is typing an emoji's name.
     const loadList = async (): Promise<void> => {
       const found = isCurrent() ? await loadEmoji() : null;
       if (!isCurrent()) return;
@@ -239,7 +243,7 @@ export function personChoices(
   typedWord: PartialWord,
 ): readonly Choice[] {
   const { word } = typedWord;
-  // An account's name and a space, as the list inserts them, are a finished mention.
+  // An account's name followed by a space, as the list inserts it, is a finished mention and needs no list.
   const first = wordBeforeSpace(typedWord);
   if (state.people.get(keyOf(first))?.name === first) return [];
 
@@ -253,7 +257,8 @@ export function personChoices(
     ...found.filter((one) => !isEveryone(one)).map(personChoice),
     ...findOutsiders(state, conversation, members, word).map((one) => ({ ...personChoice(one), note })),
   ];
-  // Without `names`, it is never preselected, so that Enter cannot notify a whole room by accident.
+  // The options that notify everyone get no `names`, so they are never preselected, and Enter cannot notify a
+  // whole room by accident.
   const everyone = found
     .filter((one) => isEveryone(one) && one.name.startsWith(keyOf(word)))
     .map((one) => ({ ...personChoice(one), names: [] }));
@@ -305,8 +310,8 @@ export function findOutsiders(
   members: readonly Mentionable[],
   word: string,
 ): readonly Mentionable[] {
-  // Too few entries mean that the members are still loading, or that the request failed and only `all` is
-  // listed. Everyone would then look like a non-member.
+  // A room with other members has at least two entries: one of them, and `all`. Fewer mean that the members
+  // are still loading, or that the request failed. Everyone would then look like a non-member.
   if (members.length < Math.min(2, rooms.get(keyOf(conversation))?.members ?? 1)) return [];
 
   const memberKeys = new Set([account?.name ?? '', ...members.map(({ name }) => name)].map(keyOf));
@@ -334,7 +339,7 @@ const commandChoices = (word: string, conversation: string): readonly Choice[] =
     return { text: `/${name}`, picture: null, name: `/${name}`, hint: say(command.help), names: [name] };
   }).sort((a, b) => Number(b.text === `/${word}`) - Number(a.text === `/${word}`));
 
-/** It inserts the room's name, because a display name can be ambiguous. Messages show the display name. */
+/** The option for a room. It inserts the room's unique name, because a display name can be ambiguous. */
 const roomChoice = ({ name, displayName }: Mentionable, title: (room: string) => string): Choice => ({
   text: `#${name}`,
   picture: <Avatar name={`#${name}`} />,
@@ -354,11 +359,11 @@ interface PartialWord {
 }
 
 /**
- * UTF-16 code units to look back: the longest name, its prefix, and the character before that, which may take
- * two.
+ * How many UTF-16 code units before the caret are searched. It covers the longest name (64), its `@`, and the
+ * character before that, which may take two.
  */
 const MAX_UNITS = 70;
-/** Matches the beginning of an account name or a display name at the end of a text. */
+/** Matches `@Ben Ok` at the end of a text, and captures the name so far. `MENTION_START` matches the `@`. */
 const PERSON = new RegExp(String.raw`${MENTION_START}(?! )([\p{L}\p{M}\p{N}_.'’ -]{0,64})$`, 'u');
 /**
  * Matches `#room` at the end of a text. It skips `#17`, which is an issue number or the like, and a lone `#`,
@@ -371,7 +376,11 @@ const ROOM = /(?:^|[^\w.#&/-])#(?!\d+$)([\p{L}\p{M}\p{N}_.-]{1,32})$/u;
  */
 const EMOJI =
   /(?:^|[\p{Script=Han}\p{Script=Hiragana}\p{Script=Katakana}]|[^\p{L}\p{M}\p{N}\p{Pe}:;=_./\\-]):([a-z0-9_+\u00df-\u00ff-]{2,32})$/iu;
-/** Emoticons that must not open the emoji list: `:D`, `:DD`, `:-P`, `:xD`, `:oo`, `:33`. */
+/**
+ * Matches the part after the colon of emoticons, which must not open the emoji list. The alternatives are a
+ * nose (`:-P`, but `:-1` is an emoji), capitals (`:DD`, `:xD`), a capital and a small letter (`:Oo`), and a
+ * repeated character (`:oo`, `:33`).
+ */
 const SMILEY = /^(?:-(?!1$).*|[a-z]?[A-Z]+|[A-Z][a-z]|([a-z0-9])\1+)$/;
 
 const PATTERNS = [
@@ -383,6 +392,7 @@ const PATTERNS = [
 /** Returns the word before the caret if it can be completed, or null. */
 export function partialWordAt(text: string, caret: number): PartialWord | null {
   const before = text.slice(Math.max(0, caret - MAX_UNITS), caret);
+  // A command must be at the start of the text, so `before` must not have been cut.
   if (caret < MAX_UNITS && /^\/[a-z]*$/i.test(before))
     return { kind: 'command', word: before.slice(1), start: 0, end: caret };
 

@@ -38,6 +38,8 @@ export function useComposerTarget(
 ): ComposerTarget {
   const { name } = conversation;
   const { replyingTo, editing, setRepliedTo, setEdited } = useSavedTarget(conversation, session, drafts);
+  // The edit in progress is saved with the drafts, which hold one for each conversation. `pausedEdit` is an
+  // earlier one that the user has left unfinished.
   const [pausedEdit, setPausedEdit] = useState<(Edit & { readonly line: ConversationLine }) | null>(null);
 
   /** Keeps a changed edit in memory, so that the user can resume it. */
@@ -86,7 +88,10 @@ interface SavedTarget extends Pick<ComposerTarget, 'replyingTo' | 'editing'> {
   readonly setEdited: (line: ConversationLine | null) => void;
 }
 
-/** Holds the target. It restores the one that is saved with the draft, and drops one that was deleted. */
+/**
+ * Holds the target. On opening, it restores the target that is saved with the draft. `repliedTo` and `edited`
+ * are what the user has chosen, and `replyingTo` and `editing` are the same unless that message was deleted.
+ */
 function useSavedTarget(conversation: Conversation, session: ChatSession, drafts: Drafts): SavedTarget {
   const { name } = conversation;
   const [repliedTo, setRepliedTo] = useState<ConversationLine | null>(null);
@@ -176,7 +181,8 @@ export function useTargetProps(
     target.stopEditing('done');
     if (editing === null) return;
 
-    // An edit is sent like a message that is no reply (`about: 0`), with the edited line's ID in `changes`.
+    // A message with several files is stored as several lines, so a new caption may take several edits. Each
+    // is sent like a message that is no reply (`about: 0`), with the edited line's ID in `changes`.
     const edits = captionEdits(loadedMessage(session.state.value, editing), caption);
     for (const { id, text } of edits) session.send({ to: conversation, text, about: 0, changes: id });
   };

@@ -2,6 +2,14 @@
  * The composer is the field in which the user writes. `Composer` arranges its parts, which follow below it:
  * the text and its sending, the keys, and the lines above and below the field. A `ConversationLine` is one
  * stored message.
+ *
+ * A text is sent in four steps:
+ * 1. `submit` checks that there is something to send.
+ * 2. `commands.submit` runs a slash command, or passes a message on.
+ * 3. `post` stops if a mention can mean several people. `question` then asks who is meant, and the answer
+ *    repeats step 2.
+ * 4. `sendTyped` replaces the display names in mentions with account names, and the result goes to `onSend`.
+ *    An edit goes to `onSaveEdit` instead.
  */
 
 import type { ComponentChildren, JSX, RefObject } from 'preact';
@@ -35,7 +43,7 @@ import { hasSlackMarkup, pasteLink, surround, typeInto } from './text-editing.ts
 /** Bytes of a command besides its text: the command name, the longest conversation name, and a file ID. */
 const OVERHEAD_BYTES = 96;
 const MAX_BYTES = defaultLimits.maxCommandBytes - OVERHEAD_BYTES;
-/** The extra bytes to reserve if files are attached, for the IDs of up to nine more files. */
+/** The extra bytes to reserve if files are attached: nine more file IDs, each of 32 digits and a comma. */
 const FILES_BYTES = 297;
 /** The remaining space is shown once fewer than this many bytes are left. */
 const COUNTER_BELOW_BYTES = 1_000;
@@ -189,7 +197,8 @@ function useSavedText(
   useLayoutEffect(() => {
     if (editing !== null) return;
     setText(drafts.of(draftKey));
-    // The draft may be a message that was not sent because of an ambiguous name.
+    // The draft may be a message that came back because of an ambiguous name. If it has no such name, no
+    // question appears.
     question.askAbout(drafts.of(draftKey));
   }, [draftKey, editing, draftRevision]);
 
@@ -213,21 +222,26 @@ function useFieldFocus({ draftKey, editing, replyingTo }: ComposerProps, field: 
 
 interface Typing {
   readonly field: Field;
-  /** The text in the field. A command such as `/shrug` posts a different one. */
+  /** The text in the field. */
   readonly text: string;
   readonly changeText: (text: string) => void;
   readonly question: NameQuestion;
 }
 
 interface Posting {
-  /** Sends a text as a new message, or saves it as the edit. Asks first if a name in it is ambiguous. */
+  /**
+   * Sends a message, or saves it as the edit. Asks first if a name in it is ambiguous. The message is the
+   * field's text, unless a command has changed it, as `/shrug` does.
+   */
   readonly post: (typed: string) => void;
-  /** The last sent message that may mention people. */
+  /** The last sent message with an `@`, so that `NotNotified` can list the mentions that reached nobody. */
   readonly sent: ResolvedText | null;
 }
 
 function usePosting(props: ComposerProps, { field, text, changeText, question }: Typing): Posting {
   const { draftKey, session, drafts, editing, onSend, onSaveEdit } = props;
+  // A question is tied to the text in the field, and disappears when that changes. So `askAbout` gets that
+  // text, and not the message. `choices` are the accounts that the user has picked in reply so far.
   const { choices } = question;
   const [sent, setSent] = useState<ResolvedText | null>(null);
 

@@ -204,7 +204,7 @@ function rankOf({ names, words, label }: Emoji, word: string): number | null {
 /** One or more adjacent `:name:` codes. */
 const CODE_RUN = /(?::[a-z0-9_+-]+:)+/gi;
 
-/** Slack's codes for skin tones, which follow an emoji: `:+1::skin-tone-2:`. */
+/** Slack's codes for the five skin tones, numbered 2 to 6. They follow an emoji: `:+1::skin-tone-2:`. */
 const SKIN_TONES = Array.from('🏻🏼🏽🏾🏿', (tone, at) => [`skin-tone-${at + 2}`, tone] as const);
 const indexes = new WeakMap<readonly EmojiCategory[], ReadonlyMap<string, string>>();
 

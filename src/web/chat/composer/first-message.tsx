@@ -29,8 +29,9 @@ interface FirstMessage {
   /** Marks the text typed so far as a message, to be sent when the conversation opens. */
   readonly send: () => void;
   /**
-   * Shows the field while `prepare` creates the conversation, and then opens it. `prepare` resolves with its
-   * name, or with null to keep the dialog open.
+   * Shows the field while `prepare` creates the conversation, and then opens it. `prepare` resolves with the
+   * conversation's name, or with null to keep the dialog open. It can call `hasMessage` to learn whether the
+   * user has submitted a text by then.
    */
   readonly open: (prepare: (hasMessage: () => boolean) => Promise<string | null>) => Promise<void>;
 }

@@ -22,8 +22,10 @@ const MAX_NAMES = 10;
 const MAX_SEARCH_MS = 2_000;
 
 /**
- * Resolves the names in a text. In a large chat, the page has only some profiles, and searches for the others
- * first. Otherwise `onResolved` is called at once, so that messages keep their order.
+ * Replaces the display names in a text's mentions with account names. In a large chat, the page has only some
+ * profiles, and searches for the others first. Otherwise `onResolved` is called at once, so that messages
+ * keep their order.
+ * @param choices the accounts that the user has picked for the ambiguous names, in their order.
  */
 export function withResolvedNames(
   session: ChatSession,
@@ -42,9 +44,9 @@ export function withResolvedNames(
 }
 
 /**
- * Sends a typed text with its names resolved. A text with an ambiguous name becomes the draft instead, and
- * the composer asks about it.
- * @param to the conversation. With `send`, it is the key of the draft.
+ * Sends a typed text with its names resolved. A text with an ambiguous name returns to the composer instead,
+ * which asks about it.
+ * @param to the conversation to send to. A caller that passes its own `send` gives the key of the draft here.
  */
 export function sendTyped(
   session: ChatSession,
@@ -56,6 +58,8 @@ export function sendTyped(
     send = (resolved) => session.send({ to, text: resolved.text, about: 0 }),
   }: { readonly choices?: readonly string[]; readonly send?: (resolved: ResolvedText) => void } = {},
 ): void {
+  // During the search, the text is kept in the draft, hidden from the composer, so that a reload cannot lose
+  // it.
   const held = drafts.hold(to, text);
   withResolvedNames(session, text, choices, (resolved) => {
     if (resolved.ambiguous !== null) return held.restore(to);
@@ -70,7 +74,10 @@ export interface NameQuestion {
    * @param onChosen submits the text again, after the user has chosen a person.
    */
   readonly renderLine: (onChosen: () => void) => JSX.Element | null;
-  /** Asks about the ambiguous names in this text, for as long as it is in the field. Null closes the line. */
+  /**
+   * Shows the question for as long as the field has exactly this text, and the text has an ambiguous name for
+   * which the user has not chosen yet. Null closes the question.
+   */
   readonly askAbout: (text: string | null) => void;
   /** The accounts that the user has chosen for the text in the field. */
   readonly choices: readonly string[];
@@ -191,6 +198,7 @@ async function missedIn(
   room: string,
   session: ChatSession,
 ): Promise<Missed> {
+  // With `all: false`, only a mention by name counts, and not one through `@all`.
   const mentioned = [...new Set(mentionedNames(text))].filter((name) => mentions(text, name, { all: false }));
   if (!supports(session.state.value, 'profiles') || mentioned.length + unknown.length === 0)
     return NONE_MISSED;

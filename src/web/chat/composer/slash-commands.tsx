@@ -64,7 +64,8 @@ export function useSlashCommands(props: SlashCommandsProps): {
     if (command === null) return post(text);
     if (command.kind === 'post') return post(command.text);
 
-    // An error is shown at once, unless the command names people, whose lookup may resolve it.
+    // An error is shown at once, unless the command names people. `runCommand` then loads their profiles and
+    // parses it again, which may succeed.
     if (isCommandError(command) && personWordsIn(text).length === 0)
       return setFeedback({
         text: commandErrorText(command),
@@ -144,6 +145,7 @@ async function sendCommands(submission: Submission, lines: readonly string[], op
   const refusals = new Set(outcomes.flatMap((outcome) => (outcome.kind === 'refused' ? outcome.why : [])));
   if (refusals.size > 0) return fail(submission, [...refusals].join(' '));
 
+  // Loading the lists also loads the account's own details, such as do-not-disturb.
   if (lines[0]?.startsWith('profile|') === true) void session.lists.load();
   setFeedback({ text: say('done'), forText: '' });
   if (open !== undefined) location.hash = conversationAddress(open);
@@ -152,6 +154,7 @@ async function sendCommands(submission: Submission, lines: readonly string[], op
 /** Opens the conversation that the user has typed, and sends `words` to it unless they are empty. */
 async function sendDirectMessage(submission: Submission, typed: string, words: string): Promise<void> {
   const { session, isPerson, onPostTo } = submission;
+  // `typed` may be a room's previous name or its display name. Any other name is used as it is.
   await session.lists.findRenamedRooms([typed]);
   const { rooms, conversations } = session.state.value;
   const [to = typed] = resolverFor(rooms)(typed);

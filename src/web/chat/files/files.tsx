@@ -154,7 +154,10 @@ export function sizeText(bytes: number): string {
   }).format(value);
 }
 
-/** Returns a picture's display size. It is set before loading, so that the layout does not shift. */
+/**
+ * Returns a picture's display size, which is at least 48 by 32 pixels. It is set before loading, so that the
+ * layout does not shift.
+ */
 function displaySize({ width, height }: SentFile): { readonly width: number; readonly height: number } {
   const fullWidth = width ?? MAX_WIDTH;
   const fullHeight = height ?? MAX_HEIGHT;
@@ -214,8 +217,8 @@ export function useSource(file: Pick<SentFile, 'id' | 'name'>): Source {
 
     const isServed = await isServedByAny(addresses);
     setFailures(next);
-    // Every node has failed once more. The format is blamed only after two full rounds, because the nodes may
-    // have only just come back.
+    // The file has failed on every node. If one does serve it, the browser cannot decode its format. That is
+    // concluded only after two full rounds, because the node may have only just come back.
     if (!isServed) setStatus('unreachable');
     else if (next >= 2 * addresses.length) setStatus('unknown');
   };

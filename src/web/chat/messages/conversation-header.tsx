@@ -137,7 +137,8 @@ function introText(conversation: Conversation, state: ChatState): ComponentChild
   // Earlier lines may exist but be hidden, if the room does not show its history to new members.
   if (state.rooms.get(keyOf(name))?.past !== 'shown') return say('historySinceJoining');
 
-  // Showing the history does not uncover what was hidden before. An excerpt may lack the line that says so.
+  // The room shows its history now, but messages from before that setting stay hidden. The event that records
+  // the change reveals this. An excerpt (a range of older history) may lack that event.
   const mayHaveHidden = excerpt !== null || linesOf(conversation).some(opensHistory);
   return mayHaveHidden ? say('Earlier messages may be hidden from you.') : say('noEarlier');
 }

@@ -103,7 +103,8 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   const showsMessages = !isNonMember || preview === 'shown';
 
   const readPosition = useReadPosition(conversation, session.history, me, state.isLoaded);
-  // Runs only on opening. A conversation that is marked as unread while it is open must stay unread.
+  // `setOpen` lets reading clear a marking as unread. It runs only on opening, because a conversation that
+  // the user marks as unread while it is open must stay unread.
   useLayoutEffect(() => {
     if (readPosition.isKnown) session.marks.setOpen(conversation);
   }, [readPosition.isKnown]);
@@ -212,7 +213,10 @@ interface Membership {
   readonly joinOrCreate: (command: string) => Promise<void>;
 }
 
-/** What the user may do in the room. Commands keep their order, so they can write while a join is pending. */
+/**
+ * Returns what the user may do in the room. The user may write while a join is pending, because commands keep
+ * their order.
+ */
 function useMembership({ name, state, session }: View, setProblem: (why: string) => void): Membership {
   const [isJoining, setIsJoining] = useState(false);
   const joinOrCreate = async (command: string): Promise<void> => {

@@ -49,7 +49,10 @@ interface MessagePageProps {
   readonly keptId: number | null;
   /** Set in the thread panel. Comments (replies that were not also sent to the room) are shown only there. */
   readonly isThread?: true;
-  /** The threads without a first message, by the ID of the comment in whose place a link is shown. */
+  /**
+   * The threads whose first message is gone or hidden, so that nothing in the room would lead to them. The
+   * room shows a link to each in place of the thread's first comment, whose ID is the key.
+   */
   readonly rootless?: ReadonlyMap<number, RootlessThread>;
   readonly watch: Watch;
   /** The messages that replies quote. */
@@ -106,7 +109,8 @@ function shownLines(
   replies: ReplySummaries,
 ): WholeLine[] {
   return wholeMessages(page.lines).flatMap((line): WholeLine | [] => {
-    // An unknown kind keeps the link from being grouped with the messages around it.
+    // This comment's row becomes the link to its thread. Only messages are grouped with their neighbours, so
+    // the line gets the made-up kind `link`.
     if (rootless?.has(line.id)) return { ...line, kind: 'link' };
 
     if (line.isComment === true && !isThread) return [];
@@ -121,10 +125,12 @@ function useRows(props: MessagePageProps, isPlaceholder: boolean): JSX.Element[]
   const { shown } = useContext(NamesContext);
   const joinSentences = useMemo(() => joinTexts(page.lines, shown), [page.lines, shown]);
 
-  // A thread whose first message is missing begins with a reply, and gets no divider above its replies.
+  // In the thread panel, a divider separates the first message from its replies. If that message is missing,
+  // the first line is a reply (its `about` is not 0), and there is no divider.
   const firstReplyId = isThread && lines[0]?.about === 0 ? lines[1]?.id : undefined;
 
-  // These two are narrowed to this page, so that a change on another page does not render it again.
+  // `receivedUpTo` and `firstUnread` are narrowed to this page, so that a change on another page does not
+  // render this one again.
   const lastLineId = page.lines.at(-1)?.id ?? 0;
   const received = Math.min(receivedUpTo, lastLineId);
   const firstUnreadHere = page.lines.some(({ id }) => id === firstUnread) ? firstUnread : 0;
@@ -143,6 +149,7 @@ function useRows(props: MessagePageProps, isPlaceholder: boolean): JSX.Element[]
       />
     ));
 
+  // `lines` is a new array at each render, so `page.lines` and the IDs stand in for it as dependencies.
   const shownIds = lines.map(({ id }) => id).join();
   return useMemo(
     () => (isPlaceholder ? null : renderRows()),

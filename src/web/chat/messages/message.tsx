@@ -228,7 +228,10 @@ function reactorNames({ by, count }: Reaction, { me, shown }: Names): string {
 /** The reply summaries of the messages that are shown. */
 export const RepliesContext = createContext<ReplySummaries>(new Map());
 
-/** The button that counts the replies to the message `id`, and opens the thread at the message `opens`. */
+/**
+ * The button that counts the replies to the message `id`, and opens their thread. If that message is gone,
+ * `opens` is the reply at which the thread opens instead.
+ */
 export function RepliesButton({
   id,
   opens = id,

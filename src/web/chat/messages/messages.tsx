@@ -30,8 +30,8 @@ import { RefusedMessages, type Refusals, WaitingMessage } from './unsent-message
 /** Pages within this margin of the viewport are rendered. The others are empty placeholders. */
 const RENDER_MARGIN = '1200px 0px';
 /**
- * Comments (replies shown only in their thread) take no space here, so scrolling loads at most this many. A
- * button loads as many again.
+ * Loading pauses once this many comments (replies shown only in their thread) are loaded. They take no space
+ * here, so the end of the list would stay near, and loading would go on. A button loads as many again.
  */
 const MAX_COMMENTS = 2_000;
 
@@ -169,6 +169,7 @@ function announcementOf(id: number, pages: readonly Page[], shown: (name: string
 function toEndLabel({ unread, excerpt }: Conversation): string {
   if (unread === 0) return say('newest');
 
+  // The cluster counts only up to `MAX_COUNTED`. In an excerpt, the lines to count further may not be loaded.
   const isLowerBound = excerpt !== null && unread >= MAX_COUNTED;
   return say(isLowerBound ? 'newMany' : 'newSome', { n: unread });
 }

@@ -43,7 +43,7 @@ export function useReadPosition(
     setIsKnown(true);
   });
 
-  // Moves the divider when everything was read, and a new message is not.
+  // Moves the divider down when a conversation that was fully read gets an unread message.
   useEffect(() => {
     if (isKnown && hasUnread) setReadUpTo(lastReadId(conversation, me));
   }, [isKnown && hasUnread]);

@@ -98,7 +98,8 @@ export function useScrollPosition(scroller: Scroller, inputs: ScrollInputs): Scr
   useLayoutEffect(() => {
     if (!readPosition.isKnown || isSeekingUnread) return;
 
-    // While the user is away, the view stays at the first unread message.
+    // Nothing is left to seek, so the view counts as positioned. This runs again for each new line. While the
+    // user is away, it then keeps the first unread message from scrolling out at the top.
     if (isPositioned && isAway()) showUnread(scroller.current);
     updateIsAtEnd();
     setIsPositioned(true);
@@ -148,7 +149,11 @@ export function useScrollPosition(scroller: Scroller, inputs: ScrollInputs): Scr
 
 const distanceFromEnd = (scroller: Scroller): number => Math.abs(scroller.current?.scrollTop ?? 0);
 
-/** @param seenFrom ID of the oldest message that the user has scrolled through; null if not measured yet. */
+/**
+ * Whether the user has passed unread messages without seeing them, or is at the end of a conversation that
+ * they have marked as unread.
+ * @param seenFrom ID of the oldest message that the user has scrolled through; null if not measured yet.
+ */
 function hasSkippedUnread(
   { conversation, me }: ScrollInputs,
   seenFrom: number | null,
@@ -226,7 +231,8 @@ function useSeenLines(
     if (isAtBottom && seen !== NOTHING_VISIBLE)
       return onSeen({ ...seen, last: lastId(pages) ?? 0, isAtEnd: true });
 
-    // Elsewhere, `from: Infinity` keeps them unread until the user scrolls.
+    // `from` is the oldest line that the user has scrolled through. Until the user scrolls, it is set to
+    // infinity, so that no line counts as read.
     onSeen(hasScrolled.current ? seen : { ...seen, from: Infinity });
   };
 
@@ -251,7 +257,8 @@ function useScrollToOwnMessage(scroller: Scroller, waitingCount: number, visible
 
 /**
  * Keeps the view still when lines are appended to an excerpt, which would shift it because the scroll
- * position is measured from the bottom. Browsers do this themselves, except at the very bottom.
+ * position is measured from the bottom. Browsers correct such shifts themselves, but not at the very bottom.
+ * So in an excerpt, their correction (`overflowAnchor`) is turned off, and this one replaces it.
  */
 function useScrollAnchor(scroller: Scroller, isExcerpt: boolean, pages: readonly Page[]): void {
   /** The page that was last at the previous change, and how many pixels of the list were below it. */

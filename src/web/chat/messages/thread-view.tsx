@@ -52,6 +52,7 @@ import { useVisibleRows } from './visible-rows.ts';
 interface ThreadViewProps {
   /** The ID of the thread's first message. */
   readonly rootId: number;
+  /** What to do on opening: scroll to a reply, or focus the composer. Each opening has a new object. */
   readonly purpose: ThreadPurpose;
   readonly conversation: Conversation;
   readonly state: ChatState;
@@ -88,6 +89,8 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   const [problem, setProblem] = useState('');
   const showOutcome = (outcome: Outcome): void => setProblem(outcome.kind === 'done' ? '' : outcome.why);
 
+  // The thread has its own draft, target and files. They are stored under this key instead of the room's
+  // name.
   const draftKey = threadDraftKey(rootId);
   const target = useComposerTarget({ ...conversation, name: draftKey }, session, drafts);
   const targetProps = useTargetProps(target, conversation.name, session, showOutcome);
@@ -394,6 +397,7 @@ function useThread({ rootId, conversation, state, session }: ThreadViewProps): T
     [fetchedLines, pages, excerpt],
   );
   const page = useMemo(
+    // The negative key keeps this page apart from the room's own pages, whose keys are message IDs.
     (): Page => ({ key: -rootId, lines: lines.map((line) => withoutRootQuote(line, rootId)) }),
     [lines],
   );
@@ -439,6 +443,7 @@ function useFetchedThread(
     if (!isConnected) return;
 
     const lines: ConversationLine[] = [];
+    // The lines are also put into `state.quoted`, where they receive later edits and deletions.
     const addLines = (page: readonly ConversationLine[]): void => {
       const tracked = page.map((line) => [line.id, line] as const);
       session.state.change((now) => ({ ...now, quoted: new Map([...now.quoted, ...tracked]) }));

@@ -124,6 +124,7 @@ function rowsOnScreen(scroller: HTMLElement): Pick<VisibleRange, 'first' | 'last
   const { top, bottom } = scroller.getBoundingClientRect();
   return {
     first: Number(rows[countRowsAbove(rows, 'bottom', top)]?.dataset['id'] ?? Infinity),
+    // The `+ 1` is a pixel of tolerance, and the `- 1` turns the count into the index of the last such row.
     last: Number(rows[countRowsAbove(rows, 'bottom', bottom + 1) - 1]?.dataset['id'] ?? 0),
   };
 }

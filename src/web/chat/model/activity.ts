@@ -32,6 +32,7 @@ export interface Activity {
   readonly lines: readonly Entry[];
   /** Older entries may exist below this message ID; 0 if there are none. */
   readonly downTo: number;
+  /** The entries that the user has read in Activity: all up to the ID `upTo`, and those listed in `also`. */
   readonly done: ReadEntries;
   /** The first messages of muted threads, the latest last. */
   readonly muted: readonly number[];
@@ -55,7 +56,10 @@ export const entriesOf = ({ activity, account, conversations, isLoaded }: ChatSt
     return !activity.muted.includes(thread) || mentions(text, account?.name ?? '');
   }) ?? [];
 
-/** Returns the unread entries, newest first. */
+/**
+ * Returns the unread entries, newest first. An entry may have been read in Activity (`done`) or in its room,
+ * and `isUnread` considers both.
+ */
 export const unreadEntries = (state: ChatState): readonly Entry[] =>
   entriesOf(state).filter((entry) =>
     isUnread(
@@ -70,8 +74,9 @@ export const newActivity = (state: ChatState): readonly Entry[] =>
   unreadEntries(state).filter((line) => state.conversations.get(keyOf(line.conversation))?.notify !== 'none');
 
 /**
- * Marks one message as read, even if it is not loaded yet. Advances `upTo` to just below the oldest of
- * `lines` that is still unread.
+ * Marks one message as read, even if it is not loaded yet. Then advances `upTo` to just below the oldest
+ * entry that is still unread, which keeps `also` short. With the unread entries 10, 20 and 30, reading 20
+ * gives `{ upTo: 9, also: [20] }`. Reading 10 next gives `{ upTo: 29, also: [] }`.
  */
 export function withEntryRead({ lines, downTo, done }: Omit<Activity, 'muted'>, id: number): ReadEntries {
   if (id <= done.upTo || done.also.includes(id)) return done;
@@ -80,6 +85,7 @@ export function withEntryRead({ lines, downTo, done }: Omit<Activity, 'muted'>, 
   // `upTo` must not skip entries that are not loaded yet.
   if (downTo > done.upTo) return updated;
 
+  // The lines are newest first. `NOTHING_READ` leaves the rooms' read marks out of the decision.
   const oldestUnread = lines.findLast((line) => isUnread(line, NOTHING_READ, updated));
   const upTo = oldestUnread === undefined ? (lines[0]?.id ?? 0) : oldestUnread.id - 1;
   return mergeReadEntries(updated, { upTo, also: [] });
@@ -94,7 +100,10 @@ export function withChange(activity: Activity, line: ConversationLine): Activity
   return lines === activity.lines ? activity : { ...activity, lines: lines.filter(isText) };
 }
 
-/** Settles the entries that a message by the user answers, as far as its thread is known. */
+/**
+ * Sets `isSettled` on the entries that a new message by the user answers. A settled entry counts as read,
+ * although no read mark covers it.
+ */
 export function withOwnMessage(activity: Activity, { id, conversation, about }: ConversationLine): Activity {
   // The message is in the thread of the entry that it replies to. If that is unknown, or starts a thread
   // itself (`thread` is 0), the message that it replies to is taken for the thread's first.
@@ -141,13 +150,17 @@ export function mayAffectActivity(state: ChatState, line: ConversationLine, isPu
   return !isPushed && isText(line) && (line.about > 0 || isForMe(state, line));
 }
 
-/** Whether unread mentions in this room may lie below the loaded entries. */
+/**
+ * Whether unread mentions in this room may be older than the loaded entries. That takes room for at least one
+ * ID above both read marks and below `downTo`, hence the `+ 1`.
+ */
 export const hasUnloadedMentions = ({ downTo, done }: Activity, room: Conversation): boolean =>
   isRoom(room.name) && room.mentions > 0 && downTo > Math.max(done.upTo, room.readUpTo) + 1;
 
 /**
- * Sets the rooms' mention counts from the unread entries, so that badges and Activity agree. The cluster's
- * count remains as a lower bound while some of its mentions may not be loaded.
+ * Sets each room's count of mentions to the number of its unread entries, so that badges and Activity agree.
+ * While some of a room's mentions may not be loaded, the count that the cluster reported is kept as a
+ * minimum.
  */
 export function withMentionCounts(state: ChatState): ChatState {
   const { activity } = state;

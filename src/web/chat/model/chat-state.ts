@@ -1,10 +1,14 @@
 /*
  * The state of the chat page, and the pure functions that update it. Each `with…` function returns a changed
  * copy.
- * A line is one item of a conversation's history, either a message or an event. Its `about` is the ID of the
- * message that it replies to, edits or deletes. A `Chat` is the cluster's summary of one conversation.
- * `readUpTo`, the read mark, is the ID of the last line read. Of a room, `role` says whether the user is a
- * member, and `rank` also distinguishes room operators.
+ * - A line is one item of a conversation's history, either a message or an event. Its `about` is the ID of
+ *   the message that it replies to, edits or deletes. IDs grow over time.
+ * - A `Conversation` is the page's copy of a conversation, and a `Chat` is the cluster's summary of one. In
+ *   both, `last` is the ID of the newest line, and `readUpTo`, the read mark, is that of the last line read.
+ * - A `Room` has a room's settings. Its `role` says whether the user is a member, and its `rank` also
+ *   distinguishes room operators.
+ * - `applyChange` applies an edit, a deletion or an operator's purge to pages of lines. To use it on a plain
+ *   list of lines, the list is wrapped as one page: `[{ key: 0, lines }]`.
  */
 
 import { roomEventIn } from '../../../chat/text/room-events.ts';
@@ -66,6 +70,7 @@ export interface ChatState {
   readonly account: Account | null;
   /** All conversations, by `keyOf` their names. `keyOf` converts a name to lower case. */
   readonly conversations: ReadonlyMap<string, Conversation>;
+  /** The user's rooms, those to which they are invited, and the open ones, by `keyOf` their names. */
   readonly rooms: ReadonlyMap<string, KnownRoom>;
   /** The names of the people who are online, by their `keyOf`. */
   readonly online: ReadonlyMap<string, string>;
@@ -102,8 +107,8 @@ export interface ChatState {
   /** The user's messages that the cluster has rejected. */
   readonly refused: readonly Refused[];
   /**
-   * The IDs of the account's own lines that were pushed before their confirmation arrived. They are matched
-   * with `outgoing` by text, so that they are not shown twice.
+   * The IDs of the user's own messages that a node pushed before it confirmed them. Such a message is both in
+   * the history and in `outgoing`, so `unconfirmedIn` hides the second copy.
    */
   readonly pushedEarly: ReadonlySet<number>;
   /** A message for the user: `Your account has been deleted.` */
@@ -207,20 +212,22 @@ function unreadAfter(
   { isMine, where }: { readonly isMine: boolean; readonly where: 'seen' | 'elsewhere' },
 ): number {
   const { last, readUpTo, unread } = conversation;
+  // Writing in a conversation usually marks all of it as read.
   if (isMine) return marksAllRead(conversation, line, line.from) ? 0 : unread;
   if (isCountable(line))
     return unread + (line.id > Math.max(last, readUpTo) && where === 'elsewhere' ? 1 : 0);
 
-  // Only a new deletion of an unread message lowers the count.
+  // Only a new deletion of an unread message lowers the count. A reply that appears only in its thread
+  // (`isComment`) and a message's further file (`isContinued`) were never counted.
   if (line.kind !== 'deletion' || line.id <= last || line.about <= readUpTo) return unread;
   const deleted = linesOf(conversation).findLast(({ id }) => id === line.about);
   return deleted?.isComment === true || deleted?.isContinued === true ? unread : Math.max(0, unread - 1);
 }
 
 /**
- * Applies the cluster's list of conversations. Those that are missing from it are removed, unless they got a
- * new message since the request, or have one to be sent. `stateAtRequest` is the state at the time of the
- * request.
+ * Applies the cluster's list of conversations. One that is missing from the list is removed, unless it got a
+ * new line since the request, is a room that the user is previewing, or has an unsent message.
+ * @param stateAtRequest the state at the time when the list was requested.
  */
 export function withChats(state: ChatState, chats: readonly Chat[], stateAtRequest: ChatState): ChatState {
   const me = state.account?.name ?? '';
@@ -243,7 +250,8 @@ export function withChats(state: ChatState, chats: readonly Chat[], stateAtReque
 
 /**
  * Merges the cluster's summary of a conversation into the local copy. Messages and read marks that arrived
- * since the request take precedence.
+ * since the request take precedence. `unreadIn` counts the unread messages among the loaded lines, and
+ * returns null if some of them are not loaded.
  */
 function withChat(local: Conversation = newConversation(''), summary: Chat, me: string): Conversation {
   // The user has marked the message `unreadFrom` as unread, so the read mark moves back to just before it.
@@ -269,8 +277,9 @@ function withChat(local: Conversation = newConversation(''), summary: Chat, me: 
 
   if (readUpTo >= last) return { ...conversation, unread: 0, mentions: 0 };
 
-  // The summary is stale. Counts the loaded lines if all unread ones are there, and otherwise estimates the
-  // count.
+  // The summary is stale, so its count is wrong. If the unread messages are not all loaded, their number is
+  // estimated. If the user has read further here, the local count is kept. Otherwise the messages that have
+  // arrived since the summary are added to its count.
   const newLines = linesOf(local).filter(
     (line) => line.id > summary.last && isCountable(line) && keyOf(line.from) !== keyOf(me),
   );
@@ -292,6 +301,7 @@ export interface UnreadTotals {
 }
 
 export function unreadTotals(state: ChatState): UnreadTotals {
+  // A conversation is muted if its notification level is `none`.
   const unmuted = [...state.conversations.values()].filter(({ notify }) => notify !== 'none');
   const alerts = unmuted.reduce((sum, conversation) => sum + notifiedCount(conversation), 0);
   // The rooms' unread counts do not include thread-only replies.
@@ -346,7 +356,8 @@ function withMembership(state: ChatState, name: string, role: 'member' | 'none')
 }
 
 /**
- * Updates the blocked people. Their messages in rooms are hidden, and loaded again once they are unblocked.
+ * Updates the blocked people. A block affects which messages the user sees in rooms, so after any change
+ * `withGap` discards the loaded lines of all rooms, which are then loaded again.
  */
 export function withBlocked(state: ChatState, blocked: ChatState['blocked']): ChatState {
   const { size } = state.blocked;
@@ -421,6 +432,7 @@ export function withCommandApplied(state: ChatState, command: string): ChatState
   const [verb, name = '', ...options] = command.split('|');
   const key = keyOf(name);
   switch (verb) {
+    // The option `invited` makes the room private, and `all` lets new members read its earlier history.
     case 'create': {
       const room: Room = {
         name,

@@ -46,8 +46,8 @@ export interface Conversation {
   /** Whether there are lines before the loaded ones; `unknown` if no history was requested yet. */
   readonly older: 'unknown' | 'more' | 'nothing';
   /**
-   * Incremented whenever lines were missed and `pages` was cleared. Replies to earlier history requests are
-   * then stale.
+   * Counts how often `pages` was cleared because lines were missed. A loader compares it before and after a
+   * request for history, and drops the reply if it has changed.
    */
   readonly gaps: number;
   /**
@@ -126,8 +126,9 @@ export const hasComments = (state: ChatState, name: string): boolean =>
   supports(state, 'comments') && !isDirectOrGroup(state, name);
 
 /**
- * Whether a line marks its conversation as read, because the user wrote it. A reply does not, because its
- * author may have seen only the thread. Nothing does while the conversation is marked as unread.
+ * Whether a line marks everything before it as read, which a message by the user does. There are two
+ * exceptions: a reply, whose author may have seen only the thread, and any message while the user has marked
+ * the conversation as unread.
  */
 export const marksAllRead = ({ unreadFrom }: Conversation, line: ConversationLine, me: string): boolean =>
   unreadFrom === 0 && isText(line) && line.about === 0 && keyOf(line.from) === keyOf(me);
@@ -135,14 +136,18 @@ export const marksAllRead = ({ unreadFrom }: Conversation, line: ConversationLin
 export const linesOf = ({ pages }: Conversation): readonly ConversationLine[] =>
   pages.flatMap(({ lines }) => lines);
 
-/** The current version of a message, if it is loaded. */
+/** Returns the current version of a message from the loaded history, or else from the quoted messages. */
 export function loadedLine(state: ChatState, name: string, id: number): ConversationLine | undefined {
   const { pages = [], excerpt } = state.conversations.get(keyOf(name)) ?? {};
+  // The pages are in the order of their IDs, so only the last one that begins at or before `id` can have it.
   const page = [...(excerpt?.pages ?? []), ...pages].findLast(({ lines }) => (lines[0]?.id ?? 0) <= id);
   return page?.lines.find((line) => line.id === id) ?? state.quoted.get(id) ?? undefined;
 }
 
-/** Whether a direct conversation is known to contain only events, such as invitations. */
+/**
+ * Whether a direct conversation is fully loaded, and has lines but no message, such as only invitations. It
+ * is false for a favourite, which must stay in the list.
+ */
 const hasOnlyEvents = (conversation: Conversation): boolean =>
   !isRoom(conversation.name) &&
   conversation.last > 0 &&
@@ -208,8 +213,8 @@ export interface Route {
   /** The ID of the line to show; null for the newest. */
   readonly line: number | null;
   /**
-   * Set if the address can only be a display name. It is untrusted, and is only compared with the
-   * known rooms and people.
+   * Set instead of `conversation` if the hash has no valid name, but may be a display name such as `Ann Lee`.
+   * It is untrusted, and is only compared with the known rooms and people.
    */
   readonly displayName?: string;
 }
@@ -240,8 +245,6 @@ export const messageAddress = (id: number): string => `/#/${id}`;
 
 /**
  * Parses the hash of the page's address. The hash is untrusted, so an invalid name never reaches a command.
- * One that starts with `#`, has several words or is not ASCII may be a display name, and any other leads to
- * the list.
  */
 export function parseRoute(hash: string): Route {
   if (hash === ACTIVITY_ADDRESS) return ACTIVITY;
@@ -252,6 +255,8 @@ export function parseRoute(hash: string): Route {
     const conversation = decodeURIComponent(address);
     const line = id === undefined ? null : Number(id);
     if (CONVERSATION.test(conversation)) return { conversation, line };
+    // An invalid name may be a display name in three cases, which are the pattern's alternatives: it starts
+    // with `#`, has several words, or has a character outside ASCII.
     const mayBeDisplayName = /^#.|^[\w.'-]+ [\w.' -]+$|[^\0-~]/.test(conversation);
     return mayBeDisplayName ? { conversation: null, line, displayName: conversation } : LIST_ROUTE;
   } catch {

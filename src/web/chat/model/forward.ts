@@ -20,7 +20,7 @@ import type { WholeLine } from './rows.ts';
 const MAX_QUOTE_BYTES = 5_000;
 /** Leaves room for the command and its target in a protocol line of 8,192 bytes. */
 const MAX_TEXT_BYTES = 7_900;
-/** Files with very long names can exceed this, and then continue in another message. */
+/** The most bytes of file addresses in one message. Further files continue in another message. */
 const MAX_ADDRESSES_BYTES = 4_000;
 /** The maximum length of the comment that the user can add, in characters. */
 export const MAX_COMMENT = 500;
@@ -56,6 +56,7 @@ export function forwardedTexts(
 
   // The page does not recognize quoted mentions, so it would show their account names.
   const withDisplayNames = withNames(caption, (name) => shownName(state.people, name));
+  // An action such as `/me waves` is quoted as `Ann waves`.
   const body = withDisplayNames.startsWith(ME)
     ? `${author} ${withDisplayNames.slice(ME.length)}`
     : withDisplayNames;

@@ -12,7 +12,10 @@ import { formerAuthor, formerNameIn } from '../../../chat/text/former-author.ts'
 import { clearingIn, isCleared, type ConversationLine } from '../../../client/server-line.ts';
 import { isCountable, isText, keyOf, linesOf, marksAllRead, type Conversation } from './conversation.ts';
 
-/** Adds a new line to a conversation. A duplicate changes nothing. */
+/**
+ * Adds a new line to a conversation. An edit, a deletion or a purge also changes the earlier lines in the
+ * pages, the excerpt and the pins (`applyChange`). A duplicate changes nothing.
+ */
 export function withLine(conversation: Conversation, line: ConversationLine): Conversation {
   const newer = line.id > conversation.last ? { last: line.id, time: line.time } : {};
   const { excerpt } = conversation;
@@ -54,6 +57,8 @@ export function withRead(conversation: Conversation, id: number, me: string): Co
 /** Returns the unread messages, as the cluster counts them; null if not all of them are loaded. */
 export function unreadLines(conversation: Conversation, me: string): readonly ConversationLine[] | null {
   const lines = linesOf(conversation);
+  // Everything is read up to the read mark, or up to a later message by the user (`marksAllRead`). If no such
+  // line is loaded and older ones may exist, some of those may be unread too.
   const lastReadIndex = lines.findLastIndex(
     (line) => line.id <= conversation.readUpTo || marksAllRead(conversation, line, me),
   );
@@ -133,8 +138,8 @@ export function extendExcerptForward(
 }
 
 /**
- * Drops the lines up to `last`. The newest lines may overlap the excerpt if both were loaded at the same
- * time.
+ * Returns the pages without the lines up to the ID `last`. That removes an overlap, as between an excerpt and
+ * the newest lines that were loaded at the same time.
  */
 const pagesAfter = (pages: readonly Page[], last: number): readonly Page[] =>
   pages.flatMap((page) => {
@@ -169,8 +174,9 @@ export interface Page {
 const LINES_PER_PAGE = 40;
 
 /**
- * Whether a page of this length can be split before the line. It is never split inside a message. A file
- * without a caption may share a row with the one before it, so the page then grows to twice its usual length.
+ * Whether a new page may begin at `line`, if the page that is being filled has `length` lines. No page begins
+ * inside a message with several files. A file without a caption may share a row with the file before it, so a
+ * page begins there only after twice the usual number of lines.
  */
 const maySplit = (length: number, line: ConversationLine | undefined): boolean =>
   line?.isContinued !== true && length >= (line?.file?.caption === '' ? 2 : 1) * LINES_PER_PAGE;
@@ -210,9 +216,12 @@ function insert(pages: readonly Page[], line: ConversationLine): readonly Page[]
 }
 
 /**
- * Applies an `edit` or a `deletion` to its target line, and a `clearing` (an operator's purge) to all lines
- * that it covers. The text of a deleted line is the name of the operator who deleted it. A `left` line may
- * show that an account was deleted.
+ * Applies a line that changes earlier lines. Any other line leaves the pages as they are.
+ * - A `clearing` (an operator's purge) removes all lines that it covers.
+ * - A `left` line of a deleted account marks that account's earlier lines.
+ * - An `edit` gives the line `about` its new text.
+ * - A `deletion` turns the line `about` into a `deleted` one. Its text becomes the name of the operator who
+ *   deleted it, if any.
  */
 export function applyChange(pages: readonly Page[], change: ConversationLine): readonly Page[] {
   const { kind, about, text, conversation } = change;
@@ -248,8 +257,9 @@ export function applyChange(pages: readonly Page[], change: ConversationLine): r
 }
 
 /**
- * If the author of `proof` has no account any more, marks the earlier lines with that name, which were loaded
- * before the account was deleted.
+ * Marks the lines of a deleted account that were loaded while it still existed. `proof` is a line whose
+ * author is written as `ann~`, which means that the account was deleted. Earlier lines by `ann` then get such
+ * a name too. If the author of `proof` still has an account, nothing changes.
  */
 export function withFormerAuthor(pages: readonly Page[], proof: ConversationLine): readonly Page[] {
   const name = formerNameIn(proof.from);

@@ -60,9 +60,12 @@ export const sendsFiles = (line: string): boolean => /^(?:files?|answer)\|/.test
  * caption, which may be empty.
  */
 export function readSendLine(line: string, conversationById: ConversationsById): Outgoing | undefined {
+  // `kind` is the command, except in `files|reply=ID` and `files|comment=ID`, where it is the word before
+  // `=`.
   const [, command, kind = command, target = '', rest = ''] = SEND_LINE.exec(line) ?? [];
   if (command === undefined) return undefined;
 
+  // In a command with files, the caption follows the field with their IDs.
   const text = decodeDeviceText(sendsFiles(line) ? rest.slice(rest.indexOf('|') + 1) : rest);
   if (kind === '3' || kind === 'file' || kind === 'files') return { to: target, text, about: 0 };
 
@@ -75,8 +78,9 @@ export function readSendLine(line: string, conversationById: ConversationsById):
 }
 
 /**
- * Returns the texts that a client still has to send, in order. They come from the client's saved state,
- * because it outlives the tab. `exclude` lists protocol lines that are shown elsewhere.
+ * Returns the texts that a client still has to send, in order: first those that were sent but have no reply
+ * (`unanswered`), then those not sent yet (`waiting`). They come from the client's saved state, because it
+ * outlives the tab. `exclude` lists protocol lines that are shown elsewhere.
  */
 export const outgoingOf = (
   { unanswered, waiting }: SavedState,
@@ -110,6 +114,7 @@ export function refusedBy(
 }
 
 function sendFailureText({ code, line }: ClientReply, to: string): string | null {
+  // The client's session expired before the reply came, so nobody knows whether the command ran.
   if (code === 'expired') return say('mayHaveArrived');
   if (code === 'not-found' && line.startsWith('3|')) return say('noSuchConversation', { name: to });
   return null;

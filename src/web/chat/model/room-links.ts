@@ -1,6 +1,6 @@
 /*
- * Finds the names of rooms, such as `#Büro`, in a message's parsed markup, so that they are shown as
- * links.
+ * Finds the names of rooms in a message's parsed markup, so that they are shown as links. A room can be named
+ * by its address, which is a restricted ASCII name such as `#buero`, or by its display name, such as `#Büro`.
  */
 
 import type { Markup } from '../../../chat/text/inline-markup.ts';
@@ -10,24 +10,27 @@ import { keyOf } from './conversation.ts';
 import { resolverFor } from './names.ts';
 
 /**
- * Matches a `#` that starts a word, and captures the text in which its name is looked for. That text has at
- * most two more `#`, which keeps the work linear.
+ * Matches a `#` that starts a word, and captures the text from there in which a room's name is looked for.
+ * The capture is inside a lookahead, so that each later `#` is matched too. It includes at most two more `#`,
+ * which keeps the work linear.
  */
 const ROOM_START = /(?<![\w&/#])(?=((?:#[^#\n]{0,130}){1,3}))/gu;
+/** Matches a text that continues a word, so that a name cannot end before it. */
 const IN_WORD = new RegExp(`^(?:${CONTINUES_WORD})`, 'u');
 
 /** Turns the names of rooms in parsed text into room links. */
 export type RoomLinker = (parts: readonly Markup[]) => readonly Markup[];
 
 /**
- * Finds the room at the start of a text. An address wins, so that a new display name cannot take over the
- * links in earlier messages. Among display names the longest wins, and `isContested` says if there are
- * others.
+ * Finds the room at the start of a text, and the offset at which its name ends. An address wins, so that a
+ * new display name cannot take over the links in earlier messages. Among display names the longest wins.
+ * `isContested` is then true if a shorter one belongs to another room.
  */
 function roomAt(
   text: string,
   rooms: ReadonlyMap<string, Named>,
 ): { name: string; end: number; isContested: boolean } | null {
+  // Each prefix is a known name with which the text starts. Its `names` are the addresses that it can mean.
   const prefixes = namePrefixes(text, resolverFor(rooms), (end) => !IN_WORD.test(text.slice(end, end + 3)));
   const isAddress = ({ end, names: [name = ''] }: NamePrefix): boolean => {
     const typed = keyOf(text.slice(0, end));

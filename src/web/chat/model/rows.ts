@@ -66,9 +66,9 @@ export const loadedMessage = (state: ChatState, line: ConversationLine): WholeLi
 export type RowMessages = readonly [WholeLine, ...WholeLine[]];
 
 /**
- * Groups messages into rows. A row combines pictures that one person sent one after another. It also combines
- * files that were sent together without `isContinued`, even if others wrote in between. No row crosses the
- * divider above `firstUnread`.
+ * Groups messages into rows. Most rows have one message, but files without a caption can join the row of the
+ * same author's previous file (see `belongsToRow`).
+ * @param firstUnread the ID of a message with a divider above it. No row has messages from both sides of it.
  */
 export function groupIntoRows(messages: readonly WholeLine[], firstUnread: number): readonly RowMessages[] {
   const rows: [WholeLine, ...WholeLine[]][] = [];
@@ -89,15 +89,18 @@ export function groupIntoRows(messages: readonly WholeLine[], firstUnread: numbe
 
 /**
  * Whether `line` is a file without a caption that belongs in one row with `last`, the same author's previous
- * message.
+ * message. Pictures do for some minutes, if nobody wrote in between (`isAdjacent`). Any files do within a few
+ * seconds, because they were then sent together, although as separate messages.
  */
 function belongsToRow(last: WholeLine, line: WholeLine, isAdjacent: boolean): boolean {
+  // A message that has `further` files fills a row of its own.
   if (last.further !== undefined || line.further !== undefined) return false;
   if (!isText(last) || !isText(line) || last.file === undefined || line.file?.caption !== '') return false;
   // A caption that holds a file itself belongs to a forwarded message with several files, which has its own
   // grid.
   if (parseFileText(last.file.caption) !== null) return false;
 
+  // Only a picture has a width.
   const arePictures = last.file.width !== null && line.file.width !== null;
   const withinMs = isAdjacent && arePictures ? GROUPING_MS : ONE_MESSAGE_MS;
   return line.about === last.about && Date.parse(line.time) - Date.parse(last.time) < withinMs;
@@ -126,6 +129,7 @@ const MAX_NAMED = 3;
 /**
  * Merges consecutive joins on one day into one sentence, such as `ann, ben and carla joined`. Returns the
  * sentences by the ID of each group's last line. The other joins map to null.
+ * @param shown returns an account's display name.
  */
 export function joinTexts(
   lines: readonly ConversationLine[],

@@ -29,9 +29,16 @@ interface SlashCommand {
   /** The translation key of its description, which includes its arguments. */
   readonly help: `slash${string}`;
   readonly needsRoom?: true;
-  /** How many of the first words may be the start of a person's name. */
+  /**
+   * For a command that names people: how many of its first words are searched for among the profiles before
+   * it runs, because the page may not have loaded those people.
+   */
   readonly nameWords?: number;
-  /** Parses the arguments. @returns null if they are invalid. */
+  /**
+   * Parses `rest`, the text after the command's name, which was typed in `conversation`. `resolve` returns
+   * the rooms or accounts that a typed name can mean.
+   * @returns null if the arguments are invalid.
+   */
   readonly read: (rest: string, conversation: string, resolve: NameResolver) => Effect | AmbiguousName | null;
 }
 
@@ -66,11 +73,13 @@ function parseJoin(rest: string, _: string, resolve: NameResolver): Effect | Amb
   const typed = isRoom(rest) ? rest : `#${rest}`;
   const rooms = resolve(typed);
   if (rooms.length > 1) return ambiguousName(typed, rooms);
+  // A room that the page does not know is tried as typed, if that is a valid name.
   const room = rooms[0] ?? addressIn(typed);
   return room === null ? null : { kind: 'send', lines: [`join|${room}`], open: room };
 }
 
 function parseMessage(rest: string, _: string, resolve: NameResolver): Effect | AmbiguousName | null {
+  // `text` says that a message follows the name, so that an exact account name takes none of its words.
   const to = readLeadingName(rest, resolve, 'text');
   return to?.kind === 'name' ? { kind: 'message', to: to.name, text: to.rest } : to;
 }
@@ -133,8 +142,8 @@ export function personWordsIn(text: string): readonly string[] {
 }
 
 /**
- * Parses the text of the field. A second slash posts a command as text. @returns null for an ordinary
- * message.
+ * Parses the composer's text. A command with two slashes is posted as a message: `//join` posts `/join`.
+ * @returns null for an ordinary message.
  */
 export function readSlashCommand(
   text: string,

@@ -53,6 +53,7 @@ export function rootlessThreads(
   { pages, older }: Pick<Conversation, 'pages' | 'older'>,
   quoted: ChatState['quoted'],
 ): ReadonlyMap<number, RootlessThread> {
+  // All lines from this ID on are loaded.
   const loadedFrom = older === 'nothing' ? 0 : (firstId(pages) ?? 0);
   /** The thread of each loaded line; null if it is in no rootless thread. */
   const threads = new Map<number, RootlessThread | null>();

@@ -23,12 +23,16 @@ export interface ResolvedText {
   readonly unknown: readonly string[];
 }
 
-/** An `@` with the text in which its name is looked for. A forwarded quote has a joiner after each `@`. */
+/**
+ * Matches an `@` with the text in which its name is looked for, which ends at a line break or at the next `@`
+ * that no space follows. It skips an `@` before a space or an invisible character (`\p{Cf}`). Forwarding
+ * inserts such a character, so that a quoted mention stays inactive.
+ */
 const CANDIDATE = /@[^\s@\p{Cf}](?:[^@\n]|@(?= ))*/gu;
 /** These two test whether a mention can start or end at the offset `lastIndex`. See `matchesAt`. */
 const CAN_START = new RegExp(MENTION_START, 'uy');
 const CAN_END = new RegExp(MENTION_END, 'uy');
-/** The word after an `@`, in any alphabet. */
+/** Captures the word after an `@`, in any alphabet. Like an account's name, it has up to 32 characters. */
 const WORD = new RegExp(String.raw`^@(\p{L}(?:[.-]?[\p{L}\p{M}\p{N}_]){0,31})${MENTION_END}`, 'u');
 
 function matchesAt(pattern: RegExp, text: string, offset: number): boolean {
@@ -36,16 +40,22 @@ function matchesAt(pattern: RegExp, text: string, offset: number): boolean {
   return pattern.test(text);
 }
 
-/** Finds the people whose names a text begins with, the shortest name first. */
+/**
+ * Finds the names with which a text such as `@Ben Okafor is late` begins, the shortest first. Each result has
+ * the offset at which the name ends, and the accounts (`names`) that it can mean.
+ */
 function peopleAtStart(typed: string, people: People): readonly NamePrefix[] {
   const token = mentionAt(typed, 0);
-  // Display names can be in any alphabet, such as Arabic, whose letters do not continue an account's name.
+  // A name may end where a node would end the mention (`token`). Anywhere else, no letter may follow.
+  // `CAN_END` alone does not ensure that, because it lets the letters of some scripts, such as Arabic, follow
+  // a mention.
   const mayEndAt = (end: number): boolean =>
     end === `@${token?.name}`.length || (matchesAt(CAN_END, typed, end) && !isWordChar(charAt(typed, end)));
 
   return namePrefixes(typed, resolverFor(people), mayEndAt).flatMap(({ end, names }) => {
     const words = foldName(typed.slice(1, end));
-    // Accents may be left out, but `@Tomáš` is not Tomas.
+    // Accents may be left out, so plain ASCII always matches. But typed accents must be in the display name:
+    // `@Tomáš` is not Tomas.
     const isSpelledSo = (name: string): boolean =>
       /^[ -~]+$/.test(words) || words.startsWith(foldName(displayName(people, name)));
     return names.some(isSpelledSo) ? { end, names } : [];
@@ -62,10 +72,11 @@ function candidatesIn(typed: string, people: People): ReadonlyMap<string, number
   const longest = prefixes.at(-1);
   if (longest === undefined) return new Map();
 
-  // It is clear if it ends with its account, as in `@Ben Okafor (ben2)`.
+  // The longest name is clearly meant if it ends with its account, as in `@Ben Okafor (ben2)`.
   const endsWithAccount = longest.names.some((name) => typed.endsWith(`(${name})`, longest.end));
 
-  // It is also clear if it is typed exactly as the page shows it, and no account's name is typed exactly.
+  // It is also clearly meant if it is typed exactly as the page shows it, unless one of the names is exactly
+  // an account's name. The offset 1 skips the `@`.
   const isAsShown = (name: string): boolean =>
     typed.normalize().startsWith(displayName(people, name).normalize(), 1);
   const isAccountName = ({ end, names }: NamePrefix): boolean => names.includes(typed.slice(1, end));

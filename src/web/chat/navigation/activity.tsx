@@ -198,7 +198,10 @@ function ActivityRows({ groups, threadLines, state, session }: ActivityRowsProps
   );
 }
 
-/** The user's threads. While they are shown, the newest are loaded again whenever Activity changes. */
+/**
+ * The user's threads. While they are shown, the newest are loaded again whenever Activity gets a new entry.
+ * They are also loaded while none is known, because the button for them appears only if there are any.
+ */
 function useThreads(
   { activity, connection }: ChatState,
   session: ChatSession,

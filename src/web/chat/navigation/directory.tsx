@@ -1,6 +1,6 @@
 /*
  * The lists for finding people and rooms: `Directory` (a dialog) and `Suggestions` (for new users). The
- * search results share their ranking of matches, and the entries at the end of the file.
+ * sidebar's search also uses the functions here that rank matches, and `PersonEntry`.
  * A room's `role` is the user's relation to it, `entry` is who may join, and `writes: 'nobody'` means that it
  * is archived. Folding (`foldForSearch`) ignores case and accents.
  */
@@ -167,6 +167,7 @@ export function bestFirst(
     );
     const isPrefixMatch = words.some((word) => word.startsWith(wanted));
     const isGroup = groupMembersOf(state, name) !== null;
+    // A prefix match ranks 0, or 1 for a group. Any other match ranks 2, or 3 for a group.
     return (isPrefixMatch ? 0 : 2) + (isGroup ? 1 : 0);
   };
 

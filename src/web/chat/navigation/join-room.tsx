@@ -43,10 +43,10 @@ const ReadOnlyDraft = ({ text }: { readonly text: string }): JSX.Element => (
 );
 
 /**
- * Looks for the room or person that an address names, and redirects to it if the address is another of its
- * names.
+ * Looks for the room or person that `typed`, the name in the URL, stands for. If it is the display name or
+ * the previous name of exactly one, redirects to that conversation.
  * @param line the ID of the message to show there.
- * @returns the rooms or people that the address can mean; null until the lookup has ended.
+ * @returns the names of the rooms or people that it can mean; null until the lookup has ended.
  */
 function useRoomLookup(
   typed: string,
@@ -71,7 +71,7 @@ function useRoomLookup(
   const findCandidates = (): readonly string[] => {
     if (fromNode !== null && fromNode.length > 0) return fromNode;
 
-    // A room comes first, and all people with the name are known only after the lookup.
+    // A known room wins over people. People count only after the lookup, which may load more with that name.
     const knownRooms = resolverFor(state.rooms)(name);
     if (knownRooms.length > 0 || !mayBePerson || fromNode === null) return knownRooms;
     return resolverFor(state.people)(typed);

@@ -53,6 +53,7 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
   const route = useRoute();
   const openName = route.conversation;
   const showsActivity = route === ACTIVITY;
+  // The text to show while a link with only a message ID is resolved; null for any other route.
   const linkStatus = useMessageLink(route, session, state.account !== null);
   const showsList = isListRoute(route);
   const search = useSearch(route, showsList);
@@ -195,7 +196,7 @@ function useReopenLast(tab: Tab, state: ChatState, query: string): void {
     const isWideScreen = matchMedia('(min-width: 46.01rem)').matches;
     if (!isAtList || !isWideScreen) return;
 
-    // Skips conversations marked as unread, which only the user should open.
+    // Skips conversations that the user has marked as unread, because opening one would mark it as read.
     const conversations = listedConversations(state).filter(({ unreadFrom }) => unreadFrom === 0);
     const last =
       conversations.find(({ name }) => keyOf(name) === keyOf(tab.lastOpen ?? '')) ?? conversations[0];

@@ -49,8 +49,8 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
     const others = recipients.filter((name) => keyOf(name) !== keyOf(me));
     if (others.length <= 1) return others[0] ?? recipients[0] ?? null;
 
-    // The others see a group conversation as soon as it exists, so the `talk` command creates it only with
-    // its first message.
+    // The others see a group conversation as soon as it exists, so it is created only with its first message.
+    // Until then, only an existing one opens. If there is none, the dialog stays open for that message.
     if (!hasMessage()) return findGroupConversation(session.state.value, others);
     const { code, lines, text } = await session.request(`talk|${others.join(',')}`);
     if (code !== 'ok') {
@@ -147,6 +147,7 @@ function useRecipients(
     const wanted = parts.filter((part) => part !== '');
     if (wanted.length === 0) return chosen;
 
+    // Each result has either the account's `name`, or the kind `unclear` and the reason in `why`.
     const people = await Promise.all(wanted.map((part) => resolvePerson(session, part)));
     const found = people.flatMap((it) => ('name' in it ? it.name : []));
     const unclear = wanted.filter((_, at) => people[at]?.kind === 'unclear');

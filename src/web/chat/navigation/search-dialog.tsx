@@ -1,6 +1,7 @@
 /*
  * The search for messages: the dialog with its filters, the syntax of the search field, and the request to
- * the cluster.
+ * the cluster. The filters `from:` and `in:` may be typed with display names. The request needs addresses
+ * instead, which are the unique names of accounts and rooms, such as `ann` and `#lobby`.
  */
 
 import type { JSX } from 'preact';
@@ -189,12 +190,15 @@ function isValidValue(filter: string, value: string): boolean {
 
 type SearchState = Pick<ChatState, 'conversations' | 'people' | 'account' | 'rooms'>;
 
-/** Matches a quoted phrase, or the start of a filter that takes a name. */
+/** Matches a quoted phrase, or the start of a filter that takes a name. It captures only `from` or `in`. */
 const PHRASE_OR_FILTER = /(?<!\S)(?:["“„«][^"“„«”»]+["“”»]|(from|in):(?=\S))/gi;
 const QUOTED = /^["“„«]([^"“„«”»]+)["“”»]/;
 const MAX_CANDIDATES = 6;
 
-/** Returns a resolver for a filter's value. It also knows `me`, and `in:` takes a room without its `#`. */
+/**
+ * Returns a function that lists the addresses that a filter's value can mean. `me` means the user, and `in:`
+ * also takes a room without its `#`.
+ */
 const filterNames =
   (filter: string, state: SearchState) =>
   (typed: string): readonly string[] => {
@@ -208,6 +212,8 @@ const filterNames =
 
 /**
  * Reads the name at the start of `text`, which may be quoted, have spaces, or be a part of a person's name.
+ * Returns its address with the rest of the text, or the candidates if it is ambiguous, or null if it is
+ * unknown.
  */
 function readFilterName(
   filter: string,
@@ -273,6 +279,8 @@ export function searchProblem(typed: string, state: SearchState): string {
  * begin in the user's time zone.
  */
 export function searchArguments(typed: string, state: SearchState): string {
+  // Returns the conversation that `in:NAME` means: an open room that the user can preview, or one of their
+  // own.
   const searchedIn = (name: string): string | undefined =>
     mayPreview(state, name)
       ? name

@@ -141,6 +141,7 @@ function HighlightedText({ text, query }: { readonly text: string; readonly quer
   if (words.length === 0 || folded.length !== text.length) return <>{text}</>;
 
   const pattern = new RegExp(`(${words.map((word) => word.replaceAll(REGEX_SPECIALS, '\\$&')).join('|')})`);
+  // A late match is moved into view. The text then starts with a word about 30 characters before it.
   const firstMatch = folded.search(pattern);
   const start =
     firstMatch > MAX_MATCH_OFFSET ? text.lastIndexOf(' ', firstMatch - MAX_MATCH_OFFSET / 2) + 1 : 0;

@@ -244,6 +244,8 @@ function onGlobalKey(event: KeyboardEvent): void {
   if (altKey && (key === 'ArrowDown' || key === 'ArrowUp')) {
     event.preventDefault();
     const next = nextEntry(key === 'ArrowDown' ? 1 : -1, shiftKey ? '.unread' : '');
+    // No other conversation is unread if there is no next entry, or if it is the open one. Activity's link is
+    // in `.above`.
     const isCaughtUp = shiftKey && next?.hasAttribute('aria-current') !== false;
     (isCaughtUp ? document.querySelector<HTMLElement>('.above .entry.unread') : next)?.click();
   } else if (belongsInComposer(event)) {
@@ -261,8 +263,8 @@ function belongsInComposer(event: KeyboardEvent): boolean {
 }
 
 /**
- * Returns the sidebar entry after or before the open one, wrapping around. `which` is a CSS selector that
- * filters the entries.
+ * Returns the sidebar entry after or before the open one, wrapping around. `filter` is a CSS selector that
+ * the other entries must match.
  */
 function nextEntry(step: 1 | -1, filter: string): HTMLElement | undefined {
   const entries = [
@@ -270,7 +272,10 @@ function nextEntry(step: 1 | -1, filter: string): HTMLElement | undefined {
       `.list:not([hidden]) .entry${filter}, .list .entry[aria-current]`,
     ),
   ];
-  /** -1 if none is open. A step down then goes to the first entry, and a step up to the last. */
+  /**
+   * The index of the open entry; -1 if none is open. A step down then starts from -1 and goes to the first
+   * entry. A step up starts from 0 and goes to -1, which `at` takes for the last.
+   */
   const at = entries.findIndex((entry) => entry.hasAttribute('aria-current'));
   return entries.at((Math.max(at, step === 1 ? -1 : 0) + step) % entries.length);
 }

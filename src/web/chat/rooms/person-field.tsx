@@ -54,7 +54,8 @@ export function PersonField(props: PersonFieldProps): JSX.Element {
   const suggestions = isOpen && word !== '' ? findNames(candidates, word, MAX_SHOWN) : [];
 
   const choose = (person: Mentionable): void => {
-    // The display name may be shared, or be another person's account name.
+    // The display name is unique if it resolves to this account alone. It may be shared, or be another
+    // person's account name.
     const isUnique = resolverFor(session.state.value.people)(person.displayName).join() === person.name;
     setIsOpen(false);
     onChoose(person, isUnique ? person.displayName : person.name);
@@ -62,7 +63,8 @@ export function PersonField(props: PersonFieldProps): JSX.Element {
 
   /** Returns whether the key was used. Otherwise it submits the form. */
   const handleEnter = (): boolean => {
-    // With `onEnter`, a partial name chooses the first suggestion, even if that is not highlighted.
+    // With `onEnter`, a word that is nobody's whole name chooses the first suggestion, even if that is not
+    // highlighted.
     const choosesFirst = onEnter !== undefined && nameResolver(people)(word).length === 0;
     const person = suggestions[highlighted] ?? (choosesFirst ? suggestions[0] : undefined);
 

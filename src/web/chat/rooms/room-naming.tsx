@@ -69,8 +69,9 @@ export function NewRoomDialog({ state, session, drafts, onClose }: NewRoomDialog
   /** The address that the user has typed for a display name without a Latin spelling. */
   const [address, setAddress] = useState('');
   /**
-   * Returns the address for a display name; null if the typed name is empty, or is a valid address as it
-   * is. (`nameFault` returns null for a valid name.)
+   * Returns the address for a display name. It is derived from that name if possible (`suggestedName`), and
+   * is otherwise the one that the user has typed. Returns null if no separate address is needed, because the
+   * name is empty or is a valid address itself. (`nameFault` returns null for a valid name.)
    */
   const addressFor = (typed: string): string | null => {
     const name = typedName(typed);
@@ -178,8 +179,8 @@ export function RoomNameSettings({ room, session }: RoomNameSettingsProps): JSX.
   };
 
   /**
-   * The current address clears the display name, another valid one renames the room, and any other text
-   * becomes the display name.
+   * Applies the text of the name field. The room's current address clears its display name, another valid
+   * address renames the room, and any other text becomes the display name.
    */
   const setName = async (typed: string): Promise<Outcome> => {
     if (!hasDisplayNames) return rename(roomName(typed));

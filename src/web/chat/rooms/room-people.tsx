@@ -129,7 +129,9 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
 
 interface OutsiderRowProps {
   readonly outsider: Outsider;
-  /** Whether the user is an operator. Any member can withdraw an invitation, but only they can lift a ban. */
+  /**
+   * Whether the user is an operator. Any member can withdraw an invitation, but only operators lift a ban.
+   */
   readonly isOperator: boolean;
   /** Withdraws the invitation, or lifts the ban or removal. */
   readonly onClear: () => void;

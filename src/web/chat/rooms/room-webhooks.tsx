@@ -37,12 +37,16 @@ export function RoomHooks({ room, state, session }: ChatProps & { readonly room:
     return outcome;
   };
 
-  /** Creates a webhook or replaces its code. The name and code of another room's webhook add this room. */
+  /**
+   * Creates a webhook, or replaces the code of the one with this name. With `existingCode`, it lets another
+   * room's webhook, which has that name and code, post in this room too.
+   */
   const createHook = async (name: string, existingCode?: string): Promise<Outcome> => {
     const code = existingCode ?? randomName();
     const outcome = await sendAndReload(`hook|${room.name}|${name}|${code}`);
 
-    // Without a channel, a post goes to the webhook's first room.
+    // The sample post for a webhook of several rooms must name this one as its `channel`. Otherwise it would
+    // go to the first of those rooms.
     const body = existingCode === undefined ? 'Hello' : JSON.stringify({ channel: room.name, text: 'Hello' });
     setCreated(outcome.kind === 'done' ? { name, address: `${location.origin}/hooks/${code}`, body } : null);
     return outcome;

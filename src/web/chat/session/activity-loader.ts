@@ -55,8 +55,9 @@ export class ActivityLoader {
    */
   #nodePushesEntries = true;
   #isSignedOut = false;
-  /** The latest request of `load` that has started, and the one that waits for it, if any. */
+  /** The latest request of `load` that has started. It may have finished. */
   #runningLoad: Promise<void> = Promise.resolve();
+  /** The request that starts after `#runningLoad`; null if none is waiting. */
   #queuedLoad: Promise<void> | null = null;
 
   constructor(
@@ -115,7 +116,11 @@ export class ActivityLoader {
     return typeof page === 'string' ? null : page;
   }
 
-  /** Handles a new line, which may add or change an entry. */
+  /**
+   * Handles a new line. An event, such as an edit or a deletion, may change entries. A message by the user
+   * may answer some, which then count as read. Another user's message may have a pushed entry, which now
+   * counts as a mention in its room.
+   */
   onLine(line: ConversationLine): void {
     if (this.#state.value.activity === null || !isRoom(line.conversation)) return;
     if (!isText(line)) this.#changeActivity((activity) => withChange(activity, line));
@@ -129,7 +134,7 @@ export class ActivityLoader {
   onEntry(text: string): void {
     const entry = readEntry(text);
     if (entry === undefined || this.#state.value.activity === null) return void this.load();
-    // The entry's line follows, and raises the room's counts.
+    // The node pushes the message itself next. Only that changes the room's counts.
     this.#state.change(({ activity, ...state }) => ({
       ...state,
       activity: activity && { ...activity, lines: mergeEntries([entry], activity.lines) },
@@ -162,6 +167,7 @@ export class ActivityLoader {
     this.#updateMarks(({ muted }) => ({
       muted: [...muted.filter((id) => id !== thread), ...(isMuted ? [thread] : [])].slice(-MAX_MARKS),
     }));
+    // The thread's replies may be missing from the entries that were loaded while it was muted.
     if (!isMuted) void this.load();
   }
 
@@ -222,6 +228,7 @@ export class ActivityLoader {
   async #fetchPage(query: string, below: number, parseEntry: typeof readEntry): Promise<EntryPage | string> {
     const { code, lines, text } = await this.#request(below === 0 ? query : `${query}|${below}`);
     if (code !== 'ok') return code;
+    // A reply that ends in `more|ID` continues below that ID.
     const downTo = Number(/^more\|(\d+)/.exec(text)?.[1] ?? 0);
     if (lines.length === 0 && downTo > 0) return this.#fetchPage(query, downTo, parseEntry);
     return { lines: lines.flatMap((fields) => parseEntry(fields) ?? []), downTo };
@@ -288,7 +295,8 @@ function shouldPreloadOlder(state: ChatState): boolean {
   const { activity, conversations } = state;
   if (activity === null || activity.lines.length >= MAX_PRELOADED) return false;
 
-  // Unread comments count in no room, so a page that ends with an unread entry suggests more of them.
+  // The rooms' counts do not reveal unread replies that appear only in their thread. So if the oldest loaded
+  // entry is unread, older ones may be unread too.
   const endsUnread = activity.downTo > 0 && unreadEntries(state).at(-1) === activity.lines.at(-1);
   return endsUnread || [...conversations.values()].some((room) => hasUnloadedMentions(activity, room));
 }

@@ -22,7 +22,8 @@ export class AnnotationLoader {
   readonly #state: Store<ChatState>;
   readonly #request: (line: string) => Promise<ClientReply>;
   /**
-   * The pages whose reactions, and the conversations whose pins, were requested since the last connection.
+   * What was requested since the last `reload`, so that it is requested only once. `#lobby pins` stands for a
+   * conversation's pins, and `#lobby 17` for the reactions of its page with the key 17.
    */
   #requestedKeys = new Set<string>();
   /** The IDs of the quoted messages that are being loaded. */
@@ -39,6 +40,7 @@ export class AnnotationLoader {
     this.#openConversation = name;
     const conversation = this.#state.value.conversations.get(keyOf(name));
     if (conversation === undefined || !this.#isSupported) return;
+    // After a jump, an excerpt of older history is shown instead of the newest pages.
     const { pages } = conversation.excerpt ?? conversation;
     void this.#loadPinsOnce(name);
     this.loadPages(name, pages);
@@ -57,8 +59,8 @@ export class AnnotationLoader {
   }
 
   /**
-   * Loads the message that a new line replies to, whose ID is `about`. It may decide whether the line counts
-   * as a mention.
+   * Loads the message that a new line replies to, whose ID is `about`. If the user wrote that message, the
+   * new line counts as a mention.
    */
   async loadQuote({
     kind,
@@ -86,6 +88,7 @@ export class AnnotationLoader {
   /** Loads a message by its ID, from any conversation or open room; null if the account cannot see it. */
   async find(id: number): Promise<ConversationLine | null> {
     const own = await this.#request(`show|${id}`);
+    // `preview|` extends the request to the open rooms that the user has not joined.
     const reply = own.code === 'not-found' ? await this.#request(`preview|show|${id}`) : own;
     return reply.code === 'ok' ? (parseConversationLine(reply.lines[0] ?? '') ?? null) : null;
   }

@@ -1,9 +1,12 @@
 /*
- * Sends files. `Attachments` takes each file through four steps, and the functions below it do the first two:
- * 1. Prepare it, which removes its location and scales a photo down.
- * 2. After the user presses Send, upload it over HTTP to any node, which returns its ID.
- * 3. Wait for the other files of its message.
- * 4. Post the message, with a protocol command that names the IDs.
+ * Sends files. `Attachments` takes each file through four steps, and the functions below it do the first two.
+ * The file's `state.kind` is given in parentheses.
+ * 1. Prepare it (`being-prepared`, then `ready`), which removes its location and scales a photo down.
+ * 2. After the user presses Send (`waiting`), upload it over HTTP to any node (`on-its-way`), which returns
+ *    its ID.
+ * 3. Wait for the other files of its message (`uploaded`).
+ * 4. Post the message (`being-saved`), with a protocol command that names the IDs.
+ * A step can end in `failed`. The user can then retry, unless the failure `isFinal`.
  */
 
 import { escapeText } from '../../../chat/text/visible-text.ts';
@@ -35,6 +38,7 @@ export type FilesByConversation = ReadonlyMap<string, readonly Attachment[]>;
 
 /** The maximum number of files in one command. Further ones start another message. */
 const MAX_FILES = 10;
+/** The types of files that get a preview image in the composer. */
 const PREVIEWED = /^image\/(png|jpeg|gif|webp|avif)$/;
 
 /**
@@ -42,13 +46,19 @@ const PREVIEWED = /^image\/(png|jpeg|gif|webp|avif)$/;
  * caption stays with its file until it is sent. If the file is removed, the caption returns to the composer.
  */
 export class Attachments {
+  /** All files that have not been posted yet, in any state. */
   readonly waiting = new Store<FilesByConversation>(new Map());
   readonly #session: FileSession;
   readonly #tools: { readonly prepare: typeof prepare; readonly upload: typeof upload };
   /** The uploads in progress. This map and the next three are indexed by `Attachment.key`. */
   readonly #uploads = new Map<number, AbortController>();
+  /** For each file, a promise that resolves when it is prepared. */
   readonly #prepared = new Map<number, Promise<void>>();
-  /** The captions that are saved with the drafts until their files are posted. */
+  /**
+   * The captions of the files that are being sent. Each is held in its conversation's draft, where the
+   * composer hides it, so that it survives a reload. It is released when its file is posted, and returns to
+   * the composer if the file is removed.
+   */
   readonly #heldCaptions = new Map<number, HeldText>();
   /** For each file that is being sent: the keys of all files of its message. */
   readonly #messageKeys = new Map<number, readonly number[]>();
@@ -350,6 +360,7 @@ const HEIC = /^image\/hei[cf]$/;
 const VIDEOS = /^video\/(mp4|quicktime|3gpp|x-m4v)$/;
 /** The longest side of a scaled photo, in pixels. It is enough for a large screen. */
 const LONGEST_SIDE = 2_560;
+/** A photo of this size is encoded again, even if its sides are short enough. */
 const LARGE_BYTES = 1_500_000;
 const QUALITY = 0.85;
 
@@ -372,8 +383,8 @@ export async function prepare(file: File): Promise<Prepared> {
 }
 
 /**
- * Whether this is an animated WebP, according to bit 1 of the flags in its first chunk (`VP8X`). A canvas
- * would keep only one frame.
+ * Whether this is an animated WebP, of which a canvas would keep only one frame. Bytes 8 to 15 name the
+ * format and its first chunk (`VP8X`). Byte 20 has that chunk's flags, in which the value 2 means animation.
  */
 const isAnimated = (bytes: Uint8Array): boolean =>
   String.fromCharCode(...bytes.subarray(8, 16)) === 'WEBPVP8X' && ((bytes[20] ?? 0) & 2) !== 0;

@@ -78,7 +78,10 @@ export function clusterLinkHash(link: string): string | null {
 const normalizeOrigin = (url: string): string =>
   url.replace('://127.0.0.1', '://localhost').replace('://[::1]', '://localhost');
 
-/** A node accepts WebSocket messages of up to 64 KiB, and a UTF-16 code unit takes at most 3 bytes. */
+/**
+ * The longest WebSocket message, in UTF-16 code units. Each takes at most 3 bytes, and 60,000 bytes are below
+ * the 64 KiB that a node accepts.
+ */
 const MAX_MESSAGE_LENGTH = 20_000;
 
 /** The reason for every closed connection, because browsers do not report the real one. */

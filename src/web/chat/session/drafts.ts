@@ -40,11 +40,11 @@ export class Drafts {
   readonly #storage: BrowserStorage;
   readonly #prefix: string;
   /**
-   * The values written since the page was opened. The browser's storage may be full, or another tab may
-   * overwrite the same draft.
+   * The values that this tab has written since it was opened. Reading prefers them to the browser's storage,
+   * which may be full, or in which another tab may have overwritten the same draft.
    */
   readonly #written = new Map<string, string>();
-  /** Texts that wait for a file, by conversation. */
+  /** The held texts, by conversation. Each is wrapped in an object, so that equal texts can be told apart. */
   readonly #held = new Map<string, readonly { readonly text: string }[]>();
 
   constructor(storage: BrowserStorage, account: string) {
@@ -95,6 +95,7 @@ export class Drafts {
    */
   changedElsewhere(key: string, before: string): void {
     const name = key.slice(this.#prefix.length);
+    // Only this account's plain drafts count, not keys with a suffix, and not a draft with held texts.
     if (!key.startsWith(this.#prefix) || name.includes('|') || this.#heldPrefix(name) !== '') return;
 
     // If this tab last wrote something else than what the other tab replaced, the user has typed here.

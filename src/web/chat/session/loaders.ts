@@ -41,9 +41,12 @@ import type { Store } from './store.ts';
 const MAX_PREVIEWS = 12;
 const PREVIEW_LINES = 5;
 
-/** Matches a word that can be a room's address. It skips `#17`, which is an issue number or the like. */
+/**
+ * Matches a word that can be a room's address, which is its restricted name, such as `#lobby`. It skips
+ * `#17`, which is an issue number or the like.
+ */
 const ADDRESSES = /(?<![\w&/#])#(?!\d+\b)\w(?:[\w.-]{0,30}\w)?/g;
-/** Limits the lookups for some texts, because each address takes one request. */
+/** The most addresses that one call of `findRenamedRooms` looks up, because each takes one request. */
 const MAX_LOOKUPS = 20;
 
 /**
@@ -55,8 +58,10 @@ export class ListLoader {
   readonly #request: (line: string) => Promise<ClientReply>;
   readonly #history: HistoryLoader;
   readonly #people: ProfileLoader;
+  /** The latest load that has started, and the one that starts after it; null if none is waiting. */
   #loading: Promise<void> = Promise.resolve();
   #queuedLoad: Promise<void> | null = null;
+  /** Whether `#loadPreviews` is running. */
   #previews: 'idle' | 'loading' = 'idle';
   /** The addresses that `findRenamedRooms` has looked up since the list of rooms was loaded. */
   readonly #lookedUp = new Set<string>();
@@ -85,8 +90,9 @@ export class ListLoader {
   }
 
   /**
-   * Looks up the last unknown addresses in these texts, because each may be a room's previous one. The list
-   * of rooms has none of those, since a room may have been private under its previous name.
+   * Finds the rooms that these texts name by a previous address, so that such names still work as links. The
+   * list of rooms omits previous addresses, since a room may have been private under its old name. So the
+   * unknown addresses are looked up one by one.
    */
   async findRenamedRooms(texts: readonly string[]): Promise<void> {
     const resolve = resolverFor(this.#state.value.rooms);
@@ -161,7 +167,10 @@ export class ListLoader {
     this.#set({ quietUntil: field('quiet'), quietHours: field('hours'), ownAccount });
   }
 
-  /** Loads the last messages for the list, in the background. */
+  /**
+   * Loads the last messages of the newest direct and group conversations, which the sidebar shows below their
+   * names. `older` is `unknown` while nothing of a conversation has been loaded.
+   */
   async #loadPreviews(): Promise<void> {
     if (this.#previews === 'loading') return;
     this.#previews = 'loading';
@@ -189,8 +198,8 @@ const byKey = (names: readonly string[]): ReadonlyMap<string, string> =>
 /** Lines of history per request. This is the most that a node returns. */
 const MAX_LINES = 100;
 /**
- * Maximum number of requests to reach the first unread line. Beyond that, the conversation opens as an
- * excerpt.
+ * Maximum number of requests to reach the first unread line. If it is further back, the conversation opens
+ * with an excerpt around the read mark.
  */
 const MAX_REQUESTS = 10;
 /** Lines to load on each side of a line that the user jumps to. */
@@ -246,8 +255,8 @@ export class HistoryLoader {
     }
 
     const loaded = this.#conversation(name);
-    // The lines between the read mark and the loaded ones may all be comments (replies that appear only in
-    // their thread).
+    // The read mark was not reached, so this jumps to it, if unread messages may lie before the loaded lines.
+    // There may be none, because replies that appear only in their thread do not count.
     if (hasUnreadBefore(loaded, firstId(loaded.pages) ?? 0, this.#state.value.account?.name ?? ''))
       await this.open(name, loaded.readUpTo);
     return this.#conversation(name);
@@ -297,6 +306,7 @@ export class HistoryLoader {
 
     this.#jumpTargets.set(keyOf(name), id);
     const load = async (): Promise<readonly [HistoryRange, HistoryRange] | null> => {
+      // Asking for the lines before `id + 1` includes the line itself.
       const before = await this.#fetchRange(name, 'before', id + 1, CONTEXT_LINES);
       // It may have expired, or be in a room that the account has left.
       if (before === null || before.lines.length === 0) return null;
@@ -335,9 +345,11 @@ export class HistoryLoader {
   }
 
   /**
-   * Runs `load`, and applies its result to the conversation.
-   * @returns `no-answer` if the request failed, or the user has left the conversation or changed the account.
-   * Returns `outdated` if the loaded lines were discarded meanwhile, which `gaps` counts.
+   * Runs `load`, and applies its result to the conversation with `change`. The result is dropped in two
+   * cases:
+   * - `no-answer`: the request failed, or the user has left the conversation or changed the account.
+   * - `outdated`: the conversation's loaded lines were discarded meanwhile. Its `gaps` counts how often that
+   *   has happened.
    */
   async #loadAndApply<Result>(
     name: string,
@@ -363,7 +375,8 @@ export class HistoryLoader {
   }
 
   /**
-   * Requests a range of history. Edits and deletions have no row, so it keeps paging until a line has one.
+   * Requests `count` lines before or after the ID `from`, or the newest ones if that is undefined. Edits and
+   * deletions are not shown as rows, so if a reply has nothing else, it requests the next range instead.
    * Returns null if the request was refused.
    */
   async #fetchRange(
@@ -385,8 +398,9 @@ export class HistoryLoader {
   }
 
   /**
-   * Runs `load`, or returns the running load of the same range. Other ranges must not be dropped, because the
-   * view asks for each only once.
+   * Runs `load`, unless a load of the same range is running, which it then returns. `range` is any text that
+   * identifies the requested lines. A load of another range still starts, because the view asks for each
+   * range only once.
    */
   #once(name: string, range: string, load: () => Promise<void>): Promise<void> {
     const key = `${keyOf(name)} ${range}`;
@@ -419,6 +433,7 @@ export class ProfileLoader {
   isComplete = false;
   readonly #state: Store<ChatState>;
   readonly #request: (line: string) => Promise<ClientReply>;
+  /** The names that `ensure` has looked up, so that one without a profile is not requested again. */
   readonly #requested = new Set<string>();
   /** Once loaded, profiles are kept current by notices while the page is connected. */
   #isLoaded = false;
@@ -447,7 +462,10 @@ export class ProfileLoader {
     }
   }
 
-  /** Loads the profiles of those who gained or lost the role. A large chat's first pages may lack them. */
+  /**
+   * Reloads the profiles of those who have become administrators, or no longer are. A large chat's first
+   * pages of profiles may lack them.
+   */
   async loadAdministrators(): Promise<void> {
     if (!supports(this.#state.value, 'administrators')) return;
     const { code, lines } = await this.#request('administration');
@@ -477,7 +495,8 @@ export class ProfileLoader {
     const reply = await this.#request(`people|@${name}`);
     if (reply.code !== 'ok') return;
     const found = reply.lines.map(readPerson);
-    // A deleted account keeps its display name on this page, but not its role.
+    // No profile means that the account was deleted. It keeps its display name on this page, but is no longer
+    // an administrator.
     const { isAdministrator, ...former } = this.#state.value.people.get(keyOf(name)) ?? readPerson(name);
     this.#cache(found.length === 0 && isAdministrator ? [former] : found);
   }

@@ -22,7 +22,10 @@ const REFUSALS: ReadonlySet<string> = new Set(['denied', 'not-found', 'invalid']
 export class Preview {
   readonly #session: ChatSession;
   readonly #name: string;
-  /** The newest line that the last poll covered; null before the first poll. */
+  /**
+   * The ID after which the next poll asks for lines. It is null while no such ID is known: before the first
+   * poll, after a poll that could not get all new lines, and after the preview has ended.
+   */
   #last: number | null = null;
   /** Incremented by `end`, to detect replies that arrive after it. */
   #generation = 0;
@@ -44,7 +47,8 @@ export class Preview {
     const hasEndedMeanwhile = generation !== this.#generation;
     if (hasEndedMeanwhile) return true;
 
-    // A running preview survives a temporary failure, such as an election.
+    // A failed request ends a non-member's preview, unless it was running and the failure is temporary, as in
+    // an election. A user who has just joined goes on below, where the failure counts as missing lines.
     const room = state.value.rooms.get(keyOf(this.#name));
     if (reply.code !== 'ok' && !isMemberOf(room)) return last !== null && !REFUSALS.has(reply.code);
 
@@ -64,7 +68,10 @@ export class Preview {
     return true;
   }
 
-  /** Loads the lines between the last poll and the join, which the cluster does not push. */
+  /**
+   * Loads the lines between the last poll and the join, which the cluster does not push. Does nothing if the
+   * room was not being previewed.
+   */
   async finishAfterJoin(): Promise<void> {
     if (this.#last === null) return;
     // The list of conversations has the read mark, and ends the preview.
@@ -144,12 +151,13 @@ export function usePreview(
     };
   }, [preview, isWanted, isConnected]);
 
-  // Ends the preview when the user leaves the room's view, or may no longer read it.
+  // This effect's cleanup ends the preview, when the user leaves the room's view or may no longer preview it.
   useEffect(() => (isWanted ? () => preview.end() : undefined), [preview, isWanted]);
   useEffect(() => {
     if (isMember) void preview.finishAfterJoin();
   }, [preview, isMember]);
-  // Pins and reactions may have changed since an earlier preview, or before the join.
+  // When the preview stops being shown, this effect's cleanup reloads pins and reactions. Their changes are
+  // not pushed during a preview, so what was loaded would be stale after a join, or in a later preview.
   useEffect(() => (isShown ? () => session.annotations.reload() : undefined), [session, isShown]);
 
   if (!isWanted || isRefused) return 'none';

@@ -21,11 +21,14 @@ export class ReadMarks {
   readonly #state: Store<ChatState>;
   readonly #request: (line: string) => Promise<ClientReply>;
   readonly #loadCounts: () => Promise<void>;
-  /** By conversation: the command to send next; null while one is in flight and none follows it. */
+  /**
+   * The conversations with a command in flight. The value is the command to send after it, or null if none
+   * follows.
+   */
   readonly #queuedCommands = new Map<string, string | null>();
   /**
-   * The conversation that the user opened after marking it as unread. Other marked conversations stay unread,
-   * even on the screen.
+   * The key of the open conversation, if it was already marked as unread when the user opened it. Only then
+   * does seeing its lines clear that marking. One that the user marks while it is open stays unread.
    */
   #reopened: string | null = null;
 
@@ -47,7 +50,10 @@ export class ReadMarks {
     this.#reopened = conversation !== null && conversation.unreadFrom > 0 ? keyOf(conversation.name) : null;
   }
 
-  /** Marks the lines on screen as read, unless an unread message precedes them. */
+  /**
+   * Marks the lines up to `last`, the last one on the screen, as read. `from` is the oldest line that the
+   * user has scrolled through. Nothing is marked if an unread message precedes it.
+   */
   markRead(name: string, { from, last }: VisibleRange): void {
     const conversation = this.#conversation(name);
     if (conversation === undefined || !this.#state.value.isLoaded) return;
@@ -84,6 +90,7 @@ export class ReadMarks {
     this.#state.change((state) =>
       withMentionCounts(withConversation(state, name, () => withRead(conversation, id, this.#me))),
     );
+    // If some of the unread messages are not loaded, only the cluster can count them.
     if (!this.recount(name) && (this.#conversation(name)?.unread ?? 0) > 0) void this.#loadCounts();
   }
 
@@ -91,16 +98,17 @@ export class ReadMarks {
   onChange({ kind, conversation: name, about }: ConversationLine): void {
     const state = this.#state.value;
     if (this.recount(name) || kind !== 'deletion' || !supports(state, 'comments')) return;
-    // A deleted line that is not loaded may be a comment (a reply that appears only in its thread), which was
-    // never counted.
+    // The page has lowered the count for a deleted unread line. If that line is not loaded, it may have been
+    // a comment (a reply that appears only in its thread), which was never counted. So the cluster is asked.
     const isUnread = about > (this.#conversation(name)?.readUpTo ?? Infinity);
     if (isUnread && loadedLine(state, name, about) === undefined) void this.#loadCounts();
   }
 
   /**
    * Recounts unread messages and mentions among the loaded lines.
-   * @param when `after-check` if the visible lines have just been marked as read. Only then may the count
-   *   rise, because the newest lines may otherwise be about to be seen.
+   * @param when `after-check` if the caller has just marked the lines on the screen as read. Only then may
+   *   the count rise. At other times, a line that has just arrived on the screen may not be marked yet, and
+   *   must not count.
    * @returns false if some unread messages are not loaded.
    */
   recount(name: string, when: 'after-check' | 'other' = 'other'): boolean {
@@ -122,6 +130,9 @@ export class ReadMarks {
     return true;
   }
 
+  /**
+   * Moves the read mark to `id` and sets `unreadFrom` in the state at once, and queues the command for it.
+   */
   #moveMark(conversation: Conversation, id: number, command: string, unreadFrom = 0): void {
     const { name } = conversation;
     this.#state.change((state) =>

@@ -27,8 +27,8 @@ type TabMessage =
 /** How long one poll waits for other tabs, which usually reply within milliseconds. */
 const POLL_TIMEOUT_MS = 250;
 /**
- * How often a tab that still exists is polled. After that it counts as frozen, and has lost its device when
- * it wakes.
+ * How many polls wait for a tab that exists but does not reply. After that it counts as frozen, and another
+ * tab may take its device.
  */
 const MAX_POLLS = 20;
 /** Timeout for another tab to activate a login code, which takes a request to the cluster. */
@@ -38,7 +38,9 @@ const LOGIN_TIMEOUT_MS = 5_000;
 export class TabChannel {
   readonly #channel = new BroadcastChannel('conclave');
   readonly #devices: DeviceStorage;
+  /** The IDs of the tabs that have replied during the current `openTabs`. */
   readonly #responders = new Set<string>();
+  /** By login code: the function that ends the wait of `requestLogin`. */
   readonly #pendingLogins = new Map<string, () => void>();
 
   /** A tab has closed. */
@@ -51,8 +53,8 @@ export class TabChannel {
     const { tab } = devices;
     this.#devices = devices;
 
-    // The browser releases this lock when the tab closes or crashes. Pages without a secure context have no
-    // locks.
+    // Each tab holds a lock with its own ID as the name, which shows others that it exists. The browser
+    // releases it when the tab closes or crashes. Pages without a secure context have no locks.
     navigator.locks?.request(tab, () => new Promise(() => undefined)).catch(() => undefined);
     this.#channel.addEventListener('message', ({ data }: MessageEvent<TabMessage>) => this.#onMessage(data));
   }

@@ -34,7 +34,8 @@ export function ConfirmButton(props: ConfirmButtonProps): JSX.Element {
   const cancelButton = useRef<HTMLButtonElement>(null);
   const wasConfirming = useRef(false);
   useEffect(() => {
-    // The focused button has just been replaced, so the focus must be moved.
+    // The focused button has just been replaced, so the focus must be moved. `wasConfirming` keeps the first
+    // render from taking the focus.
     if (isConfirming) cancelButton.current?.focus();
     else if (wasConfirming.current) button.current?.focus();
     wasConfirming.current ||= isConfirming;

@@ -88,7 +88,9 @@ export const Problem = ({ text }: { readonly text: string }): JSX.Element => (
 
 const TINTS = 8;
 
-/** Hashes a name to one of the colours in `messages.css`. */
+/**
+ * Hashes a name to one of the colours in `messages.css`. 31 and 9973 are just primes that spread the names.
+ */
 export function tintOf(name: string): number {
   let sum = 0;
   for (const character of keyOf(name)) sum = (sum * 31 + (character.codePointAt(0) ?? 0)) % 9973;
