@@ -44,7 +44,7 @@ import { hasSlackMarkup, pasteLink, surround, typeInto } from './text-editing.ts
 const OVERHEAD_BYTES = 96;
 const MAX_BYTES = defaultLimits.maxCommandBytes - OVERHEAD_BYTES;
 /** The extra bytes to reserve if files are attached: nine more file IDs, each of 32 digits and a comma. */
-const FILES_BYTES = 297;
+const FILES_BYTES = 9 * (32 + 1);
 /** The remaining space is shown once fewer than this many bytes are left. */
 const COUNTER_BELOW_BYTES = 1_000;
 /** The markup that Ctrl or ⌘ with these keys puts around the selection. */
@@ -100,7 +100,7 @@ export function Composer(props: ComposerProps): JSX.Element {
   useLayoutEffect(() => fitHeight(field.current), [text]);
 
   // `commands.submit` runs a slash command, and passes any other text to `post`.
-  const { post, sent } = usePosting(props, { field, text, changeText, question });
+  const { post, sent } = usePosting(props, { field, fieldText: text, changeText, question });
   const commands = useSlashCommands({
     text,
     isEdit: editing !== null,
@@ -222,8 +222,7 @@ function useFieldFocus({ draftKey, editing, replyingTo }: ComposerProps, field: 
 
 interface Typing {
   readonly field: Field;
-  /** The text in the field. */
-  readonly text: string;
+  readonly fieldText: string;
   readonly changeText: (text: string) => void;
   readonly question: NameQuestion;
 }
@@ -233,12 +232,12 @@ interface Posting {
    * Sends a message, or saves it as the edit. Asks first if a name in it is ambiguous. The message is the
    * field's text, unless a command has changed it, as `/shrug` does.
    */
-  readonly post: (typed: string) => void;
+  readonly post: (message: string) => void;
   /** The last sent message with an `@`, so that `NotNotified` can list the mentions that reached nobody. */
   readonly sent: ResolvedText | null;
 }
 
-function usePosting(props: ComposerProps, { field, text, changeText, question }: Typing): Posting {
+function usePosting(props: ComposerProps, { field, fieldText, changeText, question }: Typing): Posting {
   const { draftKey, session, drafts, editing, onSend, onSaveEdit } = props;
   // A question is tied to the text in the field, and disappears when that changes. So `askAbout` gets that
   // text, and not the message. `choices` are the accounts that the user has picked in reply so far.
@@ -246,26 +245,26 @@ function usePosting(props: ComposerProps, { field, text, changeText, question }:
   const [sent, setSent] = useState<ResolvedText | null>(null);
 
   // Resolving the names may load more profiles, so a name can still turn out to be ambiguous.
-  const saveEdit = (typed: string): void =>
-    withResolvedNames(session, typed, choices, (resolved) =>
-      resolved.ambiguous === null ? onSaveEdit(resolved.text) : question.askAbout(text),
+  const saveEdit = (message: string): void =>
+    withResolvedNames(session, message, choices, (resolved) =>
+      resolved.ambiguous === null ? onSaveEdit(resolved.text) : question.askAbout(fieldText),
     );
 
-  const sendMessage = (typed: string): void => {
+  const sendMessage = (message: string): void => {
     const send = (resolved: ResolvedText): void => {
       onSend(resolved.text);
-      if (typed.includes('@')) setSent(resolved);
+      if (message.includes('@')) setSent(resolved);
     };
     changeText('');
     question.askAbout(null);
-    sendTyped(session, drafts, draftKey, typed, { choices, send });
+    sendTyped(session, drafts, draftKey, message, { choices, send });
   };
 
-  const post = (typed: string): void => {
-    const { ambiguous } = resolveMentions(typed, session.state.value.people, choices);
-    if (ambiguous !== null) question.askAbout(text);
-    else if (editing !== null) saveEdit(typed);
-    else sendMessage(typed);
+  const post = (message: string): void => {
+    const { ambiguous } = resolveMentions(message, session.state.value.people, choices);
+    if (ambiguous !== null) question.askAbout(fieldText);
+    else if (editing !== null) saveEdit(message);
+    else sendMessage(message);
     field.current?.focus();
   };
   return { post, sent };

@@ -30,14 +30,14 @@ export function EmojiPicker({ anchor, recentEmoji, onPick, onClose }: EmojiPicke
   const [categories, setCategories] = useState(cachedEmoji());
   const [hasFailed, setHasFailed] = useState(false);
   const [query, setQuery] = useState('');
-  const load = (): void => {
+  const loadCategories = (): void => {
     setHasFailed(false);
     void loadEmoji().then((found) => {
       setCategories(found);
       setHasFailed(found === null);
     });
   };
-  useEffect(load, []);
+  useEffect(loadCategories, []);
 
   const search = useRef<HTMLInputElement>(null);
   useEffect(() => {
@@ -87,7 +87,7 @@ export function EmojiPicker({ anchor, recentEmoji, onPick, onClose }: EmojiPicke
           {categories === null && !hasFailed && <p class="soft hint">{say('loading')}</p>}
           {hasFailed && (
             <p class="hint">
-              {say('emojiMissing')} <Button onClick={load}>{say('tryAgain')}</Button>
+              {say('emojiMissing')} <Button onClick={loadCategories}>{say('tryAgain')}</Button>
             </p>
           )}
           {query !== '' && categories !== null && firstEmoji === undefined && (

@@ -135,8 +135,10 @@ function useRows(props: MessagePageProps, isPlaceholder: boolean): JSX.Element[]
   const received = Math.min(receivedUpTo, lastLineId);
   const firstUnreadHere = page.lines.some(({ id }) => id === firstUnread) ? firstUnread : 0;
 
+  // The message below a divider must begin a new row.
+  const belowDividerId = firstReplyId ?? firstUnreadHere;
   const renderRows = (): JSX.Element[] =>
-    groupIntoRows(lines, firstReplyId ?? firstUnreadHere).map((messages, index, allRows) => (
+    groupIntoRows(lines, belowDividerId).map((messages, index, allRows) => (
       <Row
         key={messages[0].id}
         messages={messages}

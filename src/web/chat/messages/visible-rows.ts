@@ -39,7 +39,7 @@ export function useVisibleRows(
   // One object for all renders. Its `check` is replaced at each render, so that a timer calls the newest.
   const { current: tracker } = useRef({
     /** The range that the last check found. */
-    before: NOTHING_VISIBLE,
+    range: NOTHING_VISIBLE,
     scrollTop: 0,
     timer: undefined as ReturnType<typeof setTimeout> | undefined,
     check: (): void => undefined,
@@ -57,7 +57,7 @@ export function useVisibleRows(
 
     // Keeps checking, to notice when the messages are uncovered.
     if (isCovered(scroller.current)) {
-      tracker.before = NOTHING_VISIBLE;
+      tracker.range = NOTHING_VISIBLE;
       checkSoon();
       return onSeen(NOTHING_VISIBLE);
     }
@@ -66,17 +66,17 @@ export function useVisibleRows(
     // The seen range continues if the user scrolled, or if the top row is the same. It restarts if new lines
     // pushed the rows up, which does not change the scroll position (measured from the bottom).
     const { scrollTop } = scroller.current;
-    const continues = scrollTop !== tracker.scrollTop || first === tracker.before.first;
-    tracker.before = {
+    const continues = scrollTop !== tracker.scrollTop || first === tracker.range.first;
+    tracker.range = {
       first,
       last,
-      from: Math.min(first, continues ? tracker.before.from : first),
+      from: Math.min(first, continues ? tracker.range.from : first),
       isAtEnd: false,
     };
     tracker.scrollTop = scrollTop;
 
-    setFrom(tracker.before.from);
-    onSeen(tracker.before);
+    setFrom(tracker.range.from);
+    onSeen(tracker.range);
   };
 
   useLayoutEffect(
@@ -93,7 +93,7 @@ export function useVisibleRows(
     check: () => tracker.check(),
     checkSoon,
     onJump: () => {
-      tracker.before = NOTHING_VISIBLE;
+      tracker.range = NOTHING_VISIBLE;
     },
   };
 }

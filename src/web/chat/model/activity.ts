@@ -173,8 +173,8 @@ export function withMentionCounts(state: ChatState): ChatState {
   const changed = [...state.conversations].flatMap(([key, room]): [string, Conversation][] => {
     if (!isRoom(key) || room.unread === 0) return [];
     const loaded = Math.min(inRooms.filter((it) => it === key).length, room.unread);
-    const mentions = hasUnloadedMentions(activity, room) ? Math.max(loaded, room.mentions) : loaded;
-    return mentions === room.mentions ? [] : [[key, { ...room, mentions }]];
+    const count = hasUnloadedMentions(activity, room) ? Math.max(loaded, room.mentions) : loaded;
+    return count === room.mentions ? [] : [[key, { ...room, mentions: count }]];
   });
 
   return changed.length === 0

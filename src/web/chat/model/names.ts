@@ -20,8 +20,8 @@ type NameMap = ReadonlyMap<string, Named>;
 function oncePerMap<Value>(compute: (known: Iterable<Named>) => Value): (map: NameMap) => Value {
   const values = new WeakMap<NameMap, Value>();
   return (map) => {
-    const known = values.get(map);
-    if (known !== undefined) return known;
+    const cached = values.get(map);
+    if (cached !== undefined) return cached;
 
     const value = compute(map.values());
     values.set(map, value);

@@ -68,13 +68,16 @@ export type RowMessages = readonly [WholeLine, ...WholeLine[]];
 /**
  * Groups messages into rows. Most rows have one message, but files without a caption can join the row of the
  * same author's previous file (see `belongsToRow`).
- * @param firstUnread the ID of a message with a divider above it. No row has messages from both sides of it.
+ * @param belowDividerId the ID of a message with a divider above it. No row crosses that divider.
  */
-export function groupIntoRows(messages: readonly WholeLine[], firstUnread: number): readonly RowMessages[] {
+export function groupIntoRows(
+  messages: readonly WholeLine[],
+  belowDividerId: number,
+): readonly RowMessages[] {
   const rows: [WholeLine, ...WholeLine[]][] = [];
   const lastRowByAuthor = new Map<string, (typeof rows)[number]>();
   for (const line of messages) {
-    if (line.id === firstUnread) lastRowByAuthor.clear();
+    if (line.id === belowDividerId) lastRowByAuthor.clear();
     const authorsRow = lastRowByAuthor.get(keyOf(line.from));
     const last = authorsRow?.at(-1);
     if (last !== undefined && belongsToRow(last, line, authorsRow === rows.at(-1))) authorsRow?.push(line);

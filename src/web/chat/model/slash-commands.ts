@@ -71,10 +71,10 @@ const forPeople =
 
 function parseJoin(rest: string, _: string, resolve: NameResolver): Effect | AmbiguousName | null {
   const typed = isRoom(rest) ? rest : `#${rest}`;
-  const rooms = resolve(typed);
-  if (rooms.length > 1) return ambiguousName(typed, rooms);
+  const candidates = resolve(typed);
+  if (candidates.length > 1) return ambiguousName(typed, candidates);
   // A room that the page does not know is tried as typed, if that is a valid name.
-  const room = rooms[0] ?? addressIn(typed);
+  const room = candidates[0] ?? addressIn(typed);
   return room === null ? null : { kind: 'send', lines: [`join|${room}`], open: room };
 }
 

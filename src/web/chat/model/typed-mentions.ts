@@ -97,8 +97,8 @@ export function resolveMentions(text: string, people: People, choices: readonly 
   let ambiguous: ResolvedText['ambiguous'] = null;
 
   const resolved = replaceCandidates(text, (typed) => {
-    const token = keyOf(mentionAt(typed, 0)?.name ?? '');
-    if (token === 'all' || ALL_ALIASES.has(token)) return typed;
+    const accountKey = keyOf(mentionAt(typed, 0)?.name ?? '');
+    if (accountKey === 'all' || ALL_ALIASES.has(accountKey)) return typed;
 
     // A word that is nobody's name is reported as unknown.
     const candidates = candidatesIn(typed, people);
@@ -118,7 +118,7 @@ export function resolveMentions(text: string, people: People, choices: readonly 
     }
 
     // An account name stays as it was typed, even in another case.
-    const isAccountName = keyOf(name) === token && foldName(typed.slice(1, end)) === token;
+    const isAccountName = keyOf(name) === accountKey && foldName(typed.slice(1, end)) === accountKey;
     return isAccountName ? typed : `@${name}${typed.slice(end)}`;
   });
 

@@ -222,9 +222,14 @@ export class HistoryLoader {
   /** Loads the lines before the oldest one shown, or the newest lines if none are loaded. */
   loadOlder(name: string, count = MAX_LINES): Promise<void> {
     const { excerpt, older, pages } = this.#conversation(name);
-    return excerpt === null
-      ? this.#once(name, `before ${older === 'more' && firstId(pages)}`, () => this.#loadNewest(name, count))
-      : this.#once(name, `excerpt ${firstId(excerpt.pages)}`, () => this.#loadOlderThan(name, excerpt));
+    if (excerpt !== null)
+      return this.#once(name, `excerpt ${firstId(excerpt.pages)}`, () =>
+        this.#extendExcerptBack(name, excerpt),
+      );
+
+    // The range is `before 17`, or `before false` for the request of the newest lines.
+    const range = `before ${older === 'more' && firstId(pages)}`;
+    return this.#once(name, range, () => this.#extendNewestBack(name, count));
   }
 
   /**
@@ -239,10 +244,8 @@ export class HistoryLoader {
       if (this.#jumpTargets.has(keyOf(name))) return conversation;
 
       const first = firstId(conversation.pages);
-      if (
-        conversation.older === 'nothing' ||
-        (conversation.older === 'more' && (first ?? 0) <= conversation.readUpTo)
-      ) {
+      const reachesReadMark = conversation.older === 'more' && (first ?? 0) <= conversation.readUpTo;
+      if (conversation.older === 'nothing' || reachesReadMark) {
         const unread = unreadIn(conversation, this.#state.value.account?.name ?? '');
         if (unread !== null && unread !== conversation.unread)
           this.#change(name, (now) => ({ ...now, unread }));
@@ -270,7 +273,8 @@ export class HistoryLoader {
     return othersMessagesAfter(conversation, lastReadId(conversation, me), me)[0]?.id ?? 0;
   }
 
-  async #loadNewest(name: string, count: number): Promise<void> {
+  /** Loads the lines before the newest pages, or the newest lines if none are loaded. */
+  async #extendNewestBack(name: string, count: number): Promise<void> {
     const { pages, older } = this.#conversation(name);
     if (older === 'nothing') return;
     const from = older === 'more' ? firstId(pages) : undefined;
@@ -278,7 +282,7 @@ export class HistoryLoader {
     const outcome = await this.#loadAndApply(name, load, (conversation, range) =>
       withOlderLines(conversation, range.lines, range.beyond),
     );
-    if (outcome === 'outdated') await this.#loadNewest(name, count);
+    if (outcome === 'outdated') await this.#extendNewestBack(name, count);
   }
 
   /** Loads the lines after the excerpt that is shown. */
@@ -330,7 +334,7 @@ export class HistoryLoader {
       this.#change(name, (conversation) => ({ ...conversation, excerpt: null }));
   }
 
-  async #loadOlderThan(name: string, { pages, older }: Excerpt): Promise<void> {
+  async #extendExcerptBack(name: string, { pages, older }: Excerpt): Promise<void> {
     if (older === 'nothing') return;
     const first = firstId(pages);
     await this.#loadAndApply(
@@ -362,12 +366,9 @@ export class HistoryLoader {
 
     const { account, conversations } = this.#state.value;
     const now = conversations.get(keyOf(name));
-    if (
-      result === null ||
-      account?.id !== stateAtRequest.account?.id ||
-      (before !== undefined && now === undefined)
-    )
-      return 'no-answer';
+    const isOtherAccount = account?.id !== stateAtRequest.account?.id;
+    const hasLeft = before !== undefined && now === undefined;
+    if (result === null || isOtherAccount || hasLeft) return 'no-answer';
     if ((now?.gaps ?? 0) !== (before?.gaps ?? 0)) return 'outdated';
 
     this.#change(name, (conversation) => change(conversation, result));
@@ -392,9 +393,9 @@ export class HistoryLoader {
     if (reply.code !== 'ok' && reply.code !== 'not-found') return null;
     const lines = reply.lines.flatMap((fields) => parseConversationLine(fields) ?? []);
     const beyond = reply.code === 'ok' && reply.text === 'more' ? 'more' : 'nothing';
-    const last = direction === 'before' ? lines[0] : lines.at(-1);
-    if (beyond === 'nothing' || last === undefined || lines.some(hasRow)) return { lines, beyond };
-    return this.#fetchRange(name, direction, last.id, count);
+    const furthest = direction === 'before' ? lines[0] : lines.at(-1);
+    if (beyond === 'nothing' || furthest === undefined || lines.some(hasRow)) return { lines, beyond };
+    return this.#fetchRange(name, direction, furthest.id, count);
   }
 
   /**

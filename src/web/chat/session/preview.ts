@@ -26,7 +26,7 @@ export class Preview {
    * The ID after which the next poll asks for lines. It is null while no such ID is known: before the first
    * poll, after a poll that could not get all new lines, and after the preview has ended.
    */
-  #last: number | null = null;
+  #polledUpTo: number | null = null;
   /** Incremented by `end`, to detect replies that arrive after it. */
   #generation = 0;
 
@@ -38,7 +38,7 @@ export class Preview {
   /** Starts the preview, or loads its new lines. Returns false if the room cannot be previewed. */
   async poll(): Promise<boolean> {
     const { state, request } = this.#session;
-    const last = this.#last;
+    const last = this.#polledUpTo;
     const generation = this.#generation;
 
     // The first poll asks only for the newest line, to learn where later polls begin.
@@ -50,14 +50,18 @@ export class Preview {
     // A failed request ends a non-member's preview, unless it was running and the failure is temporary, as in
     // an election. A user who has just joined goes on below, where the failure counts as missing lines.
     const room = state.value.rooms.get(keyOf(this.#name));
-    if (reply.code !== 'ok' && !isMemberOf(room)) return last !== null && !REFUSALS.has(reply.code);
+    if (reply.code !== 'ok' && !isMemberOf(room)) {
+      const wasRunning = last !== null;
+      const isTemporary = !REFUSALS.has(reply.code);
+      return wasRunning && isTemporary;
+    }
 
     // The reply says `end` if it has all lines since the last poll. Otherwise some are missing, so the loaded
     // lines are discarded (`withGap`) for the view to load them again, and the next poll starts over.
     const lines = conversationLinesOf(reply);
     const hasAllNewLines = last !== null && reply.text === 'end';
     const startsOver = last !== null && !hasAllNewLines;
-    this.#last = startsOver ? null : (lines.at(-1)?.id ?? last ?? 0);
+    this.#polledUpTo = startsOver ? null : (lines.at(-1)?.id ?? last ?? 0);
 
     state.change((now) =>
       withConversation(now, room?.name ?? this.#name, (conversation) => ({
@@ -73,10 +77,10 @@ export class Preview {
    * room was not being previewed.
    */
   async finishAfterJoin(): Promise<void> {
-    if (this.#last === null) return;
+    if (this.#polledUpTo === null) return;
     // The list of conversations has the read mark, and ends the preview.
     await Promise.all([this.poll(), this.#session.lists.load()]);
-    this.#last = null;
+    this.#polledUpTo = null;
   }
 
   /** Removes the room's lines from the state, unless the user has joined it. */
@@ -86,7 +90,7 @@ export class Preview {
     if (isMemberOf(state.value.rooms.get(key))) return;
 
     this.#generation += 1;
-    this.#last = null;
+    this.#polledUpTo = null;
     if (state.value.conversations.get(key)?.isPreview)
       state.change((now) => ({
         ...now,
