@@ -52,7 +52,6 @@ const HISTORY_FILE_PROJECT = {
   extends: true as const,
   test: {
     name: 'history-file',
-    experimental: RUN_BY_NODE,
     include: ['test/chat/**/*.test.ts', 'test/transport/pipe/**/*.test.ts'],
     // These choose their own storage.
     exclude: ['test/chat/fairness/**'],
