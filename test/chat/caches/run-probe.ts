@@ -7,7 +7,13 @@ import type { Probe } from './heap-probe.ts';
 import { HEAP_MB } from './metered-chat.ts';
 
 /** Without optimized code and background threads, the heap changes only by what the program keeps. */
-const EXACT_HEAP = ['--no-opt', '--no-sparkplug', '--no-flush-bytecode', '--single-threaded-gc'];
+const EXACT_HEAP = [
+  '--no-opt',
+  '--no-maglev',
+  '--no-sparkplug',
+  '--no-flush-bytecode',
+  '--single-threaded-gc',
+];
 
 /** Runs heap-probe.ts in a child process, and returns its result for each shape. */
 export async function measure<Result>(probe: Probe): Promise<readonly Result[]> {
