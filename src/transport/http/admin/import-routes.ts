@@ -5,7 +5,6 @@
  * conversation's history, and an `account` is an account's number in this chat.
  */
 
-import { Readable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
@@ -22,7 +21,7 @@ import type { AdminSource } from './admin-source.ts';
 import { badRequest } from './admin-bodies.ts';
 import { NO_MAJORITY, OUTCOME_UNKNOWN, send } from './admin-replies.ts';
 import { ADMIN_TIMEOUT_MS, CATCH_UP_TIMEOUT_MS, outcomeWithin } from '../timeouts.ts';
-import { streamJsonList } from './json-stream.ts';
+import { bodyOf, streamJsonList } from './json-stream.ts';
 import { admits } from './admin-guard.ts';
 
 /**
@@ -256,7 +255,7 @@ class ImportRequests {
 
     return reply
       .type('application/json; charset=utf-8')
-      .send(Readable.from(streamImportContext(this.#source.exportViews(), this.#source.page())));
+      .send(bodyOf(streamImportContext(this.#source.exportViews(), this.#source.page())));
   }
 
   /** Sends a page of the lines that a conversation has from earlier imports. */

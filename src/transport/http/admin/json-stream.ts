@@ -1,3 +1,4 @@
+import { Readable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 
 /** The items per chunk. A list may have many, so the response yields to the event loop between chunks. */
@@ -32,3 +33,11 @@ export async function* streamJsonList(
 
   yield `${chunk}]`;
 }
+
+/**
+ * Makes the body of a response from chunks of text, which it encodes first. Node 24 measures a string in
+ * bytes when it asks the writer to wait, but in characters when it decides whether to emit `drain`. A long
+ * chunk that is not ASCII would then stall the response.
+ */
+export const bodyOf = (chunks: AsyncIterable<string>): Readable =>
+  Readable.from(chunks, { objectMode: false });

@@ -4,7 +4,6 @@
  * change something are generated in `operator-command-routes.ts`.
  */
 
-import { Readable } from 'node:stream';
 import type { FastifyInstance } from 'fastify';
 import { z } from 'zod';
 import { runView } from '../../../base/run-view.ts';
@@ -16,6 +15,7 @@ import { send } from './admin-replies.ts';
 import type { AdminSource, PeopleSource } from './admin-source.ts';
 import { addOperatorCommandRoutes } from './operator-command-routes.ts';
 import { PeopleRequests, done, type PeopleDone } from './people-requests.ts';
+import { bodyOf } from './json-stream.ts';
 import { ExportPages, exportPage, streamPage, toApiUser, type ExportPage } from './person-export.ts';
 
 /** The most accounts or conversations scanned for one page. A search with few matches takes several pages. */
@@ -145,7 +145,7 @@ function addExportRoute(app: FastifyInstance, requests: PeopleRequests, source: 
       async ({ subject }, { after }) => {
         const page = await servePage(subject, after);
         void reply.type('application/json; charset=utf-8');
-        return Readable.from(streamPage(page));
+        return bodyOf(streamPage(page));
       },
     );
   });
