@@ -5,6 +5,10 @@
  * `createUser` returns a logged-in connection. Its optional arguments are the node and a password hash. A
  * direct message is "in flight" from its push to a connection until `delivered(n)` confirms the first n. For
  * an offline account it waits in the mailbox (state `kept`), which `collect` fetches.
+ *
+ * `checkedLogin(chat, id, passwordMatches)` is a login whose password a node has already checked. The result
+ * `check-again` asks the node for such a check. `logout` closes a connection, and `chat.view(connection)` is
+ * undefined if the state has no record of it.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -56,6 +60,7 @@ describe('account creation', () => {
       const sender = chat.createUser('ann');
       expect(chat.do(sender, send(name, 'hi'))).toEqual({ kind: 'no-recipient', to: name });
       expect(chat.do(chat.connect(), login(`${name}123`)).kind).toBe('not-recognized');
+
       const connection = chat.createUser(name);
       expect(chat.do(sender, send(name, 'hi'))).toMatchObject({ kind: 'sent', recipient: name });
       expect(chat.textsInFlight(connection)).toEqual(['hi']);
@@ -68,9 +73,11 @@ describe('account creation', () => {
     const connection = chat.createUser('ann');
     const bob = chat.createUser('bob');
     chat.do(bob, send('ann', 'one'));
+
     chat.do(connection, create('carl'));
     expect(chat.view(connection)).toMatchObject({ account: { name: 'carl' }, loggedOutBecause: null });
     expect(chat.textsInFlight(connection)).toEqual([]);
+
     expect(chat.do(bob, send('ann', 'two'))).toMatchObject({ state: 'kept' });
     expect(textsOf(chat.do(bob, collect('ann123')))).toEqual(['one', 'two']);
   });
@@ -88,17 +95,19 @@ describe('account creation', () => {
     chat.createUser('Wayne');
     const gone = chat.createUser('gone');
     chat.createUser('ann');
-    const before = chat.machine.freezeNames();
+    const frozenEarlier = chat.machine.freezeNames();
+
     chat.do(gone, deleteAccount('gone123'));
     chat.createUser('Gone');
     expect(chat.names()).toEqual(['Wayne', 'ann', 'Gone']);
-    expect([before.length, before.at(0), before.at(1), before.at(2), before.at(3)]).toEqual([
-      3,
-      'Wayne',
-      'gone',
-      'ann',
-      undefined,
-    ]);
+    // A list that was frozen before the deletion does not change.
+    expect([
+      frozenEarlier.length,
+      frozenEarlier.at(0),
+      frozenEarlier.at(1),
+      frozenEarlier.at(2),
+      frozenEarlier.at(3),
+    ]).toEqual([3, 'Wayne', 'gone', 'ann', undefined]);
   });
 });
 
@@ -154,6 +163,8 @@ describe('login', () => {
     chat.do(newer, login('ann123'));
     expect(chat.view(older)).toMatchObject({ account: null, loggedOutBecause: 'elsewhere', client: 'none' });
     expect(chat.view(newer)?.account?.name).toBe('ann');
+
+    // The older connection can no longer send, but it can log in to another account.
     expect(chat.do(older, send('ann', 'x'))).toEqual({ kind: 'not-logged-in' });
     expect(chat.do(older, create('bob')).kind).toBe('created');
     expect(chat.view(older)).toMatchObject({ account: { name: 'bob' }, loggedOutBecause: null });
@@ -165,9 +176,11 @@ describe('login', () => {
     const bob = chat.createUser('bob');
     for (const text of ['one', 'two', 'three']) chat.do(bob, send('ann', text));
     chat.do(older, delivered(1));
+
     const newer = chat.connect();
     chat.do(newer, login('ann123'));
     chat.do(bob, send('ann', 'four'));
+
     expect(chat.textsInFlight(older)).toEqual([]);
     expect(chat.textsInFlight(newer)).toEqual(['four']);
     expect(textsOf(chat.do(newer, collect('ann123')))).toEqual(['two', 'three']);
@@ -228,12 +241,14 @@ describe('account deletion', () => {
     const chat = new Chat();
     const ann = chat.createUser('ann');
     const bob = chat.createUser('bob');
+    // One message returns to the mailbox at the logout and is collected, and the other is pushed.
     chat.do(bob, send('ann', 'pushed'));
     chat.do(ann, logout);
     chat.do(ann, login('ann123'));
     chat.do(bob, send('ann', 'pushed too'));
     chat.do(ann, collect('ann123'));
     expect(chat.textsInFlight(ann)).toEqual(['pushed too', 'pushed']);
+
     expect(chat.do(ann, deleteAccount('ann123')).kind).toBe('deleted');
     expect(chat.inFlight(ann)).toEqual([]);
     expect(chat.machine.counts().messages).toBe(0);
@@ -254,8 +269,11 @@ describe('account deletion', () => {
     const old = chat.createUser('ann', n2, 'hash');
     const bob = chat.createUser('bob');
     chat.do(bob, send('ann', 'secret'));
+
     chat.do(old, deleteAccount('ann123'));
+
     const next = chat.createUser('Ann');
+    // Indexes are not reused: the first ann had 1, and bob has 2.
     expect(chat.view(next)?.account).toEqual({ index: 3, name: 'Ann' });
     expect(chat.inFlight(next)).toEqual([]);
     expect(chat.do(next, collect('ann123')).kind).toBe('nothing-kept');

@@ -59,6 +59,7 @@ function maybeCorrupted(
   if (step.kind !== 'command' || random.below(4) > 0) return null;
   const { node, number } = step.connection;
   const bytes = encodeCommand({ connection: connectionNumber(number), request: null, body: step.body });
+  // The first two bytes, the format and the command's code, stay intact. Boundary values are preferred.
   for (let left = 1 + random.below(3); left > 0; left -= 1)
     bytes[2 + random.below(bytes.length - 2)] =
       [0, 1, 2, 127, 128, 255, random.below(256)][random.below(7)] ?? 0;
@@ -119,10 +120,13 @@ it('replicas agree on random commands, and deleting all accounts leaves no data'
       let replica = new Chat(SMALL_LIMITS, new ChatMachine({ rules: NEXT_RULES }));
       const commands = new AllCommands(chat, random, NODE_COMMANDS);
       const [firstUpgradeStep, lastUpgradeStep] = [random.below(100), 100 + random.below(200)];
+
       for (let at = 0; at < STEPS; at += 1) {
         const version =
           at === firstUpgradeStep ? 1 + random.below(NEXT - 1) : at === lastUpgradeStep ? NEXT : 0;
         for (const { machine } of [chat, replica]) machine.behaviourChanged(version);
+
+        // Both replicas apply the same step, and sometimes a corrupted copy of it.
         const step = commands.next();
         const result = applyStep(chat, step);
         expect(applyStep(replica, step), JSON.stringify(step)).toEqual(result);
@@ -133,12 +137,16 @@ it('replicas agree on random commands, and deleting all accounts leaves no data'
           expect(replica.machine.apply(corrupted), hex).toEqual(chat.machine.apply(corrupted));
           expect(replica.machine.stateHash(), hex).toBe(chat.machine.stateHash());
         }
+
+        // About one step in 100 also tests a snapshot.
         if (random.below(100) > 0) continue;
         expectHashAndSize(chat.machine);
         // Replace the second replica with one that is restored from a snapshot.
         replica = chat.withMachine(copyOf(chat.machine, NEXT_RULES));
         expect(replica.machine.memoryUse()).toEqual(chat.machine.memoryUse());
         expect(replica.machine.counts()).toEqual(chat.machine.counts());
+
+        // A quarter of those also make three changes that are not commands.
         if (random.below(4) > 0) continue;
         for (const { machine } of [chat, replica]) {
           machine.expireClients();
@@ -147,6 +155,7 @@ it('replicas agree on random commands, and deleting all accounts leaves no data'
         }
         expect(replica.machine.stateHash()).toBe(chat.machine.stateHash());
       }
+
       expectHashAndSize(chat.machine);
       deleteAllAccounts(chat);
       expectHashAndSize(chat.machine);

@@ -75,24 +75,34 @@ export class AllCommands {
     this.#userKinds = kinds.filter((it) => !nodeKinds.has(it));
   }
 
+  /** Draws the next step: a restart, the passing of time, or a command from a node or a connection. */
   next(): Step {
     if (this.#oneIn(150)) return { kind: 'restart', node: this.#pick(n1, n2) };
     if (this.#oneIn(25)) return { kind: 'pass', ms: this.#pick(1_000, HOUR_MS, 24 * HOUR_MS) };
+
     const node = this.#pick(n1, n2);
+    // Connection number 0 stands for the node itself.
     if (this.#oneIn(10)) return command({ node, number: 0 }, this.make(this.#pick(...this.#nodeKinds)));
-    const before = this.#connections.get(node) ?? 0;
-    if (before < 3 || this.#oneIn(20)) {
-      this.#connections.set(node, before + 1);
-      return command({ node, number: before + 1 }, this.make(this.#pick('hello', 'hello-device', 'create')));
+
+    // Open a new connection while the node has fewer than three, and now and then after that.
+    const opened = this.#connections.get(node) ?? 0;
+    if (opened < 3 || this.#oneIn(20)) {
+      this.#connections.set(node, opened + 1);
+      return command({ node, number: opened + 1 }, this.make(this.#pick('hello', 'hello-device', 'create')));
     }
-    const connection = { node, number: Math.max(1, before - this.#random.below(4)) };
+
+    // Otherwise, use one of the node's four newest connections.
+    const connection = { node, number: Math.max(1, opened - this.#random.below(4)) };
     const drawn = this.#withRoomSetup(connection, this.make(this.#kindFor(connection)));
     const body = withTicket(this.#chat.machine, connection, drawn);
+
+    // A client numbers its requests. One time in 20, it reuses the previous number.
     const client = this.#chat.machine.clientAt(node, connectionNumber(connection.number));
     const next = client === undefined ? null : (this.#chat.machine.client(client)?.next ?? null);
     return command(connection, body, next === null || !this.#oneIn(20) ? next : Math.max(1, next - 1));
   }
 
+  /** Prefers logins on a connection that has none, and messages on the others. */
   #kindFor(connection: TestConnection): CommandBody['kind'] {
     const isLoggedIn = (this.#chat.view(connection)?.account ?? null) !== null;
     if (!isLoggedIn && !this.#oneIn(5)) return this.#pick('create', 'login', 'login', 'vouch', 'log-in-app');
@@ -158,6 +168,7 @@ export class AllCommands {
     return messageId(Math.max(1, last - this.#random.below(this.#oneIn(6) ? 200 : 12)));
   };
   #messageField = () => ({ message: this.#message() });
+  /** An account's index. The range is two larger than the number of accounts, so some do not exist. */
   #account = () => accountIndex(1 + this.#random.below(Math.max(1, this.#chat.names().length + 2)));
 
   #file = () => ({
@@ -169,6 +180,7 @@ export class AllCommands {
   });
 
   #hello = (isDevice: boolean) => {
+    // Devices take the secrets at odd positions, and other clients those at even ones.
     const client = SECRETS[2 * this.#random.below(3) + (isDevice ? 1 : 0)]!;
     const known = this.#chat.machine.client(client);
     return { client, floor: known === undefined || known.isForgotten ? 1 : known.next };
@@ -186,6 +198,7 @@ export class AllCommands {
     return { kind: 'checked', account, credentialVersion, passwordMatches: !this.#oneIn(10) };
   }
 
+  /** A conversation's ID in an export. C stands for a room, D for direct messages, and G for a group. */
   #origin = () => this.#pick('slack C1', 'slack C2', 'slack D1', 'slack D2', 'slack G1', 'slack G2');
 
   #importBatch(): Fields<CommandBody, 'bring'> {
@@ -212,6 +225,7 @@ export class AllCommands {
     return {
       origin,
       beginning,
+      // One batch in ten does not continue where the previous one ended.
       after: (known?.lastMs ?? 0) + (this.#oneIn(10) ? 1 : 0),
       authors: [
         { account: 0 as const, name: 'gone' },

@@ -35,6 +35,8 @@ describe('ChatMachine', () => {
     const chat = new Chat();
     const body = encodeCommand({ connection: connectionNumber(1), request: null, body: create('ann') });
     const before = chat.machine.stateHash();
+
+    // n1 is in incarnation 1, so 0 is older and 2 is newer.
     for (const incarnation of [0, 2]) {
       const result = chat.machine.apply({
         index: 1,
@@ -45,6 +47,8 @@ describe('ChatMachine', () => {
       });
       expect(result).toEqual({ kind: 'noted' });
     }
+
+    // The node n9 has no incarnation at all.
     chat.machine.apply({
       index: 1,
       node: nodeId('n9'),
@@ -59,6 +63,7 @@ describe('ChatMachine', () => {
     const chat = new Chat();
     chat.restart(n1);
     const ann = chat.createUser('ann');
+    // n1 is now in incarnation 2. A newer one would end ann's connection.
     for (const incarnation of [1, 2]) {
       chat.machine.incarnationChanged({ index: 9, node: n1, incarnation, clusterTimeMs: 0 });
     }
@@ -96,6 +101,7 @@ describe('ChatMachine', () => {
 
   it('has a 16-digit hex state hash that changes with every kind of command', () => {
     const chat = new Chat();
+    // Start with the hash of a chat with other limits, which must differ too.
     const seen = new Set([new Chat({ accounts: 7 }).machine.stateHash()]);
     const expectNewHash = () => {
       const hash = chat.machine.stateHash();
@@ -104,6 +110,7 @@ describe('ChatMachine', () => {
       expect(seen).not.toContain(hash);
       seen.add(hash);
     };
+
     expectNewHash();
     const ann = chat.createUser('ann');
     expectNewHash();
@@ -135,12 +142,16 @@ describe('ChatMachine', () => {
 
   it('reports each changed connection once', () => {
     const chat = new Chat();
+    // `takeChangedConnections` returns the numbers of a node's connections that changed since the last call.
     const ann = chat.createUser('ann', n1);
     const bob = chat.createUser('bob', n2);
     expect(chat.machine.takeChangedConnections(n1)).toEqual([ann.number]);
     expect(chat.machine.takeChangedConnections(n1)).toEqual([]);
+
     chat.do(bob, send('ann', 'x'));
     expect(chat.machine.takeChangedConnections(n1)).toEqual([ann.number]);
+
+    // A login on n2 logs ann's first connection out. bob's is still listed from his own login.
     const elsewhere = chat.connect(n2);
     chat.do(elsewhere, login('ann123'));
     expect(chat.machine.takeChangedConnections(n1)).toEqual([ann.number]);
@@ -172,14 +183,17 @@ describe('ChatMachine', () => {
     chat.doNumbered(bot, 1, create('bot'));
     chat.do(ann, send('bot', '1'));
     chat.do(ann, send('ann', '2'));
+
     const hash = chat.machine.stateHash();
     const frozen = chat.machine.freeze();
+
     chat.do(ann, send('bot', '3'));
     chat.do(ann, delivered(1));
     chat.do(bot, hello('k', 2));
     chat.do(bot, logout);
     chat.do(ann, deleteAccount('ann123'));
     chat.createUser('carl');
+
     expect(recomputeHash(frozen)).toBe(hash);
     expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
   });
@@ -194,17 +208,22 @@ describe('ChatMachine.wallTimeAt', () => {
   it('keeps up with the last room message, and with the clock after a long outage', () => {
     const chat = new Chat();
     expect(chat.machine.wallTimeAt(chat.nowMs)).toBeNull();
+
     chat.machine.behaviourChanged(RULES.length);
     const ann = chat.createUser('ann');
     const setClock = (wallTimeMs: number): void => {
       chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs });
     };
+
     setClock(NOON);
     chat.do(ann, { ...send('ann', 'a note'), wallTimeMs: NOON } as CommandBody);
     chat.do(ann, { kind: 'found', room: '#ops', entry: 'open', shows: 'joining' });
+
     chat.advanceTime(MINUTE_MS);
     chat.do(ann, { ...send('#ops', 'a line'), wallTimeMs: NOON + MINUTE_MS } as CommandBody);
     expect(minutesAfterNoon(chat)).toBe(1);
+
+    // Cluster time stands still during an outage, so only the `clock` command can account for 3,000 minutes.
     chat.restart(n1);
     setClock(NOON + 3_000 * MINUTE_MS);
     expect(minutesAfterNoon(chat)).toBe(3_000);

@@ -11,6 +11,8 @@
  * A message waits in the mailbox (state `kept`) until it is pushed or fetched with `collect`. It is then in
  * flight, and its ordinal is its position among the messages sent to that connection. `delivered(n)` only
  * reports that the first n were written to the socket. `logout` closes the connection.
+ *
+ * Message IDs count from 1 in the order of sending, and `acknowledge(id)` confirms messages up to that ID.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -36,11 +38,15 @@ describe('message delivery to a client', () => {
     const bot = loggedInClient(chat, 'k', 'bot');
     const ann = chat.createUser('ann');
     for (const text of ['1', '2', '3']) chat.do(ann, send('bot', text));
+
     chat.do(bot, delivered(3));
     expect(chat.textsInFlight(bot)).toEqual(['1', '2', '3']);
+
     expect(chat.doNumbered(bot, 2, acknowledge(2))).toEqual({ kind: 'acknowledged' });
     expect(chat.textsInFlight(bot)).toEqual(['3']);
     expect(chat.machine.counts().messages).toBe(1);
+
+    // Acknowledging an earlier message again succeeds, and changes nothing.
     expect(chat.doNumbered(bot, 3, acknowledge(1))).toEqual({ kind: 'acknowledged' });
     expect(chat.textsInFlight(bot)).toEqual(['3']);
   });
@@ -51,9 +57,11 @@ describe('message delivery to a client', () => {
     chat.do(chat.createUser('bot'), logout);
     chat.do(ann, send('bot', '1'));
     chat.do(ann, send('bot', '2'));
+
     const bot = chat.connectClient('k');
     chat.doNumbered(bot, 1, login('bot123'));
     chat.do(ann, send('bot', '3'));
+
     expect(
       chat.inFlight(bot).map((delivery) => [delivery.ordinal, delivery.by, delivery.message.text]),
     ).toEqual([
@@ -70,6 +78,7 @@ describe('message delivery to a client', () => {
     chat.do(ann, send('bot', '1'));
     chat.do(bot, logout);
     expect(chat.do(ann, send('bot', '2'))).toMatchObject({ state: 'kept' });
+
     const reconnected = chat.connectClient('k');
     expect(chat.view(reconnected)?.account?.name).toBe('bot');
     expect(chat.inFlight(reconnected).map((delivery) => delivery.message.id)).toEqual([1, 2]);
@@ -101,6 +110,8 @@ describe('message delivery to a client', () => {
     chat.doNumbered(bot, 4, acknowledge(1));
     expect(chat.doNumbered(bot, 5, deleteAccount('bot123'))).toEqual({ kind: 'deleted' });
     expect(chat.view(bot)).toMatchObject({ client: 'current', account: null, loggedOutBecause: null });
+
+    // The stored result outlives the account, so a retry gets the same reply.
     expect(chat.doNumbered(bot, 5, deleteAccount('bot123'))).toEqual({ kind: 'deleted' });
   });
 
@@ -109,12 +120,17 @@ describe('message delivery to a client', () => {
     const ann = chat.createUser('ann');
     chat.do(chat.createUser('bot'), logout);
     chat.do(ann, send('bot', 'old'));
+
+    // Another connection takes "old" (ID 1) out of the mailbox before the client logs in.
     const collector = chat.connect();
     chat.do(collector, collect('bot123'));
     const bot = chat.connectClient('k');
     chat.doNumbered(bot, 1, login('bot123'));
     chat.do(ann, send('bot', 'new'));
+
+    // The collector closes without confirming, so "old" returns, and is pushed after "new" (ID 2).
     chat.do(collector, logout);
+
     expect(chat.textsInFlight(bot)).toEqual(['new', 'old']);
     chat.doNumbered(bot, 2, acknowledge(2));
     expect(chat.textsInFlight(bot)).toEqual(['old']);
@@ -130,12 +146,14 @@ describe('message delivery to a client', () => {
     chat.do(connection, hello('k'));
     chat.doNumbered(connection, 1, create('bot'));
     chat.do(ann, send('bot', 'pushed'));
+
     chat.doNumbered(connection, 2, acknowledge(2));
     expect(chat.textsInFlight(connection)).toEqual(['collected']);
   });
 });
 
 describe('messages that a client collects', () => {
+  /** Sends two messages to the offline bob. The client `bot` collects them with its request number 1. */
   function collectTwoMessages(chat: Chat) {
     const ann = chat.createUser('ann');
     chat.do(chat.createUser('bob'), logout);
@@ -151,9 +169,12 @@ describe('messages that a client collects', () => {
     const { bot, result } = collectTwoMessages(chat);
     expect(textsOf(result)).toEqual(['1', '2']);
     expect(chat.inFlight(bot)).toEqual([]);
+
     chat.do(bot, logout);
     const next = chat.connectClient('k', 1, n2);
     expect(chat.doNumbered(next, 1, collect('bob123'))).toEqual(result);
+
+    // The stored result keeps both messages until the floor rises to 2.
     expect(chat.machine.counts().messages).toBe(2);
     chat.do(next, hello('k', 2));
     expect(chat.machine.counts().messages).toBe(0);
@@ -165,6 +186,8 @@ describe('messages that a client collects', () => {
     expect(chat.do(ann, send('bob', '3')).kind).toBe('mailbox-full');
     expect(chat.do(ann, deleteAccount('bob123')).kind).toBe('mailbox-not-empty');
     expect(chat.doNumbered(bot, 2, deleteAccount('bob123')).kind).toBe('mailbox-not-empty');
+
+    // Raising the floor past the collect request confirms the two messages.
     chat.do(bot, hello('k', 2));
     expect(chat.doNumbered(bot, 3, deleteAccount('bob123')).kind).toBe('deleted');
   });
@@ -173,6 +196,7 @@ describe('messages that a client collects', () => {
     const chat = new Chat({ clientsWithoutAccount: 1 });
     const { ann, bot } = collectTwoMessages(chat);
     chat.do(bot, logout);
+    // There is room for one client without an account, so this one evicts `bot`.
     chat.connectClient('other');
     expect(textsOf(chat.do(ann, collect('bob123')))).toEqual(['1', '2']);
   });

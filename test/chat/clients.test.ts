@@ -8,6 +8,9 @@
  * request number; the fingerprint identifies a repeated command. `loggedInClient(chat, secret, name)` creates
  * an account with request number 1, and `logout` closes a connection. An account's login ID is its name
  * followed by "123". A message's ordinal is its position among those sent to one connection.
+ *
+ * `connectClient(secret, floor = 1, node = n1)` opens a connection and sends `hello`. A `hello` with floor 2
+ * shows whether a client is still known: an unknown one gets `expired`.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -44,6 +47,8 @@ describe('hello', () => {
     expect(chat.doNumbered(connection, 2, send('ann', 'x'))).toEqual({ kind: 'expired' });
     expect(chat.do(connection, send('ann', 'x'))).toEqual({ kind: 'expired' });
     expect(chat.view(connection)).toMatchObject({ client: 'none', account: null });
+
+    // The connection can start again as a new client.
     expect(chat.do(connection, hello('fresh', 1))).toEqual({ kind: 'hello' });
     expect(chat.doNumbered(connection, 1, create('bob')).kind).toBe('created');
   });
@@ -55,6 +60,7 @@ describe('hello', () => {
     chat.do(connection, hello('k'));
     expect(chat.view(connection)).toMatchObject({ account: null, loggedOutBecause: null });
     chat.doNumbered(connection, 1, login('ann123'));
+    // The message had ordinal 1 before `hello`. It returned to the mailbox, and is now pushed again.
     expect(chat.inFlight(connection).map((delivery) => [delivery.ordinal, delivery.message.text])).toEqual([
       [2, 'unread'],
     ]);
@@ -66,7 +72,9 @@ describe('hello', () => {
     const old = loggedInClient(chat, 'k', 'bot');
     for (const text of ['1', '2', '3']) chat.do(ann, send('bot', text));
     chat.doNumbered(old, 2, acknowledge(1));
+
     const next = chat.connectClient('k', 1, n2);
+
     expect(chat.view(old)).toMatchObject({ client: 'replaced', account: null });
     expect(chat.textsInFlight(old)).toEqual([]);
     expect(chat.view(next)).toMatchObject({ client: 'current', account: { name: 'bot' } });
@@ -76,6 +84,8 @@ describe('hello', () => {
       [1, 'push', '2'],
       [2, 'push', '3'],
     ]);
+
+    // The old connection can do nothing more, not even take the client back.
     expect(chat.doNumbered(old, 3, send('ann', 'x'))).toEqual({ kind: 'replaced' });
     expect(chat.do(old, send('ann', 'x'))).toEqual({ kind: 'replaced' });
     expect(chat.do(old, hello('k'))).toEqual({ kind: 'replaced' });
@@ -98,7 +108,7 @@ describe('hello', () => {
     expect(chat.doNumbered(connection, 2, send('bot', 'x'))).toEqual({ kind: 'below-floor', floor: 3 });
   });
 
-  it('lets `delivered` confirm messages that were collected before it', () => {
+  it('lets `delivered` confirm messages that the connection collected before hello', () => {
     const chat = new Chat();
     const ann = chat.createUser('ann');
     chat.do(chat.createUser('bob'), logout);
@@ -118,8 +128,11 @@ describe('numbered commands', () => {
     const first = loggedInClient(chat, 'k', 'bot');
     const result = chat.doNumbered(first, 2, send('ann', 'once'));
     expect(result).toMatchObject({ kind: 'sent', state: 'pushed' });
+
+    // A second run would now report `kept` instead of `pushed`.
     chat.do(ann, logout);
     expect(chat.doNumbered(first, 2, send('ann', 'once'))).toEqual(result);
+
     const second = chat.connectClient('k', 1, n2);
     expect(chat.doNumbered(second, 2, send('ann', 'once'))).toEqual(result);
     expect(chat.machine.counts().messages).toBe(1);
@@ -137,6 +150,7 @@ describe('numbered commands', () => {
     chat.doNumbered(client, 1, collect('ben123'));
     // This reply is still referenced below, as one that a slow socket has not accepted yet.
     const earlierRetry = chat.doNumbered(client, 1, collect('ben123'));
+
     expect(users.do('ann', change).kind).toBe('done');
     expect(textsOf(chat.doNumbered(client, 1, collect('ben123')))).toEqual(expected);
     expect(textsOf(earlierRetry)).toEqual(['first']);
@@ -172,6 +186,7 @@ describe('numbered commands', () => {
     const bot = loggedInClient(chat, 'k', 'bot');
     expect(chat.doNumbered(bot, 4, send('bot', 'x')).kind).toBe('sent');
     expect(chat.doNumbered(bot, 5, send('bot', 'x'))).toEqual({ kind: 'too-many-outstanding', limit: 4 });
+
     chat.do(bot, hello('k', 2));
     expect(chat.doNumbered(bot, 5, send('bot', 'x')).kind).toBe('sent');
   });
@@ -180,6 +195,7 @@ describe('numbered commands', () => {
     const chat = new Chat();
     chat.do(chat.createUser('ann', n2, 'hash'), logout);
     const connection = chat.connectClient('k');
+    // All three attempts have the fingerprint 'f', so they count as the same command.
     expect(chat.doNumbered(connection, 1, login('ann123'), 'f').kind).toBe('check-again');
     const proof = {
       kind: 'checked',
@@ -188,6 +204,7 @@ describe('numbered commands', () => {
       passwordMatches: true,
     } as const;
     expect(chat.doNumbered(connection, 1, login('ann123', proof), 'f').kind).toBe('logged-in');
+    // The success is stored, so a repeat gets it even without the proof.
     expect(chat.doNumbered(connection, 1, login('ann123'), 'f').kind).toBe('logged-in');
   });
 
@@ -217,6 +234,7 @@ describe('client logins', () => {
     expect(chat.view(bot)).toMatchObject({ client: 'current', account: null, loggedOutBecause: 'elsewhere' });
     expect(chat.inFlight(bot)).toEqual([]);
     expect(chat.doNumbered(bot, 3, send('bot', 'y')).kind).toBe('not-logged-in');
+
     chat.doNumbered(bot, 4, login('bot123'));
     expect(chat.view(plain)).toMatchObject({ account: null, loggedOutBecause: 'elsewhere' });
     expect(chat.textsInFlight(bot)).toEqual(['x']);
@@ -261,6 +279,7 @@ describe('client eviction', () => {
     chat.connectClient('third');
     expect(chat.view(first)?.client).toBe('current');
     expect(chat.do(chat.connect(), hello('second', 2))).toEqual({ kind: 'expired' });
+
     expect(chat.do(chat.connect(), hello('third', 2))).toEqual({ kind: 'hello' });
     expect(chat.machine.counts().clients).toBe(2);
   });
@@ -284,6 +303,8 @@ describe('client eviction', () => {
     chat.do(second, logout);
     const third = chat.connectClient('third');
     chat.doNumbered(third, 1, login('bot123'));
+
+    // The third login evicted "second": "first" is older, but still connected.
     expect(chat.do(chat.connect(), hello('second', 2))).toEqual({ kind: 'expired' });
     expect(chat.do(chat.connect(), hello('first', 2))).toEqual({ kind: 'hello' });
     chat.doNumbered(third, 2, login('bot123'));
@@ -298,7 +319,9 @@ describe('client eviction', () => {
     chat.doNumbered(first, 1, login('bot123'));
     chat.doNumbered(first, 2, send('ann', 'pay'));
     chat.do(first, logout);
+
     chat.doNumbered(chat.connectClient('second'), 1, login('bot123'));
+
     const again = chat.connect();
     expect(chat.do(again, hello('first', 1))).toEqual({ kind: 'expired' });
     expect(chat.doNumbered(again, 1, login('bot123'))).toEqual({ kind: 'expired' });
@@ -308,12 +331,17 @@ describe('client eviction', () => {
 
   it('keeps the marker of the most recently evicted client longest', () => {
     const chat = new Chat({ clientsPerAccount: 1, clientsWithoutAccount: 3 });
+    // Each account keeps one client, so every further login evicts the one before it.
     for (const name of ['bot', 'cat']) chat.do(chat.connect(), create(name));
     const old = chat.connectClient('old');
     chat.doNumbered(old, 1, login('bot123'));
     chat.do(old, logout);
+
+    // "a" and "b" are evicted first. "old" is evicted last, by "new", although it is the oldest client.
     for (const name of ['a', 'b', 'c']) chat.doNumbered(chat.connectClient(name), 1, login('cat123'));
     chat.doNumbered(chat.connectClient('new'), 1, login('bot123'));
+
+    // With three markers, a further client without an account exceeds the limit, and one marker has to go.
     chat.connectClient('stranger');
     expect(chat.do(chat.connect(), hello('old', 1))).toEqual({ kind: 'expired' });
   });
@@ -322,6 +350,9 @@ describe('client eviction', () => {
     const chat = new Chat({ clientsPerAccount: 1, clientsWithoutAccount: 2 });
     chat.do(chat.connect(), create('bot'));
     for (const name of ['a', 'b', 'c', 'd']) chat.doNumbered(chat.connectClient(name), 1, login('bot123'));
+
+    // Each login evicted the client before it. "d" and the markers of "b" and "c" are left, and "a" is
+    // forgotten.
     expect(chat.machine.counts().clients).toBe(3);
     expect(chat.do(chat.connect(), hello('b', 1))).toEqual({ kind: 'expired' });
     expect(chat.do(chat.connect(), hello('c', 1))).toEqual({ kind: 'expired' });

@@ -96,7 +96,10 @@ describe('encodeCommand and decodeCommand', () => {
         if (decoded !== null) expect(plainly(decodeCommand(encodeCommand(decoded)))).toEqual(decoded);
       }),
     );
+
+    // The first byte is the format, and there is no format 2.
     expect(decodeCommand(Uint8Array.of(2, 3, 1))).toBeNull();
+    // A `send` (code 4) on connection 1, whose one-byte recipient 0xff is not UTF-8.
     expect(decodeCommand(Uint8Array.of(1, 4, 1, 1, 0xff, 0, 0))).toBeNull();
   });
 
@@ -106,7 +109,9 @@ describe('encodeCommand and decodeCommand', () => {
       request: null,
       body: send('wayne', 'hello there'),
     });
-    expect(bytes.length).toBe(1 + 1 + 1 + 6 + 6 + 12); // format, kind, connection, recipient, time, text
+    // Format, kind and connection take a byte each. Then come the recipient (a length byte and 5 letters),
+    // the time, and the text (a length byte and 11 characters).
+    expect(bytes.length).toBe(1 + 1 + 1 + 6 + 6 + 12);
   });
 
   it('throw RangeError for a negative, fractional, NaN or unsafe number', () => {

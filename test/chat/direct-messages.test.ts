@@ -31,9 +31,11 @@ describe('sending a direct message', () => {
       kind: 'sent',
       sender: 'Mason',
       recipient: 'Wayne',
+      // `send` gives every message this time.
       wallTimeMs: 1_700_000_000_000,
       state: 'pushed',
     };
+
     expect(chat.do(mason, send('wAYNE', 'a|b'))).toEqual({ ...sent, id: 1 });
     expect(chat.do(mason, send('wayne123', 'c'))).toEqual({ ...sent, id: 2 });
     expect(chat.inFlight(wayne)).toEqual([
@@ -69,10 +71,13 @@ describe('sending a direct message', () => {
     const ann = chat.createUser('ann');
     const bob = chat.createUser('bob');
     chat.do(ann, send('bob', '1'));
+    // The logout returns "1" to the mailbox, and "2" will be in flight.
     chat.do(bob, logout);
     chat.do(bob, login('bob123'));
     chat.do(ann, send('bob', '2'));
     expect(chat.do(ann, send('bob', '3'))).toEqual({ kind: 'mailbox-full', recipient: 'bob', limit: 2 });
+
+    // Confirming "2" makes room for one message.
     chat.do(bob, delivered(1));
     expect(chat.do(ann, send('bob', '3')).kind).toBe('sent');
   });
@@ -113,10 +118,13 @@ describe('collecting a mailbox', () => {
     chat.do(chat.createUser('Ann'), logout);
     chat.do(bob, send('ann', 'one'));
     chat.do(bob, send('ann', 'two'));
+
     const ann = chat.connect();
     chat.do(ann, login('ann123'));
     chat.do(bob, send('ann', 'three'));
+
     const result = chat.do(ann, collect('ANN123'));
+    // `upTo` is the ordinal of the last collected message.
     expect(result).toMatchObject({ kind: 'collected', id: 'Ann123', upTo: 3 });
     expect(textsOf(result)).toEqual(['one', 'two']);
     expect(
@@ -126,6 +134,8 @@ describe('collecting a mailbox', () => {
       [2, 'collect', 'one'],
       [3, 'collect', 'two'],
     ]);
+
+    // The mailbox is empty now, and one confirmation covers both kinds of delivery.
     expect(chat.do(ann, collect('ann123')).kind).toBe('nothing-kept');
     chat.do(ann, delivered(3));
     expect(chat.machine.counts().messages).toBe(0);
@@ -202,23 +212,31 @@ describe('message delivery', () => {
     const chat = new Chat();
     const bob = chat.createUser('bob', n1);
     chat.do(chat.createUser('ann', n2), logout);
+
+    // Each of three connections collects one message.
     const collectors = [chat.connect(n2), chat.connect(n1), chat.connect(n2)];
     for (const [at, collector] of collectors.entries()) {
       chat.do(bob, send('ann', String(at)));
       chat.do(collector, collect('ann123'));
     }
+
+    // Messages 0 and 2 return first, and message 1 after them.
     chat.restart(n2);
     chat.do(collectors[1]!, logout);
+
     expect(textsOf(chat.do(bob, collect('ann123')))).toEqual(['0', '1', '2']);
   });
 
   it('pages through in-flight messages by ordinal', () => {
     const chat = new Chat();
     const ann = chat.createUser('ann');
+    // Each text is its message's ordinal. At the end, 1 to 150 are confirmed, and 151 to 200 are in flight.
     for (let i = 1; i <= 200; i++) {
       chat.do(ann, send('ann', String(i)));
       if (i > 50) chat.do(ann, delivered(i - 50));
     }
+
+    // The arguments are the ordinal to start after, and the page size.
     const page = chat.view(ann)?.inFlightAfter(160, 3) ?? [];
     expect(page.map((delivery) => [delivery.ordinal, delivery.message.text])).toEqual([
       [161, '161'],

@@ -34,10 +34,12 @@ function machineWithLines(lines: number, version: number, characters = 200): Cha
 
 describe('message text in history', () => {
   it('counts toward the memory limit up to version 5 of the rules', () => {
+    // The texts, 2,000 of 200 bytes, are twice the limit, so most of the lines are trimmed.
     expect(machineWithLines(2_000, 5).counts().messages).toBeLessThan(500);
   });
 
   it('is capped at 8.5 times the memory limit in version 6, to protect the disk', () => {
+    // 1,000 lines of 8,000 bytes are 40 times the limit. The text that stays is 7.9 to 8.9 times the limit.
     const machine = machineWithLines(1_000, 6, 8_000);
     expect((machine.counts().messages * 8_000) / STATE_BYTES).toBeCloseTo(8.4, 0);
     expect(machine.historyFigures()?.linesLeft).toBeLessThan(100);
@@ -45,6 +47,7 @@ describe('message text in history', () => {
   });
 
   it('does not count toward the memory limit in version 6, also after a snapshot', () => {
+    // The texts alone, 2,000 of 200 bytes, are twice the limit.
     const machine = machineWithLines(2_000, 6);
     expect(machine.counts().messages).toBeGreaterThanOrEqual(2_000);
     const copy = new ChatMachine({ rules: NEXT_RULES });
@@ -54,6 +57,7 @@ describe('message text in history', () => {
   });
 
   it('is trimmed in version 6 when its index fills the memory, without refusing messages', () => {
+    // `machineWithLines` throws if a message is refused.
     const machine = machineWithLines(10_000, 6);
     expect(machine.counts().messages).toBeGreaterThan(5_000);
     expect(machine.memoryUse().usedBytes).toBeLessThan(STATE_BYTES);
@@ -87,9 +91,12 @@ describe('message text in history', () => {
         lines: Array.from({ length: 100 }, () => line),
         opening: null,
       });
+
     let imported = 0;
     while (importBatch(imported).kind === 'done') imported += 100;
+
     expect(importBatch(imported)).toMatchObject({ kind: 'full', what: 'bytes' });
+    // The text of 4,000 lines is four times the limit.
     expect(imported).toBeGreaterThan(4_000);
     expect(chat.machine.counts().messages).toBe(imported);
   });
@@ -98,6 +105,7 @@ describe('message text in history', () => {
     const machine = machineWithLines(200, 5);
     const before = machine.memoryUse().usedBytes;
     machine.behaviourChanged(6);
+    // At least the text of the 200 lines, 200 bytes each, no longer counts.
     expect(machine.memoryUse().usedBytes).toBeLessThan(before - 200 * 200);
   });
 });

@@ -84,8 +84,10 @@ it('importing and undoing an import never change messages that users wrote', () 
         if (LIMIT_COMMANDS.has(kind)) continue;
         if (!IMPORTS.has(kind)) {
           applyStep(chat, step);
+
           continue;
         }
+
         const before = nativeMessages(chat.machine, imported);
         /** The highest message ID so far. Any ID above it after this step belongs to an imported line. */
         const lastIdBefore = chat.machine.freeze().messages.length;
@@ -95,6 +97,7 @@ it('importing and undoing an import never change messages that users wrote', () 
         // Trim now, in case the import exceeded a limit.
         chat.do(NODE, { kind: 'trim' });
         expect(nativeMessages(chat.machine, imported), JSON.stringify(step)).toEqual(before);
+
         if (kind !== 'unbring') continue;
         if (result?.kind === 'ordered') undoneConversations += result.count;
         expect(copyOf(chat.machine, NEXT_RULES).memoryUse()).toEqual(chat.machine.memoryUse());
@@ -102,5 +105,7 @@ it('importing and undoing an import never change messages that users wrote', () 
     }),
     { numRuns: randomRuns(24), endOnFailure: true },
   );
+
+  // The runs did undo some imports, so the property was tested.
   expect(undoneConversations).toBeGreaterThan(0);
 });

@@ -7,6 +7,8 @@ import type { MessageId } from '../../src/chat/ids.ts';
 export function checkInvariants(machine: ChatMachine): ReadonlyMap<MessageId, MessageLocation> {
   const state = machine.freeze();
   const locations = messageLocations(state);
+
+  // A message is outstanding if it has left its account's mailbox, but its delivery is not confirmed.
   const outstanding = new Map<number, number>();
   for (const location of locations.values()) {
     if (location.kind !== 'kept')
@@ -18,6 +20,7 @@ export function checkInvariants(machine: ChatMachine): ReadonlyMap<MessageId, Me
     'every stored message has a location',
   ).toEqual(stored);
 
+  // Check connections and clients, and record the account that each is logged in to or bound to.
   const logins = new Map<string, number>();
   const bound = new Map<string, number>();
   for (const { connections } of state.nodes) {
@@ -31,6 +34,7 @@ export function checkInvariants(machine: ChatMachine): ReadonlyMap<MessageId, Me
       expect(state.clients.get(connection.clientStatus.client)?.connection).toEqual(connection.ref);
     }
   }
+
   for (const client of state.clients.values()) {
     if (client.account !== null) {
       expect(client.boundTo).toBe(client.account);
@@ -42,6 +46,8 @@ export function checkInvariants(machine: ChatMachine): ReadonlyMap<MessageId, Me
       expect(number).toBeLessThan(client.floor + state.limits.outstandingPerClient);
     }
   }
+
+  // Each account must agree with those records, and stay within its limits.
   let sessions = 0;
   let boundClients = 0;
   for (const account of state.accounts.values()) {
@@ -60,6 +66,8 @@ export function checkInvariants(machine: ChatMachine): ReadonlyMap<MessageId, Me
       expect(mailbox.size, 'a connected client has an empty mailbox').toBe(0);
     }
   }
+
+  // No login or binding is left over that its account does not know.
   expect(sessions, 'one session an account').toBe(logins.size);
   expect(boundClients).toBe(bound.size);
   return locations;

@@ -25,9 +25,12 @@ describe('the limit-chat command', () => {
     const ann = chat.createUser('ann');
     const createBob = { kind: 'create', name: 'bob', passwordHash: null } as const;
     expect(chat.do(chat.connect(), createBob)).toMatchObject({ kind: 'full', what: 'accounts' });
+
     expect(setLimits(chat, { accounts: 2, memoryMB: 2_000 })).toEqual({ kind: 'noted' });
     expect(chat.do(chat.connect(), createBob)).toMatchObject({ kind: 'created' });
     expect(chat.machine.limits).toEqual({ ...before, accounts: 2, stateBytes: 2_000 * 2 ** 20 });
+
+    // The new limits are part of the hash and of snapshots.
     chat.do(ann, send('bob', 'hi'));
     expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
     expect(copyOf(chat.machine, NEXT_RULES).limits).toEqual(chat.machine.limits);
@@ -50,14 +53,19 @@ describe('the limit-chat command', () => {
       [{ accounts: 1 }, 2],
       [{ storedMessages: 2 }, 3],
       [{ mailboxMessages: 2 }, 3],
+      // The memory in use is rounded up to 1 MB.
       [{ memoryMB: 0 }, 1],
     ];
+
     for (const [changes, used] of refusals) {
       const [subject] = Object.keys(changes);
+      // The valid change to 50 accounts must not take effect either.
       const result = setLimits(chat, { accounts: 50, ...changes });
       expect(result).toEqual({ kind: 'refused', why: 'limit-in-use', subject, limit: used });
     }
     expect(chat.machine.stateHash()).toBe(before);
+
+    // Limits that equal the usage are accepted.
     expect(setLimits(chat, { accounts: 2, storedMessages: 3, mailboxMessages: 3, memoryMB: 1 })).toEqual({
       kind: 'noted',
     });

@@ -98,6 +98,7 @@ describe('a chat at its memory limit', () => {
     const ann = chat.createUser('ann');
     fill(chat, ann, 'ann');
     expect(chat.machine.memoryUse().usedBytes).toBeGreaterThanOrEqual(LIMIT);
+    // The last accepted message may exceed the limit, by its 900 bytes and their overhead.
     expect(chat.machine.memoryUse().usedBytes).toBeLessThan(LIMIT + 2_000);
     const hash = chat.machine.stateHash();
     expect(chat.do(ann, send('ann', ''))).toEqual(FULL);
@@ -113,6 +114,7 @@ describe('a chat at its memory limit', () => {
     chat.do(ann, send('bot', TEXT));
     for (let i = 0; i < 20; i++) chat.do(ann, send('ann', TEXT));
     fill(chat, ann, 'bob');
+
     const bob = chat.connect();
     expect(chat.do(bob, login('bob123')).kind).toBe('logged-in');
     expect(chat.do(bob, collect('bob123')).kind).toBe('collected');
@@ -120,6 +122,7 @@ describe('a chat at its memory limit', () => {
     expect(chat.do(ann, delivered(10))).toEqual({ kind: 'noted' });
     expect(chat.do(bob, deleteAccount('bob123'))).toEqual({ kind: 'deleted' });
     expect(chat.do(bob, logout)).toEqual({ kind: 'logged-out' });
+
     expect(chat.do(ann, send('ann', TEXT)).kind).toBe('sent');
   });
 
@@ -140,14 +143,17 @@ describe('a chat at its memory limit', () => {
     chat.do(ann, send('bot', TEXT));
     fill(chat, ann, 'ann');
     expect(chat.do(chat.connect(), hello('new'))).toEqual({ kind: 'hello' });
+
     const lastNumber = fillReserve(chat, bot);
     expect(chat.machine.memoryUse().usedBytes).toBeGreaterThanOrEqual(LIMIT + RESERVE);
     expect(chat.do(chat.connect(), hello('newer'))).toEqual(FULL);
+
     const before = chat.machine.memoryUse().usedBytes;
     for (let number = lastNumber + 1; number < lastNumber + 20; number++) {
       expect(chat.doNumbered(bot, number, collect('nobody123'))).toEqual(FULL);
     }
     expect(chat.machine.memoryUse().usedBytes).toBe(before);
+
     // These still work: a command that frees more than it uses, a repeated request, and raising the floor.
     expect(chat.doNumbered(bot, lastNumber + 1, acknowledge(1))).toEqual({ kind: 'acknowledged' });
     expect(chat.doNumbered(bot, lastNumber, collect('nobody123')).kind).toBe('no-account');

@@ -126,6 +126,7 @@ describe.each(ADDITIONS)('added in rules version %i: %s', (since, _what, body) =
   const senderIn = (chat: Chat): TestConnection =>
     isNodeCommand(body.kind) ? { node: n1, number: 0 } : loggedInClient(chat, 'program', 'ann');
   const submit = (chat: Chat, sender: TestConnection) =>
+    // `loggedInClient` has used request number 1.
     isNodeCommand(body.kind) ? chat.do(sender, body) : chat.doNumbered(sender, 2, body, 'fingerprint');
 
   it('is unreadable under the previous version, and changes nothing', () => {
@@ -156,6 +157,7 @@ const NEW_REQUESTS = [...COMMANDS, ...QUERIES]
 it.each(NEW_REQUESTS)(
   'a node refuses $line as unknown until the cluster is upgraded',
   ({ since, line, word }) => {
+    // Send the line to one node under the previous version, and to one under the version that added it.
     const [before, after] = [since - 1, since].map((version) => {
       const chat = new PipeHarness({}, {}, NEXT_RULES.slice(0, version));
       chat.advance(10);

@@ -75,14 +75,20 @@ describe('ChatMachine on random logs', () => {
     fc.assert(
       fc.property(randomLog, (log) => {
         const chat = new Chat(TIGHT_LIMITS);
+
         let before: ReadonlyMap<MessageId, MessageLocation> = new Map();
+
         for (const step of fitted(chat, log)) {
           const hash = chat.machine.stateHash();
           const result = applyStep(chat, step);
           const after = checkInvariants(chat.machine);
           const changed = chat.machine.stateHash() !== hash;
+
+          // A message appears only through a send that ran. A repeated request changes nothing.
           const arrived = [...after.keys()].filter((id) => !before.has(id));
           expect(arrived).toEqual(result?.kind === 'sent' && changed ? [result.id] : []);
+
+          // A message disappears only through certain commands, and never changes its account.
           for (const [id, location] of before) {
             const now = after.get(id);
             if (now === undefined) expect(mayRemoveMessage(step, result)).toBe(true);
@@ -106,6 +112,8 @@ describe('ChatMachine on random logs', () => {
           const firstResult = key === null ? undefined : storedResults.get(key);
           const before = chat.machine.stateHash();
           const result = applyStep(chat, step);
+
+          // A repeated request changes nothing. The result of a first one is remembered for comparison.
           if (key !== null && result !== null && firstResult !== undefined) {
             if (!NOT_EXECUTED.has(result.kind)) expect(result).toEqual(firstResult);
             expect(chat.machine.stateHash()).toBe(before);

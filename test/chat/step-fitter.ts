@@ -37,6 +37,7 @@ export class StepFitter {
     return step;
   }
 
+  /** Repeats an earlier numbered request on its client's connection. Null if there is no such connection. */
   #repeatRequest(pick: number): Step | null {
     const before = this.#requests[pick % Math.max(1, this.#requests.length)];
     const at = this.#clients().find((it) => it.key === before?.client)?.connection;
@@ -52,6 +53,7 @@ export class StepFitter {
         const known = this.#clients().find((it) => it.key === body.client)?.floor ?? 1;
         // An evicted client does not know that it was evicted.
         const floor = known === EXPIRED_FLOOR ? 1 : known;
+        // The drawn floor is relative: 1 leaves the client's floor unchanged.
         return { connection, number: null, body: { ...body, floor: floor + body.floor - 1 } };
       }
       case 'logout':
@@ -68,6 +70,7 @@ export class StepFitter {
           number: this.#number(connection, number ?? 1),
           body: this.#body(connection, body),
         };
+      // Nodes submit these themselves, on connection number 0.
       case 'operate':
       case 'limit-files':
       case 'post':
@@ -116,6 +119,10 @@ export class StepFitter {
     return next;
   }
 
+  /**
+   * Adapts an account or mailbox command. A sender who is not logged in gets a login or a new account
+   * instead.
+   */
   #body(connection: TestConnection, body: Numbered): CommandBody {
     const view = this.#chat.view(connection);
     switch (body.kind) {
@@ -133,6 +140,8 @@ export class StepFitter {
           ? create(body.to)
           : this.#checkedLogin(`${body.to}123`);
       case 'acknowledge': {
+        // A device acknowledges up to 6 IDs past its position. Another client picks a message that was pushed
+        // to it.
         if ((view?.receivedUpTo ?? null) !== null)
           return { ...body, message: messageId((view?.receivedUpTo ?? 0) + (body.message % 7)) };
         const pushed = view?.inFlightAfter(0, 10).filter((it) => it.by === 'push') ?? [];

@@ -74,6 +74,7 @@ describe('an operator command', () => {
       chatUnder(version).do({ node: n1, number: 0 }, grantAdmin).kind;
 
     expect(resultUnder(VERSION_WITH.administrators - 1)).toBe('unreadable');
+    // The command is now understood, and is refused because there is no such account.
     expect(resultUnder(VERSION_WITH.administrators)).toBe('refused');
   });
 });

@@ -35,6 +35,7 @@ describe('the version of the rules', () => {
     after.machine.behaviourChanged(NEXT);
     expect(after.machine.stateHash()).not.toBe(before.machine.stateHash());
     expect(after.machine.recomputeHash()).toBe(after.machine.stateHash());
+
     const ann = after.createUser('ann');
     const copy = after.withMachine(copyOf(after.machine, rules));
     expect(copy.machine.stateHash()).toBe(after.machine.stateHash());
