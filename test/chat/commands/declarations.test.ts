@@ -73,6 +73,7 @@ describe('command declarations', () => {
       const { before, text } = pipeHelpFor(version);
       /** Where the second column starts: "log off" begins the description in the last row. */
       const descriptionColumn = text.indexOf('log off');
+      // The description starts in that column, after at least two spaces.
       for (const row of [...before, text])
         expect(row.slice(descriptionColumn - 2, descriptionColumn + 1)).toMatch(/^ {2}\S$/);
     },
@@ -96,12 +97,14 @@ describe('command declarations', () => {
       last: { id: 17 },
       isRepeated: true,
     } as const;
+
     // Replace each placeholder with an example.
     const example = usage
       .replaceAll(/[[\]]/g, '')
       .replaceAll(/#?[A-Z]{2,}/g, (placeholder) => EXAMPLES[placeholder] ?? '17');
     const parsed = readTypedLine(example, situation);
     expect(parsed.kind === 'explain' ? parsed.text : '').toBe('');
+
     /** The protocol line that the terminal client would send, or null if it sends none. */
     const sent = 'line' in parsed ? parsed.line : 'first' in parsed ? parsed.first : null;
     if (sent !== null) {
@@ -110,6 +113,8 @@ describe('command declarations', () => {
       const parsedKind = 'query' in request ? request.query.kind : request.kind;
       expect(parsedKind, `${usage} means one command: another one is typed ${verb}, too`).toBe(kind);
     }
+
+    // The terminal client completes the command, lists it in its help, and shows its usage on its help page.
     expect(SLASH_WORDS).toContain(verb);
     expect(helpFor('device')).toMatch(new RegExp(`${verb}\\b`));
     expect(helpFor('device', helpPage)).toContain(usage);
@@ -119,6 +124,7 @@ describe('command declarations', () => {
     // This does not compile if the client's `LineKind` lacks a kind.
     const kinds: readonly LineKind[] = LINE_KINDS;
     const shown = kinds.filter((kind) => hasRow({ kind }));
+    // Edits and deletions change another line, so the page gives them no row of their own.
     expect(kinds.filter((kind) => !shown.includes(kind))).toEqual(['edit', 'deletion']);
     expect(kinds.filter((kind) => !PROTOCOL_DOC.includes(`\`${kind}\``))).toEqual([]);
   });

@@ -12,6 +12,10 @@
  * `laterMs` is the time since the previous line, and `answersBeforeMs` is the time back to the line that it
  * replies to. A stored reply has its parent's ID in `about`. The command `found` creates a room, and `unsay`
  * purges messages.
+ *
+ * A batch's result has the time of the last imported line in `wallTimeMs`. Accounts are numbered in order of
+ * creation: ann is 1, ben is 2, and the first user that a test creates is 3. A login ID is the name followed
+ * by "123". `copyOf` copies a machine through a snapshot.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -35,6 +39,7 @@ const PAST = 1_600_000_000_000;
 const WHOLE_HISTORY = { direction: 'before', from: Infinity, max: 100 } as const;
 const ROOM = { kind: 'room', name: '#lobby', topic: 'Everything', aside: '' } as const;
 
+/** A line by the batch's first author, 10 ms after the previous line. */
 const textLine = (text: string, overrides: Partial<Line> = {}): Line => ({
   by: 0,
   laterMs: 10,
@@ -47,7 +52,7 @@ const textLine = (text: string, overrides: Partial<Line> = {}): Line => ({
   ...overrides,
 });
 
-/** A batch with the first two lines of #lobby. */
+/** A batch with the first two lines of #lobby: ann's "hello" at `PAST`, and cem's "hi" at `PAST + 5`. */
 const batch = (overrides: Partial<ImportBatch> = {}): ImportBatch => ({
   kind: 'bring',
   origin: 'slack T1 C1',
@@ -65,6 +70,7 @@ const member = (account: typeof ANN, rank: 'member' | 'operator' | 'speaker' = '
   account,
   rank,
 });
+/** The first member, ben, becomes the room's owner. */
 const OPENING = {
   members: [member(BEN), member(ANN)],
   entry: 'open',
@@ -113,7 +119,10 @@ describe('import of a batch of lines', () => {
       textLine('yes', { by: 1, answersBeforeMs: 10, reactions: [{ emoji: '👍', by: [ANN, BEN] }] }),
       textLine('look', { kind: 'notice', file }),
     ];
+
+    // The second and third lines each come 10 ms after the one before.
     expect(chat.do(NODE, batch({ lines, opening: OPENING }))).toMatchObject({ wallTimeMs: PAST + 20 });
+
     const [hello, yes, look] = linesOf(chat, BEN, '#lobby');
     expect([hello, yes, look]).toMatchObject([
       { from: 'ann', text: 'hello', wallTimeMs: PAST, about: 0, kind: 'text' },
@@ -133,6 +142,8 @@ describe('import of a batch of lines', () => {
     expect(chat.do(NODE, batch())).toMatchObject({ wallTimeMs: PAST + 5 });
     expect(first).toMatchObject({ kind: 'done', wallTimeMs: PAST + 5 });
     expect(chat.machine.stateHash()).toBe(hash);
+
+    // The next batch is also sent twice. Its line replies to "hello", which is 5 + 10 ms older.
     const next = batch({
       after: PAST + 5,
       lines: [textLine('more', { answersBeforeMs: 15 })],
@@ -149,10 +160,12 @@ describe('import of a batch of lines', () => {
     const chat = newChat();
     chat.do(NODE, batch());
     expectConsistent(chat);
+
     const ann = chat.connect();
     chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
     expect(views(chat).rooms(ANN)).toEqual([]);
     expect(chat.do(ann, { kind: 'join', room: '#lobby' })).toMatchObject({ why: 'no-room' });
+
     chat.do(NODE, batch({ after: PAST + 5, lines: [], opening: OPENING }));
     expect(views(chat).rooms(ANN)).toMatchObject([{ name: '#lobby', topic: 'Everything', members: 2 }]);
     expect(views(chat).ownerOf(ANN, '#lobby')).toBe('ben');
@@ -165,6 +178,7 @@ describe('import of a batch of lines', () => {
     expect(views(chat).chatByName(BEN, '#lobby')).toMatchObject({ unread: 0 });
     // Devices fetch imported lines only when the user scrolls back.
     expect(views(chat).linesAfter(BEN, 0, 100, 'all')).toEqual([]);
+
     const ann = chat.connect();
     chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
     chat.do(ann, send('#lobby', 'here we are'));
@@ -178,6 +192,8 @@ describe('import of a batch of lines', () => {
     chat.do(NODE, batch({ after: PAST + 5, lines: [textLine('a week later')] }));
     expect(textsOf(chat, ANN, '#lobby')).toEqual(['hello', 'hi', 'a week later']);
     expect(views(chat).chatByName(BEN, '#lobby')).toMatchObject({ unread: 0 });
+
+    // After ann has written, a further batch changes nothing.
     const ann = chat.connect();
     chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
     chat.do(ann, send('#lobby', 'here I am'));
@@ -192,8 +208,11 @@ describe('import of a batch of lines', () => {
     chat.do(NODE, batch({ opening: { ...OPENING, members: [member(BEN)] } }));
     const zoe = chat.createUser('zoe');
     chat.do(zoe, { kind: 'join', room: '#lobby' });
+
+    // The second opening adds ann. Its `writes` setting is ignored, because the room is already open.
     const opening = { ...OPENING, writes: 'nobody', members: [member(ANN), member(BEN)] } as const;
     chat.do(NODE, batch({ after: PAST + 5, lines: [textLine('a week later')], opening }));
+
     for (const account of [ANN, BEN, accountIndex(3)]) {
       expect(textsOf(chat, account, '#lobby')).toEqual(['hello', 'hi', 'a week later']);
       expect(views(chat).chatByName(account, '#lobby')).toMatchObject({ unread: 0 });
@@ -214,9 +233,13 @@ describe('import of a batch of lines', () => {
       topics: 'operators',
     } as const;
     chat.do(NODE, batch({ opening }));
+
+    // ann sees the imported lines. zoe, a speaker, may write, but may not set the topic.
     expect(textsOf(chat, ANN, '#lobby')).toEqual(['hello', 'hi']);
     expect(chat.do(zoe, send('#lobby', 'may I?'))).toMatchObject({ kind: 'done' });
     expect(chat.do(zoe, { kind: 'topic', room: '#lobby', topic: 'mine' })).toMatchObject({ kind: 'refused' });
+
+    // Under `shows: 'joining'`, the newcomer yan (account 4) sees only his own join, whose text is empty.
     const [ann, yan] = [chat.connect(), chat.createUser('yan')];
     chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
     expect(chat.do(ann, { kind: 'invite', room: '#lobby', name: 'yan' })).toMatchObject({ kind: 'done' });
@@ -233,9 +256,14 @@ describe('import of a batch of lines', () => {
     const group = { origin: 'slack T1 G1', beginning };
     chat.do(NODE, batch(group));
     expectConsistent(chat);
+
+    // A group's name ends in a serial number. The unfinished import has taken ~1, but is still hidden, so
+    // zoe's request creates a second conversation of the same users.
     expect(chat.do(zoe, { kind: 'talk', names: ['ann', 'ben'] })).toMatchObject({
       subject: '#ann-ben-zoe~2',
     });
+
+    // The last batch makes ~1 visible.
     const opening = {
       ...OPENING,
       entry: 'invited',
@@ -243,8 +271,10 @@ describe('import of a batch of lines', () => {
     } as const;
     chat.do(NODE, batch({ ...group, after: PAST + 5, lines: [], opening }));
     expectConsistent(chat);
+
     expect(textsOf(chat, BEN, '#ann-ben-zoe~1')).toEqual(['hello', 'hi']);
     expect(views(chat).chatByName(BEN, '#ann-ben-zoe~1')).toMatchObject({ unread: 0, talk: ['ann', 'zoe'] });
+
     // The older conversation wins, also on a replica restored from a snapshot.
     for (const replica of [chat, chat.withMachine(copyOf(chat.machine, NEXT_RULES))])
       expect(replica.do(zoe, { kind: 'talk', names: ['ben', 'ann'] })).toMatchObject({
@@ -254,6 +284,7 @@ describe('import of a batch of lines', () => {
 
   it('deletes an imported group conversation when its last member leaves', () => {
     const chat = newChat();
+
     const ann = chat.connect();
     chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
     const beginning = { kind: 'talk', people: [ANN], names: ['ann', 'cem'], topic: '' } as const;
@@ -271,6 +302,8 @@ describe('import of a batch of lines', () => {
     expect(textsOf(chat, BEN, 'ann')).toEqual(['hello', 'hi']);
     expect(views(chat).chatByName(BEN, 'ann')).toMatchObject({ unread: 0 });
     expectConsistent(chat);
+
+    // zoe (account 3) already has a conversation with ann, so an import for these two is refused.
     chat.do(chat.createUser('zoe'), send('ann', 'hello'));
     const taken = {
       ...pair,
@@ -281,6 +314,7 @@ describe('import of a batch of lines', () => {
   });
 
   it('is refused as full instead of displacing stored messages', () => {
+    // Imports may fill half of the store, which is 10 lines. The first 6 fit, and 6 more do not.
     const chat = newChat({ storedMessages: 20 });
     const lines = Array.from({ length: 6 }, (_, at) => textLine(`${at}`, { laterMs: at === 0 ? PAST : 1 }));
     expect(chat.do(NODE, batch({ lines }))).toMatchObject({ kind: 'done' });
@@ -292,11 +326,15 @@ describe('import of a batch of lines', () => {
     const line = (at: number) => textLine(`${at}`, { laterMs: at === 0 ? PAST : 1, isPinned: true });
     const lines = Array.from({ length: 30 }, (_, at) => line(at));
     const withEmptyReaction = textLine('last', { reactions: [{ emoji: '👍', by: [] }] });
+
     chat.do(NODE, batch({ lines: [...lines, withEmptyReaction], opening: OPENING }));
+
     const pins = withoutYielding(views(chat).pins(BEN, '#lobby'));
+    // Lines 0 to 29 were pinned, so 10 to 29 are left.
     expect(
       (pins as readonly { text: string }[]).map(({ text }) => Number(text)).sort((a, b) => a - b),
     ).toEqual(Array.from({ length: 20 }, (_, at) => at + 10));
+    // "last" is the 31st line.
     expect(chat.machine.exportViews().text(messageId(31))).toMatchObject({
       text: 'last',
       metadata: undefined,
@@ -311,9 +349,11 @@ describe('import of a batch of lines', () => {
     const group = { kind: 'talk', people: [ANN, BEN], names: ['ann', 'ben', 'cem'], topic: '' } as const;
     chat.do(NODE, batch({ beginning: group, origin: 'slack T1 G1' }));
     chat.do(NODE, batch());
+
     expect(chat.do(ann, { kind: 'join', room: '#ann-ben-cem~1' })).toMatchObject({ why: 'no-room' });
     const command = { kind: 'hook', room: '#lobby', name: 'disk', key: 'k' } as const;
     expect(chat.do(NODE, { kind: 'operate', operator: 'root', command })).toMatchObject({ why: 'no-room' });
+
     chat.do(NODE, batch({ after: PAST + 5, lines: [], opening: OPENING }));
     expect(views(chat).ownerOf(ANN, '#lobby')).toBe('ben');
     expectConsistent(chat);
@@ -323,10 +363,13 @@ describe('import of a batch of lines', () => {
     const chat = newChat();
     const pair = { beginning: { kind: 'pair', one: BEN, other: ANN }, origin: 'slack T1 D1' } as const;
     chat.do(NODE, batch(pair));
+
     const ann = chat.connect();
     chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
     chat.do(ann, send('ben', 'here I am'));
     chat.advanceTime(1_000);
+
+    // The batch claims to follow ann's message. Its line is skipped, so the result's time does not advance.
     const { lastMs } = chat.machine.exportViews().facts().rooms[0]!;
     const again = batch({ ...pair, after: lastMs, lines: [textLine('too late')] });
     expect(chat.do(NODE, again)).toMatchObject({ kind: 'done', wallTimeMs: lastMs });
@@ -338,10 +381,14 @@ describe('import of a batch of lines', () => {
   it('continues after an operator purges some imported lines', () => {
     const chat = newChat();
     chat.do(NODE, batch());
+
+    // Purge ann's "hello", which has ID 1. `ended` lists the conversations whose purge is complete, each with
+    // the range of IDs that it covered. `isSeen` means that users had already received some of them.
     const ended = [
       { conversation: conversationIndex(1), first: messageId(1), last: messageId(2), isSeen: true },
     ];
     chat.do(NODE, { kind: 'unsay', account: ANN, messages: [messageId(1)], ended });
+
     chat.do(NODE, batch({ after: PAST + 5, lines: [textLine('more')], opening: OPENING }));
     expect(textsOf(chat, ANN, '#lobby')).toEqual(['hi', 'more']);
   });
@@ -352,6 +399,8 @@ describe('import of a batch of lines', () => {
     const lines = [textLine('one', { laterMs: PAST, file }), textLine('two', { file })];
     chat.do(NODE, batch({ lines, opening: OPENING }));
     chat.do(NODE, batch({ after: PAST + 10, lines: [textLine('three', { file })] }));
+
+    // Delete the second and third message. The first still has the file, so neither replica accepts it again.
     const ann = chat.connect();
     chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
     const [, two, three] = linesOf(chat, ANN, '#lobby') as readonly { id: MessageId }[];
@@ -364,6 +413,7 @@ describe('import of a batch of lines', () => {
 
   it("skips files that do not fit instead of displacing users' files", () => {
     const chat = newChat();
+    // Two files of 10 bytes fit: ann's own, and the first imported one.
     chat.do(NODE, { kind: 'limit-files', file: 10, inAll: 20, ofSender: 20 });
     const [mine, first, second] = ['aa', 'bb', 'cc'].map((id) => {
       return { id: id.repeat(16), name: 'a.png', type: 'image/png', bytes: 10, checksum: 'c' };
@@ -371,9 +421,11 @@ describe('import of a batch of lines', () => {
     const ann = chat.connect();
     chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
     chat.do(ann, withTicket(chat.machine, ann, { kind: 'file', to: 'ben', text: 'mine', file: mine! }));
+
     const lines = [textLine('one', { laterMs: PAST, file: first! }), textLine('two', { file: second! })];
     chat.do(NODE, batch({ lines, opening: OPENING }));
     chat.do(NODE, batch({ after: PAST + 10, lines: [textLine('three')] }));
+
     const stored = [mine, first, second].map((file) => chat.machine.files()?.find(file!.id));
     expect(stored).toEqual([mine, first, null]);
     expect(textsOf(chat, ANN, '#lobby')).toEqual(['one', 'two', 'three']);
@@ -396,6 +448,7 @@ describe('import of a batch of lines', () => {
     chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
     chat.do(ann, { kind: 'found', room: '#Lobby', entry: 'open', shows: 'all' });
     expect(chat.do(NODE, batch())).toMatchObject({ kind: 'refused', why: 'room-taken' });
+
     const beginning = { ...ROOM, aside: '#lobby.old' };
     chat.do(NODE, batch({ beginning, opening: OPENING }));
     expect(linesOf(chat, ANN, '#lobby.old')).toMatchObject([
@@ -428,11 +481,14 @@ describe('undoing an import', () => {
     const withFile = batch({ lines: [textLine('look', { laterMs: PAST, file })], opening: OPENING });
     chat.do(NODE, withFile);
     chat.do(NODE, undo('slack T1 C1'));
+    // `trim` is the maintenance command that removes the lines of a deleted room, and with them the file.
     chat.do(NODE, { kind: 'trim' });
+
     const ann = chat.connect();
     chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
     // The ticket of an import has no cluster time, so a node submits the command without `ticket`.
     expect(chat.do(ann, { kind: 'file', to: 'ben', text: 'x', file })).toMatchObject({ why: 'no-upload' });
+
     chat.do(NODE, withFile);
     expect(chat.machine.files()?.find(file.id)).toEqual(file);
   });
@@ -440,23 +496,30 @@ describe('undoing an import', () => {
   it('removes the imported conversations, and allows importing them again', () => {
     const chat = newChat();
     const unfinished = batch({ origin: 'slack T1 C2', beginning: { ...ROOM, name: '#half' } });
+    // Import a room, a direct conversation, and a room that lacks its last batch. Add a webhook to the first.
     for (const command of [batch({ opening: OPENING }), batch(PAIR), unfinished]) chat.do(NODE, command);
     const hook: CommandBody = { kind: 'hook', room: '#lobby', name: 'disk', key: 'a'.repeat(43) };
     const ben = chat.connect();
     chat.do(ben, { kind: 'login', id: 'ben123', proof: { kind: 'none' } });
     expect(chat.do(ben, hook)).toMatchObject({ kind: 'done' });
+
+    // The result counts the deleted conversations. C3 was never imported.
     expect(chat.do(NODE, undo(PAIR.origin, 'slack T1 C1', 'slack T1 C2', 'slack T1 C3'))).toMatchObject({
       count: 3,
     });
     expectConsistent(chat);
     expect(views(chat).chats(ANN)).toEqual([]);
     expect(views(chat).rooms(ANN)).toEqual([]);
+    // The webhook's bot account is gone too.
     expect(chat.names()).toEqual(['ann', 'ben']);
     expect(chat.machine.people()?.auditLog).toMatchObject([
       { what: 'delete', subject: '3 conversations', note: 'from slack T1' },
     ]);
+
+    // A deleted room's lines are removed later, by `trim`. Each does a bounded amount of work, so run a few.
     for (let at = 0; at < 3; at += 1) chat.do(NODE, { kind: 'trim' });
     expect([...chat.machine.freeze().messages.records()]).toEqual([]);
+
     chat.do(NODE, batch({ opening: OPENING }));
     expect(textsOf(chat, ANN, '#lobby')).toEqual(['hello', 'hi']);
     expectConsistent(chat);
@@ -468,19 +531,25 @@ describe('undoing an import', () => {
     const ann = chat.connect();
     chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
     for (const to of ['#lobby', 'ben']) chat.do(ann, send(to, 'mine'));
+
     const hash = chat.machine.stateHash();
+    // The result counts the deleted conversations.
     expect(chat.do(NODE, undo(PAIR.origin, 'slack T1 C1'))).toMatchObject({ count: 0 });
     expect(chat.machine.stateHash()).toBe(hash);
   });
 
   it('removes a long direct conversation over several commands', () => {
     const chat = newChat({ storedMessages: 10_000 });
+    // Import 1,500 lines in three batches. They are 1 ms apart, starting at `PAST`.
     for (let at = 0; at < 3; at += 1) {
       const lines = Array.from({ length: 500 }, (_, n) =>
         textLine(`${n}`, { laterMs: at + n === 0 ? PAST : 1 }),
       );
       chat.do(NODE, batch({ ...PAIR, after: at === 0 ? 0 : PAST + 500 * at - 1, lines }));
     }
+
+    // One command removes at most 1,000 lines. The result counts deleted conversations, so the first command
+    // reports 0, and the second, which removes the remaining 500 lines, reports 1.
     expect(chat.do(NODE, undo(PAIR.origin))).toMatchObject({ count: 0 });
     expectConsistent(chat);
     expect(chat.do(NODE, undo(PAIR.origin))).toMatchObject({ count: 1 });
@@ -490,6 +559,7 @@ describe('undoing an import', () => {
 });
 
 describe('import of users', () => {
+  /** A user of the export. Account 0 asks for a new account, and `forMs` is the lifetime of its password. */
   const zoe = {
     origin: 'slack T1 U1',
     account: accountIndex(0),
@@ -509,12 +579,14 @@ describe('import of users', () => {
   it('creates each account once, with one audit entry for the batch', () => {
     const chat = newChat();
     const ann = { ...zoe, origin: 'slack T1 U2', account: ANN };
+    // zoe gets a new account, and U2 is linked to ann's. "Ben" is skipped, because the name is taken.
     expect(
       chat.do(NODE, importUsers(zoe, ann, { ...zoe, origin: 'slack T1 U3', name: 'Ben' })),
     ).toMatchObject({
       kind: 'ordered',
       count: 2,
     });
+
     expect(chat.do(NODE, importUsers(zoe, ann))).toMatchObject({ count: 0 });
     expect(chat.names()).toEqual(['ann', 'ben', 'zoe']);
     expect(chat.machine.people()?.auditLog).toMatchObject([{ subject: '2 people', note: 'from slack T1' }]);
@@ -545,6 +617,7 @@ describe('import of users', () => {
   });
 
   it('stops at the account limit', () => {
+    // ann and ben exist, so only one of the two imported users fits.
     const chat = newChat({ accounts: 3 });
     expect(chat.do(NODE, importUsers(zoe, { ...zoe, origin: 'slack T1 U4', name: 'yan' }))).toMatchObject({
       count: 1,

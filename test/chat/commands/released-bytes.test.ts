@@ -9,7 +9,10 @@ import { NO_MAIL, REFUSALS, chatResult, type ChatResult } from '../../../src/cha
 import { plainly } from '../../support/plain-command.ts';
 import { ALL_COMMANDS, AT_MS, KEY } from './released-commands.ts';
 
-/** Golden bytes of the results that releases have stored. Never change an existing row. */
+/**
+ * Golden bytes of the results that releases have stored, in hexadecimal: the kind's code, a space, then the
+ * fields. Never change an existing row.
+ */
 const RESULTS: readonly (readonly [ChatResult, string])[] = [
   [{ kind: 'created', name: 'Ann' }, '00 03416e6e'],
   [{ kind: 'name-taken', name: 'Ann' }, '01 03416e6e'],
@@ -86,6 +89,7 @@ describe('released encodings', () => {
   it.each(ALL_COMMANDS)('keep the bytes of the command %j', (body, bytes) => {
     const [code, fields = ''] = bytes.split(' ');
     const written = encodeCommand({ connection: connectionNumber(7), request: null, body });
+    // The format byte 01, the command's code, the connection number 07, then the fields.
     expect(hex(written)).toBe(`01${code}07${fields}`);
     expect(plainly(decodeCommand(written))?.body).toEqual(body);
   });
@@ -96,6 +100,8 @@ describe('released encodings', () => {
       request: { number: 9, fingerprint: KEY },
       body: { kind: 'collect', id: 'ann123' },
     });
+    // In order: format 01; the code 05 of `collect` with the top bit set (85); connection 300 (ac02); request
+    // 09; the fingerprint, which 01 marks as packed hexadecimal digits; and "ann123" after its length 06.
     expect(hex(written)).toBe(`0185ac020901${KEY}06616e6e313233`);
   });
 
@@ -108,9 +114,11 @@ describe('released encodings', () => {
   });
 
   it('keep the codes of outcomes and refusals', () => {
+    // There are 17 released outcomes, and each must still be encoded as its position.
     expect(RELEASED_OUTCOMES.split(' ').map((action) => codeOf({ ...DONE, action }))).toEqual(
       Array.from({ length: 17 }, (_, i) => i),
     );
+    // A refusal's code is its position in `REFUSALS`, so new ones may only be appended.
     expect(Object.keys(REFUSALS).join(' ').startsWith(RELEASED_REFUSALS)).toBe(true);
   });
 });
