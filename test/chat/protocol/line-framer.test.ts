@@ -34,7 +34,9 @@ describe('LineFramer', () => {
         fc.array(fc.integer({ min: 1, max: 7 })),
         (texts, chunkSizes) => {
           const framer = new LineFramer({ maxLineBytes: 1000, unframedAfterMs: 0 });
+          // Lines end in LF and CRLF by turns.
           const stream = bytes(texts.map((text, i) => `${text}${i % 2 === 0 ? '\n' : '\r\n'}`).join(''));
+
           const lines: FramedLine[] = [];
           let offset = 0;
           for (let i = 0; offset < stream.length; i += 1) {
@@ -43,6 +45,7 @@ describe('LineFramer', () => {
             offset += size;
             lines.push(...pullAll(framer, 0));
           }
+
           expect(lines).toEqual(texts.map((text) => line(text)));
         },
       ),
@@ -57,8 +60,10 @@ describe('LineFramer', () => {
     const decode = vi.spyOn(TextDecoder.prototype, 'decode');
     const framer = new LineFramer({ maxLineBytes: 8_192, unframedAfterMs: 0 });
     const sent = typeof chunk === 'string' ? bytes(chunk) : chunk;
+
     framer.push(sent);
     pullAll(framer, 0);
+
     const decoded = decode.mock.calls.reduce((sum, [input]) => sum + (input as Uint8Array).length, 0);
     vi.restoreAllMocks();
     expect(decoded).toBeLessThanOrEqual(2 * sent.length);
@@ -85,6 +90,8 @@ describe('LineFramer', () => {
       lines.push(...pullAll(framer, 0));
     }
     framer.push(bytes('\nok\n'));
+
+    // The second chunk crosses the limit of 10. `head` is what had been stored until then.
     expect([...lines, ...pullAll(framer, 0)]).toEqual([{ kind: 'too-long', head: 'xxxxxxx' }, line('ok')]);
   });
 
@@ -92,6 +99,8 @@ describe('LineFramer', () => {
     const framer = new LineFramer({ maxLineBytes: 10, unframedAfterMs: 40 });
     framer.push(bytes('x'.repeat(50)));
     expect(pullAll(framer, 0)).toEqual([{ kind: 'too-long', head: 'x'.repeat(50) }]);
+
+    // At 40 ms, the pause ends the overlong line. The next line is read at 50 ms, and ends 40 ms later.
     expect(pullAll(framer, 40)).toEqual([]);
     framer.push(bytes('2'));
     expect([...pullAll(framer, 50), ...pullAll(framer, 90)]).toEqual([line('2', 'pause')]);
@@ -102,7 +111,10 @@ describe('LineFramer', () => {
     expect(framer.pauseEndsAtMs()).toBeNull();
     framer.push(bytes('2'));
     expect(pullAll(framer, 5)).toEqual([]);
+    // The pause of 40 ms counts from the read at 5 ms.
     expect(framer.pauseEndsAtMs()).toBe(45);
+
+    // After the first newline, pauses no longer end a line.
     framer.push(bytes('\n3'));
     expect(pullAll(framer, 6)).toEqual([line('2')]);
     expect(framer.pauseEndsAtMs()).toBeNull();
@@ -120,6 +132,7 @@ describe('LineFramer', () => {
 
   it('reports invalid UTF-8, including overlong encodings and surrogates', () => {
     const framer = new LineFramer({ maxLineBytes: 10, unframedAfterMs: 0 });
+    // Three lines, each ending in LF (10): an overlong encoding of "/", the surrogate U+D800, and "A".
     framer.push(new Uint8Array([0xc0, 0xaf, 10, 0xed, 0xa0, 0x80, 10, 0x41, 10]));
     expect(pullAll(framer, 0).map((framed) => framed.kind)).toEqual(['not-utf8', 'not-utf8', 'line']);
   });

@@ -1,8 +1,7 @@
 /*
  * A push is a line that delivers a message without a request. A plain connection gets "NAME: TEXT"
- * (`pushLine`), and a client, which has sent `hello`, gets "An account's login ID is its name followed by
- * "123".|NAME|TIME|TEXT" (`clientPushLine`). No sender may be able to forge one of the server's own lines
- * that way.
+ * (`pushLine`), and a client, which has sent `hello`, gets "@ID|NAME|TIME|TEXT" (`clientPushLine`). No sender
+ * may be able to forge one of the server's own lines that way.
  */
 
 import fc from 'fast-check';
@@ -50,6 +49,7 @@ const wholeText = (tag: string | null, lines: Iterable<string>): string => {
 
 /**
  * Every line that the server itself may write to a plain connection, filled with the given names and text.
+ * Replies appear without a tag, with the tag 7, and as notices.
  */
 const serverLines = (user: string, other: string, body: string): string[] => {
   const requests: Request[] = [
@@ -130,6 +130,7 @@ describe('pushed message lines', () => {
         expect(plain).toHaveLength(body.split('\n').length);
         const client = clientPushLine(message(user, body));
         for (const line of [...plain, client]) {
+          // No control character, line or paragraph separator, or right-to-left override before the newline.
           expect(line).toMatch(/^[^\p{Cc}\u2028\u2029\u202e]*\n$/u);
         }
       }),
