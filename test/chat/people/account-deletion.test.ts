@@ -6,6 +6,8 @@
  * `users.type(name, line)` runs a line of the pipe protocol as that user, and returns the reply. `3|TO|TEXT`
  * sends a message. `5|ann123` deletes ann's account. `asNode`, like connection number 0, submits a command as
  * the node itself.
+ *
+ * `PipeHarness` runs a node that speaks the pipe protocol, and `advance(ms)` lets its timers run.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -26,6 +28,7 @@ function withManyRooms(): TypingUsers {
   return users;
 }
 
+/** The rooms in which cleo, who is in all of them, has seen this user leave. */
 const roomsLeftBy = (users: TypingUsers, name: string): readonly string[] =>
   users.views
     .linesAfter(users.account('cleo'), 0, Infinity, 'rooms')
@@ -50,11 +53,15 @@ describe('a deleted account', () => {
   ])('leaves 100 rooms per command, in order, when %s deletes it', (_who, remove) => {
     const users = withManyRooms().upgraded();
     remove(users);
+
+    // The deletion itself leaves the first 100 rooms. The third `depart` finds nothing left to do.
     for (const count of [100, 200, 250, 250]) {
       expect(roomsLeftBy(users, 'ann')).toEqual(ROOMS.slice(0, count));
       expect(users.views.hasDepartures).toBe(count < 250);
       users.asNode({ kind: 'depart' });
     }
+
+    // ben joined first, so he inherits the room.
     expect(users.ownerOf(LAST_ROOM, 'cleo')).toBe('ben');
   });
 
@@ -67,6 +74,8 @@ describe('a deleted account', () => {
     for (const name of banned) users.asOperator({ kind: 'add', name, passwordHash: 'x', forMs: 1 });
     for (const room of ROOMS.slice(0, 20))
       for (const name of banned) users.do('ann', { kind: 'rank', room, name, rank: 'banned' });
+
+    // 20 rooms of 500 entries make 10,000.
     users.type('ann', '5|ann123');
     expect(roomsLeftBy(users, 'ann')).toEqual(ROOMS.slice(0, 20));
     finishDepartures(users);
@@ -85,6 +94,7 @@ describe('a deleted account', () => {
 
   it('does not inherit a room', () => {
     const users = withManyRooms().upgraded();
+    // ben would inherit the last room, because he joined first. His deletion has left only 100 rooms so far.
     users.type('ben', '5|ben123');
     users.type('ann', `leave|${LAST_ROOM}`);
     expect(users.ownerOf(LAST_ROOM, 'cleo')).toBe('cleo');
@@ -104,6 +114,8 @@ describe('a deleted account', () => {
     users.type('ann', '5|ann123');
     const machine = copyOf(users.chat.machine, NEXT_RULES);
     const copy = users.chat.withMachine(machine);
+
+    // 150 rooms are left, which takes two commands.
     for (const chat of [users.chat, copy])
       for (let step = 0; step < 2; step += 1)
         chat.do({ ...users.connectionOf('ben'), number: 0 }, { kind: 'depart' });
@@ -114,16 +126,20 @@ describe('a deleted account', () => {
   it('is taken out of its remaining rooms by the leader', () => {
     const chat = new PipeHarness({ commandBurst: 10_000 }, {}, NEXT_RULES);
     const [ann, ben] = [chat.createUser('ann'), chat.createUser('ben')];
+    // Each command removes an account from `roomsOfAccount` / 5 rooms, so ann's three take three commands.
     chat.n1.service.nodeCommands.limitConversations(
       { ...chat.cluster.machine.conversations()!.limits, roomsOfAccount: 5 },
       () => undefined,
     );
     ann.send('create|#a', 'create|#b', 'create|#c');
     ben.send('join|#c');
+
     ann.send('5|ann123');
     expect(chat.cluster.machine.conversations()?.hasDepartures).toBe(true);
+
     for (let tick = 0; tick < 3; tick += 1) chat.advance(100);
     expect(chat.cluster.machine.conversations()?.hasDepartures).toBe(false);
+    // ben was told that ann left #c.
     expect(ben.read().join()).toContain('ann');
   });
 });
@@ -138,7 +154,8 @@ describe('the operator command clear', () => {
     users.do('ben', { kind: 'logout' });
     for (let at = 0; at < 700; at += 1) users.type('ann', '3|ben|spam');
     users.upgraded();
-    // First clear the messages that ann sent, then those kept in ben's mailbox.
+
+    // The first command clears 500 of the 700 by their sender, and the second the rest by their recipient.
     for (const [mail, remaining] of [
       ['sent', 200],
       ['kept', 0],

@@ -69,6 +69,7 @@ it("apply overrides the uses, lifetime and sender that an administrator's invita
 });
 
 it('administrators leave half of all invitations to operators', () => {
+  // Six administrators try 600 invitations, which is more than half of the maximum.
   const counts = ['a', 'b', 'c', 'd', 'e', 'f'].map((name) => successesOf(100, newAdministrator(name)));
   expect(counts.reduce((sum, it) => sum + it)).toBe(MAX_INVITATIONS / 2);
 

@@ -29,11 +29,13 @@ import { copyOf } from '../snapshot/snapshot-helpers.ts';
 const createApp = (name: string, key = `key of ${name}`): CommandBody => ({ kind: 'app', name, key });
 const revokeApp = (name: string): CommandBody => ({ kind: 'unapp', name });
 const appLogin = (key: string, id = 'ann123'): CommandBody => ({ kind: 'log-in-app', id, key, after: 0 });
+/** `make-pass` creates a single-use code that logs in another device. */
 const createLoginCode: CommandBody = { kind: 'make-pass', key: 'pass-key' };
 
 let chat: Chat;
 let ann: TestConnection;
 
+// In each test, ann has the main password "own", and an app password whose key is "key of irssi".
 beforeEach(() => {
   chat = chatWithNextRules();
   ann = chat.createUser('ann', n1, 'own');
@@ -81,6 +83,8 @@ describe('an app password', () => {
     expect(chat.do(again, appLogin('another')), 'the key may be the main password').toEqual({
       kind: 'check-again',
     });
+
+    // Add app passwords up to the limit, each under a new request number.
     ann = connectDevice('d1', checkedLogin(chat, 'ann123', true));
     for (let i = appNames().length; i < MAX_APPS; i += 1)
       expect(chat.doNumbered(ann, i + 1, createApp(`bot ${i}`))).toMatchObject({ action: 'app-made' });
@@ -106,12 +110,16 @@ describe('an app password', () => {
       { kind: 'push', address: 'https://a', key: 'B', auth: 'c' },
     ];
     operate({ kind: 'push', push: 'on', contact: '' });
+
     const irssi = appConnection();
     for (const body of forbidden(irssi))
       expect(chat.do(irssi, body), body.kind).toMatchObject({ why: 'only-logs-in', subject: 'irssi' });
+
     const phone = connectDevice('d1', appLogin('key of irssi'));
     for (const [i, body] of forbidden(phone).entries())
       expect(chat.doNumbered(phone, i + 2, body), body.kind).toMatchObject({ why: 'only-logs-in' });
+
+    // Ordinary commands, such as creating a room (`found`), are allowed.
     expect(chat.do(irssi, { kind: 'found', room: '#den', entry: 'open', shows: 'all' })).toMatchObject({
       action: 'founded',
     });
@@ -135,12 +143,15 @@ describe('an app password', () => {
     chat.doNumbered(phone, 2, createApp('bot'));
     const irssi = [connectDevice('d2', appLogin('key of irssi')), appConnection()];
     const bot = connectDevice('d3', appLogin('key of bot'));
+
     expect(chat.doNumbered(phone, 3, revokeApp('IRSSI'))).toMatchObject({
       action: 'app-ended',
       subject: 'irssi',
     });
+
     expect(irssi.map(loggedInAs)).toEqual([null, null]);
     expect([phone, bot].map(loggedInAs)).toEqual(['ann', 'ann']);
+    // The revoked key no longer logs in, and cannot be revoked again.
     expect(chat.do(chat.connect(), appLogin('key of irssi'))).toEqual({ kind: 'check-again' });
     expect(chat.doNumbered(phone, 4, revokeApp('irssi'))).toMatchObject({ why: 'no-app' });
   });
@@ -169,9 +180,11 @@ describe('an app password', () => {
     ['the account is deleted', () => chat.do(ann, deleteAccount('ann123'))],
   ])('is revoked when %s', (_, action) => {
     const irssi = connectDevice('d1', appLogin('key of irssi'));
+    // Each action succeeds, but the kind of a successful result differs between them.
     expect(action()).toMatchObject({ kind: expect.stringMatching(/^(?:done|ordered|deleted)$/) as string });
     expect(loggedInAs(irssi)).toBe(null);
     expect([...chat.machine.freeze().tables].length).toBeGreaterThan(0);
+    // The key no longer logs in. The result is `not-recognized` if the account is gone.
     expect(chat.do(chat.connect(), appLogin('key of irssi')).kind).toMatch(
       /^(?:check-again|not-recognized)$/,
     );

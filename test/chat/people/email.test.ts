@@ -7,6 +7,9 @@
  * `createUser` returns a logged-in connection. An account's login ID is its name followed by "123". The
  * result `ordered` means success, and `noted` that nothing happened. `vouch` is a login by single sign-on,
  * and the refusal `rests` means that one is needed.
+ *
+ * `checkedLogin(chat, id, true)` is a login with the right password. A user gets one email for each absence.
+ * "Re-armed" means that the user may be sent another. `copyOf` copies a machine through a snapshot.
  */
 
 import { beforeEach, describe, expect, it } from 'vitest';
@@ -33,9 +36,11 @@ const confirmAddress = (name: string, mail: string): ChatResult =>
   chat.do(node, { kind: 'set-mail', account: personOf(name).account, mail });
 /** The accounts that may be sent an email about missed messages. */
 const emailCandidates = (): readonly AccountIndex[] => chat.machine.people()!.emailCandidates(HOUR_MS);
+/** Records that the user was sent an email about the messages up to the ID `upTo`. */
 const recordEmail = (name: string, upTo: number): ChatResult =>
   chat.do(node, { kind: 'mailed', account: personOf(name).account, upTo: upTo as never });
 
+// In each test, ann exists, and has the password "own".
 beforeEach(() => {
   chat = chatWithNextRules();
   ann = chat.createUser('ann', n1, 'own');
@@ -44,13 +49,18 @@ beforeEach(() => {
 describe('an email address', () => {
   it('belongs to one account at a time, until its owner removes it', () => {
     expect(confirmAddress('ann', 'ann@example.com')).toMatchObject({ kind: 'ordered', subject: 'ann' });
+
+    // Neither bob nor an operator can give the address to a second account, even with other capitals.
     chat.createUser('bob');
     expect(confirmAddress('bob', 'Ann@Example.com')).toMatchObject({ why: 'mail-taken' });
     expect(operate({ kind: 'address', name: 'bob', mail: 'ann@example.com' })).toMatchObject({
       why: 'mail-taken',
     });
+
     expect(chat.do(ann, { kind: 'mail' })).toMatchObject({ action: 'mail-removed' });
     expect(confirmAddress('bob', 'ann@example.com')).toMatchObject({ kind: 'ordered' });
+
+    // A confirmation link of a deleted account no longer works.
     const { account } = personOf('ann');
     chat.do(ann, { kind: 'delete', id: 'ann123' });
     expect(chat.do(node, { kind: 'set-mail', account, mail: 'a@b' })).toMatchObject({ why: 'link-used' });
@@ -91,6 +101,9 @@ describe('a password reset link', () => {
     const { account } = personOf('disk-bot');
     const onlyPosts = { why: 'only-posts', subject: 'disk-bot' };
     expect(operate({ kind: 'address', name: 'disk-bot', mail: 'ann@example.com' })).toMatchObject(onlyPosts);
+
+    // The refused link must not log in as the bot. If it did, the bot could leave its room, and break
+    // snapshots.
     const asBot = chat.connect();
     expect(chat.do(asBot, { ...useResetLink(1), account } as CommandBody)).toMatchObject(onlyPosts);
     chat.do(asBot, { kind: 'leave', room: '#den' });
@@ -100,9 +113,12 @@ describe('a password reset link', () => {
   it("works once, and ends the account's other sessions", () => {
     const versionInLink = currentVersion();
     const connection = chat.connect();
+
     expect(chat.do(connection, useResetLink(versionInLink))).toEqual({ kind: 'logged-in', name: 'ann' });
     expect(chat.view(ann)?.account).toBe(null);
     expect(chat.view(connection)?.account?.name).toBe('ann');
+
+    // The link is used up, and a login with the current password still works.
     expect(chat.do(chat.connect(), useResetLink(versionInLink, 'thief'))).toMatchObject({ why: 'link-used' });
     expect(chat.do(chat.connect(), checkedLogin(chat, 'ann123', true)).kind).toBe('logged-in');
   });
@@ -113,6 +129,7 @@ describe('a password reset link', () => {
       why: 'banned',
       subject: 'spam',
     });
+
     operate({ kind: 'unban', name: 'ann' });
     const provider = { issuer: 'https://a.example', client: 'c', secret: '', name: 'A', only: '', days: 30 };
     operate({ kind: 'login', login: 'on', mail: 'verified', ...provider });
@@ -147,6 +164,7 @@ describe('email about missed messages', () => {
     expect(recordEmail('ann', 5)).toMatchObject({ kind: 'ordered' });
     expect(recordEmail('ann', 6), 'a duplicate from a stale leader').toEqual({ kind: 'noted' });
     expect(emailCandidates()).toEqual([]);
+
     const connection = chat.connect(n2);
     chat.do(connection, checkedLogin(chat, 'ann123', true));
     expect(emailCandidates(), 'she is online').toEqual([]);
@@ -158,6 +176,8 @@ describe('email about missed messages', () => {
     confirmAddress('ann', 'ann@example.com');
     chat.do(ann, { kind: 'logout' });
     recordEmail('ann', 1);
+
+    // After an operator's reset, ann logs in by choosing a password. A second email is recorded meanwhile.
     operate({ kind: 'reset', name: 'ann', passwordHash: 'once', forMs: HOUR_MS });
     const { proof } = checkedLogin(chat, 'ann123', true) as Extract<CommandBody, { readonly kind: 'login' }>;
     const session = chat.connect();
@@ -174,6 +194,7 @@ describe('email about missed messages', () => {
     chat.do(phone, { kind: 'logout' });
     recordEmail('ann', 5);
     expect(emailCandidates()).toEqual([]);
+
     const again = chat.connect(n2);
     chat.do(again, { kind: 'hello-device', client: clientKey('d'), floor: 2 });
     chat.do(again, { kind: 'logout' });
@@ -183,14 +204,18 @@ describe('email about missed messages', () => {
 
   it('stays off after an unsubscribe, until the address is confirmed again', () => {
     recordEmail('ann', 0);
+
     const connection = chat.connect();
     chat.do(connection, checkedLogin(chat, 'ann123', true));
     chat.do(connection, { kind: 'logout' });
     expect(emailCandidates()).toEqual([]);
     expect(personOf('ann').mail).toBe('ann@example.com');
+
+    // A replica that is restored from a snapshot remembers the unsubscribe.
     const copy = copyOf(chat.machine, NEXT_RULES);
     expect(copy.stateHash()).toBe(chat.machine.stateHash());
     expect(copy.people()?.emailCandidates(HOUR_MS)).toEqual([]);
+
     chat.do(connection, checkedLogin(chat, 'ann123', true));
     confirmAddress('ann', 'ann@example.com');
     chat.do(connection, { kind: 'logout' });
@@ -219,6 +244,7 @@ describe('the mail server setting', () => {
     expect(chat.machine.people()?.mailServer).toEqual(server);
     operate({ kind: 'mail', mail: 'off', server: '', from: '', user: '', password: '' });
     expect(chat.machine.people()?.mailServer).toBe(null);
+    // Empty fields keep the earlier values.
     operate({ kind: 'mail', mail: 'on', server: '', from: '', user: '', password: '' });
     expect(chat.machine.people()?.mailServer).toEqual(server);
   });

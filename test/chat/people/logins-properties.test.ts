@@ -128,10 +128,13 @@ it('random login and email commands keep the invariants and survive a snapshot',
           expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
           return [fitted];
         });
+
       play(steps.slice(0, at));
       expect(recomputeBytes(chat.machine.freeze())).toBe(chat.machine.memoryUse().usedBytes);
+
       const restored = chat.withMachine(copyOf(chat.machine, NEXT_RULES));
       expect(restored.machine.stateHash()).toBe(chat.machine.stateHash());
+      // Play the rest on the original, and repeat the same adapted steps on the restored copy.
       for (const played of play(steps.slice(at))) applyStep(restored, played);
       expect(restored.machine.stateHash()).toBe(chat.machine.stateHash());
       // A deleted account leaves its rooms in steps, which the leader submits.

@@ -66,6 +66,7 @@ const loginWithCode = (name: string, key = 'pass-key'): CommandBody => ({
   key,
 });
 
+/** An operator's password reset, which gives the account a one-time password for a day. */
 const reset = (name: string): OperatorCommand => ({
   kind: 'reset',
   name,
@@ -74,6 +75,7 @@ const reset = (name: string): OperatorCommand => ({
 });
 
 describe('suspendIntegrations after a restore', () => {
+  /** A chat with the webhooks "alerts" and "loud". An operator has already banned the bot of "loud". */
   const chatWithHooks = (): Chat => {
     const chat = newChat();
     chat.do(chat.createUser('ann'), { kind: 'found', room: '#ops', entry: 'open', shows: 'joining' });
@@ -83,18 +85,23 @@ describe('suspendIntegrations after a restore', () => {
   };
   const post = (chat: Chat, key: string): ChatResult =>
     chat.do({ node: n1, number: 0 }, { kind: 'post', key, text: textInPlace('x') });
+  /** What a restore has suspended: whether push is among it, and the number of webhooks. */
   const suspended = (chat: Chat) => chat.machine.integrations()?.undecided;
 
   it('disables push and webhooks until an operator re-enables them', () => {
     const chat = chatWithHooks();
     operate(chat, { kind: 'push', push: 'on', contact: '' });
     expect(suspended(chat)).toEqual({ push: false, webhooks: 0 });
+
+    // Only "alerts" is suspended, by a ban with the reason `RESTORED`, because "loud" was banned already.
     chat.machine.suspendIntegrations();
     expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
     const restored = chat.withMachine(copyOf(chat.machine));
     expect(restored.machine.integrations()?.isPushEnabled).toBe(false);
     expect(suspended(restored)).toEqual({ push: true, webhooks: 1 });
     expect(post(restored, 'alerts')).toMatchObject({ why: 'banned', subject: RESTORED });
+
+    // Re-enabling these leaves the earlier ban of "loud" in place.
     operate(restored, { kind: 'unban', name: 'alerts-bot' });
     operate(restored, { kind: 'push', push: 'on', contact: '' });
     expect(suspended(restored)).toEqual({ push: false, webhooks: 0 });
@@ -116,14 +123,19 @@ describe('operator commands', () => {
     const phone = chat.createUser('ann', n1, 'own');
     const devices = ['d1', 'd2', 'd3'].map((secret) => connectDevice(chat, secret, 'ann123'));
     const stale = checkedLogin(chat, 'ann123', true);
+
     expect(operate(chat, reset('Ann'))).toEqual({ kind: 'ordered', subject: 'ann', count: 0 });
     for (const connection of [phone, ...devices]) {
       expect(loggedInAs(chat, connection)).toBe(null);
       expect(logoutReason(chat, connection)).toBe('operator');
     }
+
+    // Neither the old password nor the one-time password logs in.
     const connection = chat.connect();
     expect(chat.do(connection, stale).kind, 'a check of the old password is stale').toBe('check-again');
     expect(chat.do(connection, checkedLogin(chat, 'ann123', true))).toMatchObject({ why: 'choose-password' });
+
+    // Choosing a password logs in, and from then on so does that password.
     const { proof } = checkedLogin(chat, 'ann123', true) as Extract<
       ReturnType<typeof login>,
       { kind: 'login' }
@@ -181,16 +193,21 @@ describe('operator commands', () => {
     const chat = newChat();
     const [ann, bob] = [chat.createUser('ann'), chat.createUser('bob')];
     const client = chat.connectClient('p');
+
+    // "held" stays in a client's stored result, "collected" is in flight, and "kept" is in the mailbox.
     chat.do(ann, logout);
     chat.do(bob, send('ann', 'held'));
     chat.doNumbered(client, 1, collect('ann123'));
     chat.do(bob, send('ann', 'collected'));
     chat.do(chat.connect(), collect('ann123'));
     chat.do(bob, send('ann', 'kept'));
+
     expect(operate(chat, { kind: 'delete', name: 'ann' }).kind).toBe('ordered');
     expect(chat.names()).toEqual(['bob']);
     expect(chat.machine.counts().accounts).toBe(1);
     expect(copyOf(chat.machine).stateHash()).toBe(chat.machine.recomputeHash());
+
+    // Only the message to the new ann counts against bob's quota of unread messages.
     chat.do(chat.connect(), create('ann'));
     expect(chat.do(bob, send('ann', 'who are you?')).kind).toBe('sent');
     expect(chat.machine.people()?.byName('bob')?.unreadByOthers).toBe(1);
@@ -205,8 +222,10 @@ describe('operator commands', () => {
       chat.do(bob, send(to, 'spam'));
       chat.do(friend, send(to, 'hello'));
     }
+
     expect(operate(chat, { kind: 'clear', name: 'bob', mail: 'sent' })).toMatchObject({ count: 2 });
     expect(textsOf(chat.do(chat.connect(), collect('ann123')))).toEqual(['hello']);
+
     expect(operate(chat, { kind: 'clear', name: 'cleo', mail: 'kept' })).toMatchObject({ count: 1 });
     expect(chat.do(chat.connect(), collect('cleo123')).kind).toBe('nothing-kept');
     expect(chat.machine.people()?.byName('bob')?.unreadByOthers).toBe(0);
@@ -216,10 +235,13 @@ describe('operator commands', () => {
     const chat = newChat();
     chat.createUser('ann');
     operate(chat, { kind: 'ban', name: 'ann', note: 'spam' }, 'wayne');
+    // A refused command is not recorded.
     operate(chat, { kind: 'ban', name: 'nobody', note: '' });
     expect(chat.machine.people()?.auditLog).toMatchObject([
       { number: 1, by: 'wayne', what: 'ban', subject: 'ann', note: 'spam' },
     ]);
+
+    // 1,000 more entries push out entry 1.
     for (let n = 0; n < 1_000; n += 1) operate(chat, { kind: 'export', name: 'ann' });
     const auditLog = chat.machine.people()?.auditLog ?? [];
     expect([auditLog.length, auditLog[0]?.number, auditLog.at(-1)?.number]).toEqual([1_000, 2, 1_001]);
@@ -250,11 +272,14 @@ describe('registration', () => {
     operate(chat, { kind: 'invite', key: 'c', uses: 2, forMs: DAY_MS, note: '' });
     const register = (name: string): ChatResult =>
       chat.do(chat.connect(), { kind: 'register', invitation: 'c', name, passwordHash: null });
+
     expect(chat.do(chat.connect(), create('ann'))).toMatchObject({ why: 'invitation-needed' });
     expect(register('ann').kind).toBe('created');
     expect(register('Ann').kind, 'a taken name does not use up the invitation').toBe('name-taken');
     expect(register('bob').kind).toBe('created');
     expect(register('cleo')).toMatchObject({ why: 'no-invitation' });
+
+    // A new invitation has uses left, but expires.
     operate(chat, { kind: 'invite', key: 'c', uses: 9, forMs: DAY_MS, note: '' });
     chat.advanceTime(DAY_MS + 1_000);
     expect(register('cleo')).toMatchObject({ why: 'no-invitation' });
@@ -264,6 +289,7 @@ describe('registration', () => {
     const chat = newChat();
     operate(chat, { kind: 'registration', registration: 'invited' });
     const invited = operate(chat, { kind: 'invite', key: 'c', uses: 2, forMs: DAY_MS, note: '' });
+    // The subject is the invitation's number, which `revoke` takes.
     expect(invited).toEqual({ kind: 'ordered', subject: '1', count: 1 });
     expect(operate(chat, { kind: 'revoke', invitation: 1 }).kind).toBe('ordered');
     expect(operate(chat, { kind: 'revoke', invitation: 1 })).toMatchObject({ why: 'no-invitation' });
@@ -283,8 +309,10 @@ describe('changing a password', () => {
       >;
       return chat.do(ann, { kind: 'change-password', proof, passwordHash: 'new' });
     };
+
     expect(change(false)).toMatchObject({ why: 'wrong-password', subject: 'ann' });
     expect(loggedInAs(chat, phone)).toBe('ann');
+
     expect(change(true)).toMatchObject({ action: 'password-changed', subject: 'ann' });
     expect([loggedInAs(chat, ann), loggedInAs(chat, phone)]).toEqual(['ann', null]);
     expect(chat.machine.credentialById('ann123')?.passwordHash).toBe('new');
@@ -297,6 +325,7 @@ describe('an account', () => {
     chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: 1e12 });
     const ann = chat.createUser('ann');
     const times = () => chat.machine.people()?.byName('ann');
+    // Each command takes 1 ms: the creation comes 1 ms after `clock`, and the login 5,001 ms after that.
     expect(times()).toMatchObject({ createdMs: 1e12 + 1, loginMs: 1e12 + 1 });
     chat.advanceTime(5_000);
     chat.do(ann, login('ann123'));
@@ -310,14 +339,19 @@ describe('a login code', () => {
     const ann = chat.createUser('ann', n1, 'own');
     expect(chat.do(chat.connect(), createLoginCode).kind).toBe('not-logged-in');
     expect(chat.do(ann, createLoginCode)).toMatchObject({ action: 'pass-made' });
+
+    // A wrong key or another account's login ID is refused, and does not use up the code.
     expect(chat.do(chat.connect(), loginWithCode('ann', 'guess'))).toMatchObject({ why: 'no-pass' });
     expect(chat.do(chat.connect(), loginWithCode('bob'))).toMatchObject({ why: 'no-pass' });
+
     const other = chat.connect(n2);
     expect(chat.do(other, loginWithCode('ann'))).toEqual({ kind: 'logged-in', name: 'ann' });
     expect(loggedInAs(chat, other)).toBe('ann');
     expect(chat.do(chat.connect(), loginWithCode('ann')), 'the code works once').toMatchObject({
       why: 'no-pass',
     });
+
+    // A new code expires after a minute.
     chat.do(other, createLoginCode);
     chat.advanceTime(61_000);
     expect(chat.do(chat.connect(), loginWithCode('ann'))).toMatchObject({ why: 'no-pass' });
@@ -338,6 +372,7 @@ describe('per-user quotas', () => {
     chat.do(ann, logout);
     let sent = 0;
     while (chat.do(eve, send('ann', 'x')).kind === 'sent') sent += 1;
+    // One sender may fill half of the mailbox of 30.
     expect(sent).toBe(15);
     expect(chat.do(eve, send('ann', 'x'))).toMatchObject({ why: 'unread-by', subject: 'ann', limit: 15 });
     expect(chat.do(friend, send('ann', 'hello')).kind).toBe('sent');
@@ -348,8 +383,10 @@ describe('per-user quotas', () => {
     const recipients = Array.from({ length: 50 }, (_, position) => chat.createUser(`sink-${position}`));
     for (const connection of recipients) chat.do(connection, logout);
     const flooders = Array.from({ length: 40 }, (_, position) => chat.createUser(`eve-${position}`));
+    // Each flooder sends to the 50 offline recipients in turn, until a message is refused.
     for (const [position, eve] of flooders.entries())
       for (let n = 0; chat.do(eve, send(`sink-${(position + n) % 50}`, 'x')).kind === 'sent'; n += 1);
+
     const friend = chat.createUser('friend');
     expect(chat.do(friend, send('sink-1', 'hello')).kind).toBe('sent');
     expect(chat.machine.counts().messages).toBeLessThan(9_000);
@@ -359,8 +396,10 @@ describe('per-user quotas', () => {
     const chat = newChat({ mailboxMessages: 4 });
     const [ann, eve] = [chat.createUser('ann'), chat.createUser('eve')];
     chat.do(ann, logout);
+    // One sender may fill half of the mailbox of 4.
     for (const text of ['x', 'x']) chat.do(eve, send('ann', text));
     expect(chat.do(eve, send('ann', 'x')).kind).toBe('refused');
+
     const reader = chat.connect();
     chat.do(reader, collect('ann123'));
     chat.do(reader, { kind: 'delivered', upTo: 2 });
@@ -374,7 +413,9 @@ describe('per-user quotas', () => {
       chat.do(connection, { kind: 'found', room, entry: 'open', shows: 'all' });
     let owned = 0;
     while (createRoom(eve, `#r${owned}`).kind === 'done') owned += 1;
-    expect(owned).toBe(172); // The quota is derived from the default limit of rooms.
+    // The quota is a quarter of (rooms left)² / limit, and the default limit is 1,000 rooms. With 828 left,
+    // it has fallen to 171.4.
+    expect(owned).toBe(172);
     expect(createRoom(friend, '#mine').kind).toBe('done');
   });
 });

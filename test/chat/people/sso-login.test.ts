@@ -71,6 +71,7 @@ function connectDevice(secret: string, body: CommandBody): TestConnection {
   return connection;
 }
 
+// Each test starts with SSO turned on.
 beforeEach(() => {
   chat = chatWithNextRules();
   expect(operate(PROVIDER)).toMatchObject({ kind: 'ordered', subject: 'https://login.example.com' });
@@ -114,12 +115,16 @@ describe('an SSO login', () => {
       kind: 'created',
       name: 'ann3',
     });
+
+    // A name has at most 32 characters, so the number replaces the last one.
     const long = 'a'.repeat(32);
     chat.createUser(long);
     expect(chat.do(chat.connect(), ssoLogin('c-long', { name: long }))).toEqual({
       kind: 'created',
       name: `${'a'.repeat(31)}2`,
     });
+
+    // "all" is reserved.
     expect(chat.do(chat.connect(), ssoLogin('c-all', { name: 'all' }))).toMatchObject({ name: 'all2' });
   });
 
@@ -137,10 +142,14 @@ describe('an SSO login', () => {
     const { account } = personOf('bob');
     chat.do({ node: n1, number: 0 }, { kind: 'set-mail', account, mail: 'boss@example.com' });
     expect(personOf('bob').mail).toBe('boss@example.com');
+
+    // bob confirmed his address himself (`set-mail`), so the identity with that address gets a new account.
     expect(chat.do(chat.connect(), ssoLogin('c-boss', { name: 'boss', mail: 'boss@example.com' }))).toEqual({
       kind: 'created',
       name: 'boss',
     });
+
+    // An operator set ann's address, so the first identity with it is linked, and the second is not.
     const connection = chat.connect();
     expect(chat.do(connection, ssoLogin('c-ann', { name: 'a.m', mail: 'ann@EXAMPLE.com' }))).toEqual({
       kind: 'logged-in',
@@ -156,6 +165,7 @@ describe('an SSO login', () => {
     const annsLogin = ssoLogin('c-ann', { name: 'ann', mail: 'ann@example.com' });
     const connection = chat.connect();
     chat.do(connection, annsLogin);
+    // `mail` removes the address. The next SSO login supplies it again.
     expect(chat.do(connection, { kind: 'mail' })).toMatchObject({ action: 'mail-removed' });
     chat.do(connection, annsLogin);
     chat.do(connection, { kind: 'logout' });
@@ -175,7 +185,10 @@ describe('an SSO login', () => {
   it('is refused if the logged-in account or the identity is linked elsewhere', () => {
     chat.do(chat.connect(), ssoLogin('c-ann', { name: 'ann' }));
     const bob = chat.createUser('bob', n1, 'own');
+    // The identity belongs to ann.
     expect(chat.do(bob, ssoLogin('c-ann'))).toMatchObject({ why: 'other-login', subject: 'bob' });
+
+    // Now bob's account has an identity, so it accepts no other.
     chat.do(bob, ssoLogin('c-bob'));
     expect(chat.do(bob, ssoLogin('c-new'))).toMatchObject({ why: 'other-login' });
     expect(chat.do(bob, ssoLogin('c-bob'))).toEqual({ kind: 'logged-in', name: 'bob' });
@@ -226,6 +239,8 @@ describe('an SSO login', () => {
     expect(chat.do(chat.connect(), ssoLogin('c-ann')).kind, 'the earlier provider is restored').toBe(
       'created',
     );
+
+    // A restore suspends SSO, and lists it in `undecided` until an operator turns it on or off.
     chat.machine.suspendIntegrations();
     expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
     expect(chat.do(chat.connect(), ssoLogin('c-ann'))).toMatchObject({ why: 'no-provider' });
@@ -279,6 +294,8 @@ describe('SSO login expiry', () => {
     chat.advanceTime(29 * DAY_MS);
     expect(expireLogins()).toMatchObject({ count: 0 });
     expect([phone, irssi].map(loggedInAs)).toEqual(['ann', 'ann']);
+
+    // On day 30, the login expires. The machine learns the time from its next command, here a `trim`.
     chat.advanceTime(DAY_MS);
     chat.do({ node: n1, number: 0 }, { kind: 'trim' });
     expect(chat.machine.people()?.hasExpiredSsoLogins).toBe(true);
@@ -287,6 +304,8 @@ describe('SSO login expiry', () => {
     expect([phone, irssi].map(loggedInAs)).toEqual([null, null]);
     expect(chat.view(phone)?.loggedOutBecause).toBe('lapsed');
     expect(personOf('ann').browsers, 'push subscriptions are deleted').toEqual([]);
+
+    // Neither her password nor her app password logs in now.
     const credentials = [
       checkedLogin(chat, 'ann123', true),
       { kind: 'log-in-app', id: 'ann123', key: 'k', after: 0 } as const,
@@ -313,10 +332,13 @@ describe('SSO login expiry', () => {
     setUpAnn();
     chat.advanceTime(31 * DAY_MS);
     expireLogins();
+
     operate({ kind: 'reset', name: 'ann', passwordHash: 'made', forMs: 40 * DAY_MS });
     const { proof } = checkedLogin(chat, 'ann123', true) as Extract<CommandBody, { kind: 'login' }>;
     const choice = { kind: 'choose-password', id: 'ann123', proof, passwordHash: 'new' } as const;
+
     const later = chat.withMachine(copyOf(chat.machine, NEXT_RULES));
+    // ann may choose a password now. On a copy in which she waits 31 days, she may not.
     expect(chat.do(chat.connect(), choice).kind).toBe('logged-in');
     later.advanceTime(31 * DAY_MS);
     expect(later.do(later.connect(), choice), 'the extension expires too').toMatchObject({ why: 'rests' });
