@@ -63,6 +63,7 @@ describe('message deletion by room operators', () => {
     const users = usersInDen();
     const id = messageIdOf(users, 'dan');
     users.type('bob', `delete|${id}`);
+    // A room operator learns of the deletion. The author, a plain member, gets the usual refusal.
     expect(users.type('cleo', `delete|${id}`)).toBe(`[message ${id} was deleted]`);
     expect(users.type('dan', `delete|${id}`)).toBe(`[you have no message ${id}]`);
   });
@@ -82,6 +83,7 @@ describe('message deletion by room operators', () => {
     users.typeAll('bob', 'leave|#den', 'join|#den');
     users.type('ann', 'rank|#den|bob|operator');
     expect(users.type('bob', `delete|${id}`)).toBe(`[you have no message ${id}]`);
+
     users.type('dan', '3|ann|between us');
     const direct = users.history('ann', 'dan').at(-1)!.id;
     expect(users.type('ann', `delete|${direct}`)).toBe(`[message ${direct} is not yours]`);
@@ -89,6 +91,7 @@ describe('message deletion by room operators', () => {
 
   it('is allowed from version 5 of the rules on, and never for plain members', () => {
     const users = new NamedUsers(['ann', 'bob'], { version: 4 });
+    // ann owns the room, and bob is a plain member.
     users.do('ann', { kind: 'found', room: '#den', entry: 'open', shows: 'all' });
     users.do('bob', { kind: 'join', room: '#den' });
     const sendAndBuildDeletion = (name: string): CommandBody => {
@@ -96,7 +99,9 @@ describe('message deletion by room operators', () => {
       return { kind: 'erase', message: users.history(name, '#den').at(-1)!.id };
     };
     const [deleteAnnsMessage, deleteBobsMessage] = [sendAndBuildDeletion('ann'), sendAndBuildDeletion('bob')];
+
     expect(users.do('ann', deleteBobsMessage)).toMatchObject({ kind: 'refused', why: 'not-your-message' });
+
     users.chat.machine.behaviourChanged(5);
     expect(users.do('bob', deleteAnnsMessage)).toMatchObject({ kind: 'refused', why: 'not-your-message' });
     expect(users.do('ann', deleteBobsMessage)).toMatchObject({ kind: 'done', action: 'deleted' });

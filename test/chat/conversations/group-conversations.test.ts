@@ -54,6 +54,8 @@ describe('a group conversation', () => {
     ])
       expect(users.type('ann', line), line).toBe(cannotChange(room));
     expect(users.asOperator({ kind: 'hook', room, name: 'alerts', key: 'k' })).toBe(cannotChange(room));
+
+    // Any member may pin and set the topic, but nobody may delete another's message.
     users.type('ben', `3|${room}|lunch at one`);
     const id = users.history('zoe', room).at(-1)!.id;
     expect(users.type('zoe', `pin|${id}`)).toBe(`[you pinned message ${id}]`);
@@ -69,6 +71,8 @@ describe('a group conversation', () => {
     expect(users.room('cleo', room)).toBeUndefined();
     for (const line of [`join|${room}`, `3|${room}|hi`, `leave|${room}`])
       expect(users.type('cleo', line), line).toBe(`[there is no room ${room}]`);
+
+    // `chatLine` and `roomLine` format a row of a list, for a program or for a person.
     const [chat] = users.views.chats(users.account('zoe'));
     expect(chatLine(chat!, 'program')).toMatch(/;notify=all;talk=ann,ben$/);
     expect(roomLine(users.room('zoe', room)!, 'program')).toBe(
@@ -84,8 +88,12 @@ describe('a group conversation', () => {
     users.type('ben', `leave|${room}`);
     users.type('ann', `3|${room}|two`);
     expect(users.texts('ben', room)).toBe('no-room');
+
+    // ben is added again when zoe opens the conversation, and sees what he missed.
     users.type('zoe', 'talk|ann,ben');
     expect(users.texts('ben', room)).toEqual(['one', 'two']);
+
+    // He can also return by himself. The last two joins are his returns.
     users.type('ben', `leave|${room}`);
     expect(users.type('ben', `join|${room}`)).toBe(`[you are in ${room}]`);
     const joined = users.history('zoe', room).filter(({ kind }) => kind === 'joined');
@@ -97,8 +105,11 @@ describe('a group conversation', () => {
     users.type('ben', 'block|ann');
     users.type('ann', 'talk|ben,zoe');
     expect(membersOf(users, 'ann', '#ann-ben-zoe~1')).toEqual(['ann', 'zoe']);
+
+    // ben does not block zoe, so he is added when she opens it.
     expect(users.type('zoe', 'talk|ann,ben')).toBe('[you are in #ann-ben-zoe~1]');
     expect(membersOf(users, 'ann', '#ann-ben-zoe~1')).toEqual(['ann', 'ben', 'zoe']);
+
     users.type('cleo', 'block|ann');
     expect(users.type('ann', 'talk|ben,cleo')).toBe('[ben has blocked you, nothing was sent]');
   });
@@ -115,9 +126,12 @@ describe('a group conversation', () => {
     const users = fourUsers();
     for (let at = 0; at < 20; at += 1) users.chat.createUser(`guest${at}`);
     const guests = (count: number): string => Array.from({ length: count }, (_, at) => `guest${at}`).join();
+
+    // With ann, 19 guests make 20 users. The list of names is cut short to fit the length of a room's name.
     expect(users.type('ann', `talk|${guests(19)}`)).toMatch(
       /^\[you are in #ann-guest0-guest1-[^ ]{1,13}~1\]$/,
     );
+
     expect(users.type('ann', `talk|${guests(20)}`)).toBe(
       '[a talk is for up to 20 people: create a room for more]',
     );
@@ -129,6 +143,7 @@ describe('a group conversation', () => {
     );
     expect(users.type('ann', 'talk|')).toBe('the names are missing, as in talk|ann,ben');
     expect(users.type('ann', 'talk|ben,dora')).toBe('[there is no account dora]');
+
     users.typeAll('ann', 'create|#den', 'hook|#den|alerts|a-code-that-nobody-guesses');
     expect(users.type('ann', 'talk|ben,alerts-bot')).toMatch('alerts-bot belongs to a webhook');
   });
@@ -138,6 +153,7 @@ describe('a group conversation', () => {
     users.type('ann', 'create|#den');
     for (const line of ['create|#ann-ben-zoe~2', 'room|#den|name|#ann-ben-zoe~2'])
       expect(users.type('ann', line), line).toMatch('the name of a room is # and 1 to 32 of');
+    // #den has taken the serial number 1.
     expect(users.type('ann', 'talk|ben,zoe')).toBe('[you are in #ann-ben-zoe~2]');
   });
 
@@ -147,25 +163,36 @@ describe('a group conversation', () => {
       kind: 'configure',
       limits: { rooms: 1, roomMembers: 2, roomsOfAccount: 1, blocked: 9, historyLines: 99, historyDays: 9 },
     });
+
+    // The limits allow one room, with two members. Two groups of three leave that room available.
     users.typeAll('ann', 'talk|ben,zoe', 'talk|ben,cleo');
     expect(users.type('ann', 'create|#den')).toBe('[you created #den]');
     expect(users.type('ben', 'create|#attic')).toBe('[there are already 1 rooms, the limit of this server]');
+
+    // Groups have their own limit, 10 for each room, of which one account's quota is 2.
     expect(users.type('ann', 'talk|cleo,zoe')).toMatch(/^\[you have begun 2 talks .*, which is your share/);
   });
 
   it("counts toward its creator's quota only, even after the creator leaves", () => {
     const users = fourUsers();
     const limits = { roomMembers: 9, roomsOfAccount: 9, blocked: 9, historyLines: 99, historyDays: 9 };
+    // With `rooms: 1`, one account's quota is 2 group conversations.
     users.asNode({ kind: 'configure', limits: { ...limits, rooms: 1 } });
     users.typeAll('ann', 'talk|ben,zoe', 'leave|#ann-ben-zoe~1', 'talk|ben,cleo', 'leave|#ann-ben-cleo~2');
     const refused =
       '[you have begun 2 talks that others are still in, which is your share: go on in one of these]';
     expect(users.type('ann', 'talk|cleo,zoe')).toBe(refused);
+
+    // A replica that is restored from a snapshot refuses too.
     const copy = users.chat.withMachine(copyOf(users.chat.machine, NEXT_RULES));
     expect(copy.do(users.connectionOf('ann'), { kind: 'talk', names: ['cleo', 'zoe'] })).toMatchObject({
       why: 'too-many-talks-begun',
     });
+
+    // ben was only added to those two, so he can create one.
     expect(users.type('ben', 'talk|cleo,zoe')).toBe('[you are in #ben-cleo-zoe~3]');
+
+    // Once the first conversation is empty and deleted, ann can create another.
     for (const name of ['ben', 'zoe']) users.type(name, 'leave|#ann-ben-zoe~1');
     expect(users.type('ann', 'talk|cleo,zoe')).toBe('[you are in #ann-cleo-zoe~4]');
   });

@@ -102,6 +102,7 @@ describe('conversations', () => {
     const chat = upgradedChat();
     const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
     for (const room of ['#a', '#b']) chat.do(bob, createRoom(room));
+    // ann joins against the order of creation. A snapshot does not keep the order of her joins.
     for (const room of ['#b', '#a']) chat.do(ann, join(room));
     const other = chat.withMachine(copyOf(chat.machine, RULES));
     for (const replica of [chat, other]) replica.do(ann, deleteAccount('ann123'));
@@ -115,6 +116,8 @@ describe('conversations', () => {
     chat.do(ann, send('#a', 'before bob came'));
     chat.do(bob, join('#a'));
     chat.do(ann, send('#a', 'after'));
+
+    // Line 1 is ann's join, 2 is her first message, 3 is bob's join, and 4 is her second message.
     expect(chat.do(bob, edit(2, 'x'))).toMatchObject({ why: 'no-message' });
     expect(chat.do(bob, edit(4, 'x'))).toMatchObject({ why: 'not-your-message' });
   });
@@ -126,7 +129,10 @@ describe('conversations', () => {
     chat.do(bob, join('#a'));
     chat.do(bob, send('ann', 'hello'));
     chat.do(ann, { kind: 'block', name: 'bob' });
+
+    // Lines 1 and 2 are the joins, so bob's direct message is line 3.
     expect(chat.do(bob, edit(3, 'worse'))).toMatchObject({ why: 'blocked-by', subject: 'ann' });
+
     chat.do(bob, send('#a', 'hello all'));
     const account = chat.view(ann)?.account?.index;
     const chats = account === undefined ? [] : chat.machine.conversations()?.chats(account);
@@ -139,6 +145,7 @@ describe('conversations', () => {
     const ann = newUser(chat, 'ann');
     chat.do(newUser(chat, 'bob'), logout);
     chat.do(ann, send('bob', 'hello'));
+    // `receivedUpTo` is the ID up to which a device has everything. The undelivered message has ID 1.
     expect(chat.view(connectDevice(chat, 'phone', 'bob'))?.receivedUpTo).toBe(0);
   });
 
@@ -150,11 +157,13 @@ describe('conversations', () => {
       chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs });
       chat.do(ann, { kind: 'send', to: '#a', text: 'hello', wallTimeMs });
     }
+
     const account = chat.view(ann)!.account!.index;
     const times = chat.machine
       .conversations()!
       .linesAfter(account, 0, 10, 'all')
       .map((line) => line.wallTimeMs);
+    // Sorting the times and removing duplicates changes nothing.
     expect(times).toEqual([...new Set(times)].toSorted((a, b) => a - b));
   });
 
@@ -180,7 +189,10 @@ describe('conversations', () => {
     chat.machine.behaviourChanged(RULES.length);
     const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
     chat.do(ann, createRoom('#a'));
+    // Room messages are history, which is trimmed, so all 20 are accepted.
     for (let n = 0; n < 20; n += 1) expect(chat.do(ann, send('#a', `${n}`)).kind).toBe('done');
+
+    // Undelivered messages cannot be trimmed.
     chat.do(bob, logout);
     for (const sender of createSenders(chat, 8))
       expect(chat.do(sender, send('bob', 'hello')).kind).toBe('sent');
@@ -196,6 +208,8 @@ describe('conversations', () => {
     for (const text of sent) chat.do(ann, send('#quiet', text));
     chat.do(spammer, createRoom('#loud'));
     for (let n = 0; n < 1_000; n += 1) expect(chat.do(spammer, send('#loud', 'spam')).kind).toBe('done');
+
+    // The quiet room has lost nothing, and the flooded one still has more lines than it.
     expect(linesFor(chat, 'ann')).toEqual(expect.arrayContaining(sent));
     expect(linesFor(chat, 'mob').length).toBeGreaterThan(sent.length);
   });
@@ -208,6 +222,7 @@ describe('conversations', () => {
     for (const sender of createSenders(chat, 8))
       expect(chat.do(sender, send('bob', 'hello')).kind).toBe('sent');
     expect(chat.do(ann, send('bob', 'too much')).kind).toBe('full');
+
     const reader = chat.connect(n1);
     chat.do(reader, collect('bob123'));
     chat.do(reader, { kind: 'delivered', upTo: 8 });
@@ -245,8 +260,10 @@ describe('conversations', () => {
     chat.do(ann, { kind: 'block', name: 'bob' });
     for (let n = 0; n < 25; n += 1) chat.do(bob, send('#a', 'spam'));
     const account = chat.view(ann)!.account!.index;
+
     const page = (direction: 'before' | 'after', from: number) =>
       chat.machine.conversations()!.page(account, '#a', { direction, from, max: 5 });
+    // Only the two joins, lines 1 and 2, are visible. The 25 hidden lines would fill five pages.
     expect(page('before', Infinity)).toMatchObject({
       lines: [{ kind: 'joined' }, { kind: 'joined' }],
       more: false,
@@ -260,7 +277,9 @@ describe('conversations', () => {
     chat.do(ann, createRoom('#a', 'all'));
     chat.do(ann, send('#a', 'early'));
     chat.do(bob, join('#a'));
+    // bob's device gets only his own join.
     expect(linesFor(chat, 'bob')).toEqual(['']);
+
     const account = chat.view(bob)!.account!.index;
     const page = chat.machine
       .conversations()!
@@ -273,8 +292,10 @@ describe('conversations', () => {
     const ann = newUser(chat, 'ann');
     chat.do(ann, send('ann', 'first'));
     chat.do(ann, edit(1, 'second'));
+    // The message has the new text, and so has the line that announces the edit.
     expect(linesFor(chat, 'ann')).toEqual(['second', 'second']);
     chat.do(ann, { kind: 'erase', message: messageId(1) });
+    // The third line announces the deletion.
     expect(linesFor(chat, 'ann')).toEqual(['', '', '']);
   });
 

@@ -32,6 +32,7 @@ describe.each([5, 6])(
             const run = new ModelCheckedChat(limits, RULES);
             run.play(log.slice(0, splitAt));
             run.upgradeTo(version);
+            // Comparing every user's view is slow, so do it only every 16 steps.
             for (const [position, step] of log.slice(splitAt).entries()) {
               run.play([step]);
               if (position % 16 === 0) run.checker.compareViews();
@@ -49,13 +50,16 @@ describe.each([5, 6])(
           const run = new ModelCheckedChat(LOOSE_LIMITS, RULES);
           run.upgradeTo(version);
           run.play(log.slice(0, splitAt));
+
           const { machine } = run.chat;
           const restored = run.chat.withMachine(copyOf(machine, RULES));
+
           const stepsBeforeSnapshot = run.steps.length;
           for (const step of log.slice(splitAt)) {
             run.play([step]);
             expect(machine.recomputeHash()).toBe(machine.stateHash());
           }
+
           for (const step of run.steps.slice(stepsBeforeSnapshot)) applyStep(restored, step);
           expect(restored.machine.stateHash()).toBe(machine.stateHash());
           expect(restored.machine.memoryUse()).toEqual(machine.memoryUse());

@@ -5,6 +5,9 @@
  * `users.do(name, command)` applies a command as that user, and `users.history(name)` returns the lines that
  * they see in #hall. A reply has its parent's ID in `about`. The command `found` creates a room, and `erase`
  * deletes a message. `copyOf` copies a machine through a snapshot.
+ *
+ * `VERSION_WITH.messageMetadata` is version 4, and `VERSION_WITH.people` is version 3. History expires after
+ * 365 days by default, and expired lines are removed as later messages are sent.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -147,15 +150,23 @@ describe('reactions', () => {
     const id = users.say('ann', send('#hall', 'cake'));
     for (const connection of connections) users.chat.do(connection, react(id));
     users.do('bob', react(id));
+
+    // Repeating a reaction succeeds, and changes nothing.
     const hash = users.chat.machine.stateHash();
     expect(users.do('bob', react(id))).toMatchObject({ action: 'reacted', id });
     expect(users.chat.machine.stateHash()).toBe(hash);
+
+    // The six other users and bob make 7.
     users.do('bob', react(id, '🎉'));
     expect(users.reactions('bob', id)).toEqual(['👍 7 bob,dora,emil,finn,gina', '🎉 1 bob']);
+
+    // The query for a range of messages lists all names.
     const all = withoutYielding(
       users.views.reactions(users.account('bob'), '#hall', { first: id, last: id }),
     );
     expect(all).toMatchObject({ messages: [{ reactions: [{ names: ['bob', ...MORE_PEOPLE] }, {}] }] });
+
+    // ann has not reacted, so she sees the first five.
     users.do('bob', unreact(id, '🎉'));
     expect(users.reactions('ann', id)).toEqual(['👍 7 dora,emil,finn,gina,hugo']);
   });
@@ -168,6 +179,7 @@ describe('reactions', () => {
     expect(users.chat.machine.memoryUse().usedBytes).toBeGreaterThan(before);
     users.do('bob', unreact(id));
     expect(users.chat.machine.memoryUse().usedBytes).toBe(before);
+
     users.do('bob', react(id));
     users.do('ann', deleteMessage(id));
     expect(users.reactions('bob', id)).toBeUndefined();
@@ -185,9 +197,12 @@ describe('reactions', () => {
     const users = new HallUsers();
     const [inRoom, direct] = [users.say('ann', send('#hall', 'cake')), users.say('ann', send('bob', 'cake'))];
     for (const id of [inRoom, direct]) users.do('bob', react(id));
+
     users.do('ann', block('bob'));
     expect([inRoom, direct].map((id) => users.reactions('ann', id))).toEqual([[], []]);
     expect(users.reactions('bob', inRoom)).toEqual(['👍 1 bob']);
+
+    // In the direct conversation, bob can no longer react or pin, but he can take his reaction back.
     expect(users.do('bob', react(direct, '🎉'))).toMatchObject({ why: 'blocked-by', subject: 'ann' });
     expect(users.do('bob', pin(direct))).toMatchObject({ why: 'blocked-by' });
     expect(users.do('bob', unreact(direct))).toMatchObject({ action: 'unreacted' });
@@ -201,6 +216,7 @@ describe('reactions', () => {
         action: 'reacted',
       });
     expect(users.do('bob', react(id, '🎉'))).toMatchObject({ why: 'too-many-emoji', limit: 20 });
+    // An emoji that the message already has is still accepted.
     expect(users.do('ann', react(id, '\u{1f600}'))).toMatchObject({ action: 'reacted' });
   });
 });
@@ -215,6 +231,7 @@ describe('pinned messages', () => {
       { id, text: 'the plan' },
     ]);
     expect(withoutYielding(users.views.pins(users.account('cleo'), '#hall'))).toBe('not-a-member');
+
     const direct = users.say('ann', send('bob', 'our plan'));
     expect(users.do('bob', pin(direct))).toMatchObject({ action: 'pinned' });
     expect(withoutYielding(users.views.pins(users.account('ann'), 'bob'))).toMatchObject([{ id: direct }]);
@@ -225,6 +242,7 @@ describe('pinned messages', () => {
     for (let n = 0; n < 20; n += 1) users.do('ann', pin(users.say('ann', send('#hall', `${n}`))));
     const id = users.say('ann', send('#hall', 'one more'));
     expect(users.do('ann', pin(id))).toMatchObject({ why: 'too-many-pins', limit: 20 });
+    // The previous message is the 20th pin.
     users.do('ann', unpin(id - 1));
     expect(users.do('ann', pin(id))).toMatchObject({ action: 'pinned' });
   });
@@ -233,6 +251,7 @@ describe('pinned messages', () => {
     const users = new HallUsers();
     const id = users.say('ann', send('#hall', 'the plan'));
     users.do('ann', pin(id));
+
     const limits = { ...users.views.limits, historyLines: 3 };
     users.chat.do(NODE, { kind: 'configure', limits });
     for (let n = 0; n < 9; n += 1) users.do('ann', send('#hall', `${n}`));
@@ -245,6 +264,8 @@ describe('pinned messages', () => {
     const id = users.say('ann', send('#hall', 'about bob'));
     users.do('ann', pin(id));
     users.do('bob', { kind: 'unblock', name: 'ann' });
+
+    // A year on, bob changes his blocks again. The ended block of ann must not be forgotten then.
     users.chat.advanceTime(400 * DAY_MS);
     for (const text of ['a', 'b']) users.do('ann', send('#hall', text));
     users.do('bob', block('cleo'));
@@ -256,11 +277,14 @@ describe('pinned messages', () => {
     const users = new HallUsers();
     const ids = ['one', 'two', 'three'].map((text) => users.say('ann', send('#hall', text)));
     for (const id of ids.slice(0, 2)) users.do('ann', pin(id));
+
     users.chat.advanceTime(400 * DAY_MS);
     users.do('ann', send('#hall', 'a year later'));
     users.do('ann', send('#hall', 'and more'));
     const texts = () => users.history('ann').map(({ text }) => text);
     expect(texts()).toEqual(['one', 'two', 'a year later', 'and more']);
+
+    // An expired message goes as soon as it is unpinned or deleted. A deletion adds a line that announces it.
     users.do('ann', unpin(ids[0]!));
     expect(texts()).toEqual(['two', 'a year later', 'and more']);
     users.do('ann', deleteMessage(ids[1]!));
@@ -276,6 +300,8 @@ describe('message metadata', () => {
     users.do('ann', edit(id, 'more cake'));
     users.chat.advanceTime(400 * DAY_MS);
     for (const text of ['a', 'b']) users.do('ann', send('#hall', text));
+
+    // For comparison, build a chat that never had the message, its reaction or its edit.
     const fresh = new HallUsers();
     fresh.chat.advanceTime(400 * DAY_MS);
     for (const text of ['a', 'b']) fresh.do('ann', send('#hall', text));
@@ -289,6 +315,7 @@ describe('message metadata', () => {
     users.do('bob', react(id));
     users.do('ann', pin(id));
     users.do('ann', edit(id, 'more cake'));
+
     const copy = copyOf(users.chat.machine, RULES);
     expect(copy.stateHash()).toBe(users.chat.machine.stateHash());
     expect(copy.conversations()!.reactionsTo(users.account('ann'), messageId(id))).toMatchObject({
@@ -304,23 +331,29 @@ describe('message metadata', () => {
         chat.do(users.connectionOf('bob'), react(chat.machine.conversations()!.last));
       }
     };
+
+    // 500 messages with reactions exceed the memory for history, so both replicas must trim the same ones.
     sendAndReact(users.chat, 300);
     const restored = users.chat.withMachine(copyOf(users.chat.machine, RULES));
     for (const chat of [users.chat, restored]) sendAndReact(chat, 200);
     expect(restored.machine.stateHash()).toBe(users.chat.machine.stateHash());
-    // Without reactions, the same messages would need a third of the memory.
+    // Fewer than 400 of the 500 are left. Without reactions, they would need a third of the memory.
     expect(users.history('ann').length).toBeLessThan(400);
   });
 
   it('hides a message that a blocked user edited, even if the edit predates version 4', () => {
     const users = new HallUsers(VERSION_WITH.people);
     const [first, second] = [users.say('bob', send('#hall', 'one')), users.say('bob', send('#hall', 'two'))];
+
+    // bob edits one message before the upgrade, and one after it. ann sees both as deleted.
     users.do('ann', block('bob'));
     users.do('bob', edit(first, 'worse'));
     users.chat.machine.behaviourChanged(VERSION_WITH.messageMetadata);
     users.do('bob', edit(second, 'worse'));
     const editedLines = () => users.history('ann').filter(({ id }) => id === first || id === second);
     expect(editedLines()).toMatchObject([{ kind: 'deleted' }, { kind: 'deleted' }]);
+
+    // An edit after the unblock makes them visible again.
     users.do('ann', { kind: 'unblock', name: 'bob' });
     for (const id of [first, second]) users.do('bob', edit(id, 'better'));
     expect(editedLines()).toMatchObject([{ text: 'better' }, { text: 'better' }]);
@@ -360,9 +393,12 @@ describe('files', () => {
       kind: 'text',
       text: 'cake /files/a/cake.jpg?bytes=10',
     });
+
+    // A file can be sent only once, and survives an edit that keeps its address.
     expect(users.do('ann', sendFile('a'))).toMatchObject({ why: 'file-sent' });
     users.do('ann', edit(first, 'my cake /files/a/cake.jpg?bytes=10'));
     expect(storedFiles(users, 'a', 'b')).toBe('a b');
+
     users.do('ann', edit(first, 'no cake'));
     users.do('ann', deleteMessage(second));
     expect(storedFiles(users, 'a', 'b')).toBe('');
@@ -372,6 +408,7 @@ describe('files', () => {
     const users = new HallUsers();
     limitFiles(users, 100);
     expect(users.do('ann', sendFile('large', 51))).toMatchObject({ why: 'file-too-large' });
+    // Three files of 40 bytes exceed the total of 100. The message of the evicted file stays.
     for (const id of ['a', 'b', 'c']) users.do('ann', sendFile(id, 40));
     expect(storedFiles(users, 'a', 'b', 'c')).toBe('b c');
     expect(users.history('ann').filter(({ text }) => text.includes('/files/'))).toHaveLength(3);
@@ -381,6 +418,9 @@ describe('files', () => {
     const users = new HallUsers();
     for (const id of ['a', 'b']) users.do('ann', sendFile(id, 40));
     limitFiles(users, 50);
+
+    // 80 bytes are stored, and the limit is now 50. Files are evicted after the refusal, so the retry
+    // succeeds.
     expect(users.do('ann', sendFile('c', 40))).toMatchObject({ why: 'files-full' });
     expect(users.do('ann', sendFile('c', 40)).kind).toBe('done');
     expect(storedFiles(users, 'a', 'b', 'c')).toBe('c');
@@ -395,6 +435,7 @@ describe('files', () => {
     for (const text of texts) users.say('bob', send('#hall', text));
     const seen = () =>
       users.history('ann').flatMap(({ from, text }) => (from === 'bob' && text !== '' ? text : []));
+
     expect(seen()).toEqual(texts);
     users.do('ann', deleteMessage(sent));
     expect(seen()).toEqual(texts.map((text) => `${text}&type=application/octet-stream&gone=yes`));
@@ -404,6 +445,7 @@ describe('files', () => {
     const users = new HallUsers();
     limitFiles(users, 1_000, 100);
     users.do('bob', sendFile('a', 40));
+    // ann's three files of 40 bytes exceed her quota of 100, so her oldest goes. bob's older file stays.
     for (const id of ['b', 'c', 'd']) users.do('ann', sendFile(id, 40));
     expect(storedFiles(users, 'a', 'b', 'c', 'd')).toBe('a c d');
   });
@@ -412,6 +454,8 @@ describe('files', () => {
     const users = new HallUsers();
     for (const id of ['a', 'b', 'c']) users.do('ann', sendFile(id, 40));
     const restored = users.chat.withMachine(copyOf(users.chat.machine, RULES));
+
+    // 120 bytes are stored, so a limit of 90 evicts the oldest file.
     for (const chat of [users.chat, restored]) {
       chat.do(NODE, { kind: 'limit-files', file: 50, inAll: 90, ofSender: 90 });
       chat.do(NODE, { kind: 'trim' });

@@ -37,6 +37,7 @@ export class ModelChecker {
     const result = applyStep(chat, step);
     if (step.kind === 'restart') model.endNode(step.node);
     if (step.kind !== 'command' || result === null) return;
+
     const { connection, number, body } = step;
     const request = number === null ? null : { number, fingerprint: fingerprintOf(body) };
     const command: ChatCommand = { connection: connectionNumber(connection.number), request, body };
@@ -57,10 +58,13 @@ export class ModelChecker {
       expect(views).toBe(null);
       return;
     }
+
+    // Each device has received the same lines, and the same users are online.
     for (const { key, isExpired, received } of state.clients.values()) {
       const client = this.chat.machine.freeze().clients.get(clientKey(key));
       if (!isExpired) expect(client?.receivedUpTo, `how far ${key} has received`).toBe(received);
     }
+
     const accounts = [...state.accounts.values()];
     const online = accounts.filter(({ index }) => isOnline(state, index));
     expect(views.online()).toEqual(online.map(({ name }) => name).sort());
@@ -68,9 +72,13 @@ export class ModelChecker {
       const account = accountIndex(index);
       if (state.quotas !== null)
         expect(this.chat.machine.people()?.at(index)?.unreadByOthers).toBe(state.quotas.unread(index));
+
+      // The lines that the account's devices get.
       const readable = readableBy(state, conversations, index);
       const shown = readable.filter(({ id }) => isShown(conversations, index, id));
       expect(views.linesAfter(account, 0, ALL, 'all'), `what ${name} is shown`).toEqual(shown);
+
+      // Its list of conversations, each with its history and pins.
       const chats = chatsOf(state, conversations, index);
       const listed = views.chats(account);
       expect(listed.map(comparableFields), `the conversations of ${name}`).toEqual(
@@ -87,14 +95,19 @@ export class ModelChecker {
           pinned,
         );
       }
+
+      // A search for "x", the text of many generated messages, and the users whom the account blocks.
       expect(searchAll(views, account, 'x')).toEqual(
         readable.filter((it) => it.id >= conversations.first && isFound(it)).toReversed(),
       );
+
       expect(views.blocked(account).toSorted()).toEqual(
         (conversations.blocks.get(index) ?? [])
           .flatMap(({ who, upTo }) => (upTo === null ? (state.accounts.get(who)?.name ?? []) : []))
           .sort(),
       );
+
+      // Its list of rooms, and the members of every room, which only members may see.
       const rooms = roomsFor(state, conversations, index);
       expect(views.rooms(account).map((room) => ({ ...room, talk: room.talk }))).toEqual(
         rooms.toSorted(byName),
@@ -112,6 +125,7 @@ export class ModelChecker {
   }
 }
 
+/** Whether a search for "x" finds this line. */
 const isFound = ({ kind, text }: { readonly kind: string; readonly text: string }): boolean =>
   ['text', 'edited', 'notice'].includes(kind) && text.includes('x');
 
@@ -129,5 +143,6 @@ function withoutDisplayName(member: MemberSummary) {
   return rest;
 }
 
+/** Copies the messages of a `collected` result, so that `toEqual` can compare them. */
 const plain = (result: ChatResult): ChatResult =>
   result.kind === 'collected' ? { ...result, messages: mailOf(...result.messages) } : result;

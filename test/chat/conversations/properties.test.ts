@@ -35,11 +35,14 @@ const snapshotProperty = (version: number) =>
     run.play(log.slice(0, upgradeAt));
     run.upgradeTo(version);
     run.play(log.slice(upgradeAt, upgradeAt + stepsUntilSnapshot));
+
     const restored = run.chat.withMachine(copyOf(run.chat.machine, RULES));
     expect(restored.machine.stateHash()).toBe(run.chat.machine.stateHash());
+
     const stepsBeforeSnapshot = run.steps.length;
     run.play(log.slice(upgradeAt + stepsUntilSnapshot));
     for (const step of run.steps.slice(stepsBeforeSnapshot)) applyStep(restored, step);
+
     expect(restored.machine.stateHash()).toBe(run.chat.machine.stateHash());
     expect(restored.machine.memoryUse()).toEqual(run.chat.machine.memoryUse());
     checkConversations(restored.machine);
@@ -57,7 +60,9 @@ describe('conversations on random logs', () => {
           const run = new ModelCheckedChat(limits);
           run.play(log.slice(0, upgradeAt));
           run.upgradeTo(2);
+
           for (const [position, step] of log.slice(upgradeAt).entries()) {
+            // `version3At` counts from the upgrade to version 2.
             if (position === version3At) run.upgradeToVersion3();
             run.play([step]);
             if (position % 8 === 0) run.checker.compareViews();
@@ -75,11 +80,13 @@ describe('conversations on random logs', () => {
         const run = new ModelCheckedChat();
         run.play(log.slice(0, upgradeAt));
         run.upgradeTo(version);
+
         const { machine } = run.chat;
         for (const step of log.slice(upgradeAt)) {
           run.play([step]);
           expect(machine.recomputeHash()).toBe(machine.stateHash());
         }
+
         checkConversations(machine);
         expect(recomputeBytes(machine.freeze())).toBe(machine.memoryUse().usedBytes);
       }),

@@ -165,6 +165,7 @@ export class ModelCheckedChat {
   readonly chat: Chat;
   readonly checker: ModelChecker;
   readonly #fitter: StepFitter;
+  /** The steps that have run, as adapted. A replica can repeat them. */
   readonly steps: Step[] = [];
 
   constructor(limits: Partial<ChatLimits> = TIGHT_LIMITS, rules: readonly Rules[] = RULES) {
@@ -173,6 +174,7 @@ export class ModelCheckedChat {
     this.#fitter = new StepFitter(this.chat);
   }
 
+  /** Adapts each step to the current state, and applies it to both the chat and the model. */
   play(log: readonly RawStep[]): void {
     for (const raw of log) {
       const step = this.#fitter.fit(raw);
@@ -184,7 +186,8 @@ export class ModelCheckedChat {
 
   /**
    * Upgrades the chat and the model from version 1. Version 2 added conversations, 3 account management, 4
-   * message metadata, 5 write permissions, and 6 incremental account deletion.
+   * message metadata, 5 write permissions, and 6 incremental account deletion. Also sets
+   * `TIGHT_CONVERSATION_LIMITS`.
    */
   upgradeTo(version: number): void {
     this.chat.machine.behaviourChanged(version);

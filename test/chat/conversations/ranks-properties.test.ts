@@ -39,6 +39,7 @@ describe('ranks, notification levels and room settings on random logs', () => {
         (steps, splitAt, limits) => {
           const run = new ModelCheckedChat(limits, RULES);
           run.upgradeTo(3);
+
           for (const [position, step] of steps.entries()) {
             if (position === splitAt) run.upgradeToVersion4();
             run.play([step]);
@@ -61,11 +62,14 @@ describe('ranks, notification levels and room settings on random logs', () => {
         const { machine } = run.chat;
         expect(machine.recomputeHash()).toBe(machine.stateHash());
         expect(recomputeBytes(machine.freeze())).toBe(machine.memoryUse().usedBytes);
+
         const restored = run.chat.withMachine(copyOf(machine, RULES));
         expect(restored.machine.stateHash()).toBe(machine.stateHash());
+
         const stepsBeforeSnapshot = run.steps.length;
         run.play(steps.slice(splitAt));
         for (const step of run.steps.slice(stepsBeforeSnapshot)) applyStep(restored, step);
+
         expect(restored.machine.stateHash()).toBe(machine.stateHash());
         expect(machine.recomputeHash()).toBe(machine.stateHash());
         checkConversations(restored.machine);

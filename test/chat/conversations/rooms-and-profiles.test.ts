@@ -25,13 +25,18 @@ describe('room operators', () => {
     const users = new TypingUsers('ann', 'bob', 'cleo');
     users.type('ann', 'create|#den');
     for (const name of ['bob', 'cleo']) users.type(name, 'join|#den');
+
+    // As a plain member, bob can neither remove cleo nor promote himself.
     expect(users.type('bob', 'remove|#den|cleo')).toBe('[only operators of #den can do that]');
     expect(users.type('bob', 'rank|#den|bob|operator')).toBe('[only the owner of #den can do that]');
+
+    // As a room operator, he can remove members and change settings, but cannot take over the room.
     expect(users.type('ann', 'rank|#den|bob|operator')).toBe('[bob is an operator of #den now]');
     expect(users.room('bob', '#den')).toMatchObject({ role: 'member', rank: 'operator' });
     expect(users.type('bob', 'remove|#den|cleo')).toBe('[you removed cleo from #den]');
     expect(users.type('bob', 'room|#den|entry|invited')).toBe('[people need an invitation to join #den now]');
     expect(users.type('bob', 'owner|#den|bob')).toBe('[only the owner of #den can do that]');
+
     expect(users.type('ann', 'rank|#den|bob|member')).toBe('[bob is a member of #den like others now]');
     expect(users.type('bob', 'room|#den|entry|open')).toBe('[only operators of #den can do that]');
   });
@@ -54,8 +59,12 @@ describe('room operators', () => {
     users.type('ann', 'create|#den');
     for (const name of ['bob', 'cleo', 'dan']) users.type(name, 'join|#den');
     for (const name of ['dan', 'cleo']) users.type('ann', `rank|#den|${name}|operator`);
+
+    // cleo joined before dan, so she is the first of the two room operators.
     users.type('ann', 'leave|#den');
     expect(users.ownerOf('#den', 'bob')).toBe('cleo');
+
+    // With no room operator left, the earliest member inherits.
     users.typeAll('cleo', 'rank|#den|dan|member', 'leave|#den');
     expect(users.ownerOf('#den', 'bob')).toBe('bob');
   });
@@ -70,9 +79,12 @@ describe('removal and bans from a room', () => {
     expect(users.type('cleo', 'join|#den')).toBe('[ask a member of #den to invite you]');
     users.type('bob', 'invite|#den|cleo');
     expect(users.type('cleo', 'join|#den')).toBe('[you are in #den]');
+
     users.type('ann', 'rank|#den|cleo|banned');
     expect(users.type('cleo', 'join|#den')).toBe('[you are banned from #den]');
     expect(users.type('bob', 'invite|#den|cleo')).toMatch('cleo is banned from the room');
+
+    // Only a room operator can lift the ban.
     expect(users.type('bob', 'rank|#den|cleo|none')).toBe('[only operators of #den can do that]');
     expect(users.type('ann', 'rank|#den|cleo|none')).toBe('[cleo may come to #den again]');
     expect(users.type('cleo', 'join|#den')).toBe('[you are in #den]');
@@ -129,10 +141,12 @@ describe('history for new members', () => {
     users.type('cleo', 'join|#den');
     expect(users.texts('cleo', '#den')).toEqual(['three']);
     expect(users.texts('bob', '#den')).toEqual(['two', 'three']);
+
     users.typeAll('ann', 'room|#den|shows|joining', '3|#den|four');
     users.type('dan', 'join|#den');
     expect(users.texts('dan', '#den')).toEqual([]);
     expect(users.texts('cleo', '#den')).toEqual(['three', 'four']);
+
     users.typeAll('ann', 'room|#den|shows|all', '3|#den|five');
     users.type('eve', 'join|#den');
     expect(users.texts('eve', '#den')).toEqual(['five']);
@@ -158,9 +172,13 @@ describe('renaming a room', () => {
     expect(users.type('ann', 'room|#den|name|#hall')).toBe('[the room is called #hall now]');
     expect(users.type('bob', 'join|#den')).toBe('[you are in #hall]');
     expect(users.type('bob', 'create|#den')).toBe('[there is already a room #den]');
+
+    // After a second rename, #hall is the alias, and #den is gone.
     users.type('ann', 'room|#hall|name|#loft');
     expect(users.type('bob', '3|#den|hi')).toBe('[there is no room #den]');
     expect(users.type('bob', '3|#hall|hi')).toBe('[sent to #loft]');
+
+    // The five lines are ann's join, the first rename, bob's join, the second rename and bob's message.
     const page = users.views.page(users.account('ann'), '#loft', ALL);
     expect(page).toMatchObject({
       lines: [{}, { kind: 'room', from: 'ann', text: 'renamed #den to #hall' }, {}, {}, {}],
@@ -213,6 +231,7 @@ describe('user profiles', () => {
      */
     const findPeople = (words: string, after = 0) =>
       finished(users.views.findPeople({ words: foldForSearch(words), after }));
+
     expect(findPeople('müll')).toEqual({
       people: [
         {
@@ -226,8 +245,12 @@ describe('user profiles', () => {
       ],
       next: 0,
     });
+
+    // An empty search finds ann, bob and the 90 guests. guest88 is the 91st account.
     expect(findPeople('').people).toHaveLength(92);
     expect(findPeople('guest', 90).people.map(({ name }) => name)).toEqual(['guest88', 'guest89']);
+
+    // Clearing the display name also removes it from the search.
     expect(users.type('ann', 'profile|name|')).toBe('[you are shown as ann now]');
     expect(findPeople('müll').people).toEqual([]);
   });
@@ -238,6 +261,7 @@ describe('user profiles', () => {
     expect(users.type('ann', 'profile|name|Ann')).toBe('[you are shown as Ann now]');
     expect(users.type('ann', 'profile|name|a\u{202e}b')).toBe('name has characters that nobody can see');
     expect(users.type('ann', `profile|name|${'é'.repeat(65)}`)).toBe('name is longer than 64 characters');
+    // Each "e" and its accent are combined into one character, so these 64 pairs fit.
     expect(users.type('ann', `profile|name|${'e\u0301'.repeat(64)}`)).toMatch('you are shown as é');
     expect(users.type('ann', 'profile|name|a|b')).toBe('name cannot have a |');
   });
@@ -249,6 +273,7 @@ describe('user profiles', () => {
       const chat = new Chat({}, new ChatMachine({ rules: RULES }));
       chat.machine.behaviourChanged(version);
       expect(chat.do(chat.connect(), createAccount).kind).toBe(version === 3 ? 'created' : 'name-taken');
+      // The operator is refused under both: in version 3, "All" has just been created.
       const result = chat.do(
         { node: n1, number: 0 },
         { kind: 'operate', operator: 'root', command: addByOperator },
@@ -271,16 +296,22 @@ describe('notification levels', () => {
           .chats(users.account('ann'))
           .map((conversation) => [conversation.name, conversation.notifications]),
       );
+
+    // "@ANN?" and "@all" mention ann, and "@anna" does not.
     expect(notifications()).toEqual({
       '#den': { notify: 'mentions', mentions: 2 },
       bob: { notify: 'all', mentions: 0 },
     });
+
+    // "@all" does not mention a bot, so one mention is left.
     expect(users.type('ann', 'notify|#den|none')).toBe('[#den is muted]');
     users.typeAll('ann', 'notify|bob|mentions', 'profile|bot|yes');
     expect(notifications()).toEqual({
       '#den': { notify: 'none', mentions: 1 },
       bob: { notify: 'mentions', mentions: 0 },
     });
+
+    // Leaving the room resets its level.
     users.typeAll('ann', 'leave|#den', 'join|#den');
     expect(notifications()['#den']?.notify).toBe('mentions');
   });

@@ -38,6 +38,7 @@ function play(snapshotEvery: number): { readonly digest: string; readonly replie
     accounts: null,
     mailboxMessages: null,
   });
+
   const random = seededRandom(1);
   const pick = (values: readonly string[]): string => values[random.below(values.length)]!;
   /** The four ordinary rooms, followed by the group conversations as they are created. */
@@ -54,6 +55,7 @@ function play(snapshotEvery: number): { readonly digest: string; readonly replie
     () => `react|${recentMessageId()}|${pick(EMOJI)}`,
     () => pick([`delete|${recentMessageId()}`, `edit|${recentMessageId()}|shorter`]),
   ];
+
   const digest = createHash('sha256');
   const replies: string[] = [];
   for (let step = 1; step <= 12_000; step += 1) {
@@ -72,6 +74,8 @@ describe('incremental counts of memberships and metadata sizes', () => {
     'give the replies, hashes and sizes of 0.5.1, with a snapshot every %d commands',
     (snapshotEvery) => {
       const { digest, replies } = play(snapshotEvery);
+
+      // The log must have reached each limit, and removed a reaction ("took back").
       for (const expectedReply of [
         /already in 2 rooms/,
         /already in 20 talks/,
@@ -79,6 +83,7 @@ describe('incremental counts of memberships and metadata sizes', () => {
         /you took back/,
       ])
         expect(expectedReply.test(replies), expectedReply.source).toBe(true);
+
       // Recorded with 0.5.1, which counted and hashed everything again for each command.
       expect(digest).toBe('67dc70c672a29f82');
     },
@@ -92,12 +97,14 @@ describe('MessageMetadata.fact', () => {
     const accounts = fc.array(fc.oneof(fc.nat(2_000), fc.maxSafeNat()).map(accountIndex), { maxLength: 60 });
     fc.assert(
       fc.property(fc.array(fc.record({ emoji: fc.string(), by: accounts })), (reactions) => {
-        // The fact's tag and base size, then the message ID and the other fields, as 0.5.1 hashed them.
+        // Hash as 0.5.1 did: the fact's tag (34) and base size (200 bytes), the message ID (7), no edit (0),
+        // the reactions, and at the end no file (0). An emoji adds 60 bytes, and each account 16.
         const digest = new FactDigest().begin(34, 200).whole(7).whole(0).whole(reactions.length);
         for (const { emoji, by } of reactions) {
           text.hash(digest.addBytes(60), emoji);
           list(withMemoryCost(16, account)).hash(digest, by);
         }
+
         const metadata = { ...MessageMetadata.create({ message: messageId(7) }), reactions };
         expect(numbersOf(MessageMetadata.fact(metadata))).toEqual(numbersOf(digest.whole(0)));
       }),

@@ -20,8 +20,8 @@ function denWithMessages(): readonly [TypingUsers, number] {
   users.type('bob', 'join|#den');
   for (const text of ['one', 'two', 'three']) users.type('bob', `3|#den|${text}`);
   users.type('ann', '3|#den|thanks');
-  const twoId = users.history('ann', '#den').find(({ text }) => text === 'two');
-  return [users, twoId!.id];
+  const two = users.history('ann', '#den').find(({ text }) => text === 'two');
+  return [users, two!.id];
 }
 
 const summaryOf = (users: TypingUsers, name: string, conversation: string) =>
@@ -33,9 +33,13 @@ describe('marking a message as unread', () => {
   it("makes others' messages from there on unread, even before the user's own message", () => {
     const [users, twoId] = denWithMessages();
     expect(summaryOf(users, 'ann', '#den')).toMatchObject({ unread: 0, unreadFrom: 0 });
+
+    // The unread messages are bob's "two" and "three".
     expect(users.type('ann', `unread|${twoId}`)).toBe(`[#den is unread from message ${twoId} on]`);
     expect(summaryOf(users, 'ann', '#den')).toMatchObject({ unread: 2, unreadFrom: twoId });
     expect(chatLine(summaryOf(users, 'ann', '#den'), 'program')).toContain(`;marked=${twoId}`);
+
+    // Two more from bob make four, although ann writes again. For bob, only her "later" is unread.
     users.typeAll('bob', '3|#den|four', '3|#den|@ann five');
     users.type('ann', '3|#den|later');
     expect(summaryOf(users, 'ann', '#den')).toMatchObject({ unread: 4, notifications: { mentions: 1 } });
@@ -46,8 +50,11 @@ describe('marking a message as unread', () => {
     const [users, twoId] = denWithMessages();
     const last = lastLineId(users, 'ann', '#den');
     users.typeAll('ann', `read|#den|${last}`, `unread|${twoId}`);
+
+    // These read marks cover no message that ann had not read before, so "two" and "three" stay unread.
     for (const id of [twoId, last, 1_000_000]) users.type('ann', `read|#den|${id}`);
     expect(summaryOf(users, 'ann', '#den').unread).toBe(2);
+
     users.type('bob', '3|#den|four');
     expect(summaryOf(users, 'ann', '#den').unread).toBe(3);
     users.type('ann', `read|#den|${lastLineId(users, 'ann', '#den')}`);
@@ -72,8 +79,11 @@ describe('marking a message as unread', () => {
     const [hi, hello] = users.history('bob', 'ann');
     users.typeAll('bob', `read|ann|${lastLineId(users, 'bob', 'ann')}`, `unread|${hi!.id}`);
     users.type('ann', `unread|${hello!.id}`);
+
+    // Only the other user's messages count: "hi" for bob, and "hello" and "again" for ann.
     expect(summaryOf(users, 'bob', 'ann').unread).toBe(1);
     expect(summaryOf(users, 'ann', 'bob').unread).toBe(2);
+
     const [note] = users.history('ann', 'ann');
     expect(users.type('ann', `unread|${note!.id}`)).toMatch('ann is unread');
     expect(summaryOf(users, 'ann', 'ann').unread).toBe(0);

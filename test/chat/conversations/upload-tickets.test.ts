@@ -60,6 +60,7 @@ class Uploaders extends NamedUsers {
       files: {
         kind: 'files',
         target: { kind: 'conversation', to: '#hall' },
+        // The upload under test is the second of two files. The first is new each time, so it is never spent.
         parts: [{ text: 'first', file: fileOf(`before ${id} ${this.chat.nowMs}`) }, part],
       },
       picture: { kind: 'picture', file: part.file },

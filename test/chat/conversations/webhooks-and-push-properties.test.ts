@@ -38,6 +38,7 @@ function chatWithWebhooks(limits: typeof LOOSE_LIMITS = LOOSE_LIMITS): ModelChec
     { node: n1, number: 0 },
     { node: n1, number: 9 },
   ];
+  /** Applies a command without a request number, to both the state machine and the model. */
   const step = (connection: TestConnection, body: CommandBody): void =>
     run.checker.apply({ kind: 'command', connection, number: null, body });
   step(node, { kind: 'configure', limits: CONVERSATION_LIMITS });
@@ -80,11 +81,14 @@ describe('webhooks and push notifications on random logs', () => {
         const { machine } = run.chat;
         expect(machine.recomputeHash()).toBe(machine.stateHash());
         expect(recomputeBytes(machine.freeze())).toBe(machine.memoryUse().usedBytes);
+
         const restored = run.chat.withMachine(copyOf(machine, RULES));
         expect(restored.machine.stateHash()).toBe(machine.stateHash());
+
         const stepsBeforeSnapshot = run.steps.length;
         run.play(steps.slice(snapshotAt));
         for (const step of run.steps.slice(stepsBeforeSnapshot)) applyStep(restored, step);
+
         expect(restored.machine.stateHash()).toBe(machine.stateHash());
         expect(machine.recomputeHash()).toBe(machine.stateHash());
         checkConversations(restored.machine);

@@ -53,6 +53,7 @@ describe('webhooks', () => {
     expect(hooksOf(users)).toMatchObject([{ usedMs: 0 }]);
     users.asNode({ kind: 'clock', wallTimeMs: 1e12 });
     post(users);
+    // Each command advances the clock by 1 ms.
     expect(hooksOf(users)).toMatchObject([{ usedMs: 1e12 + 1 }]);
   });
 
@@ -62,6 +63,9 @@ describe('webhooks', () => {
       '[only operators of #lobby can do that]',
     );
     expect(users.type('bob', 'unhook|#lobby|alerts')).toBe('[only operators of #lobby can do that]');
+
+    // As a room operator, bob can delete the webhook. Its code and its bot go with it, and its name is free
+    // again.
     users.type('ann', 'rank|#lobby|bob|operator');
     expect(users.type('bob', 'unhook|#lobby|alerts')).toBe('[alerts-bot posts to #lobby no more]');
     expect(post(users)).toBe('[no webhook has this code]');
@@ -84,7 +88,10 @@ describe('webhooks', () => {
   it('get a new code when created again, which revokes the old code', () => {
     const users = usersInLobby();
     post(users);
+    // Repeating the same code succeeds: "whatever is sent" is part of the reply that confirms a webhook.
     expect(users.type('ann', `hook|#lobby|alerts|${CODE}`)).toContain('whatever is sent');
+
+    // A cluster operator, whose name is "root", gives it a new code.
     expect(users.asOperator({ kind: 'hook', room: '#LOBBY', name: 'Alerts', key: OTHER_CODE })).toBe(
       'ordered',
     );
@@ -115,6 +122,7 @@ describe('webhooks', () => {
 
   it('are limited to 10 per room', () => {
     const users = usersInLobby();
+    // "alerts" is the first.
     for (let number = 2; number <= 10; number += 1)
       users.type('ann', `hook|#lobby|h${number}|${CODE}${number}`);
     expect(users.type('ann', `hook|#lobby|eleven|${OTHER_CODE}`)).toBe(
@@ -148,8 +156,10 @@ describe("a webhook's bot account", () => {
     expect(post(users)).toBe('[an operator has closed this account: too loud]');
     users.asOperator({ kind: 'unban', name: 'alerts-bot' });
     expect(post(users)).toBe('[notice sent to #lobby]');
+
     expect(users.type('ann', 'remove|#lobby|alerts-bot')).toBe('[you removed alerts-bot from #lobby]');
     expect(post(users)).toBe('[no webhook has this code]');
+
     users.type('ann', `hook|#lobby|alerts|${CODE}`);
     users.asOperator({ kind: 'delete', name: 'alerts-bot' });
     expect(post(users)).toBe('[no webhook has this code]');
@@ -202,6 +212,8 @@ describe('push notifications', () => {
       users.type('ann', subscribeLine(address));
       users.chat.advanceTime(1_000);
     }
+
+    // A day later, browser 1 subscribes again. That leaves browser 2 as the one that 9 evicts.
     users.chat.advanceTime(86_400_000);
     users.type('ann', subscribeLine(1));
     users.type('ann', subscribeLine(9));
@@ -211,9 +223,12 @@ describe('push notifications', () => {
   it('stop for a browser that unsubscribes, switches accounts or is reported gone', () => {
     const users = withPushEnabled();
     for (const address of [1, 2, 3]) users.type('ann', subscribeLine(address));
+    // bob cannot unsubscribe a browser of ann's.
     users.type('bob', 'unpush|https://push.example/1');
     expect(browsersOf(users)).toEqual(['1', '2', '3']);
+
     users.type('ann', 'unpush|https://push.example/1');
+    // Browser 2 switches to bob, and a node reports browser 3 as gone.
     users.type('bob', subscribeLine(2));
     users.asNode({ kind: 'end-push', address: 'https://push.example/3' });
     expect([browsersOf(users), browsersOf(users, 'bob')]).toEqual([[], ['2']]);

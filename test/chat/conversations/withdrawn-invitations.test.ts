@@ -49,6 +49,8 @@ describe("a member's invitation to a room", () => {
     upgrade();
     sanction();
 
+    // The room is hidden from eve, and she is missing from `outsiders`, which lists the invited users. The
+    // invitation that ann sent to cleo stays valid.
     expect(users.room('eve', '#den')).toBeUndefined();
     expect(JSON.stringify(users.views.outsiders(users.account('ann'), '#den'))).not.toContain('eve');
     for (const line of ['join|#den', 'leave|#den']) expect(users.type('eve', line)).toBe(HIDDEN);
@@ -76,6 +78,7 @@ describe("a member's invitation to a room", () => {
 
     expect(users.type('bob', 'invite|#old|eve')).toBe('[you invited eve to #old]');
 
+    // A later export no longer has bob in the room (rank `none`).
     const revocation = { members: [{ account: bob, rank: 'none' }], closes: false, archives: false } as const;
     users.asNode({ kind: 'revoke-imported', operator: 'root', origin: 'slack C1', ...revocation });
     expect(users.type('eve', 'join|#old')).toBe('[there is no room #old]');
@@ -125,6 +128,7 @@ describe("a member's invitation to a room", () => {
 
     ban();
     expect(users.type('ann', 'invite|#den|dan')).toBe('[you invited dan to #den]');
+    // dan has taken the free place, and eve's void invitation does not give her another.
     expect(users.type('ann', 'invite|#den|eve')).toContain('is full');
   });
 });

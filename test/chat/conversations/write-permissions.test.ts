@@ -49,10 +49,14 @@ describe('a room where only operators write', () => {
   it('refuses every kind of write from members, and accepts operators and speakers', () => {
     const users = usersInNews();
     for (const name of ['ann', 'bob', 'cleo']) users.type(name, `3|#news|by ${name}`);
+
+    // Only a room operator can restrict writing.
     expect(users.type('cleo', 'room|#news|writes|operators')).toBe('[only operators of #news can do that]');
     expect(users.type('bob', 'room|#news|writes|operators')).toBe(
       '[only operators write in #news now, and whom they let speak]',
     );
+
+    // Then the member cleo is refused, and the owner and the room operator are not.
     const requests = writeRequests(messageIdOf(users, 'by cleo'));
     for (const line of requests) expect(users.type('cleo', line), line).toBe(OPERATORS_WRITE);
     expect(sendFile(users, 'cleo')).toMatchObject({ kind: 'refused', why: 'operators-write' });
@@ -61,6 +65,8 @@ describe('a room where only operators write', () => {
         expect(users.type(name, line), line).not.toBe(OPERATORS_WRITE);
       expect(sendFile(users, name)).toMatchObject({ action: 'said' });
     }
+
+    // cleo can write while she is a speaker, and again once the restriction is lifted.
     expect(users.type('bob', 'rank|#news|cleo|speaker')).toBe(
       '[cleo may write in #news like its operators now]',
     );
@@ -75,6 +81,7 @@ describe('a room where only operators write', () => {
     const users = usersInNews();
     users.typeAll('cleo', '3|#news|oops');
     const id = messageIdOf(users, 'oops');
+    // Archiving is the strictest setting, in which not even room operators write.
     users.type('ann', 'room|#news|writes|nobody');
     expect(users.type('cleo', `react|${id}|👍`)).toBe(`[you reacted to message ${id}]`);
     expect(users.type('cleo', `delete|${id}`)).toBe(`[you deleted message ${id}]`);
@@ -83,6 +90,7 @@ describe('a room where only operators write', () => {
 
   it('announces each change of permissions once', () => {
     const users = usersInNews();
+    // Three of these commands repeat the one before, or what ann has already done, and must add no line.
     users.typeAll(
       'ann',
       'room|#news|writes|operators',
@@ -91,6 +99,7 @@ describe('a room where only operators write', () => {
     );
     users.typeAll('bob', 'rank|#news|cleo|speaker', 'rank|#news|cleo|member', 'rank|#news|cleo|member');
     users.typeAll('ann', 'room|#news|topics|operators', 'room|#news|writes|nobody', 'room|#news|writes|all');
+
     expect(
       users
         .history('cleo', '#news')
@@ -113,12 +122,16 @@ describe('an archived room', () => {
     const users = usersInNews();
     users.typeAll('ann', '3|#news|last words', 'hook|#news|alerts|a-code-that-nobody-guesses');
     const post: CommandBody = { kind: 'post', key: 'a-code-that-nobody-guesses', text: 'fire' };
+
+    // A webhook may still post where only room operators write.
     users.type('ann', 'room|#news|writes|operators');
     expect(users.asNode(post)).toBe('[notice sent to #news]');
+
     expect(users.type('ann', 'room|#news|writes|nobody')).toBe(NOBODY_WRITES);
     for (const line of writeRequests(messageIdOf(users, 'last words')))
       expect(users.type('ann', line), line).toBe(NOBODY_WRITES);
     expect(users.asNode(post)).toBe(NOBODY_WRITES);
+
     users.type('bob', 'room|#news|writes|all');
     expect(users.type('cleo', '3|#news|we are back')).toBe('[sent to #news]');
   });
@@ -154,8 +167,11 @@ describe("a room's topic", () => {
     const users = usersInNews();
     users.type('ann', 'room|#news|writes|operators');
     expect(users.type('cleo', 'topic|#news|buy this')).toBe(OPERATORS_WRITE);
+
     users.typeAll('ann', 'rank|#news|cleo|speaker');
     expect(users.type('cleo', 'topic|#news|tea')).toBe('[you set the topic of #news]');
+
+    // In an archived room, a room operator can still set the topic.
     users.type('ann', 'room|#news|writes|nobody');
     expect(users.type('cleo', 'topic|#news|cake')).toBe(NOBODY_WRITES);
     expect(users.type('bob', 'topic|#news|see #others')).toBe('[you set the topic of #news]');
