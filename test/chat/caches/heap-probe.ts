@@ -48,6 +48,7 @@ async function settledBytes(): ReturnType<typeof reachableBytes> {
   return reachableBytes();
 }
 
+/** Measures how much the requests of a few users add to the real memory, and to the meters. */
 async function growthOf(shape: Shape): Promise<Growth> {
   const chat = new MeteredChat(shape, 80, { history: SMALL_HISTORY, namesPerText: 40 });
   const before = await settledBytes();
@@ -79,16 +80,18 @@ function fill(shape: Shape, limitBytes: number, scale: number): MeteredChat {
     // Each block takes time in proportion to the earlier ones.
     conversationLimits: { blocked: Math.ceil(DEFAULT_CONVERSATION_LIMITS.blocked * scale) },
   });
+
   const { hostile, machine, history } = chat;
   const used = (): number => machine.memoryUse().usedBytes;
   for (let before = 0; used() > before + limitBytes / 1_000; history.raw.settle()) {
     before = used();
     for (const flood of shape.floods) hostile.flood(flood, size);
   }
+
   // Near the limit, the rules delete history to make space. That must not replace a flood with accounts.
   const flooded = machine.counts().messages;
-  const isFloodGoing = (): boolean => flooded > 4 * size && machine.counts().messages < 0.99 * flooded;
-  for (let at = 0; !isFloodGoing(); at++)
+  const isFloodDisplaced = (): boolean => flooded > 4 * size && machine.counts().messages < 0.99 * flooded;
+  for (let at = 0; !isFloodDisplaced(); at++)
     if (hostile.chat.do(hostile.chat.connect(), create(`n${at}`)).kind === 'full') break;
   return chat;
 }
@@ -114,6 +117,7 @@ async function withSnapshot(shape: Shape, limitBytes: number, scale: number): Pr
   return { shape: describeShape(shape), usedBytes, heapBytes: heap };
 }
 
+/** Measures a full chat, and subtracts the heap that this program takes by itself. */
 async function atLimit(shape: Shape, limitBytes: number, scale: number): Promise<AtLimit> {
   const before = await settledBytes();
   const result = await withSnapshot(shape, limitBytes, scale);

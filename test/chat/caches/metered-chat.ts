@@ -66,21 +66,26 @@ export class MeteredChat {
         return super.do(name, rewrite(body));
       }
     }
+
     const newMeters = watchMeters();
     this.history = new SmallHistory(history);
     this.machine = new ChatMachine({ cold: this.history.file });
     this.hostile = new RewrittenChat(shape, size, { ...options, machine: this.machine });
+
+    // Subscribe some users to push notifications, so that the cache of subscribers has entries.
     const command = { kind: 'push', push: 'on', contact: '' } as const;
     this.hostile.chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command });
     for (const name of this.users.slice(0, 20))
       this.hostile.do(name, { kind: 'push', address: `https://push.test/${name}`, key: 'k', auth: 'a' });
     this.history.idle(this.machine);
+
     // The views create their caches on first use.
     this.machine.conversations()!.line(this.hostile.account('ann'), messageId(2));
     this.machine.integrations();
     this.meters = newMeters();
   }
 
+  /** The names of the accounts that still exist: ann, bob, eve, and then the crowd. */
   get users(): readonly string[] {
     const crowd = Array.from({ length: this.hostile.size }, (_, at) => this.hostile.person(at));
     return ['ann', BYSTANDER, HOSTILE, ...crowd].filter((name) => this.machine.credentialById(`${name}123`));

@@ -64,6 +64,7 @@ describe('the index of look-alike names', () => {
       chat.do(connection, deleteAccount(`${name}123`));
     }
 
+    // The index came near enough to its bound for the second check to mean something.
     expect(peakBytes).toBeGreaterThan(meter.limitBytes / 3);
     expect(peakBytes).toBeLessThanOrEqual(meter.limitBytes);
     // The name has a capital I in place of the l.

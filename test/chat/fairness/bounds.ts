@@ -31,9 +31,11 @@ export interface Violation {
 /** Whether the costs of one request at both sizes break a bound. */
 type Check = (small: Cost, large: Cost, request: Measurement, size: number) => boolean;
 
+/** The steps by which a turn may grow from size N to 10 N. */
 const slack = (size: number): number => TURN_STEPS_PER_COMMAND * (GROWTH - 1) * size;
 const nLogN = (size: number): number => size * Math.log(size);
 
+/** Each row has a bound, the count that it limits, the wording of a violation, and the check. */
 const BOUNDS: readonly (readonly [Violation['bound'], keyof Cost, string, Check])[] = [
   [
     'turn',
@@ -56,7 +58,8 @@ const BOUNDS: readonly (readonly [Violation['bound'], keyof Cost, string, Check]
     'blocking',
     'blockingReads',
     'it blocks on the disk',
-    // `apply` may block. A view that cannot yield may read a few lines, or search for one.
+    // `apply` may block. A view that cannot yield may read a few lines, or search for one: at 10 N, up to
+    // twice its reads at N, and 8 more.
     (small, large, { name, canYield }) =>
       !isCommand(name) && large.blockingReads > (canYield ? 0 : 2 * small.blockingReads + 8),
   ],
@@ -68,7 +71,7 @@ const BOUNDS: readonly (readonly [Violation['bound'], keyof Cost, string, Check]
   ],
 ];
 
-/** The measurements by a key that is the same at both sizes. */
+/** The measurements by a key that is the same at both sizes. Of several, the longest turn counts. */
 function byRequest(measurements: readonly Measurement[]): ReadonlyMap<string, Measurement> {
   const found = new Map<string, Measurement>();
   for (const it of measurements) {
@@ -78,6 +81,7 @@ function byRequest(measurements: readonly Measurement[]): ReadonlyMap<string, Me
   return found;
 }
 
+/** Checks each request of the large chat against all bounds, using its counterpart in the small chat. */
 export function violationsIn(
   atSize: readonly Measurement[],
   atTenfold: readonly Measurement[],
@@ -86,7 +90,9 @@ export function violationsIn(
   const smaller = byRequest(atSize);
   return [...byRequest(atTenfold)].flatMap(([key, large]) => {
     const { name, detail, when } = large;
-    // Only a large chat may need the leader's commands. Two queries may be equal only in a small one.
+    // A request may have no counterpart. Only a large chat may need the leader's commands, which then count
+    // as free in the small one. A query may have been dropped there as a duplicate, and is compared with
+    // itself.
     const small = smaller.get(key) ?? (isCommand(name) ? noCost() : large);
     return BOUNDS.filter(([, , , breaks]) => breaks(small, large, large, size)).map(
       ([bound, count, what]) => {

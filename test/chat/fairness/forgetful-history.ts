@@ -22,7 +22,9 @@ export class ForgetfulHistory implements ColdStore {
 
   put(bytes: Uint8Array): ColdBytes {
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+    // For each page, the epoch in which it was last read.
     const readIn = new Uint32Array(Math.ceil(bytes.length / PAGE_BYTES));
+    /** Calls `read` for each uncached page of this range. Returns whether all pages were cached. */
     const forEachUncached = (at: number, length: number, read: (page: number) => void): boolean => {
       let isCached = true;
       const end = Math.min(at + length, bytes.length);
@@ -37,6 +39,7 @@ export class ForgetfulHistory implements ColdStore {
       this.blockingReads += 1;
       readIn[page] = this.#epoch;
     };
+
     return {
       window(at, length) {
         forEachUncached(at, length, readBlocking);

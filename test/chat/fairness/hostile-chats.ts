@@ -225,11 +225,15 @@ export class HostileChat {
     );
     this.chat.machine.behaviourChanged(this.chat.machine.newestBehaviour);
     this.#configure(options.conversationLimits);
+
+    // Create the accounts. eve has a password, and is an administrator.
     const crowd = Array.from({ length: size }, (_, at) => this.person(at));
     for (const name of ['ann', BYSTANDER, HOSTILE, ...crowd])
       this.#connections.set(name, this.chat.createUser(name, n1, name === HOSTILE ? 'hash' : null));
     const grant = { kind: 'grant-admin', name: HOSTILE } as const;
     this.chat.do({ node: n1, number: 0 }, { kind: 'operate', operator: 'root', command: grant });
+
+    // Set up the common room.
     this.do('ann', { kind: 'found', room: COMMON_ROOM, entry: 'open', shows: 'all' });
     for (const name of [BYSTANDER, HOSTILE]) this.do(name, { kind: 'join', room: COMMON_ROOM });
     this.do('ann', send(COMMON_ROOM, `tea @${BYSTANDER} @${HOSTILE}`));
@@ -237,12 +241,14 @@ export class HostileChat {
     const muted = this.chat.machine.conversations()!.last;
     for (const name of [BYSTANDER, HOSTILE]) this.do(name, { kind: 'mute', message: muted, muted: true });
 
+    // Open eve's conversations, and give each a first message. A refused one has an empty name.
     const { isMany, open } = PLACES[shape.place];
     const count = isMany ? Math.ceil(size / COMMANDS_PER_CONVERSATION) : 1;
     this.places = Array.from({ length: count }, (_, at) => open(this, at)).filter((it) => it !== '');
     for (const room of this.places.slice(0, WEBHOOK_ROOMS))
       if (room.startsWith('#')) this.eve({ kind: 'hook', room, ...WEBHOOK });
     for (const to of this.places) this.write(to, 'tea');
+
     const { before, after }: BystanderSteps = BYSTANDERS[shape.bystander];
     before?.(this);
     for (const flood of shape.floods) this.flood(flood, size);
@@ -293,6 +299,7 @@ export class HostileChat {
     return this.latest(to);
   }
 
+  /** eve's oldest message in a conversation. Like `latest`, it falls back to ID 1 if she has written none. */
   first(to: string): MessageId {
     return this.oldMessage(to, 0);
   }
@@ -307,12 +314,14 @@ export class HostileChat {
     return written[at % written.length] ?? messageId(1);
   }
 
+  /** Creates a room that bob joins. Returns its name, or '' if it is refused. */
   openRoom(room: string): string {
     if (this.eve({ kind: 'found', room, entry: 'open', shows: 'joining' }).kind !== 'done') return '';
     this.do(BYSTANDER, { kind: 'join', room });
     return room;
   }
 
+  /** Returns the name of the new group conversation, or '' if it is refused. */
   openGroup(names: readonly string[]): string {
     const result = this.eve({ kind: 'talk', names });
     return result.kind === 'done' ? result.subject : '';

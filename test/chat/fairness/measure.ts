@@ -95,6 +95,7 @@ class TrialRun {
     return this.#measurements;
   }
 
+  /** `salt` makes each phase of a trial draw other requests. */
   #requestsOf(user: string, salt: number): Requests {
     const seed = this.#trial.scenario.seed + 10 * salt + USERS.indexOf(user);
     return new Requests(this.#hostile, user, seed);
@@ -102,6 +103,7 @@ class TrialRun {
 
   /** The first requests build the caches or bring them up to date, and the others find them warm. */
   #read(when: string, salt: number): void {
+    // Prepare the history file for searches, as a node does in the background.
     while (
       this.#machine.coldMessages.prepareSearch(
         (slab, done) => done(searchTextsOf(slab)),
@@ -109,6 +111,7 @@ class TrialRun {
       )
     )
       for (const read of this.#disk.reads.splice(0)) read();
+
     const isEveFirst = (this.#trial.scenario.seed + salt) % 2 === 0;
     for (const user of isEveFirst ? USERS : USERS.toReversed())
       for (const { name, draw, detail, start } of this.#requestsOf(user, salt).reads()) {
@@ -117,11 +120,13 @@ class TrialRun {
       }
   }
 
+  /** Measures every command as this user, each followed by the cleanup that the leader would submit. */
   #write(sender: string): void {
     const machine = this.#machine;
     const pieces = piecesOf(machine);
     // The first change after a snapshot copies a record, once. A restored state shares none.
     restore(machine, pieces);
+
     const writes = this.#requestsOf(sender, 0).writes();
     const intact = this.#outline();
     for (const write of writes) {
@@ -131,11 +136,12 @@ class TrialRun {
         if (needsTrimming) this.#apply(sender, fromLeader({ kind: 'trim' }));
         if (hasDepartures) this.#apply(sender, fromLeader({ kind: 'depart' }));
       }
+      // Undo a command that has dismantled the hostile chat, for example by deleting eve's account.
       if (this.#outline() !== intact) restore(machine, pieces);
     }
   }
 
-  /** What a command may change so that later ones no longer reach the hostile state. */
+  /** A summary of what later commands need in order to reach the hostile state, such as logins and limits. */
   #outline(): string {
     const views = this.#machine.conversations()!;
     const [place = ''] = this.#hostile.places;
@@ -161,12 +167,16 @@ class TrialRun {
     this.#measure(request, () => this.#hostile.chat.do(connection, submitted));
   }
 
+  /** Runs one request to its end with an empty disk cache, and records the cost of its turns. */
   #measure(request: Pick<Measurement, 'name' | 'key' | 'when' | 'detail'>, start: () => unknown): void {
     // The next read of any list files up to 4,096 buffered lines. That fixed cost would look like growth.
     this.#machine.exportViews().threadsIn(conversationIndex(0));
     const disk = this.#disk;
     disk.emptyCache();
     disk.blockingReads = 0;
+
+    // A view that can yield returns a generator. Each of its steps is a turn, and so is each finished disk
+    // read.
     const cost = noCost();
     let result = inOneTurn(cost, start);
     const view = isGenerator(result) ? result : null;
@@ -176,6 +186,7 @@ class TrialRun {
       result = step.value;
       for (let read = disk.reads.pop(); read !== undefined; read = disk.reads.pop()) inOneTurn(cost, read);
     }
+
     cost.blockingReads = disk.blockingReads;
     const canYield = view !== null;
     this.#measurements.push({ ...request, ...cost, canYield, result: this.#digest(result) });

@@ -38,6 +38,7 @@ function withSteps(path: string, source: string): string {
     if (body?.type === 'BlockStatement') openers.push([body.start + 1, `${STEP};`]);
     else if (body !== null) wrap(body, `(${STEP},`, ')');
   };
+
   new Visitor({
     ForStatement: inLoop,
     ForOfStatement: inLoop,
@@ -52,6 +53,8 @@ function withSteps(path: string, source: string): string {
       if (callee.type === 'Identifier' && COLLECTIONS.has(callee.name) && first) wrap(first, '$copied(', ')');
     },
   }).visit(parseSync(path, source).program);
+
+  // Insert the texts in order of position. At the same position, closers come first.
   let from = 0;
   const parts = [...closers, ...openers]
     .toSorted(([a], [b]) => a - b)

@@ -77,16 +77,19 @@ export class Requests {
 
   /** Each query and view several times, in random order, because the first one finds the caches cold. */
   reads(): readonly Read[] {
+    // Searches draw the last word, which matches nothing, twice as often as each other one.
     const word = () => this.#pick(...WORDS, WORDS[2]);
     const queries = new AllQueries(
       { ...this.#pools, word, timeMs: () => this.#pick(1, 1.8e12) },
       this.#random,
     );
+    // Each draw gets a random `order`, by which all reads are shuffled at the end.
     const draws = (name: RequestName, draw: () => Omit<Read, 'name' | 'draw'> | null) =>
       this.#drawn(name, FEWER_DRAWS[name] ?? (name.startsWith('query') ? QUERY_DRAWS : VIEW_DRAWS), () => ({
         read: draw(),
         order: this.#random.below(2 ** 30),
       })).flatMap(({ read, order }, at) => (read === null ? [] : [{ ...read, name, draw: at, order }]));
+
     return [
       ...queries.kinds.flatMap((kind) =>
         draws(`query ${kind}`, () => this.#query(kind, queries.next(kind))).filter(
@@ -201,6 +204,7 @@ export class Requests {
     return { detail: line, start };
   }
 
+  /** Draws the arguments for one call of a view. */
   #view(call: (call: Call) => unknown) {
     const chat = this.#chat;
     const { machine } = chat.chat;

@@ -55,7 +55,10 @@ const readsInDirect = fc
     return { ...it, shape, later, sender: null };
   });
 
-/** What a scenario has to offer. Most faults need one of the `main` traits, and some need a `pair`. */
+/**
+ * Labels for what a scenario exercises. Most faults show only with one of the `main` traits, and some only
+ * with one of the `pairs`, which combine two ingredients.
+ */
 function traitsOf({ shape: { place, floods: first, bystander }, later, storage, sender }: Scenario) {
   const isHidden = ['blocks eve', 'joins late', 'is banned'].includes(bystander);
   // Many views begin at the newest line, so they see only the last flood.
@@ -89,6 +92,7 @@ function mostVaried(from: fc.Arbitrary<Scenario>, count: number, seed: number): 
     return { scenario, main: new Set(main), pairs: new Set(pairs) };
   });
   const scoreOf = ({ main, pairs }: (typeof candidates)[number]) => MAIN_WEIGHT * main.size + pairs.size;
+
   return Array.from({ length: count }, () => {
     const best = candidates.reduce((a, b) => (scoreOf(b) > scoreOf(a) ? b : a));
     candidates.splice(candidates.indexOf(best), 1);

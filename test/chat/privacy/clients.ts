@@ -23,13 +23,16 @@ interface ClientsParts {
 export class Clients {
   readonly #parts: ClientsParts;
   #plain: SimulatedConnection | null = null;
+  /** `number` is the device's next request number, and `received` the ID of its newest line. */
   #device: { readonly connection: SimulatedConnection; number: number; received: number } | null = null;
+  /** `read` counts the characters that `collect` has already recorded. */
   #irc: { readonly client: SimulatedIrcClient; read: number } | null = null;
 
   constructor(parts: ClientsParts) {
     this.#parts = parts;
   }
 
+  /** The protocol line that logs this user in. */
   get #login(): string {
     return `0|${this.#parts.name}123|${PASSWORD}`;
   }
@@ -51,10 +54,13 @@ export class Clients {
 
   #connectDevice(): void {
     const { harness, name, settle } = this.#parts;
+    // Acknowledge (command 6) what the previous connection has received.
     if (this.#device !== null) {
       this.#sendFromDevice(`6|${Math.max(1, this.#device.received)}`);
       this.#device.connection.drop();
     }
+
+    // The same client ID resumes the device, with the request number that the chat expects next.
     const clientId = `the-device-of-${name}`.padEnd(24, '-');
     const number = harness.cluster.machine.client(clientKeyOf(clientId))?.next ?? 1;
     this.#device = { connection: harness.connect(), number, received: 0 };
@@ -114,6 +120,7 @@ export class Clients {
   collect(): void {
     const { record } = this.#parts;
     record('plain connection', this.#plain?.read() ?? []);
+
     if (this.#device !== null) {
       const lines = this.#device.connection.read();
       // The order between pushed lines and other notices depends on timing, so each kind is a channel.
@@ -125,11 +132,13 @@ export class Clients {
       const last = lines.findLast((line) => kindOf(line) === 'line');
       if (last !== undefined) this.#device.received = Number.parseInt(last.slice(1), 10);
     }
+
     if (this.#irc !== null) {
       const { client, read } = this.#irc;
       const lines = client.received.slice(read).split('\r\n').slice(0, -1);
       this.#irc.read = client.received.length;
       record('IRC', lines);
+      // Answer pings, so that the session stays open.
       for (const line of lines) {
         const [, token] = /^(?::\S+ )?PING (.*)$/.exec(line) ?? [];
         if (token !== undefined) client.send(`PONG ${token}`);

@@ -82,7 +82,10 @@ const LOUD = [`@${OBSERVER}`, ...WORDS, '@all'];
 
 function variedText(text: string, variation: Variation): string {
   const bytes = Buffer.byteLength(text);
+  // Half as many two-byte letters, and one more byte if the length is odd.
   if (variation === 'blank') return BLANK_LETTER.repeat(bytes >> 1) + 'z'.repeat(bytes & 1);
+
+  // Add words while they fit, and pad the rest with exclamation marks.
   let varied = '';
   for (let count = 0; ; count += 1) {
     const longer = `${varied} ${LOUD[count % LOUD.length]}`.trimStart();

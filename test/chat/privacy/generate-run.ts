@@ -151,15 +151,18 @@ class Script {
     this.#queries = new AllQueries(this.#queryPools, dice);
   }
 
+  /** Writes a run: the set-up, episodes from before the observation if any, and then the observed ones. */
   write(past: Scenario['past']): readonly Step[] {
     const dice = this.#dice;
     this.#command(NODE, { kind: 'clock', wallTimeMs: START_MS });
     for (const name of [...OTHERS, OBSERVER]) this.#createAccount(name);
     for (const room of ROOMS) this.#createRoom(room);
+
     const earlier = past !== 'none or its own' || dice.oneIn(3) ? 3 + dice.below(3) : 0;
     for (let count = 0; count < earlier; count += 1) this.#episode();
     if (past === 'older rules') this.#add({ kind: 'upgrade' });
     if (past === 'predecessor') this.#operate({ kind: 'delete', name: OBSERVER });
+
     this.#observe();
     if (earlier > 0) this.#look();
     for (let count = earlier; count < EPISODES; count += 1) this.#episode();
@@ -167,6 +170,7 @@ class Script {
     return this.#steps;
   }
 
+  /** Records a step, and applies it to the script's own chat. Requests only advance its clock. */
   #add(step: Step): void {
     this.#steps.push(step);
     const changesChat = step.kind === 'command' || step.kind === 'upgrade' || step.kind === 'pass';
@@ -220,10 +224,13 @@ class Script {
     const views = this.#chat.machine.conversations()!;
     const needsOwn = this.#kind === 'edit' || this.#kind === 'erase';
     const isPicky = dice.oneIn(2);
+
+    // Try up to 40 IDs. Sometimes try none, so that the message may be one that the sender cannot use.
     for (let left = dice.oneIn(this.#sender === OBSERVER ? 3 : 12) ? 0 : 40; left > 0; left -= 1) {
       const id = messageId(this.#message());
       const line = exported.text(id);
       if (line === null || (needsOwn && line.sender !== sender) || views.line(sender, id) === null) continue;
+      // A picky draw gives up its preference for the last tries.
       if (!isPicky || left < 15 || line.from === OBSERVER || line.metadata !== undefined) return id;
     }
     return this.#message();
@@ -331,15 +338,19 @@ class Script {
   #episode(): void {
     const dice = this.#dice;
     if (this.#focusRoom === undefined || dice.oneIn(4)) this.#changeFocus();
+
+    // Start slow queries, which are still running when the observer's rights change.
     const mayLoseRights =
       this.#isObserved && this.#focusRoom && (this.#hasPreviews || this.#isIn(this.#focusRoom, OBSERVER));
     for (let left = mayLoseRights ? 8 : 0; left > 0; left -= 1)
       this.#query('slow', dice.weighted({ ...QUERY_WEIGHTS, search: 8, history: 60 }));
     this.#changeRights();
+
     if (this.#isAdministrator && this.#isObserved) this.#administer();
     for (let left = 6 + dice.below(8); left > 0; left -= 1) this.#write();
     if (dice.oneIn(3)) this.#post();
     for (let left = dice.below(4); left > 0; left -= 1) this.#anyCommand();
+
     if (dice.oneIn(12)) this.#add({ kind: 'snapshot' });
     if (dice.oneIn(12)) this.#add({ kind: 'pass', ms: dice.pick(3_600_000, 86_400_000) });
     this.#look();
@@ -368,7 +379,7 @@ class Script {
     }
   }
 
-  /** Draws a command twice if it goes to a user, so that most go to rooms. */
+  /** Draws again once if the command goes to a user or clears a topic, so that most add text to rooms. */
   #drawWrite(sender: string, kind: Kind): CommandBody {
     const body = this.#draw(sender, kind);
     const isWeak = ('to' in body && !body.to.startsWith('#')) || ('topic' in body && body.topic === '');
@@ -379,6 +390,7 @@ class Script {
     this.#command(sender, this.#drawWrite(sender, kind), !this.#dice.oneIn(3));
   }
 
+  /** Adds a command of any kind, from a sender that may submit it. */
   #anyCommand(): void {
     const { sender, ...declared } = this.#dice.pick(...LOGGED_COMMANDS);
     const kind = declared.kind as Kind;
@@ -408,6 +420,8 @@ class Script {
     const { author } = this.#focus;
     const owner = this.#ownerOf(target);
     const name = OBSERVER;
+
+    // Draw a change. Its weights depend on whether the observer is in the room, and whether it uses previews.
     const isBlocked = this.#chat.machine.conversations()!.blocked(this.#accountOf(name)).includes(author);
     const outside = {
       [isBlocked ? 'unblock' : 'block']: 3,
@@ -425,6 +439,7 @@ class Script {
           ? { [isBlocked ? 'unblock' : 'block']: 10, leave: 2, remove: 2, ban: 3, setting: 1, nothing: 1 }
           : { join: 12, invite: 2, ban: 2, nothing: 1 },
     );
+
     const isBlocking = change === 'block' || change === 'unblock';
     if (isBlocking) this.#command(name, { kind: change, name: author });
     if (change === 'leave') this.#command(name, { kind: 'leave', room });
@@ -435,6 +450,7 @@ class Script {
     // A topic stays hidden only if it is set after the observer has gone, and replaced before it returns.
     if (!isBlocking && !dice.oneIn(4))
       this.#command(owner, { kind: 'topic', room, topic: drawText(dice).slice(0, 99) });
+
     if (change !== 'join' && change !== 'invite') return;
     if (target.memberships.get(this.#accountOf(name))?.kind === 'banned')
       this.#command(owner, { kind: 'rank', room, name, rank: 'none' });
@@ -529,6 +545,7 @@ class Script {
     });
   }
 
+  /** Makes a round of the observer's requests: queries, views and IRC lines, and sometimes other output. */
   #look(): void {
     const dice = this.#dice;
     this.#add({ kind: 'idle' });
@@ -572,7 +589,7 @@ function locksOutObserver(body: CommandBody): boolean {
 const withKnownPassword = (body: CommandBody): CommandBody =>
   'passwordHash' in body && body.passwordHash !== null ? { ...body, passwordHash: PASSWORD_HASH } : body;
 
-/** Removes the options of imports that the reference model lacks. */
+/** Removes the options of imports that the reference model lacks, and gives `sign-push` a valid key. */
 function withinModel(body: CommandBody): CommandBody {
   if (body.kind === 'sign-push') return { ...body, key: PUSH_KEY };
   if (body.kind === 'revoke-imported')

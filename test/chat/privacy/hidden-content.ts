@@ -87,6 +87,7 @@ export class HiddenContent {
     this.#noteReadable(account);
   }
 
+  /** Adds placeholders to the model's messages, so that it skips the same IDs as the real chat. */
   skipIds(count: number): void {
     const { messages } = this.#model.state;
     for (let left = count; left > 0; left -= 1)
@@ -112,34 +113,45 @@ export class HiddenContent {
   ): void {
     // Older rules cannot read newer commands.
     if (result.kind === 'unreadable' && command.body.kind === 'attach') return;
+
+    // Replace each text with its label. The observer knows the texts that it writes itself.
     const isOwn = step?.by === OBSERVER && this.#observer !== null;
     const body = mapPieces(asModeled(command.body), (piece, number) => {
       const text = labelOf(step?.at ?? -1, number);
       if (isOwn) this.#known.add(text);
       return { ...piece, text };
     });
+
     const firstNew = this.#conversations.nextLine;
     const expected = this.#model.apply(node, { ...command, body }, atMs, result);
     if (outcomeOf(expected) !== outcomeOf(result))
       throw new Error(
         `${JSON.stringify(command.body)} came to "${outcomeOf(result)}", and the model says "${outcomeOf(expected)}"`,
       );
+
     // Anyone may read the mailbox of an account without a password.
     if (isOwn && expected.kind === 'collected')
       for (const { text } of expected.messages) this.#known.add(text);
+
+    // Record where any account with the observer's name has added a line. `#roleFor` needs that.
     for (let id = firstNew; id < this.#conversations.nextLine; id += 1) {
       const line = this.#conversations.lines.get(id);
       if (line?.from !== OBSERVER) continue;
       this.#holdersOfName.add(line.sender);
       this.#tookPart.add(`${line.sender} ${line.conversation.number}`);
     }
+
     if (this.#observer !== null) this.#noteReadable(this.#observer);
   }
 
+  /**
+   * Marks all that the observer may read now as known, and records its role for each line that it may not.
+   */
   #noteReadable(account: number): void {
     const conversations = this.#conversations;
     const { state } = this.#model;
     const unchecked = [...conversations.lines.values()].filter((line) => !this.#checked.has(line));
+
     const undoJoins = this.#hasPreviews ? this.#joinOpenRooms(account) : [];
     // `readableBy` is slow, and changes only if one of these exists.
     const candidates = unchecked.filter((line) => knowsOf(conversations, account, line));
@@ -149,6 +161,7 @@ export class HiddenContent {
       this.#known.add(text);
     }
     for (const undo of undoJoins) undo();
+
     for (const line of unchecked) {
       const roles = this.#roles.get(line.text) ?? new Set();
       if (!this.#known.has(line.text)) this.#roles.set(line.text, roles.add(this.#roleFor(account, line)));
@@ -172,6 +185,7 @@ export class HiddenContent {
     });
   }
 
+  /** Why this line is hidden from the account. */
   #roleFor(account: number, { id, conversation, from, sender }: RefLine): Role {
     if (from === OBSERVER && sender !== account && this.#holdersOfName.has(sender))
       return 'successor of a name';
@@ -191,6 +205,7 @@ export class HiddenContent {
     const vary = (step: Step, at: number): Step => {
       isObserved ||= step.kind === 'observe';
       if (step.kind !== 'command' || (isObserved && step.by === OBSERVER)) return step;
+      // A reaction is hidden if its message is.
       if ('emoji' in step.body && !this.#seenLines.has(step.body.message))
         return { ...step, body: { ...step.body, emoji: otherEmoji(step.body.emoji) } };
       const body = mapPieces(step.body, (piece, number) => {

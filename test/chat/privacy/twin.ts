@@ -73,14 +73,20 @@ export class Twin {
   readonly #notifications: string[] = [];
   readonly #slowQueries: { readonly line: string; readonly steps: Generator<Pause, readonly string[]> }[] =
     [];
+  /** Null until the step `observe`. */
   #observer: AccountIndex | null = null;
+  /** The position of the current step in the run. */
   #at = -1;
+  /** Whether steps have run whose output the node has not sent yet. */
   #isTurnOpen = false;
+  /** Whether the disk was asked for a read since `#finishReads` last ran. */
   #hasReads = false;
   /** The command step that has not reached the chat yet. */
   #pending: CommandStep | null = null;
+  /** The result of the current command step. */
   #result: ChatResult = { kind: 'noted' };
   #connections = 0;
+  /** The clock of the push notifications. */
   #noticesMs = 0;
 
   /** @param model is shown every command that the chat applies. */
@@ -92,12 +98,14 @@ export class Twin {
       this.#hasReads = true;
       read(...args);
     };
+
     // The harness activates the last rules of the list, and the machine looks up later ones in it.
     const rules = NEXT_RULES.slice(0, firstRules);
     const cold = storage === 'memory' ? undefined : this.#disk.file;
     this.#harness = new PipeHarness(PIPE_OPTIONS, CHAT_LIMITS, rules, undefined, [], { files: FILES }, cold);
     rules.push(...NEXT_RULES.slice(firstRules));
     this.machine = this.#harness.cluster.machine;
+
     const clock = Object.assign(this.#harness.n1.service.context.clock, {
       wallTimeMs: () => this.wallTimeMs,
     });
@@ -138,8 +146,10 @@ export class Twin {
     this.#at += 1;
     this.#harness.cluster.timeMs += STEP_MS;
     this.#harness.nowMs += TICK_MS;
+
     if (step.kind !== 'query' && step.kind !== 'command') this.#finishSlowQueries();
     if (step.kind !== 'command' || this.#isObserved(step.by)) this.#endTurn();
+
     const mayConnect = 'by' in step && (step.by !== OBSERVER || this.#observer !== null);
     switch (step.kind) {
       case 'command':
@@ -191,6 +201,7 @@ export class Twin {
       default:
         step satisfies never;
     }
+
     this.#isTurnOpen = true;
     if (step.kind !== 'command' || !step.isInBurst) this.#endTurn();
   }
@@ -258,12 +269,14 @@ export class Twin {
       const command = plainly(decodeCommand(bytes, start, end))!;
       const sender = this.machine.connection(node, command.connection)?.account?.name;
       const result = apply(committed);
+
       // Another user's IRC session may submit a command of the same kind meanwhile, such as a read mark.
       const pending = this.#pending;
       const step =
         command.body.kind === pending?.body.kind && (sender ?? pending.by) === pending.by ? pending : null;
       this.#model?.applied(node, command, clusterTimeMs, result, step && { at: this.#at, by: step.by });
       if (step !== null) [this.#pending, this.#result] = [null, result];
+
       if (this.#observer !== null)
         for (let id = firstNew; id <= this.lastId; id += 1) this.#notices.onMessage(messageId(id));
       return result;
@@ -273,11 +286,15 @@ export class Twin {
   #command(step: CommandStep): void {
     const { by, id } = step;
     const body = 'wallTimeMs' in step.body ? { ...step.body, wallTimeMs: this.wallTimeMs } : step.body;
+    // Skip to the ID that the step was generated for. There is a gap only if shrinking has removed steps.
     const gap = id - 1 - this.lastId;
     if (gap > 0) {
       this.machine.skipMessageNumbers(gap);
       this.#model?.skipIds(gap);
     }
+
+    // The observer's commands go through its connection if they have a protocol line, so the reply is
+    // recorded. All others are submitted to the log directly.
     const line = this.#isObserved(by) ? protocolLineOf(body) : null;
     const at = line === null ? this.#connectionFor(by) : null;
     this.#pending = step;
@@ -285,6 +302,7 @@ export class Twin {
     if (at === null) this.#record('reply to a command', this.#request(line!), line!);
     else this.#submit(at, this.#withTicket(at, body));
     this.#pending = null;
+
     if (this.#isObserved(by) && at !== null) this.#record('result', [JSON.stringify(this.#result, listed)]);
     // Nobody receives this. It checks that the two runs are twins.
     this.#record('outcome', [outcomeOf(this.#result)]);
@@ -351,11 +369,13 @@ export class Twin {
     // The queries of other users fill the caches that the node shares among accounts.
     if (!this.#isObserved(by)) return void answer(first);
     if (as === 'slow') {
+      // Run up to four of the shortest turns now. The rest runs after the commands that follow.
       const steps = answerTo(first, this.machine.conversations()!, account, false);
       budgets.turn = 1;
       for (let turns = budgetSeed % 4; turns >= 0; turns -= 1) if (steps.next().done === true) return;
       return void this.#slowQueries.push({ line: first, steps });
     }
+
     const replyTo = (line: string): readonly string[] => {
       if (as === 'direct' || as === 'late') return answer(line);
       if (as !== 'anonymous') return this.#request(as === 'program' ? `#q|${line}` : line);
@@ -364,6 +384,7 @@ export class Twin {
       connection.drop();
       return reply;
     };
+
     let line: string | null = first;
     for (let page = 0; line !== null && page < MAX_PAGES; page += 1) {
       const reply = replyTo(line);
@@ -431,6 +452,7 @@ export class Twin {
     if (this.#observer === null) return;
     this.#disconnect(OBSERVER);
     const address = this.machine.people()!.at(this.#observer)?.mail;
+
     let nowMs = 0;
     const missed = new MissedMail({
       views: this.machine,
@@ -444,6 +466,7 @@ export class Twin {
       nowMs: () => nowMs,
       wallTimeMs: () => this.wallTimeMs,
     });
+    // Poll at 0, 40 and 80 minutes of absence.
     for (; nowMs <= 80 * MINUTE_MS; nowMs += 40 * MINUTE_MS) {
       // One poll does a bounded part of a scan, and no new scan begins at the same time.
       for (let polls = 0; polls < 200; polls += 1) {
