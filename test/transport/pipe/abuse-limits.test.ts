@@ -40,11 +40,16 @@ describe('password guessing', () => {
     // The first five wrong passwords cost no wait.
     for (let n = 0; n < 5; n += 1) expect(guesser.send('0|ann123|wrong')).toEqual([WRONG]);
     expect(guesser.send('0|ann123|secret')).toEqual([throttled(1)]);
+
+    // Each further wrong password doubles the wait.
     chat.advance(1_000);
     expect(guesser.send('0|ann123|wrong')).toEqual([WRONG]);
     expect(guesser.send('0|ann123|wrong')).toEqual([throttled(2)]);
+
+    // After a correct password, wrong ones cost no wait again.
     chat.advance(2_000);
     expect(guesser.send('0|ann123|secret')).toEqual([LOGGED_IN]);
+
     expect(guesser.send('0|ann123|wrong')).toEqual([WRONG]);
     expect(guesser.send('0|ann123|wrong')).toEqual([WRONG]);
   });
@@ -54,6 +59,7 @@ describe('password guessing', () => {
     chat.connect().send('1|bob|secret', 'bye');
     const guesser = chat.n1.connect({}, ADDRESS);
     for (let n = 0; n < 20; n += 1) guesser.send('0|ann123|wrong');
+
     expect(chat.n1.connect({}, OTHER_ADDRESS).send('0|ann123|secret')).toEqual([LOGGED_IN]);
     expect(chat.n1.connect({}, ADDRESS).send('0|bob123|secret')).toEqual(['user : bob is now logged in']);
   });
@@ -64,6 +70,7 @@ describe('password guessing', () => {
     knownClient.send(`hello|${ID}|1`, '#1|0|ann123|secret');
     const guesser = chat.n1.connect({}, ADDRESS);
     for (let n = 0; n < 20; n += 1) guesser.send('0|ann123|wrong');
+
     const [again] = knownClient.send('#2|0|ann123|secret');
     expect(again).toBe(`#2|ok|${LOGGED_IN}`);
   });
@@ -76,6 +83,7 @@ describe('password guessing', () => {
       expect(loggedIn.send('password|wrong|mine')).toEqual([
         '[this is not your present password, nothing was changed]',
       ]);
+
     expect(loggedIn.send('password|secret|mine')).toEqual([throttled(1)]);
   });
 
@@ -97,10 +105,15 @@ describe('limits per address', () => {
       connectionsPerAddress: 2,
     });
     const [one, other] = ['2001:db8:1:2::1', '2001:db8:1:2:ffff::9'].map((at) => chat.n1.connect({}, at));
+
+    // An address may burst twice its rate. The first connection uses that up, so the second has to wait 200
+    // ms for its one command.
     expect(one?.send(...Array.from({ length: 10 }, () => '2'))).toHaveLength(10);
     expect(other?.send('2')).toEqual([]);
     chat.advance(210);
     expect(other?.read()).toHaveLength(1);
+
+    // A third connection from this /64 is refused, but one from the next /64 is served.
     expect(chat.n1.connectRaw({}, '2001:db8:1:2::3').read()[0]).toContain('your address has 2 connections');
     expect(chat.n1.connect({}, '2001:db8:1:3::1').send('2')).toHaveLength(1);
   });
@@ -113,6 +126,8 @@ describe('limits per address', () => {
     expect(createAccount('bob')).toBe(
       'Your address has created 1 accounts within an hour, nothing was done: try again later',
     );
+
+    // 36 seconds later, the account still counts.
     chat.advance(3_600_000 / 100);
     expect(createAccount('bob')).toContain('nothing was done');
   });
@@ -146,6 +161,7 @@ describe('PROXY protocol', () => {
     expect(headerless.send('0|ann123')[0]).toContain('must begin with the PROXY protocol');
     expect(chat.n1.service.hasProblem('no-proxy-header')).toBe(true);
     expect(headerless.isClosed).toBe(true);
+
     const untrusted = chat.n1.connect(network, ADDRESS);
     expect(untrusted.send(`PROXY TCP4 ${OTHER_ADDRESS} 192.0.2.1 50000 6666`)[0]).toContain('is no command');
   });

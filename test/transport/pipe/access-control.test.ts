@@ -64,11 +64,13 @@ describe('logged-out connection', () => {
     const ann = chat.createUser('ann');
     chat.createUser('bob').send('bye');
     ann.send('who|on');
+
     runOperatorCommand(chat, { kind: 'log-out', name: 'ann' });
     ann.read();
     const bob = chat.connect();
     bob.send('0|bob123');
     expect(ann.read()).toEqual([]);
+
     ann.send('0|ann123');
     ann.read();
     bob.send('bye');
@@ -84,6 +86,7 @@ describe('banned account without a password', () => {
     runOperatorCommand(chat, { kind: 'ban', name: 'yan', note: 'spam' });
     yan.send('bye');
     chat.createUser('ben').send('3|yan|psst');
+
     const anonymous = chat.connect();
     const bannedReply = '[an operator has closed this account: spam]';
     expect(anonymous.send('4|yan123', '5|yan123', '0|yan123')).toEqual([
@@ -92,6 +95,7 @@ describe('banned account without a password', () => {
       bannedReply,
     ]);
     expect(anonymous.send('1|yan')[0]).toContain('already exists');
+
     runOperatorCommand(chat, { kind: 'unban', name: 'yan' });
     expect(anonymous.send('4|yan123')).toEqual([
       'undelivered message for user ID yan123: ',
@@ -106,6 +110,7 @@ describe('banned account without a password', () => {
     const client = chat.connect();
     client.send('hello|a-client-id-of-22-to-64_chars|1');
     const first = client.send('#1|4|yan123');
+
     runOperatorCommand(chat, { kind: 'ban', name: 'yan', note: '' });
     expect(client.send('#1|4|yan123')).toEqual(first);
     expect(client.send('#2|4|yan123')).toEqual(['#2|denied|[an operator has closed this account]']);
@@ -131,13 +136,18 @@ describe('private room', () => {
     const chat = new PipeHarness();
     const [ann, bob] = [chat.createUser('ann'), chat.createUser('bob')];
     ann.send('create|#Den|invited');
+
+    // #nil does not exist.
     const repliesForMissingRoom = repliesFor(bob, '#nil', COMMANDS);
     expect(new Set(repliesForMissingRoom)).toEqual(new Set(['[there is no room ROOM]']));
     expect(repliesFor(bob, '#den', COMMANDS)).toEqual(repliesForMissingRoom);
+
     const tagged = COMMANDS.map((command) => `#x|${command}`);
     expect(repliesFor(bob, '#den', tagged)).toEqual(repliesFor(bob, '#nil', tagged));
   });
 
+  // Each row has the owner's command and the user's commands that end the membership. Where the user leaves,
+  // the owner's command only clears the topic.
   it.each([
     ['was banned', 'rank|#den|bob|banned', []],
     ['was removed', 'remove|#den|bob', []],
@@ -150,9 +160,12 @@ describe('private room', () => {
     let number = 1;
     const sendAsBob = (line: string): string => bob.send(`#${(number += 1)}|${line}`).join('\n');
     sendAsBob('join|#den');
+
+    // bob writes a message and loses his membership. Then the room is renamed.
     const [, id = ''] = /id=(\d+)/.exec(sendAsBob('3|#den|mine')) ?? [];
     byUser.forEach(sendAsBob);
     ann.send(byOwner, 'room|#den|name|#layoffs');
+
     // Send every command and query, with the room's old name and the ID of the user's old message.
     // The requests are the examples from the help text, in which 17 is a message ID. Skip those that change
     // the login.
@@ -163,6 +176,7 @@ describe('private room', () => {
     const replies = [...lines, 'people|bob', 'search|mine'].map(sendAsBob).join('\n');
     expect(replies).toContain(`[you have no message ${id}]`);
     expect(replies).not.toContain('layoffs');
+
     // A retry after a logout gets the stored result, which must not reveal the name either.
     sendAsBob(`edit|${id}|x`);
     runOperatorCommand(chat, { kind: 'log-out', name: 'bob' });
@@ -221,9 +235,11 @@ describe('account creation on a network listener', () => {
       `Username ${name} looks like that of somebody else. Please try a different username.`,
       `#x|taken|Username ${name} looks like that of somebody else. Please try a different username.`,
     ]);
+
     expect(person.send('1|MAL|secret')).toEqual([
       'Username MAL already exists. Please try a different username.',
     ]);
+
     person.send('5|mal123');
     expect(person.send(`1|${name}|secret`)[0]).toContain('Success');
   });
@@ -254,12 +270,14 @@ describe('registration by invitation', () => {
     runOperatorCommand(chat, { kind: 'registration', registration: 'invited' });
     const key = invitationKeyOf('good');
     runOperatorCommand(chat, { kind: 'invite', key, uses: 2, forMs: 60_000, note: '' });
+
     const wrong = connect();
     for (let n = 0; n < 5; n += 1)
       expect(wrong.send('register|bad|eve|secret', '1|eve|secret')).toEqual([
         '[this invitation is not known, used up, or too old: ask for another one]',
         '[accounts are created by invitation here: register|CODE|name|password]',
       ]);
+
     expect(connect().send('register|good|ann|secret')[0]).toContain('Success');
     expect(connect().send('register|good|bob|secret')[0]).toContain('Your address has created 1 accounts');
   });
@@ -270,6 +288,7 @@ describe('registration by invitation', () => {
     runOperatorCommand(chat, { kind: 'invite', key, uses: 1, forMs: 60_000, note: '' });
     const client = chat.connect(NETWORK);
     client.send('hello|a-client-id-of-22-to-64_chars|1');
+
     const [first] = client.send('#1|register|good|ann|secret');
     expect(first).toContain('#1|ok|Success');
     expect(client.send('#1|register|good|ann|secret')).toEqual([first]);
@@ -283,6 +302,7 @@ describe('login-failed report', () => {
     chat.connect().send('1|ann|annpass-1', 'bye');
     const person = chat.n1.connect({}, '192.0.2.7');
     person.send('0|ann123 annpass-1', '0|annpass-1', '0|ann123|wrong');
+
     const failed = { kind: 'login-failed', address: '192.0.2.7', failures: 1 };
     expect(reports).toEqual([
       { ...failed, account: null },

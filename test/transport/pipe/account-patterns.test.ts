@@ -42,8 +42,10 @@ describe('account search with 2|pattern', () => {
     const chat = new PipeHarness({ commandBurst: 100_000 });
     const creator = chat.connect();
     for (let i = 0; i < 3000; i += 1) creator.send(`1|${'a'.repeat(20)}${i}`);
+
     const searcher = chat.connect();
     searcher.sendRaw('2|(?:a?){200}a{200}b\n');
+
     // Each call of `work` does one slice. At least three rounds run, to get the search started.
     let slices = 0;
     do {
@@ -51,6 +53,7 @@ describe('account search with 2|pattern', () => {
       chat.n1.service.flush();
       slices += 1;
     } while (chat.n1.service.work() === 'more' || slices < 3);
+
     expect(slices).toBeGreaterThan(100);
     chat.settle();
     expect(searcher.read()).toEqual(["Account matched to: (?:a?){200}a{200}b doesn't exist"]);
@@ -69,6 +72,9 @@ describe('account search with 2|pattern', () => {
     for (const client of frequentSearchers) client.send('2|x');
     for (const client of frequentSearchers) client.sendRaw('2|x\n'.repeat(10));
     firstTimeSearcher.sendRaw('2|y\n');
+
+    // Only one search runs at a time. After these few turns, the newcomer has its answer, while nearly all of
+    // the 100 earlier searches still wait.
     for (let turn = 0; turn < 4; turn += 1) {
       chat.n1.turn();
       chat.n1.log.run();

@@ -28,6 +28,7 @@ describe('Activity read marks and muted threads', () => {
     expect(own.read().at(-1)).toBe(`!activity-marks|0|${post + 1},${post + 3}|${post}`);
     expect(other.read()).toEqual([]);
 
+    // The read mark passes `post + 1`, which therefore leaves the list of opened entries.
     team.ann.send(`activity-read|${post + 2}`);
     expect(team.device('ann').atLogin).toEqual(
       expect.arrayContaining(['!rules|6', `!activity-marks|${post + 2}|${post + 3}|${post}`]),
@@ -114,6 +115,7 @@ describe('Activity read marks and muted threads', () => {
   });
 });
 
+// Clients send a typed `@here` as `@all (here)`.
 it('@here counts as a mention, but notifies only users with another reason to be notified', async () => {
   const { team, post } = withPost();
   const isPushed = async (name: string): Promise<boolean> => {
@@ -122,21 +124,25 @@ it('@here counts as a mention, but notifies only users with another reason to be
     return team.machine.integrations()!.noticeFor(account, id, match) !== null;
   };
 
-  // Sends the line as ben, and returns whether ann and cleo are notified.
-  const pushed = async (line: string): Promise<readonly boolean[]> => {
+  // Sends the line as ben, and returns which of the other two members are notified.
+  const notifiedBy = async (line: string) => {
     team.ben.send(line);
-    return [await isPushed('ann'), await isPushed('cleo')];
+    return { ann: await isPushed('ann'), cleo: await isPushed('cleo') };
   };
 
-  expect(await pushed('3|#hall|@all (here) tea')).toEqual([false, false]);
+  expect(await notifiedBy('3|#hall|@all (here) tea')).toEqual({ ann: false, cleo: false });
   expect(team.summary(team.cleo)).toContain('mentions=1');
 
-  expect(await pushed('3|#hall|@all (here) and @cleo')).toEqual([false, true]);
-  expect(await pushed('3|#hall|@all tea')).toEqual([true, true]);
+  // A mention by name is a reason, and so is a plain `@all`.
+  expect(await notifiedBy('3|#hall|@all (here) and @cleo')).toEqual({ ann: false, cleo: true });
+  expect(await notifiedBy('3|#hall|@all tea')).toEqual({ ann: true, cleo: true });
 
+  // ann wrote the thread's first message, so she is notified of its comments.
   team.ben.send(`comment|${post}|first`);
-  expect(await pushed(`comment|${team.lastMessageId}|@all (here) second`)).toEqual([true, false]);
+  const comment = `comment|${team.lastMessageId}|@all (here) second`;
+  expect(await notifiedBy(comment)).toEqual({ ann: true, cleo: false });
 
+  // cleo chooses to be notified of every message in the room.
   team.cleo.send('notify|#hall|all');
-  expect(await pushed('3|#hall|@all (here) cake')).toEqual([false, true]);
+  expect(await notifiedBy('3|#hall|@all (here) cake')).toEqual({ ann: false, cleo: true });
 });

@@ -34,6 +34,7 @@ const activityPushes = (lines: readonly string[]): readonly string[] =>
     .map((line) => line.replace(/^!activity\|(\d+)\|.*\|/, '$1 '));
 
 describe('activity|watch', () => {
+  /** All three are in #tea, where ben has replied to ann's message `threadId`. Only ann is in #other. */
   function setUp() {
     const chat = new PipeHarness({ commandBurst: 10_000 });
     const [ann, ben, cleo] = [chat.createUser('ann'), connectDevice(chat, 'ben'), chat.createUser('cleo')];
@@ -48,12 +49,16 @@ describe('activity|watch', () => {
 
   it('pushes mentions and thread replies, each before the message itself', () => {
     const { chat, ann, ben, cleo, threadId } = setUp();
+
+    // Nothing is pushed before `activity|watch`, whose reply lists the earlier entries.
     cleo.send(`reply|${threadId}|before`);
     expect(activityPushes(ben.read())).toEqual([]);
     expect(ben.send('#4|activity|watch')[0]).toMatch(new RegExp(`^#4\\|\\+\\|${threadId}\\|.*\\|before$`));
+
     cleo.send(`reply|${lastMessageId(chat)}|nested`);
     // The `!activity` push comes first, and then the message (`@…`).
     expect(ben.read().map((line) => line[0])).toEqual(['!', '@']);
+
     ann.send(
       '3|#tea|another',
       `reply|${lastMessageId(chat) + 1}|not his thread`,
@@ -64,6 +69,8 @@ describe('activity|watch', () => {
     // Thread ID 0 means that the message is in no thread. Mentions in code, in other rooms and in direct
     // messages don't count.
     expect(activityPushes(ben.read())).toEqual(['0 hi @ben', `${threadId} thanks`]);
+
+    // Neither ben's own messages nor those of a user whom he blocks are entries.
     expect(activityPushes(ben.send(`#5|reply|${threadId}|@all`))).toEqual([]);
     ben.send('#6|block|cleo');
     cleo.send(`reply|${threadId}|@ben`);
@@ -76,6 +83,8 @@ describe('activity|watch', () => {
     ann.send(...Array.from({ length: 600 }, () => '3|#other|chatter'));
     ann.send(`reply|${threadId}|one`, `reply|${threadId}|two`);
     expect(activityPushes(ben.read())).toEqual(['!activity|']);
+
+    // The refetch returns the two replies and an end line. After it, entries are pushed again.
     expect(ben.send('#5|activity|watch')).toHaveLength(3);
     ann.send(`reply|${threadId}|three`);
     expect(activityPushes(ben.read())).toEqual([`${threadId} three`]);
@@ -83,6 +92,7 @@ describe('activity|watch', () => {
 });
 
 describe.each(['activity', 'threads'])('%s query on messages in the history file', (query) => {
+  /** ben has replied to ann's message, and 3,000 later lines have moved his reply to the history file. */
   function setUp() {
     const history = new SmallHistory({ slabBytes: 2_000, cachedPages: 512 });
     const chat = new PipeHarness({ commandBurst: 10_000 }, {}, RULES, undefined, [], {}, history.file);
@@ -104,6 +114,9 @@ describe.each(['activity', 'threads'])('%s query on messages in the history file
   it('never blocks on the disk, and returns a cursor instead of timing out', () => {
     const { history, chat, ann } = setUp();
     const { blockingReads } = history.file.status;
+
+    // The disk answers only once a second, so the query runs out of time. It returns no entry, and a cursor
+    // from which the next query starts at the newest message.
     expect(ann.send(`#q|${query}`)).toEqual([]);
     for (let second = 0; second < 6; second++) {
       chat.advance(1_000);
@@ -111,6 +124,8 @@ describe.each(['activity', 'threads'])('%s query on messages in the history file
     }
     const cursor = /^#q\|ok\|more\|(\d+)$/.exec(ann.read().join('\n'))?.[1];
     expect(Number(cursor)).toBe(lastMessageId(chat) + 1);
+
+    // With a fast disk, the next query finds the reply.
     ann.send(`#r|${query}|${cursor}`);
     for (let turn = 0; turn < 100; turn++) {
       history.raw.settle();

@@ -147,6 +147,7 @@ describe("an administrator's role", () => {
     expect(copy.recomputeHash()).toBe(machine().stateHash());
     expect(copy.people()!.byName('ann')).toMatchObject({ isAdministrator: true });
     expect(copy.people()!.byName('eve')).toMatchObject({ isBanByAdministrator: true });
+    // `administrator` is the number of ann's account, which was created first.
     expect(copy.people()!.auditLog.at(-1)).toMatchObject({ by: 'ann', administrator: 1 });
   });
 
@@ -175,6 +176,7 @@ describe('an administrator', () => {
   });
 
   it('cannot act on another administrator, or on themselves', () => {
+    // With eve deactivated, #sales has no active owner. Its other members are both administrators.
     chat.turnOnEmail();
     chat.type('eve', 'invite|#sales|ann');
     chat.type('ann', 'join|#sales', 'admin|ban|eve');
@@ -183,6 +185,8 @@ describe('an administrator', () => {
     for (const name of ['ann', 'ben'])
       for (const action of ['ban', 'password-link', 'owner|#sales'])
         expect(chat.type('ann', `admin|${action}|${name}`)).toContain(`${name} is an administrator`);
+
+    // So nobody is listed as a possible owner.
     expect(chat.list('ann', 'administration|members|#sales')).toEqual(['[0 entries]']);
   });
 
@@ -196,6 +200,7 @@ describe('an administrator', () => {
     expect(chat.type('ann', 'admin|owner|#sales|cleo')).toBe('[cleo is not in the room]');
     expect(chat.type('ann', 'admin|owner|#sales|ben')).toBe('[ben now owns the room]');
 
+    // ben has an owner's rights, so the room is no longer listed. ann has gained no access to it.
     expect(chat.type('ben', 'remove|#sales|eve')).toBe('[you removed eve from #sales]');
     expect(chat.list('ann', 'administration|rooms')).toEqual(['[0 entries]']);
     expect(chat.type('ann', 'history|#sales')).toBe('[there is no room #sales]');
@@ -217,6 +222,7 @@ describe('an administrator', () => {
 
     expect(chat.type('ann', 'admin|revoke|2')).toBe('[invitation 2 is revoked]');
 
+    // The first invitation is used up by zoe, and the second is revoked.
     expect(chat.open('zoe', `register|${CODE}|zoe|secret`)).toContain('zoe');
     for (const code of [CODE, `${CODE}2`])
       expect(chat.open('yan', `register|${code}|yan|secret`)).toContain('this invitation is not known');

@@ -45,6 +45,8 @@ test('an app password logs in at once while 100 password checks are queued', () 
   const chat = chatWithAppPassword();
   for (let i = 0; i < 100; i += 1) chat.n1.connect().sendRaw('0|ann123|wrong\n');
   expect(chat.connect().send(`0|ann123|${APP_PASSWORD}`)).toEqual([LOGGED_IN]);
+
+  // It also logs in at once over IRC, on either node, and in each way of sending a password.
   for (const node of chat.nodes) {
     const sasl = Buffer.from(`\0ann\0${APP_PASSWORD}`).toString('base64');
     const credentials = [
@@ -66,6 +68,7 @@ test('a wrong app password is checked like an ordinary password', () => {
   const client = chat.connect();
   expect(client.send(`0|ann123|${APP_PASSWORD}x`)).toEqual([]);
   expect(chat.n1.output.passwords).toHaveLength(1);
+
   chat.n1.answerPasswords();
   chat.settle();
   expect(client.read()).toEqual([WRONG]);
@@ -75,17 +78,24 @@ test('an app password login cannot manage the account, and ends when the passwor
   const chat = chatWithAppPassword();
   const [irssi, ann] = [chat.connect(), chat.connect()];
   irssi.send(`0|ann123|${APP_PASSWORD}`);
+
+  // irssi may not create a login code, create or revoke an app password, delete the account, or change its
+  // password.
   const denied = '[an app password only logs in: do this where you are logged in yourself, and not as irssi]';
   expect(irssi.send('pass|0123456789abcdef', `app|mine|${APP_PASSWORD}2`, 'unapp|irssi', '5|ann123')).toEqual(
     Array.from({ length: 4 }, () => denied),
   );
   for (const node of chat.nodes) node.passwords = 'at-once';
   expect(irssi.send('password|secret|another')).toEqual([denied]);
+
+  // A login with the real password sees that the app passwords are unchanged.
   expect(ann.send('0|ann123|secret', 'apps')).toEqual([
     LOGGED_IN,
     '[irssi, since 2026-01-31 12:00]',
     '[1 app password]',
   ]);
+
+  // ann revokes the app password from her phone, while irssi is logged in with it.
   const phone = chat.connect();
   phone.send(`hello|${'phone'.padEnd(22, 'x')}|1|device`, '#1|0|ann123|secret');
   irssi.read();
@@ -102,6 +112,7 @@ test('an IRC client is disconnected with the reason when its app password is rev
   const client = new SimulatedIrcClient(chat, chat.n1);
   client.send(`PASS ${APP_PASSWORD}`, 'NICK ann', 'USER ann 0 * ann');
   for (let turns = 0; turns < 10; turns += 1) client.turn();
+
   for (const node of chat.nodes) node.passwords = 'at-once';
   chat.connect().send('0|ann123|secret', 'unapp|irssi');
   for (let turns = 0; turns < 10; turns += 1) client.turn();

@@ -83,10 +83,12 @@ describe('work budget per turn', () => {
     const { service } = chat.n1;
     // A turn serves at most 256 connections, so 600 need three turns.
     for (let at = 0; at < 600; at += 1) chat.n1.connect();
+
     for (const connection of service.all) service.pushes.markStale(connection);
     service.flush('new');
     service.flush('same');
     service.flush('new');
+
     expect(service.hasBacklog).toBe(true);
     service.flush('new');
     expect(service.hasBacklog).toBe(false);
@@ -99,8 +101,10 @@ describe('large mailbox', () => {
     const batchReads = vi.spyOn(ConversationViews.prototype, 'unreceivedLines');
     const device = connectDevice(chat, 'bob');
     chat.settle();
+
     const ids = device.read().flatMap((line) => (line.endsWith(LONG) ? Number.parseInt(line.slice(1)) : []));
     expect(ids).toEqual(times(60, (at) => ids[0]! + at));
+    // A batch ends at 16,384 characters, which the third of these messages passes.
     expect(Math.max(...batchReads.mock.results.map(({ value }) => value.length))).toBe(3);
   });
 
@@ -117,11 +121,14 @@ describe('large mailbox', () => {
   it('is not read when an operator clears the unread messages that its owner sent', () => {
     const chat = chatWithNextRules();
     const [ann, bob] = [chat.createUser('ann'), chat.createUser('bob')];
+
+    // bob leaves one unread message for ann, and has 30 from her in his own mailbox.
     chat.do(ann, { kind: 'logout' });
     chat.do(bob, send('ann', 'unread'));
     chat.do(bob, { kind: 'logout' });
     chat.do(ann, login('ann123'));
     for (let at = 0; at < 30; at += 1) chat.do(ann, send('bob', 'hello'));
+
     const headReads = vi.spyOn(MessageStore.prototype, 'lineHead');
     const clear = { kind: 'clear', name: 'bob', mail: 'sent' } as const;
     expect(
@@ -129,6 +136,7 @@ describe('large mailbox', () => {
     ).toMatchObject({
       count: 1,
     });
+
     expect(headReads.mock.calls.length).toBeLessThan(5);
   });
 
@@ -163,10 +171,13 @@ describe('account with many conversations', () => {
     const { chat, ann } = withManyConversations();
     const views = chat.cluster.machine.conversations()!;
     const from = views.last;
+
+    // The room has 1,000 lines that are not for ann. Only the direct message is.
     chat
       .createUser('zoe')
       .send('create|#hall', ...times(5 * MANY, () => '3|#hall|elsewhere'), '3|ann|at last');
     ann.read();
+
     const searches = vi.spyOn(IdList.prototype, 'after');
     expect(views.linesAfter(accountOf(chat, 'ann'), from, 10, 'all')).toMatchObject([{ text: 'at last' }]);
     expect(searches.mock.calls.length).toBeLessThan(5);
@@ -180,6 +191,7 @@ it('pinnedIn does not decode the text of pinned messages', () => {
   const views = chat.cluster.machine.conversations()!;
   const message = views.last;
   ann.send(`pin|${message}`);
+
   const account = accountOf(chat, 'ann');
   const decoded = vi.spyOn(MessageStore.prototype, 'line');
   expect(views.pinnedIn(account, views.conversationsOf(account)[0]!)?.messages).toEqual([message]);
@@ -199,6 +211,7 @@ it('lineHead reads only one page of a long message in the history file', () => {
   } as const;
   for (let at = 0; at < 3; at += 1) store.appendLine(head, 'ann', 0, textInPlace(LONG), 'received');
   history.raw.settle();
+
   expect(store.lineHead(messageId(1))).toEqual(head);
   expect(history.file.status.blockingReads).toBe(1);
 });

@@ -28,6 +28,7 @@ describe('restarted node that is catching up', () => {
     client.sendRaw(`${HELLO}\n`);
     chat.advance(100);
     expect(client.read()).toEqual([]);
+
     restarted.log.begin();
     chat.settle();
     expect(client.read()).toEqual([OK]);
@@ -41,10 +42,13 @@ describe('restarted node that is catching up', () => {
     first.sendRaw(`${HELLO}\n`);
     chat.advance(500);
     expect(first.read()).toEqual([REFUSED]);
+
+    // The node has been catching up for long by now, so a new hello is refused almost at once.
     const second = restarted.connect();
     second.sendRaw(`${HELLO}\n`);
     chat.advance(60);
     expect(second.read()).toEqual([REFUSED]);
+
     restarted.log.begin();
     expect(restarted.connect().send(HELLO)).toEqual([OK]);
   });
@@ -84,6 +88,7 @@ describe('node removed from the cluster', () => {
     chat.settle();
     expect(client.read()).toEqual(['!nodes|n2 127.0.0.1:6667', '!shutdown|']);
     expect(client.isClosed).toBe(true);
+
     const late = chat.connect();
     late.sendRaw(`${HELLO}\n`);
     chat.advance(60);

@@ -202,8 +202,12 @@ describe('basic pipe protocol commands', () => {
     );
     const commandNames = (lines: readonly string[]) => lines.map((line) => line.split(/[| ]/)[0]);
     expect(commandNames(helpV1)).toEqual(['1', '0', '2', '3', '4', '5', 'bye']);
+
+    // Version 2 adds its commands before `bye`.
     const roomCommands = ['create', 'members', 'topic', 'history', 'search', 'edit', 'block', 'who'];
     expect(commandNames(helpV2)).toEqual([...commandNames(helpV1).slice(0, -1), ...roomCommands, 'bye']);
+
+    // A message looks like `name: text`.
     for (const line of helpV2) expect(line).not.toMatch(/^[\w.-]+: /);
   });
 
@@ -213,6 +217,7 @@ describe('basic pipe protocol commands', () => {
       'ERROR :This is a Conclave chat, not an IRC server. Connect with nc and type help.',
     ]);
     expect(client.isClosed).toBe(true);
+
     const other = new PipeHarness({ ircAddress: 'localhost:6676' }).connect();
     expect(other.send('NICK ann')).toEqual([
       'ERROR :This port is not for IRC clients. Connect to localhost:6676',

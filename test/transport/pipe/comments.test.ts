@@ -58,6 +58,7 @@ describe('comments', () => {
     team.ben.send(`comment|${post}|yes`);
     expect(team.summary(team.ann)).toMatch(/unread=0;.*mentions=0/);
     expect(team.summary(team.cleo)).toContain('unread=0');
+    // ann's reply has one entry and the end line.
     expect(team.request(team.ann, 'activity')).toHaveLength(2);
     expect(team.request(team.cleo, 'activity')).toEqual(['ok|end']);
 

@@ -68,6 +68,8 @@ describe('rooms on a plain connection', () => {
     const ann = chat.createUser('ann');
     ann.send('create|#hall');
     for (const word of ['one', 'two', 'three']) ann.send(`3|#hall|${word}`);
+
+    // Line 1 is ann's join, so her messages are 2 to 4.
     expect(ann.send('history|#hall|2')).toEqual([
       '[3 2026-01-31 12:00 ann: two]',
       '[4 2026-01-31 12:00 ann: three]',
@@ -108,16 +110,21 @@ describe('search and threads', () => {
     const chat = newChat();
     const ann = chat.createUser('ann');
     const phone = connectDevice(chat, 'phone', 'ann');
+
+    // Line 1 is ann's join, so "tea?" is message 2.
     ann.send('create|#hall', '3|#hall|tea?', '3|#hall|cake?', 'reply|2|yes');
     expect(ann.send('thread|2')).toEqual([
       '[2 2026-01-31 12:00 ann: tea?]',
       '[4 2026-01-31 12:00 ann: yes]',
       '[2 messages]',
     ]);
+
     expect(ann.send('thread|9')).toEqual(['[you have no message 9]']);
     expect(ann.send('thread|x')).toEqual([
       'Please give a valid input as instructed in the documentation: thread takes a message, and another one behind which to go on, as in thread|17|102',
     ]);
+
+    // The thread now has 102 messages: 2, and 4 to 104. A page has 100 of them and an end line.
     for (let at = 0; at < 100; at += 1) ann.send('reply|2|again');
     const page = phone.send('#3|thread|2').filter((line) => line.startsWith('#3|'));
     expect(page).toHaveLength(101);
@@ -150,6 +157,9 @@ describe('devices', () => {
     laptop.send('#3|3|bob|hello');
     phone.send('#3|create|#hall');
     const allLines = ['@1|bob|bob|AT|text|0|hi', '@2|bob|ann|AT|text|0|hello', '@3|#hall|ann|AT|joined|0|'];
+
+    // Each `send` has already returned the lines up to its own. So nothing more reaches the phone, and the
+    // laptop gets only the line that the phone added afterwards.
     expect(pushed(phone.read())).toEqual([]);
     expect(pushed([...phone.send('#4|chats')])).toEqual([]);
     expect(pushed(laptop.read())).toEqual(allLines.slice(2));
@@ -161,9 +171,12 @@ describe('devices', () => {
     const bob = chat.createUser('bob');
     bob.send('3|ann|one', '3|ann|two', '3|ann|three');
     expect(pushed(phone.read())).toHaveLength(3);
+
+    // The phone acknowledges "one" and "two", which are the messages 1 and 2.
     phone.send('#3|6|2');
     phone.drop();
     bob.send('3|ann|four');
+
     const reconnected = chat.n2.connect();
     expect(pushed(reconnected.send(`hello|${clientId('phone')}|4|device`))).toEqual([
       '@3|bob|bob|AT|text|0|three',
@@ -175,16 +188,19 @@ describe('devices', () => {
     const chat = new PipeHarness({ maxLinesBehind: 3 });
     chat.advance(10);
     const phone = connectDevice(chat, 'phone', 'ann');
+    // The phone acknowledges line 1, which is ann's join. bob's join is line 2, and his messages are 3 to 6.
     phone.send('#3|create|#hall', '#4|6|1');
     const bob = chat.createUser('bob', chat.n2);
     bob.send('join|#hall');
     phone.drop();
     bob.send('3|#hall|one', '3|ann|psst', '3|#hall|two', '3|#hall|three');
+
     const reconnected = chat.n2.connect();
     const lines = reconnected.send(`hello|${clientId('phone')}|5|device`);
     // The lines after 1, up to 6, are skipped. The device must fetch them from the history.
     expect(lines).toContain('!gap|1|6');
     expect(pushed(lines)).toEqual(['@4|bob|bob|AT|text|0|psst']);
+
     bob.send('3|#hall|four');
     expect(pushed(reconnected.read())).toEqual(['@7|#hall|bob|AT|text|0|four']);
   });
@@ -202,6 +218,7 @@ describe('devices', () => {
       '@2|#hall|bob|AT|joined|0|',
       '@3|#hall|bob|AT|text|0|one',
     ]);
+
     expect(pushed(reconnected.send('credit|5'))).toEqual(['@4|#hall|bob|AT|text|0|two']);
     expect(reconnected.send('credit|-1')[0]).toContain('credit takes a number of lines');
   });

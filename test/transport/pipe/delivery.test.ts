@@ -34,6 +34,7 @@ describe('direct message delivery', () => {
     const wayne = chat.createUser('wayne');
     chat.createUser('mason').send('3|wayne|hello');
     expect(wayne.read()).toEqual(['mason: hello']);
+
     chat.advance(30);
     wayne.drop();
     expect(chat.connect().send('4|wayne123')).toEqual(['No new messages']);
@@ -45,9 +46,11 @@ describe('direct message delivery', () => {
     wayne.stopReading();
     const mason = chat.createUser('mason');
     mason.send('3|wayne|1', '3|wayne|2');
+
     chat.advance(30);
     wayne.drop();
     mason.send('3|wayne|3');
+
     expect(chat.connect().send('4|wayne123')).toEqual([
       'undelivered message for user ID wayne123: ',
       'mason sends: 1',
@@ -62,6 +65,7 @@ describe('direct message delivery', () => {
     chat.unreachable.add(wayne.socket);
     chat.createUser('mason').send('3|wayne|hello');
     chat.advance(100);
+
     wayne.drop();
     expect(chat.connect().send('4|wayne123')).toEqual([
       'undelivered message for user ID wayne123: ',
@@ -82,9 +86,11 @@ describe('direct message delivery', () => {
     const chat = new PipeHarness();
     const wayne = chat.createUser('wayne', chat.n2);
     const mason = chat.createUser('mason');
+
     wayne.sendRaw('3|mason|are you there?\n');
     chat.n2.service.ended(wayne.socket);
     mason.send('3|wayne|yes');
+
     expect(wayne.read()).toEqual(['Sender wayne sends a new message are you there? to mason']);
     expect(chat.connect().send('4|wayne123')).toEqual([
       'undelivered message for user ID wayne123: ',
@@ -109,12 +115,14 @@ describe('direct message delivery', () => {
     const chat = new PipeHarness();
     chat.createUser('wayne').send('bye');
     chat.createUser('mason').send('3|wayne|hi');
+
     const script = chat.connect();
     chat.unreachable.add(script.socket);
     expect(script.send('0|wayne123', '4|wayne123').at(-1)).toBe('mason sends: hi');
     script.endInput();
     chat.unreachable.clear();
     chat.settle();
+
     expect(script.isClosed).toBe(true);
     expect(chat.connect().send('4|wayne123')).toEqual(['No new messages']);
   });
@@ -124,8 +132,10 @@ describe('direct message delivery', () => {
     const wayne = chat.createUser('wayne', chat.n2);
     chat.createUser('mason').send('3|wayne|hello');
     expect(wayne.read()).toEqual(['mason: hello']);
+
     const second = chat.connect();
     expect(second.send('0|wayne123', '4|wayne123')).toEqual([]);
+
     expect(wayne.send('bye')).toEqual(['Goodbye']);
     expect(second.read()).toEqual(['user : wayne is now logged in', 'No new messages']);
   });
@@ -134,6 +144,7 @@ describe('direct message delivery', () => {
     const chat = new PipeHarness({ commandTimeoutMs: 300 });
     chat.unreachable.add(chat.createUser('wayne', chat.n2).socket);
     chat.createUser('mason').send('3|wayne|hello');
+
     const second = chat.connect();
     second.send('0|wayne123', '4|wayne123');
     chat.advance(500);
@@ -150,8 +161,10 @@ describe('direct message delivery', () => {
     chat.unreachable.add(wayne.socket);
     chat.createUser('mason').send('3|wayne|hello');
     wayne.send('bye');
+    // The socket then reports that none of its bytes have arrived.
     chat.n1.service.arrived(wayne.socket, 0, 'open');
     wayne.drop();
+
     expect(chat.connect().send('4|wayne123').at(-1)).toBe('mason sends: hello');
   });
 
@@ -163,6 +176,7 @@ describe('direct message delivery', () => {
     chat.n2.log.run();
     chat.n2.service.shutdown();
     chat.settle();
+
     expect(wayne.read()).toEqual(['mason: hello']);
     expect(chat.connect().send('4|wayne123')).toEqual(['No new messages']);
   });
@@ -171,10 +185,14 @@ describe('direct message delivery', () => {
     const chat = new PipeHarness();
     chat.createUser('wayne').send('bye');
     chat.createUser('mason').send('3|wayne|hi');
+
+    // The first reader gets the heading and the message, but disconnects before they have arrived.
     const first = chat.connect();
     first.stopReading();
     expect(first.send('4|wayne123')).toHaveLength(2);
     first.drop();
+
+    // So the message can be read again. This time, the node has time to confirm it.
     const second = chat.connect();
     expect(second.send('4|wayne123')).toHaveLength(2);
     chat.advance(30);
@@ -188,16 +206,21 @@ describe('direct message delivery', () => {
     wayne.stopReading();
     const mason = chat.createUser('mason');
     mason.send('3|wayne|secret');
-    const second = chat.restart(chat.n2);
-    const newcomer = second.connect();
+
+    // wayne's node crashes while the message is in flight. A newcomer connects before the node has caught up.
+    const restarted = chat.restart(chat.n2);
+    const newcomer = restarted.connect();
     mason.send('3|wayne|another');
     chat.connect().send('0|wayne123');
     expect(newcomer.read()).toEqual([]);
-    second.log.begin();
+
+    // Once the node has caught up, the newcomer gets only her own messages, and wayne's are in his mailbox.
+    restarted.log.begin();
     chat.settle();
     newcomer.send('1|zoe');
     mason.send('3|zoe|hi');
     expect(newcomer.read()).toEqual(['mason: hi']);
+
     expect(chat.connect().send('4|wayne123')).toEqual([
       'undelivered message for user ID wayne123: ',
       'mason sends: secret',
@@ -211,6 +234,7 @@ describe('direct message delivery', () => {
     wayne.stopReading();
     const mason = chat.createUser('mason');
     mason.send('3|wayne|hello');
+
     chat.n2.log.endIncarnation();
     chat.settle();
     expect(mason.send('4|wayne123')).toEqual([
@@ -255,6 +279,7 @@ describe('direct message delivery', () => {
     const mason = chat.createUser('mason', chat.n1);
     // Let both nodes submit their clock commands before counting.
     chat.advance(10);
+
     const before = chat.cluster.applied;
     for (let i = 0; i < 1000; i += 1) mason.send(`3|wayne|${i}`);
     chat.advance(50);
@@ -271,7 +296,7 @@ describe('direct message delivery', () => {
     expect(person.send('0|wayne123', '4|wayne123', '1|other', '4|wayne123')).toEqual([
       'user : wayne is now logged in',
       'undelivered message for user ID wayne123: ',
-      'wayne sends: hi'.replace('wayne', 'mason'),
+      'mason sends: hi',
       'Success New Account Creation! Your new Account ID: other123',
       'No new messages',
     ]);
@@ -283,9 +308,12 @@ describe('direct message delivery', () => {
     wayne.stopReading();
     const texts = Array.from({ length: 100 }, (_, i) => `${i}`.padStart(90, '.'));
     chat.createUser('mason').send(...texts.map((text) => `3|wayne|${text}`));
+
     const held = wayne.read();
+    // A line has about 100 bytes, so about ten fit into the limit.
     expect(held.length).toBeGreaterThan(5);
     expect(held.length).toBeLessThan(15);
+
     wayne.resumeReading();
     expect([...held, ...wayne.read()]).toEqual(texts.map((text) => `mason: ${text}`));
   });
@@ -295,8 +323,10 @@ describe('direct message delivery', () => {
     const wayne = chat.createUser('wayne');
     wayne.stopReading();
     chat.createUser('mason').send('3|wayne|hello');
+
     chat.advance(1100);
     expect(wayne.isClosed).toBe(true);
+    // The two lines are the heading and the message.
     expect(chat.connect().send('4|wayne123')).toHaveLength(2);
   });
 
@@ -304,9 +334,11 @@ describe('direct message delivery', () => {
     const chat = new PipeHarness();
     const wayne = chat.createUser('wayne');
     const mason = chat.createUser('mason');
+
     mason.sendRaw('3|wayne|hello\n');
     chat.n1.log.runUnseen();
     chat.settle();
+
     expect(wayne.read()).toEqual(['mason: hello']);
     expect(mason.read()).toEqual([
       'The service is unavailable, the command may still be carried out: this node caught up by a snapshot and did not see what became of it',
@@ -320,15 +352,18 @@ describe('direct message delivery', () => {
     mason.send('3|wayne|kept');
     const wayne = chat.connect();
     wayne.send('0|wayne123');
+
     wayne.sendRaw('4|wayne123\n');
     chat.n1.log.runUnseen();
     chat.settle();
     mason.send('3|wayne|new');
+
     expect(wayne.read()).toEqual([
       expect.stringContaining('may still be carried out'),
       'mason: kept',
       'mason: new',
     ]);
+
     chat.advance(30);
     wayne.drop();
     expect(mason.send('4|wayne123')).toEqual(['No new messages']);

@@ -97,11 +97,14 @@ describe('exactly-once requests', () => {
     const chat = new PipeHarness();
     const bob = chat.createUser('bob');
     const client = connectClient(chat, 'ann');
+
     const first = client.send('#2|3|bob|once');
     expect(client.send('#2|3|bob|once')).toEqual(first);
+
     const elsewhere = chat.n2.connect();
     elsewhere.send(`hello|ann-${CLIENT_ID}|1`);
     expect(elsewhere.send('#2|3|bob|once')).toEqual(first);
+
     expect(first).toEqual([
       `#2|+|id=1;at=${TIME};state=pushed`,
       '#2|ok|Sender ann sends a new message once to bob',
@@ -113,6 +116,8 @@ describe('exactly-once requests', () => {
     const chat = new PipeHarness();
     const bob = chat.createUser('bob');
     const client = connectClient(chat, 'ann');
+
+    // The command is sent, but the node loses its majority, and the command timeout of five seconds passes.
     client.sendRaw('#2|3|bob|once\n');
     chat.n1.log.number();
     chat.n1.log.loseQuorum();
@@ -120,6 +125,7 @@ describe('exactly-once requests', () => {
     expect(client.read()[0]).toMatch(
       /^#2\|unknown\|The service is unavailable, the command may still be carried out: /,
     );
+
     chat.n1.log.findQuorum(nodeId('n1'));
     expect(client.send('#2|3|bob|once').at(-1)).toBe('#2|ok|Sender ann sends a new message once to bob');
     expect(bob.read()).toEqual(['ann: once']);
@@ -132,6 +138,7 @@ describe('exactly-once requests', () => {
     expect(client.send('#2|3|ann|x')[0]).toMatch(
       /^#2\|unavailable\|The service is unavailable, nothing was done: /,
     );
+
     chat.n1.log.refuse(null);
     expect(client.send('#2|3|ann|x')[1]).toBe('#2|ok|Sender ann sends a new message x to ann');
   });
@@ -179,6 +186,7 @@ describe('exactly-once requests', () => {
   it('replies busy when too many numbers are outstanding', () => {
     const chat = new PipeHarness({}, { outstandingPerClient: 3 });
     const client = connectClient(chat, 'ann');
+    // The floor is still 1, so the numbers 1 to 3 are all that the client may have open.
     expect(client.send('#4|3|ann|x')).toEqual([
       '#4|busy|The service is unavailable, nothing was done: 3 numbers are outstanding already, raise the lowest with another hello',
     ]);
@@ -197,6 +205,8 @@ describe('exactly-once requests', () => {
     const older = connectClient(chat, 'ann');
     const newer = chat.n2.connect();
     newer.send(`hello|new-${CLIENT_ID}|1`);
+
+    // The account may have one client, so this login evicts the older one.
     newer.sendRaw('#1|0|ann123\n');
     chat.n2.log.run();
     // Its node submits this before it has applied the eviction.
@@ -211,10 +221,12 @@ describe('exactly-once requests', () => {
     const bob = chat.createUser('bob');
     bob.send('3|ann|hi');
     expect(older.read()).toEqual([`@1|bob|${TIME}|hi`]);
+
     const newer = chat.n2.connect();
     expect(newer.send(`hello|ann-${CLIENT_ID}|2`)).toEqual(['!hello|ok|Hello', `@1|bob|${TIME}|hi`]);
     expect(older.read()).toEqual(['!replaced|']);
     expect(older.isClosed).toBe(true);
+
     bob.send('3|ann|there');
     expect(newer.read()).toEqual([`@2|bob|${SECOND_TIME}|there`]);
   });
@@ -244,6 +256,7 @@ describe('exactly-once requests', () => {
       '!hello|unavailable|The service is unavailable, nothing was done: too many commands at once, try again later',
       '#1|unavailable|The service is unavailable, nothing was done: say hello again first, it was not answered with ok',
     ]);
+
     expect(client.send(`hello|${CLIENT_ID}|1`, '#1|1|ann')).toEqual([
       '!hello|ok|Hello',
       `#1|ok|${created('ann')}`,
@@ -255,6 +268,7 @@ describe('exactly-once requests', () => {
     const client = connectClient(chat, 'ann');
     chat.createUser('bob').send('3|ann|1', '3|ann|2', '3|ann|3');
     expect(client.read()).toHaveLength(3);
+
     expect(client.send('#2|6|2')).toEqual(['#2|ok|Acknowledged']);
     client.drop();
     const again = chat.n2.connect();
@@ -266,10 +280,12 @@ describe('exactly-once requests', () => {
     chat.createUser('ann').send('bye');
     const bob = chat.createUser('bob');
     bob.send('3|ann|1', '3|ann|2');
+
     const client = chat.connect();
     client.sendRaw(`hello|${CLIENT_ID}|1\n#1|0|ann123\n`);
     chat.settle();
     bob.send('3|ann|3');
+
     expect(client.read()).toEqual([
       '!hello|ok|Hello',
       '#1|ok|user : ann is now logged in',
@@ -298,8 +314,10 @@ describe('exactly-once requests', () => {
     chat.n1.log.elect(nodeId('n2'));
     chat.settle();
     expect(client.read()).toEqual(['!leader|n2']);
+
     chat.connect().send('5|ann123');
     expect(client.read()).toEqual(['!logged-out|deleted']);
+
     chat.n1.service.shutdown();
     chat.settle();
     expect(client.read()).toEqual(['!shutdown|']);

@@ -40,16 +40,20 @@ describe('500 help commands from an anonymous connection', () => {
     const chat = new PipeHarness({ commandBurst: 100_000 });
     const anonymous = chat.connect();
     const helpText = `${anonymous.send('help').join('\n')}\n`;
+
     anonymous.sendRaw('help\n'.repeat(500));
     turn(chat);
     const first = anonymous.readRaw();
     expect(first.length / helpText.length).toBeLessThanOrEqual(64);
+
+    // The comparison is a boolean so that a failure does not print 500 help texts.
     chat.settle();
     expect(first + anonymous.readRaw() === helpText.repeat(500)).toBe(true);
   });
 });
 
 describe('pipelined commands', () => {
+  /** Pipelines 500 commands, and returns how many of them the node submits before any has been applied. */
   const countSubmittedAtOnce = (line: (at: number) => string): number => {
     const chat = new PipeHarness();
     const ann = chat.createUser('ann');
@@ -78,15 +82,19 @@ describe('pushes to a large room', () => {
     ann.send('create|#hall');
     const members = connectMembers(chat, 600);
     const [bob, zoe] = [chat.createUser('bob'), chat.createUser('zoe')];
+
     ann.sendRaw('3|#hall|good morning\n');
     turn(chat);
     expect(countReceivers(members, 'good morning')).toBeLessThanOrEqual(256);
+
+    // A direct message that is sent in the second turn arrives by the fourth.
     bob.sendRaw('3|zoe|hi\n');
     turn(chat);
     expect(countReceivers(members, 'good morning')).toBeLessThanOrEqual(512);
     turn(chat);
     turn(chat);
     expect(zoe.read()).toContain('bob: hi');
+
     chat.settle();
     expect(countReceivers(members, 'good morning')).toBe(600);
   });
@@ -99,6 +107,7 @@ describe('pushes to a large room', () => {
     const first = chat.cluster.machine.conversations()!.last + 1;
     for (let at = 0; at < 300; at += 1) ann.send('3|#hall|what do you think?');
     for (const person of members) person.read();
+
     ann.sendRaw(Array.from({ length: 300 }, (_, at) => `react|${first + at}|👍\n`).join(''));
     turn(chat);
     const maxPerMember = Math.max(
@@ -106,6 +115,7 @@ describe('pushes to a large room', () => {
     );
     expect(maxPerMember).toBeGreaterThan(0);
     expect(maxPerMember).toBeLessThanOrEqual(128);
+
     chat.settle();
     for (const person of members) {
       const output = person.writes.join('');
@@ -118,9 +128,11 @@ describe('pushes to a large room', () => {
     const chat = new PipeHarness();
     chat.createUser('ann').send('create|#hall');
     const members = connectMembers(chat, 50);
+
     for (const person of members.slice(0, 25)) chat.n1.service.closed(person.socket);
     chat.settle();
     chat.advance(100);
+
     for (const person of members.slice(25)) {
       const output = person.writes.join('');
       for (let at = 0; at < 25; at += 1) expect(output).toContain(`!offline|p${at}\n`);
@@ -134,8 +146,10 @@ describe('pushes to a large room', () => {
     const [slow] = connectMembers(chat, 1);
     const first = chat.cluster.machine.conversations()!.last + 1;
     ann.send(...Array.from({ length: 100 }, () => '3|#hall|hi'));
+
     slow!.read();
     slow!.stopReading();
+    // ann adds and removes a reaction on all 100 messages, 20 times over.
     for (let round = 0; round < 40; round += 1)
       ann.send(
         ...Array.from(
@@ -147,6 +161,7 @@ describe('pushes to a large room', () => {
     expect(buffered).toContain('!reactions|');
     // The output limit, plus some room for the last batch of notices.
     expect(buffered.length).toBeLessThan(10_000 + 64 * 50);
+
     slow!.resumeReading();
     chat.advance(100);
     expect(slow!.readRaw()).toContain('!reactions|');

@@ -22,12 +22,15 @@ describe('line framing and pipelining', () => {
     const chat = new PipeHarness({ outputBytesPerConnection: 300 });
     const wayne = chat.createUser('wayne');
     for (let i = 0; i < 200; i += 1) chat.createUser(`somebody${i}`).send('bye');
+
     wayne.stopReading();
     wayne.sendRaw('2\n');
     chat.settle();
     chat.createUser('mason').send('3|wayne|hello');
     wayne.resumeReading();
+
     const [list, push] = wayne.read();
+    // The list has wayne and the 200 others. mason's account was created after the query.
     expect(list?.split(',')).toHaveLength(201);
     expect(push).toBe('mason: hello');
   });
@@ -39,9 +42,11 @@ describe('line framing and pipelining', () => {
     mason.send('3|wayne|1', '3|wayne|2');
     const wayne = chat.connect();
     wayne.send('0|wayne123');
+
     wayne.sendRaw('4|wayne123\n');
     mason.sendRaw('3|wayne|3\n3|wayne|4\n');
     chat.settle();
+
     expect(wayne.read()).toEqual([
       'undelivered message for user ID wayne123: ',
       'mason sends: 1',
@@ -165,6 +170,7 @@ describe('line framing and pipelining', () => {
     const person = chat.connect();
     person.sendRaw('0|ann123\n4|ann123\n');
     person.endInput();
+    // The three lines are the login's reply, the mailbox's heading, and the message.
     expect(person.read()).toHaveLength(3);
     expect(chat.connect().send('4|ann123')).toEqual(['No new messages']);
   });
@@ -187,9 +193,11 @@ describe('line framing and pipelining', () => {
       '\u001b]0;x\u0007\u001b[2J\t\u0000\u007f\u009b1m\u2028\u202e\u2066\u200b\ufeff\rmason: hi';
     const escaped =
       '\\u{1b}]0;x\\u{7}\\u{1b}[2J\\u{9}\\u{0}\\u{7f}\\u{9b}1m\\u{2028}\\u{202e}\u2066\u200b\ufeff\\u{d}mason: hi';
+
     const [reply] = chat.createUser('mallory').send(`3|wayne|${withControls}`);
     expect(wayne.read()).toEqual([`mallory: ${escaped}`]);
     expect(reply).toBe(`Sender mallory sends a new message ${escaped} to wayne`);
+
     wayne.send('bye');
     chat.createUser('eve').send(`3|wayne|${withControls}`);
     expect(chat.connect().send('4|wayne123')[1]).toBe(`eve sends: ${escaped}`);

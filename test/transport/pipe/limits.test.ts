@@ -32,6 +32,7 @@ describe('pipe service limits', () => {
   it('rejects a line that is not UTF-8', () => {
     const chat = new PipeHarness();
     const person = chat.connect();
+    // `3|`, two bytes that are not UTF-8, and a newline.
     person.sendRaw(new Uint8Array([0x33, 0x7c, 0xff, 0xfe, 0x0a]));
     expect(person.send('2')).toEqual([
       'Please give a valid input as instructed in the documentation: the line is not valid UTF-8',
@@ -56,9 +57,12 @@ describe('pipe service limits', () => {
     let reply: string | undefined;
     for (let friend = 0; !isFull(reply); friend += 1)
       reply = chat.createUser(`friend-${friend}`).send(`3|wayne|${'x'.repeat(1_000)}`)[0];
+
     const full = 'The service is full (60000 bytes), nothing was done';
     expect(reply).toBe(full);
     expect(mason.send('#x|3|wayne|hi', '1|john')).toEqual([`#x|full|${full}`, full]);
+
+    // Once the node has confirmed that the mailbox was read, there is space again.
     expect(mason.send('4|wayne123')[0]).toBe('undelivered message for user ID wayne123: ');
     chat.advance(100);
     expect(mason.send('3|wayne|hi')).toEqual(["message from mason has been delivered to wayne's mailbox"]);
@@ -69,6 +73,7 @@ describe('pipe service limits', () => {
     const person = chat.connect();
     expect(person.send('2', '2', '2', '2')).toHaveLength(2);
     expect(person.isPaused).toBe(true);
+
     chat.advance(110);
     expect(person.read()).toHaveLength(1);
     chat.advance(100);
@@ -82,10 +87,13 @@ describe('pipe service limits', () => {
     const mason = chat.createUser('mason');
     mason.sendRaw('3|mason|x\n'.repeat(1_000));
     mason.drop();
+
     chat.advance(900);
     expect(chat.n1.service.isIdle).toBe(false);
     chat.advance(200);
     expect(chat.n1.service.isIdle).toBe(true);
+
+    // Of the 1,000 messages, only nine were sent in that second. The reply has a heading too.
     expect(ann.send('4|mason123')).toHaveLength(10);
   });
 
@@ -95,11 +103,14 @@ describe('pipe service limits', () => {
     const mason = chat.connect();
     for (const client of burstClients) client.sendRaw('\n'.repeat(1_000));
     mason.sendRaw('x\n');
+
+    // One turn answers mason, but less than half of the 20,000 empty lines, each of which gets an error.
     chat.n1.turn();
     expect(mason.read()).toHaveLength(1);
     const answered = burstClients.map((client) => client.read().length);
     expect(answered.reduce((sum, count) => sum + count)).toBeLessThan(10_000);
     expect(burstClients.at(-1)!.isPaused).toBe(true);
+
     chat.settle();
     expect(burstClients.map((client, index) => (answered[index] ?? 0) + client.read().length)).toEqual(
       burstClients.map(() => 1_000),
@@ -112,6 +123,7 @@ describe('pipe service limits', () => {
     mason.sendRaw('3|nobody|x\n'.repeat(10));
     expect(chat.n1.log.open).toBe(4);
     expect(mason.isPaused).toBe(true);
+
     chat.settle();
     expect(mason.isPaused).toBe(false);
     expect(mason.read()).toHaveLength(10);
@@ -124,6 +136,7 @@ describe('pipe service limits', () => {
     // The ninth request of 8,000 bytes passes the limit of 64 KiB.
     expect(chat.n1.log.open).toBe(9);
     expect(mason.isPaused).toBe(true);
+
     chat.settle();
     expect(mason.isPaused).toBe(false);
     expect(mason.read()).toHaveLength(20);
@@ -137,8 +150,11 @@ describe('pipe service limits', () => {
       mason.sendRaw('3|nobody|x\n');
       chat.settle();
     }
+
     expect(mason.isPaused).toBe(true);
+    // A reply has about 30 bytes, so fewer than 50 of the 100 fill the limit.
     expect(mason.read().length).toBeLessThan(50);
+
     mason.resumeReading();
     expect(mason.isPaused).toBe(false);
   });
@@ -157,11 +173,16 @@ describe('pipe service limits', () => {
     const ann = chat.createUser('ann');
     const nonReaders = Array.from({ length: 10 }, () => chat.connect());
     for (const client of [...nonReaders, ann]) client.stopReading();
+
     for (const client of nonReaders) client.sendRaw('\n'.repeat(1_000));
     ann.sendRaw('x\n'.repeat(10));
     chat.advance(100);
+
+    // Each non-reader holds at least its output limit of 5,000 bytes, so only some of the ten fit into
+    // 30,000.
     expect(nonReaders.filter(({ isClosed }) => isClosed).length).toBeGreaterThan(4);
     expect(nonReaders.filter(({ isClosed }) => isClosed).length).toBeLessThan(10);
+
     ann.resumeReading();
     // Her ten earlier replies, and the new one.
     expect(ann.send('2')).toHaveLength(11);
@@ -177,15 +198,20 @@ describe('pipe service limits', () => {
     const ann = chat.createUser('ann');
     ann.send('create|#hall', 'room|#hall|shows|all');
     for (let at = 0; at < 100; at += 1) ann.send(`3|#hall|${'x'.repeat(5_000)}`);
+
     const nonReaders = Array.from({ length: 12 }, (_, at) => chat.createUser(`deaf${at}`));
     for (const client of nonReaders) {
       client.send('join|#hall', '3|#hall|hello');
       client.stopReading();
     }
+
+    // Each reply has about 500,000 bytes, so only some of the twelve fit into 3,000,000.
     for (const client of nonReaders) client.sendRaw('#1|history|#hall|100\n');
     chat.advance(200);
     expect(nonReaders.filter(({ isClosed }) => isClosed).length).toBeGreaterThan(3);
     expect(nonReaders.filter(({ isClosed }) => isClosed).length).toBeLessThan(12);
+
+    // A connection that was spared still gets its whole reply: 100 lines, and the last line with the code.
     const [survivor] = nonReaders.filter(({ isClosed }) => !isClosed);
     survivor!.resumeReading();
     chat.advance(100);
@@ -203,6 +229,7 @@ describe('pipe service limits', () => {
       'The service is unavailable, nothing was done: your address has 2 connections to this node already',
     ]);
     expect(third.isClosed).toBe(true);
+
     chat.n1.connect({}, '10.0.0.2');
     expect(chat.n1.connectRaw({}, '10.0.0.3').read()).toEqual([
       'The service is unavailable, nothing was done: this node has 3 connections already, try another node or later',
@@ -218,8 +245,11 @@ describe('pipe service limits', () => {
     const ann = chat.n1.connect({}, '10.0.0.1');
     ann.send('1|ann');
     const reader = chat.n1.connect({}, '10.0.0.2');
+
+    // All four slots are taken. After 50 seconds, nobody has been without a login long enough to be evicted.
     chat.advance(50_000);
     expect(chat.n1.connectRaw({}, '10.0.0.3').isClosed).toBe(true);
+
     chat.advance(10_000);
     for (const newcomer of ['10.0.0.3', '10.0.0.4']) chat.n1.connect({}, newcomer);
     expect(silent.map((client) => [client.read(), client.isClosed])).toEqual(
@@ -240,6 +270,7 @@ describe('pipe service limits', () => {
     const ann = chat.createUser('ann');
     chat.advance(600_000);
     expect(reader.isClosed).toBe(false);
+
     reader.send('1|ben');
     chat.createUser('cleo');
     chat.advance(60_000);

@@ -34,6 +34,7 @@ describe('logins', () => {
     expect(older.read()).toEqual([LOGGED_IN_ELSEWHERE]);
     expect(older.isClosed).toBe(false);
     expect(older.send('3|ann|hi')).toEqual([LOG_IN_FIRST]);
+
     chat.createUser('bob').send('3|ann|hi');
     expect(newer.read()).toEqual(['bob: hi']);
     expect(older.read()).toEqual([]);
@@ -114,6 +115,7 @@ describe('logins', () => {
     // Delete the account and recreate it with another password before the check finishes.
     const other = chat.connect();
     other.sendRaw('0|ann123|old\n5|ann123\n1|ann|new\n');
+
     const [check] = chat.n1.output.passwords.splice(0, 1);
     chat.settle();
     chat.n1.service.passwordAnswered(check!.job, { kind: 'checked', matches: false });

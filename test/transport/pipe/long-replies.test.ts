@@ -45,14 +45,18 @@ describe('reading a large mailbox (4|id)', () => {
     const reader = chat.connect();
     reader.stopReading();
     const first = reader.send('4|bob123', '4|cat123', '3|ann|done');
+    // The reader has got only the beginning of the first reply.
     expect(first.length).toBeGreaterThan(1);
     expect(first.length).toBeLessThan(MESSAGE_COUNT / 2);
+
     reader.resumeReading();
     expect([...first, ...reader.read()]).toEqual([
       ...mailboxReply('bob'),
       ...mailboxReply('cat'),
       'Please create or login your account first',
     ]);
+
+    // No single write carries a whole mailbox, which has 900,000 bytes.
     expect(Math.max(...reader.writes.map(({ length }) => length))).toBeLessThan(400_000);
   });
 
@@ -78,9 +82,11 @@ describe('reading a large mailbox (4|id)', () => {
     const cat = chat.connect();
     cat.send('0|cat123');
     cat.stopReading();
+
     const first = cat.send('4|bob123');
     ann.send('3|cat|now');
     cat.resumeReading();
+
     const lines = [...first, ...cat.read()];
     expect(lines.at(-1)).toBe('ann: now');
     expect(lines.slice(0, -1)).toEqual(mailboxReply('bob'));
@@ -91,6 +97,7 @@ describe('reading a large mailbox (4|id)', () => {
     const client = chat.connect();
     client.send(`hello|${'c'.repeat(22)}|1`);
     client.stopReading();
+
     client.sendRaw('#1|4|bob123\n');
     chat.n1.log.run();
     for (const { log } of chat.nodes) log.loseQuorum();
@@ -98,6 +105,7 @@ describe('reading a large mailbox (4|id)', () => {
     // majority.
     client.sendRaw('#2|3|ann|hi\n');
     chat.advance(6_000);
+
     for (const { log } of chat.nodes) log.findQuorum(nodeId('n1'));
     client.sendRaw('#3|4|cat123\n');
     client.resumeReading();

@@ -144,6 +144,7 @@ describe('look-alike name check after a restart', () => {
     const chat = new PipeHarness({ commandBurst: 100_000 }, { accounts: 20_000 });
     const creator = chat.connect();
     creator.send(...Array.from({ length: 9_000 }, (_, at) => `1|somebody${at}`), '1|mal');
+
     const node = chat.restart(chat.n1);
     node.log.begin();
     const [bob, zoe] = [chat.createUser('bob', node), chat.createUser('zoe', node)];
@@ -151,10 +152,12 @@ describe('look-alike name check after a restart', () => {
     // `maI` ends in a capital i, and looks like `mal`, the last account.
     newcomer.sendRaw('1|maI|a good password\n');
     bob.sendRaw('3|zoe|hi\n');
+
     for (let turn = 0; turn < 2; turn += 1) {
       node.log.run();
       node.turn();
     }
+
     expect(zoe.read()).toEqual(['bob: hi']);
     expect(newcomer.read()).toEqual([]);
     chat.settle();

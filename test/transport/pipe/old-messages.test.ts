@@ -35,6 +35,7 @@ function chatWithOldMessages(cachedPages = 512) {
   phone.drop();
   bob.drop();
   ann.drop();
+
   chat.connect().send('0|ann123', ...LINES.map((text) => `3|#tea|${text}`));
   history.idle(chat.cluster.machine);
   // Lets the disk and the nodes work until all reads are done.
@@ -66,10 +67,12 @@ describe('queries on messages in the history file', () => {
     expect(ann.send(`#q|${query(first)}`)).toEqual([]);
     bob.send('3|cleo|hello');
     expect(cleo.read()).toEqual(['bob: hello']);
+
     for (let turn = 0; turn < 50; turn++) {
       history.raw.settle();
       chat.settle();
     }
+
     const reply = ann.read();
     expect(reply[0]).toContain(long);
     expect(reply.at(-1)).toMatch(/^#q\|ok\|/);
@@ -81,8 +84,10 @@ describe('queries on messages in the history file', () => {
     const bob = chat.connect();
     bob.send('0|bob123');
     const { blockingReads } = history.file.status;
+
     const early = bob.send(`#q|${query}`);
     finish();
+    // There is no reply until the disk has answered.
     expect([early, bob.read().at(-1)]).toEqual([[], expect.stringMatching(/^#q\|ok\|/)]);
     expect(history.file.status.blockingReads).toBe(blockingReads);
   });
@@ -98,6 +103,8 @@ describe('queries on messages in the history file', () => {
     const first = chat.cluster.machine.conversations()!.last;
     ann.send(...Array.from({ length: 3_000 }, (_, at) => `3|#tea|line ${at}`));
     history.raw.settle();
+
+    // The disk answers only once a second, for longer than the command timeout of five seconds.
     ann.send(`#q|${query(first)}`);
     for (let second = 0; second < 6; second++) {
       chat.advance(1_000);

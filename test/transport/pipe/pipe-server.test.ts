@@ -103,6 +103,8 @@ describe('PipeServer over TCP', () => {
     const transcript = transcriptOf(socket);
     const count = 5000;
     socket.end(`1|ann\n${Array.from({ length: count }, (_, i) => `#${i}|3|nobody|x\n`).join('')}`);
+
+    // Leave out the greeting, the reply to `1|ann`, and the empty text after the last newline.
     const lines = (await transcript).split('\n').slice(2, -1);
     expect(lines).toEqual(
       Array.from({ length: count }, (_, i) => `#${i}|not-found|Receiver: nobody doesn't exist`),
@@ -114,10 +116,12 @@ describe('PipeServer over TCP', () => {
     const ann = connect(node.port, '127.0.0.1');
     const transcript = transcriptOf(ann);
     // The delivery is confirmed before Goodbye, so the second connection finds an empty mailbox.
+
     ann.write('1|ann\n3|ann|grüße ✓ \u{1f600}\nbye\n');
     const received = await transcript;
     expect(received).toContain('ann: grüße ✓ \u{1f600}\n');
     expect(received).toContain('Sender ann sends a new message grüße ✓ \u{1f600} to ann\n');
+
     const again = connect(node.port, '127.0.0.1');
     const secondTranscript = transcriptOf(again);
     again.end('0|ann123\n4|ann123\n');
@@ -149,6 +153,7 @@ describe('PipeServer over TCP', () => {
         if (piece.includes('ann123')) resolve();
       });
     });
+
     await node.stop();
     expect(await transcript).toContain('ann123');
   });
@@ -162,6 +167,7 @@ describe('PipeServer over TCP', () => {
     const received: string[] = [];
     for (const socket of sockets) socket.on('data', (bytes) => received.push(String(bytes)));
     const silent = sockets.slice(-5).map((socket) => once(socket, 'end'));
+
     await Promise.all(silent);
     await until('all other sockets have received a line', () => received.length >= 8 + 64);
     expect(received).toHaveLength(8 + 64);

@@ -36,8 +36,11 @@ describe('profiles', () => {
     const [ann, phone] = [chat.createUser('ann'), connectDevice(chat, 'bob')];
     expect(ann.send('profile|name|Anna Müller')).toEqual(['[you are shown as Anna Müller now]']);
     ann.send('profile|status|tea', 'create|#hall');
+
     expect(ann.send('people|müll')).toEqual(['[ann (Anna Müller), online, tea]', '[1 person]']);
     expect(phone.send('#2|people|ann')).toEqual(['#2|+|ann|online=yes;bot=no|Anna Müller|tea|', '#2|ok|end']);
+
+    // A member's line ends with the display name, if there is one.
     phone.send('#3|join|#hall');
     expect(phone.send('#4|members|#hall')).toEqual([
       '#4|+|ann|role=owner;online=yes|Anna Müller',
@@ -57,6 +60,7 @@ describe('profiles', () => {
     const chat = newChat();
     const [ann, bob, phone] = [chat.createUser('ann'), chat.createUser('bob'), connectDevice(chat, 'cleo')];
     for (const connection of [bob, phone]) connection.send(connection === phone ? '#2|who|on' : 'who|on');
+
     ann.send('profile|away|lunch');
     expect(notices(phone.read())).toEqual(['!profile|ann']);
     expect(bob.read()).toEqual([]);
@@ -70,13 +74,17 @@ describe('room changes', () => {
     ann.send('create|#den');
     bob.send('join|#den');
     phone.send('#2|join|#den');
+
     ann.send('room|#den|name|#hall');
     expect(bob.read()).toContain('[ann renamed #den to #hall]');
     const received = phone.read();
     expect(notices(received)).toContain('!changed|');
+    // The room's line has the kind `room`, and the fields `@id|room|sender|time|kind|about|text`.
     expect(received.at(-1) + received.join()).toMatch(
       /@\d+\|#hall\|ann\|[^|]+\|room\|0\|renamed #den to #hall/,
     );
+
+    // A promotion is another change, and the device sees it in its list of rooms.
     ann.send('rank|#hall|cleo|operator');
     expect(phone.send('#3|rooms')).toContain(
       '#3|+|#hall|entry=open;members=3;role=member;shows=joining;rank=operator|',
@@ -105,9 +113,11 @@ describe('notification settings', () => {
     ann.send('create|#den');
     phone.send('#2|join|#den');
     ann.send('3|#den|@bob and @all');
+
     expect(phone.send('#3|chats').at(-2)).toMatch(
       /^#3\|\+\|#den\|.*;unread=1;.*;mentions=1;notify=mentions$/,
     );
+
     const received = phone.send('#4|notify|#den|none');
     expect(received).toContain('#4|ok|[#den is muted]');
     expect([...received, ...phone.read()]).toContain('!changed|');

@@ -38,10 +38,12 @@ describe('pipe protocol with random input', () => {
       fc.property(fc.array(line, { maxLength: 30 }), fc.integer({ min: 1, max: 64 }), (lines, chunkSize) => {
         const chat = new PipeHarness({ unframedAfterMs: 0 });
         const person = chat.connect();
+
         const stream = new TextEncoder().encode(lines.map((text, i) => `#${i}|${text}\n`).join(''));
         for (let at = 0; at < stream.length; at += chunkSize)
           person.sendRaw(stream.slice(at, at + chunkSize));
         chat.settle();
+
         const replies = person.read();
         // The final line of a reply is `#tag|code|…`. Earlier lines are `#tag|+|…`.
         const finalTags = replies.flatMap((reply) => /^#([0-9]+)\|(?!\+)/u.exec(reply)?.[1] ?? []);

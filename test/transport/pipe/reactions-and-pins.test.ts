@@ -42,20 +42,24 @@ describe('replies, reactions and pins on a plain connection', () => {
     bob.send('join|#hall');
     ann.send('3|#hall|tea?');
     bob.read();
+
     expect(bob.send('reply|3|yes')).toEqual(['[answered in #hall]']);
     expect(bob.send('notice|#hall|the kettle is on')).toEqual(['[notice sent to #hall]']);
     expect(ann.read()).toEqual(['bob in #hall: yes', 'bob in #hall: the kettle is on']);
+
     expect(bob.send('react|3|👍', 'react|3|❤')).toEqual([
       '[you reacted to message 3]',
       '[you reacted to message 3]',
     ]);
     expect(ann.send('reactions|#hall')).toEqual(['[3 👍 1: bob; ❤️ 1: bob]', '[1 message with reactions]']);
+
     expect(ann.send('pin|3', 'pins|#hall', 'show|4')).toEqual([
       '[you pinned message 3]',
       '[3 2026-01-31 12:00 ann: tea?]',
       '[1 pinned message]',
       '[4 2026-01-31 12:00 #hall bob: yes]',
     ]);
+
     expect(bob.send('pin|4', 'show|99')).toEqual([
       '[only operators of #hall can do that]',
       '[you have no message 99]',
@@ -79,8 +83,10 @@ describe('replies, reactions and pins on a plain connection', () => {
         encodeCommand({ ...command, body: { kind: 'react', message: messageId(3), emoji } }),
       );
     chat.settle();
+
     bob.send(`react|3|${typed}`);
     expect(ann.send('reactions|#hall')[0]).toBe(`[3 ${typed} 2: ann, bob; 👍 1: ann]`);
+
     bob.send(`unreact|3|${stored}`);
     expect(ann.send(`unreact|3|${typed}`, 'reactions|#hall')[1]).toBe('[3 👍 1: ann]');
   });
@@ -121,11 +127,14 @@ describe('reactions and pins on a device', () => {
     ann.send('#2|create|#hall');
     bob.send('#2|join|#hall');
     for (let n = 3; n < 103; n += 1) ann.send(`#${n}|3|#hall|${'x'.repeat(5_000)}`);
+
     ann.stopReading();
     const firstLines = ann.send('#200|history|#hall|100');
     bob.send('#3|react|9|👍');
     ann.resumeReading();
+
     const lines = [...firstLines, ...ann.read()];
+    // The reply has 100 lines and a last line with the code.
     expect(lines.filter((line) => line.startsWith('#200|'))).toHaveLength(101);
     expect(lines.at(-1)).toBe('!reactions|#hall|9|👍 1 bob');
   });

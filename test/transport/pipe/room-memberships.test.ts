@@ -52,6 +52,7 @@ describe('limit on group conversations', () => {
     const team = atLimit(6);
     expect(team.outcome(team.ann, 'talk|cleo,p10')).toMatch(/^ok/);
     expect(team.outcome(team.cleo, 'talk|p9,p10')).toMatch(/^ok/);
+    // ben has reached the limit himself.
     expect(team.outcome(team.ben, 'talk|cleo,p10')).toMatch(/^full\|\[you have begun 10 talks/);
   });
 });
@@ -61,6 +62,7 @@ it('a snapshot can be loaded while a deleted account is still in a room that it 
   team.ben.send('create|#den', 'notify|#den|none', '5|ben123');
 
   expect(team.machine.people()?.byName('ben')).toBeNull();
+  // The deleted account has not left the room yet.
   expect(team.machine.conversations()?.room(team.account('ann'), '#den')?.members).toBe(1);
   expect(team.restored().stateHash()).toBe(team.machine.stateHash());
 });

@@ -51,11 +51,13 @@ describe('a typed room name', () => {
     );
   });
 
-  it('keeps each existing twin, and is refused with the candidates if it can mean both', () => {
+  it('finds each of two rooms that differ only in case, and is refused with both if it can mean either', () => {
     const team = teamWithTwins('name=#a');
     expect(team.outcome(team.ben, 'join|#Отдел')).toContain('you are in #a');
     expect(team.outcome(team.ben, 'join|#отдел')).toContain('you are in #b');
     expect(team.outcome(team.ben, '3|#ОТДЕЛ|hi')).toMatch(/^invalid\|.*"#ОТДЕЛ" can mean #a or #b$/);
+
+    // A room may keep its display name, although its twin has a similar one.
     expect(team.outcome(team.ann, 'room|#b|display|отдел')).toMatch(/^ok\|/);
   });
 
@@ -64,6 +66,7 @@ describe('a typed room name', () => {
     team.ann.send('create|#Büro|name=#hidden|invited');
     expect(team.outcome(team.cleo, 'members|#secret')).toMatch(/^ok/);
 
+    // ben can see only one of the twins, so the name is not ambiguous for him.
     expect(team.outcome(team.ben, 'join|#ОТДЕЛ')).toContain('you are in #b');
     expect(team.outcome(team.ben, 'join|#BÜRO')).toBe('not-found|[there is no room #BÜRO]');
     expect(team.outcome(team.ben, 'create|#BÜRO')).toBe('taken|[there is already a room #BÜRO]');

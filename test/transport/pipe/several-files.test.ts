@@ -42,6 +42,7 @@ describe('several files in one message', () => {
       ],
     );
 
+    // ann's plain connection gets a line for each file, but cleo has one unread message and one notification.
     expect(team.ann.read()).toHaveLength(3);
     expect(team.summary(team.cleo)).toContain('unread=1');
     expect([1, 2, 3].map((at) => notificationText(team, 'cleo', post + at) !== undefined)).toEqual([
@@ -92,6 +93,7 @@ describe('several files in one message', () => {
 
     // Three files fit. `4|dan123` reads dan's mailbox.
     expect(team.outcome(team.ben, `files|dan|${uploads(team, 3)}|`)).toMatch(/^ok/);
+    // The reply is a heading and a line for each file.
     expect(team.chat.connect().send('4|dan123')).toHaveLength(4);
   });
 

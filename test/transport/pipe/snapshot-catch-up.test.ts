@@ -13,6 +13,8 @@
  * In the chat's line protocol (the "pipe protocol"), `0|id` logs in, `1|name` creates an account, `2` lists
  * accounts, `3|to|text` sends a message, `4|id` reads the mailbox (undelivered messages), and `5|id` deletes
  * an account. An account's ID is its name followed by `123`.
+ *
+ * `log.lag()` makes a node fall behind, so that it sees no further commands until it installs a snapshot.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -125,9 +127,11 @@ describe('node that caught up from a snapshot', () => {
     ann.sendRaw('1|ann\n');
     installSnapshot(chat);
     expect(ann.read()).toEqual([RESULT_SKIPPED]);
+
     const bob = chat.createUser('bob', chat.n2);
     bob.send('3|ann|hi');
     expect(ann.read()).toEqual(['bob: hi']);
+
     ann.drop();
     expect(bob.send('3|ann|you there?')).toEqual(["message from bob has been delivered to ann's mailbox"]);
   });
@@ -138,9 +142,11 @@ describe('node that caught up from a snapshot', () => {
     const bob = chat.createUser('bob', chat.n2);
     bob.send('3|ann|hi');
     expect(ann.read()).toEqual(['bob: hi']);
+
     ann.sendRaw('bye\n');
     chat.n1.turn();
     installSnapshot(chat);
+
     chat.advance(100);
     expect(ann.read()).toEqual(['Goodbye']);
     expect(ann.isClosed).toBe(true);

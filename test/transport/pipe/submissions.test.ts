@@ -42,6 +42,7 @@ describe('Submissions', () => {
         const open = new Map<SubmissionId, number>();
         // Each random step submits some commands, skips some IDs, and settles about three quarters of the
         // open submissions. The moduli are arbitrary.
+
         for (const step of steps) {
           const connection = connectionNumber(step + 1);
           for (let n = 0; n < step % 90; n += 1) {
@@ -52,6 +53,7 @@ describe('Submissions', () => {
             );
             if (answer.kind === 'accepted') open.set(answer.id, n);
           }
+
           log.last += step % 7;
           for (const [index, [id, endedIncarnations]] of [...open].entries()) {
             if (index % 4 === step % 4 && index > 0) continue;
@@ -60,6 +62,7 @@ describe('Submissions', () => {
             expect(submissions.settle(id)).toBeUndefined();
           }
         }
+
         for (const [id, endedIncarnations] of open)
           expect(submissions.settle(id)).toMatchObject({ endedIncarnations });
       }),
@@ -73,6 +76,8 @@ describe('Submissions', () => {
     const purpose = { kind: 'logout', number: connection, endedIncarnations: 0 } as const;
     submissions.submit({ connection, request: null, body: { kind: 'logout' } }, purpose);
     expect(submissions.withdraw(submissionId(1))).toBe('withdrawn');
+
+    // ID 1 was withdrawn, and 0 and 2 were never given out.
     expect([0, 1, 2].map((id) => submissions.settle(submissionId(id)))).toEqual([
       undefined,
       undefined,

@@ -73,6 +73,7 @@ describe('request tags', () => {
     const chat = new PipeHarness({ maxLineBytes: 100 });
     const person = chat.connect();
     person.sendRaw(`#7|3|x|${'y'.repeat(200)}\n`);
+    // `#8|`, a byte that is not UTF-8, and a newline.
     person.sendRaw(new Uint8Array([0x23, 0x38, 0x7c, 0xff, 0x0a]));
     expect(person.read()).toEqual([]);
     chat.settle();

@@ -26,10 +26,12 @@ describe('node without a majority', () => {
   it('holds a command, and executes it once when the majority returns', () => {
     const chat = new PipeHarness();
     const person = chat.connect();
+
     chat.n1.log.loseQuorum();
     person.sendRaw('1|ann\n');
     chat.advance(4900);
     expect(person.read()).toEqual([]);
+
     chat.n1.log.findQuorum(nodeId('n2'));
     chat.settle();
     expect(person.read()).toEqual([created('ann')]);
@@ -38,10 +40,12 @@ describe('node without a majority', () => {
   it('replies "nothing was done" to a command that could be withdrawn', () => {
     const chat = new PipeHarness();
     const person = chat.connect();
+
     chat.n1.log.loseQuorum();
     person.sendRaw('1|ann\n');
     chat.advance(5100);
     expect(person.read()).toEqual([`${NOT_DONE}no leader could be reached within 5 s`]);
+
     chat.n1.log.findQuorum(nodeId('n1'));
     expect(person.send('2')).toEqual(['Showing all accounts: ']);
   });
@@ -49,11 +53,13 @@ describe('node without a majority', () => {
   it('replies "may still be carried out" if it could not be withdrawn, and executes it later', () => {
     const chat = new PipeHarness();
     const person = chat.connect();
+
     person.sendRaw('1|ann\n');
     chat.n1.log.number();
     chat.n1.log.loseQuorum();
     chat.advance(5100);
     expect(person.read()).toEqual([`${MAYBE_DONE}no leader could be reached within 5 s`]);
+
     chat.n1.log.findQuorum(nodeId('n1'));
     chat.settle();
     expect(person.read()).toEqual([]);
@@ -68,17 +74,24 @@ describe('node without a majority', () => {
     const chat = new PipeHarness();
     const client = chat.connect();
     client.send('hello|a-client-id-of-22-to-64_chars|1', '#1|1|ann');
+
+    // Request 2 is sent, and then times out without a majority.
     client.sendRaw('#2|3|ann|x\n');
     chat.n1.log.number();
     chat.n1.log.loseQuorum();
     chat.advance(5100);
     expect(client.read()[0]).toContain('#2|unknown|');
+
+    // Its retry could be withdrawn, but the first attempt may still run. Only the new request 3 certainly did
+    // not.
     client.sendRaw('#2|3|ann|x\n#3|3|ann|y\n');
     chat.advance(5100);
     expect(client.read().map((line) => line.split('|').slice(0, 2).join('|'))).toEqual([
       '#2|unknown',
       '#3|unavailable',
     ]);
+
+    // With a majority, another retry succeeds, and the message is stored once.
     chat.n1.log.findQuorum(nodeId('n1'));
     chat.settle();
     client.read();
@@ -89,10 +102,12 @@ describe('node without a majority', () => {
   it('reports the outcome of each pipelined command separately, in order', () => {
     const chat = new PipeHarness();
     const person = chat.createUser('ann');
+
     person.sendRaw('3|ann|1\n');
     chat.n1.log.number();
     chat.n1.log.loseQuorum();
     person.sendRaw('3|ann|2\n2\n3|ann|3\n');
+
     chat.advance(5100);
     const reason = 'no leader could be reached within 5 s';
     expect(person.read()).toEqual([
@@ -108,18 +123,23 @@ describe('node without a majority', () => {
     chat.createUser('wayne').send('bye');
     const client = chat.connect();
     client.send('hello|a-client-id-of-22-to-64_chars|1', '#1|1|ann');
+
     chat.n1.log.loseQuorum();
     client.sendRaw('#2|3|wayne|1\n');
     chat.advance(4000);
+    // Requests 3 and 4 are only a second old when request 2 times out.
     client.sendRaw('#3|3|wayne|2\n#4|4|wayne123\n');
     chat.advance(1100);
     chat.n1.log.findQuorum(nodeId('n1'));
     chat.settle();
+
     expect(client.read().filter((line) => line.startsWith('#'))).toEqual([
       `#2|unavailable|${NOT_DONE}no leader could be reached within 5 s`,
       `#3|unavailable|${NOT_DONE}a command before it was not carried out in time, send them again in their order`,
       `#4|unavailable|${NOT_DONE}a command before it was not carried out in time, send them again in their order`,
     ]);
+
+    // The retries arrive in their original order.
     client.send('#2|3|wayne|1', '#3|3|wayne|2');
     expect(chat.connect().send('4|wayne123')).toEqual([
       'undelivered message for user ID wayne123: ',
@@ -131,13 +151,18 @@ describe('node without a majority', () => {
   it('still runs a request that follows a command with an unknown outcome', () => {
     const chat = new PipeHarness();
     const person = chat.createUser('ann');
+
     person.sendRaw('3|ann|1\n');
     chat.n1.log.number();
     chat.n1.log.loseQuorum();
+
+    // The query is sent three seconds later, so only the message times out. The one line is its reply.
     chat.advance(3000);
     person.sendRaw('2\n');
     chat.advance(2100);
     expect(person.read()).toHaveLength(1);
+
+    // Both run once the majority is back.
     chat.n1.log.findQuorum(nodeId('n1'));
     chat.advance(10);
     expect(person.read()).toEqual(['ann: 1', 'Showing all accounts: ann']);
@@ -158,6 +183,7 @@ describe('node without a majority', () => {
   it('retries a failed read when the majority returns', () => {
     const chat = new PipeHarness();
     const person = chat.connect();
+
     chat.n1.log.loseQuorum();
     person.sendRaw('2\n');
     chat.advance(100);
@@ -179,11 +205,13 @@ describe('node without a majority', () => {
   it('replies Goodbye to bye, and closes the connection', () => {
     const chat = new PipeHarness();
     const person = chat.createUser('ann');
+
     chat.n1.log.loseQuorum();
     person.sendRaw('bye\n');
     chat.advance(5100);
     expect(person.read()).toEqual(['Goodbye']);
     expect(person.isClosed).toBe(true);
+
     chat.n1.log.findQuorum(nodeId('n1'));
     expect(chat.createUser('bob').send('3|ann|hi')).toEqual([
       "message from bob has been delivered to ann's mailbox",
@@ -193,12 +221,14 @@ describe('node without a majority', () => {
   it('closes after a half-close, and submits the logout once the log accepts it', () => {
     const chat = new PipeHarness();
     const person = chat.createUser('ann');
+
     chat.n1.log.refuse('full');
     person.sendRaw('3|ann|hi\n');
     person.endInput();
     chat.advance(5100);
     expect(person.read()).toEqual([`${NOT_DONE}too many commands at once, try again later`]);
     expect(person.isClosed).toBe(true);
+
     chat.n1.log.refuse(null);
     chat.advance(10);
     expect(chat.createUser('bob').send('3|ann|hi')).toEqual([
@@ -211,10 +241,12 @@ describe('node without a majority', () => {
     const person = chat.connect();
     person.sendRaw('1|ann|secret\n');
     const [job] = chat.n1.output.passwords.splice(0);
+
     chat.advance(5100);
     expect(person.read()).toEqual([
       `${NOT_DONE}this node is too busy to check a password in time, try again`,
     ]);
+
     chat.n1.service.passwordAnswered(job!.job, { kind: 'hashed', passwordHash: 'late' });
     chat.settle();
     expect(person.send('2')).toEqual(['Showing all accounts: ']);
@@ -251,10 +283,12 @@ describe("end of a node's incarnation (its run as recorded in the log)", () => {
     const chat = new PipeHarness();
     const idle = chat.createUser('idle');
     const person = chat.createUser('ann');
+
     person.sendRaw('3|ann|numbered\n');
     chat.n1.log.number();
     person.sendRaw('3|ann|waiting\n');
     chat.n1.log.endIncarnation();
+
     expect(idle.isClosed).toBe(true);
     expect(person.isClosed).toBe(false);
     // The log reports that the waiting commands will never be applied.
@@ -268,12 +302,14 @@ describe("end of a node's incarnation (its run as recorded in the log)", () => {
   it('serves new connections once the next incarnation begins', () => {
     const chat = new PipeHarness();
     chat.createUser('ann');
+
     chat.n1.log.endIncarnation();
     const early = chat.connect();
     early.sendRaw('0|ann123\n');
     chat.n1.log.begin();
     chat.settle();
     expect(early.read()).toEqual(['user : ann is now logged in']);
+
     expect(chat.createUser('bob').send('3|ann|hi')).toEqual(['Sender bob sends a new message hi to ann']);
     expect(early.read()).toEqual(['bob: hi']);
   });
@@ -283,10 +319,12 @@ describe('shutdown', () => {
   it('completes accepted commands, closes connections, and refuses new ones', () => {
     const chat = new PipeHarness();
     const ann = chat.createUser('ann');
+
     ann.sendRaw('3|ann|last\n');
     chat.n1.service.shutdown();
     const late = chat.n1.connectRaw();
     expect(late.read()).toEqual([`${NOT_DONE}this node is shutting down`]);
+
     chat.settle();
     expect(ann.read()).toEqual(['Sender ann sends a new message last to ann', 'ann: last']);
     expect(ann.isClosed).toBe(true);

@@ -26,6 +26,7 @@ describe('unframed commands', () => {
     expect(client.read()).toEqual([]);
     chat.advance(20);
     expect(client.read()).toEqual([created('mason')]);
+
     client.sendRaw('2');
     chat.advance(50);
     expect(client.read()).toEqual(['Showing all accounts: mason']);
@@ -79,11 +80,15 @@ describe('unframed commands', () => {
     const client = chat.connect();
     client.sendRaw('1|mason');
     chat.advance(60);
+
+    // The replies to these two commands exceed the output limit of 40 bytes.
     client.stopReading();
     client.sendRaw('2');
     chat.advance(60);
     client.sendRaw('2');
     chat.advance(60);
+
+    // The first half of a command waits for longer than the pause, and is still joined with the second.
     client.sendRaw('1|ma');
     expect(client.isPaused).toBe(true);
     chat.advance(100);
@@ -98,9 +103,11 @@ describe('unframed commands', () => {
     const client = chat.connect();
     client.sendRaw('1|mason');
     chat.advance(50);
+
     client.sendRaw('2\n2');
     chat.advance(500);
     expect(client.read()).toEqual([created('mason'), 'Showing all accounts: mason']);
+
     client.sendRaw('\n');
     chat.settle();
     expect(client.read()).toEqual(['Showing all accounts: mason']);
@@ -129,6 +136,7 @@ describe('unframed commands', () => {
     const plain = chat.connect();
     const other = new PipeHarness();
     const framed = other.connect({ framing: 'lines' });
+
     plain.sendRaw('2');
     framed.sendRaw('2');
     chat.advance(1000);

@@ -54,6 +54,7 @@ describe.each(['file|#hall|ID|', 'answer|2|ID|', 'files|#hall|ID|', 'picture|ID'
       const ask = annUnder(NEWEST);
       expect(ask(line.replace('ID', FRESH))).toMatch(/^ok/);
 
+      // The file's message follows ann's first one, and so has the ID 3.
       const deletion = line.startsWith('picture') ? 'picture|' : 'delete|3';
       expect(ask(deletion)).toMatch(/^ok/);
 

@@ -127,6 +127,7 @@ describe('a webhook with several rooms', () => {
       team.operate({ kind: 'hook', room: `#r${i}`, name: 'ci', key });
     }
 
+    // With #hall, the webhook was at its limit before the last of these rooms.
     expect(team.rooms).toHaveLength(MAX_HOOK_ROOMS);
     expect(team.outcome(team.ann, `hook|#dev|ci|${CODE}`)).toContain('100 rooms at most');
   });
@@ -222,6 +223,7 @@ describe("a webhook's post", () => {
 
     expect(team.post({ thread: { message, isBroadcast } })).toBe('#hall');
 
+    // A reply that stays in its thread has a flag, and any other has none.
     const { kind, about, flags = 0 } = team.lineAt(message + 1)!;
     expect([kind, about, flags !== 0]).toEqual(['notice', message, !isBroadcast]);
   });
@@ -241,6 +243,8 @@ describe("a webhook's post", () => {
     expect(team.post(team.files(10))).toBe('#hall');
     expect(team.lineAt(team.lastMessageId)).toMatchObject({ kind: 'notice', text: 'file 9' });
     expect(team.restored().files()!.count).toBe(10);
+
+    // The file of this post has the same ID as the first of those ten.
     expect(team.post(team.files(1))).toBe('file-sent');
   });
 

@@ -58,6 +58,8 @@ describe('push notifications', () => {
     const ann = newChat().createUser('ann');
     const refusal = ['[this server sends no push notices]'];
     expect(ann.send('push-key')).toEqual(refusal);
+
+    // The browser supplies these two values. An auth secret is 16 bytes in base64url.
     const [key, auth] = [publicKeyOf(newPushKey()), 'a'.repeat(22)];
     expect(ann.send(`push|https://push.example/1|${key}|${auth}`)).toEqual(refusal);
     expect(ann.send('push|http://push.example/1|x|y').join()).toContain('push takes what the browser gives');
@@ -72,10 +74,12 @@ describe('push notifications', () => {
     };
     const subscribe = (host: string): string =>
       ann.send(`push|https://${host}/1|${publicKeyOf(newPushKey())}|${'a'.repeat(22)}`).join();
+
     runOperatorCommand({ kind: 'push', push: 'on', contact: '' });
     // Google's push service is allowed by default. "This browser is told" confirms a subscription.
     expect(subscribe('jmt17.google.com')).toContain('this browser is told');
     expect(subscribe('push.example')).toContain('conclave push services');
+
     runOperatorCommand({ kind: 'push-services', services: 'push.example:443' });
     expect(subscribe('push.example')).toContain('this browser is told');
   });

@@ -14,6 +14,7 @@ describe('PasswordHasher', () => {
     const [a, b] = await Promise.all([hash(hasher, 'secret'), hash(hasher, 'secret')]);
     expect(a).toMatchObject({
       kind: 'hashed',
+      // The parameters are followed by a salt of 16 bytes and a hash of 32, both in base64.
       passwordHash: expect.stringMatching(/^\$scrypt\$ln=15,r=8,p=3\$[^$]{22}\$[^$]{43}$/),
     });
     expect(a).not.toEqual(b);
@@ -41,6 +42,7 @@ describe('PasswordHasher', () => {
   );
 
   it('checks with the parameters of the stored hash', async () => {
+    // The hash is made up, so nothing matches it. But its weaker parameters are not refused.
     const weaker = '$scrypt$ln=4,r=1,p=1$c2FsdHNhbHRzYWx0c2FsdA$AAAA';
     expect(await check(new PasswordHasher(), 'x', weaker)).toEqual({ kind: 'checked', matches: false });
   });
@@ -56,6 +58,8 @@ describe('PasswordHasher', () => {
       true,
       false,
     ]);
+
+    // The second hasher caches the password once it has checked it, and still refuses a wrong one.
     expect(await check(secondHasher, 'wrong', passwordHash)).toEqual({ kind: 'checked', matches: false });
     expect(await check(secondHasher, 'secret', passwordHash)).toEqual({ kind: 'checked', matches: true });
     expect(['secret', 'wrong'].map((password) => secondHasher.isCached(password, passwordHash))).toEqual([
@@ -63,6 +67,8 @@ describe('PasswordHasher', () => {
       false,
     ]);
     expect(await check(secondHasher, 'wrong', passwordHash)).toEqual({ kind: 'checked', matches: false });
+
+    // Twelve hours later, the entry has expired.
     nowMs = 12 * 60 * 60_000;
     expect(secondHasher.isCached('secret', passwordHash)).toBe(false);
   });

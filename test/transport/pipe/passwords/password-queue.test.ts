@@ -65,6 +65,7 @@ describe('password check scheduling', () => {
     const chat = chatWithAnn();
     const connections = Array.from({ length: 5 }, () => chat.connect());
     for (const person of connections) person.sendRaw('0|ann123|wrong\n');
+
     expect([finishChecks(chat), finishChecks(chat), finishChecks(chat), finishChecks(chat)]).toEqual([
       2, 2, 1, 0,
     ]);
@@ -77,6 +78,7 @@ describe('password check scheduling', () => {
     connectGuessers(chat, 200, '10.0.0.1');
     const ann = chat.n1.connect({}, '10.0.0.2');
     ann.sendRaw('0|ann123|secret\n');
+
     expect(roundsUntilLoggedIn(chat, ann)).toBeLessThanOrEqual(2);
   });
 
@@ -85,7 +87,10 @@ describe('password check scheduling', () => {
     const connections = Array.from({ length: 5 }, () => chat.connect());
     for (const [n, person] of connections.entries())
       person.sendRaw('0|ann123|wrong\n'.repeat(n === 0 ? 100 : 4));
+
     for (let round = 0; round < 10; round += 1) finishChecks(chat);
+
+    // The first connection has sent 25 times as many guesses, but gets about as many answers.
     const answers = connections.map((person) => person.read().length);
     expect(Math.max(...answers) - Math.min(...answers)).toBeLessThanOrEqual(2);
   });
@@ -105,6 +110,7 @@ describe('password check scheduling', () => {
     finishChecks(chat);
     expect(ann.read()).toEqual([LOGGED_IN]);
     connectGuessers(chat, 50, '127.0.0.1');
+
     for (let n = 0; n < 20; n += 1) {
       ann.sendRaw('0|ann123|secret\n');
       expect(roundsUntilLoggedIn(chat, ann)).toBeLessThanOrEqual(3);
@@ -149,6 +155,7 @@ describe('password check timeout', () => {
     const chat = chatWithAnn();
     const person = chat.connect();
     person.sendRaw('0|ann123|secret\n3|ann|hi\n2\n1|bob\n3|ann|hi\n');
+
     chat.advance(5_100);
     expect(person.read()).toEqual([
       SLOW,
@@ -163,6 +170,7 @@ describe('password check timeout', () => {
     const chat = chatWithAnn();
     const connections = [chat.connect(), chat.connect(), chat.connect()];
     for (const person of connections) person.sendRaw('0|ann123|secret\n');
+
     chat.advance(5_100);
     expect(connections.map((person) => person.read())).toEqual([[SLOW], [SLOW], [BUSY]]);
   });
@@ -171,6 +179,7 @@ describe('password check timeout', () => {
     const chat = chatWithAnn();
     const client = chat.connect();
     client.send(`hello|${CLIENT_ID}|1`);
+
     client.sendRaw('#1|0|ann123|secret\n#2|3|ann|hi\n');
     chat.advance(5_100);
     expect(client.read()).toEqual([`#1|busy|${SLOW}`, `#2|unavailable|${EARLIER_TIMED_OUT}`]);
@@ -189,11 +198,14 @@ describe('password check timeout', () => {
     const chat = chatWithAnn();
     const connections = Array.from({ length: 6 }, () => chat.n1.connect({ passwordWithinMs: 24_000 }));
     for (const person of connections) person.sendRaw('0|ann123|secret\n');
+
     chat.advance(20_000);
     expect([finishChecks(chat), finishChecks(chat), finishChecks(chat), finishChecks(chat)]).toEqual([
       2, 2, 2, 0,
     ]);
     expect(connections.map((person) => person.read()[0])).toEqual(connections.map(() => LOGGED_IN));
+
+    // The longer wait has an end too.
     const late = chat.n1.connect({ passwordWithinMs: 24_000 });
     late.sendRaw('0|ann123|secret\n');
     chat.advance(24_100);
@@ -204,6 +216,8 @@ describe('password check timeout', () => {
     const chat = chatWithAnn();
     const person = chat.connect();
     person.sendRaw('0|ann123|secret\n3|ann|hi\n');
+
+    // The check takes four seconds. The login then cannot be committed, and has its own five seconds.
     chat.advance(4_000);
     chat.n1.log.loseQuorum();
     finishChecks(chat);
@@ -226,20 +240,25 @@ describe('password checks of a closed connection', () => {
     expect(bob.read()).toEqual(['ann: hi']);
   });
 
+  // A closed connection's commands get one command timeout in all, counted from the close.
   it.each([
     ['', {}],
     [', even with a longer passwordWithinMs', { passwordWithinMs: 60_000 }],
-  ])('drops the remaining checks after the first timeout%s', (_, listener) => {
+  ])('drops the remaining checks when the command timeout has passed%s', (_, listener) => {
     const chat = chatWithAnn();
     const closedConnection = chat.connect(listener);
     closedConnection.sendRaw('0|ann123|wrong\n'.repeat(10_000));
     closedConnection.drop();
+
+    // One check completes every 100 ms, so about 50 of the 10,000 run before the timeout.
     let checked = 0;
     for (let waitedMs = 0; waitedMs < 5_100; waitedMs += 100) {
       checked += finishChecks(chat);
       chat.advance(100);
     }
     expect(checked).toBeGreaterThan(40);
+
+    // The check that was running at the timeout completes, and no other follows it.
     finishChecks(chat);
     expect(finishChecks(chat)).toBe(0);
     expect(chat.n1.service.connections).toBe(0);
@@ -269,6 +288,8 @@ describe('login queue (queue|on)', () => {
     const chat = chatWithAnn();
     const connections = queueClients(chat, 40);
     const order: number[] = [];
+
+    // Twenty rounds of three seconds last far longer than the command timeout.
     for (let rounds = 0; rounds < 20; rounds += 1) {
       chat.advance(3_000);
       expect(finishChecks(chat)).toBe(2);
@@ -278,6 +299,7 @@ describe('login queue (queue|on)', () => {
     expect(order).toEqual(connections.map((_, at) => at));
   });
 
+  // A node leaves two threads of Node's pool to other work, but always runs at least two checks.
   it.each([
     [undefined, 2],
     ['1', 2],
@@ -294,7 +316,12 @@ describe('login queue (queue|on)', () => {
   it('reports the position and the estimated wait, and the position never gets worse', () => {
     const chat = chatWithAnn();
     const connections = queueClients(chat, 12);
+
+    // Two of the twelve checks run, so the last is tenth. Ten checks of an estimated 250 ms on two threads
+    // take 1.25 s, which is rounded up.
     expect(connections.at(-1)!.read()).toEqual(['!place|10|2']);
+
+    // Addresses take turns, so each client from a new address moves ahead of the last one.
     const positions: number[] = [];
     for (let rounds = 0; rounds < 5; rounds += 1) {
       queueClients(chat, 1, `10.0.1.${rounds}`);
@@ -323,6 +350,7 @@ describe('login queue (queue|on)', () => {
     expect(plain.send('queue|on')).toEqual([
       expect.stringContaining('queue is for clients, say hello first'),
     ]);
+
     client.send(`hello|${CLIENT_ID}|1`);
     queueClients(chat, 4);
     client.sendRaw('#1|0|ann123|secret\n');
@@ -333,10 +361,14 @@ describe('login queue (queue|on)', () => {
   it('removes a client that disconnects or moves to another connection', () => {
     const chat = chatWithAnn();
     const connections = queueClients(chat, 10);
+
+    // The first two checks are running, and the last client is eighth in the queue.
     for (const person of connections.slice(2, 5)) person.drop();
     // The client with index 5 reconnects, which closes its old connection.
     chat.connect().send(`hello|${CLIENT_ID}-10-0-0-1-5|1`);
     chat.advance(6_000);
+
+    // The last client has moved up from eighth place, and is served in the end.
     expect(connections[5]!.isClosed).toBe(true);
     expect(readPositions(connections[9]!).at(-1)).toBeLessThanOrEqual(7);
     for (let rounds = 0; rounds < 5; rounds += 1) finishChecks(chat);

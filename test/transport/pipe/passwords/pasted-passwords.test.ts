@@ -43,8 +43,11 @@ describe('pasted secrets with surrounding whitespace', () => {
   it('checks only the trimmed form of a one-time password', () => {
     const chat = chatWithOneTimePassword();
     chat.n1.passwords = 'by-hand';
+
     chat.n1.connect().send('0|ann123|wrong ');
     expect(chat.n1.output.passwords.map(({ password }) => password)).toEqual(['wrong']);
+
+    // When that check has failed, no second one follows with the untrimmed text.
     chat.n1.answerPasswords();
     chat.settle();
     expect(chat.n1.output.passwords).toEqual([]);
