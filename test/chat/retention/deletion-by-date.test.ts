@@ -137,6 +137,7 @@ describe('an operator deletes the messages dated before a day', () => {
     chat.do('ann', { kind: 'pin', message: chat.sendFiles('ann', '#hall')[0] });
     chat.do('bob', logout);
     chat.say('ann', 'bob', 2);
+    // Each of the three files is a line, and so is each of the two direct messages.
     expect(chat.count()).toEqual({ texts: 5, files: 3, pinned: 1, undelivered: 2 });
 
     expect(await chat.deleteBefore()).toMatchObject(['done', { count: 5 }]);
@@ -184,6 +185,7 @@ describe('an operator deletes the messages dated before a day', () => {
     expect(chat.stored(sent)).toEqual(sent.slice(98));
 
     chat.crashAfter = Infinity;
+    // The other 150 messages take two more steps.
     expect(await chat.deleteBefore()).toMatchObject(['done', { count: 150 }]);
     expect(chat.steps).toHaveLength(3);
 

@@ -141,6 +141,7 @@ describe("a flood deletes the flooder's own messages first", () => {
     for (const name of OTHERS) chat.say(name, '#old', 100);
 
     expect(chat.stored(old)).toEqual(old);
+    // The others have 600 of the 1,000 lines now, and a few lines are joins.
     expect(chat.stored(sent).length).toBeLessThan(400);
   });
 

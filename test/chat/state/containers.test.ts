@@ -26,6 +26,7 @@ describe('CowMap', () => {
         const map = new CowMap<string, number>();
         const model = new Map<string, number>();
         const frozen: [ReturnType<typeof map.freeze>, Map<string, number>][] = [];
+
         for (const operation of steps) {
           if (operation.kind === 'set') {
             map.set(operation.key, operation.value);
@@ -36,6 +37,7 @@ describe('CowMap', () => {
           } else frozen.push([map.freeze(), new Map(model)]);
         }
         frozen.push([map.freeze(), model]);
+
         expect(map.size).toBe(model.size);
         for (const [version, expected] of frozen) {
           expect(version.size).toBe(expected.size);
@@ -51,11 +53,14 @@ describe('ChunkedList', () => {
   it('keeps indexes stable, counts live entries, and never changes a frozen version', () => {
     const list = new ChunkedList<number>();
     for (let i = 0; i < 3000; i++) list.append(i);
+
+    // Clearing an index twice, or one that does not exist, changes nothing.
     const frozen = list.freeze();
     for (let i = 0; i < 2500; i++) list.clear(i);
     list.clear(0);
     list.clear(99_999);
     list.append(3000);
+
     expect([list.length, list.live]).toEqual([3001, 501]);
     expect([list.at(0), list.at(2499), list.at(2500), list.at(3000), list.at(3001)]).toEqual([
       undefined,
@@ -64,6 +69,8 @@ describe('ChunkedList', () => {
       3000,
       undefined,
     ]);
+
+    // The frozen version still has the first 3,000 entries, and no other.
     expect([frozen.length, frozen.at(0), frozen.at(2999), frozen.at(3000)]).toEqual([
       3000,
       0,
@@ -88,10 +95,15 @@ describe('InFlightQueue', () => {
     for (let i = 1; i <= 500; i++) queue.add(entry(i));
     for (let i = 1; i <= 300; i++) queue.dropFirst();
     const copy = queue.copy();
+
+    // 301 to 500 are left. Taking out the odd ones leaves the 100 even ones, and does not affect the copy.
+    // `after(ordinal, max)` returns at most `max` later entries.
     expect(queue.extract(({ ordinal }) => ordinal % 2 === 1)).toHaveLength(100);
     expect(queue.after(397, 2).map(({ ordinal }) => ordinal)).toEqual([398, 400]);
     expect(queue.after(0, 1).map(({ ordinal }) => ordinal)).toEqual([302]);
     expect([queue.size, copy.size, copy.first?.ordinal]).toEqual([100, 200, 301]);
+
+    // Dropping from an empty queue does nothing.
     const empty = new InFlightQueue();
     empty.dropFirst();
     expect([empty.size, empty.first, empty.after(0, 9)]).toEqual([0, undefined, []]);
@@ -115,6 +127,7 @@ describe('IdList', () => {
         let model: number[] = [];
         let next = 0;
         const copies: [IdList, number[]][] = [];
+
         for (const operation of steps) {
           if (operation.kind === 'copy') {
             copies.push([list, [...model]]);
@@ -133,6 +146,8 @@ describe('IdList', () => {
             }
           }
         }
+
+        // Each copy still matches the model of its time, and the list matches the final one.
         for (const [actual, ids] of [...copies, [list, model] as const]) {
           expect([...actual]).toEqual(ids);
           expect([actual.size, actual.first, actual.last]).toEqual([ids.length, ids[0], ids.at(-1)]);
@@ -156,10 +171,12 @@ describe('IdList as a mailbox', () => {
     mailbox.insertAll([2, 7].map(messageId));
     mailbox.insertAll([10, 11].map(messageId));
     mailbox.insertAll([4, 3].map(messageId));
+
     expect(mailbox.copy().takeAll()).toEqual([2, 3, 4, 5, 7, 9, 10, 11]);
     expect(mailbox.size).toBe(8);
   });
 
+  // A chunk has 256 IDs. The counts end inside the first chunk, at its end, and inside the second.
   it.each([3, 256, 300, 511])('is independent of its copy in both directions, with %d messages', (count) => {
     const before = Array.from({ length: count }, (_, position) => messageId(2 * (position + 1)));
     const changes: ((mailbox: IdList) => void)[] = [
@@ -172,11 +189,14 @@ describe('IdList as a mailbox', () => {
     const after = [[...before, 9_999], [...before, 9_998], [1, ...before], []];
     /** Every combination of a change to the copy (`first`) and a change to the original (`second`). */
     const pairs = changes.flatMap((_, first) => changes.map((_, second) => ({ first, second })));
+
     for (const { first, second } of pairs) {
       const older = new IdList();
       for (const id of before) older.add(id);
       const newer = older.copy();
       const { lists } = older;
+
+      // A change to the copy leaves the original as it was.
       changes[first]?.(newer);
       expect(lists.flat(), 'the chunks that a snapshot may be reading').toEqual(before);
       expect([[...older], older.size, older.last]).toEqual([before, count, before.at(-1)]);

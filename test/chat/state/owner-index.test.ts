@@ -75,6 +75,7 @@ it("an account's list of conversations stays complete after many removals", () =
   const state = stateWith(2_000);
   const { conversations } = state;
   const all = [...conversations.ascendingOf(bob)];
+
   for (const index of all.filter((conversation) => conversation % 2 === 0))
     setMembership(state, { room: index, account: bob, membership: null });
   expect([...conversations.ascendingOf(bob)]).toEqual(all.filter((conversation) => conversation % 2 === 1));

@@ -50,6 +50,7 @@ test('copy preserves every field of a record', () => {
   const { mailbox, ...accountFields } = account;
   expect(Account.copy(account)).toMatchObject(accountFields);
   expect([...Account.copy(account).mailbox]).toEqual([...mailbox]);
+
   const { inFlight, ...connectionFields } = connection;
   expect(Connection.copy(connection)).toMatchObject(connectionFields);
   expect(Connection.copy(connection).inFlight.first).toEqual(inFlight.first);
@@ -60,7 +61,9 @@ test('copied and decoded records share the hidden class of new ones, so code sta
   expect(haveSameShape(Account.copy(account), account)).toBe(true);
   expect(haveSameShape(Connection.copy(connection), connection)).toBe(true);
   expect(haveSameShape(Client.copy(client), client)).toBe(true);
+  // This shows that the comparison can fail.
   expect(haveSameShape(account, connection)).toBe(false);
+
   const writer = new ByteWriter();
   Account.write(writer, account);
   expect(haveSameShape(Account.read(new ByteReader(writer.take())), account)).toBe(true);

@@ -107,18 +107,27 @@ describe('messages in the history file', () => {
         const machineWith = ({ file }: SmallHistory) => new ChatMachine({ rules: NEXT_RULES, cold: file });
         const inMemory = new Chat(LIMITS, new ChatMachine({ rules: NEXT_RULES, cold: null }));
         let cold = new Chat(LIMITS, machineWith(history));
+
+        // `AllCommands` generates random commands of every kind.
         const commands = new AllCommands(inMemory, random, NODE_COMMANDS);
         /** A snapshot that is read piece by piece while commands are applied. */
         let slowSnapshot: { of: Iterator<Uint8Array, undefined>; hash: string; pieces: Uint8Array[] } | null =
           null;
         const version = 1 + random.below(NEXT);
+
         for (let at = 0; at < 800; at += 1) {
+          // Both chats start under a random version, and are upgraded after 200 commands.
           for (const { machine } of [inMemory, cold]) machine.behaviourChanged(at < 200 ? version : NEXT);
           const step = commands.next();
           expect(applyStep(cold, step), JSON.stringify(step)).toEqual(applyStep(inMemory, step));
           expect(cold.machine.stateHash(), JSON.stringify(step)).toBe(inMemory.machine.stateHash());
+
+          // Now and then the disk fills up or gets space again, and the background work runs.
           if (random.below(40) === 0) history.raw.isFull = !history.raw.isFull;
           if (random.below(10) === 0) history.idle(cold.machine, slowSnapshot === null ? 6 : 0);
+
+          // A slow snapshot advances by one piece for each command. Once it is complete, it must restore the
+          // state in which it began.
           if (slowSnapshot === null && random.below(50) === 0)
             slowSnapshot = {
               of: cold.machine.takeSnapshot(),
@@ -135,12 +144,15 @@ describe('messages in the history file', () => {
               slowSnapshot = null;
             }
           }
+
+          // About every hundredth command, compare the views, and restart the cold chat from a snapshot.
           if (random.below(100) > 0) continue;
           expect(allViews(cold.machine, history)).toEqual(allViews(inMemory.machine, history));
           const copy = machineWith(history);
           restore(copy, piecesOf(cold.machine));
           cold = inMemory.withMachine(copy);
         }
+
         expect(cold.machine.recomputeHash()).toBe(inMemory.machine.stateHash());
         expect(recomputeBytes(cold.machine.freeze())).toBe(recomputeBytes(inMemory.machine.freeze()));
         reads += history.file.status.reads;
@@ -163,12 +175,14 @@ describe('messages in the history file', () => {
   it("are found by their edited text, and by a removed file's name but not its address", () => {
     const room = new TeaRoom();
     const message = messageId(room.say('the old word'));
+    // This is a file's address without a stored file, so it is shown as removed (`gone=yes`).
     room.say(`/files/${'a'.repeat(32)}/plan.pdf?bytes=1`);
     room.fill(200);
     room.idle();
     room.chat.do(room.ann, { kind: 'edit', message, text: 'the new word' });
     room.fill(200);
     room.idle();
+
     expect(room.find('old')).toEqual([]);
     expect(room.find('new')).toEqual(['the new word']);
     expect(room.find('plan.pdf')).toEqual([expect.stringContaining('gone=yes')]);
@@ -180,7 +194,9 @@ describe('messages in the history file', () => {
     room.say('needle');
     room.fill(2_000);
     room.idle();
+
     const cold = room.chat.machine.coldMessages;
+    // Of the first 299 IDs, `shortlist` keeps those that may contain the word, and so have to be read.
     const descending = Array.from({ length: 299 }, (_, at) => messageId(299 - at)).values();
     expect(room.history.finish(cold.shortlist(descending, 'needle', () => true)).ids.length).toBeLessThan(20);
     expect(room.find('needle')).toEqual(['needle']);
@@ -193,8 +209,11 @@ describe('messages in the history file', () => {
     room.say('neighbour');
     room.fill(200);
     room.idle();
+
     room.chat.do(room.ann, { kind: 'erase', message: deleted });
     room.chat.do(room.ann, { kind: 'edit', message: edited, text: 'harmless' });
+
+    // The old texts stay in the file until the background work has run, here for 14 hours.
     expect(room.history.raw.bytes.includes('secret')).toBe(true);
     room.idle(14);
     expect(room.history.raw.bytes.includes('secret')).toBe(false);
@@ -211,7 +230,8 @@ describe('messages in the history file', () => {
     const stalled = machine.takeSnapshot();
     // The state that follows shares no bytes with the snapshot.
     restore(machine, piecesOf(machine));
-    history.idle(machine, 48, true);
+    history.idle(machine, 48, /* isSnapshotOpen */ true);
+
     const copy = new ChatMachine();
     restore(
       copy,
@@ -244,7 +264,10 @@ describe('messages in the history file', () => {
     room.fill(200);
     room.history.raw.misread = () => 'flipped-bit';
     const { machine } = room.chat;
+
     expect(() => room.chat.do(room.ann, { kind: 'edit', message, text: 'x' })).toThrow(HistoryReadError);
+
+    // After a failed read, a node marks its machine as unusable with `poison`.
     machine.poison(room.history.failures[0]!);
     for (const read of [
       () => machine.conversations(),
@@ -266,8 +289,12 @@ describe('ColdMessages.eraseAfter', () => {
     };
     appendUpTo(12);
     raw.settle();
+
+    // Deleting a message leaves text to erase in the first slab. `eraseAfter` begins to read that slab.
     store.remove(messageId(1));
     expect(store.cold.eraseAfter(0, () => undefined)).toBe(true);
+
+    // Before the read completes, the slab's other messages are removed, and new ones take its number.
     for (const id of [2, 3, 4]) store.remove(messageId(id));
     appendUpTo(20);
     raw.settle();
@@ -281,9 +308,13 @@ describe('loading a snapshot with interleaved mailboxes', () => {
     chat.machine.behaviourChanged(5);
     const names = Array.from({ length: 20 }, (_, at) => `box${at}x`);
     for (const name of names) chat.do(chat.createUser(name), { kind: 'logout' });
+
     const ann = chat.createUser('ann');
     for (let at = 0; at < 1_000; at += 1)
       chat.do(ann, { kind: 'send', to: names[at % names.length]!, text: `line ${at}`, wallTimeMs: 0 });
+
+    // The cache has only four pages, so reading the mailboxes one after the other would read each page many
+    // times.
     const pageBytes = 1_024;
     const history = new SmallHistory({ slabBytes: 2_048, pageBytes, cachedPages: 4 });
     const machine = new ChatMachine({ cold: history.file });
@@ -293,7 +324,9 @@ describe('loading a snapshot with interleaved mailboxes', () => {
         restoring.add(piece.subarray(at, at + 64));
         history.raw.settle();
       }
+
     restoring.finish();
+
     expect(machine.people()?.byName('ann')).toEqual(chat.machine.people()?.byName('ann'));
     const { reads, fileBytes } = history.file.status;
     expect(reads).toBeGreaterThan(0);

@@ -47,6 +47,7 @@ describe('MessageStore', () => {
         const model = new Map<number, Message>();
         const facts = new Map<number, readonly number[]>();
         const frozen: [ReturnType<typeof store.freeze>, Map<number, Message>][] = [];
+
         for (const operation of steps) {
           if (operation.kind === 'freeze') {
             frozen.push([store.freeze(), new Map(model)]);
@@ -62,6 +63,8 @@ describe('MessageStore', () => {
             if (fact !== undefined) expect([fact.low, fact.high, fact.bytes]).toEqual(facts.get(id));
           }
         }
+
+        // The store matches the model, and each frozen version matches the model of its time.
         frozen.push([store.freeze(), model]);
         expect(store.live).toBe(model.size);
         for (let id = 1; id <= store.length; id++) {
@@ -106,6 +109,7 @@ describe('MessageStore', () => {
     for (let id = 1; id <= 5_000; id++) append(source, message(id, text(id)));
     // Leave holes throughout, and at the end.
     for (let id = 1; id <= 5_000; id++) if (id % 7 < 2 || id > 4_990) source.remove(messageId(id));
+
     restored.extendTo(5_000);
     const accepted: number[] = [];
     for (const run of source.freeze().runs())
@@ -114,6 +118,7 @@ describe('MessageStore', () => {
         expect([low, high, bytes]).toEqual([fact.low, fact.high, fact.bytes]);
         accepted.push(id);
       });
+
     expect(accepted).toHaveLength(source.live);
     expect(sorted(restored.freeze().values())).toEqual(sorted(source.freeze().values()));
     expect([restored.length, restored.live, restored.chunkBytes]).toEqual([
@@ -121,6 +126,8 @@ describe('MessageStore', () => {
       source.live,
       source.chunkBytes,
     ]);
+
+    // Removing a message returns the same digest from both stores.
     for (const id of accepted) {
       const { low } = source.remove(messageId(id)) ?? {};
       expect(restored.remove(messageId(id))?.low).toBe(low);
@@ -132,15 +139,21 @@ describe('MessageStore', () => {
     const [source, store] = [new MessageStore(), new MessageStore()];
     const long = 'x'.repeat(10_000);
     const { low } = append(source, message(1, 'a text'));
+
+    // Copy the message into the other store with one byte corrupted.
     store.extendTo(1);
     for (const run of source.freeze().runs()) {
       run.view.setUint8(run.end - 4, 0xff); // invalid UTF-8 within the text
       store.restoreRun(run, () => undefined);
     }
+
+    // Add and remove 40 MB of messages, so that the first one's slab is compacted.
     for (let id = 2; id <= 4_000; id++) append(store, message(id, long));
     const before = store.heapBytes;
     for (let id = 2; id <= 4_000; id++) store.remove(messageId(id));
     expect(store.heapBytes).toBeLessThan(before / 10);
+
+    // The text is still corrupted, and the digest is still that of the original text.
     expect(store.get(messageId(1))?.text).toContain('\u{fffd}');
     expect(store.remove(messageId(1))?.low).toBe(low);
   });
@@ -149,12 +162,16 @@ describe('MessageStore', () => {
     const store = new MessageStore();
     const long = 'x'.repeat(10_000);
     for (let id = 1; id <= 4_000; id++) append(store, message(id, `${id} ${long}`));
+
     const frozen = store.freeze();
     const before = store.heapBytes;
+    // Remove nine of every ten messages. The frozen version keeps them, such as message 3,999.
     for (let id = 1; id <= 4_000; id++) if (id % 10 !== 0) store.remove(messageId(id));
     expect(store.heapBytes).toBeLessThan(before / 2);
     for (let id = 10; id <= 4_000; id += 10) expect(store.get(messageId(id))?.text).toBe(`${id} ${long}`);
     expect(sorted(frozen.values())[3_998]?.text).toBe(`3999 ${long}`);
+
+    // Remove the rest. At most one slab of 256 KiB remains, and the store is still usable.
     for (let id = 10; id <= 4_000; id += 10)
       expect(store.remove(messageId(id))?.bytes).toBeGreaterThan(10_000);
     expect(store.heapBytes).toBeLessThan(300_000);
@@ -168,14 +185,19 @@ describe('MessageStore', () => {
     const long = 'x'.repeat(10_000);
     for (let id = 1; id <= 4_000; id++) append(store, message(id, `${id} ${long}`));
     for (let id = 1; id <= 4_000; id += 4) store.remove(messageId(id));
+
     const seen: number[] = [];
     for (const { id } of store.freeze().values()) {
       seen.push(id);
-      // Remove three scattered messages for each one added, so that compaction reuses memory.
-      for (let removed = 0; removed < 3; removed++)
-        store.remove(messageId(1 + ((7 * (3 * seen.length + removed)) % 4_000)));
+      // Remove three messages for each one added, so that compaction reuses memory. Counting in steps of
+      // seven, and wrapping around at 4,000, scatters the removals over all slabs.
+      for (let nth = 0; nth < 3; nth++) {
+        const removal = 3 * seen.length + nth;
+        store.remove(messageId(1 + ((7 * removal) % 4_000)));
+      }
       append(store, message(store.length + 1, long));
     }
+
     const frozen = Array.from({ length: 4_000 }, (_, i) => i + 1).filter((id) => id % 4 !== 1);
     expect(seen.sort((a, b) => a - b)).toEqual(frozen);
     expect(store.live).toBeLessThan(4_000);
@@ -185,17 +207,23 @@ describe('MessageStore', () => {
     const store = new MessageStore();
     const ids = (messages: Iterable<{ readonly id: number }>) =>
       Array.from(messages, ({ id }) => id).sort((a, b) => a - b);
+    // A slab of 256 KiB holds 26 of these messages, so 3,978 are in full slabs. Compaction begins when more
+    // than half of those are removed. Removing 1,980 stops ten short of that.
     for (let id = 1; id <= 4_000; id++) append(store, message(id, 'x'.repeat(10_000)));
-    // Stop just short of the waste that triggers compaction.
     for (let id = 1; id <= 3_960; id += 2) store.remove(messageId(id));
     const frozen = store.freeze();
     const stored = ids(frozen.values());
     const bytes = store.heapBytes;
-    // This ID is at the start of an index page, but in the middle of a slab.
+
+    // One slab has the IDs 2,549 to 2,574, and an index page begins in its middle, at 2,561. Remove messages
+    // from that page only, until the store shrinks because the slab was compacted. That also moves the
+    // messages up to 2,560, whose page has not been touched since the freeze.
     const first = 2_562;
     let next = first;
     for (; store.heapBytes >= bytes; next += 2) store.remove(messageId(next));
     expect(next, 'compaction began within one index page').toBeLessThan(first + 64);
+
+    // The frozen version has all its messages, and the store lacks only the even IDs that were just removed.
     expect(ids(frozen.values())).toEqual(stored);
     expect(ids(store.freeze().values())).toEqual(
       stored.filter((id) => id < first || id >= next || id % 2 !== 0),
@@ -206,6 +234,7 @@ describe('MessageStore', () => {
     const store = new MessageStore();
     for (let id = 1; id <= 1_000; id++) append(store, message(id, 'x'));
     const full = store.chunkBytes;
+
     for (let id = 1; id <= 1_000; id++) store.remove(messageId(id));
     expect(store.chunkBytes).toBeLessThan(full / 10);
     expect([store.length, store.live]).toEqual([1_000, 0]);
@@ -216,12 +245,14 @@ describe('MessageStore', () => {
     fc.assert(
       fc.property(lengths, (gaps) => {
         const store = new MessageStore();
+        // Each message is followed by a gap of whole index pages.
         const stored = gaps.map((pages, at) => {
           append(store, message(store.length + 1, `${at}`));
           const id = store.length;
           store.skip(pages * 64);
           return id;
         });
+
         expect(store.newest).toBe(stored.at(-1));
         const found: number[] = [];
         // Continue from the last visited ID, as trimming does.
