@@ -54,17 +54,21 @@ describe('the Activity index', () => {
       expect(textsOf(chat.query('ann', 'activity'))).toEqual(['hello @ann']);
       return (await runView(new ActivityIndexer().current(stateOf(chat))))!.memory.bytes;
     };
+
     expect(await bytesAfter('@')).toBe(await bytesAfter(' '));
   });
 
   it('lists earlier mentions for a user who joins after they were indexed', () => {
     const chat = hallChat();
     chat.type('ben', '3|#hall|where is @eve?', '3|#hall|hello @all');
+
     expect(chat.query('eve', 'activity').lines).toEqual([]);
     chat.type('eve', 'join|#hall');
     expect(textsOf(chat.query('eve', 'activity'))).toEqual(['hello @all', 'where is @eve?']);
   });
 
+  // An index of ten lines is rebuilt when it exceeds its bytes, or has grown by about 10,000 lines. Each row
+  // writes enough to pass one of these limits.
   it.each([
     ['bytes', 250_000],
     ['lines', Infinity],
@@ -73,6 +77,7 @@ describe('the Activity index', () => {
     const state = stateOf(chat);
     const indexer = new ActivityIndexer(10, maxBytes);
     await runView(indexer.current(state));
+
     const last = chat.repeat('ben', limit === 'bytes' ? 5_000 : 10_500, '3|#hall|@ann');
     const index = (await runView(indexer.current(state)))!;
     expect(index.indexedCount).toBe(10);
@@ -86,7 +91,10 @@ describe('the Activity index', () => {
     chat.repeat('ben', 30, '3|#hall|hello');
     chat.chat.machine.skipMessageNumbers(1_000_000);
     chat.repeat('ben', 5, '3|#hall|hello');
+
     const passes = vi.spyOn(MessageStore.prototype, 'countBetween');
+    // To find where the newest ten lines begin, the indexer counts the messages in ever narrower ranges of
+    // IDs.
     const steps = new ActivityIndexer(10).current(state);
     const passesByStep: number[] = [];
     for (let isDone = false; !isDone; passes.mockClear()) {
@@ -102,9 +110,13 @@ describe('the Activity index', () => {
     const last = chat.repeat('ben', 20, '3|#hall|hello');
     chat.repeat('ben', 500, '3|#hall|@ann');
     chat.query('ann', 'activity');
+
+    // Edit the first 20 messages into mentions. Then only the writes of indexing those edits are counted.
     for (let at = 0; at < 20; at += 1) chat.type('ben', `edit|${last - at}|now @ann`);
     const writes = [vi.spyOn(Column.prototype, 'set'), vi.spyOn(IdList.prototype, 'add')];
+
     expect(textsOf(chat.query('ann', `activity|${last + 1}`))).toEqual(Array(20).fill('now @ann'));
+    // Inserting each edit before the 500 later mentions would take thousands of writes.
     expect(writes.reduce((sum, { mock }) => sum + mock.calls.length, 0)).toBeLessThan(100);
   });
 
@@ -122,8 +134,12 @@ describe('the Activity index', () => {
     const chat = hallChat();
     chat.type('ben', '3|#hall|hello @ann');
     chat.repeat('ben', 10_000, '3|#hall|hello');
+
+    // The first query builds the index, so that the second only skips lines.
     chat.query('ann', 'activity');
     expect(chat.query('ann', 'activity').steps).toBe(2);
+
+    // A late query stops at a multiple of 1,024. The next one continues from there, and finds the mention.
     expect(chat.query('ann', 'activity', { isLate: true })).toMatchObject({ lines: [], end: 'more|1024' });
     expect(textsOf(chat.query('ann', 'activity|1024', { isLate: true }))).toEqual(['hello @ann']);
   });
@@ -133,6 +149,7 @@ describe('PairIndex', () => {
   it('numbers pairs that share a bucket separately, also with keys above 32 bits', () => {
     // `add` numbers each distinct pair of keys from 1, and `find` returns 0 for an unknown pair.
     const index = new PairIndex({ bytes: 0 });
+    // There are 2 ** 18 buckets, and these keys differ by multiples of that.
     const keys = [5, 5 + 2 ** 18, 5 + 2 ** 40];
     expect([...keys, ...keys].map((key) => index.add(key, 7))).toEqual([1, 2, 3, 1, 2, 3]);
     expect([index.find(5, 7 + 2 ** 18), index.find(5 + 2 ** 19, 7)]).toEqual([0, 0]);

@@ -68,6 +68,7 @@ describe("a user's Activity", () => {
     hall.says('cleo', 'hello @ben. and `@ann`');
     hall.says('ben', 'nobody is meant');
     hall.says('ann', 'then I buy one, @all', answer);
+
     expect(hall.activity('ann').texts).toEqual(['me neither', 'not me']);
     expect(hall.activity('ben').texts).toEqual([
       'then I buy one, @all',
@@ -82,15 +83,20 @@ describe("a user's Activity", () => {
     const hall = new Hall();
     const [first, second] = [hall.says('ben', 'hello'), hall.says('ben', 'hello @ann')];
     expect(hall.activity('ann').texts).toEqual(['hello @ann']);
+
     hall.do('ben', { kind: 'edit', message: messageId(first), text: 'good morning @ann' });
     hall.do('ben', { kind: 'edit', message: messageId(second), text: 'hello' });
     expect(hall.activity('ann').texts).toEqual(['good morning @ann']);
+
     hall.do('ben', { kind: 'erase', message: messageId(first) });
     expect(hall.activity('ann').texts).toEqual([]);
+
+    // A block hides only what cleo writes from then on.
     hall.says('cleo', 'tea, @ben?');
     hall.do('ben', { kind: 'block', name: 'cleo' });
     hall.says('cleo', 'coffee, @ben?');
     expect(hall.activity('ben').texts).toEqual(['tea, @ben?']);
+
     hall.do('ben', { kind: 'leave', room: '#hall' });
     expect(hall.activity('ben').texts).toEqual([]);
   });
@@ -98,11 +104,15 @@ describe("a user's Activity", () => {
   it('pages without losing entries, and its cursors reveal no hidden message IDs', async () => {
     const hall = new Hall();
     hall.do('ben', { kind: 'found', room: '#secret', entry: 'invited', shows: 'joining' });
+
+    // Among 3,000 lines, 30 mention ann where she can read them. The others are code, or in a private room.
     const visible: number[] = [];
     for (let at = 0; at < 3_000; at += 1)
       if (at % 100 === 0) visible.unshift(hall.says('ben', '@ann'));
       else if (at % 10 === 0) hall.says('ben', '`@ann` is code');
       else hall.do('ben', send('#secret', '@ann'));
+
+    // The first query builds the index. Every later page is late, and so ends at the next multiple of 1,024.
     hall.activity('ann');
     const [found, cursors]: [number[], number[]] = [[], []];
     for (let below = Infinity; below > 0; cursors.push(below)) {
@@ -118,6 +128,8 @@ describe("a user's Activity", () => {
   it('is indexed in short turns, and later queries reuse the index', () => {
     const hall = new Hall();
     for (let at = 0; at < 4_500; at += 1) hall.says('ben', at % 1_000 === 0 ? `${at} @ann` : 'hello');
+
+    // Indexing 4,500 lines in batches of 256 takes at least 18 turns. Later queries, by any user, take one.
     expect(hall.activity('ann').turns).toBeGreaterThanOrEqual(18);
     expect(hall.activity('cleo').turns).toBe(1);
     expect(hall.activity('ann')).toEqual({
@@ -140,6 +152,7 @@ describe("an account's threads", () => {
     hall.says('ann', 'mine', tent);
     const replies = [1, 2, 3, 4, 5].map((at) => hall.says('ben', `reply ${at}`, stove));
     hall.do('ben', { kind: 'erase', message: messageId(replies[4]!) });
+
     expect(hall.activity('ann', { of: 'threads' }).texts).toEqual([
       'stove',
       'reply 2',
@@ -148,7 +161,10 @@ describe("an account's threads", () => {
       'tent',
       'mine',
     ]);
+
+    // Below the ID of the stove's last reply, only the other thread is left.
     expect(hall.activity('ann', { of: 'threads', below: replies[4]! }).texts).toEqual(['tent', 'mine']);
+
     hall.do('ann', { kind: 'leave', room: '#hall' });
     expect(hall.activity('ann', { of: 'threads' }).texts).toEqual([]);
   });
@@ -159,6 +175,7 @@ describe("an account's threads", () => {
       hall.says(at % 10 === 0 ? 'cleo' : 'ann', `${at}`),
     );
     for (const first of [...threadRoots, ...threadRoots]) hall.says('ben', 'reply', first);
+
     const found: number[] = [];
     for (let below = Infinity; below > 0;) {
       const page = await runView(hall.views.activity(hall.account('ann'), { of: 'threads', below }));
@@ -177,6 +194,7 @@ describe('ActivityIndexer', () => {
     hall.activity('ann');
     const [state] = spy.mock.calls[0]!;
     spy.mockRestore();
+
     const ids = Array.from({ length: 30 }, (_, at) => {
       if (at === 25) hall.chat.machine.skipMessageNumbers(400_000_000);
       return messageId(hall.says('ben', '@ann'));
@@ -188,6 +206,8 @@ describe('ActivityIndexer', () => {
       return ids.filter((id) => index?.relevanceTo(hall.account('ann'), id) !== 'no');
     };
     expect(await coveredIds()).toEqual(ids.slice(-10));
+
+    // After about 10,000 more lines, the index is rebuilt, and drops the mentions.
     for (let at = 0; at < 10_100; at += 1) {
       hall.says('ben', 'hello');
       if (at % 100 === 0) await coveredIds();
@@ -206,8 +226,13 @@ describe('unread mentions', () => {
     const reply = hall.says('ben', 'I do', root);
     hall.says('ben', '`@ann` is code');
     for (let at = 0; at < 2_000; at += 1) hall.says('ben', 'hello');
+
+    // cleo's query builds the index, in many turns. ann's three mentions are `first`, `second` and `reply`.
+    // The earliest one was read when she wrote.
     expect(hall.counts('cleo').turns).toBeGreaterThanOrEqual(8);
     expect(hall.counts('ann')).toEqual({ unread: 100, mentions: 3, turns: 2 });
+
+    // Reading up to `first` leaves two of them.
     hall.do('ann', { kind: 'read', conversation: '#hall', message: messageId(first), seen: false });
     expect(hall.counts('ann').mentions).toBe(2);
     hall.do('ben', { kind: 'edit', message: messageId(second), text: 'hello' });
@@ -218,6 +243,9 @@ describe('unread mentions', () => {
   it('are counted in short turns among long texts', () => {
     const hall = new Hall();
     for (let at = 0; at < 300; at += 1) hall.says('ben', `\`@ann\` ${'x'.repeat(2_000)}`);
+
+    // cleo's query builds the index. For ann, each text must still be read, because the name may be in code,
+    // and a turn reads at most five of them.
     hall.counts('cleo');
     expect(hall.counts('ann').turns).toBeGreaterThanOrEqual(60);
   });
@@ -239,6 +267,7 @@ describe('Activity in a restored chat', () => {
     hall.says('ben', '@ann before');
     hall.chat.machine.skipMessageNumbers(400_000_000);
     hall.says('ben', '@ann after');
+
     const { texts, turns } = hall.activity('ann');
     expect(texts).toEqual(['@ann after', '@ann before']);
     expect(turns).toBeLessThan(5);

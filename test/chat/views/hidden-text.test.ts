@@ -56,9 +56,12 @@ function observed(hide: (chat: QueryChat, text: string) => unknown, text: string
   chat.type('ben', 'join|#board', 'create|#hall');
   chat.type('eve', 'join|#hall');
   chat.type('ben', '3|#hall|visible 6543 @eve');
+
   hide(chat, text);
   chat.repeat('ben', 120, '3|#board|unread lines');
+  // ben's query builds the Activity index, which all users share.
   chat.restartWith(storage).query('ben', 'activity');
+
   return QUERIES.flatMap((query) =>
     [false, true].map((isLate) => {
       const reply = chat.query('eve', query, { isLate });
@@ -81,6 +84,7 @@ describe.each(STORAGES)('queries that filter by content, with messages in %s', (
     chat.type('ann', '3|#hall|6543 before', '3|eve|6543 direct');
     chat.type('eve', 'block|ann');
     chat.repeat('ann', 300, '3|#hall|6543 hidden');
+
     expect(chat.restartWith(storage).query('eve', 'search|6543').lines).toEqual([
       expect.stringContaining('6543 direct'),
       expect.stringContaining('6543 before'),

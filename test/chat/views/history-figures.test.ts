@@ -32,6 +32,7 @@ function chatAfterDays(
   const write = (lines: number): void => {
     for (let line = 0; line < lines; line++) chat.do(ann, send('#tea', 'x'.repeat(90)));
   };
+
   for (let hour = 0; hour < 24 * days; hour++) {
     chat.advanceTime(HOUR_MS);
     write(perHour);
@@ -50,6 +51,7 @@ describe('ChatMachine.historyFigures', () => {
 
   it('counts the lines that expire per day', () => {
     const { addedPerDay, deletedPerDay } = chatAfterDays(8, 5, { historyDays: 4 }).figures();
+    // Five lines an hour are 120 a day. The figure for deletions may be up to an hour's lines higher.
     expect(addedPerDay).toBe(120);
     expect(deletedPerDay).toBeGreaterThanOrEqual(120);
     expect(deletedPerDay).toBeLessThanOrEqual(125);
@@ -75,6 +77,8 @@ describe('ChatMachine.historyFigures', () => {
   ])('predicts how many more lines fit under %s', (limitedBy, limits) => {
     const { write, figures } = chatAfterDays(1, 50, {}, limits);
     const { lines, linesLeft } = figures();
+
+    // Just below the prediction, nothing is deleted. Just above it, the limit is reached.
     write(Math.floor(0.97 * linesLeft));
     expect(figures()).toMatchObject({ lines: lines + Math.floor(0.97 * linesLeft), deletedPerDay: 0 });
     write(Math.floor(0.1 * linesLeft));

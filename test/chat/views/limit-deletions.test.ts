@@ -24,6 +24,7 @@ function chatWithHistory(rulesVersion: number, lineLength = 90) {
   const ann = chat.createUser('ann');
   for (const room of ['#tea', '#pie']) chat.do(ann, { kind: 'found', room, entry: 'open', shows: 'all' });
   for (let line = 0; line < 4_000; line++) {
+    // 216 seconds are a 400th of a day.
     chat.advanceTime(216_000);
     chat.do(ann, send(line % 4 === 0 ? '#pie' : '#tea', 'x'.repeat(lineLength)));
   }
@@ -48,6 +49,8 @@ describe('deletionsByLimit', () => {
     ['storedMessages', 5_000, { kind: 'limit-chat', ...UNCHANGED, storedMessages: 5_000 }],
   ] as const)('predicts how many messages a lower %s deletes', (name, limit, change) => {
     const { chat } = chatWithHistory(6);
+
+    // A limit of 30,000 is above what the chat has, whether in days or lines.
     expect(estimate(chat, name, 30_000)).toBe(0);
     const count = estimate(chat, name, limit);
     expect(count).toBeGreaterThan(1_000);
@@ -78,6 +81,8 @@ describe('deletionsByLimit', () => {
       const file = { id, name: 'a.png', type: 'image/png', bytes: megabytes * MEGABYTE, checksum: 'c' };
       chat.do(ann, { kind: 'file', to: '#tea', text: 'a file', file });
     }
+
+    // The files have 9 MB in all. The oldest two must go to reach 7 MB, three for 6 MB, and all for 0.
     expect([9, 7, 6, 0].map((limit) => estimate(chat, 'filesMB', limit))).toEqual([0, 2, 3, 4]);
     expect([9, 8].map((limit) => estimate(chat, 'filesOfSenderMB', limit))).toEqual([0, 1]);
   });

@@ -49,9 +49,11 @@ describe('query cost', () => {
         fc.nat({ max: 200 }),
         fc.constantFrom('after' as const, 'before' as const),
         (conversationOfLine, from, direction) => {
+          // The array gives the conversation of each line, and a line's ID is its position plus one.
           const conversations = Array.from({ length: 21 }, (_, index) =>
             conversationOfLine.flatMap((conversation, at) => (conversation === index ? [at + 1] : [])),
           );
+
           const indexes = conversations.map((_, index) => index as ConversationIndex);
           const ids = conversationOfLine.map((_, at) => at + 1);
           const expected =
@@ -60,6 +62,7 @@ describe('query cost', () => {
               : ids.filter((id) => id < from).toReversed();
           const span =
             direction === 'after' ? { first: from + 1, below: Infinity } : { first: 0, below: from };
+
           const reader = { state: stateOf(conversations), turn: new Turn() };
           const found = [...withoutYielding(mergeConversationIds(reader, indexes, direction, () => span))];
           expect(found).toEqual(expected);
@@ -76,7 +79,9 @@ describe('query cost', () => {
     for (let at = 0; at < 200; at += 1) ann.send(`3|#hall|${long}`);
     const views = chat.cluster.machine.conversations()!;
     const account = chat.cluster.machine.credentialById('ann123')!.account;
+
     const steps = [...search(views, account, 'nowhere')].length;
+    // A step reads at most ten of the 200 texts.
     expect(steps).toBeGreaterThanOrEqual(20);
   });
 
@@ -87,6 +92,7 @@ describe('query cost', () => {
     for (let at = 0; at < 100; at += 1) ann.send(`3|#hall|${'ß'.repeat(4_000)}`);
     const views = chat.cluster.machine.conversations()!;
     const account = chat.cluster.machine.credentialById('ann123')!.account;
+
     const stepsFor = (typed: string): number => [...search(views, account, typed)].length;
     expect(stepsFor('from:ann has:file')).toBeGreaterThanOrEqual(10);
     // One text is then more than a step's work, and 25 of them end the page.
@@ -101,6 +107,7 @@ describe('query cost', () => {
     ann.send('create|#hall');
     const words = Array.from({ length: 1_000 }, (_, at) => `w${at}`);
     for (let at = 0; at < 50; at += 1) ann.send(`3|#hall|${words.join(' ')}`);
+
     const includes = vi.spyOn(String.prototype, 'includes');
     const views = chat.cluster.machine.conversations()!;
     const account = chat.cluster.machine.credentialById('ann123')!.account;
@@ -109,7 +116,9 @@ describe('query cost', () => {
     const step = steps.next();
     const comparisons = includes.mock.calls.length;
     vi.restoreAllMocks();
+
     expect(step).toMatchObject({ done: false });
+    // The step has compared one text with the 1,001 words, and has not gone on to a second text.
     expect(comparisons).toBeLessThan(1_100);
   });
 
@@ -119,10 +128,12 @@ describe('query cost', () => {
     ann.send('create|#hall');
     bob.send('join|#hall');
     for (let at = 0; at < 50; at += 1) ann.send('3|#hall|hello @bob');
+
     const { machine } = chat.cluster;
     const account = machine.credentialById('bob123')!.account;
     const [first] = machine.conversations()!.chats(account);
     expect(first).toMatchObject({ unread: 50, notifications: { mentions: 50 } });
+
     const lineReads = vi.spyOn(MessageStore.prototype, 'line');
     const headerReads = vi.spyOn(MessageStore.prototype, 'lineHead');
     expect(machine.conversations()!.chats(account)).toEqual([first]);
@@ -142,9 +153,13 @@ describe('query cost', () => {
     ann.send(...Array.from({ length: 6_000 }, () => '3|#hall|hello'));
     chat.createUser('zoe').send('3|bob|see you');
     const account = machine.credentialById('bob123')!.account;
+
+    // `isBehind` asks whether more than 1,000 lines follow. It gives up after five times as many hidden ones.
     const lines = vi.spyOn(MessageStore.prototype, 'line');
     expect(withoutYielding(machine.conversations()!.isBehind(account, from, 1_000))).toBe(true);
     expect(lines.mock.calls.length).toBeLessThanOrEqual(5_000);
+
+    // Each call of `loadLines` examines at most 256 lines, and returns how far it has got.
     lines.mockClear();
     const query = { max: 64, of: 'all', scanBudget: 256 } as const;
     let steps = 0;

@@ -59,6 +59,7 @@ describe.each(STORAGES)('queries with messages in %s', (storage) => {
     'count unread texts exactly and in short steps despite many %s',
     (_, flood) => {
       const chat = flooded(flood).restartWith(storage);
+
       const reads = countReads();
       const { lines } = chat.query('eve', 'chats', { onPause: reads.pause });
       expect(lines).toEqual([expect.stringMatching(/unread=2;.*mentions=1/)]);
@@ -72,6 +73,7 @@ describe.each(STORAGES)('queries with messages in %s', (storage) => {
       floodedChat.repeat('ann', 40, `3|#hall|@eve ${'www.a.b/( '.repeat(790)}`),
     );
     chat.restartWith(storage);
+
     const lineReads = vi.spyOn(MessageStore.prototype, 'line');
     const { lines } = chat.query('eve', 'chats', {
       onPause: () => {
@@ -79,6 +81,7 @@ describe.each(STORAGES)('queries with messages in %s', (storage) => {
         lineReads.mockClear();
       },
     });
+    // These are the 40 long mentions, and the two messages before the flood, one of which is a mention.
     expect(lines).toEqual([expect.stringMatching(/unread=42;.*mentions=41/)]);
     expect(chat.disk.file.status.blockingReads).toBe(0);
   });
@@ -88,6 +91,7 @@ describe.each(STORAGES)('queries with messages in %s', (storage) => {
     chat.do('eve', { kind: 'logout' });
     chat.repeat('ann', FLOOD_LINES, '3|eve|hello');
     chat.restartWith(storage);
+
     const reads = countReads();
     expect(chat.query('eve', 'chats').lines).toEqual([
       expect.stringContaining(`unread=100;read=0;received=${FLOOD_LINES}`),
@@ -100,6 +104,8 @@ describe.each(STORAGES)('queries with messages in %s', (storage) => {
     chat.type('ben', '3|#hall|second', '3|#hall|third');
     const { views } = chat.restartWith(storage);
     const reads = countReads();
+    // Line 4 is ann's first message, after the three joins. The next two that eve may see lie on both sides
+    // of the flood.
     const loading = views.loadLines(chat.account('eve'), 4, { max: 2, of: 'all', scanBudget: Infinity });
     let step = loading.next();
     for (; step.done !== true; step = loading.next()) {
@@ -117,9 +123,13 @@ describe('the read marks that are pushed to a device', () => {
     const chat = flooded(flood);
     const eve = chat.account('eve');
     const [room] = chat.views.conversationsOf(eve);
+
     const reads = countReads();
     const marks = chat.views.marks(eve, room!);
     expect(reads.total()).toBeLessThan(50);
+
+    // The marks agree with the full summary, except that after a flood of blocked lines they report no line
+    // as received beyond the read mark.
     const { readUpTo, receivedUpTo } = chat.views.chat(eve, room!)!;
     expect(marks).toEqual({
       name: '#hall',
@@ -135,6 +145,8 @@ describe('an unread count that takes many steps', () => {
     const [room] = chat.views.conversationsOf(chat.account('eve'));
     const abandoned = chat.views.fullChat(chat.account('eve'), room!);
     for (let at = 0; at < 4; at += 1) expect(abandoned.next().done).toBe(false);
+
+    // The abandoned query has already passed a good part of the flood, which is not read again.
     chat.type('ben', '3|#hall|new');
     const reads = countReads();
     expect(chat.query('eve', 'chats').lines).toEqual([expect.stringContaining('unread=3;')]);
@@ -144,6 +156,7 @@ describe('an unread count that takes many steps', () => {
   it('finishes while lines keep arriving, and counts them all later', () => {
     const chat = flooded(FLOODS['comments']!).restartWith('memory');
     const { steps } = chat.query('eve', 'chats', { onPause: () => chat.type('ben', '3|#hall|new') });
+    // Two messages were unread, and one more arrived in each of the `steps - 1` pauses.
     expect(chat.query('eve', 'chats').lines).toEqual([expect.stringContaining(`unread=${steps + 1};`)]);
   });
 

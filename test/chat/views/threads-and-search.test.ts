@@ -64,6 +64,7 @@ describe('a thread', () => {
     const yes = users.say('bob', reply(tea, 'yes'));
     users.say('ann', reply(cake, 'no'));
     users.say('ann', reply(yes, 'with milk?'));
+
     expect(users.texts('bob', tea)).toEqual(['tea?', 'yes', 'with milk?']);
     expect(users.texts('bob', yes)).toEqual(['yes', 'with milk?']);
     expect(users.texts('bob', cake)).toEqual(['cake?', 'no']);
@@ -76,9 +77,13 @@ describe('a thread', () => {
     users.say('ann', reply(yes, 'with milk?'));
     users.say('bob', deleteMessage(yes));
     expect(users.thread('ann', tea)?.lines.map(({ kind }) => kind)).toEqual(['text', 'deleted', 'text']);
+
+    // cleo sees no thread, neither before she joins nor after, because the room hides its earlier history.
     expect(users.thread('cleo', tea)).toBeNull();
     users.do('cleo', { kind: 'join', room: '#hall' });
     expect(users.thread('cleo', tea)).toBeNull();
+
+    // After ann blocks bob, his new reply is hidden from her.
     users.do('ann', { kind: 'block', name: 'bob' });
     users.say('bob', reply(tea, 'and biscuits'));
     expect(users.texts('ann', tea)?.at(-1)).toBe('with milk?');
@@ -90,11 +95,14 @@ describe('a thread', () => {
         const users = new HallUsers();
         const first = users.say('ann', send('#hall', 'first'));
         const expectedIds = [first];
+        // Each new line replies to the line `distance` before the newest, if there is one. It belongs to the
+        // thread if that line does.
         for (const distance of distances) {
           const parent = users.views.last - distance;
           const id = users.say('bob', parent < first ? send('#hall', 'x') : reply(parent, 'y'));
           if (expectedIds.includes(messageId(parent))) expectedIds.push(id);
         }
+
         const readIds: number[] = [];
         for (let after = 0, more = true; more;) {
           const { lines, upTo } = users.thread('ann', first, after)!;
@@ -112,7 +120,9 @@ describe('a thread', () => {
     const users = new HallUsers(100_000);
     const first = users.say('ann', send('#hall', 'first'));
     for (let at = 0; at < 5_000; at += 1) users.say('bob', reply(users.views.last, 'y'));
+
     const end = messageId(users.views.last - 1);
+    // The page has only the last reply, but the query must follow the whole chain to know that it belongs.
     const { result, turns } = runToEnd(
       users.views.thread(users.account('ann'), { message: messageId(first), after: end }),
     );
@@ -127,9 +137,11 @@ describe('a search', () => {
     users.say('ann', send('#hall', 'tea'));
     users.say('bob', send('#hall', 'tea'));
     users.say('bob', send('#hall', 'the line said from:zoe'));
+
     expect(users.search('ann', 'from:BOB tea')).toMatchObject([{ from: 'bob', text: 'tea' }]);
     expect(users.search('ann', 'from:ann from:bob tea')).toHaveLength(2);
     expect(users.search('ann', 'from:zoe')).toMatchObject([{ text: 'the line said from:zoe' }]);
+
     users.do('bob', { kind: 'delete', id: 'bob123' });
     expect(users.search('ann', 'from:bob tea')).toMatchObject([{ from: 'bob', text: 'tea' }]);
   });
@@ -144,9 +156,11 @@ describe('a search', () => {
       } as CommandBody);
       return users.views.line(users.account('ann'), messageId(id))!.wallTimeMs;
     });
+
     const timeOf = (position: number): string => new Date(times[position]!).toISOString();
     const texts = (typed: string, where: string | null = null): readonly string[] =>
       users.search('ann', typed, where).map(({ text }) => text);
+
     expect(texts(`after:${timeOf(1)} before:${timeOf(4)}`)).toEqual(['day 3', 'day 2', 'day 1']);
     expect(texts(`day after:${timeOf(4)}`)).toEqual(['day 5', 'day 4']);
     expect(texts(`before:${timeOf(2)}`, '#hall')).toEqual(['day 0']);

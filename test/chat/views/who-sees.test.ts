@@ -121,10 +121,13 @@ function expectViewsAgree(users: ThreeUsers, device: Device): void {
   // Every generated text contains a "t", so this finds them all.
   const found = searchAll(views, account, 't');
   const texts: Line[] = [];
+
   for (const { name: conversation, last, lastMs, unread, readUpTo } of views.chats(account)) {
     const lines = users.history(name, conversation);
     const messages = lines.filter(({ kind }) => isMessage(kind));
     texts.push(...lines.filter(({ kind }) => isText(kind)));
+
+    // The device has the same messages as the history, from the user's last join on.
     const pushed = device.messages.get(conversation) ?? new Map<number, Shown>();
     const joinedId = lines.findLast(({ kind, from }) => kind === 'joined' && from === name)?.id ?? 0;
     const shown = messages.filter(({ id }) => id >= joinedId);
@@ -132,15 +135,21 @@ function expectViewsAgree(users: ThreeUsers, device: Device): void {
       [...pushed].filter(([id]) => id >= joinedId),
       `the device of ${name} in ${conversation}`,
     ).toEqual(shown.map(({ id, kind, text }) => [id, [kind, text]]));
+
+    // The conversation list ends where the history does.
     expect({ last, lastMs }, `the end of ${conversation} for ${name}`).toEqual({
       last: lines.at(-1)?.id ?? 0,
       lastMs: lines.at(-1)?.wallTimeMs ?? 0,
     });
+
+    // Unread are the texts after both the read mark and the user's own last message.
     const lastOwnId = messages.findLast(({ from }) => from === name)?.id ?? 0;
     expect(unread, `the unread count of ${name} in ${conversation}`).toBe(
       messages.filter(({ id, kind }) => id > Math.max(readUpTo, lastOwnId) && isText(kind)).length,
     );
   }
+
+  // The search finds the texts of all conversations, newest first.
   expect(found, `the search results of ${name}`).toEqual(texts.sort((a, b) => b.id - a.id));
 }
 
@@ -190,6 +199,7 @@ describe('message visibility', () => {
       fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
         const users = new ThreeUsers();
         for (const name of ['bob', 'cleo']) for (const room of ROOMS) users.do(name, join(room));
+
         for (const [at, [sender, body]] of steps.entries()) {
           users.do(sender, body(users));
           if (at % 5 === 0) for (const device of users.devices) expectViewsAgree(users, device);
@@ -211,7 +221,9 @@ describe('message visibility', () => {
     users.do('bob', join('#hall'));
     users.do('ann', edit(id, 'still about bob'));
     users.do('ann', deleteMessage(id));
+
     expect(users.history('bob', '#hall')).toMatchObject([{ kind: 'joined', from: 'bob' }]);
+    // For bob, the room ends with his join, which directly follows the message.
     expect(users.summary('bob')).toMatchObject({ last: id + 1, unread: 0 });
   });
 
@@ -221,7 +233,9 @@ describe('message visibility', () => {
     const id = users.views.last;
     users.do('bob', join('#open'));
     users.do('ann', edit(id, 'welcome, all'));
+
     const [device] = users.devices.filter(({ account }) => account === users.account('bob'));
+    // bob's join is the line `id + 1`, and only the edit follows it.
     expect(users.views.linesAfter(device!.account, id + 1, 9, 'all')).toMatchObject([
       { kind: 'edit', about: id, text: 'welcome, all' },
     ]);
@@ -232,17 +246,23 @@ describe('message visibility', () => {
     users.do('bob', join('#hall'));
     const first = users.views.last + 1;
     for (const text of ['edited later', 'deleted later', 'stays']) users.do('ann', send('#hall', text));
+
+    // While bob blocks ann, she edits the first message, deletes the second, and writes a new one.
     users.do('bob', block('ann'));
     users.do('ann', edit(first, 'worse'));
     users.do('ann', deleteMessage(first + 1));
     users.do('ann', send('#hall', 'unseen'));
     const unseen = users.views.last;
+
     expect(users.texts('bob')).toEqual(['stays']);
+    // After the third message, bob gets two lines. The edit reaches him as a deletion.
     expect(users.views.linesAfter(users.account('bob'), first + 2, 9, 'all')).toMatchObject([
       { kind: 'deletion', about: first, text: '' },
       { kind: 'deletion', about: first + 1, text: '' },
     ]);
     expect(users.summary('bob')?.last).toBe(unseen - 1);
+
+    // After the unblock, what she wrote meanwhile stays hidden, but a new edit of an older message is shown.
     users.do('bob', unblock('ann'));
     users.do('ann', edit(unseen, 'still unseen'));
     expect(users.texts('bob')).toEqual(['stays']);
@@ -256,11 +276,15 @@ describe('message visibility', () => {
     users.do('bob', block('cleo'));
     for (const text of ['1', '2', '3', '4', '5']) users.do('ann', send('#hall', text));
     const last = users.views.last;
+
+    // `users.chat.do` skips the update of the devices, which this test does not need.
     for (let n = 0; n < 350; n += 1) users.chat.do(users.connectionOf('cleo'), send('#hall', 'spam'));
     for (let n = 0; n < 350; n += 1) users.chat.do(users.connectionOf('ann'), edit(last, `${n}`));
+
     expect(users.summary('bob')?.unread).toBe(5);
     users.do('ann', deleteMessage(last));
     expect(users.summary('bob')?.unread).toBe(4);
+    // Having read up to "2", bob has "3" and "4" left.
     users.do('bob', read('#hall', last - 3));
     expect(users.summary('bob')?.unread).toBe(2);
   });
