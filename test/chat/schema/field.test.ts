@@ -114,6 +114,7 @@ describe('schema fields', () => {
   });
 
   it('refuse a list with fewer items than its count', () => {
+    // The count is over 268 million, and one item follows it.
     expect(() => readBack(list(whole), 'ffffff7f01')).toThrowError('The bytes end too early.');
   });
 });
@@ -128,6 +129,7 @@ describe('codecOf', () => {
       message,
       node,
     });
+    // The bytes are 01 for the account, 00016b for the client, 02, 03, and the node's name after its length.
     const value = readBack(codec, `0100016b020302${Buffer.from('n1').toString('hex')}`);
     expect(value).toEqual({
       kind: 'made-up',
@@ -137,6 +139,7 @@ describe('codecOf', () => {
       message: 3,
       node: 'n1',
     });
+
     expect(readBack(codec, bytesOf(codec, value))).toEqual(value);
     expect(codec.read.name).toBe('read_everything');
   });

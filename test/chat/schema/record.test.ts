@@ -65,17 +65,25 @@ it('create fills in the default of every field that is not given', () => {
 });
 
 it('an added field affects snapshots and the hash only once it is set', () => {
+  // The three bytes are the number 7, the length of the empty topic, and the ordinal 0.
   expect(bytesOf(thing)).toBe('070000');
+  // `status` is the second added field, so its code is 03. Then come 01 for "not null", and the text with its
+  // length.
   expect(bytesOf({ ...thing, status: 'away' })).toBe('07000003010461776179');
+
   const withAddedFields = { ...thing, pinned: 5, status: 'away' };
   expect(read(bytesOf(withAddedFields))).toEqual(withAddedFields);
   expect(read('070000')).toEqual(thing);
   expect(hashOf(withAddedFields)).not.toBe(hashOf(thing));
+
+  // No field has the code 09.
   expect(() => read('07000009')).toThrowError('There is no field with the code 9.');
   // Older releases cannot read this field, so an explicit default must be invalid everywhere.
   expect(() => read('0700000200')).toThrowError('The field pinned is there, and is not set.');
 });
 
+// Each row has a field, a new value, whether that changes the snapshot's bytes, and whether it changes the
+// hash.
 it.each([
   ['topic', 'x', true, true],
   ['members', 1, false, false],
@@ -102,10 +110,13 @@ it('a stored table maintains the hash, and restores its records from snapshot it
   const hash = new StateHash();
   const tables = new StoredTables(hash);
   const table = tables.of(Old, (value) => value.number);
+
   const emptyHash = hash.toHex();
   table.set({ number: 1, topic: 'one' });
   table.set({ number: 2, topic: 'two' });
   table.set({ number: 1, topic: 'three' });
+
+  // Copy the table through snapshot items. The first byte of each is the code of its record.
   const copiedHash = new StateHash();
   const copiedTables = new StoredTables(copiedHash);
   const copy = copiedTables.of(Old, (value) => value.number);
@@ -115,11 +126,13 @@ it('a stored table maintains the hash, and restores its records from snapshot it
       const reader = new ByteReader(writer.view().slice());
       copiedTables.withItem(reader.byte())?.read(reader);
     }
+
   expect(copy.ascending()).toEqual([
     { number: 1, topic: 'three' },
     { number: 2, topic: 'two' },
   ]);
   expect(copiedHash.toHex()).toBe(hash.toHex());
+
   for (const number of [1, 2]) table.delete(number);
   expect(hash.toHex()).toBe(emptyHash);
 });

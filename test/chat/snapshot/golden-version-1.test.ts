@@ -112,6 +112,7 @@ describe('released encodings', () => {
   it.each(Object.values(RESULTS))('keep the bytes and hash of the result %o', (result, bytes, hash) => {
     expect(hex(bytesOf(result))).toBe(bytes);
     expect(hashOf(result)).toBe(hash);
+
     const reader = new ByteReader(Buffer.from(bytes, 'hex'));
     expect(chatResult.read(reader)).toEqual(result);
     reader.end();
@@ -131,6 +132,7 @@ describe('released encodings', () => {
     chat.restart(n2);
     chat.doNumbered(bot, 3, collect('bob123'));
     chat.do(ann, send('bob', 'for bob again'));
+
     expect(chat.machine.stateHash()).toBe('fb917a0a46455fe2');
     expect(hex(concatPieces(piecesOf(chat.machine)))).toBe(GOLDEN_SNAPSHOT);
   });
@@ -140,6 +142,7 @@ describe('released encodings', () => {
     restore(machine, [Buffer.from(GOLDEN_SNAPSHOT, 'hex')]);
     expect(machine.stateHash()).toBe('fb917a0a46455fe2');
     expect(machine.recomputeHash()).toBe('fb917a0a46455fe2');
+    // `checkInvariants` returns a location for each message. Of five, the one to "nobody" was refused.
     expect(checkInvariants(machine).size).toBe(4);
   });
 });
@@ -158,6 +161,7 @@ describe('restoring a snapshot with corrupted messages', () => {
     expect(() => restoreHex(changed(MAILBOX_ITEM_4, ''))).toThrowError(
       '4 messages are in it, and 3 places for them',
     );
+    // A further item locates message 2 a second time.
     expect(() => restoreHex(changed(MAILBOX_ITEM_4, '020402020404'))).toThrowError(
       '4 messages are in it, and 5 places for them',
     );
@@ -203,9 +207,13 @@ describe('restoring a snapshot with corrupted messages', () => {
   it('fails if a message is malformed, truncated or has the wrong digest', () => {
     /** The length of the first message's record, and its sender: the length 3, then "ann". */
     const lengths = '1200000003616e6e';
+    // In order: a sender that is longer than the record, a record that is longer than the item, and the
+    // largest possible length.
     expect(() => restoreHex(changed(lengths, '1200000013616e6e'))).toThrowError('an item cannot be read');
     expect(() => restoreHex(changed(lengths, 'f200000003616e6e'))).toThrowError('an item cannot be read');
     expect(() => restoreHex(changed(lengths, 'ffffffff03616e6e'))).toThrowError('an item cannot be read');
+
+    // The digest is the 8 bytes, or 16 hexadecimal digits, before the length.
     const digest = GOLDEN_SNAPSHOT.slice(
       GOLDEN_SNAPSHOT.indexOf(lengths) - 16,
       GOLDEN_SNAPSHOT.indexOf(lengths),

@@ -178,11 +178,13 @@ function playVersion2(): Scenario {
     expect(result.kind, JSON.stringify([body, result])).not.toBe('refused');
     hashes.push(chat.machine.stateHash());
   };
+
   const [ann, bob, cleo] = [
     chat.createUser('ann', n1, 'a hash'),
     chat.createUser('bob', n2),
     chat.createUser('cleo'),
   ];
+  // Every command from here on is a step, whose hash is in `HASHES_2`.
   step(NODE, { kind: 'clock', wallTimeMs: 1_700_000_000_000 });
   step({ ...NODE, node: n2 }, { kind: 'clock', wallTimeMs: 0 });
   step(ann, { kind: 'found', room: '#hall', entry: 'open', shows: 'joining' });
@@ -204,11 +206,13 @@ function playVersion2(): Scenario {
   step(cleo, { kind: 'join', room: '#hall' });
   step(cleo, send('#hall', 'ann never sees this'));
   step(ann, { kind: 'unblock', name: 'cleo' });
+
   const phone = chat.connect(n2);
   step(phone, { kind: 'hello-device', client: clientKey(KEY), floor: 1 });
   chat.doNumbered(phone, 1, checkedLogin(chat, 'ann123', true));
   step(ann, { kind: 'send', to: 'ann', text: 'a note', wallTimeMs: 1 });
   step(phone, acknowledge(chat.machine.freeze().messages.length - 1));
+
   const limits = {
     rooms: 9,
     roomMembers: 8,

@@ -159,6 +159,7 @@ describe('records with the fields of versions 4 and 5', () => {
     codec.write(writer, value);
     const written = writer.take();
     expect([Buffer.from(written).toString('hex'), fact]).toEqual([bytes, hash]);
+
     const reader = new ByteReader();
     reader.open(written);
     expect(codec.read(reader)).toEqual(value);

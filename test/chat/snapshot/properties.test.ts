@@ -1,6 +1,10 @@
 /*
  * Property tests of the chat's snapshots, taken after random logs of commands. A snapshot is a stream of byte
- * arrays ("pieces"), and `copyOf` copies a machine through one. The helpers are at the end of the file.
+ * arrays ("pieces"), and `copyOf` copies a machine through one.
+ *
+ * `chatAfter(log)` is a chat that has run a log. `fitted` adapts generated steps to a chat's state, such as
+ * its accounts, and `applyStep` runs one. `damage` generates functions that corrupt bytes. `outcome` says
+ * whether a restore succeeded or was refused. `recomputeHash` ignores the running hash, and reads all data.
  */
 
 import * as fc from 'fast-check';
@@ -40,12 +44,14 @@ describe('snapshots of random logs', () => {
       fc.property(randomLog, fc.nat(120), (log, at) => {
         const chat = chatAfter(log.slice(0, at));
         const other = chat.withMachine(copyOf(chat.machine));
+
         for (const step of fitted(chat, log.slice(at))) {
           const result = applyStep(chat, step);
           expect(applyStep(other, step)).toEqual(result);
           expect(other.machine.stateHash()).toBe(chat.machine.stateHash());
           expect(other.machine.memoryUse()).toEqual(chat.machine.memoryUse());
         }
+
         expect(other.names()).toEqual(chat.names());
         expect(other.machine.recomputeHash()).toBe(other.machine.stateHash());
       }),
@@ -59,7 +65,9 @@ describe('snapshots of random logs', () => {
         const chat = chatAfter(log.slice(0, at));
         const hash = chat.machine.stateHash();
         const snapshot = chat.machine.takeSnapshot();
+
         for (const step of fitted(chat, log.slice(at))) applyStep(chat, step);
+
         const copy = new ChatMachine();
         restore(copy, drainSnapshot(snapshot));
         expect(copy.stateHash()).toBe(hash);
@@ -96,6 +104,8 @@ describe('snapshots of random logs', () => {
         const chat = chatAfter(log);
         let bytes = concatPieces(piecesOf(chat.machine));
         for (const change of damages) bytes = change(bytes);
+
+        // Restore the damaged bytes into a chat that has another state, which a refusal must leave as it was.
         const target = chatAfter(log.slice(0, 5));
         const hash = target.machine.stateHash();
         const restoreOutcome = outcome(() => restore(target.machine, [bytes]));
@@ -117,12 +127,14 @@ describe('snapshots of random logs', () => {
       fc.property(randomLog, fc.infiniteStream(fc.integer({ min: 0, max: 40 })), (log, lengths) => {
         const chat = chatAfter(log);
         const bytes = concatPieces(piecesOf(chat.machine));
+
         const pieces: Uint8Array[] = [];
         for (let at = 0; at < bytes.length;) {
           const to = at + (lengths.next().value ?? 1);
           pieces.push(bytes.subarray(at, to));
           at = to;
         }
+
         const copy = new ChatMachine();
         restore(copy, pieces);
         expect(copy.stateHash()).toBe(chat.machine.stateHash());

@@ -30,9 +30,12 @@ describe('ChatMachine snapshot', () => {
     const ann = chat.createUser('ann');
     chat.createUser('bob', n2);
     for (const length of [1, 2_047, 2_048, 65_536, 500_000]) chat.do(ann, send('bob', 'é'.repeat(length)));
+
     const pieces = piecesOf(chat.machine);
+    // The texts have over 1.1 MB, because each "é" takes two bytes.
     expect(pieces.length).toBeGreaterThan(16);
     expect(Math.max(...pieces.map((piece) => piece.length))).toBeLessThanOrEqual(MAX_PIECE_BYTES);
+
     const copy = new ChatMachine();
     restore(copy, pieces);
     expect(copy.stateHash()).toBe(chat.machine.stateHash());
@@ -46,11 +49,14 @@ describe('ChatMachine snapshot', () => {
     chat.restart(n2);
     chat.do(carl, { kind: 'logout' });
     for (const text of ['1', '2', '3']) chat.do(chat.createUser(`x${text}`), send('carl', text));
+
     const first = chat.doNumbered(bot, 2, collect('carl123'));
     const restored = chat.withMachine(copyOf(chat.machine));
     const again = restored.doNumbered(bot, 2, collect('carl123'));
     expect(textsOf(again)).toEqual(['1', '2', '3']);
     expect(again).toEqual(first);
+
+    // Raising the floor above request 2 frees its result, and with it the three messages.
     restored.do(bot, hello('k', 3));
     expect(restored.machine.counts().messages).toBe(0);
   });
@@ -59,9 +65,12 @@ describe('ChatMachine snapshot', () => {
     const chat = new Chat();
     chat.do(chat.createUser('carl'), { kind: 'logout' });
     chat.do(chat.createUser('ann'), send('carl', 'hi'));
+
+    // Imitate that release by adding the ID of a message that the snapshot does not have.
     const state = chat.machine.freeze();
     const carl = [...state.accounts.values()].find(({ name }) => name === 'carl');
     carl?.mailbox.add(messageId(state.messages.length + 1));
+
     const copy = new ChatMachine();
     restore(copy, drainSnapshot(snapshotPieces(state)));
     expect(copy.stateHash()).toBe(chat.machine.stateHash());
@@ -72,6 +81,7 @@ describe('ChatMachine snapshot', () => {
     chat.createUser('ann');
     const snapshot = chat.machine.takeSnapshot();
     const hash = chat.machine.stateHash();
+
     restore(chat.machine, piecesOf(new Chat().machine));
     expect(chat.machine.stateHash()).not.toBe(hash);
     restore(chat.machine, drainSnapshot(snapshot));
@@ -83,6 +93,7 @@ describe('ChatMachine snapshot', () => {
     const ann = chat.createUser('ann');
     const pieces = piecesOf(chat.machine);
     const restoring = chat.machine.beginRestore();
+
     for (const piece of pieces) {
       chat.do(ann, send('ann', 'meanwhile'));
       restoring.add(piece);
@@ -107,6 +118,7 @@ describe('ChatMachine restore', () => {
   it('refuses a truncated snapshot', () => {
     const bytes = emptySnapshot();
     expect(() => restore(new ChatMachine(), [])).toThrowError('its end is missing');
+    // The end marker is two bytes: its length and its kind.
     expect(() => restore(new ChatMachine(), [bytes.subarray(0, -2)])).toThrowError('its end is missing');
     expect(() => restore(new ChatMachine(), [bytes.subarray(0, -1)])).toThrowError('it ends within an item');
   });
@@ -114,6 +126,7 @@ describe('ChatMachine restore', () => {
   it('refuses a second header, and any item after the end marker', () => {
     const bytes = emptySnapshot();
     expect(() => restore(new ChatMachine(), [bytes, bytes])).toThrowError('not in its place');
+    // The bytes 1 and 11 are a second end marker.
     expect(() => restore(new ChatMachine(), [bytes, Uint8Array.of(1, 11)])).toThrowError('not in its place');
   });
 
@@ -124,8 +137,10 @@ describe('ChatMachine restore', () => {
 
   it('throws when it is used after failing or finishing', () => {
     const failed = new ChatMachine().beginRestore();
+    // An item of the unknown kind 99 makes the restore fail.
     expect(() => failed.add(Uint8Array.of(1, 99))).toThrowError('not in its place');
     expect(() => failed.add(emptySnapshot())).toThrowError('has ended already');
+
     const finished = new ChatMachine().beginRestore();
     finished.add(emptySnapshot());
     finished.finish();
@@ -136,20 +151,26 @@ describe('ChatMachine restore', () => {
     const chat = new Chat();
     chat.createUser('ann');
     const bytes = concatPieces(piecesOf(chat.machine));
+
+    // Change ann's name in the snapshot to "Ann", without changing the hash in its header.
     const name = [...new TextEncoder().encode('ann')];
     const nameOffset = bytes.findIndex((_, i) => name.every((byte, j) => bytes[i + j] === byte));
     bytes[nameOffset] = 'A'.charCodeAt(0);
+
     expect(() => restore(chat.machine, [bytes])).toThrowError(/it makes a state with the hash/);
     expect(chat.names()).toEqual(['ann']);
   });
 
   it('refuses a version of the rules that this release lacks', () => {
+    // Repeating the list of rules imitates a newer release, which has more versions.
     const chat = new Chat({}, new ChatMachine({ rules: [...RULES, ...RULES] }));
     chat.machine.behaviourChanged(RULES.length + 1);
     const older = new Chat();
     expect(() => restore(older.machine, piecesOf(chat.machine))).toThrowError(
       `the cluster applies commands by version ${RULES.length + 1} of the chat's rules, and this program knows versions 1 to ${RULES.length}`,
     );
+
+    // The chat that refused the snapshot still works.
     older.do(older.connect(n1), create('ann'));
     expect(older.do(older.connect(n1), login('ann123'))).toEqual({ kind: 'logged-in', name: 'ann' });
   });

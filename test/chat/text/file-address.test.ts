@@ -36,6 +36,7 @@ describe('a message text with a file address', () => {
         site: SITE,
         file: photo,
       });
+      // An address that has a site already keeps it.
       expect(withAbsoluteFileAddress(withAbsoluteFileAddress(text, SITE), 'http://elsewhere')).toContain(
         SITE,
       );

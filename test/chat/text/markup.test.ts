@@ -161,6 +161,7 @@ it.each([
   const texts = patterns.map((pattern) =>
     pattern.join('').repeat(MAX_MESSAGE_LENGTH / pattern.join('').length),
   );
+
   const module = new URL(`../../../src/chat/text/${file}`, import.meta.url);
   const steps = await stepsOf(module, name, texts);
   for (const [position, text] of texts.entries())
@@ -180,6 +181,7 @@ it('markup takes linear time on worst-case tables, with fewer cells than charact
     `|a\n|${'-'.repeat(MAX_MESSAGE_LENGTH)}x`,
     `|a\n|-\n${'\\|'.repeat(MAX_MESSAGE_LENGTH / 2)}`,
   ];
+
   const steps = await stepsOf(new URL('../../../src/chat/text/markup.ts', import.meta.url), 'markup', texts);
   for (const [position, text] of texts.entries()) {
     expect((steps[position] ?? Infinity) / text.length, text.slice(0, 12)).toBeLessThan(

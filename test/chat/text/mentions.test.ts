@@ -102,6 +102,7 @@ describe('mention detection', () => {
 /** Names, and the characters that can begin, continue or end one, separated by bars. */
 const PIECES = '@ann|@Ann|@all|@bob|@|ann|x|7| | |\n|.|-|/|,|(|)|é|\u0301|ж|λ|さん|王|ש|❤️|😀|\u2060|**|_|’';
 
+/** Generates texts of up to ten of `PIECES` and `more`. */
 const textsOf = (...more: readonly string[]): fc.Arbitrary<string> =>
   fc
     .array(fc.constantFrom(...PIECES.split('|'), ...more), { maxLength: 10 })
@@ -114,6 +115,7 @@ const mentionsInMarkup = (parts: readonly Markup[]): readonly string[] =>
     return part.type === 'mention' ? [part.name] : [];
   });
 
+/** The mentions that `replaceMentions` offers to replace. */
 function replacedIn(text: string): readonly string[] {
   const found: string[] = [];
   replaceMentions(text, ({ name }) => void found.push(`@${name}`));
@@ -127,6 +129,7 @@ describe('mention tokenizer', () => {
     const page = readFileSync(new URL('../../../docs/reference/protocol.md', import.meta.url), 'utf8');
     const [, source = '', flags] = /A text mentions `ann` if it matches `\/(.+?)\/([a-z]+)`/.exec(page) ?? [];
     const documented = new RegExp(source, flags);
+
     fc.assert(
       fc.property(textsOf(), (text) => mentions(text, 'ann') === documented.test(text)),
       runs,
@@ -150,6 +153,7 @@ describe('mention tokenizer', () => {
     fc.assert(
       fc.property(textsOf('`'), fc.constantFrom('ann', 'ann.', 'ann-', '.ann', '-'), (text, name) => {
         const isListed = [...mentionedNames(text)].includes(name);
+        // The list may have too many names only if the text has code, which `splitProse` splits off.
         if (mentions(text, name, { all: false })) expect(isListed).toBe(true);
         else if (splitProse(text).length === 1) expect(isListed).toBe(false);
       }),

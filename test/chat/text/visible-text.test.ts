@@ -83,6 +83,7 @@ describe('safeLine', () => {
       numRuns: 100,
       seed: 7,
     });
+
     const texts = patterns.map((pattern) => `${'\u{202a}'.repeat(2_000)}${pattern.join('').repeat(1_000)}`);
     const module = new URL('../../../src/chat/text/visible-text.ts', import.meta.url);
     const steps = await stepsOf(module, 'safeLines', texts);
