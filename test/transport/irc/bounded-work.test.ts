@@ -8,6 +8,9 @@
  *
  * In the chat's line protocol (the "pipe protocol"), `0|id` logs in, `1|name|password` creates an account,
  * and `3|to|text` sends a message. An account's ID is its name followed by `123`.
+ *
+ * `session.isBusyWith(side)` is true while the session has buffered so much input from that side, the
+ * `client` or the `chat`, that a real server would stop reading from it.
  */
 
 import { afterEach, beforeAll, expect, test, vi } from 'vitest';
@@ -45,32 +48,35 @@ const WORST_TEXTS = [
 /** Counts reads of the chat state: one for each call of a view, and one for each item that it returns. */
 const stateReads = { count: 0 };
 
-/** Wraps the views so that every call is counted in `stateReads`. */
+/** Wraps an object so that every call of its methods is counted in `stateReads`. */
+const withCountedCalls = <Views extends object>(views: Views): Views =>
+  new Proxy(views, {
+    get(target, name) {
+      const value: unknown = Reflect.get(target, name, target);
+      if (typeof value !== 'function') return value;
+      return (...args: readonly unknown[]): unknown => {
+        const answer: unknown = Reflect.apply(value, target, args);
+        // A view returns its items as an array, or as the `lines` of a page.
+        const items = Array.isArray(answer)
+          ? answer
+          : (answer as { lines?: readonly unknown[] } | null)?.lines;
+        stateReads.count += 1 + (items?.length ?? 0);
+        return answer;
+      };
+    },
+  });
+
+/** Counts the calls of the chat's views, and of the further views that its method `conversations` returns. */
 function withReadCounting(chat: ChatViews): ChatViews {
-  const count = <Views extends object>(views: Views): Views =>
-    new Proxy(views, {
-      get(target, name) {
-        const value: unknown = Reflect.get(target, name, target);
-        if (typeof value !== 'function') return value;
-        return (...args: readonly unknown[]): unknown => {
-          const answer: unknown = Reflect.apply(value, target, args);
-          const items = Array.isArray(answer)
-            ? answer
-            : (answer as { lines?: readonly unknown[] } | null)?.lines;
-          stateReads.count += 1 + (items?.length ?? 0);
-          return answer;
-        };
-      },
-    });
-  // Reuse the wrapper while `conversations()` returns the same object.
+  // `conversations()` keeps returning one object until the views are replaced, and so must the wrapper.
   let last: { readonly source: ConversationViews; readonly counted: ConversationViews } | null = null;
-  return new Proxy(count(chat), {
+  return new Proxy(withCountedCalls(chat), {
     get(target, name) {
       if (name !== 'conversations') return Reflect.get(target, name, target);
       return () => {
         const views = chat.conversations();
         if (views === null) return null;
-        if (last?.source !== views) last = { source: views, counted: count(views) };
+        if (last?.source !== views) last = { source: views, counted: withCountedCalls(views) };
         return last.counted;
       };
     },
@@ -91,6 +97,7 @@ beforeAll(() => {
       .createUser(name)
       .send(`0|${name}123`, 'join|#tea', ...(index < ROOMS ? [`create|#r${index}|open|all`] : []));
   }
+
   ann = logInAnn();
   ann.send('JOIN #tea');
   settle(ann);
@@ -109,7 +116,7 @@ function logInAnn(): SimulatedIrcClient {
   return client;
 }
 
-/** Advances time until the client has received some replies. */
+/** Simulates 20 seconds, in which the client does its pending work. */
 function settle(client: SimulatedIrcClient): void {
   for (let turns = 0; turns < 20; turns += 1) {
     harness.advance(1_000);
@@ -152,6 +159,7 @@ test.each(selectedCommands)(
     const client = logInAnn();
     client.send('JOIN #tea');
     settle(client);
+
     const before = client.received.length;
     const peak = { reads: 0, characters: 0 };
     let totalReads = 0;
@@ -169,11 +177,14 @@ test.each(selectedCommands)(
       harness.advance(100);
       client.deliver();
     }
+
     client.disconnect();
+
     // Enough for the longest list in the chat, or a profile and a membership for each name that fits a line.
     expect(peak.reads).toBeLessThanOrEqual(2 * PEOPLE);
     // Enough for the longest chat message, split into IRC lines.
     expect(peak.characters).toBeLessThan(32_000);
+
     expect(totalReads).toBeLessThan((SPAMMED_FOR_MS / 1_000) * MAX_READS_PER_SECOND);
     expect(client.received.length - before).toBeLessThan(
       (SPAMMED_FOR_MS / 1_000) * MAX_CHARACTERS_PER_SECOND,
@@ -183,10 +194,13 @@ test.each(selectedCommands)(
 
 test("JOIN searches long messages for the topic's setter in short steps", () => {
   const room = '#old-topic';
+  // bob sets the topic, and then writes 150 long messages, which the search has to pass.
   const messages = Array.from({ length: 150 }, () => `3|${room}|${'x'.repeat(8_000)}`);
   harness.connect().send('0|bob123', `create|${room}|open|all`, `topic|${room}|tea`, ...messages);
   const client = logInAnn();
   client.send(`JOIN ${room}`);
+
+  // `workDone` counts units of work, and a step should yield after `budgets.turn` of them.
   let mostUnits = 0;
   for (let turns = 0; turns < 20; turns += 1) {
     while (client.session.hasWork) {
@@ -198,6 +212,8 @@ test("JOIN searches long messages for the topic's setter in short steps", () => 
     client.deliver();
   }
   client.disconnect();
+
+  // The reply 333 names the setter of the topic.
   expect(client.received).toContain(` 333 ann ${room} bob `);
   expect(mostUnits).toBeLessThan(3 * budgets.turn);
 });
@@ -208,6 +224,9 @@ test('output and memory stay bounded for a client that stops reading', () => {
   const before = client.received.length;
   const bob = harness.createUser('bob2');
   bob.send('0|bob2123', 'join|#tea');
+
+  // The client's requests and bob's messages both cause output. Each side sends only while the session would
+  // still read from it. bob's messages reach the session from the side of the chat.
   for (let round = 0; round < 50; round += 1) {
     if (!client.session.isBusyWith('client'))
       client.send('CHATHISTORY LATEST #tea * 100', ...Array<string>(50).fill('PING x'));
@@ -217,6 +236,8 @@ test('output and memory stay bounded for a client that stops reading', () => {
     }
     harness.advance(1_000);
   }
+
+  // Both bounds are far below what was on offer: up to 50 messages of 8,000 characters from bob alone.
   expect(client.received.length - before).toBeLessThan(60_000);
   expect(client.session.heldBytes).toBeLessThan(100_000);
   expect(client.session.hasWork).toBe(false);

@@ -62,6 +62,8 @@ test('a room operator appointed by the owner can set invite-only, ban, unban and
   const [ann, bob] = (await joinTwoGuests('#ranks', ['ann2', 'bob2'])) as [IrcClient, IrcClient];
   bob.send('MODE #ranks +i');
   await bob.until(/ 482 bob2 #ranks /);
+
+  // ann makes bob a room operator, which NAMES shows as `@`.
   ann.send('MODE #ranks +o bob2');
   await ann.until(/^:ann2!ann2@conclave MODE #ranks \+o bob2$/);
   await bob.until(/^:ann2!ann2@conclave MODE #ranks \+o bob2$/);
@@ -69,9 +71,13 @@ test('a room operator appointed by the owner can set invite-only, ban, unban and
   await bob.until(/ 353 bob2 = #ranks :@ann2 @bob2$/); // 353: member list
   await bob.until(/ MODE #ranks \+i$/);
   await bob.until(/ 324 bob2 #ranks \+in$/);
+
+  // The room is now invite-only (+i), so eve cannot join.
   const eve = await chat.logIn('eve2');
   eve.send('JOIN #ranks');
   await eve.until(/ 473 eve2 #ranks /);
+
+  // bob opens the room again, but bans eve (+b).
   bob.send('MODE #ranks -i', 'MODE #ranks +b eve2!*@*', 'MODE #ranks +b');
   await ann.until(/ MODE #ranks -i$/);
   await bob.until(/ MODE #ranks \+b eve2!\*@\*$/);
@@ -79,15 +85,20 @@ test('a room operator appointed by the owner can set invite-only, ban, unban and
   await bob.until(/ 368 /); // 368: end of ban list
   eve.send('JOIN #ranks');
   await eve.until(/ 474 eve2 #ranks /); // 474: banned from room
+
+  // bob lifts the ban. A ban of an IP address is not supported.
   bob.send('MODE #ranks -b eve2', 'MODE #ranks +b *!*@10.0.0.1');
   await bob.until(/ MODE #ranks -b /);
   await bob.until(/ 696 bob2 #ranks b /); // 696: invalid mode parameter
   eve.send('JOIN #ranks');
   await eve.until(/ 366 eve2 #ranks /);
+
   bob.send('KICK #ranks eve2,nobody2 :enough');
   await eve.until(/^:bob2!bob2@conclave KICK #ranks eve2 enough$/);
   await bob.until(/ 401 bob2 nobody2 /); // 401: no such nick
   await bob.until(/^:bob2!bob2@conclave KICK #ranks eve2 /);
+
+  // The owner's departure is relayed with its reason.
   ann.send('PART #ranks :see you');
   await bob.until(/^:ann2!ann2@conclave PART #ranks :see you$/);
 });
@@ -107,10 +118,14 @@ test('AWAY and SETNAME reach other users and show in WHO, USERHOST and WHOIS', a
   ann.send('AWAY :at lunch');
   await ann.until(/ 306 /);
   await bob.until(/^:ann4!ann4@conclave AWAY :at lunch$/);
+
+  // WHO marks an away user with `G` (gone), and USERHOST with `-`.
   bob.send('PRIVMSG ann4 :hi', 'WHO #away', 'USERHOST ann4');
   await bob.until(/ 301 bob4 ann4 :at lunch$/);
   await bob.until(/ 352 bob4 #away ann4 conclave \* ann4 G@ :0 ann4$/); // 352: WHO reply
   await bob.until(/ 302 bob4 ann4=-ann4@conclave$/); // 302: USERHOST reply
+
+  // AWAY without a text ends the absence.
   ann.send('SETNAME :Anna Müller', 'AWAY');
   await ann.until(/^:ann4!ann4@conclave SETNAME :Anna Müller$/);
   await ann.until(/ 305 /); // 305: no longer away
@@ -127,6 +142,8 @@ test('replies, reactions and deletions carry the ID of their message', async () 
   ];
   ann.send('PRIVMSG #tags :question');
   const [, id] = /msgid=(\d+)/.exec(await bob.until(/ PRIVMSG #tags question$/)) ?? [];
+
+  // bob replies and reacts. The server names the message in both spellings of the reply tag.
   bob.send(`@+draft/reply=${id} PRIVMSG #tags :answer`, `@+draft/react=👍;+draft/reply=${id} TAGMSG #tags`);
   await ann.until(
     new RegExp(`^@msgid=\\d+;\\+draft/reply=${id};\\+reply=${id} :bob5\\S+ PRIVMSG #tags answer$`),
@@ -134,6 +151,8 @@ test('replies, reactions and deletions carry the ID of their message', async () 
   await ann.until(
     new RegExp(`^@\\+draft/react=👍;\\+draft/reply=${id};\\+reply=${id} :bob5\\S+ TAGMSG #tags$`),
   );
+
+  // bob can withdraw his reaction, but only ann can delete her message.
   bob.send(`@+draft/unreact=👍;+draft/reply=${id} TAGMSG #tags`, `REDACT #tags ${id}`);
   await ann.until(/^@\+draft\/unreact=👍;/);
   await bob.until(/^:\S+ FAIL REDACT REDACT_FORBIDDEN #tags /);
@@ -153,6 +172,8 @@ test('a room rename arrives as RENAME with draft/channel-rename, else as PART an
     await client.until(/ PART #before :renamed to #after by ann6$/);
     await client.until(/ JOIN #after$/);
   }
+
+  // A message to the old name still reaches the room.
   bob.send('PRIVMSG #before :what was under way arrives');
   await lee.until(/ PRIVMSG #after :what was under way arrives$/);
 });
@@ -163,6 +184,7 @@ test('a new account joins #general automatically, but a guest does not', async (
   kim.send('NICK kim7', 'REGISTER * * secret-of-kim', 'USER kim 0 * kim');
   await kim.until(/ 422 /);
   await kim.until(/^:kim7!kim7@conclave JOIN #general$/);
+
   const guest = await ownChat.logIn('guest7');
   guest.send('PING end');
   await guest.until(/ PONG /);
@@ -220,6 +242,9 @@ test("a reply quotes its parent message, unless the recipient's client has used 
   const eve = await chat.logIn('eve12', { capabilities: TAGS });
   eve.send('JOIN #answers', 'PRIVMSG #answers :lunch at noon, or is that too early for all of you today?');
   const [, id] = /msgid=(\d+)/.exec(await eve.until(/ PRIVMSG #answers /)) ?? [];
+
+  // The replier is the first client that uses reply tags. The others see the first 40 characters of the
+  // parent as a quote, except in an action (/me).
   const replier = await chat.logIn('web12', { capabilities: TAGS });
   replier.send(
     'JOIN #answers',
@@ -230,6 +255,8 @@ test("a reply quotes its parent message, unless the recipient's client has used 
     await client.until(/web12\S+ PRIVMSG #answers :\(on "lunch at noon, or is that too early for …"\) fine$/);
     await client.until(/web12\S+ PRIVMSG #answers :.ACTION nods.$/);
   }
+
+  // A plain message has no quote. Neither has a reply that is shown to the replier.
   ann.send(`PRIVMSG #answers :good`);
   await replier.until(/ PRIVMSG #answers good$/);
   eve.send(`@+draft/reply=${id} PRIVMSG #answers :see you`);
@@ -247,6 +274,7 @@ test('a kicked user can rejoin in the first turn after the kick', async () => {
   const [ann, bob] = (await joinTwoGuests('#rejoin', ['ann31', 'bob31'])) as [IrcClient, IrcClient];
   const { machine } = chat;
   const { account } = machine.credentialById('ann31123')!;
+
   // A room's outsiders are its invited and banned users. Record them after each turn of the event loop: bob
   // must never be listed, or his JOIN could be refused.
   const outsidersBetweenTurns = new Set<string>();
@@ -258,6 +286,7 @@ test('a kicked user can rejoin in the first turn after the kick', async () => {
     return apply(...args);
   });
   onTestFinished(() => spy.mockRestore());
+
   ann.send('KICK #rejoin bob31');
   await bob.until(/ KICK #rejoin bob31 /);
   bob.send('JOIN #rejoin');
@@ -268,14 +297,20 @@ test('a kicked user can rejoin in the first turn after the kick', async () => {
 test('the server replies to CTCP requests for a user, refuses DCC, and relays neither', async () => {
   const [ann, bob] = (await joinTwoGuests('#programs', ['ann14', 'bob14'])) as [IrcClient, IrcClient];
   const sendCtcp = (request: string): void => ann.send(`PRIVMSG bob14 :\u{1}${request}\u{1}`);
+
+  // CTCP requests are messages between `\u{1}` characters, which a client normally answers by itself.
   sendCtcp('VERSION');
   expect(await ann.until(/^:bob14!bob14@conclave NOTICE ann14 /)).toContain(
     '\u{1}VERSION Conclave 1 (the server',
   );
   sendCtcp('PING 1766 55');
   expect(await ann.until(/ NOTICE ann14 /)).toContain(':\u{1}PING 1766 55\u{1}');
+
+  // DCC is a direct file transfer between clients.
   sendCtcp('DCC SEND secret.txt 1 2 3');
   await ann.until(/ 404 ann14 bob14 :DCC is not supported/);
+
+  // An unknown request and one to a room are not relayed either. "done" shows that all were processed.
   sendCtcp('constructor');
   ann.send('PRIVMSG #programs :\u{1}VERSION\u{1}', 'PRIVMSG bob14 :done');
   await bob.until(/ PRIVMSG bob14 done$/);
@@ -290,6 +325,8 @@ test('the away status survives a new login, and its text is truncated between gr
   await kim.until(/ 306 /);
   kim.send('QUIT');
   await kim.closed();
+
+  // The limit is 100 code points, and this emoji has seven, so 14 whole ones fit.
   const again = await chat.logIn('kim15', { password: 'secret-of-kim' });
   again.send('WHOIS kim15');
   const [, text = ''] = / 301 kim15 kim15 :?(.*)$/.exec(await again.until(/ 301 /)) ?? [];
@@ -313,12 +350,16 @@ test('missed messages arrive in a chathistory batch, so that bots can ignore old
     'PRIVMSG #missed :!again',
   );
   await ann.until(/ TOPIC #missed tea$/);
+
+  // The messages that the bot has missed carry the tag of a batch.
   const again = await chat.logIn('bot16', { password: 'secret-of-bot', capabilities: 'batch' });
   const [, room] =
     /BATCH \+(\S+) chathistory #missed$/.exec(await again.until(/ BATCH \+\S+ chathistory #missed$/)) ?? [];
   await again.until(new RegExp(`^@batch=${room} :ann16\\S+ PRIVMSG #missed !restart$`));
   await again.until(new RegExp(`^@batch=${room} :ann16\\S+ PRIVMSG #missed !again$`));
   await again.until(new RegExp(`BATCH -${room}$`));
+
+  // Only the live message is outside a batch. The missed direct message has arrived too.
   ann.send('PRIVMSG #missed :!now');
   await again.until(/^:ann16\S+ PRIVMSG #missed !now$/);
   expect(
@@ -335,6 +376,7 @@ test("a purge of a user's messages is announced in a server NOTICE", async () =>
   eve.send('JOIN #clean', 'PRIVMSG #clean :buy');
   await ann.until(/ PRIVMSG #clean buy$/);
   const account = ownChat.machine.credentialById('eve9123')!.account;
+
   // Submit the commands with which an operator's purge removes all of eve's messages.
   const written = ownChat.machine.people()!.writtenBy({ name: 'eve9', room: '', sinceMs: 0 }).next();
   const messagesOfEve = written.done === true ? written.value : [];
@@ -366,6 +408,8 @@ test('the server kicks a member whose access a newer import revokes', async () =
     client.send('JOIN #den');
     await client.until(/ 366 /);
   }
+
+  // A newer import of the channel no longer lists eve, so her rank becomes `none`.
   const revoked = [{ account: member!, rank: 'none' as const }];
   ownChat.node.submit(
     { kind: 'revoke-imported', operator: 'root', origin, members: revoked, closes: false, archives: false },
@@ -379,6 +423,7 @@ test('the server kicks a member whose access a newer import revokes', async () =
 test('modes +m, +t and +v restrict writing and topic changes in rules version 5', async () => {
   const ownChat = await IrcChat.start(5);
   const [ann, bob] = [await ownChat.logIn('ann'), await ownChat.logIn('bob')];
+  // The welcome and ChanServ's help announce the modes.
   expect(ann.lines.join('\n')).toMatch(/ CHANMODES=b,,,imnst .* PREFIX=\(ov\)@\+ /s);
   ann.send('CS HELP');
   await ann.until(/:VOICE #room /);
@@ -386,6 +431,8 @@ test('modes +m, +t and +v restrict writing and topic changes in rules version 5'
     client.send('JOIN #news');
     await client.until(/ 366 /);
   }
+
+  // With +m only operators and voiced members may write, and with +t only operators may set the topic.
   ann.send('MODE #news +mt');
   await bob.until(/^:ann!ann@conclave MODE #news \+m$/);
   await bob.until(/^:ann!ann@conclave MODE #news \+t$/);
@@ -393,6 +440,8 @@ test('modes +m, +t and +v restrict writing and topic changes in rules version 5'
   await bob.until(/ 404 bob #news /);
   await bob.until(/ 482 bob #news /);
   await bob.until(/ 482 bob #news /);
+
+  // ann gives bob a voice (+v), which NAMES shows as `+`.
   ann.send('MODE #news +v bob', 'MODE #news +v ann', 'MODE #news +v nobody', 'MODE #news');
   await bob.until(/^:ann!ann@conclave MODE #news \+v bob$/);
   await ann.until(/ 401 ann nobody /); // 401: no such nick
@@ -400,6 +449,8 @@ test('modes +m, +t and +v restrict writing and topic changes in rules version 5'
   bob.send('PRIVMSG #news :thanks', 'NAMES #news');
   await ann.until(/ PRIVMSG #news thanks$/);
   await bob.until(/ 353 bob = #news :@ann \+bob$/); // 353: member list
+
+  // ann undoes all three modes.
   ann.send('PRIVMSG ChanServ :DEVOICE #news bob', 'MODE #news -m-t');
   await bob.until(/ MODE #news -v bob$/);
   await bob.until(/ MODE #news -m$/);
@@ -420,9 +471,13 @@ test('code fences are dropped for plain clients, and a reaction becomes a NOTICE
     'BATCH -1',
     'PRIVMSG #code :```',
   );
+
+  // bob gets the code without its fences. The last fence is a message of its own, so it stays.
   await bob.until(/^:eve17\S+ PRIVMSG #code :if \(a\)$/);
   await bob.until(/^:eve17\S+ PRIVMSG #code : {2}b\(\);$/);
   await bob.until(/^:eve17\S+ PRIVMSG #code ```$/);
+
+  // eve's reaction is shown to ann, who wrote the message, and not to bob.
   ann.send('PRIVMSG #code :lunch at 12?');
   const [, id] = /msgid=(\d+)/.exec(await eve.until(/ PRIVMSG #code :lunch at 12\?$/)) ?? [];
   eve.send(`@+draft/react=👍;+draft/reply=${id} TAGMSG #code`, 'PRIVMSG #code :done');
@@ -441,12 +496,15 @@ test('a kicked user can rejoin, and MARKREAD never moves backwards', async () =>
   await ann.until(/ KICK #back bob18 off$/);
   ann.send('PING kicked');
   await ann.until(/ PONG /);
+
+  // The reply to JOIN includes the read mark, which is `*` while there is none.
   bob.send('JOIN #back');
   await bob.until(/ MARKREAD #back \*$/);
   bob.send(
     'MARKREAD #back timestamp=2020-03-15T10:00:00.000Z',
     'MARKREAD #back timestamp=2019-01-01T00:00:00.000Z',
   );
+  // Both commands are answered with the later time.
   await bob.until(/ MARKREAD #back timestamp=2020-03-15T10:00:00\.000Z$/);
   await bob.until(/ MARKREAD #back timestamp=2020-03-15T10:00:00\.000Z$/);
 });
@@ -463,11 +521,15 @@ test('ChanServ TALK opens a group conversation, which cannot be joined by name',
   const joined = await bob.until(/^:bob!bob@conclave JOIN #ann-bob-zoe~\d+$/);
   const name = joined.split(' ').at(-1) ?? '';
   await ann.until(new RegExp(`You are in ${name}$`));
+
+  // The conversation acts as an invite-only room (+i), whose modes bob cannot change.
   bob.send(`PRIVMSG ${name} :tea?`, `MODE ${name}`, `CS INFO ${name}`, `MODE ${name} +m`, `JOIN ${name}`);
   await zoe.until(new RegExp(` PRIVMSG ${name} tea\\?$`));
   await bob.until(/ 324 bob \S+ \+in$/);
   await bob.until(/ is a group conversation with ann, zoe, and has 3 members$/);
   await bob.until(/ 482 bob /);
+
+  // After leaving, bob can return only with TALK, which finds the same conversation.
   bob.send(`PART ${name}`, `JOIN ${name}`);
   await bob.until(/ PART /);
   await bob.until(/ 473 bob \S+ :Cannot join a group conversation by name. Type \/msg ChanServ TALK /);
@@ -488,6 +550,8 @@ test('an archived room shows as +m and rejects messages with the reason', async 
   pipe.write('hello|a-program-of-ann-for-tests|1|device\n#1|0|ann123\n#2|room|#old|writes|nobody\n');
   await bob.until(/^:ann!ann@conclave MODE #old \+m$/);
   await bob.until(/^:ann!ann@conclave NOTICE #old :archived the room: nobody writes there any more$/);
+
+  // Even the owner cannot write, but she can reopen the room with -m.
   ann.send('PRIVMSG #old :one more', 'CS INFO #old', 'MODE #old -m');
   await ann.until(/ 404 ann #old :#old is archived/);
   await ann.until(/ :It is archived and read-only$/);
@@ -508,10 +572,14 @@ test("a room operator can REDACT others' messages, and an app password only logs
   const [, id] = /msgid=(\d+)/.exec(await ann.until(/ PRIVMSG #news :buy this$/)) ?? [];
   ann.send(`REDACT #news ${id} :no ads`);
   await bob.until(new RegExp(`:ann!ann@conclave REDACT #news ${id} :no ads$`));
+
+  // Over the pipe protocol, ann creates an app password (`app|label|password`) for her client irssi.
   const pipe = await LineClient.connect({ host: '127.0.0.1', port: ownChat.pipePort });
   pipe.write('hello|a-program-of-ann-for-tests|1|device\n#1|0|ann123|password-of-ann\n');
   pipe.write('#2|app|irssi|code-for-irssi-0123456789\n');
   for (let line = ''; !line.startsWith('#2|ok');) line = await pipe.nextLine();
+
+  // With it, irssi can write messages, but cannot change the account's password.
   const irssi = await ownChat.logIn('ann', { password: 'code-for-irssi-0123456789' });
   irssi.send('NS SET PASSWORD password-of-ann another-one', 'PRIVMSG #news :from irssi');
   await irssi.until(/ :An app password only logs in/);
@@ -527,6 +595,8 @@ test('WHOWAS reports registered accounts, online or offline', async () => {
   await bob.until(/ 314 bob40 ann40 ann40 conclave \* :?Ann/); // 314: WHOWAS user
   await bob.until(/ 312 bob40 ann40 \S+ Conclave$/); // 312: server and last seen
   await bob.until(/ 406 bob40 nobody40 /); // 406: no such past nick
+
+  // Once ann is offline, the reply 312 has the time of her QUIT in place of the server's description.
   ann.send('QUIT :bye');
   await ann.closed();
   bob.send('WHOWAS ann40');

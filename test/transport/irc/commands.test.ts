@@ -36,7 +36,7 @@ async function replyTo(line: string): Promise<readonly string[]> {
 
 /**
  * Each row is a command, followed by the expected lines of its reply. The rows share one chat and run in
- * order.
+ * order. A row with only a command expects no reply.
  */
 const REPLIES: readonly (readonly [string, ...(string | RegExp)[]])[] = [
   ['NOSUCH x', '421 NOSUCH :Unknown command'],
@@ -47,6 +47,7 @@ const REPLIES: readonly (readonly [string, ...(string | RegExp)[]])[] = [
   ['PRIVMSG #nowhere :hi', '403 #nowhere :No such channel'],
   ['TOPIC #tea', '331 #tea :No topic is set'],
   ['TOPIC #tea :Green, or black', ':ann!ann@conclave TOPIC #tea :Green, or black'],
+  // The reply 333 has the topic's setter, and the time in seconds since 1970.
   ['TOPIC #tea', '332 #tea :Green, or black', /^333 #tea ann \d{10}$/],
   ['NAMES #nowhere', '366 #nowhere :End of /NAMES list'],
   ['MODE #tea', '324 #tea +n'],
@@ -60,6 +61,8 @@ const REPLIES: readonly (readonly [string, ...(string | RegExp)[]])[] = [
   ['INVITE bob #tea', '443 bob #tea :is already on channel'],
   ['ISON bob nobody ANN', '303 :bob ann'],
   ['USERHOST bob', '302 bob=+bob@conclave'],
+  // In a reply to WHO, `H` means here (not away), `@` room operator, and `B` bot. The letters after `%`
+  // select the fields of the reply, and 42 is a token that it repeats.
   ['WHO bob', '352 * bob conclave * bob HB :0 bob', '315 bob :End of WHO list'],
   ['WHO #tea %tcnf,42', /^354 42 #tea ann H@?$/, /^354 42 #tea bob H@?B$/, '315 #tea :End of WHO list'],
   ['WHO b*b %n', '354 bob', '315 b*b :End of WHO list'],
@@ -73,6 +76,7 @@ const REPLIES: readonly (readonly [string, ...(string | RegExp)[]])[] = [
   ['WHOIS nobody', '401 nobody :No such nick', '318 nobody :End of /WHOIS list'],
   ['WHOWAS nobody', '406 nobody :There was no such nickname', '369 nobody :End of WHOWAS'],
   ['LIST *ea', '321 Channel :Users  Name', '322 #tea 2 :Green, or black', '323 :End of /LIST'],
+  // `>1` selects rooms with more than one member, and `!` excludes those that match a mask.
   ['LIST >1,!*ea', '321 Channel :Users  Name', '322 #milk 2 :', '323 :End of /LIST'],
   ['LIST >5', '321 Channel :Users  Name', '323 :End of /LIST'],
   ['TIME nowhere.example', '402 nowhere.example :No such server'],
@@ -123,6 +127,8 @@ const REPLIES: readonly (readonly [string, ...(string | RegExp)[]])[] = [
   ['AWAY :gone', '306 :You have been marked as being away'],
   ['USERHOST ann', '302 ann=-ann@conclave'],
   ['AWAY', '305 :You are no longer marked as being away'],
+  // MONITOR adds (+), removes (-), lists (L) and clears (C) watched nicks, or shows their status (S). 730
+  // means online, and 731 offline.
   ['MONITOR + bob,nobody', '730 bob!bob@conclave', '731 nobody'],
   ['MONITOR L', '732 bob,nobody', '733 :End of MONITOR list'],
   ['MONITOR - nobody'],
@@ -149,6 +155,7 @@ test.each(REPLIES.map(([command, ...expected]) => ({ command, expected })))(
 );
 
 test('LIST handles a mask of 150 wildcards without hanging', async () => {
+  // No room matches, so the reply has only the start and the end of the list.
   expect(await replyTo(`LIST ${'*a'.repeat(150)}b`)).toHaveLength(2);
 });
 
@@ -156,12 +163,15 @@ test('JOIN, PRIVMSG, WHOIS and WHO show the account of a registered user, and no
   const reader = await chat.logIn('cleo', { capabilities: 'account-tag extended-join' });
   reader.send('JOIN #accounts');
   await reader.until(/^:cleo!cleo@conclave JOIN #accounts \* cleo$/);
+
   const owner = await chat.connect();
   owner.send('NICK dora', 'REGISTER * * secret-of-dora', 'USER dora 0 * dora');
   await owner.until(/ 422 /);
   owner.send('JOIN #accounts', 'PRIVMSG #accounts :hi');
   await reader.until(/^@account=dora :dora!dora@conclave JOIN #accounts dora dora$/);
   await reader.until(/^@account=dora :dora!dora@conclave PRIVMSG #accounts hi$/);
+
+  // `%na` selects the nick and the account, which is 0 for a guest.
   reader.send('WHOIS dora', 'WHO #accounts %na');
   await reader.until(/ 330 cleo dora dora :is logged in as$/); // 330: logged in as
   await reader.until(/ 354 cleo cleo 0$/); // 354: extended WHO reply
@@ -184,9 +194,12 @@ test('CAP LS without a version omits values after CAP LS 302, and CAP END aborts
   await client.until(/[ :]sasl=PLAIN\b/);
   client.send('CAP LS');
   await client.until(/ CAP \* LS .* sasl server-time /);
+
+  // The client begins a SASL login. Its NICK and USER are incomplete, so it is not registered yet.
   client.send('NICK', 'USER gina 0 * :', 'USER  0 * gina', 'CAP REQ sasl', 'AUTHENTICATE PLAIN');
   await client.until(/ 431 \* /); // 431: no nick given
   await client.until(/ 461 \* USER /); // 461: too few parameters
+
   client.send('NICK gina', 'USER gina 0 * gina', 'CAP END');
   await client.until(/^AUTHENTICATE \+$/);
   await client.until(/ 906 gina /); // 906: SASL aborted
@@ -209,12 +222,15 @@ test("a guest's hostmask and real name come from USER", async () => {
   first.send('NICK hugo', 'USER ~hh-1@home 0 * :Hugo H.');
   await first.until(/ 422 /);
   first.send('JOIN #users', 'PRIVMSG #users :hi');
+
+  // Of the user name `~hh-1@home`, only `hh-1` is kept.
   const second = await chat.logIn('ines', { capabilities: 'userhost-in-names' });
   second.send('JOIN #users', 'WHO hugo', 'WHOIS hugo', 'USERHOST hugo');
   await second.until(/ 353 ines = #users :@hugo!hh-1@conclave ines!ines@conclave$/); // 353: member list
   await second.until(/ 352 ines \* hh-1 conclave \* hugo H :0 Hugo H\.$/); // 352: WHO reply
   await second.until(/ 311 ines hugo hh-1 conclave \* :Hugo H\.$/); // 311: WHOIS user
   await second.until(/ 302 ines hugo=\+hh-1@conclave$/); // 302: USERHOST reply
+
   first.send('QUIT');
   await second.until(/^:hugo!\S+ QUIT :Quit: $/);
   second.send('WHOWAS hugo');
@@ -222,6 +238,7 @@ test("a guest's hostmask and real name come from USER", async () => {
 });
 
 test('LUSERS reports the current and peak number of users', async () => {
+  // The reply 265 starts with the current number and the peak.
   const localUsersLine = (await replyTo('LUSERS')).find((line) => line.startsWith('265 '));
   const [, online = 0, peak = 0] = (/^265 (\d+) (\d+) :/.exec(localUsersLine ?? '') ?? []).map(Number);
   expect(peak).toBeGreaterThanOrEqual(online);
@@ -235,12 +252,16 @@ test('RENAME and REDACT relay their reasons, and RENAME may change only the case
   await owner.until(/ 366 /);
   plain.send('JOIN #old');
   await plain.until(/ 366 /);
+
   owner.send('RENAME #old #OLD :louder');
   await owner.until(/^:jana!jana@conclave RENAME #old #OLD louder$/);
   owner.send('RENAME #old #new :better');
   await owner.until(/^:jana!jana@conclave RENAME #old #new better$/);
+  // karl's client does not support RENAME, so it sees a PART and a JOIN.
   await plain.until(/^:karl!karl@conclave PART #OLD better$/);
   await plain.until(/^:karl!karl@conclave JOIN #new$/);
+
+  // `id` is the chat's newest message ID, so the next message gets `id + 1`.
   const id = chat.machine.conversations()?.last ?? 0;
   owner.send('PRIVMSG #new :oops', `REDACT #new ${id + 1} :typo`);
   await owner.until(new RegExp(`^:jana!jana@conclave REDACT #new ${id + 1} typo$`));
@@ -253,11 +274,15 @@ test("REGISTER makes a guest's account permanent, and notifies clients with acco
     client.send('JOIN #keepers');
     await client.until(/ 366 /);
   }
+
+  // The password contains `|`, the separator of the chat's own protocol, and spaces.
   guest.send('REGISTER * * :x|secret of mila', 'REGISTER * * again');
   await guest.until(/ REGISTER SUCCESS mila :/);
   await guest.until(/ 900 mila mila!mila@conclave mila :/); // 900: logged in
   await guest.until(/ FAIL REGISTER ALREADY_AUTHENTICATED mila :/);
   await reader.until(/^:mila!mila@conclave ACCOUNT mila$/);
+
+  // The account and its room outlast the connection.
   guest.send('QUIT');
   await guest.closed();
   const again = await chat.connect();

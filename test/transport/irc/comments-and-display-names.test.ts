@@ -69,6 +69,7 @@ it('IRC commands find a room by its display name in any case and Unicode form', 
 it('JOIN does not create a room that looks like another, and names that room', async () => {
   await ann.createRoom('#general');
   const ben = await chat.logIn('ben');
+  // The last letter is a capital i.
   ben.send('JOIN #generaI');
   expect(await ben.until(/ (366|4\d\d) /)).toMatch(/403 ben #generaI :there is already a room #general$/);
 });
@@ -95,6 +96,8 @@ it('a comment that mentions or answers the user is read in Activity once IRC has
   ben.send('JOIN #hall', 'PRIVMSG #hall :lunch?');
   await until('ben has asked', async () => (await ann.history('#hall')).at(-1)?.text === 'lunch?');
   const question = (await ann.history('#hall')).at(-1)!;
+
+  // Of ann's three comments, one mentions ben and one answers his question. Only those two count.
   const post = await ann.send('#hall', '@ben in the room');
   await ann.comment(post, 'for nobody');
   const ids = [(await ann.comment(post, '@ben look')).id, (await ann.comment(question, 'yes')).id];
@@ -104,10 +107,12 @@ it('a comment that mentions or answers the user is read in Activity once IRC has
 
 it('a mention in a comment is read in Activity after CHATHISTORY has returned it', async () => {
   await ann.createRoom('#hall');
+  // ben joins the room and goes offline, so that he misses the comment.
   const library = createClient({ nodes: [`127.0.0.1:${chat.pipePort}`], as: 'device' });
   await library.createAccount('ben', 'open sesame');
   await library.joinRoom('#hall');
   await library.close();
+
   const { id } = await ann.comment(await ann.send('#hall', 'lunch?'), '@ben you too?');
   const ben = await chat.logIn('ben', { password: 'open sesame', capabilities: 'batch draft/chathistory' });
   expect(openedByBen()).toEqual([]);

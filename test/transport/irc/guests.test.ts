@@ -52,15 +52,18 @@ test.each(['NICK gina', 'PRIVMSG NickServ :IDENTIFY ann secret'])(
   "a guest's account is deleted if it disconnects during %s",
   (line) => {
     for (let turns = 0; turns < 12; turns += 1) {
+      // flora is a guest, and ann has an account.
       const harness = new PipeHarness();
       harness.connect().send('1|ann|secret', 'create|#tea', 'bye');
       const client = connectGuest(harness, 'flora');
+
       client.send(line);
       settle(harness, client, turns);
       client.session.clientEnded();
       settle(harness, client);
       client.disconnect();
       settle(harness, client);
+
       const exists = (name: string): boolean =>
         harness.cluster.machine.credentialById(`${name}123`) !== undefined;
       expect(['ann', 'flora'].filter(exists), `after ${turns} turns`).toEqual(['ann']);
@@ -73,11 +76,14 @@ test('a guest can IDENTIFY with a password that changed since the last IRC login
   harness.connect().send('1|ann|secret', 'create|#tea', 'bye');
   const earlierClient = new SimulatedIrcClient(harness).logIn('ann');
   settle(harness, earlierClient);
+
+  // ann changes her password (`password|old|new`), which logs her IRC client out.
   const ann = harness.connect();
   ann.send('0|ann123|secret', 'password|secret|another');
   settle(harness, earlierClient);
   expect(earlierClient.received).toMatch(/ERROR .*you were logged out/);
   earlierClient.disconnect();
+
   const client = connectGuest(harness, 'flora');
   client.send('PRIVMSG NickServ :IDENTIFY ann another');
   settle(harness, client);
@@ -87,6 +93,7 @@ test('a guest can IDENTIFY with a password that changed since the last IRC login
 
 test('ChatLinks reports the end of its last connection, whichever of two ends first', () => {
   for (const first of ['new', 'old'] as const) {
+    // `listeners[0]` belongs to the old connection, and `listeners[1]` to the new one, which `add` opens.
     const listeners: ChatListener[] = [];
     const links = new ChatLinks(
       (listener) => {
@@ -96,14 +103,17 @@ test('ChatLinks reports the end of its last connection, whichever of two ends fi
       () => undefined,
     );
     links.add();
+
     listeners[first === 'new' ? 1 : 0]?.ended();
     expect(links.hasEnded).toBe(true);
     // `one` means that the other connection survives, and `all` that none is left.
     expect(links.failEndedLink()).toBe('one');
     expect(links.hasEnded).toBe(false);
+
     // Drop the surviving connection, so that only the ended one remains.
     if (first === 'old') links.dropFirst();
     else {
+      // The old connection closes once the chat has answered the two commands that delete its guest.
       links.endGuest('flora');
       for (const tag of [1, 2]) listeners[0]?.received(`#${tag}|ok|\n`);
       while (links.hasLine) links.processLine();
@@ -118,6 +128,7 @@ test('modes and ChanServ commands of rules version 5 are not offered in version 
   const client = connectGuest(harness, 'flora');
   client.send('CS HELP', 'VERSION', 'MODE #tea +m');
   settle(harness, client);
+  // Both lists of modes lack m, t and v.
   expect(client.received).toMatch(/ CHANMODES=b,,,ins .* PREFIX=\(o\)@ /s);
   expect(client.received).toMatch(/ 004 flora \S+ \S+ Bi bions bo\r\n/);
   expect(client.received).toContain(':ChanServ!ChanServ@conclave NOTICE flora :OP #room');
@@ -129,16 +140,20 @@ test('AbandonedGuests finds only the guest whose node crashed, even during regis
   for (let turns = 0; turns < 12; turns += 1) {
     const harness = new PipeHarness();
     harness.n1.service.nodeCommands.submit(SET_SIGNING_KEY, () => undefined);
+    // mason has no password and no connection either, but he is not a guest.
     harness.createUser('mason').drop();
     harness.connect().send('1|ann|secret', 'bye');
     const { machine } = harness.cluster;
     const abandoned = new AbandonedGuests(machine);
+
     const client = new SimulatedIrcClient(harness);
     client.guests = 'welcome';
     client.send('NICK flora', 'USER flora 0 * :flora');
     settle(harness, client, turns);
-    // `scan(nowMs)` lists the guests that have had no connection for some time.
+    // `scan(nowMs)` lists the guests that it has found without a connection for 10 seconds.
     expect(abandoned.scan(0)).toEqual([]);
+
+    // If the crash comes early, flora's account does not exist yet.
     client.crashNode();
     harness.advance(100);
     const wasCreated = machine.credentialById('flora123') !== undefined;
@@ -153,6 +168,7 @@ test('an abandoned guest account is deleted although its mailbox is not empty', 
   const ann = await LineClient.connect({ host: '127.0.0.1', port: chat.pipePort });
   ann.send('1|ann');
   await until('the signing key is stored', () => chat.machine.files()?.uploadKey !== null);
+
   // Create a guest as the IRC server does, but close the connection without deleting the account.
   const id = guestId({ chat: chat.machine, newId }, 'flora');
   const flora = await LineClient.connect({ host: '127.0.0.1', port: chat.pipePort });
@@ -160,6 +176,8 @@ test('an abandoned guest account is deleted although its mailbox is not empty', 
   await flora.closed;
   ann.send('3|flora|are you there?');
   await until('the message is in the mailbox', () => chat.machine.counts().messages > 0);
+
+  // The first scan notices the guest, and the second finds it still without a connection.
   chat.ircServer.deleteAbandonedGuests();
   chat.advance(60_000);
   chat.ircServer.deleteAbandonedGuests();
@@ -176,16 +194,19 @@ test('a guest who registers receives missed messages at the next login', () => {
   const client = connectGuest(harness, 'flora');
   client.send('PRIVMSG NickServ :REGISTER secret');
   settle(harness, client);
+
   ann.send('3|#tea|seen');
   settle(harness, client);
   // Answer the server's last PING, which confirms that "seen" has arrived.
   client.sendReceipt(/PING (\S+)\r\n$/.exec(client.received)?.[1]?.replace(/^:?/, 'PONG ') ?? '');
   settle(harness, client);
+
   client.crashNode();
   ann.send('3|#tea|missed');
   harness.advance(100);
   const next = new SimulatedIrcClient(harness).logIn('flora');
   settle(harness, next);
+
   expect(client.received).toMatch(/ PRIVMSG #tea :seen\r\n/);
   expect(next.received).toMatch(/ PRIVMSG #tea :.*missed\r\n/);
   expect(next.received).not.toContain('seen');

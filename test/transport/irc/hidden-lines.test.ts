@@ -27,6 +27,7 @@ beforeAll(() => {
   bob.send('create|#tea');
   ann.send('1|ann|secret', 'join|#tea');
   bob.send('topic|#tea|green', '3|#tea|visible');
+  // The block hides only what bob writes from now on. ann then marks the whole room as read.
   ann.send('block|bob');
   bob.send(...Array.from({ length: HIDDEN_MESSAGES }, () => '3|#tea|hidden'));
   ann.send(`read|#tea|${harness.cluster.machine.conversations()!.last}`, 'bye');
@@ -35,6 +36,7 @@ beforeAll(() => {
 afterEach(() => void vi.restoreAllMocks());
 
 describe('IRC session in a room with 2,000 messages from a blocked user', () => {
+  // Each row has a command, and a pattern that its reply must match.
   it.each([
     ['CHATHISTORY LATEST #tea * 10', 'PRIVMSG #tea :?visible'],
     ['CHATHISTORY TARGETS timestamp=1970-01-01T00:00:00Z timestamp=2100-01-01T00:00:00Z 9', 'TARGETS #tea'],
@@ -48,6 +50,7 @@ describe('IRC session in a room with 2,000 messages from a blocked user', () => 
       harness.advance(1_000);
       ann.turn();
     }
+
     const reads = [vi.spyOn(MessageStore.prototype, 'lineHead'), vi.spyOn(MessageStore.prototype, 'line')];
     const before = ann.received.length;
     ann.send(command);
@@ -58,6 +61,7 @@ describe('IRC session in a room with 2,000 messages from a blocked user', () => 
       expect(reads.flatMap(({ mock }) => mock.calls).length).toBeLessThan(READS_PER_STEP);
       for (const spy of reads) spy.mockClear();
     }
+
     expect(ann.received.slice(before)).toMatch(new RegExp(expected));
     ann.disconnect();
   });

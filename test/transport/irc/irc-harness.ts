@@ -18,10 +18,10 @@ export class IrcChat {
   readonly #clients: IrcClient[] = [];
   readonly #clockOffset: { ms: number };
 
-  private constructor(chat: ServedChat, door: IrcServer, port: number, clockOffset: { ms: number }) {
+  private constructor(chat: ServedChat, ircServer: IrcServer, port: number, clockOffset: { ms: number }) {
     this.#clockOffset = clockOffset;
     this.#chat = chat;
-    this.ircServer = door;
+    this.ircServer = ircServer;
     this.port = port;
   }
 
@@ -90,6 +90,7 @@ export class IrcChat {
     if (capabilities !== '') client.send(`CAP REQ :${capabilities}`);
     if (password !== '') client.send(`PASS ${password}`);
     client.send(`NICK ${nick}`, `USER ${nick} 0 * :${nick}`, ...(capabilities === '' ? [] : ['CAP END']));
+    // Registration ends with the message of the day (376), or with the reply that there is none (422).
     await client.until(/ (376|422) /);
     return client;
   }

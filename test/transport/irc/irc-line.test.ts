@@ -50,6 +50,8 @@ test('formatIrcLine escapes terminal control characters in every parameter', () 
   expect(format('PRIVMSG', '#a', `\u{1}ACTION ${withControls}\u{1}`)).toBe(
     `:ann!ann@x PRIVMSG #a :\u{1}ACTION ${escaped}\u{1}`,
   );
+
+  // A parameter before the last can neither start with a colon nor be empty.
   expect(format('401', 'bob', ':x', 'No such nick')).toBe(':ann!ann@x 401 bob x :No such nick');
   expect(format('401', 'bob', '', 'No such nick')).toBe(':ann!ann@x 401 bob * :No such nick');
 });
@@ -58,7 +60,9 @@ test('formatIrcLine truncates to 512 bytes without splitting a character', () =>
   for (const letter of ['x', 'é', '語', '👩‍👩‍👧‍👦']) {
     const line = formatIrcLine({ command: 'TOPIC', params: ['#a', letter.repeat(600)] }, 'n1');
     expect(Buffer.byteLength(line)).toBeLessThanOrEqual(512);
+    // At most one character's space is left unused, and the family emoji has 25 bytes.
     expect(Buffer.byteLength(line)).toBeGreaterThan(480);
+    // The text, between the colon and CRLF, consists of whole characters.
     expect(line.slice(line.indexOf(' :') + 2, -2).replaceAll(letter, '')).toBe('');
   }
 });
@@ -73,12 +77,15 @@ test('formatIrcLine relays the longest text that a client can send, and truncate
     expect(Buffer.byteLength(longestText)).toBeLessThanOrEqual(textCapacity('PRIVMSG', 'bob', source).line);
     const line = formatIrcLine({ source, command: 'PRIVMSG', params: ['bob', longestText] }, 'n1');
     expect(line).toBe(`:${source} PRIVMSG bob :${longestText}\r\n`);
+
+    // One more character is cut off again.
     const longer = formatIrcLine(
       { source, command: 'PRIVMSG', params: ['bob', `${longestText}${letter}`] },
       'n1',
     );
     expect(longer).toBe(line);
   }
+
   const piece = 'a'.repeat(textCapacity('PRIVMSG', 'bob', source).piece);
   expect(formatIrcLine({ source, command: 'PRIVMSG', params: ['bob', piece] }, 'n1')).toHaveLength(512);
 });
@@ -101,6 +108,8 @@ test('toIrc splits a long text between words, never within a character', () => {
   expect(pieces.join('')).toBe(text);
   for (const piece of pieces) expect(Buffer.byteLength(piece)).toBeLessThanOrEqual(80);
   expect(pieces.slice(0, -1).every((piece) => piece.endsWith(' '))).toBe(true);
+
+  // Line breaks split a text too, and empty lines are dropped.
   expect(toIrc('one\ntwo\n\nthree \\n', 80)).toEqual(['one', 'two', 'three \\n']);
 });
 
@@ -114,7 +123,9 @@ test('LineReader reports and skips overlong and non-UTF-8 lines, even across chu
   };
   expect(read('PING a\r\nPI')).toEqual(['line']);
   expect(read('NG b\n')).toEqual(['line']);
+  // With CRLF, this line has 513 bytes, one more than IRC allows.
   expect(read(`${'x'.repeat(511)}\r\nPING c\r\n`)).toEqual(['too-long', 'line']);
+  // A long line is reported before its end arrives, and that end is then skipped.
   expect(read('y'.repeat(9_000))).toEqual(['too-long']);
   expect(read('yyy\r\nPING d\r\n')).toEqual(['line']);
   expect(read(Buffer.from([0x50, 0x20, 0xff, 0x0a]))).toEqual(['not-utf8']);

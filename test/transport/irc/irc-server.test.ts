@@ -40,6 +40,7 @@ test('IRC users exchange room messages and direct messages', async () => {
   await ann.until(/^:bob1!bob1@conclave JOIN #talk$/);
   await ann.until(/^:bob1!bob1@conclave PRIVMSG #talk :hello all$/);
   await ann.until(/^:bob1!bob1@conclave PRIVMSG ann1 :.ACTION waves.$/);
+  // The sender gets no echo of its messages.
   expect(bob.lines.some((line) => line.includes(' PRIVMSG '))).toBe(false);
 });
 
@@ -52,6 +53,8 @@ test('missed and unconfirmed messages arrive at the next login, and confirmed on
   await first.until(/REGISTER SUCCESS zoe2/);
   first.send('JOIN #away');
   await first.until(/ 366 /);
+
+  // zoe's first connection receives "one" and "two", and misses "three".
   owner.send('PRIVMSG #away :one');
   await first.until(/ PRIVMSG #away one$/);
   // The client confirms this message, but not the next one.
@@ -62,6 +65,7 @@ test('missed and unconfirmed messages arrive at the next login, and confirmed on
   await first.until(/ PRIVMSG #away two$/);
   first.drop();
   owner.send('PRIVMSG #away :three');
+
   const second = await chat.logIn('zoe2', { password: 'secret-of-zoe' });
   await second.until(/ JOIN #away$/);
   await second.until(/ PRIVMSG #away three$/);
@@ -73,13 +77,17 @@ test("a wrong password is rejected with a hint, and the account's owner stays co
   const owner = await chat.connect();
   owner.send('NICK kim3', 'REGISTER * * right-password', 'USER kim 0 * kim');
   await owner.until(/ 422 /);
+
   const thief = await chat.connect();
   thief.send('PASS wrong', 'NICK kim3', 'USER kim 0 * kim');
   expect(await thief.until(/ 464 /)).toContain('Set the password of kim3 as the server password');
   await thief.closed();
+
+  // Without any password, the nick is refused with a hint too.
   const otherClient = await chat.connect();
   otherClient.send('NICK kim3', 'USER kim 0 * kim');
   expect(await otherClient.until(/ 433 /)).toContain('set its password'); // 433: nick in use
+
   owner.send('PING still-here');
   await owner.until(/PONG/);
 });
@@ -119,6 +127,7 @@ test('a user logged out by a password change can log in with the new password', 
 
 test('a line break in a SASL password cannot inject a pipe protocol command', async () => {
   const otherClient = await chat.connect();
+  // If the text after the line break ran as a command, it would create the account "smuggled".
   const message = Buffer.from('\0ann1\0x\n#9|1|smuggled').toString('base64');
   otherClient.send(
     'CAP REQ sasl',
@@ -156,12 +165,14 @@ test('CHATHISTORY selects messages by ID and by timestamp', async () => {
     times.push(time);
     ids.push(id);
   }
+
   const fetchHistory = async (query: string): Promise<readonly string[]> => {
     pat.send(`CHATHISTORY ${query}`);
     const from = pat.lines.length;
     await pat.until(/BATCH -/);
     return pat.lines.slice(from).flatMap((line) => / PRIVMSG #past (\w+)$/.exec(line)?.[1] ?? []);
   };
+
   expect(await fetchHistory('LATEST #past * 2')).toEqual(['three', 'four']);
   expect(await fetchHistory(`BEFORE #past msgid=${ids[2]} 10`)).toEqual(['one', 'two']);
   expect(await fetchHistory(`AFTER #past msgid=${ids[2]} 10`)).toEqual(['four']);
@@ -190,6 +201,7 @@ test.runIf(IS_DEEP)('a client that sends but never reads is paused and eventuall
   const greedy = await chat.logIn('greedy11');
   const patient = await chat.logIn('patient11');
   greedy.stopReading();
+
   let peakHeldBytes = 0;
   await until('its connection is closed', async () => {
     if (greedy.unsentBytes < 100_000) greedy.send(...Array<string>(2_000).fill('VERSION'));
@@ -200,6 +212,8 @@ test.runIf(IS_DEEP)('a client that sends but never reads is paused and eventuall
     await patient.until(/ PONG /);
     return greedy.isClosed;
   });
+
+  // The server pauses a session once 64 KiB of its output are buffered.
   expect(peakHeldBytes).toBeGreaterThan(64 * 1_024);
   expect(peakHeldBytes).toBeLessThan(400_000);
   expect(patient.isClosed).toBe(false);
@@ -244,6 +258,8 @@ test('TLS records hold at most 1,024 bytes, which is all that Limnoria reads at 
     host: '127.0.0.1',
     rejectUnauthorized: false,
   });
+
+  // Each `data` event carries one TLS record.
   const pieces: string[] = [];
   client.setEncoding('latin1').on('data', (piece: string) => pieces.push(piece));
   client.write('NICK lim14\r\nUSER lim 0 * :lim\r\n');

@@ -15,7 +15,7 @@ import { PipeHarness } from '../pipe/pipe-harness.ts';
 import { SimulatedIrcClient } from './simulated-irc-client.ts';
 
 const PEOPLE = 990;
-/** The commands that the rate limit allows at once. */
+/** The number of simple commands that the rate limit allows at once. */
 const BURST = 60;
 
 const harness = new PipeHarness({}, { clientsPerAccount: 100 });
@@ -72,11 +72,13 @@ test.each(LISTS)('%s takes short steps', (command, end) => {
 
 test.each(LISTS)('%s costs more than one command of the rate limit', (command, end) => {
   const { reply } = run(logInAnn(), ...Array<string>(BURST).fill(command));
+  // Time stands still, so the limit does not refill. At a cost of one each, all would be answered.
   const answered = reply.split(end).length - 1;
   expect(answered).toBeLessThan(0.6 * BURST);
 });
 
 test('MODE lists the bans once, and all replies keep their order', () => {
+  // `x` and `y` are unknown modes, and each `b` asks for the list of bans, which has only p1.
   const { reply } = run(logInAnn(), 'MODE #tea +xbby', 'CS ACCESS #full', 'PING last');
   const commands = reply
     .trimEnd()
@@ -92,7 +94,7 @@ test.each(['MARKREAD bob', 'MARKREAD bob timestamp=2020-01-01T00:00:00Z', 'CHATH
     harness.createUser('bob').send('0|bob123', '3|ann|hi');
     for (let turns = 0; turns < 3; turns += 1) client.turn();
 
-    // That search may pass over the whole conversation.
+    // `marksByName` finds how far others have received ann's messages, and may scan the whole conversation.
     const searches = vi.spyOn(client.session.views, 'marksByName');
     onTestFinished(() => searches.mockRestore());
     const from = client.received.length;

@@ -56,6 +56,8 @@ test('a multiline batch is one message, relayed as a batch, or as lines to older
     'BATCH -x',
   );
   await oldClient.until(/ goes on$/);
+
+  // The server joins the line with the tag `multiline-concat` to the one before it.
   const inner = [
     '@batch=REF :ann!ann@conclave PRIVMSG #code :if (a)',
     '@batch=REF :ann!ann@conclave PRIVMSG #code :',
@@ -65,10 +67,13 @@ test('a multiline batch is one message, relayed as a batch, or as lines to older
   const begin = ':ann!ann@conclave BATCH +REF draft/multiline #code';
   expect(await linesSince(ann, annStart)).toEqual([`@label=one;msgid=ID ${begin}`, ...inner]);
   expect(await linesSince(bob, bobStart)).toEqual([`@msgid=ID ${begin}`, ...inner]);
+  // The older client gets no empty line, and the message's ID only on the first line.
   expect(await linesSince(oldClient, oldStart)).toEqual([
     '@msgid=ID :ann!ann@conclave PRIVMSG #code :if (a)',
     ':ann!ann@conclave PRIVMSG #code :  back\\slash goes on',
   ]);
+
+  // In the history, the message's batch is nested in the batch of the reply.
   const before = bob.lines.length;
   bob.send('CHATHISTORY LATEST #code * 1');
   expect(await linesSince(bob, before)).toEqual([
@@ -80,6 +85,7 @@ test('a multiline batch is one message, relayed as a batch, or as lines to older
   ]);
 });
 
+// Each row has the lines of a batch, and the code of its failure. The last has 9 × 480 = 4,320 bytes of text.
 test.each([
   [['BATCH +y draft/multiline #code', '@batch=y PRIVMSG bob :hi'], 'MULTILINE_INVALID_TARGET #code bob'],
   [['BATCH +y draft/multiline #code', '@batch=y JOIN #code'], 'MULTILINE_INVALID'],
@@ -95,9 +101,11 @@ test.each([
     'MULTILINE_MAX_BYTES 4000',
   ],
 ])('the invalid batch %j gets FAIL BATCH and sends no message', async (lines, failCode) => {
+  // The number of connections gives each row a nick of its own.
   const client = await chat.logIn(`c${chat.ircServer.connections}`, { capabilities: CAPABILITIES });
   client.send('JOIN #code');
   await client.until(/ 366 /);
+
   const [from, bobStart] = [client.lines.length, bob.lines.length];
   client.send(...lines, 'BATCH -y');
   const answer = (await linesSince(client, from)).filter((line) => !line.includes(' JOIN '));

@@ -32,6 +32,7 @@ it('CHATHISTORY reads the history file without blocking', async () => {
   ])
     await ann.ask(line);
   await until('the messages are in the file', () => file.status.unwrittenBytes === 0);
+
   const bob = await chat.logIn('bob', { capabilities: 'batch server-time draft/chathistory' });
   bob.send('JOIN #tea');
   await bob.until(/ 366 /);
@@ -53,6 +54,7 @@ it("CHATHISTORY does not give a deleted account's messages the nick of its succe
   const bob = await chat.logIn('bob', { capabilities: 'batch server-time draft/chathistory' });
   bob.send('JOIN #tea');
   await bob.until(/ 366 /);
+  // The first carla writes, and deletes her account (`5|id`). Then a second carla signs up and writes.
   for (const lines of [['3|#tea|first holder', '5|carla123'], ['3|#tea|second holder']]) {
     const carla = await LineClient.connect({ host: '127.0.0.1', port: chat.pipePort });
     onTestFinished(() => carla.destroy());

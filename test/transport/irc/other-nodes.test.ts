@@ -55,10 +55,10 @@ test('broadcast keeps one request in flight per node, and batches later events',
     sent[index]?.done();
     await settled();
   }
-  // The other events overflowed the queue and were dropped.
+
   const events = sent.flatMap(({ to, body }) => (to === N2 ? (JSON.parse(body) as IrcEvent[]) : []));
-  // The first event went out at once, and 500 were queued. Each of the 2 nodes gets 1 + 5 requests of up to
-  // 100.
+  // The first event went out at once, 500 were queued, and the rest were dropped. A request carries up to 100
+  // events, so each of the 2 nodes gets 1 + 5 requests.
   expect(events).toHaveLength(501);
   expect(sent).toHaveLength(2 * 6);
 });
@@ -74,10 +74,13 @@ test('broadcast stops waiting for a silent node, and skips a failed node for a w
   vi.advanceTimersByTime(300);
   expect(onDone).toHaveBeenCalledOnce();
   vi.useRealTimers();
+
+  // The request to n3 now fails, so n3 is skipped for 10 seconds.
   sent[1]?.done(new Error('gone'));
   await settled();
   otherNodes.broadcast(PART_REASON);
   expect(sent.map(({ to }) => to)).toEqual([N2, N3, N2]);
+
   peers.nowMs += 10_000;
   otherNodes.broadcast(PART_REASON);
   expect(sent.map(({ to }) => to)).toEqual([N2, N3, N2, N3]);
@@ -103,6 +106,7 @@ test('applyIrcEvents applies valid events, and ignores malformed or unknown ones
   } as unknown as IrcContext;
   for (const body of ['', '{', 'null', '{"kind":"why"}', '[1,null,{"kind":"weather"},{"kind":"gone"}]'])
     applyIrcEvents(context, body);
+
   // In order: an unknown kind, an overlong reason, a valid reason, and a guest who connects and quits.
   applyIrcEvents(
     context,
@@ -114,12 +118,15 @@ test('applyIrcEvents applies valid events, and ignores malformed or unknown ones
       { kind: 'gone', name: 'Dora', user: 'd', realName: 'Dora', why: 'Quit: bye' },
     ]),
   );
+
+  // The second argument is the present time, because reasons expire.
   expect(guestList.reasonFor('leaves ann #tea', 1_000)).toBe('enough');
   expect(guestList.reasonFor('leaves bob #tea', 1_000)).toBe('');
   expect(guestList.guest('dora')).toBeUndefined();
   expect(guestList.pastGuests('dora')).toEqual([
     { kind: 'gone', name: 'Dora', user: 'd', realName: 'Dora', why: 'Quit: bye', atMs: 1_000 },
   ]);
+
   // An empty reason clears the stored one.
   applyIrcEvents(context, JSON.stringify([{ ...PART_REASON, why: '' }]));
   expect(guestList.reasonFor('leaves ann #tea', 1_000)).toBe('');

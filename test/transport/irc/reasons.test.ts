@@ -66,6 +66,7 @@ describe.each([
     const board = await openBoard();
     const { nodes, ann, id } = board;
 
+    // eve's REDACT is refused. The real deletion has no reason, so ann's line must end after the ID.
     await nodes.ask(await nodes.logIn('eve', node), `REDACT #x ${id} :forged`);
     board[name].send(`delete|${id}`);
     await nodes.settle();
@@ -76,6 +77,7 @@ describe.each([
   it.each([':forged', ''])('survives the REDACT of an outsider with the reason "%s"', async (reason) => {
     const { nodes, ann, id } = await openBoard();
 
+    // ann is shown bob's deletion only after eve has tried to replace or clear its reason.
     nodes.paused.add(ann);
     await nodes.ask(await nodes.logIn('bob', node), `REDACT #board ${id} :my words`);
     await nodes.ask(await nodes.logIn('eve', node), `REDACT #x ${id} ${reason}`);
@@ -118,6 +120,7 @@ describe.each([
 
   it('is not shown in a later room of the same name', async () => {
     const { nodes, ann, bob } = await openBoard();
+    // The private #plans ends when bob, its only member, leaves. ann's JOIN creates a new one.
     bob.send('create|#plans|invited|all');
     await nodes.ask(await nodes.logIn('bob', node), 'PART #plans :hidden');
     await nodes.ask(ann, 'JOIN #plans');
@@ -130,6 +133,7 @@ describe.each([
   it('is not shown for the action of an earlier account of the same name', async () => {
     const { nodes, ann, kim, id } = await openBoard();
 
+    // kim deletes the message and her account. A new kim sends a reason before ann is shown the deletion.
     nodes.paused.add(ann);
     kim.send(`delete|${id}`, '4|kim123', '5|kim123');
     nodes.signUp('kim');
@@ -155,6 +159,8 @@ describe.each([
   });
 });
 
+// A node of release 0.7.0 stores a reason under a key such as `leaves bob #board`, which does not identify
+// the account that acted. It shows that reason whoever did the action.
 describe('reasons in a cluster with a node of 0.7.0', () => {
   it('are ignored if that node sends them, because it does not name the account', async () => {
     const { nodes, ann, zoe, bob, kim, id } = await openBoard();
@@ -173,13 +179,14 @@ describe('reasons in a cluster with a node of 0.7.0', () => {
     expect(ann.received).not.toContain('forged');
   });
 
-  it('are never sent under a key that it shows for any account', async () => {
+  it('are never sent under the keys that such a node uses', async () => {
     const { nodes, id } = await openBoard();
     const kim = await nodes.logIn('kim');
     await nodes.ask(kim, `REDACT #board ${id} :a`, 'KICK #board bob :b', 'RENAME #board #b :c', 'PART #b :d');
     await nodes.settle();
 
     const keys = nodes.sent.flatMap((event) => (event.kind === 'why' ? event.deed : []));
+    // Each of kim's four commands has sent one reason.
     expect(keys).toHaveLength(4);
     expect(keys.filter((key) => /^(deleted|leaves|renamed) /.test(key))).toEqual([]);
   });

@@ -20,7 +20,10 @@ import { SimulatedIrcClient } from './simulated-irc-client.ts';
 const STEP_MS = 100;
 const LINE_EVERY_MS = 500;
 
-/** Sets up a room with two messages a second. `send` is called with each `PONG` that the client owes. */
+/**
+ * Sets up ann's IRC client in a room where bob writes two messages a second. `onPongDue` is called with each
+ * `PONG` that the client owes. `pass(ms)` runs the simulation for that long.
+ */
 function busyRoom(onPongDue: (nowMs: number, line: string, client: SimulatedIrcClient) => void): {
   readonly client: SimulatedIrcClient;
   readonly pass: (ms: number) => void;
@@ -44,16 +47,21 @@ function busyRoom(onPongDue: (nowMs: number, line: string, client: SimulatedIrcC
         bob.send(`3|#tea|line ${sentCount}`);
       }
       client.turn();
+
+      // Report each new PING.
       const newText = client.received.slice(readLength);
       readLength = client.received.length;
       for (const [, token = ''] of newText.matchAll(/^PING :(\S+)\r$/gm))
         onPongDue(harness.nowMs, `PONG ${token}`, client);
+
+      // The messages after the one in the client's last receipt are unconfirmed.
       const [, upTo] = /upto-(\d+)/.exec(client.lastReceipt) ?? [];
       confirmed = Math.max(confirmed, Number(upTo ?? 0));
       const { last = 0 } = harness.cluster.machine.conversations() ?? {};
       if (confirmed > 0) peak.unconfirmed = Math.max(peak.unconfirmed, last - confirmed);
     }
   };
+
   pass(1_000);
   client.send('JOIN #tea');
   pass(1_000);
@@ -71,6 +79,8 @@ test('receipts do not crowd out the messages of a client that throttles itself, 
   // irssi sends a burst of five lines, and then one every 2.2 seconds.
   const sentAtMs: number[] = [];
   const queue: { readonly dueMs: number; readonly line: string }[] = [];
+
+  /** Queues a line for the next free slot of the throttle. Returns how long the line has to wait. */
   const enqueueThrottled = (nowMs: number, line: string): number => {
     const nextSlotMs = (sentAtMs.at(-5) ?? Number.NEGATIVE_INFINITY) + 5 * 2_200;
     const dueMs = Math.max(nowMs, nextSlotMs, queue.at(-1)?.dueMs ?? 0);
@@ -78,6 +88,8 @@ test('receipts do not crowd out the messages of a client that throttles itself, 
     queue.push({ dueMs, line });
     return dueMs - nowMs;
   };
+
+  // The client's PONGs pass through the throttle, and `pass` sends the queued lines as they become due.
   let nowMs = 0;
   const room = busyRoom((at, line, client) => {
     nowMs = at;
@@ -92,6 +104,8 @@ test('receipts do not crowd out the messages of a client that throttles itself, 
         room.client.sendReceipt(queue.shift()?.line ?? '');
     }
   };
+
+  // Give the server a minute to notice the throttle, and measure only afterwards.
   pass(60_000);
   room.peak.unconfirmed = 0;
   const delaysMs: number[] = [];
@@ -100,11 +114,16 @@ test('receipts do not crowd out the messages of a client that throttles itself, 
     pass(11_300);
     delaysMs.push(enqueueThrottled(nowMs, 'PRIVMSG #tea :hear me'));
   }
+
   expect(Math.max(...delaysMs)).toBeLessThanOrEqual(2_200);
+  // The server still asks for a receipt every 3 seconds. The bound is 6 seconds of bob's messages.
   expect(room.peak.unconfirmed).toBeLessThanOrEqual(12);
 });
 
-/** An account with a message in its mailbox, and an IRC client that has just logged in to it. */
+/**
+ * Puts these texts from bob into ann's mailbox, and logs her in with an IRC client that has this capability.
+ * `unreceived()` counts the messages that are left in the mailbox, and `answerPing()` confirms the last PING.
+ */
 function withMailbox(capability: string, texts: readonly string[]) {
   const harness = new PipeHarness({ commandBurst: 100_000 }, { mailboxMessages: 100_000 });
   harness.connect().send('1|ann|secret', 'bye');
@@ -134,12 +153,15 @@ function withMailbox(capability: string, texts: readonly string[]) {
 
 test('a direct message to a client with chathistory counts as received only when the client confirms it', () => {
   const { client, bob, pass, unreceived, answerPing } = withMailbox('draft/chathistory', ['old']);
+  // The server leaves it to this client to fetch the message, and fetching does not empty the mailbox.
   expect([client.received.includes('old'), unreceived()]).toEqual([false, 1]);
   client.send('CHATHISTORY LATEST bob * 10');
   pass(1_000);
   expect([client.received.includes('old'), unreceived()]).toEqual([true, 1]);
   answerPing();
   expect(unreceived()).toBe(0);
+
+  // A live message also stays in the mailbox until it is confirmed.
   bob.send('3|ann|new');
   pass(1_000);
   expect(unreceived()).toBe(1);
@@ -149,6 +171,7 @@ test('a direct message to a client with chathistory counts as received only when
 
 test('a client with chathistory is sent the mailbox if it does not fetch it', () => {
   const { client, pass, unreceived, answerPing } = withMailbox('draft/chathistory', ['old']);
+  // The server waits 10 seconds for the client to fetch it.
   pass(11_000);
   expect(client.received).toMatch(/PRIVMSG ann :?old/);
   answerPing();
@@ -156,7 +179,7 @@ test('a client with chathistory is sent the mailbox if it does not fetch it', ()
 });
 
 test('the limit on missed lines does not apply to the mailbox', () => {
-  // More than the number of missed lines that are replayed from the history.
+  // At most 5,000 missed lines are replayed from the history.
   const texts = Array.from({ length: 5_100 }, (_, at) => `m${at}`);
   const { client } = withMailbox('batch', texts);
   expect(Array.from(client.received.matchAll(/PRIVMSG ann :?(m\d+)/g), ([, text]) => text)).toEqual(texts);

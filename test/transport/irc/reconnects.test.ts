@@ -42,14 +42,18 @@ class Reader {
   readonly #guestList = new GuestList();
   #session: IrcSession | null = null;
   #pipe: SimulatedConnection | null = null;
+  /** The session's commands that have not reached the chat yet. */
   #toChat: string[] = [];
   #fromChat: ChatListener | null = null;
+  /** The text in transit on the IRC connection, in each direction. */
   #toClient = '';
   #toNode = '';
   #isFirstOfConnection = true;
-  /** The highest message number read. `#confirmed` is the highest whose receipt has reached the node. */
+  /** The number of the last message read. */
   #read = 0;
+  /** The PONGs on their way to the node, each with the number of the last message that it confirms. */
   #receipts: { readonly pong: string; readonly read: number }[] = [];
+  /** The highest message number whose receipt has reached the node. */
   #confirmed = 0;
 
   constructor(harness: PipeHarness, roll: Dice) {
@@ -190,9 +194,11 @@ function run(seed: number): void {
   zoe.send('1|zoe|secret', '0|zoe123|secret', 'create|#all', 'bye');
   const ann = harness.createUser('ann', harness.n2);
   ann.send('0|ann123', 'join|#all');
+
   const reader = new Reader(harness, roll);
   reader.connect();
   while (!reader.isRegistered) reader.step();
+
   let sent = 0;
   // Post and break connections for `STEPS` steps, then continue until the client has read everything.
   for (let step = 0; step < STEPS || reader.read < sent; step += 1) {

@@ -86,6 +86,7 @@ test('SASL login accepts any nick, and welcomes the client under its account nam
     );
     settle(harness, client);
     expect(client.received).toMatch(/ 001 ann :Welcome/);
+    // The replies from 430 to 439 reject a nick.
     expect(client.received).not.toMatch(/ 43\d /);
   }
 });
@@ -101,6 +102,7 @@ test('a starting node delays logins until it has caught up, instead of rejecting
     client.send(...login, 'NICK ann', 'USER ann 0 * :ann');
     settle(harness, client);
     expect(client.received).not.toMatch(/ERROR| (433|464|90\d) /); // 433: nick in use, 464: wrong password
+
     // The node catches up, and learns of the account.
     harness.connect().send('1|ann|secret', 'bye');
     client.isCurrent = true;
@@ -126,14 +128,19 @@ test.each(['NickServ', 'CHANSERV', 'memoserv', 'SaslServ', 'Q', 'x', 'Global', '
   'messages to the service name %s never reach an account of that name',
   (name) => {
     const harness = chatWithAnn();
+
     const remoteUser = harness.n1.connect({ reach: 'network' });
     expect(remoteUser.send(`1|${name}|secret`).join()).toContain(`the name ${name} is reserved`);
+
     // An operator can create a reserved name, and earlier releases allowed it for all.
     const addAccount = { kind: 'add', name, passwordHash: 'hash of secret', forMs: 1_000_000 } as const;
     harness.n1.service.nodeCommands.operate('operator', addAccount, () => undefined);
     harness.settle();
+    // The operator's password is valid once, and the last field of the login replaces it.
     const owner = harness.connect();
     expect(owner.send(`0|${name}123|secret|a-chosen-one`).join()).toContain('is now logged in');
+
+    // ann sends her password to that name, as she would to a service on another network.
     const client = new SimulatedIrcClient(harness);
     client.send('PASS secret', 'NICK ann', 'USER ann 0 * :ann');
     settle(harness, client);
@@ -143,6 +150,7 @@ test.each(['NickServ', 'CHANSERV', 'memoserv', 'SaslServ', 'Q', 'x', 'Global', '
       `PRIVMSG ${name}123 :secret`,
     );
     settle(harness, client);
+
     const isBuiltIn = ['NickServ', 'CHANSERV'].includes(name);
     const answer = isBuiltIn ? ` NOTICE ann :` : ` 401 ann ${name} :No such service`; // 401: no such nick
     expect(client.received).toMatch(new RegExp(answer));

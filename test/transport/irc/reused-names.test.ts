@@ -8,12 +8,17 @@
  * leaves.
  *
  * IRC reply numbers: 311 user, 312 time of the last quit, 333 topic setter, 341 invitation sent.
+ *
+ * A client in `nodes.paused` does no work. `nodes.connectGuest` connects a guest (a user without a password)
+ * with the user name "visitor" and the real name "A Visitor". `nodes.receive(node, event)` delivers an event
+ * as if another node had sent it.
  */
 
 import { describe, expect, it } from 'vitest';
 import { AbandonedGuests } from '../../../src/transport/irc/abandoned-guests.ts';
 import { SimulatedIrcNodes } from './simulated-irc-nodes.ts';
 
+/** A read mark, as `MARKREAD` sets and shows it. Without one, `MARKREAD` shows `*`. */
 const MARK = 'timestamp=2025-01-01T00:00:00.000Z';
 
 // IRC caches who set a topic. eve must be named for her own topic, or she would learn that she has guessed
@@ -28,6 +33,7 @@ describe.each(['the secret', 'a wrong guess'])('the setter of the topic "%s"', (
     expect((await nodes.logIn('eve')).received).toContain(' 333 eve #board eve ');
   });
 
+  // The search for a topic's setter covers 500 lines, so it finds zoe's line only in the first case.
   it.each([0, 600])('is named if a hidden topic of the same room was %i lines old', async (lines) => {
     const nodes = new SimulatedIrcNodes();
     const zoe = nodes.signUp('zoe', 'create|#board|open', 'topic|#board|the secret');
@@ -90,6 +96,7 @@ describe.each([
     const ann = await nodes.logIn('ann');
     const bob = nodes.signUp('bob');
     await nodes.ask(await nodes.logIn('bob', node), 'QUIT');
+    // The simulated clock is in 2026. Without a time, the reply has the server's description, "Conclave".
     expect(await nodes.ask(ann, 'WHOWAS bob')).toMatch(/ 312 ann bob \S+ :?2026-/);
 
     bob.send('5|bob123');
@@ -107,6 +114,7 @@ describe.each([
     await nodes.ask(inviter, 'INVITE bob #tea');
     expect(ann.received).toContain(' INVITE bob ');
 
+    // ann's session does not notice that the room ends, and that zoe creates a private one of its name.
     nodes.paused.add(ann);
     annOnPipe.send('leave|#tea');
     zoe.send('leave|#tea', 'create|#tea|invited|all');
@@ -116,7 +124,7 @@ describe.each([
   });
 });
 
-it("the names of a guest of a 0.7.0 node are shown until the nick is an account's", async () => {
+it("a guest's real name from a node of release 0.7.0 is shown until an account takes the nick", async () => {
   const nodes = new SimulatedIrcNodes();
   nodes.signUp('ann');
   const ann = await nodes.logIn('ann');

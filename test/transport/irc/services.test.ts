@@ -41,6 +41,7 @@ function settle(harness: PipeHarness, ...clients: readonly SimulatedIrcClient[])
   }
 }
 
+/** A chat with the account ann, who is offline. Her password is `secret`, and she owns #tea. */
 function chatWithAnn(): PipeHarness {
   const harness = new PipeHarness();
   harness.connect().send('1|ann|secret', 'create|#tea', 'bye');
@@ -65,12 +66,15 @@ test('NickServ prompts a visitor for the password, and accepts every form of IDE
       /:NickServ!NickServ@conclave NOTICE ann :The nick ann belongs to an account/,
     );
     expect(client.received).not.toMatch(/ JOIN | 451 |ERROR/); // 451: not registered
+
     client.send(login);
     settle(harness, client);
     expect(client.received, login).toMatch(/ NOTICE ann :You are logged in as ann\r\n/);
-    // The account's rooms are joined, and the commands sent before the login are run.
+    // The commands sent before the login now run. `MODE ann +i` may be answered in two ways: by the reply 221
+    // after the JOIN of ann's own room #tea, or by an echo before the queued JOIN of #milk.
     expect(client.received).toMatch(/ JOIN #tea\r\n.* 221 ann \+i|MODE ann \+i\r\n.* JOIN #milk\r\n/s);
     expect(client.received).toMatch(/ JOIN #milk\r\n/);
+    // The login does not repeat the welcome.
     expect(client.received.match(/ 001 /g)).toHaveLength(1);
   }
 });
@@ -81,15 +85,21 @@ test('IDENTIFY rejects a wrong password, and a login changes the nick to the acc
   client.send('NICK ann_', 'USER ann 0 * :ann');
   settle(harness, client);
   expect(client.received).toMatch(/ NOTICE ann_ :To log in, type/);
+
+  // The login fails, so the WHOIS and the message stay queued, and the WHOIS gets no reply (311).
   client.send('PRIVMSG NickServ :IDENTIFY ann guess', 'WHOIS ann', 'PRIVMSG ann :hi');
   settle(harness, client);
   expect(client.received).toMatch(/ NOTICE ann_ :Wrong name or password\r\n/);
   expect(client.received).not.toMatch(/ 311 /);
+
+  // GHOST with a password logs in as IDENTIFY does, and is answered under the old nick.
   client.send('PRIVMSG NickServ :GHOST ann secret', 'NICK ann', 'PRIVMSG NickServ :IDENTIFY secret');
   settle(harness, client);
   expect(client.received).toMatch(
     / NOTICE ann_ :You are logged in as ann\r\n:ann_!ann_@conclave NICK ann\r\n/,
   );
+
+  // The queued WHOIS has now run. The IDENTIFY after GHOST is confirmed too, under the new nick.
   expect(client.received).toMatch(/ 311 ann ann /);
   expect(client.received).toMatch(/ NOTICE ann :You are logged in as ann\r\n/);
 });
@@ -103,10 +113,13 @@ test('a visitor can REGISTER, and one who never logs in times out', () => {
   ] as const)
     client.send(`NICK ${nick}`, `USER ${nick} 0 * :${nick}`);
   settle(harness, bob, eve);
+
   bob.send('PRIVMSG NickServ :REGISTER secret-of-bob bob@example.org');
   settle(harness, bob, eve);
   expect(bob.received).toMatch(/ NOTICE bob :bob is your account now/);
   expect(harness.connect().send('0|bob123|secret-of-bob').join()).toContain('is now logged in');
+
+  // A visitor has two minutes to log in, and eve's PINGs do not extend them.
   for (let minutes = 0; minutes < 3; minutes += 1) {
     harness.advance(60_000);
     eve.send('PING still-here');
@@ -128,6 +141,7 @@ test('only 30 commands are queued for a visitor, and the rest get 451', () => {
   }
   // 60 commands were sent, and 30 of them queued.
   expect(client.received.match(/ 451 ann :Log in first\r\n/g)).toHaveLength(30); // 451: not registered
+  // The 60 commands had over 260,000 bytes, and the session has not kept them as buffered input.
   expect(client.session.heldBytes).toBeLessThan(20_000);
 });
 
@@ -141,10 +155,14 @@ test("IDENTIFY moves a guest to its account, keeping the guest's rooms", async (
     client.send('JOIN #already,#both');
     await client.until(/ 366 \S+ #both /);
   }
+
   guest.send('PRIVMSG NickServ :IDENTIFY ann1 wrong');
   await guest.until(/ NOTICE ann1_ :Wrong name or password$/);
   guest.send('PRIVMSG #both :still a guest');
   await bob.until(/^:ann1_!ann1_@conclave PRIVMSG #both :still a guest$/);
+
+  // The account ann1 is in #already, but only the guest is in #both. The account joins it, and the guest
+  // quits.
   guest.send('PRIVMSG NickServ :IDENTIFY ann1 secret-of-ann1');
   await guest.until(/^:ann1_!ann1_@conclave PART #already$/);
   await guest.until(/ NOTICE ann1_ :You are logged in as ann1$/);
@@ -152,6 +170,8 @@ test("IDENTIFY moves a guest to its account, keeping the guest's rooms", async (
   await guest.until(/^:ann1!ann1@conclave JOIN #already$/);
   await bob.until(/^:ann1!ann1@conclave JOIN #both$/);
   await bob.until(/^:ann1_!ann1_@conclave QUIT :is ann1 now$/);
+
+  // The connection now receives and sends as ann1.
   bob.send('PRIVMSG #both :hello', 'PRIVMSG ann1 :and you');
   await guest.until(/^:bob1!bob1@conclave PRIVMSG #both hello$/);
   await guest.until(/^:bob1!bob1@conclave PRIVMSG ann1 :and you$/);
@@ -174,6 +194,8 @@ test('a guest can change to a free, valid nick, but not to a taken one', async (
   await bob.until(/^:dora2!dora2@conclave QUIT :is emma2 now$/);
   guest.send('PRIVMSG #nicks :hi');
   await bob.until(/^:emma2!dora2@conclave PRIVMSG #nicks hi$/);
+
+  // The old nick is free again.
   const next = await chat.logIn('dora2');
   next.send('WHOIS emma2');
   await next.until(/ 311 dora2 emma2 /);
@@ -210,7 +232,9 @@ test('a message to a service reaches no user, even with several targets', async 
   await ann.until(/ 401 ann4 MemoServ /); // 401: no such nick
   await ann.until(/ NOTICE ann4 :Your password is changed/);
   await bob.until(/ PRIVMSG #open done$/);
+  // Both of ann's passwords end like this.
   expect(bob.lines.filter((line) => line.includes('of-ann4'))).toEqual([]);
+
   const again = await chat.connect();
   again.send('PASS another-of-ann4', 'NICK ann4', 'USER ann 0 * ann');
   await again.until(/ 001 ann4 /);
@@ -223,6 +247,8 @@ test('ChanServ manages the operators, topic, kicks and owner of a room', async (
     client.send('JOIN #served');
     await client.until(/ 366 \S+ #served /);
   }
+
+  // ann joined first, so she owns the room. bob cannot make himself an operator, but she can.
   bob.send('CS OP #served');
   await bob.until(/ 482 bob5 #served /); // 482: not a room operator
   ann.send('PRIVMSG ChanServ :OP #served bob5', 'CS TOPIC #served green  or black', 'cs access #served');
@@ -243,6 +269,8 @@ test('ChanServ manages the operators, topic, kicks and owner of a room', async (
   await bob.until(/ KICK #served bob5 :out you go$/);
   bob.send('JOIN #served');
   await bob.until(/ 366 bob5 #served /);
+
+  // ann hands the room to bob. She is then no longer its owner, so her DEOP is refused.
   ann.send('CS SET #served FOUNDER bob5', 'CS DEOP #served ann5');
   await bob.until(/ MODE #served \+o bob5$/);
   await ann.until(/ 482 ann5 #served /); // 482: not a room operator

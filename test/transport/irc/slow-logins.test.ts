@@ -26,6 +26,8 @@ test('50 simultaneous logins all succeed when password checks are slow', () => {
   for (const nick of nicks) harness.connect().send(`1|${nick}|secret`, 'bye');
   harness.n1.passwords = 'by-hand';
   const clients = nicks.map((nick) => new SimulatedIrcClient(harness).logIn(nick));
+
+  // In each round, the password checks that the node has begun are counted and completed.
   let checked = 0;
   for (let passedMs = 0; passedMs < LOGIN_TIMEOUT_MS; passedMs += ROUND_MS) {
     harness.advance(ROUND_MS);
@@ -34,12 +36,15 @@ test('50 simultaneous logins all succeed when password checks are slow', () => {
     for (const client of clients) client.turn();
   }
   for (const client of clients) client.turn();
+
+  // No client lacks the SASL success and the welcome, and none has an error.
   const outputs = clients.map(({ received }) => received);
   expect(outputs.filter((text) => !/ 903 .* 001 /s.test(text) || /ERROR| 904 /.test(text))).toEqual([]);
   expect(checked, 'each password is checked once').toBe(USERS);
 });
 
 test('simultaneous logins to one account do not disconnect each other, on one node or two', () => {
+  // The harness's last argument is the list of nodes in the cluster's configuration.
   const configured = ['n1', 'n2'].map((id) => ({ id, client: '' }));
   const harness = new PipeHarness({}, {}, undefined, undefined, configured);
   harness.connect().send('1|ann|secret', 'bye');
@@ -61,6 +66,8 @@ test('SASL fails with "no leader" after a wait when the node has lost its majori
       ann.turn();
     }
   };
+
+  // Without a leader, a login is retried for 24 seconds.
   pass(20_000);
   expect(ann.received).not.toMatch(/ 90[34] /);
   pass(20_000);
