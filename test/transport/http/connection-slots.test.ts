@@ -5,6 +5,9 @@
  * `startNode` starts a real HTTP server with a stub of the chat. `open(bytes)` connects and sends raw bytes,
  * and `received` is what came back. `head(path, length, headers)` is the head of a POST request.
  * `untilAtLeast(n, connections, condition)` waits until n of them meet the condition.
+ *
+ * `openMany(n, bytes)` opens n connections, one after another. `CODE` is the secret of a webhook, and
+ * `newTicket(account)` returns an upload ticket.
  */
 
 import { setImmediate } from 'node:timers/promises';
@@ -57,7 +60,7 @@ describe('uploads with one ticket', () => {
     const { openMany, post } = await startNode({ maxConnections: 8 });
     const flood = await openMany(80, () => head(`/files?ticket=${TICKET}`, 1_000, HEADERS) + FILE_START);
 
-    // One upload and eight other connections may stay.
+    // One upload and eight other connections may stay, so 71 of the 80 are closed.
     await untilAtLeast(71, flood, isClosed);
     await until('another user can upload', async () =>
       (await post(`/files?ticket=${newTicket(2)}&name=a`, 'bytes').catch(String)).startsWith('200'),
@@ -76,6 +79,7 @@ describe('a refused WebSocket', () => {
     const readers = [];
     while (readers.length < 65) {
       const reader = await node.open(upgrade('/events'));
+      // Status 101 completes the handshake, also for a WebSocket that the node then refuses.
       await expect.poll(() => reader.received, { interval: 1, timeout: 60_000 }).toContain(' 101 ');
       readers.push(reader);
     }

@@ -66,6 +66,9 @@ function createLimits() {
 }
 
 describe('CreatorLimits', () => {
+  // `atOnce` posts are accepted in a burst, and `later` more after `laterMs`. One webhook's burst is 60
+  // posts. A creator gets four times that in posts, twice that in texts of the longest size, and two more of
+  // either each second. Four files fill the quota of a day.
   it.each([
     { what: 'posts', size: SHORT, atOnce: 240, laterMs: 1_000, later: 2 },
     { what: 'bytes of text', size: LONG, atOnce: 120, laterMs: 1_000, later: 2 },
@@ -75,6 +78,7 @@ describe('CreatorLimits', () => {
     expect(flood(ANN, size)).toBe(atOnce);
     expect(flood(ANN, size)).toBe(0);
 
+    // ann's posts do not count against anyone else.
     expect(flood(BOB, size)).toBe(atOnce);
     expect(flood(OPERATOR, size)).toBe(500);
 
@@ -178,11 +182,13 @@ describe("a post over the limit of the webhook's creator", () => {
     const post = (url: string, code: string, payload: string | object) =>
       app.inject({ method: 'POST', url, payload, headers: { authorization: `Bearer ${code}` } });
 
+    // The first webhook posts a file, so the second may not upload one.
     expect((await post('/api/v4/posts', 'first', { file_ids: [upload.id] })).statusCode).toBe(201);
     expect((await post('/api/v4/files?filename=b', 'second', 'x'.repeat(900))).body).toContain('daily limit');
   });
 
   it('is not caused by posts that the chat refused', async () => {
+    // The limit fits 120 of these posts. If they counted, the status would change from 403 to 503.
     const post = createNode(refused('banned', 'spam'));
     for (let posts = 0; posts < 200; posts++) expect((await post('/hooks/CODE')).statusCode).toBe(403);
   });

@@ -60,12 +60,15 @@ describe('fileInForm', () => {
 
   it('never accepts a truncated form, and never crashes on a malformed one', async () => {
     const form = Buffer.from(FRAME.join('what was sent'));
+    // The file is complete once the closing boundary has arrived, even without the dashes after it.
     const end = form.length - '--\r\n'.length;
     for (let length = 0; length < end; length++)
       expect([length, await read([form.subarray(0, length)])]).toEqual([
         length,
         expect.stringMatching(/no file|broken/),
       ]);
+
+    // A malformed form may have any result, as long as `read` returns one.
     const formFragment = fc.constantFrom(
       '\r\n',
       '--',

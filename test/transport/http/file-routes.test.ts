@@ -91,6 +91,7 @@ describe('file routes', () => {
     );
   };
   const site = (): string => `http://127.0.0.1:${server.address.port}`;
+  /** A ticket for account 1, which is valid for a minute by default. */
   const uploadTicketFor = (id: string, untilMs = Date.now() + 60_000): string =>
     signUploadTicket(KEY, { id, account: 1, untilMs });
   const upload = (
@@ -157,6 +158,8 @@ describe('file routes', () => {
       const answer = await fetch(url, { headers: { range: 'bytes=5-', ...headers } });
       return [answer.status, await answer.text()];
     };
+
+    // A file never changes, so each of these conditions holds, and the range is served (206).
     const yesterday = new Date(Date.now() - 86_400_000).toUTCString();
     for (const condition of [
       { 'if-match': etag },
@@ -168,8 +171,9 @@ describe('file routes', () => {
     ])
       expect([condition, await fetchRange(condition)]).toEqual([condition, [206, '56789']]);
     expect((await fetchRange({ 'if-match': '"other"' }))[0]).toBe(412);
-    // As many ranges as fit into one request.
+    // A request with as many ranges as fit into its headers gets the whole file.
     expect(await fetchRange({ range: `bytes=${'0-1,4-5,'.repeat(1_800)}0-1` })).toEqual([200, '0123456789']);
+    // So does one whose `If-Range` is not the file's ETag.
     for (const other of ['"other"', yesterday])
       expect(await fetchRange({ 'if-range': other })).toEqual([200, '0123456789']);
     expect((await fetchRange({ 'if-none-match': `W/${etag}` }))[0]).toBe(304);
@@ -196,6 +200,7 @@ describe('file routes', () => {
     sent.clear();
     const answers = await Promise.all([url, url, url].map((address) => fetch(address)));
     expect(answers.map(({ status }) => status)).toEqual([200, 200, 200]);
+    // A file that no node has a message for is still not found.
     expect((await fetch(url.replace(ID, 'b'.repeat(32)))).status).toBe(404);
   });
 
@@ -205,9 +210,13 @@ describe('file routes', () => {
     expect((await upload('a', GIF, uploadTicketFor(ID, Date.now() - 1))).status).toBe(401);
     // Change the account number in the ticket, which breaks its signature.
     expect((await upload('a', GIF, uploadTicketFor(ID).replace('.1.', '.2.'))).status).toBe(401);
+
     const banned = signUploadTicket(KEY, { id: ID, account: BANNED, untilMs: Date.now() + 60_000 });
     expect((await upload('a', GIF, banned)).status).toBe(403);
+
     expect((await upload('a', Buffer.alloc(MAX_BYTES + 1))).status).toBe(413);
+
+    // Once a message has the file, its ID cannot be used for other bytes.
     await uploadAndAttach('a', GIF, ID);
     expect((await upload('a', HTML)).status).toBe(409);
   });
@@ -239,6 +248,8 @@ describe('file routes', () => {
       type: 'image/gif',
       bytes: GIF.length,
     });
+
+    // A form without a file is refused, and so is one without a boundary.
     const none = new FormData();
     none.append('text', 'no file');
     const refused = await post(none, 'b'.repeat(32));

@@ -3,6 +3,9 @@
  *
  * `startNode` starts a real HTTP server with a stub of the chat. Its `post` returns the status and the body.
  * `Dicer` is the library's splitter of forms, which emits the event `part` for each part that it finds.
+ *
+ * `CODE` is the secret of a webhook, `newTicket()` returns an upload ticket, and `FORM_TYPE` is the content
+ * type of a form with the boundary `b`.
  */
 
 import { Dicer } from '@fastify/busboy';
@@ -41,6 +44,8 @@ describe('a form of empty parts', () => {
     // The node may close the connection before the client has sent everything.
     const reply = await post(path, body, { ...headers, 'content-type': type }).catch(() => '400');
     expect(reply).toMatch(/^400|invalid_arguments/);
+    // The form has at least 40,000 parts. The node parses it in pieces of 1 KiB, which hold about 200 each,
+    // so it must have stopped within a few pieces.
     expect(emit.mock.calls.filter(([event]) => event === 'part').length).toBeLessThan(700);
   });
 

@@ -68,13 +68,17 @@ describe('ClientAddresses', () => {
 
   it('does not treat a proxied client of unknown address as loopback, which has no limits', () => {
     warnings.length = 0;
+    // Each of these headers shows that a proxy on loopback passed the request on.
     expect(addressOf('127.0.0.1', { 'x-forwarded-for': '_hidden' })).toBe('unknown');
     expect(addressOf('127.0.0.1', { 'x-real-ip': '203.0.113.2' })).toBe('unknown');
     expect(addressOf('127.0.0.1', { host: 'chat.example.com' })).toBe('unknown');
     expect(addressOf('127.0.0.1', { host: '127.0.0.1:8001', origin: 'https://chat.example.com' })).toBe(
       'unknown',
     );
+    // A proxy on another host has limits itself, so its own address is used.
     expect(addressOf('10.0.0.7', { 'x-forwarded-for': 'nonsense' })).toBe('10.0.0.7');
+
+    // Each of the five requests caused a warning.
     expect(warnings).toHaveLength(5);
     expect(warnings[0]).toContain('no address can be read: "_hidden"');
     expect(warnings[1]).toContain('Have it send X-Forwarded-For');

@@ -221,6 +221,7 @@ describe('startHttpServer', () => {
 
   it('closes the oldest connection to admit a new one at the connection limit', async () => {
     const { port } = (await start(0)).address;
+    // `start` allows two connections, and these take both.
     const held: Socket[] = [];
     for (let n = 0; n < 2; n += 1) {
       const socket = connect(port, '127.0.0.1').resume();

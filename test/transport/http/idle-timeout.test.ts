@@ -34,6 +34,7 @@ const CLOSED_AFTER_MS = 10_000;
 const observed = { clusterCalls: 0, answer: '' };
 /** Starts false, as if the webhook had been created on another node. */
 let isHookKnown = false;
+/** Stands in for a call to the other nodes. It counts the call, and never calls back. */
 const neverAnswer = (): void => void (observed.clusterCalls += 1);
 
 /** A partitioned node, whose calls to the other nodes never complete. */
@@ -124,6 +125,7 @@ describe('HTTP idle timeout', () => {
       if (url.endsWith('/restart') || url.startsWith('/replay') || url === '/backup/confirm') continue;
       // Mattermost's other routes are an upload, and the refusal of those that are not supported.
       if (url.startsWith('/api/v4/') && url !== '/api/v4/posts') continue;
+
       isHookKnown = false;
       Object.assign(observed, { clusterCalls: 0, answer: '' });
       // Fill in the route's parameters.
@@ -140,9 +142,11 @@ describe('HTTP idle timeout', () => {
         })
         .then(({ body }) => (observed.answer = body));
       await runEventLoop();
+
       // Wait in real time for password hashing. The excluded routes wait for a fake timer first.
       if (!/^\/(hooks\/|api\/|limits$)/.test(url))
         while (observed.clusterCalls === 0 && observed.answer === '') await runEventLoop();
+
       for (let ms = 100; ms < CLOSED_AFTER_MS; ms += 100) {
         await vi.advanceTimersByTimeAsync(100);
         await runEventLoop();

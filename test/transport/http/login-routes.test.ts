@@ -4,6 +4,9 @@
  * A sign-in starts at `/login?for=HASH`, goes to the identity provider (a real OpenID Connect server in this
  * process), and returns to `/login/done`. That redirects to `/#entry=TICKET`, with a signed login ticket.
  * `/mail/confirm` confirms an email address, and `/mail/end` unsubscribes.
+ *
+ * `LoginBrowser.visit(url, prefix)` signs in at the provider as ann, and returns the URL to which the
+ * provider sends the browser back.
  */
 
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -51,6 +54,7 @@ function createNode(provider: Partial<Provider> = {}, outcome: TaskOutcome = 'do
     admin: adminSourceWith(),
     logins,
     mail: {
+      // Only the ticket `good` is valid. Its link submits the command `mailed`.
       resolveLink: (action, loginTicket) =>
         loginTicket === 'good'
           ? {
@@ -82,6 +86,8 @@ test('redirects to the identity provider, and completes the sign-in once on any 
   expect(setCookie).toMatch(
     /^conclave-login=[\w-]+; Path=\/login; Max-Age=600; HttpOnly; SameSite=Lax; Secure$/,
   );
+
+  // The browser returns to another node, with the cookie of the first.
   const callbackUrl = await new LoginBrowser(identityProvider.ca).visit(
     String(redirect.headers.location),
     SITE,
@@ -91,6 +97,8 @@ test('redirects to the identity provider, and completes the sign-in once on any 
   const [, loginTicket = ''] = /^\/#entry=(.+)$/.exec(String(done.headers.location)) ?? [];
   expect(other.logins.verifyLoginTicket(loginTicket, TAB_CODE)).toMatchObject({ name: 'ann' });
   expect(done.headers['referrer-policy']).toBe('no-referrer');
+
+  // The same callback is refused the second time.
   const again = await one.get(callbackUrl.slice(SITE.length), setCookie.split(';')[0]);
   expect([again.statusCode, again.headers.location]).toEqual([403, undefined]);
 });
@@ -98,6 +106,7 @@ test('redirects to the identity provider, and completes the sign-in once on any 
 test('completes concurrent sign-ins from two tabs', async () => {
   const { get } = createNode();
   let cookie = '';
+  /** Requests a URL with the cookie that the tabs share, stores the new one, and returns the redirect. */
   const open = async (url: string): Promise<string> => {
     const { headers } = await get(url, cookie);
     [cookie = ''] = String(headers['set-cookie']).split(';');
@@ -107,6 +116,7 @@ test('completes concurrent sign-ins from two tabs', async () => {
     const callbackUrl = await new LoginBrowser(identityProvider.ca).visit(url, SITE);
     expect(await open(callbackUrl.slice(SITE.length))).toMatch(/^\/#entry=/);
   }
+  // No sign-in is pending, so the cookie is empty.
   expect(cookie).toBe('conclave-login=');
 });
 
@@ -147,12 +157,14 @@ test('rate-limits failed callbacks to /login/done', async () => {
   const { get } = createNode();
   const replies: number[] = [];
   for (let i = 0; i < 25; i += 1) replies.push((await get('/login/done?code=x&state=y')).statusCode);
+  // An address may make 20 attempts at once.
   expect(replies.slice(0, 20)).toEqual(Array.from({ length: 20 }, () => 403));
   expect(replies.at(-1)).toBe(429);
 });
 
 test('allows many successful sign-ins from one address', async () => {
   const { get } = createNode();
+  // Each sign-in takes two requests. That makes 30, more than the 20 attempts that an address has.
   for (let i = 0; i < 15; i += 1) {
     const redirect = await get(`/login?for=${hashOf(TAB_CODE)}`);
     const callbackUrl = await new LoginBrowser(identityProvider.ca).visit(
@@ -172,6 +184,7 @@ test('rate-limits the commands submitted through an email link', async () => {
   const confirm = async () => (await app.inject({ method: 'POST', url: '/mail/end?ticket=good' })).statusCode;
   const replies: number[] = [];
   for (let i = 0; i < 20; i += 1) replies.push(await confirm());
+  // A link may be used ten times at once.
   expect(submitted).toHaveLength(10);
   expect(replies.at(-1)).toBe(429);
 });
@@ -185,11 +198,15 @@ test.each(['confirm', 'end'])(
       `<p>${action}?</p><form method="post"><button>Yes &lt;b&gt;</button></form>`,
     );
     expect(submitted).toEqual([]);
+
+    // This is the request with which a mail client unsubscribes in one click.
     const form = { 'content-type': 'application/x-www-form-urlencoded' };
     const payload = 'List-Unsubscribe=One-Click';
     const post = (url: string, to = app) => to.inject({ method: 'POST', url, payload, headers: form });
     expect((await post(`/mail/${action}?ticket=good`)).body).toContain('<p>Done.</p>');
     expect(submitted).toEqual(['mailed']);
+
+    // A node that cannot submit the command answers 503, and a missing or wrong ticket gets 404.
     expect((await post(`/mail/${action}?ticket=good`, createNode({}, 'refused').app)).statusCode).toBe(503);
     for (const url of [`/mail/${action}`, `/mail/${action}?ticket=bad`]) {
       expect((await get(url)).statusCode).toBe(404);

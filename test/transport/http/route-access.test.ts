@@ -53,6 +53,7 @@ const listedRoutes = referencePage('http-api.md')
     const [heading = '', ...items] = section.split(/\n- (?=`[A-Z]+ )/);
     const admits = ACCESS_BY_HEADING[heading.split('\n')[0] ?? ''];
     return items.flatMap((item) => {
+      // The item names its requests in backticks, before the colon that starts their description.
       const [requests = ''] = item.split('`: ');
       const body = /```json\n(.*?)```/s.exec(item)?.[1];
       let method = '';
@@ -182,6 +183,8 @@ async function accessLevelsFor(app: FastifyInstance, caller: Caller): Promise<Re
     const answers = admittedByLevel.get(route.admits) ?? new Set();
     admittedByLevel.set(route.admits, answers.add(await getsThrough(app, route, caller)));
   }
+
+  // Both answers in one set would mean that the routes of a level disagree.
   for (const [admits, answers] of admittedByLevel) expect([admits, answers.size]).toEqual([admits, 1]);
   return new Set([...admittedByLevel].filter(([, answers]) => answers.has(true)).map(([admits]) => admits));
 }
@@ -351,6 +354,8 @@ describe('route access over real connections', () => {
       'POST /%zz',
       'POST /files?ticket=none&name=a',
     ];
+
+    // Each path gets a body with a huge length, and one with a huge chunk.
     const requestHeads = paths.flatMap((path) => [
       `${path} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 99999999999\r\n\r\n`,
       `${path} HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\nfffffffff\r\n`,
@@ -359,6 +364,7 @@ describe('route access over real connections', () => {
       'POST /files HTTP/1.1\r\nHost: evil.example\r\nContent-Length: 99999999999\r\n\r\n',
       'GET /pipe HTTP/1.1\r\nHost: evil.example\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n',
     );
+
     /** Sends an endless body. Returns the number of bytes sent and the start of the response. */
     const flood = async (head: string): Promise<readonly [number, string]> => {
       const socket = connect(server.address.port, '127.0.0.1').on('error', () => undefined);
@@ -375,7 +381,9 @@ describe('route access over real connections', () => {
       socket.destroy();
       return [sent, answer.slice(0, 13)];
     };
-    // The server closes the oldest of more than 64 connections.
+
+    // The server closes the oldest of more than 64 connections, so only 32 run at a time. Each must get a
+    // response, and be closed before it has sent `maxBytes`.
     for (let first = 0; first < requestHeads.length; first += 32)
       await Promise.all(
         requestHeads.slice(first, first + 32).map(async (head) => {
@@ -391,6 +399,7 @@ describe('route access over real connections', () => {
     let answer = '';
     socket.on('data', (piece: string) => (answer += piece));
     const host = `127.0.0.1:${server.address.port}`;
+    // Such an nginx adds no header of a proxy. Only its use of HTTP/1.0 gives it away.
     socket.write(`POST /transfer HTTP/1.0\r\nHost: ${host}\r\nConnection: close\r\n\r\n`);
     await once(socket, 'close');
     expect(answer).toMatch(/^HTTP\/1\.1 403 /);

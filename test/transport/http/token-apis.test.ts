@@ -102,6 +102,8 @@ function createNode({
 }
 
 describe('a failed post', () => {
+  // Each row has the cause, the stub's answer, the status of both APIs, and Slack's error. After a restore
+  // from a backup, webhooks are off, which the chat reports as a ban with the reason `RESTORED`.
   it.each([
     ['no majority', ['refused'], 503, 'service_unavailable'],
     ['an unknown outcome', ['in-doubt'], 503, 'service_unavailable'],
@@ -141,8 +143,8 @@ describe('a failed post', () => {
   });
 });
 
-describe('before conclave upgrade', () => {
-  it('posts replies to the room, with a command that older nodes can read', async () => {
+describe('a webhook in a cluster whose rules support only plain posts', () => {
+  it('posts a reply as a plain message in its room, with a command that older nodes can read', async () => {
     const { slack, mattermost, commands } = createNode();
     // Both name message 17 as their thread.
     await slack({ channel: '#other', thread_ts: '1700000000.000017', text: 'one' });
@@ -151,7 +153,7 @@ describe('before conclave upgrade', () => {
     expect(commands).toEqual(['one', 'two'].map((text) => ({ kind: 'post', key: KEY, text })));
   });
 
-  it('refuses files with the command to run', async () => {
+  it('refuses files, and advises running conclave upgrade', async () => {
     const { post, mattermost, commands } = createNode();
     const replies = [
       await post('/api/files.getUploadURLExternal', 'filename=a&length=1'),
@@ -165,19 +167,25 @@ describe('before conclave upgrade', () => {
 });
 
 describe('a node that lags', () => {
-  it('catches up before it posts a message for an unknown room to the first room', async () => {
-    const { slack, commands } = createNode({ current: { ...RICH, findRoom: () => 9 as never } });
+  it('catches up when it does not know the room of a post, and then posts to that room', async () => {
+    // Only the node that has caught up finds #private among the webhook's rooms.
+    const privateRoom = 9;
+    const { slack, commands } = createNode({ current: { ...RICH, findRoom: () => privateRoom as never } });
     await slack({ channel: '#private', text: 'x' });
-    expect(commands).toMatchObject([{ roomIndex: 9 }]);
+    expect(commands).toMatchObject([{ roomIndex: privateRoom }]);
   });
 
+  // A webhook with one room posts there whatever the channel is. With several, the node would have to guess.
   it.each([
     ['one room', 200, false],
     ['several rooms', 503, true],
-  ])('and cannot catch up answers a webhook with %s by %i', async (_, status, hasSeveralRooms) => {
-    const { post } = createNode({ hook: { ...RICH, hasSeveralRooms }, current: null });
-    expect((await post(`/hooks/${CODE}`, { channel: 'any', text: 'x' })).statusCode).toBe(status);
-  });
+  ])(
+    'answers a webhook that has %s with status %i, if it cannot catch up',
+    async (_, status, hasSeveralRooms) => {
+      const { post } = createNode({ hook: { ...RICH, hasSeveralRooms }, current: null });
+      expect((await post(`/hooks/${CODE}`, { channel: 'any', text: 'x' })).statusCode).toBe(status);
+    },
+  );
 });
 
 describe('the arguments of chat.postMessage', () => {

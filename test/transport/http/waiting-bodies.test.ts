@@ -4,7 +4,7 @@
  * `startNode` starts a real HTTP server with a stub of the chat, in which `CODE` and `OTHER_CODE` belong to
  * webhooks. `open(bytes)` connects and sends raw bytes, and `post` makes a whole request. `head(path, length,
  * headers)` is the head of a POST request. `untilAtLeast(n, connections, condition)` waits until n of them
- * meet the condition.
+ * meet the condition. `openMany(n, bytes)` opens n connections.
  *
  * Most bodies here have 250 kB, so the bounds hold this many of them, and the rest of a flood is refused:
  *
@@ -58,6 +58,7 @@ it("the webhooks of one user share one bound, and cannot displace an operator's 
   const node = await startNode({}, { views: () => ({ hook, hasAccount: () => false }) });
   const flood = await node.openMany(100, (index) => unfinished(`/hooks/code-${index}`));
 
+  // Only 83 of the 100 fit.
   await untilAtLeast(15, flood, isRefused);
   const burst = await Promise.all(Array.from({ length: 30 }, () => node.post(`/hooks/${CODE}`, LARGE)));
   expect(new Set(burst)).toEqual(new Set(['200 ok']));
@@ -68,6 +69,7 @@ describe('bodies without a code', () => {
     const node = await startNode();
     const flood = await node.openMany(30, () => unfinished('/api/auth.test'));
 
+    // Only 16 of the 30 fit.
     await untilAtLeast(13, flood, isRefused);
     expect(flood.find(isRefused)?.received).toMatch(/^HTTP\/1.1 429 .*retry-after: 1/s);
     await expectPostsToWork(node);
@@ -77,6 +79,7 @@ describe('bodies without a code', () => {
     const node = await startNode();
     const flood = await node.openMany(80, (index) => unfinished('/api/auth.test', from(index % 10)));
 
+    // Each of the ten addresses is within its own bound, but only 67 of the 80 fit in total.
     await untilAtLeast(13, flood, isRefused);
     await expectPostsToWork(node);
   });
@@ -110,7 +113,7 @@ describe('bodies without a code', () => {
     );
     const request = head('/api/chat.postMessage', 250_000) + `token=${CODE}&text=`.padEnd(250_000, 'x');
 
-    // These are more than may be parsed at a time.
+    // Only about eight such bodies may be parsed but unanswered. If they kept their bytes, this would stall.
     for (let count = 0; count < 12; count += 1) {
       const { socket } = await node.open(request);
       const done = await until('the post is submitted', () => pending.shift());
@@ -141,6 +144,7 @@ describe('bodies with a code', () => {
     const node = await startNode();
     const flood = await node.openMany(100, () => unfinished(`/hooks/${OTHER_CODE}`));
 
+    // Only 83 of the 100 fit.
     await untilAtLeast(15, flood, isRefused);
     await expectPostsToWork(node);
   });
@@ -176,6 +180,7 @@ describe('pipelined requests', () => {
     const { open } = await startNode({}, { nodeCommands: { submit } });
 
     const connection = await open(['a', 'b', 'c'].map((text) => head(`/hooks/${CODE}`, 1) + text).join(''));
+    // Three responses split the text into four parts.
     await until('all are answered', () => connection.received.split('200 OK').length === 4);
     expect(events).toEqual(['a', 'done', 'b', 'done', 'c', 'done']);
   });
@@ -197,19 +202,21 @@ describe('pipelined requests', () => {
       await collectGarbage();
       return requests.filter((request) => request.deref() !== undefined).length < 5;
     });
+    // The first request still waits for the node to catch up, so it is in memory.
     expect(requests[0]?.deref()).toBeDefined();
   });
 
   it.each([
     ['requests', ''],
     ['requests that Node refuses', 'expect: nothing\r\n'],
-  ])('are bounded if they are small %s behind one that waits', async (_, headers) => {
+  ])('are bounded if many small %s queue behind one that waits', async (_, headers) => {
     const node = await startNode({}, NEVER_CATCHES_UP);
     const small = head('/api/auth.test', 15_000, headers) + 'x'.repeat(15_000);
     const flood = await node.openMany(8, () => head('/hooks/wrong', 0) + small.repeat(99));
     const other = await node.open(head('/hooks/wrong', 0));
 
-    // The idle timeout would close the other connection too.
+    // Each flooding connection queues 1.5 MB. `other` only waits, so if it stays open, the bound has closed
+    // them, and not the idle timeout.
     await untilAtLeast(3, flood, isClosed);
     expect(await node.post(`/hooks/${CODE}`, ALERT)).toBe('200 ok');
     expect(isClosed(other)).toBe(false);

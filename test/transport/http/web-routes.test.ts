@@ -69,6 +69,7 @@ it('embeds the registration mode in the page', async () => {
 });
 
 it('escapes node IDs in HTML attributes', async () => {
+  // `$&` would be expanded if the ID were used as the replacement in `String.replace`.
   const { body } = await appWith([{ id: '"><script>$&', url: 'http://10.0.0.1:8001' }]).inject('/');
   expect(body).not.toContain('<script>');
   expect(body).toContain('&#62;&#60;script&#62;$&#38;');

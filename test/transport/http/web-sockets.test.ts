@@ -161,10 +161,11 @@ it('streams /events to 64 WebSockets, and closes further ones with 1013', async 
 it('LivenessCheck distinguishes a slow reader from a dead connection', () => {
   // It is checked every 20 seconds, and returns `there` (alive) or `gone` (dead).
   const liveness = new LivenessCheck(20_000);
-  // 385 kB are in transit at 8 kB a second, and the ping is queued behind them.
+  // The ping is queued behind 385 kB, so a reader of 8 kB a second stays silent for several checks.
   for (let turn = 0; turn < 3; turn += 1)
     expect(liveness.check({ bytesRead: 500, bytesWritten: 385_000 })).toBe('there');
   liveness.onPong(385_000);
+
   // After the pong, one check without any bytes read means that the connection is dead.
   expect(liveness.check({ bytesRead: 510, bytesWritten: 385_010 })).toBe('there');
   expect(liveness.check({ bytesRead: 510, bytesWritten: 385_020 })).toBe('gone');

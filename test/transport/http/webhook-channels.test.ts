@@ -4,6 +4,9 @@
  * A webhook serves one or more rooms, and a post's `channel` chooses among them. A channel that names a
  * person, in Slack's or Mattermost's form, is refused, because a room would see a message that was meant to
  * be private. A node that does not know a code or a room first catches up with the leader.
+ *
+ * `STUB_HOOK` is a webhook with one room, in a cluster whose rules support only plain posts. `hasRichPosts`
+ * means that they support rooms, threads and files.
  */
 
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -242,6 +245,7 @@ describe('an address that has sent many unknown codes', () => {
     // The limit must not refill while the requests run.
     const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
     onTestFinished(() => clock.mockRestore());
+    // `retired` is the code of no webhook.
     await Promise.all(Array.from({ length: 30 }, () => node.post('/hooks/retired', 'x')));
     return node;
   }
@@ -256,11 +260,12 @@ describe('an address that has sent many unknown codes', () => {
       post(MESSAGE, { text: 'x' }, 'retired'),
       post(MATTERMOST, { message: 'x' }, 'retired'),
     ]);
+    // Slack's API reports both success and a wrong token with status 200, so its bodies are checked too.
     expect(replies.map((it) => it.statusCode)).toEqual([200, 200, 201, 404, 200, 401]);
     expect([replies[1].json().ok, replies[4].json().error]).toEqual([true, 'invalid_auth']);
   });
 
-  it('shares the checks of its unknown codes with the leader', async () => {
+  it('causes only a few catch-ups with the leader for 50 more unknown codes', async () => {
     const { post, catchUps } = await afterUnknownCodes(createNode(ONE_ROOM));
     const before = catchUps();
     await Promise.all(Array.from({ length: 50 }, () => post('/hooks/retired', 'x')));

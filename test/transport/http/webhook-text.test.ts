@@ -179,6 +179,7 @@ describe('postedText', () => {
       { attachments: many(() => ({ blocks: [section()] })) },
     ]) {
       readCount = 0;
+      // The text is nearly full, although only a small part of the 15,500 values was read.
       expect(Buffer.byteLength(webhookText([body], 8_000))).toBeGreaterThan(7_000);
       expect(readCount).toBeLessThan(3_000);
     }
@@ -207,11 +208,13 @@ describe('postedText', () => {
     // The text `late` comes after the work budget is used up, so it is dropped.
     const messages = Array.from({ length: 20_000 }, () => ({}));
     expect(await textOf(JSON.stringify([...messages, { text: 'late' }]))).toBe('');
+    // The budget for input is five times the text's 8,000 bytes, so one padding takes nearly all of it.
     const padding = { text: `${' '.repeat(39_000)}x` };
     expect(await textOf({ attachments: [padding, padding, { text: 'late' }] })).toBe('x');
   });
 
   it('repairs a large body of stray backslashes, and keeps valid escapes', async () => {
+    // Each repetition has two bytes, so nearly 4,000 fit into the 8,000 bytes of a message.
     expect(await textOf(`{"text": "${'\\ '.repeat(130_000)}"}`)).toMatch(/^(?:\\ ){3998}/);
     expect(await textOf(String.raw`{"text": "\u00e9 \u00 \\ \q \B é"}`)).toBe(String.raw`é \u00 \ \q \B é`);
   });
@@ -231,6 +234,7 @@ describe('postedText', () => {
       const truncated = await textOf(text);
       expect(Buffer.byteLength(truncated)).toBeLessThanOrEqual(8_000);
       expect(Buffer.byteLength(truncated)).toBeGreaterThan(7_990);
+      // The last character is the ellipsis that marks the cut.
       expect(text.startsWith(truncated.slice(0, -1))).toBe(true);
     }
   });

@@ -14,7 +14,10 @@ const FORM = 'application/x-www-form-urlencoded';
 const JSON_TYPE = 'application/json';
 const MULTIPART = 'multipart/form-data; boundary=----b0';
 
-/** Posts a body to a webhook. Returns the posted text, or the status and message of the refusal. */
+/**
+ * Posts a body to a webhook, in a chat whose only account has the name `account`. Returns the posted text, or
+ * the status and message of the refusal.
+ */
 async function post(body: string | Buffer | object, type = FORM, account = 'ann'): Promise<unknown> {
   const texts: unknown[] = [];
   const app = buildHttpApp({
@@ -188,6 +191,7 @@ describe('webhook forms', () => {
   });
 
   it('answers 400 to a multipart form that is cut off or has too many parts', async () => {
+    // The last 14 characters are the closing boundary, with the line breaks around it.
     const truncated = multipart(['token', 'xoxb-1'], ['text', 'hello']).slice(0, -14);
     const many = multipart(...Array.from({ length: 3_000 }, (): Part => ['a', 'b']));
     for (const body of [truncated, many]) expect(await post(body, MULTIPART)).toMatch(/^400 .*form/);
@@ -196,6 +200,7 @@ describe('webhook forms', () => {
   it.each([
     ['a large file', multipart(['file', 'x'.repeat(40_000), 'picture.png']), MULTIPART],
     ['a file and a comment', multipart(['file', 'x', 'r.log'], ['initial_comment', 'log']), MULTIPART],
+    // These are the first bytes of a PNG.
     ['a binary body', Buffer.from('89504e470d0a1a0a0000000d49484452', 'hex'), FORM],
   ])('answers 415 to %s', async (_, body, type) => {
     expect(await post(body, type)).toMatch(/^415 .*files/);
@@ -206,6 +211,7 @@ describe('webhook encodings', () => {
   const utf16 = (text: string): Buffer => Buffer.from(text, 'utf16le');
 
   it.each([
+    // Each row has the real encoding, the declared one, the expected text, and the body.
     ['Latin-1', 'charset=iso-8859-1', 'Grüße', Buffer.from('Grüße', 'latin1')],
     ['Windows-1252', 'no charset', 'Grüße €', Buffer.from('Grüße \x80', 'latin1')],
     ['Latin-1', 'charset=unknown', 'Grüße', Buffer.from('Grüße', 'latin1')],
@@ -221,6 +227,8 @@ describe('webhook encodings', () => {
   });
 
   it('removes terminal escape sequences before it truncates the text', async () => {
+    // With its colors and its link, the text is far longer than the limit of 8,000 bytes. Without them, it
+    // has 7,200.
     const text = '\x1b[1;31mFAILED\x1b(B\x1b[m\x1b[K \x1b]8;;file:///a\x1b\\a\x1b]8;;\x07\n'.repeat(800);
     const posted = 'FAILED a\n'.repeat(800).trim();
     expect(await post(text)).toBe(posted);
@@ -310,6 +318,7 @@ describe('webhook JSON in other formats', () => {
   });
 
   it('reads a bounded part of deep or wide JSON', async () => {
+    // The title lies beyond the part that is read, so both bodies are refused for having no text.
     expect(await post(`${'{"a":'.repeat(40_000)}{"title":"x"}${'}'.repeat(40_000)}`)).toMatch(/^400/);
     expect(await post({ a: [...Array.from({ length: 50_000 }, () => ({})), { title: 'x' }] })).toMatch(
       /^400/,

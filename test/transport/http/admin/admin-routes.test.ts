@@ -48,6 +48,7 @@ function nodeThatAnswers(answer: AdminAnswer): {
 const done: AdminAnswer = { kind: 'done', what: 'It is done.' };
 
 describe('admin routes', () => {
+  // Each row has the method, the path and the body, and the admin request that the node must get.
   it.each([
     ['POST', '/members', n4, { kind: 'add-member', member: { ...n4, folderId: null } }],
     [

@@ -172,12 +172,12 @@ describe('an entry without exactly one address', () => {
     ['ann@\nann,lee@', 'line 2'],
     ['Name,Email (required),Manager\nAnn,,boss@', 'line 2'],
     ['Name,Email', 'at least one email address'],
-  ])('in %j is named, and nothing is sent', async (list, named) => {
+  ])('in %j is named in the error, and nothing is sent', async (list, named) => {
     const message = expect.stringContaining(named);
     expect(await invite(expand(list))).toEqual({ code: 'bad-request', message, sent: [], uses: [] });
   });
 
-  it('is named together with all others', async () => {
+  it('is named in one error with all other such entries', async () => {
     const { message } = await invite(expand('Name,Email\nAnn,\nBob,bob@\nCy,cy@@x\nDan,dan'));
     expect(message.match(/line \d/g)).toEqual(['line 2', 'line 4', 'line 5']);
   });
@@ -188,11 +188,12 @@ describe('the limits of a list', () => {
     ['100,000 characters', 'a'.repeat(100_001)],
     ['10,000 lines', 'a@b.de\n'.repeat(10_001)],
     ['1,000 addresses', Array.from({ length: 1_001 }, (_, n) => `p${n}@b.example`).join()],
-  ])('include %s', async (limit, list) => {
+  ])('refuse more than %s', async (limit, list) => {
     expect(await invite(list)).toMatchObject({ message: expect.stringContaining(limit), sent: [], uses: [] });
   });
 
-  it("include the node's queue, and the reply names whom it did not take", async () => {
+  it("include the node's queue of emails, and the reply names the addresses that did not fit", async () => {
+    // The queue has room for one email.
     const { message } = await invite(expand('ann@, bob@'), 1);
     expect(message).toContain('on its way to ann@example.com.');
     expect(message).toContain('not emailed to bob@example.com,');

@@ -96,8 +96,11 @@ describe('/limits for chat-wide limits', () => {
         return Promise.resolve(bytes > 900 * MEGABYTE ? 'n3 is too small' : null);
       },
     });
+
+    // `storedMessages` and `accounts` come from the tests' default `LIMITS`.
     const shown = await app.inject({ url: '/limits', headers: { host: 'localhost' } });
     expect(shown.json()).toMatchObject({ memoryMB: 700, storedMessages: 1_000, accounts: 100 });
+
     expect(await postLimits(app, { memoryMB: 1_000, historyDays: 3 })).toEqual([
       409,
       'Nothing was done: n3 is too small.',
@@ -108,6 +111,8 @@ describe('/limits for chat-wide limits', () => {
     ]);
     // Lowering the memory limit needs no check.
     expect((await postLimits(app, { memoryMB: 600 }))[0]).toBe(200);
+
+    // Only the two accepted changes reached the chat. In them, null leaves a limit unchanged.
     expect(checkedMegabytes).toEqual([1_000, 800]);
     expect(requested).toEqual([
       { memoryMB: 800, storedMessages: null, accounts: 7, mailboxMessages: null },
@@ -150,6 +155,7 @@ it('a dry run counts the deletions of each limit, yields to other work, and chan
       hasYielded = hasRun;
     },
   });
+
   const headers = { host: 'localhost' };
   const payload = { historyLines: 5, rooms: 5, dryRun: true };
   const reply = await app.inject({ method: 'POST', url: '/limits', payload, headers });

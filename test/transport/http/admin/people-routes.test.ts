@@ -88,6 +88,7 @@ describe('GET /rooms', () => {
 });
 
 describe('the reply to a ban', () => {
+  // Each row has the cluster's version, the newest version that the release supports, and the advice.
   it.each([
     [6, 6, 'Deleting the account passes them to other members.'],
     [6, 7, 'Deleting the account passes them to other members.'],
@@ -150,6 +151,7 @@ describe('the reply to a deletion', () => {
     expect((await request('DELETE', '/people/eve')).message).toContain(
       '#last passes to another member shortly',
     );
+    // The page after the first 100 rooms has only #last.
     expect((await request('GET', '/rooms?after=100')).rooms).toMatchObject([
       { address: '#last', owner: null, ownerActive: false },
     ]);
@@ -174,6 +176,7 @@ describe('GET /login/unlinked', () => {
 
   it('lists no linked, banned or bot account, and none until single sign-on is required', async () => {
     const { chat, request, createRoom, ann } = await startNodeWithSso();
+    // `company` is the user's ID at the identity provider, which links the new account to it.
     const identity = { company: 'identity', mail: '', name: 'linked', displayName: '' };
     chat.do(chat.connect(), { kind: 'vouch', ...identity });
     createRoom(ann, '#ops');
@@ -201,6 +204,7 @@ describe('GET /login/unlinked', () => {
 
     await request('POST', '/login/required', { required: 'on' });
     const { count, names } = await request('GET', '/login/unlinked');
+    // ann and eve are unlinked too.
     expect([count, names.length]).toEqual([32, 20]);
   });
 

@@ -48,6 +48,7 @@ describe('GET /replay', () => {
       await app.inject('/replay?token=a&token=b'),
       await open('b'.repeat(32)),
     ];
+    // A link is valid for 12 hours.
     clock.nowMs = 12 * HOUR_MS;
     for (const reply of [...replies, await open(TOKEN)])
       expect(reply).toMatchObject({ statusCode: 401, body: expect.stringContaining('replay --link') });
