@@ -7,6 +7,8 @@
  * notified at once, and an online user only if the message is still unread after 30 seconds.
  *
  * In the chat's line protocol, `3|to|text` sends a message, and `push|url|keys` subscribes a browser.
+ *
+ * `chat.type(name, line)` runs such a line as that user.
  */
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -16,6 +18,7 @@ import { messageId } from '../../src/chat/ids.ts';
 import { PushNotices, type SendOutcome } from '../../src/transport/push-notices.ts';
 import { TypingUsers } from '../chat/conversations/typing-users.ts';
 
+/** The well-formed public key and authentication secret of a browser. */
 const KEYS = `BA${'k'.repeat(85)}|${'a'.repeat(22)}`;
 const WALL_MS = Date.UTC(2026, 0, 31, 12);
 const MEMBERS = Array.from({ length: 50 }, (_, index) => `m${index}`);
@@ -48,7 +51,10 @@ class Flood {
   });
   readonly meter: Meter | undefined = allMeters().findLast(({ name }) => name === 'push notifications');
 
-  /** Bob is offline, and Cleo is online. Their service is the members' unless another one is given. */
+  /**
+   * Sets up the chat, with the members of #big online or offline. Bob is offline, and Cleo is online. Their
+   * browsers use the push service `service`, which by default is also that of the members.
+   */
   constructor(members: 'online' | 'offline', service = 'push.example') {
     const { chat } = this;
     chat.asOperator({ kind: 'push', push: 'on', contact: '' });
@@ -186,6 +192,7 @@ describe('PushNotices during a flood', () => {
     for (let count = 0; count < 40; count += 1) flood.send('f0', '#big', `@all ${count}`);
 
     await flood.advance(100, 2_000);
+    // Each of the 40 messages goes to both browsers of each member.
     expect(flood.requests).toHaveLength(40 * 2 * MEMBERS.length);
     expect(flood.meter?.bytes).toBe(0);
   });
@@ -195,10 +202,12 @@ describe('PushNotices during a flood', () => {
     flood.membersGet = { kind: 'sent' };
     for (let count = 0; count < 40; count += 1) flood.send('f0', '#big', '@all');
 
+    // One turn of the event loop sends only a part, and the rest then waits for over ten minutes.
     await flood.advance(100, 1);
     await flood.advance(600_001, 50);
     expect(flood.meter?.bytes).toBe(0);
 
+    // Repeated warnings are summed up in one line every ten minutes.
     await flood.advance(600_000);
     const why = 'it was given up after ten minutes in the queue (sender: f0)';
     expect(flood.warnings).toEqual([why, expect.stringMatching(/the last of \d+ such warnings/)]);

@@ -7,6 +7,9 @@
  * push subscription.
  *
  * In the chat's line protocol (the "pipe protocol"), `3|to|text` sends a message.
+ *
+ * `chat.views.last` is the ID of the newest message. `notify|conversation|all` or `none` chooses a user's
+ * notifications there. `profile|quiet|TIME` and `profile|hours|RANGE` set quiet time, which defers them.
  */
 
 import { beforeEach, describe, expect, it } from 'vitest';
@@ -93,9 +96,11 @@ describe('PushNotices for an offline user', () => {
     chat.type('ann', '3|#tea|who?');
     const first = chat.views.last;
     chat.type('bob', `reply|${first}|me`);
+    // bob is online, so his notification waits. His next reply cancels it.
     expect(await sendLine('ann', `reply|${first}|thanks`)).toEqual([]);
     chat.type('bob', `reply|${first}|welcome`);
     expect(await advance(60_000)).toEqual([]);
+
     logOut('bob');
     expect(await sendLine('ann', `reply|${first}|bring it`)).toEqual(['bob: ann in #tea: bring it']);
     // Cleo never wrote in the thread, so she is not notified.
@@ -120,6 +125,7 @@ describe('PushNotices for an offline user', () => {
       logOut(name);
     }
     expect(await sendLine('ann', '3|#den|tea?')).toEqual(['cleo: ann in #den: tea?']);
+    // The list still includes the notification of the first message.
     expect((await sendLine('ann', '3|#den|@bob?')).toSorted()).toEqual([
       'bob: ann in #den: @bob?',
       'cleo: ann in #den: @bob?',
@@ -173,8 +179,11 @@ describe('PushNotices for an online user', () => {
 
 describe('PushNotices delivery', () => {
   it("creates the cluster's signing key once, and removes expired subscriptions", async () => {
+    // The first poll, in `beforeEach`, has submitted the key.
     expect(commands.map(({ kind }) => kind)).toEqual(['sign-push']);
     logOut('bob');
+
+    // The service reports bob's subscription as expired, so the second message adds no notification.
     nextSendResults.push({ kind: 'gone' });
     await sendLine('ann', '3|bob|hi');
     expect(commands.at(-1)).toEqual({ kind: 'end-push', address: 'https://push.example/bob' });
@@ -193,6 +202,7 @@ describe('PushNotices delivery', () => {
       nowMs: () => nowMs,
       wallTimeMs: () => WALL_MS + nowMs,
     });
+    // The key is submitted again after 10 seconds, so the second poll submits nothing.
     for (const ms of [0, 1_000, 60_000]) {
       nowMs += ms;
       unsavedKeyNotices.poll();
@@ -225,6 +235,8 @@ describe('PushNotices delivery', () => {
     );
     await sendLine('ann', '3|bob|1');
     expect(await advance(700_000)).toHaveLength(1);
+
+    // The next two notifications are lost. The second warning is held back for ten minutes.
     await sendLine('ann', '3|bob|2');
     await sendLine('ann', '3|bob|3');
     expect(warnings).toEqual([

@@ -48,6 +48,8 @@ describe('PushSender', () => {
     expect(phone.read(notice!.body)).toEqual(NOTIFICATION);
     expect(notice!.body.toString('latin1')).not.toContain('ann');
     expect(notice!.headers).toMatchObject({ 'content-encoding': 'aes128gcm', ttl: '86400', urgency: 'high' });
+
+    // VAPID (RFC 8292) identifies the sender by a signed token `t` and the public key `k`.
     const [, token = '', key] =
       /^vapid t=(\S+), k=(\S+)$/.exec(String(notice!.headers['authorization'])) ?? [];
     expect(key).toBe(publicKeyOf(KEY));
@@ -56,6 +58,7 @@ describe('PushSender', () => {
       aud: `https://${service.name}`,
       sub: 'mailto:ops@example.org',
     });
+
     // The key is an uncompressed P-256 point: one marker byte, then x and y.
     const point = Buffer.from(key ?? '', 'base64url');
     const x = point.subarray(1, 33).toString('base64url');
@@ -105,14 +108,16 @@ describe('PushSender', () => {
         NOTIFICATION,
         settings(),
       );
+    // Eight broken requests of account 1 do not affect account 2.
     service.answers.push(...Array.from({ length: 8 }, () => 'reset' as const));
     for (let browser = 0; browser < 8; browser += 1) await send(1, `browser${browser}`);
     expect(await send(2)).toEqual({ kind: 'sent' });
 
+    // Those of the eight accounts from 3 to 10 do, so the last send makes no request.
     service.answers.push(...Array.from({ length: 8 }, () => 'reset' as const));
     for (let account = 3; account < 11; account += 1) await send(account);
     expect(await send(2)).toMatchObject({ kind: 'later' });
-    expect(service.notices).toHaveLength(17);
+    expect(service.notices).toHaveLength(8 + 1 + 8);
   });
 
   it('pauses all subscriptions of a service that refuses connections', async () => {
@@ -143,6 +148,7 @@ describe('PushSender', () => {
   });
 
   it('signs a new token after the clock is corrected', async () => {
+    // A token lasts 12 hours, so one signed by a clock that is a day behind has already expired.
     vi.useFakeTimers({ toFake: ['Date'], now: Date.now() - 24 * 3_600_000 });
     await sender.send(subscription(), NOTIFICATION, settings());
     vi.useRealTimers();

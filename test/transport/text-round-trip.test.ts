@@ -33,6 +33,8 @@ describe('message text over the pipe protocol', () => {
   chat.advance(10);
   const ann = chat.createUser('ann');
   const bob = chat.createUser('bob', chat.n2);
+
+  // eve reads as a device, which gets messages in another format than bob's plain connection.
   const device: SimulatedConnection = chat.n2.connect();
   device.send(`hello|${'page'.padEnd(22, 'x')}|1|device`, '#1|1|eve', '#2|join|#hall');
   ann.send('create|#hall');
@@ -40,6 +42,7 @@ describe('message text over the pipe protocol', () => {
   device.send('#3|join|#hall');
 
   it.each(ALL)('is unchanged in delivery, history and search: %s', (text) => {
+    // Discard what the previous row has left unread.
     bob.read();
     device.read();
     ann.send(`3|#hall|${text}`);
@@ -48,8 +51,10 @@ describe('message text over the pipe protocol', () => {
     // The text is the seventh field of a pushed line, and may itself contain `|`.
     expect(decodeDeviceText(line.split('|').slice(6).join('|'))).toBe(text);
     expect(bob.send('history|#hall|1')[0]).toContain(` ann: ${text}]`);
+
     ann.send(`3|bob|${text}`);
     expect(bob.read()).toEqual([`ann: ${text}`]);
+
     for (const word of text.split(/[\s|]+/).filter((part) => part !== ''))
       expect(bob.send(`search|${word}|#hall`).join('\n'), word).toContain(` ann: ${text}]`);
   });
@@ -80,6 +85,7 @@ describe('message text over IRC', () => {
       bob.send(`3|ann|${text}`);
       const line = await ann.until(/ PRIVMSG ann /);
       expect(line.replace(/^\S+ PRIVMSG ann :?/, '')).toBe(text);
+      // Skip the reply to bob's own command.
       await bob.nextLine();
     }
   });

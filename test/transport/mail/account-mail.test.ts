@@ -12,6 +12,10 @@
  *
  * In the chat's line protocol (the "pipe protocol"), `0|id|password` logs in, `1|name|password` creates an
  * account, and `3|to|text` sends a message. An account's ID is its name followed by `123`.
+ *
+ * In `requestPasswordReset(address, 'here')`, `here` stands for the client's IP address. A reminder is due
+ * after an hour of absence. `read|conversation|id` marks a conversation as read, and `comment|id|text` is a
+ * reply that appears only in its thread.
  */
 
 import { setImmediate } from 'node:timers/promises';
@@ -82,12 +86,17 @@ test('sets an address only after its confirmation link is opened, within a day',
   expect(emails[0]).toMatchObject({ to: 'ann@example.com' });
   const withMail = () => chat.cluster.machine.people()?.withMail('ann@example.com')?.name;
   expect(withMail()).toBe(undefined);
+
   const [email] = emails;
   confirmLastLink();
   expect(withMail()).toBe('ann');
+
+  // Open the same link again after it has expired.
   nowMs += 24 * HOUR_MS;
   emails.push(email!);
   expect(confirmLastLink, 'a day later').toThrow('worth nothing');
+
+  // An empty address removes the stored one, which needs a login.
   expect(ann.send('mail|')).toEqual(['[you get no mail any more]']);
   expect(withMail()).toBe(undefined);
   expect(chat.connect().send('mail|')).toEqual(['Please create or login your account first']);
@@ -141,6 +150,8 @@ test('sends a single sign-on user sign-in instructions instead of a reset link',
   annWithMail();
   const machine = chat.cluster.machine;
   const ann = machine.people()!.withMail('ann@example.com')!;
+
+  // These views show ann as linked to an identity provider.
   const views = {
     people: () => ({ provider: { name: 'Example Ltd' }, withMail: () => ({ ...ann, ssoIdentity: 'c-ann' }) }),
     credentialById: (id: string) => machine.credentialById(id),
@@ -195,6 +206,7 @@ test('prevents mail clients from turning user names into links', () => {
 
 test('limits confirmation emails to one address, across all requesting users', () => {
   const eve = chat.createUser('eve');
+  // An address gets three emails at once.
   for (let i = 0; i < 3; i += 1) eve.send('mail|ann@example.com');
   expect(eve.send('mail|ann@example.com')[0]).toContain('too many links');
   expect(chat.createUser('bob').send('mail|Ann@example.com')[0], 'also for another user').toContain(
@@ -241,6 +253,8 @@ test('retries an email after temporary failures only, and classifies each failur
       warn: (why, email) => warnings.push(`${email}: ${why}`),
     });
     const email = { to: 'ann@example.com', subject: 'Hi', text: 'Hi' };
+
+    // A temporary failure is retried twice.
     outbox.send(email);
     await vi.advanceTimersByTimeAsync(HOUR_MS);
     expect(attemptIds).toHaveLength(3);
@@ -250,15 +264,21 @@ test('retries an email after temporary failures only, and classifies each failur
       'waits: an email will be retried in 10 min: mail.example.com:587 reported: connect ECONNREFUSED',
       'lost: an email was not sent: mail.example.com:587 reported: connect ECONNREFUSED',
     ]);
+
     error = Object.assign(new Error('no such mailbox'), { responseCode: 550 });
     outbox.send(email);
     await vi.advanceTimersByTimeAsync(HOUR_MS);
     expect(attemptIds, 'a permanent refusal is not retried').toHaveLength(4);
+
+    // Four attempts were made so far. Of 50 more emails, three are sent at a time.
     error = null;
     for (let i = 0; i < 50; i += 1) outbox.send(email);
-    expect(attemptIds, 'a few at a time').toHaveLength(7);
+    expect(attemptIds, 'a few at a time').toHaveLength(4 + 3);
     await vi.advanceTimersByTimeAsync(1);
-    expect(attemptIds).toHaveLength(54);
+    expect(attemptIds).toHaveLength(4 + 50);
+
+    // `sendOnce` sends a reminder. Only a refusal of the recipient itself is final. An email that was
+    // transmitted but not confirmed counts as taken, so that it is not sent twice.
     const refused = (command: string) => Object.assign(new Error('no'), { responseCode: 550, command });
     for (const [why, outcome] of [
       [null, 'taken'],
@@ -296,6 +316,7 @@ test.each([
       'here',
     );
     await vi.advanceTimersByTimeAsync(2 * HOUR_MS);
+    // The pauses are 1, 2, 5 and then 10 minutes. The last attempt leaves 12 minutes of the link's hour.
     expect(minutes).toEqual([0, 1, 3, 8, 18, 28, 38, 48]);
   } finally {
     vi.useRealTimers();
@@ -344,11 +365,15 @@ function startReminders(
 test('retries a reminder while the mail server is down, across leaders, and delivers it once', async () => {
   annWithMail();
   chat.createUser('bob').send('3|ann|hello');
+
+  // The reminder is due after the first hour. In the second, it is tried every ten minutes.
   let outcome: Outcome = 'not-now';
   const first = startReminders(() => outcome);
   await first(2 * HOUR_MS);
   expect(emails, 'an hour of tries').toHaveLength(6);
   expect(new Set(emails.map(({ id }) => id)).size, 'retries keep the message ID').toBe(1);
+
+  // A new leader takes over, and the mail server is back.
   const next = startReminders(() => outcome);
   outcome = 'taken';
   emails = [];
@@ -361,14 +386,22 @@ test('retries a reminder while the mail server is down, across leaders, and deli
 test('does not repeat a reminder if the leader stops before the mail server confirms it', async () => {
   annWithMail();
   chat.createUser('bob').send('3|ann|hello');
-  await startReminders((claim) => claim().then(() => new Promise<never>(() => undefined)))(2 * HOUR_MS);
-  await startReminders(() => 'taken')(3 * HOUR_MS);
+
+  // The first leader claims the reminder, but never learns the result of sending it.
+  const advanceFirstLeader = startReminders((claim) =>
+    claim().then(() => new Promise<never>(() => undefined)),
+  );
+  await advanceFirstLeader(2 * HOUR_MS);
+
+  const advanceNextLeader = startReminders(() => 'taken');
+  await advanceNextLeader(3 * HOUR_MS);
   expect(emails).toHaveLength(1);
 });
 
 test('lets only one of two competing leaders claim a reminder', async () => {
   annWithMail();
   chat.createUser('bob').send('3|ann|hello');
+  // Both leaders begin to send the reminder, and neither has claimed it yet.
   const claims: (() => Promise<boolean>)[] = [];
   const neverFinishes = (claim: () => Promise<boolean>) => new Promise<never>(() => void claims.push(claim));
   await startReminders(neverFinishes)(2 * HOUR_MS);
@@ -380,7 +413,12 @@ test('retries a temporarily rejected reminder until the mail server accepts it',
   annWithMail();
   chat.createUser('bob').send('3|ann|hello');
   const claimed: boolean[] = [];
-  await startReminders(async (claim) => (claimed.push(await claim()) < 3 ? 'not-now' : 'taken'))(4 * HOUR_MS);
+  const advance = startReminders(async (claim) => {
+    const attempts = claimed.push(await claim());
+    return attempts < 3 ? 'not-now' : 'taken';
+  });
+
+  await advance(4 * HOUR_MS);
   expect(claimed).toEqual([true, true, true]);
 });
 
@@ -391,10 +429,13 @@ test('omits messages that the user marked as unread from a reminder', async () =
   const { account } = chat.cluster.machine.people()!.byName('ann')!;
   const chatWithBob = () => chat.cluster.machine.conversations()!.chats(account)[0]!;
   const { last } = chatWithBob();
+  // ann reads both messages, and then marks the conversation as unread from the first one on.
   chat.connect().send('0|ann123|secret', `read|bob|${last}`, `unread|${last - 1}`, 'bye');
   const advance = startReminders(() => 'taken');
   await advance(2 * HOUR_MS);
   expect(emails).toEqual([]);
+
+  // The reminder counts only the new message, although all three are unread.
   bob.send('3|ann|news');
   await advance(2 * HOUR_MS);
   expect(emails).toMatchObject([{ text: expect.stringContaining('bob wrote to you once') }]);
@@ -414,6 +455,7 @@ function mentionedInComment(): number {
   const post = chat.cluster.machine.conversations()!.last;
   chat.connect().send('0|ann123|secret', `read|#open|${post}`, 'bye');
   bob.send(`comment|${post}|at twelve`, `comment|${post}|@ann you too?`);
+  // The two comments have the IDs after that of the post.
   return post + 2;
 }
 
@@ -424,6 +466,7 @@ test('counts a comment in a reminder only if it mentions the user', async () => 
 });
 
 test('omits @here from a reminder, unless the message also mentions the user by name', async () => {
+  // The post is two IDs before the comment. `@all (here)` is the chat's form of @here.
   const post = mentionedInComment() - 2;
   chat
     .connect()
@@ -434,6 +477,7 @@ test('omits @here from a reminder, unless the message also mentions the user by 
       '3|#open|@all (here) and @ann',
     );
   await startReminders(() => 'taken')(2 * HOUR_MS);
+  // The two mentions are the comment of `mentionedInComment`, and the last message above.
   expect(emails).toMatchObject([{ text: expect.stringContaining('- You were mentioned twice in #open\n') }]);
 });
 
@@ -447,6 +491,7 @@ test('sends a reminder for a mention in a comment although its room is read', as
 test('sends no reminder for an old comment in a room that is read and has been quiet since', async () => {
   const id = mentionedInComment();
   chat.connect().send('0|ann123|secret', `read|#open|${id}`, 'bye');
+  // Eight days later, ann logs in and leaves again.
   chat.cluster.timeMs += 8 * 24 * HOUR_MS;
   chat.connect().send('0|ann123|secret', 'bye');
   await startReminders(() => 'taken')(2 * HOUR_MS);
@@ -488,6 +533,7 @@ test('sends no reminder right after a freeze, because another leader may have se
   chat.createUser('bob').send('3|ann|hello');
   const advance = startReminders(() => 'taken');
   await advance(60_000);
+  // The clock jumps without a poll, as for a process that was suspended.
   nowMs += 2 * HOUR_MS;
   await advance(60_000);
   expect(emails).toEqual([]);
@@ -499,9 +545,12 @@ test('sends one reminder after an hour, with senders, rooms and counts but no me
   bob.send('create|#open', 'create|#secret', 'room|#secret|entry|invited', 'invite|#secret|ann');
   const again = chat.connect();
   again.send('0|ann123|secret', 'join|#open', 'join|#secret', 'bye');
+  // bob's display name looks like a link, and eve's is written from right to left. She starts a group
+  // conversation (`talk`) with ann and bob.
   bob.send('profile|name|https://evil.example/x', 'room|#open|display|Büro');
   const eve = chat.createUser('eve');
   const [groupName = ''] = /#[^\]]+/.exec(eve.send('profile|name|إيف', 'talk|ann,bob').join()) ?? [];
+
   const recorded: AccountIndex[] = [];
   const advance = startReminders(() => 'taken', recorded);
   await advance(2 * HOUR_MS);
@@ -514,15 +563,21 @@ test('sends one reminder after an hour, with senders, rooms and counts but no me
     '3|#open|lunch?',
     `3|${groupName}|a thing for three`,
   );
+
   await advance(HOUR_MS - 60_000);
   expect(emails).toEqual([]);
   await advance(2 * 60_000);
   expect(recorded).toHaveLength(1);
+
+  // U+2060 keeps mail clients from showing a link, and U+200E confines the direction of eve's name. The
+  // private room #secret is not named, and is the "1 more".
   const unlinkedName = 'https:/\u2060/\u2060evil.\u2060example/\u2060x';
   expect(emails[0]?.text).toContain(
     `ann, while you were away:\n\n- ${unlinkedName} and \u200eإيف\u200e wrote once in your group conversation\n- You were mentioned once in #Büro\n- ${unlinkedName} wrote to you twice\n- and 1 more in other conversations\n`,
   );
   expect(emails[0]?.text).not.toMatch(/thing|look|lunch|secret/);
+
+  // The link to unsubscribe is valid for ann's account, and only if it is unchanged.
   const linkToken = new URL(emails[0]?.unsubscribeUrl ?? '').searchParams.get('ticket') ?? '';
   expect(accountMail.verifyUnsubscribeTicket(linkToken)).toBe(recorded[0]);
   expect(accountMail.verifyUnsubscribeTicket(`${linkToken}x`)).toBe(null);

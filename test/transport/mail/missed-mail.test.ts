@@ -35,7 +35,10 @@ beforeEach(() => {
   chat.settle();
 });
 
-/** Starts the reminders at noon. Returns a function that lets minutes pass. */
+/**
+ * Starts the reminders at noon. Returns a function that lets minutes pass. `onPoll` gets the units of work of
+ * each call of `poll`.
+ */
 function startReminders(
   send: MissedParts['send'],
   onPoll = (_units: number): void => undefined,
@@ -96,6 +99,8 @@ describe('MissedMail with quiet hours', () => {
       texts.push(text);
       return 'taken';
     });
+
+    // The quiet hours end at 14:00, two hours after the start.
     await advanceMinutes(120);
     expect(texts).toEqual([]);
     await advanceMinutes(61);
@@ -115,10 +120,13 @@ describe('MissedMail with a long history', () => {
       (units) => polls.push(units),
     );
     await advanceMinutes(1);
+    // Time now stands still. Wait until a turn of the event loop passes without a further poll.
     for (let count = 0; count < polls.length;) {
       count = polls.length;
       await setImmediate();
     }
+
+    // The work is large in total, but each poll does less than a fifth of it.
     expect(polls.reduce((sum, units) => sum + units)).toBeGreaterThan(150_000);
     expect(Math.max(...polls)).toBeLessThan(30_000);
   });

@@ -51,7 +51,7 @@ beforeEach(() => {
         others: () => IDS.filter((other) => other !== id).map(nodeId),
         async send(to, _path, body) {
           if (deadNodes.has(to)) throw new Error('connect ECONNREFUSED');
-          // Delay requests, so that the later message that ends a request overtakes it.
+          // Delay the message that announces a reset, so that the one that reports its end arrives first.
           if (body.includes('requested')) await new Promise((resolve) => setTimeout(resolve, 50));
           nodes.get(to)?.resets.receive(body);
         },
@@ -82,7 +82,7 @@ test.each([
   requestReset();
   expect(await senders()).toEqual([sender]);
   expect(emails[0]?.subject).toBe('Dein Chat-Passwort zurücksetzen');
-  // The token follows `ann|` in the link, URL-encoded. It is valid on other nodes too.
+  // The token follows `ann|` in the link, URL-encoded. Other nodes accept it too, for ann (account 1).
   expect(nodes.get('n1')?.verifyResetTicket(/%7C(\S+)/.exec(emails[0]?.text ?? '')?.[1] ?? '')).toMatchObject(
     {
       account: 1,

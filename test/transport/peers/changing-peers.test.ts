@@ -4,6 +4,9 @@
  *
  * An `Endpoint` is one node's `PeerLinks`. `open(peers)` returns its address. It records its listener's
  * `calls`, its link `events`, and the `texts` that it has received.
+ *
+ * The call `connected` is about a connection that the node has dialled, and `accepted` about an incoming one.
+ * A `RawClient` is a bare TCP connection, whose `ended` resolves with all that it has received.
  */
 
 import { createServer, type Server, type Socket } from 'node:net';
@@ -58,6 +61,7 @@ describe('PeerLinks with a changing peer list', () => {
     n1.setPeers({});
     await n2.until(() => n2.calls.some((line) => line.startsWith('disconnected n1')));
     n1.send('n2', 'to nobody');
+    // n1 removed the peer itself, so its listener is not notified.
     expect(n1.calls.filter((line) => line.startsWith('disconnected'))).toEqual([]);
     expect(n2.texts).toEqual(['hello']);
   });
@@ -91,6 +95,7 @@ describe('PeerLinks with a changing peer list', () => {
       await n3.open({ n1: CLOSED_PORT }),
       await n2.open({ n1: CLOSED_PORT }),
     ].map(formatAddress);
+    // `places` are the addresses to try. Only the last one is n2's.
     await n1.open({}, { peers: [{ id: n2.id, address: formatAddress(CLOSED_PORT), places: candidates }] });
     await n1.untilCall('connected n2 ab');
     expect(n1.events).toEqual([{ kind: 'connected', peer: 'n2' }]);
@@ -212,6 +217,7 @@ describe('PeerLinks after a lost connection', () => {
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     const n1 = endpoint('n1');
     await n1.open({ n2: { host: '127.0.0.1', port: (server.address() as { port: number }).port } });
+    // The server greets as n2, and resets the first three connections. The fourth stays open.
     await n1.until(() => n1.calls.filter((line) => line === 'connected n2 ab').length === 4);
     expect(n1.calls.filter((line) => line.startsWith('unreachable'))).toEqual([]);
     await n1.close();

@@ -70,6 +70,8 @@ describe('ExitDetector', () => {
     expect(detector.dialFailed('broken-off')).toBe('dial-at-once');
     expect(detector.dialFailed('broken-off')).toBe('dial-at-once');
     expect(detector.dialFailed('broken-off')).toBe('dial-later');
+
+    // The next lost connection gets new attempts.
     detector.begin();
     expect(detector.dialFailed('broken-off')).toBe('dial-at-once');
     detector.dialFailed('not-listening');

@@ -62,6 +62,7 @@ describe('FrameParser', () => {
     ['of 2^32 - 1 bytes', [255, 255, 255, 255], 'a frame of 4294967295 bytes, longer than 64'],
     ['of one byte too many', [65, 0, 0, 0], 'a frame of 65 bytes, longer than 64'],
     ['of no bytes', [0, 0, 0, 0], 'an empty frame'],
+    // The four bytes `GET ` are read as a length.
     ['of a web browser', [...Buffer.from('GET / HTTP/1.1')], 'a frame of 542393671 bytes, longer than 64'],
   ])('fails permanently on a first frame %s', (_, bytes, why) => {
     const parser = new FrameParser(limits);

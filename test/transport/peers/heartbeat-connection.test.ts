@@ -56,7 +56,10 @@ async function serve(accept: (socket: Socket) => void): Promise<{ at: Address; s
   return { at: { host: '127.0.0.1', port: (server.address() as AddressInfo).port }, sockets };
 }
 
-/** n1 sends to n2 through a proxy, which holds back the main connection until it is resumed. */
+/**
+ * n1 sends to n2 through a proxy, which holds back the `main` connection until it is resumed. `sockets` are
+ * the proxy's connections: the main one, and then those for heartbeats.
+ */
 async function backlogged(credentials: readonly Credentials[] = PLAIN) {
   const { end: n2, at } = await open('n2', {}, credentials);
   const proxy = await serve((near) => {
@@ -106,6 +109,7 @@ describe('the heartbeat connection', () => {
     ['with a secret', [{ kind: 'proved', key: peerKey(newSecret()) }]],
   ] as const)('carries only urgent frames past a backlog, %s', async (_, credentials) => {
     const { n1, n2, main, overtake } = await backlogged(credentials);
+    // There is no backlog yet, so even the urgent frame takes the main connection.
     n1.send('n2', 'first', '!first');
     await overtake('!beat');
     expect(new Set(n2.texts)).toEqual(new Set(['!beat']));

@@ -7,6 +7,8 @@
  *
  * An `Endpoint` is one node's `PeerLinks`. `open(peers)` returns its address. It records its listener's
  * `calls`, its link `events`, and the `texts` that it has received.
+ *
+ * A `RawClient` is a bare TCP connection, whose `ended` resolves with all that it has received.
  */
 
 import { createServer, type Server, type Socket } from 'node:net';
@@ -194,6 +196,7 @@ describe('PeerLinks incoming connections', () => {
   const closeReasons = (end: Endpoint): string[] =>
     end.events.flatMap((event) => (event.kind === 'closed-incoming' ? [event.why] : []));
 
+  // The first four bytes are read as the length of a frame, and the first frame may have 4,096 bytes.
   it.each([
     [
       'a web browser',
@@ -323,6 +326,8 @@ describe('PeerLinks connection handling', () => {
     const n1 = endpoint('n1');
     await n1.open({ n2: at }, { timeouts });
     await n1.untilCall('connected n2 ab');
+
+    // Each frame causes a stall. A second listener call would be a disconnect, and ends the wait too.
     for (let round = 1; round <= 5; round += 1) {
       const stall = new Promise<void>((resolve) => {
         stalled = resolve;
@@ -348,8 +353,11 @@ describe('PeerLinks connection handling', () => {
     const n1 = endpoint('n1');
     await n1.open({ n2: at }, { maxQueueBytes: 2_000_000 });
     await n1.untilCall('connected n2 ab');
+
+    // The peer does not read, and 40 MB exceed the socket's buffers and the queue of 2 MB.
     for (let sent = 0; sent < 40; sent += 1) n1.send('n2', frame);
     expect(n1.events.filter((event) => event.kind === 'queue-full')).toHaveLength(1);
+
     // Wait for one whole frame: 1,000,000 bytes and 4 for the length.
     const drained = new Promise<void>((resolve) => {
       paused?.on('data', (part) => {

@@ -82,7 +82,10 @@ test.each(['client_secret_basic', 'client_secret_post', 'unencoded_basic'] as co
       'client_secret_post',
     ];
     provider.clientAuth = method;
+
     await createSso().check();
+
+    // The first sign-in may try several methods. The second must use only the one that worked.
     const sso = createSso();
     await signIn(sso);
     provider.tokenRequests.length = 0;
@@ -101,6 +104,7 @@ describe('the scope groups', () => {
     provider.metadata['scopes_supported'] = ['openid', 'groups'];
     await signIn();
     await signIn(createSso({ only: 'groups=chat' }));
+    // The first sign-in lacks the listing, the second lacks `--only`, and the third has both.
     expect(provider.scopes.map((scope) => scope.includes('groups'))).toEqual([false, false, true]);
   });
 
@@ -129,6 +133,8 @@ describe('--only groups=chat', () => {
     const why = `for ${MAIL} the provider sent ${sent}`;
     await expect(signIn(sso)).rejects.toThrow(why);
     expect(logged).toEqual([expect.stringContaining(why)]);
+
+    // `doctor` shows the problem for a day.
     nowMs = 300_000;
     expect(sso.recentProblems()).toEqual([`5 min ago, ${logged[0]}`]);
     nowMs = 86_400_000;
@@ -146,6 +152,7 @@ test('truncates an error description and strips its control characters before lo
     error_description: `\u001b[2J\n${'a'.repeat(5_000)}`,
   });
   await expect(sso.finish(`${query}`, cookie)).rejects.toThrow('the provider reported');
+  // The log line has only printable ASCII, and far fewer than the 5,000 characters that were sent.
   expect(logged[0]).toMatch(/^[ -~]{100,800}$/);
 });
 
@@ -189,7 +196,9 @@ test('sign-ins in several tabs finish in any order, and the cookie stays small',
     queries.push(await callbackQuery(redirect));
     ({ cookie } = redirect);
   }
+  // This is the node's limit for the cookie. Browsers keep about 4,000 bytes.
   expect(cookie.length).toBeLessThanOrEqual(2_400);
+
   // The cookie keeps only the last four sign-ins.
   for (const tab of [3, 5, 2, 4]) {
     const query = queries[tab] ?? '';

@@ -100,6 +100,7 @@ describe('SingleSignOn flow', () => {
       const { query, cookie } = await visitProvider(sso);
       return sso.verifyLoginTicket(await sso.finish(query, cookie), TAB_CODE)?.company;
     };
+    // The subject (`sub`) is the provider's own ID of a user. ann's is 42, and her name is Anna Müller.
     const ann = await signedInId();
     standardProvider.currentUser = { sub: '42', name: 'Anna Schmidt' };
     expect(await signedInId()).toBe(ann);
@@ -116,8 +117,10 @@ describe('SingleSignOn flow', () => {
     expect(await outcomeOf(sso.finish(ann.query, eve.cookie)), 'the state of another login').toMatch(
       /^refused: /,
     );
+
     const loginTicket = await sso.finish(ann.query, ann.cookie);
     expect(await outcomeOf(sso.finish(ann.query, ann.cookie)), 'a replayed callback').toMatch(/^refused: /);
+
     expect(sso.verifyLoginTicket(loginTicket, 'the code of another tab')).toBe(null);
     expect(
       createSso(sso.provider, 'the key of another cluster').verifyLoginTicket(loginTicket, TAB_CODE),
@@ -169,6 +172,7 @@ describe('SingleSignOn with an unusual provider', () => {
 
   it.each([45, -45])('tolerates a clock skew of %i seconds', async (skewS) => {
     oddProvider.skewS = skewS;
+    // The provider sends no name, so the account gets the default one.
     expect(await loginAt()).toMatchObject({ name: 'member' });
   });
 
@@ -187,6 +191,7 @@ describe('SingleSignOn with an unusual provider', () => {
     expect(await sso.finish(query, cookie)).toContain('.');
   });
 
+  // Each row has the claims `preferred_username`, `email` and `name`, and the expected account name.
   it.each([
     ['a clock that is two minutes late', { skewS: -130 }, {}],
     ['a wrong issuer', {}, { iss: 'https://evil.example' }],
@@ -239,9 +244,12 @@ describe('SingleSignOn with an unusual provider', () => {
       requestCount += 1;
       reply.writeHead(503).end();
     };
+
+    // The cached discovery document expires after an hour, and is still used while its refresh fails.
     atMs = 3_600_000;
     for (let i = 0; i < 5; i += 1) await begin();
     expect(requestCount).toBe(1);
+
     atMs += 60_000;
     await begin();
     expect(requestCount).toBe(2);
