@@ -33,6 +33,7 @@ describe('DeletedFiles', () => {
     await open().add([idOf(1), idOf(2), idOf(3)]);
     appendFileSync(path(), '\n00000');
     await open().add([idOf(4)]);
+    // 5 was never added.
     expect([1, 3, 4, 5].map((number) => open().has(idOf(number)))).toEqual([true, true, true, false]);
   });
 
@@ -50,10 +51,13 @@ describe('DeletedFiles', () => {
     const issuedAtMs = Date.now() - 1;
     await deleted.add([idOf(0)]);
     expect(deleted.isCompleteSince(issuedAtMs)).toBe(true);
+
+    // These deletions fill the list, and so evict the first one.
     vi.setSystemTime(Date.now() + 1_000);
     await deleted.add(Array.from({ length: MAX_DELETED }, (_, at) => idOf(at + 1)));
     for (const instance of [deleted, open()]) {
       expect([instance.has(idOf(0)), instance.has(idOf(1))]).toEqual([false, true]);
+      // The list is no longer complete for a ticket from before that deletion, but is for a new one.
       expect([instance.isCompleteSince(issuedAtMs), instance.isCompleteSince(Date.now() + 1)]).toEqual([
         false,
         true,

@@ -28,10 +28,12 @@ describe('inspectBytes', () => {
   it('swaps width and height of a JPEG with a rotated orientation', async () => {
     const upright = { type: 'image/jpeg', width: 600, height: 400 };
     expect(await inspectBytes(JPEG)).toEqual(upright);
+    // `withPhoneExif` adds the metadata of a phone's photo, which includes a rotation by 90 degrees.
     expect(await inspectBytes(withPhoneExif(JPEG))).toEqual({ ...upright, width: 400, height: 600 });
   });
 
   it('returns the full size of a tiled HEIC photo, after rotation', async () => {
+    // The file lists the sizes of a tile, of the whole photo, and of a thumbnail.
     const tiles = [ispe(512, 512), ispe(4_032, 3_024), ispe(320, 240)];
     expect(await inspectBytes(heic(tiles))).toEqual({ type: 'image/heic', width: 4_032, height: 3_024 });
     for (const quarterTurns of [1, 3])
@@ -44,6 +46,7 @@ describe('inspectBytes', () => {
   });
 
   it.each([
+    // Each is the header of a picture of 600 by 400, in one of WebP's three formats.
     ['photo', '52494646000010005745425056503820000010003001009d012a58029001'],
     ['drawing', '5249464600001000574542505650384c000010002f57c263000000000000'],
     ['animation', '524946460000100057454250565038580a000000020000005702008f0100'],
@@ -77,9 +80,13 @@ describe('FileInspector with malformed files', () => {
     /** An ICNS header, and one entry whose length is 0. */
     const icon = Buffer.from('69636e730000001049434e2300000000', 'hex');
     expect(await inspect(icon)).toMatchObject({ width: null, height: null });
+
+    // A box starts with its length, which is overwritten with 0.
     const empty = ispe(600, 400);
     empty.writeUInt32BE(0, 0);
     expect(await inspect(heic([empty]))).toMatchObject({ width: null });
+
+    // The inspector still works afterwards.
     expect(await inspect(JPEG)).toEqual({ type: 'image/jpeg', width: 600, height: 400 });
   });
 
@@ -110,10 +117,13 @@ describe('FileInspector with malformed files', () => {
       ...signatures.map((signature) => Buffer.from(signature, 'latin1')),
       heic([]),
       JPEG,
+      // The starts of a PNG, a WebM video and an AVIF picture.
       Buffer.from('89504e470d0a1a0a0000000d49484452000000010000000108060000001f15c489', 'hex'),
       Buffer.from('\x1a\x45\xdf\xa3', 'latin1'),
       box('ftyp', Buffer.from('avif\0\0\0\0avif')),
     ];
+
+    // A part is random bytes, or the header of a box with a known name and an extreme length.
     const lengths = fc.constantFrom(0, 1, 7, 8, 255, 0x7fff, 0xffff, 0x7fffffff, 0xffffffff);
     const part = fc.oneof(
       fc.uint8Array({ maxLength: 40 }),

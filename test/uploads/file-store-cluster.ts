@@ -20,7 +20,9 @@ interface Node {
   readonly folder: string;
   store: FileStore;
   isReached: boolean;
+  /** The number of requests that other nodes have made to this one. */
   asked: number;
+  /** The changes of references that the store has not read yet. `everything` makes it read them all. */
   news: 'everything' | { added: string[]; removed: string[] };
 }
 

@@ -7,6 +7,10 @@
  * `FileStoreCluster.open(n)` runs the stores of nodes n1, n2, … on real folders.
  * `upload(node, id, body, account?)` uploads a file, and `addReference` simulates a committed message with
  * it. A store's `begin()` scans its folder, and `find(id, waitMs)` returns the file's path.
+ *
+ * The account is a number, 1 by default. `holdsUnsent(id, checksum)` tells whether a node has the unsent
+ * file, with any checksum if that is null. `ensureReplicated(id, account)` returns the upload once a majority
+ * has it, or else null.
  */
 
 import { existsSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
@@ -85,18 +89,22 @@ describe('FileStore uploads', () => {
     failing.catch(() => undefined);
     first.write('what ');
     await until('n2 gets a copy', () => hasPart('n2'));
+
+    // The client retries at n2, while the copy of its first attempt is still arriving there.
     const succeeding = stores.upload('n2', ID, second);
     second.write('what ');
     await until(
       'n2 has two partial files',
       () => filesAt('n2').filter((name) => name.endsWith('.part')).length === 2,
     );
+
     first.breakOff();
     await expect(failing).rejects.toMatchObject({ code: 'broken-off' });
     await until(
       'n2 has one partial file',
       () => filesAt('n2').filter((name) => name.endsWith('.part')).length === 1,
     );
+
     second.write('was sent');
     second.end();
     expect(await succeeding).toMatchObject({ bytes: BYTES.length });
@@ -121,6 +129,7 @@ describe('FileStore uploads', () => {
     const failed = stores.upload('n1', ID, bodyOf(BYTES));
     failed.catch(() => undefined);
     await until('n1 has the upload', () => stores.at('n1').holdsUnsent(ID, null));
+    // The other nodes have 30 seconds to store their copies.
     vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 60_000 });
     await expect(failed).rejects.toMatchObject({ code: 'not-spread' });
     await until('n1 has deleted the upload', () => filesAt('n1').length === 0);
@@ -136,6 +145,7 @@ describe('FileStore uploads', () => {
       readFileSync(metadataFile, 'utf8').replace(/"bytes":\d+/, `"bytes":${2 ** 40}`),
     );
     await stores.restart('n1');
+    // Account 1 may not upload even one more byte.
     expect(await stores.at('n1').uploadRefusal(1, 1)).toContain('never sent');
   });
 });
@@ -145,6 +155,7 @@ describe('FileStore with 64 concurrent uploads', () => {
     stores = await FileStoreCluster.open(1);
     const uploads: Promise<unknown>[] = [];
     const refused: unknown[] = [];
+    // Accounts 1 and 2 take all 64 slots with uploads that never end.
     for (let index = 0; index < 64; index++) {
       const body = new UploadBody();
       body.write('x');
@@ -154,9 +165,13 @@ describe('FileStore with 64 concurrent uploads', () => {
       uploads.push(upload);
     }
     await until('all uploads have begun', () => filesAt('n1').length === 64);
+
+    // Account 1 gets no further slot. Account 3 does, at the cost of one of the 64.
     await expect(stores.upload('n1', ID, bodyOf(BYTES), 1)).rejects.toMatchObject({ code: 'too-many' });
     expect(await stores.upload('n1', ID, bodyOf(BYTES), 3)).toMatchObject({ bytes: BYTES.length });
     expect(refused).toMatchObject([{ code: 'too-many', message: expect.stringContaining('try again') }]);
+
+    // Closing the store ends the other 63.
     await stores.at('n1').close();
     await Promise.allSettled(uploads);
     expect(refused).toHaveLength(64);
@@ -184,6 +199,7 @@ describe('FileStore replication', () => {
     // After a restart, n1 does not know which nodes have copies.
     await stores.restart('n1');
     stores.setReachable('n1', false);
+
     let result: unknown;
     void stores
       .at('n1')
@@ -195,6 +211,7 @@ describe('FileStore replication', () => {
       return result;
     });
     expect(result).toBe('no');
+
     vi.useRealTimers();
     stores.setReachable('n1', true);
     expect(await stores.at('n1').ensureReplicated(ID, 1)).toMatchObject({ id: ID });
@@ -202,10 +219,12 @@ describe('FileStore replication', () => {
 
   it('syncs the file and its metadata before the rename, and the folder after it', async () => {
     stores = await FileStoreCluster.open(1);
+    // Node does not export the class of file handles, so open some file to get its prototype.
     await stores.upload('n1', 'f'.repeat(32), bodyOf(BYTES));
     const handle = await open(stores.pathAt('n1', 'f'.repeat(32)));
     const handlePrototype = Object.getPrototypeOf(handle) as FileHandle;
     await handle.close();
+
     /** What was synced ('notes' is the metadata), and whether before or after the file's rename. */
     const synced: string[] = [];
     vi.spyOn(handlePrototype, 'sync').mockImplementation(async function (this: FileHandle) {
@@ -225,6 +244,7 @@ describe('FileStore replication', () => {
 describe('FileStore with a file that a message references', () => {
   it('replaces a local file with the same ID but another checksum', async () => {
     stores = await FileStoreCluster.open(3);
+    // n1 stores other bytes under the ID, which reach no other node.
     for (const node of ['n2', 'n3']) stores.setReachable(node, false);
     const body = new UploadBody();
     const unreplicated = stores.upload('n1', ID, body);
@@ -232,10 +252,13 @@ describe('FileStore with a file that a message references', () => {
     body.write('something else');
     body.end();
     await until('n1 has the first upload', () => filesAt('n1').includes(ID));
+
+    // n2 and n3 store the real file without n1.
     stores.setReachable('n1', false);
     for (const node of ['n2', 'n3']) stores.setReachable(node, true);
     const sent = await stores.upload('n2', ID, bodyOf(BYTES));
     expect(await stores.at('n1').holdsUnsent(ID, sent.checksum)).toBe(false);
+
     stores.setReachable('n1', true);
     stores.addReference(sent);
     await until('n1 has the same as the others', () => readFileSync(stores.pathAt('n1', ID)).equals(BYTES));
@@ -247,9 +270,11 @@ describe('FileStore with a file that a message references', () => {
     stores.addReference(sent);
     for (const node of ['n1', 'n2', 'n3'])
       await until(`${node} has it`, async () => (await stores.at(node).find(ID, 1_000)) !== null);
+
     truncateSync(stores.pathAt('n2', ID), 4);
     await stores.restart('n2');
     await until('n2 has the whole file', () => readFileSync(stores.pathAt('n2', ID)).equals(BYTES));
+
     writeFileSync(stores.pathAt('n3', ID), BYTES.toString().replace('sent', 'sXnt'));
     await stores.restart('n3');
     await until('n3 has the correct bytes', () => readFileSync(stores.pathAt('n3', ID)).equals(BYTES));
@@ -263,16 +288,22 @@ describe('FileStore with a file that a message references', () => {
       await until(`${node} has it`, () => filesAt(node).includes(ID));
       rmSync(stores.pathAt(node, ID));
     }
+
+    // No node has a copy any more, but a message references the file.
     stores.setReachable('n3', false);
     stores.addReference(sent);
     for (const node of ['n1', 'n2']) await stores.restart(node);
     await until('n3 has been sent three requests', () => stores.requestsTo('n3') > 2);
     // The unreachable n3 may have the only copy.
     expect(stores.at('n1').countMissing()).toMatchObject({ missing: 1, overdue: 1, lost: 0 });
+
+    // Once n3 reports that it lacks the file too, the file is lost, and no longer overdue.
     stores.setReachable('n3', true);
     await stores.restart('n3');
     await until('n1 counts the file as lost', () => stores.at('n1').countMissing().lost === 1);
     expect(stores.at('n1').countMissing()).toMatchObject({ missing: 1, overdue: 0 });
+
+    // A copy that is restored by hand is found again.
     writeFileSync(stores.pathAt('n2', ID), BYTES);
     await stores.restart('n2');
     await until('n1 has it again', () => stores.at('n1').countMissing().missing === 0);
@@ -299,6 +330,7 @@ describe('FileStore with a file that a message references', () => {
     // Until its first tick, a store has not read the log and knows no other member to fetch a file from.
     stores.at('n2').tickIfDue();
     for (const age of [0, 3_600_000]) {
+      // The message references a file that n2 neither has nor can fetch.
       const id = age === 0 ? 'b'.repeat(32) : 'c'.repeat(32);
       stores.setReachable('n1', false);
       stores.addReference({ ...sent, id }, Date.now() - age);
@@ -311,6 +343,7 @@ describe('FileStore with a file that a message references', () => {
     const sent = await stores.upload('n1', ID, bodyOf(BYTES));
     stores.addReference(sent);
     await until('the store sees the reference', async () => !(await stores.at('n1').holdsUnsent(ID, null)));
+    // An empty listing stands for one that was made just before the file arrived.
     vi.spyOn(FileFolder.prototype, 'list').mockResolvedValueOnce([]);
     await stores.at('n1').begin();
     expect(stores.at('n1').countMissing()).toEqual({ missing: 0, overdue: 0, lost: 0, recent: 0 });
@@ -373,6 +406,7 @@ it('FileFolder leaves 512 MB of the disk free for the log', async () => {
   const folder = new FileFolder(stores.pathAt('n1'));
   const { bavail, bsize } = await statfs(dirname(stores.pathAt('n1')));
   const megabyte = 2 ** 20;
+  // `bavail * bsize` is the free space, so this file would leave only 256 MB.
   await expect(folder.checkFreeSpace(bavail * bsize - 256 * megabyte)).rejects.toMatchObject({
     code: 'full',
   });
@@ -383,11 +417,14 @@ it('FileFolder leaves 512 MB of the disk free for the log', async () => {
 it('FileStore deletes partial files of an earlier process, but not uploads in progress', async () => {
   stores = await FileStoreCluster.open(1);
   await stores.upload('n1', ID, bodyOf(BYTES));
+  // An earlier process has left a partial file, and metadata without its file.
   const [partFile, metadataFile] = [`${'c'.repeat(32)}.0a1b2c3d.part`, `${'d'.repeat(32)}.json`];
   for (const name of [partFile, metadataFile]) writeFileSync(stores.pathAt('n1', name), '');
   const body = new UploadBody();
   await stores.restart('n1');
   expect(filesAt('n1').toSorted()).toEqual([ID, `${ID}.json`]);
+
+  // A scan during an upload keeps that upload's partial file.
   const arriving = stores.upload('n1', 'e'.repeat(32), body);
   await until('the upload has begun', () => hasPart('n1'));
   await stores.at('n1').begin();

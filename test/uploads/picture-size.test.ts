@@ -25,7 +25,7 @@ const CONTROL_BLOCK = hex('21f9043b3b3b3b00');
 const SMALL_FRAME = frame(16, 16);
 const LARGE_FRAME = frame(4_096, 2_048);
 
-/** A JPEG up to its dimensions. */
+/** A square JPEG up to its dimensions. `segments` are hex digits to insert before them. */
 const jpeg = (side: number, segments = ''): Buffer =>
   hex(`ffd8${segments}ffc0001108${side.toString(16).padStart(4, '0').repeat(2)}03012200021101031101`);
 const MULTI_PICTURE = `ffe20006${Buffer.from('MPF\0').toString('hex')}`;
@@ -43,19 +43,23 @@ describe('the size of a GIF', () => {
       gif(CONTROL_BLOCK, SMALL_FRAME, CONTROL_BLOCK, LARGE_FRAME, SMALL_FRAME),
       [4_096, 2_048],
     ],
+    // The frame ends at 4,080 + 16 and 2,032 + 16.
     ['a frame at an offset', gif(frame(16, 16, 4_080, 2_032)), [4_096, 2_048]],
     ['a frame after stray bytes', gif(SMALL_FRAME, hex('0001'), LARGE_FRAME), [4_096, 2_048]],
+    // The header and color table have 19 bytes, and the frame's descriptor has 10.
     ['a frame without data', gif(LARGE_FRAME).subarray(0, 29), [4_096, 2_048]],
   ])('includes %s', async (_, bytes, size) => {
     expect(await sizeOf(bytes)).toEqual(size);
   });
 
   it('is that of the header if all frames fit, wherever the file is cut off', async () => {
+    // The large frame appears only inside a comment and after the trailer, where no decoder draws it.
     const comment = Buffer.concat([hex('21fe'), Buffer.from([LARGE_FRAME.length]), LARGE_FRAME, hex('00')]);
     const bytes = Buffer.concat([
       gif(comment, CONTROL_BLOCK, frame(8, 8, 8, 8), CONTROL_BLOCK, SMALL_FRAME),
       LARGE_FRAME,
     ]);
+    // The first 10 bytes are the signature and the size.
     for (let length = 10; length <= bytes.length; length++)
       expect(await sizeOf(bytes.subarray(0, length))).toEqual([16, 16]);
   });

@@ -6,6 +6,10 @@
  * with the file, and `removeReference(id, ...missedBy)` its deletion. `ensureReplicated(id, account)` returns
  * null if the file cannot be sent in a message. The error `not-spread` means that no majority got a copy, and
  * `taken` that the ID already has another file.
+ *
+ * `upload(node, id, body, account, issuedAtMs, clusterMs)` uploads a file. Its last three arguments are
+ * optional, and describe the ticket. `find(id, waitMs)` returns the path of a message's file. A node that
+ * gets `installSnapshot` skips the log's entries, and so sees no deletion in them.
  */
 
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
@@ -136,7 +140,10 @@ describe('FileStore after a file was deleted', () => {
 });
 
 describe('FileStore under version 7, after a majority missed a deletion', () => {
-  /** Sends and removes a picture in a real chat, while no node reads the log. Returns the ticket's time. */
+  /**
+   * ann sets and removes her profile picture in a real chat, while no store reads the log. So only the chat's
+   * state knows that the ticket is used (`isSpent`). Returns the cluster time at which the ticket was issued.
+   */
   async function sendAndDeleteUnseen(): Promise<number> {
     await open(3);
     const users = new NamedUsers(['ann'], { version: NEWEST });
@@ -146,6 +153,7 @@ describe('FileStore under version 7, after a majority missed a deletion', () => 
     const upload = await stores.upload('n1', ID, body('invoice'), 1, Date.now(), ticket.clusterMs);
     // The cluster time travels with the copies.
     expect(await stores.at('n2').ensureReplicated(ID, 1)).toMatchObject({ clusterMs: ticket.clusterMs });
+
     users.do('ann', { kind: 'picture', file: { ...upload, type: 'image/png' }, ticket });
     users.do('ann', { kind: 'picture', file: null });
     for (const node of nodes) stores.installSnapshot(node);
@@ -200,6 +208,7 @@ describe('FileStore with one upload ticket at several nodes', () => {
   it('keeps an accepted file when a repeated upload reaches no majority', async () => {
     await open(3);
     await stores.upload('n1', ID, body('invoice'));
+    // After a restart, n1 no longer knows that the others have copies.
     await stores.restart('n1');
     stores.setReachable('n1', false);
     await expect(timingOut(stores.upload('n1', ID, body('invoice')))).rejects.toMatchObject({
@@ -214,6 +223,7 @@ describe('FileStore with one upload ticket at several nodes', () => {
     const forged = stores.upload('n1', ID, body('forgery'));
     forged.catch(() => undefined);
     await until('n1 has its own file', () => hasFile('n1'));
+    // The message references the file that n2 and n3 have. n1 can serve it only after fetching it.
     stores.addReference(await stores.upload('n2', ID, body('invoice')));
     expect(await stores.at('n1').find(ID, 0)).toBeNull();
     stores.setReachable('n1', true);

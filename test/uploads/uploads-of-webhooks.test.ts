@@ -45,6 +45,7 @@ describe("a deleted bot's uploads", () => {
     const imported = await stores.upload('n1', newId(), bytes(), BOT);
     const unsent = await upload(newId());
     stores.addReference(sent);
+    // The last of the nodes with a copy learns of the bot's deletion late, after a restart.
     const before = holdersOf(unsent);
     const late = before.at(-1) ?? '';
 
