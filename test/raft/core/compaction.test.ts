@@ -8,6 +8,10 @@
  * from n2, or after `>` to n2. `disk` completes pending writes. `log=1,2` lists the terms of the entries.
  * A `Cluster` connects several cores in memory.
  * Builders: `logOf(...terms)`, `snapshotOf(index, term, members, timeMs)`, `accepted(leader, matchIndex)`.
+ *
+ * A script's `leader` or `candidate` is one term above the stored one, which defaults to the term of the last
+ * entry. A `leader` has just appended its no-op entry. Fields that are 0 or empty are left out, and so is a
+ * term that is n1's own. An input with no `>` line after it is not checked.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -21,7 +25,10 @@ import { accepted, leader, n1, n2, n3, type Server, THREE } from './support/serv
 const MEMBERS = THREE.map((id) => voter(id));
 const snapshotAt = (index: number, inTerm: number) => snapshotOf(index, inTerm, MEMBERS);
 
-/** A leader of term 2 that started with five entries, and has compacted its log up to `dropUpTo`. */
+/**
+ * A leader of term 2 with five entries of term 1 and its no-op entry 2/6, all committed. It has taken a
+ * snapshot of all six, and discarded its log up to `dropUpTo`.
+ */
 function compactedLeader(dropUpTo: number): Server {
   const { server } = leader({ log: logOf(1, 1, 1, 1, 1), term: 1 });
   server.disk();
@@ -51,9 +58,13 @@ describe('log compaction (§7)', () => {
 
   it('throws on a snapshot of uncommitted entries, or on discarding beyond the snapshot', () => {
     const { server } = leader({ log: logOf(1, 1), term: 1 });
+
+    // Neither follower has acknowledged anything, so the commit index is still 0.
     const takeSnapshot = (index: number, dropUpTo: number) => () =>
       server.step({ kind: 'snapshot-taken', meta: snapshotAt(index, 1), dropUpTo: logIndex(dropUpTo) });
     expect(takeSnapshot(2, 1)).toThrow(/only 0 is committed/);
+
+    // This leader is told to discard up to entry 7, although the snapshot ends at entry 4.
     const other = compactedLeader(3);
     expect(() =>
       other.step({ kind: 'snapshot-taken', meta: snapshotAt(4, 1), dropUpTo: logIndex(7) }),
@@ -90,6 +101,7 @@ describe('a leader whose follower needs discarded entries', () => {
 
   it('keeps sending heartbeats, with a commitIndex no higher than the follower’s matchIndex', () => script`
     ${LAGGING}
+    # A heartbeat is due every two ticks. That to n3 has commitIndex 0, as n3 has acknowledged nothing.
     tick 2
     > n2: heartbeat commitIndex=6
     > n3: heartbeat
@@ -165,18 +177,22 @@ describe('a leader whose follower needs discarded entries', () => {
   `);
 
   it('brings the follower up to date with a single snapshot', () => {
+    // n3 misses 20 commands, and the leader then discards all entries but the last two.
     const cluster = new Cluster(THREE);
     cluster.isolate(n3);
     cluster.elect(n1);
     for (let n = 0; n < 20; n += 1) cluster.propose(n1, n);
     cluster.deliverAll();
     cluster.compact(n1, membersPayload(MEMBERS), 2);
+
     cluster.heal();
     cluster.advance(6);
     expect(
       cluster.effects.filter(({ node, effect }) => node === n3 && effect.kind === 'install-snapshot'),
     ).toHaveLength(1);
     expect(cluster.core(n3).commitIndex).toBe(cluster.core(n1).commitIndex);
+
+    // The snapshot and the log also survive a restart of n3.
     cluster.crash(n3);
     cluster.restart(n3);
     expect(cluster.core(n3).log.lastIndex).toBe(cluster.core(n1).log.lastIndex);

@@ -66,9 +66,13 @@ const proposeLocally = (server: Server, count = 1): readonly Effect[] =>
 describe('deferred replication', () => {
   it('sends a follower outside the last majority its entries in one batch on the next tick', () => {
     const server = leaderWithFastest([n1, n2]);
+
+    // The first command commits without n3.
     expect(entriesSent(proposeLocally(server))).toEqual({ n2: 1 });
     acknowledge(server, n1, n2);
     expect(server.core.commitIndex).toBe(server.core.log.lastIndex);
+
+    // After a second command, the leader asks for the very next tick, and then sends n3 both.
     expect(entriesSent(proposeLocally(server))).toEqual({ n2: 1 });
     expect(server.core.ticksUntilDue).toBe(1);
     expect(entriesSent(server.tick())).toEqual({ n3: 2 });
@@ -78,6 +82,8 @@ describe('deferred replication', () => {
     const server = leaderWithFastest([n1, n2]);
     expect(entriesSent(proposeLocally(server))).toEqual({ n2: 1 });
     expect(entriesSent(server.tick())).toEqual({ n3: 1 });
+
+    // The first command after the tick goes to both. This time n3 is faster, so n2 is deferred next.
     expect(entriesSent(proposeLocally(server))).toEqual({ n2: 1, n3: 1 });
     acknowledge(server, n3, n1);
     expect(entriesSent(proposeLocally(server))).toEqual({ n3: 1 });
@@ -89,10 +95,13 @@ describe('deferred replication', () => {
   });
 
   it('sends at once to just enough followers for a majority of five', () => {
+    // The leader's own disk was among the fastest three, so two followers are enough.
     expect(entriesSent(proposeLocally(leaderWithFastest([n4, n1, n2], FIVE)), FIVE)).toEqual({
       n2: 1,
       n4: 1,
     });
+
+    // Here it was not, so three are needed.
     expect(entriesSent(proposeLocally(leaderWithFastest([n5, n3, n2], FIVE)), FIVE)).toEqual({
       n2: 1,
       n3: 1,
@@ -102,11 +111,14 @@ describe('deferred replication', () => {
 
   it('sends deferred entries before the tick once they exceed putOffBytes', () => {
     const server = leaderWithFastest([n1, n2]);
+
+    // Three commands are exactly `putOffBytes`, and the fourth exceeds it.
     expect(entriesSent(proposeLocally(server, 3))).toEqual({ n2: 3 });
     expect(entriesSent(proposeLocally(server))).toEqual({ n2: 1, n3: 4 });
   });
 
   it('schedules no extra ticks for an unresponsive follower whose window is full', () => {
+    // n3 acknowledges none of 20 commands. The first ten fill its window, and the other ten wait.
     const server = leaderWithFastest([n1, n2], THREE, {
       ...DEFERRING,
       maxInflightBytes: 10 * BYTES_PER_COMMAND,
@@ -116,9 +128,12 @@ describe('deferred replication', () => {
       acknowledge(server, n1, n2);
       server.tick();
     }
+
     // Advance to the next heartbeat, which restarts the timer.
     while (server.core.timer.elapsedTicks > 0) expect(entriesSent(server.tick())).toEqual({});
     expect(server.core.ticksUntilDue).toBe(server.core.timer.timeoutTicks);
+
+    // Once n3 acknowledges what it was sent, it gets the ten that waited.
     const sentUpTo = server.core.peers.find(({ id }) => id === n3)!.nextIndex - 1;
     expect(entriesSent(server.receive(n3, accepted(server, sentUpTo)))).toEqual({ n3: 10 });
   });
@@ -135,6 +150,8 @@ describe('flushing of deferred entries', () => {
   it('happens when a client of that follower is waiting', () => {
     const server = leaderWithFastest([n1, n2]);
     expect(entriesSent(server.propose())).toEqual({ n2: 1, n3: 1 });
+
+    // A command that was deferred is sent as soon as a client of n3 turns out to wait.
     proposeLocally(server);
     expect(entriesSent(server.step({ kind: 'hurry', to: n3 }))).toEqual({ n3: 1 });
   });
@@ -164,9 +181,12 @@ it('a follower with waiting clients is sent the commit index before it acknowled
   const server = leaderWithFastest([n1, n2]);
   server.propose();
   acknowledge(server, n1, n2);
+
+  // The entry is committed, and n3 has been sent it but has not acknowledged it.
   const { lastIndex } = server.core.log;
   const messages = sent(server.step({ kind: 'hurry', to: n3 }), 'append-entries', n3);
   expect(messages).toMatchObject([{ prevLogIndex: lastIndex, leaderCommit: lastIndex, entries: [] }]);
+
   expect(server.step({ kind: 'hurry', to: n3 }), 'the commit index is not sent twice').toEqual([]);
   expect(acknowledge(server, n3)).toEqual([]);
 });

@@ -12,6 +12,10 @@
  * Builders: `logOf(...terms)`, `entryOf(term, index)`, `accepted(leader, matchIndex)`,
  * `heartbeat(term, commitIndex, readSeq)`, `appendEntries(term, previous, entries, leaderCommit)`,
  * `requestVote(term, lastEntry)`.
+ *
+ * A script's `leader` or `candidate` is one term above the stored one, which defaults to the term of the last
+ * entry. A `leader` has just appended its no-op entry. Fields that are 0 or empty are left out, and so is a
+ * term that is n1's own. An input with no `>` line after it is not checked.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -51,6 +55,7 @@ describe('persistence before responding (dissertation §3.8, §10.2.1)', () => {
 
   it('does not count a candidate’s own vote when only an earlier write has completed', () => script`
     follower term=1
+    # The entry is write 1. TimeoutNow starts an election at once, so n1's vote for itself is write 2.
     n2: append-entries entries=1/1
     n2: timeout-now
     disk 1
@@ -175,8 +180,10 @@ describe('persistence before responding (dissertation §3.8, §10.2.1)', () => {
     cluster.autoCompleteWrites = false;
     cluster.step(n1, { kind: 'receive', from: n2, message: requestVote(1) });
     expect(cluster.inTransit).toEqual([]);
+
     cluster.crash(n1);
     cluster.restart(n1);
+
     cluster.step(n1, { kind: 'receive', from: n3, message: requestVote(1) });
     cluster.save(n1);
     expect(cluster.inTransit).toMatchObject([{ to: n3, message: { granted: true } }]);
@@ -185,14 +192,18 @@ describe('persistence before responding (dissertation §3.8, §10.2.1)', () => {
   it('remembers a durable vote across a crash', () => {
     const cluster = new Cluster(THREE);
     cluster.step(n1, { kind: 'receive', from: n2, message: requestVote(1) });
+
     cluster.crash(n1);
     cluster.restart(n1);
+
     cluster.step(n1, { kind: 'receive', from: n3, message: requestVote(1) });
     expect(cluster.inTransit.at(-1)).toMatchObject({ to: n3, message: { granted: false } });
   });
 
   it('queues only the latest heartbeat response while the disk hangs', () => {
     const server = new Server({ term: 1 });
+
+    // The heartbeats are of term 2, so every response must wait until that term is on disk.
     for (let n = 0; n < 1000; n += 1) server.receive(n2, heartbeat(2, 0, n));
     expect(sent(server.disk(), 'heartbeat-response')).toEqual([
       { kind: 'heartbeat-response', term: 2, readSeq: 999 },
@@ -220,6 +231,7 @@ describe('the leader’s own disk write', () => {
   it('must complete before a single-server cluster commits', () => script`
     follower members=1
     tick 10
+    # The first write is the vote, and the second is the no-op entry.
     disk
     disk
     propose
@@ -236,10 +248,15 @@ describe('the leader’s own disk write', () => {
         if (server.core.role === 'leader') server.receive(n2, heartbeatResponse(server));
       }
     };
+
+    // The write of the no-op entry hangs, while n2 keeps responding. The leader gives up after two election
+    // timeouts.
     tickWithHeartbeatResponses(2 * ELECTION_TICKS - 1);
     expect(server.core.role).toBe('leader');
     tickWithHeartbeatResponses(1);
     expect(server.core.role).toBe('follower');
+
+    // It campaigns again only once the write has completed.
     server.tick(5 * ELECTION_TICKS);
     expect(server.core.role).toBe('follower');
     server.disk();
@@ -282,6 +299,7 @@ describe('durableIndex', () => {
 });
 
 describe('invariant checks', () => {
+  /** A follower of n2 in term 1, with the committed entries 1/1 and 1/2. */
   const follower = (): Server => {
     const server = new Server({ term: 1, log: logOf(1, 1) });
     server.receive(n2, heartbeat(1, 2));
@@ -289,6 +307,7 @@ describe('invariant checks', () => {
   };
 
   it('throw instead of truncating a committed entry', () => {
+    // Entry 2 is contradicted first by the same leader, and then by the leader of the next term.
     expect(() =>
       follower().receive(n2, appendEntries(1, { index: 0, term: 0 }, [entryOf(1, 1), entryOf(0, 2)])),
     ).toThrow(RaftInvariantError);
@@ -304,7 +323,10 @@ describe('invariant checks', () => {
   });
 
   it('throw if two leaders appear in the same term', () => {
+    // The error names n2, which the follower already knows as the leader of term 1.
     expect(() => follower().receive(n3, heartbeat(1))).toThrow(/n2/);
+
+    // Here n1 itself is the leader of term 1.
     const { server } = leader();
     expect(() => server.receive(n2, appendEntries(1, { index: 0, term: 0 }))).toThrow(/so does this node/);
   });
@@ -328,6 +350,8 @@ describe('invariant checks', () => {
 
   it('throw at startup on a log ahead of the saved term, or on invalid timeouts', () => {
     expect(() => new Server({ term: 1, log: logOf(1, 2) })).toThrow(/term 2/);
+
+    // The election timeout is too short for this heartbeat interval.
     expect(() => new Server({ options: { electionTicks: 5, heartbeatTicks: 2 } })).toThrow(/electionTicks/);
   });
 

@@ -7,6 +7,10 @@
  * lists the terms of the entries.
  * A `Cluster` connects several cores in memory.
  * Builders: `logOf(...terms)`.
+ *
+ * A script's `leader` or `candidate` is one term above the stored one, which defaults to the term of the last
+ * entry. A `leader` has just appended its no-op entry. Fields that are 0 or empty are left out, and so is a
+ * term that is n1's own. An input with no `>` line after it is not checked.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -27,6 +31,7 @@ describe('leader election (§5.2)', () => {
     follower members=1 log=1
     tick 10
     = role=candidate
+    # The first write is the vote. The second is the no-op entry at index 2.
     disk
     = role=leader term=2 commitIndex=0
     disk
@@ -82,11 +87,14 @@ describe('leader election (§5.2)', () => {
     }));
     cluster.elect(n1);
     cluster.advance(4);
+
+    // n2's three entries were replaced by n1's entry of term 2 and its no-op entry of term 3.
     expect(cluster.terms(n2)).toEqual([2, 3]);
   });
 
   it('follows a leader that is not in this server’s membership (dissertation §4.1)', () => script`
     follower
+    # A message from the server's own ID is ignored. The members are n1 to n3, so n5 is not one.
     n1: heartbeat term=9
     > nothing
     n5: heartbeat term=9
@@ -135,6 +143,7 @@ describe('pre-vote (dissertation §9.6)', () => {
 
   it('ignores a pre-vote granted for an earlier round', () => script`
     pre-candidate
+    # The first round is for term 1. A denial moves n1 to term 5, so its second round is for term 6.
     n2: pre-vote-response term=5 nextTerm=1 granted=false
     disk
     tick 10
@@ -164,9 +173,12 @@ describe('pre-vote (dissertation §9.6)', () => {
   it('lets a partitioned server rejoin without disrupting the leader', () => {
     const cluster = new Cluster(THREE);
     cluster.elect(n1);
+
+    // n3 times out again and again, but a failed pre-vote does not raise its term.
     cluster.isolate(n3);
     cluster.advance(100);
     expect(cluster.core(n3).term).toBe(1);
+
     cluster.heal();
     cluster.advance(30);
     expect([cluster.leaders, cluster.core(n1).term, cluster.core(n3).role]).toEqual([[n1], 1, 'follower']);
@@ -259,10 +271,13 @@ describe('check-quorum (dissertation §6.2)', () => {
   it('makes a leader in a minority partition step down while the majority elects another', () => {
     const cluster = new Cluster(FIVE);
     cluster.elect(n1);
+
     cluster.isolate(n1, n2);
     cluster.advance(100);
     expect(cluster.leaders).toHaveLength(1);
     expect(cluster.core(n1).role).not.toBe('leader');
+
+    // After the partition, all five agree on one leader.
     cluster.heal();
     cluster.advance(40);
     expect(new Set(FIVE.map((id) => cluster.core(id).leader)).size).toBe(1);

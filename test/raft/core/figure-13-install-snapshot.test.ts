@@ -33,8 +33,10 @@ import {
   THREE,
 } from './support/server.ts';
 
+/** The input that reports a stored snapshot, sent by the leader `from` in term `inTerm`. */
 const snapshotReceived = (meta: SnapshotMeta, inTerm = 2, from: NodeId = n2) =>
   ({ kind: 'snapshot-received', from, term: term(inTerm), meta }) as const;
+/** A snapshot of three voters whose last entry has this index and term. Its cluster time is arbitrary. */
 const snapshotAt = (index: number, inTerm: number): SnapshotMeta =>
   snapshotOf(index, inTerm, voters(...THREE), 50);
 
@@ -75,6 +77,7 @@ describe('Figure 13, InstallSnapshot RPC', () => {
     expect(effectsOf(effects, 'persist')).toMatchObject([
       { reset: { index: 3, term: 2 }, truncateFrom: null, entries: [] },
     ]);
+    // The log is empty, so its first index is one above its last.
     expect([server.core.log.firstIndex, server.core.log.lastIndex, server.core.log.lastTerm]).toEqual([
       4, 3, 2,
     ]);
@@ -112,6 +115,7 @@ describe('Figure 13, InstallSnapshot RPC', () => {
   });
 
   it('does not advance durableIndex when a write from before the snapshot completes', () => {
+    // The write of three entries is still pending when a snapshot replaces the log.
     const server = new Server({ term: 2 });
     const [append] = effectsOf(
       server.receive(n2, appendEntries(2, { index: 0, term: 0 }, logOf(1, 1, 1))),
@@ -119,6 +123,8 @@ describe('Figure 13, InstallSnapshot RPC', () => {
     );
     if (append === undefined) throw new Error('nothing to write');
     server.step(snapshotReceived(snapshotAt(9, 2)));
+
+    // The three entries are acknowledged, but nothing of the new log is durable until its reset is written.
     const effects = server.step({ kind: 'persisted', ticket: append.ticket });
     expect(sent(effects, 'append-entries-accepted')).toMatchObject([{ matchIndex: 3 }]);
     expect(server.core.durableIndex).toBe(0);
@@ -127,6 +133,8 @@ describe('Figure 13, InstallSnapshot RPC', () => {
   it('acknowledges a late or duplicate snapshot without changing anything', () => {
     const server = new Server({ term: 2, log: logOf(1, 2, 2) });
     server.receive(n2, heartbeat(2, 3));
+
+    // The snapshot ends at 2, below the commit index of 3, which is what the server acknowledges.
     const effects = server.step(snapshotReceived(snapshotAt(2, 2)));
     expect(effects).toMatchObject([{ kind: 'send', to: n2, message: { matchIndex: 3 } }]);
     expect([server.core.commitIndex, server.core.log.firstIndex]).toEqual([3, 1]);
@@ -156,6 +164,7 @@ describe('Figure 13, InstallSnapshot RPC', () => {
   });
 
   it('leaves a leader’s log unchanged when the snapshot comes from an earlier term', () => {
+    // n1 wins term 2, and then receives a snapshot that n3 sent in term 1.
     const { server } = candidate({ log: logOf(1, 1, 1), term: 1 });
     server.receive(n2, { kind: 'request-vote-response', term: term(2), granted: true });
     server.step(snapshotReceived(snapshotAt(2, 1), 1, n3));
@@ -166,6 +175,8 @@ describe('Figure 13, InstallSnapshot RPC', () => {
     const server = new Server({ term: 2, log: logOf(1) });
     server.step(snapshotReceived(snapshotAt(9, 2)));
     server.disk();
+
+    // The reason 'transfer' makes the server consider the request although it has just heard from a leader.
     const requestVoteWithLastIndex = (index: number) =>
       sent(
         server.receiveDurably(n3, requestVote(3, { index, term: 2 }, 'transfer')),
@@ -219,10 +230,16 @@ describe('startup from a snapshot', () => {
             log: terms.map((entryTerm, offset) => entryOf(entryTerm, base + 1 + offset)),
           },
         });
+
+    // The log has entries 4 and 5 of term 1. It ends before the first snapshot, and contradicts the second.
     expect(startWith(snapshotAt(9, 2), 3, 1, 1)).toThrow(RaftInvariantError);
     expect(startWith(snapshotAt(4, 2), 3, 1, 1)).toThrow(/term 2/);
+
+    // The log starts at entry 7, so there is a gap before it, with the snapshot or without one.
     expect(startWith(snapshotAt(4, 1), 6, 1)).toThrow(/beyond the snapshot/);
     expect(startWith(null, 6, 1)).toThrow(RaftInvariantError);
+
+    // For comparison, entries 4 and 5 do match this snapshot.
     expect(startWith(snapshotAt(4, 1), 3, 1, 1)).not.toThrow();
   });
 });
@@ -231,15 +248,20 @@ describe('alignLogWithSnapshot, after a crash between writing the snapshot and t
   const origin = { index: logIndex(0), term: term(0) };
 
   it('keeps a log that matches the snapshot', () => {
+    // There is no snapshot.
     expect(alignLogWithSnapshot(null, origin, logOf(1))).toEqual({
       base: origin,
       log: logOf(1),
       reset: null,
     });
+
+    // The log contains the snapshot's last entry.
     expect(alignLogWithSnapshot(snapshotAt(1, 1), origin, logOf(1, 2))).toMatchObject({
       base: origin,
       reset: null,
     });
+
+    // The log is empty, and starts right after the snapshot.
     const base = { index: logIndex(9), term: term(2) };
     expect(alignLogWithSnapshot(snapshotAt(9, 2), base, [])).toEqual({ base, log: [], reset: null });
   });

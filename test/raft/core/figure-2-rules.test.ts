@@ -7,6 +7,10 @@
  * A script's first line is n1's role and stored state, in a cluster of three by default. `n2: …` is a message
  * from n2, or after `>` to n2. `disk` completes pending writes. `tick 10` is one election timeout.
  * `propose 10,50` proposes commands of those sizes in bytes. An entry is written TERM/INDEX.
+ *
+ * A script's `leader` or `candidate` is one term above the stored one, which defaults to the term of the last
+ * entry. A `leader` has just appended its no-op entry. Fields that are 0 or empty are left out, and so is a
+ * term that is n1's own. An input with no `>` line after it is not checked.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -65,6 +69,7 @@ describe('Figure 2, AppendEntries RPC', () => {
 
   it('2. replies false if the log has no entry at prevLogIndex', () => script`
     follower term=2 log=1
+    # The rejection tells the leader where to retry: conflictIndex is the first index that n1 lacks.
     n2: append-entries prevLogIndex=3 prevLogTerm=2
     > role-changed role=follower leader=n2 reason=leader-found
     > n2: append-entries-rejected prevLogIndex=3 conflictIndex=2
@@ -72,6 +77,7 @@ describe('Figure 2, AppendEntries RPC', () => {
 
   it('2. replies false if the term of the entry at prevLogIndex is not prevLogTerm', () => script`
     follower term=4 log=1,2,2,2
+    # Entry 4 has term 2 here, and conflictIndex is the first entry of that term.
     n2: append-entries prevLogIndex=4 prevLogTerm=3
     > role-changed role=follower leader=n2 reason=leader-found
     > n2: append-entries-rejected prevLogIndex=4 conflictTerm=2 conflictIndex=2
@@ -186,6 +192,7 @@ describe('Figure 2, rules for followers', () => {
     n2: heartbeat
     > role-changed role=follower leader=n2 reason=leader-found
     > n2: heartbeat-response
+    # The vote is denied because n1 has just heard from a leader.
     n3: request-vote term=2
     > n3: request-vote-response granted=false
   `);
@@ -243,9 +250,13 @@ describe('Figure 2, rules for candidates', () => {
     const drawn = [3, 9, 0];
     const below = (bound: number): number => (bound === ELECTION_TICKS ? (drawn.shift() ?? 0) : 0);
     const server = new Server({ options: { random: { below } } });
+
+    // The first timeout elapses 3 ticks late, and a pre-vote goes to each of the two peers.
     server.tick(ELECTION_TICKS + 2);
     expect(server.core.role).toBe('follower');
     expect(sent(server.tick(), 'pre-vote')).toHaveLength(2);
+
+    // The second elapses 9 ticks late.
     expect(sent(server.tick(ELECTION_TICKS + 8), 'pre-vote')).toHaveLength(0);
     expect(sent(server.tick(), 'pre-vote')).toHaveLength(2);
   });
@@ -298,6 +309,7 @@ describe('Figure 2, rules for leaders', () => {
 
   it('appends a client’s commands to its own log', () => script`
     leader
+    # Only n2 voted for n1. The log of n3 is unknown, so it gets no more until it answers the no-op entry.
     propose 10,10
     > persist entries=1/2,1/3
     > n2: append-entries prevLogIndex=1 prevLogTerm=1 entries=1/2,1/3

@@ -1,5 +1,8 @@
 /*
- * A `Cluster` connects several cores in memory.
+ * A new leader repairs the logs of its followers. A log is written as the terms of its entries.
+ *
+ * A `Cluster` connects several cores in memory. `delivers` decides which messages arrive, `heal` lets all of
+ * them through again, and `advance` passes that many ticks.
  * Builders: `logOf(...terms)`.
  */
 
@@ -32,12 +35,16 @@ describe('Figure 7, log inconsistencies (§5.3)', () => {
         [n3, [1]],
       ]);
       const cluster = new Cluster([n1, n2, n3], (id) => ({ term: 7, log: logOf(...(logs.get(id) ?? [])) }));
+
       // Elect n1 with n3's vote only, because some of the six followers have a more up-to-date log and would
       // deny theirs.
       cluster.delivers = ({ from, to }) => from !== n2 && to !== n2;
       cluster.elect(n1);
+
       cluster.heal();
       cluster.advance(4);
+
+      // n2 has the leader's ten entries, and its no-op entry of term 8 at index 11.
       expect(cluster.core(n1).term).toBe(8);
       expect(cluster.terms(n2)).toEqual([...LEADER, 8]);
       expect(cluster.core(n2).commitIndex).toBe(11);
@@ -50,21 +57,27 @@ describe('fast backtracking (end of §5.3)', () => {
   it('skips a whole conflicting term with each rejected AppendEntries', () => {
     const repeatTerm = (count: number, term: number): readonly number[] =>
       Array.from({ length: count }, () => term);
+
+    // The logs agree only on entry 1. After it, the followers have 60 entries of two terms that n1 lacks.
     const cluster = new Cluster([n1, n2, n3], (id) => ({
       term: 7,
       log: logOf(
         ...(id === n1 ? [1, ...repeatTerm(60, 4), 6] : [1, ...repeatTerm(30, 2), ...repeatTerm(30, 3)]),
       ),
     }));
+
+    // n1 is elected without n2, so that n2's repair starts only when the messages are counted.
     cluster.delivers = ({ from, to }) => from !== n2 && to !== n2;
     cluster.elect(n1);
     cluster.heal();
+
     const probedIndexes: number[] = [];
     cluster.delivers = ({ to, message }) => {
       if (to === n2 && message.kind === 'append-entries') probedIndexes.push(message.prevLogIndex);
       return true;
     };
     cluster.advance(2);
+
     expect(cluster.terms(n2)).toEqual(cluster.terms(n1));
     // Going back one entry at a time would take about 60 messages.
     expect(probedIndexes.length).toBeLessThanOrEqual(6);

@@ -26,6 +26,7 @@ import {
 
 describe('Figure 8, committing entries from previous terms (§5.4.2)', () => {
   it('does not commit an entry from a previous term by counting replicas', () => {
+    // n1 leads term 4. Three of five servers store entry 2, of term 2, but not the no-op entry 3 after it.
     const { server } = leader({ members: FIVE, term: 3, log: logOf(1, 2) });
     server.disk();
     server.receive(n2, accepted(server, 2));
@@ -43,6 +44,7 @@ describe('Figure 8, committing entries from previous terms (§5.4.2)', () => {
   });
 
   it('overwrites an uncommitted entry that a majority had stored, as in (c) and (d)', () => {
+    // The logs are those of (b): at index 2, S1 and S2 have an entry of term 2, and S5 has one of term 3.
     const cluster = new Cluster(FIVE, (id) => ({
       term: 3,
       log: logOf(...(id === n5 ? [1, 3] : id === n1 || id === n2 ? [1, 2] : [1])),
@@ -52,6 +54,7 @@ describe('Figure 8, committing entries from previous terms (§5.4.2)', () => {
         maxAppendBytes: BYTES_PER_COMMAND - 1,
       },
     }));
+
     // (c) S1 is reelected, and replicates its entry of term 2 to S3, but no entry of its new term.
     const carriesEntryOfNewTerm = (message: Envelope['message']): boolean =>
       message.kind === 'append-entries' && message.entries.some((entry) => entry.term > 3);
@@ -61,6 +64,7 @@ describe('Figure 8, committing entries from previous terms (§5.4.2)', () => {
     cluster.deliverAll();
     expect([n1, n2, n3].map((id) => cluster.disk(id).log[1]?.term)).toEqual([2, 2, 2]);
     expect(cluster.core(n1).commitIndex).toBe(0);
+
     // (d) S1 crashes; S5 wins with the votes of S2, S3 and S4, and overwrites the entry of term 2.
     cluster.crash(n1);
     cluster.heal();
@@ -68,6 +72,7 @@ describe('Figure 8, committing entries from previous terms (§5.4.2)', () => {
     cluster.elect(n5);
     cluster.deliverAll();
     for (const id of [n2, n3, n4]) expect(cluster.terms(id)).toEqual([1, 3, cluster.core(n5).term]);
+
     // Finally S1 restarts, and follows S5.
     cluster.restart(n1);
     cluster.tick(n5, 2 * HEARTBEAT_TICKS);

@@ -8,6 +8,10 @@
  * is written TERM/INDEX.
  * A `Cluster` connects several cores in memory.
  * Builders: `heartbeat(term, commitIndex, readSeq)`, `appendEntries(term, previous, entries, leaderCommit)`.
+ *
+ * `preVote(nextTerm)`, `preVoteGrant(nextTerm)` and `voteGrant(term)` build those messages, and
+ * `sent(effects, kind, to)` picks the messages of one kind. Leader stickiness is the rule that a server
+ * denies votes while it hears from a leader.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -65,7 +69,7 @@ describe('suspecting the leader', () => {
     n2: heartbeat
     n3: pre-vote nextTerm=2
     > n3: pre-vote-response nextTerm=2 granted=false
-    # its disk is behind, so it cannot campaign itself
+    # The write of term 2 stays pending, so n1 cannot campaign itself, and its responses wait for the disk.
     n2: heartbeat term=2
     suspect n2
     = role=follower
@@ -90,8 +94,12 @@ describe('suspecting the leader', () => {
     const server = follower();
     suspect(server);
     server.tick(10 * ELECTION_TICKS);
+
+    // For comparison, a follower that got no hint has been without a leader for as long.
     const unsuspecting = new Server({ term: 1 });
     unsuspecting.tick(10 * ELECTION_TICKS);
+
+    // The two may be out of step by one round, which is a message to each of two peers.
     const countPreVotes = (node: Server): number => sent(node.tick(20 * ELECTION_TICKS), 'pre-vote').length;
     expect(countPreVotes(server)).toBeLessThanOrEqual(countPreVotes(unsuspecting) + 2);
   });
@@ -100,6 +108,8 @@ describe('suspecting the leader', () => {
     for (const message of [heartbeat(1), appendEntries(1, { index: 0, term: 0 })]) {
       const server = follower();
       suspect(server);
+
+      // The server follows n2 again, denies pre-votes again, and starts none of its own.
       server.receive(n2, message);
       expect([server.core.role, server.core.leader]).toEqual(['follower', n2]);
       expect(sent(server.receive(n3, preVote(2)), 'pre-vote-response')).toMatchObject([{ granted: false }]);
@@ -120,6 +130,7 @@ describe('suspecting the leader', () => {
   it('has no effect if the suspect is not the leader, or on the leader itself', () => {
     const server = follower();
     expect(server.step({ kind: 'leader-suspected', leader: n3 })).toEqual([]);
+
     const cluster = new Cluster(THREE);
     cluster.elect(n1);
     expect(cluster.step(n1, { kind: 'leader-suspected', leader: n1 })).toEqual([]);
@@ -141,9 +152,12 @@ describe('suspecting the leader', () => {
     cluster.elect(n1);
     cluster.advance(4);
     cluster.crash(n1);
+
+    // One follower's suspicion is not enough, because n3 still denies its pre-vote.
     cluster.step(n2, { kind: 'leader-suspected', leader: n1 });
     cluster.deliverAll();
     expect(cluster.leaders).toEqual([]);
+
     cluster.step(n3, { kind: 'leader-suspected', leader: n1 });
     cluster.advance(ELECTION_TICKS - 1);
     expect(cluster.leaders.length).toBe(1);
@@ -167,17 +181,22 @@ describe('suspecting the leader', () => {
       const cluster = new Cluster(THREE);
       cluster.elect(n2);
       cluster.advance(4);
+
+      // With equal logs n1 wins by its ID. For n3 to win, it alone gets one more entry.
       if (winner === n3) {
         cluster.delivers = ({ to }) => to === n3;
         cluster.propose(n2);
         cluster.deliverAll();
         cluster.heal();
       }
+
       cluster.crash(n2);
       cluster.step(n1, { kind: 'leader-suspected', leader: n2 });
       cluster.step(n3, { kind: 'leader-suspected', leader: n2 });
       const { term } = cluster.core(n1);
       cluster.deliverAll();
+
+      // A single election was enough.
       expect(cluster.leaders).toEqual([winner]);
       expect(cluster.core(winner).term).toBe(term + 1);
     }
@@ -200,6 +219,8 @@ describe('suspecting the leader', () => {
     const server = follower();
     const delayed: { readonly due: number; readonly answer: () => void }[] = [];
     let now = 0;
+
+    // n3 grants every pre-vote and vote, but each grant is queued in `delayed` until it is due.
     const send = (effects: readonly Effect[]): void => {
       for (const { nextTerm } of sent(effects, 'pre-vote', n3))
         delayed.push({ due: now + ELECTION_TICKS - 1, answer: () => answer(preVoteGrant(nextTerm)) });
@@ -210,6 +231,7 @@ describe('suspecting the leader', () => {
       send(server.receive(n3, message));
       send(server.disk());
     };
+
     send(suspect(server));
     for (; now < 10 * ELECTION_TICKS && server.core.role !== 'leader'; now += 1) {
       send(server.tick());

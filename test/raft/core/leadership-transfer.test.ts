@@ -6,6 +6,10 @@
  * A script's first line is n1's role and stored state, in a cluster of three by default. `n2: …` is a message
  * from n2, or after `>` to n2. `disk` completes pending writes.
  * A `Cluster` connects several cores in memory.
+ *
+ * A script's `leader` or `candidate` is one term above the stored one, which defaults to the term of the last
+ * entry. A `leader` has just appended its no-op entry. Fields that are 0 or empty are left out, and so is a
+ * term that is n1's own. An input with no `>` line after it is not checked.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -32,6 +36,7 @@ describe('leadership transfer (dissertation §3.10)', () => {
     cluster.deliverAll();
     expect(cluster.leaders).toEqual([n3]);
     expect(cluster.core(n3).term).toBe(2);
+
     const reasons = cluster.effects.flatMap(({ node, effect }) =>
       node === n1 && effect.kind === 'role-changed' ? [effect.reason] : [],
     );
@@ -48,17 +53,20 @@ describe('leadership transfer (dissertation §3.10)', () => {
 
   it('settles on the first follower to catch up if no target is given', () => script`
     leader
+    # n2 is ahead of n3, so it is the first choice, but it lacks entry 2.
     n2: append-entries-accepted matchIndex=1
     propose
     transfer
     > nothing
     = transferTarget=n2
+    # n3 catches up first, and becomes the target.
     n3: append-entries-accepted matchIndex=2
     > n3: timeout-now
     > n2: heartbeat commitIndex=1
     > n3: heartbeat commitIndex=1
     > commit index=1
     = transferTarget=n3
+    # Neither a second request nor n2's catching up changes the target again.
     transfer
     n2: append-entries-accepted matchIndex=2
     > n3: timeout-now
@@ -104,10 +112,13 @@ describe('leadership transfer (dissertation §3.10)', () => {
     const { server } = leader();
     server.disk();
     server.step({ kind: 'transfer', to: n2 });
+
+    // The target n2 stays silent. The responses of n3 keep the leader in contact with a majority.
     for (let n = 0; n < ELECTION_TICKS; n += 1) {
       server.tick();
       server.receive(n3, heartbeatResponse(server));
     }
+
     expect([server.core.role, server.core.transferTarget]).toEqual(['leader', null]);
     expect(effectsOf(server.propose(), 'proposal-refused')).toEqual([]);
   });
@@ -149,9 +160,13 @@ describe('leadership transfer (dissertation §3.10)', () => {
     server.step({ kind: 'transfer', to: n2 });
     server.step({ kind: 'transfer', to: n3 });
     expect(server.core.transferTarget).toBe(n3);
+
+    // This leader is n1 itself.
     const other = leader().server;
     expect(other.step({ kind: 'transfer', to: n1 })).toEqual([]);
     expect(other.core.transferTarget).toBeNull();
+
+    // A new server is a follower.
     expect(new Server().step({ kind: 'transfer', to: n2 })).toEqual([]);
   });
 

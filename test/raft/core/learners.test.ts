@@ -52,6 +52,8 @@ describe('learners (dissertation §4.2.1)', () => {
     const { server } = leader({ members: [n1, n2], snapshot: snapshotOf(0, 0, members) });
     server.read(1);
     expect(effectsOf(server.receive(n3, heartbeatResponse(server, 1)), 'read-ready')).toEqual([]);
+
+    // Only the learner responds for a whole election timeout, so the leader steps down.
     for (let ticks = 0; ticks < ELECTION_TICKS; ticks += 1) {
       server.tick();
       server.receive(n3, heartbeatResponse(server));
@@ -64,6 +66,7 @@ describe('learners (dissertation §4.2.1)', () => {
     server.receive(n1, heartbeat(1));
     server.receive(n1, { kind: 'timeout-now', term: term(1) });
     expect(server.core.role).toBe('follower');
+
     const effects = server.tick(5 * ELECTION_TICKS);
     expect(sent(effects, 'pre-vote')).toEqual([]);
     expect(effectsOf(effects, 'role-changed')).toMatchObject([{ leader: null, reason: 'leader-lost' }]);
@@ -74,6 +77,8 @@ describe('learners (dissertation §4.2.1)', () => {
     expect(sent(server.receiveDurably(n1, requestVote(1)), 'request-vote-response')).toMatchObject([
       { granted: true },
     ]);
+
+    // A server that is not in its own membership at all also grants its vote.
     const nonMember = new Server({ id: n4 });
     expect(sent(nonMember.receiveDurably(n1, requestVote(1)), 'request-vote-response')).toMatchObject([
       { granted: true },
@@ -91,6 +96,8 @@ describe('learners (dissertation §4.2.1)', () => {
     const { server } = leader({ members: [n1, n2], snapshot: snapshotOf(0, 0, members) });
     server.disk();
     server.receive(n2, accepted(server, 1));
+
+    // The promotion is entry 2. The leader and n3 commit it without n2.
     change(server, voters(...THREE));
     server.disk();
     server.receive(n3, accepted(server, 2));
@@ -102,9 +109,11 @@ describe('learners (dissertation §4.2.1)', () => {
     const stored = { snapshot: snapshotOf(0, 0, [learner(n1), voter(n2)]), log: logOf(1, 1, 1), term: 1 };
     const server = new Server(stored);
     server.receive(n2, appendEntries(1, { index: 3, term: 1 }, [], 3));
+
     // First case: a leader of term 2 replaces the committed entry 2.
     const overwrite = appendEntries(2, { index: 1, term: 1 }, [entryOf(2, 2)]);
     expect(() => server.receive(n2, overwrite)).toThrow(DifferentHistoryError);
+
     // Second case: it sends no entries, but claims that the committed entry 3 has term 2.
     const probed = new Server(stored);
     probed.receive(n2, appendEntries(1, { index: 3, term: 1 }, [], 3));

@@ -1,9 +1,12 @@
 /*
  * The Raft core's in-memory log. `release(upTo, keepBytes)` frees the payloads of old entries, which then
- * exist only on disk (`isStored`). `dropUpTo` discards entries entirely, and the last one discarded is the
- * log's base.
+ * exist only on disk (`isOnlyOnDisk`). `dropUpTo` discards entries entirely, and the last one discarded is
+ * the log's base.
  *
  * Builders: `logOf(...terms)`, `entryOf(term, index)`.
+ *
+ * `truncateFrom(index, commitIndex)` removes the entries from `index` on. `bytesBetween(after, upTo)` counts
+ * the entries above `after`, each of which has `BYTES_PER_COMMAND` bytes here.
  */
 
 import fc from 'fast-check';
@@ -49,12 +52,18 @@ describe('Log', () => {
 
   it('releases payloads from memory, but keeps their terms and sizes', () => {
     const log = new Log(logOf(1, 1, 2, 2, 2));
+
+    // Of entries 1 to 4, the newest two fit in `keepBytes`. So entries 3 to 5 stay in memory.
     const oldest = log.release(logIndex(4), 2 * BYTES_PER_COMMAND);
     expect(oldest?.index).toBe(3);
     expect([1, 2, 3].map((index) => isOnlyOnDisk(log.entryAt(logIndex(index))))).toEqual([true, true, false]);
     expect(log.bytesInMemory).toBe(3 * BYTES_PER_COMMAND);
+
+    // The sizes and terms of the released entries are still known.
     expect(log.bytesBetween(NO_INDEX, logIndex(5))).toBe(5 * BYTES_PER_COMMAND);
     expect([log.findConflict(logOf(1, 1, 2)), log.firstIndexFromTerm(term(2))]).toEqual([null, 3]);
+
+    // Releasing also works after a compaction, and a released entry cannot be truncated.
     log.dropUpTo(logIndex(1));
     expect(log.release(logIndex(5), 0)).toBeNull();
     expect(log.bytesInMemory).toBe(0);
@@ -70,6 +79,8 @@ describe('Log', () => {
 
   it('finds the first and last index of a term', () => {
     const log = new Log(logOf(1, 1, 3, 3, 3, 7));
+    // `firstIndexFromTerm` finds the first entry of that term or a later one, or else the index after the
+    // log.
     expect([1, 2, 3, 7, 8].map((termNumber) => log.firstIndexFromTerm(term(termNumber)))).toEqual([
       1, 3, 3, 6, 7,
     ]);
@@ -91,6 +102,7 @@ describe('Log', () => {
 
 describe('Log after compaction (§7)', () => {
   const LONG_LOG_LENGTH = 5000;
+  /** A log with 100 entries of each term from 1 to 50. */
   const longLog = (): Log =>
     new Log(logOf(...Array.from({ length: LONG_LOG_LENGTH }, (_, offset) => 1 + Math.floor(offset / 100))));
 
@@ -119,6 +131,9 @@ describe('Log after compaction (§7)', () => {
       fc.property(fc.array(step, { maxLength: 12 }), (steps) => {
         const log = longLog();
         const model = Array.from(log.slice(logIndex(1), logIndex(LONG_LOG_LENGTH), Infinity));
+
+        // The model is a plain array that never drops its start. Appended entries have term 60, above all
+        // others.
         for (const { kind, by } of steps) {
           if (kind === 'drop') log.dropUpTo(logIndex(Math.min(log.lastIndex, log.baseIndex + by)));
           if (kind === 'cut')
@@ -129,6 +144,7 @@ describe('Log after compaction (§7)', () => {
           for (let index = model.length + 1; index <= log.lastIndex; index += 1)
             model.push(log.entryAt(logIndex(index)));
         }
+
         const entries = log.slice(log.firstIndex, log.lastIndex, Infinity);
         expect(entries.length).toBe(log.lastIndex - log.baseIndex);
         expect(entries.every((entry, offset) => entry === model[log.baseIndex + offset])).toBe(true);
@@ -143,8 +159,11 @@ describe('Log after compaction (§7)', () => {
   it('no longer holds discarded entries in its EntryChunks', () => {
     const chunks = new EntryChunks(0);
     for (const entry of logOf(...Array.from({ length: 3000 }, () => 1))) chunks.push(entry);
+
     chunks.dropUpTo(2500);
     expect([chunks.at(2500), chunks.at(2501)?.index, chunks.last]).toEqual([undefined, 2501, 3000]);
+
+    // It can be emptied, and then continues at the next index.
     chunks.dropUpTo(3000);
     expect([chunks.base, chunks.last, chunks.at(3000)]).toEqual([3000, 3000, undefined]);
     chunks.push(entryOf(1, 3001));
@@ -163,6 +182,8 @@ describe('Log after compaction (§7)', () => {
     log.dropUpTo(logIndex(3));
     expect([1, 3, 7, 8].map((termNumber) => log.firstIndexFromTerm(term(termNumber)))).toEqual([4, 4, 5, 6]);
     expect([1, 3, 7].map((termNumber) => log.lastIndexOfTerm(term(termNumber)))).toEqual([null, 4, 5]);
+
+    // The base's term is still known, although its entry is gone.
     log.dropUpTo(logIndex(4));
     expect(log.lastIndexOfTerm(term(3))).toBe(4);
   });

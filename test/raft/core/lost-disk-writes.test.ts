@@ -43,12 +43,17 @@ describe('detection of lost disk writes', () => {
   });
 
   it('throws when the leader’s entry conflicts with one that this server had acknowledged', () => {
+    // A heartbeat's commit index never exceeds what the follower has acknowledged, here entry 3.
     const stored = { log: logOf(1, 1, 1), term: 2 };
+
+    // The leader's entry 3 has term 2, but the stored one has term 1.
     const probedServer = new Server(stored);
     probedServer.receive(n2, heartbeat(2, 3));
     expect(diskErrorMessage(() => probedServer.receive(n2, appendEntries(2, { index: 3, term: 2 })))).toMatch(
       /its entry 3/,
     );
+
+    // The leader sends other entries for indexes 2 and 3.
     const overwrittenServer = new Server(stored);
     overwrittenServer.receive(n2, heartbeat(2, 3));
     const entries = [entryOf(2, 2), entryOf(2, 3)];
@@ -58,10 +63,12 @@ describe('detection of lost disk writes', () => {
   });
 
   it('throws on a leader whose follower acknowledges entries or reads that it never sent', () => {
+    // A new leader has only entry 1, and has started no round of reads.
     const { server } = leader();
     expect(diskErrorMessage(() => server.receive(n2, accepted(server, 7)))).toMatch(
       /has entry 7 from this node/,
     );
+
     const other = leader().server;
     expect(diskErrorMessage(() => other.receive(n2, heartbeatResponse(other, 9)))).toMatch(
       /has led this term before/,
@@ -69,6 +76,7 @@ describe('detection of lost disk writes', () => {
   });
 
   it('throws when a follower acknowledges entries from a term above this server’s own', () => {
+    // `ahead` only supplies the message's term, 5. Only the leader of a term is sent acknowledgements in it.
     const ahead = leader({ term: 4 }).server;
     const server = new Server({ term: 2 });
     expect(diskErrorMessage(() => server.receive(n2, accepted(ahead, 1)))).toMatch(
@@ -88,6 +96,7 @@ describe('commitIndex in a heartbeat', () => {
     const server = new Server({ log: logOf(1, 1), term: 2 });
     server.receive(n2, heartbeat(2, 2));
     expect(server.core.commitIndex).toBe(0);
+
     const effects = server.receiveDurably(n2, appendEntries(2, { index: 2, term: 1 }));
     expect(sent(effects, 'append-entries-accepted')).toMatchObject([{ matchIndex: 2 }]);
     server.receive(n2, heartbeat(2, 2));

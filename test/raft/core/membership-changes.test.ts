@@ -10,6 +10,9 @@
  * A `Cluster` connects several cores in memory.
  * Builders: `entryOf(term, index)`, `membersEntry(term, index, members)`,
  * `snapshotOf(index, term, members, timeMs)`, `accepted(leader, matchIndex)`.
+ *
+ * `settledLeader()` returns such a leader, with entry 1 as its no-op, and `change(server, members)` proposes
+ * a membership to it. A peer is `leaving` while the leader still tries to tell it of its removal.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -89,6 +92,7 @@ describe('single-server membership changes (dissertation §4.1)', () => {
     server.disk();
     server.receive(n2, accepted(server, 2));
     expect(server.core.peers).toMatchObject([{ id: n2 }, { id: n3, leaving: true }]);
+
     for (let ticks = 0; ticks < ELECTION_TICKS; ticks += 1) {
       server.tick();
       server.receive(n2, heartbeatResponse(server));
@@ -97,6 +101,8 @@ describe('single-server membership changes (dissertation §4.1)', () => {
   });
 
   it('stops contacting a removed server that needs a snapshot, although it responds', () => {
+    // The leader commits its no-op entry and 20 commands with n2, and discards all 21. So n3 needs a
+    // snapshot.
     const { server } = leader({ members: THREE });
     server.disk();
     for (let n = 0; n < 20; n += 1) server.propose();
@@ -108,10 +114,13 @@ describe('single-server membership changes (dissertation §4.1)', () => {
       dropUpTo: logIndex(21),
     });
     server.receive(n3, heartbeatResponse(server));
+
+    // Entry 22 removes n3, which stays a peer while the snapshot is being sent.
     change(server, voters(n1, n2));
     server.disk();
     server.receive(n2, accepted(server, 22));
     expect(server.core.peers.map(({ id }) => id)).toEqual([n2, n3]);
+
     // The driver gives up sending the snapshot, for example because n3 was removed for having a full disk.
     server.step({ kind: 'snapshot-not-sent', to: n3 });
     server.receive(n3, heartbeatResponse(server));
@@ -170,10 +179,13 @@ describe('single-server membership changes (dissertation §4.1)', () => {
 
   it('refuses a change if no majority of the new voters is reachable', () => {
     const server = settledLeader();
+
+    // For an election timeout n3 responds, and n2 does not.
     for (let ticks = 0; ticks < ELECTION_TICKS; ticks += 1) {
       server.tick();
       server.receive(n3, heartbeatResponse(server));
     }
+
     expect(refusalReasons(server, voters(n1, n2))).toEqual(['too-few-would-count']);
     expect(refusalReasons(server, voters(n1, n3))).toEqual([]);
   });
@@ -221,10 +233,12 @@ describe('the 2015 bug in single-server membership changes', () => {
     const cluster = new Cluster(FIVE, () => ({ members: FOUR }));
     cluster.elect(n1);
     cluster.advance(4);
+
     // n1 adds n5, and only those two receive the entry.
     cluster.delivers = ({ from, to }) => [n1, n5].includes(from) && [n1, n5].includes(to);
     cluster.changeMembers(n1, voters(...FIVE));
     cluster.advance(2);
+
     // The others elect a second leader, which commits nothing yet. Without the rule, it could remove n1 at
     // once.
     const among =
@@ -240,6 +254,7 @@ describe('the 2015 bug in single-server membership changes', () => {
     expect(effectsOf(cluster.changeMembers(second, withoutN1), 'change-refused')).toMatchObject([
       { reason: 'leader-too-new' },
     ]);
+
     // With the rule, it must first commit an entry of its term on three of the four servers. Only then can
     // two of the remaining three commit the removal.
     cluster.delivers = among(second, third, fourth);
@@ -248,6 +263,7 @@ describe('the 2015 bug in single-server membership changes', () => {
     cluster.changeMembers(second, withoutN1);
     cluster.advance(2);
     expect(cluster.core(second).membershipCommitted).toBe(true);
+
     // Without the rule, n1 could now be reelected by three of its five, none of which has the removal. But
     // `fourth` has an entry of a later term, and denies its vote.
     cluster.delivers = among(n1, fourth, n5);

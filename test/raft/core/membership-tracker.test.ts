@@ -6,6 +6,9 @@
  * Builders: `logOf(...terms)`, `entryOf(term, index)`, `membersEntry(term, index, members)`,
  * `snapshotOf(index, term, members, timeMs)`, `heartbeat(term, commitIndex, readSeq)`,
  * `appendEntries(term, previous, entries, leaderCommit)`.
+ *
+ * The constructor takes the server's ID, a decoder, the snapshot and the log. `truncated(index)` reports that
+ * the entries from `index` on were removed, and `forgetBefore(index)` that `index` is committed.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -17,6 +20,7 @@ import { membersEntry, readMembership, snapshotOf, voters } from './support/memb
 import { appendEntries, effectsOf, heartbeat, n1, n2, n3, n4, n5, Server, THREE } from './support/server.ts';
 
 describe('the membership in force (dissertation §4.1)', () => {
+  // The snapshot has only n1. Entry 2 adds n2, and entry 4 adds n3.
   const log = new Log([
     ...logOf(1),
     membersEntry(1, 2, voters(n1, n2)),
@@ -49,6 +53,8 @@ describe('the membership in force (dissertation §4.1)', () => {
   it('ignores membership entries that the snapshot covers', () => {
     const tracker = new MembershipTracker(n1, readMembership, snapshotOf(3, 1, voters(n5)), log);
     expect(tracker.inForce.index).toBe(4);
+
+    // Without entry 4, the snapshot at index 3 applies, and not entry 2.
     tracker.truncated(logIndex(4));
     expect(tracker.inForce).toMatchObject({ index: 3, voters: [n5] });
   });
@@ -73,6 +79,8 @@ describe('the membership in force (dissertation §4.1)', () => {
     expect(effectsOf(effects, 'membership-changed')).toEqual([
       { kind: 'membership-changed', membership: { members: voters(n1, n2) }, committed: false },
     ]);
+
+    // A new leader overwrites that entry, so the three initial voters apply again.
     const afterTruncation = server.receive(n3, appendEntries(2, { index: 0, term: 0 }, [entryOf(2, 1)]));
     expect(effectsOf(afterTruncation, 'membership-changed')).toMatchObject([
       { membership: { members: voters(...THREE) }, committed: true },

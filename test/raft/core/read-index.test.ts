@@ -9,6 +9,13 @@
  * A `Cluster` connects several cores in memory.
  * Builders: `snapshotOf(index, term, members, timeMs)`, `accepted(leader, matchIndex)`,
  * `heartbeat(term, commitIndex, readSeq)`, `heartbeatResponse(leader, readSeq)`.
+ *
+ * A script's `leader` or `candidate` is one term above the stored one, which defaults to the term of the last
+ * entry. A `leader` has just appended its no-op entry. Fields that are 0 or empty are left out, and so is a
+ * term that is n1's own. An input with no `>` line after it is not checked.
+ *
+ * `read 1` starts the read with ID 1. The leader answers a heartbeat response from a follower that is behind
+ * with an empty AppendEntries. Those lines in the scripts are replication, and no part of the read.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -123,10 +130,13 @@ describe('ReadIndex on the leader (dissertation §6.4)', () => {
 
   it('responds to every follower whose read a round confirms (tikv #4071)', () => {
     const server = establishedLeader();
+
+    // The leader's own read starts round 1, so both followers' reads wait for round 2. They use the same ID.
     server.read(1);
     for (const follower of [n2, n3]) server.receive(follower, readRequest(server.core.term, 7));
     server.receive(n2, heartbeatResponse(server, 1));
     const effects = server.receive(n2, heartbeatResponse(server, 2));
+
     const answers = effectsOf(effects, 'send').filter(
       ({ message }) => message.kind === 'read-index-response',
     );
@@ -215,6 +225,7 @@ describe('ReadIndex on a follower', () => {
     server.receive(n2, heartbeat(1));
     return server;
   };
+  /** Starts a read, and returns the ID of the request that the follower sends to its leader, n2. */
   const sendRead = (server: Server, id: number): number =>
     sent(server.read(id), 'read-index-request', n2)[0]?.id ?? -1;
 
@@ -235,6 +246,8 @@ describe('ReadIndex on a follower', () => {
     };
     const first = followerWithSeed(1);
     expect(sendRead(first, 1)).not.toBe(sendRead(first, 2));
+
+    // Another seed stands for a restart. The first ID is random, so the two ranges lie far apart.
     const second = followerWithSeed(2);
     expect(Math.abs(sendRead(second, 1) - sendRead(first, 3))).toBeGreaterThan(1_000_000);
   });
@@ -250,10 +263,14 @@ describe('ReadIndex on a follower', () => {
 
   it('fails the read if the leader refuses, does not respond, or is unknown', () => {
     const server = follower();
+
+    // A response without a read index is a refusal.
     const refused = sendRead(server, 1);
     expect(server.receive(n2, readResponse(1, refused, null))).toMatchObject([
       { id: 1, reason: 'refused-by-leader' },
     ]);
+
+    // The read times out although a heartbeat keeps the leader known, and the late response is ignored.
     const unanswered = sendRead(server, 2);
     server.tick(ELECTION_TICKS - 1);
     server.receive(n2, heartbeat(1));
@@ -261,6 +278,8 @@ describe('ReadIndex on a follower', () => {
       { kind: 'read-failed', id: 2, reason: 'timed-out' },
     ]);
     expect(server.receive(n2, readResponse(1, unanswered, 5))).toEqual([]);
+
+    // A new server knows no leader.
     expect(new Server().read(3)).toEqual([{ kind: 'read-failed', id: 3, reason: 'no-leader' }]);
   });
 
@@ -289,6 +308,8 @@ describe('ReadIndex on a follower', () => {
     expect(sent(follower().receive(n3, readRequest(1, 4)), 'read-index-response')).toEqual([
       { kind: 'read-index-response', term: 1, id: 4, readIndex: null },
     ]);
+
+    // This leader was elected in term 7, and the request is from term 2.
     expect(sent(leader({ term: 6 }).server.receive(n3, readRequest(2, 4)), 'read-index-response')).toEqual([
       { kind: 'read-index-response', term: 7, id: 4, readIndex: null },
     ]);
@@ -299,6 +320,8 @@ describe('ReadIndex on a follower', () => {
     cluster.elect(n1);
     cluster.propose(n1);
     cluster.deliverAll();
+
+    // Entry 1 is the no-op, and entry 2 is the command.
     cluster.step(n3, { kind: 'read', id: readId(1) });
     cluster.deliverAll();
     expect(cluster.effects.filter(({ effect }) => effect.kind === 'read-ready')).toEqual([
@@ -312,6 +335,7 @@ describe('ReadIndex on a follower', () => {
     cluster.isolate(n1);
     cluster.step(n1, { kind: 'read', id: readId(1) });
     cluster.advance(60);
+
     const readResults = cluster.effects.filter(
       ({ effect }) => effect.kind === 'read-ready' || effect.kind === 'read-failed',
     );

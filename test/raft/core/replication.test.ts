@@ -7,6 +7,10 @@
  * from n2, or after `>` to n2. `disk` completes pending writes. `propose 10,50` proposes commands of those
  * sizes in bytes. `log=1,2` lists the terms of the entries.
  * A `Cluster` connects several cores in memory.
+ *
+ * A script's `leader` or `candidate` is one term above the stored one, which defaults to the term of the last
+ * entry. A `leader` has just appended its no-op entry. Fields that are 0 or empty are left out, and so is a
+ * term that is n1's own. An input with no `>` line after it is not checked.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -28,6 +32,7 @@ describe('proposals', () => {
 
   it('are refused while the uncommitted entries exceed maxUncommittedBytes', () => script`
     leader maxUncommittedBytes=20
+    # Entries 2 and 3 reach the limit without exceeding it, so entry 4 is still accepted.
     propose 10,10
     propose
     propose
@@ -43,6 +48,8 @@ describe('proposals', () => {
     const { server } = leader();
     server.propose({ ...command(), clusterTimeMs: 50 }, { ...command(), clusterTimeMs: 40 });
     server.propose({ ...command(), clusterTimeMs: 45 });
+
+    // Entry 1 is the leader's no-op.
     const times = [1, 2, 3, 4].map((index) => server.core.log.entryAt(logIndex(index)).clusterTimeMs);
     expect(times).toEqual([0, 50, 50, 50]);
   });
@@ -74,6 +81,7 @@ describe('the probe state, in which the follower’s last matching entry is unkn
 
   it('resumes after the leader’s last entry of the conflicting term, if it has that term', () => script`
     leader log=1,2,2,4,4
+    # The entry of n3 at index 5 has term 2, and its first entry of that term is at index 2.
     n3: append-entries-rejected prevLogIndex=5 conflictTerm=2 conflictIndex=2
     > n3: append-entries prevLogIndex=3 prevLogTerm=2 entries=4/4,4/5,5/6:noop
   `);
@@ -206,16 +214,19 @@ describe('the replicate state, in which entries are pipelined', () => {
     leader
     n2: append-entries-accepted matchIndex=1
     propose 10,10,10
+    # After the first rejection, the leader still resends all three entries.
     n2: append-entries-rejected prevLogIndex=4 conflictIndex=2
     > n2: append-entries prevLogIndex=1 prevLogTerm=1 entries=1/2,1/3,1/4
     n2: append-entries-accepted matchIndex=1
     > n2: append-entries prevLogIndex=1 prevLogTerm=1 entries=1/2,1/3,1/4
+    # n2 has again stored none of them, so from now on it is sent only one.
     n2: append-entries-rejected prevLogIndex=4 conflictIndex=2
     > n2: append-entries prevLogIndex=1 prevLogTerm=1 entries=1/2
     n2: append-entries-accepted matchIndex=1
     > n2: append-entries prevLogIndex=1 prevLogTerm=1 entries=1/2
     propose
     > persist entries=1/5
+    # Once it has stored that one, it is sent the rest together.
     n2: append-entries-accepted matchIndex=2
     > n2: append-entries prevLogIndex=2 prevLogTerm=1 entries=1/3,1/4,1/5
   `);
@@ -251,9 +262,12 @@ describe('the replicate state, in which entries are pipelined', () => {
     const cluster = new Cluster(THREE);
     cluster.elect(n1);
     cluster.advance(2);
+
+    // Every message that carries the command, entry 2, is lost.
     cluster.delivers = ({ message }) => message.kind !== 'append-entries' || message.entries.length === 0;
     cluster.propose(n1);
     cluster.deliverAll();
+
     cluster.heal();
     cluster.advance(4 * HEARTBEAT_TICKS);
     expect(THREE.map((id) => cluster.core(id).commitIndex)).toEqual([2, 2, 2]);
@@ -263,9 +277,12 @@ describe('the replicate state, in which entries are pipelined', () => {
     const cluster = new Cluster(THREE);
     cluster.elect(n1);
     cluster.advance(2);
+
+    // The command, entry 2, reaches both followers, but no disk completes its write.
     cluster.autoCompleteWrites = false;
     cluster.propose(n1);
     cluster.deliverAll();
+
     const entriesSent = (): number =>
       cluster.effects.filter(
         ({ effect }) =>
@@ -276,6 +293,8 @@ describe('the replicate state, in which entries are pipelined', () => {
     const before = entriesSent();
     cluster.advance(8);
     expect(entriesSent()).toBe(before);
+
+    // Once the writes complete, the entry commits everywhere.
     for (const id of THREE) cluster.save(id);
     cluster.deliverAll();
     expect(THREE.map((id) => cluster.core(id).commitIndex)).toEqual([2, 2, 2]);
@@ -285,9 +304,12 @@ describe('the replicate state, in which entries are pipelined', () => {
     const cluster = new Cluster(THREE);
     cluster.elect(n1);
     cluster.advance(2);
+
     cluster.crash(n2);
     for (let n = 0; n < 20; n += 1) cluster.propose(n1);
     cluster.advance(6);
+
+    // n2 catches up on the 20 commands that follow the no-op entry.
     cluster.restart(n2);
     cluster.advance(4 * HEARTBEAT_TICKS);
     expect(cluster.core(n2).commitIndex).toBe(21);
