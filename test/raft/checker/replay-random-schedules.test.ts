@@ -26,6 +26,7 @@ const choices = fc.array(fc.noBias(fc.nat(EVENT_KINDS * 1000)), {
 it('replays and accepts recordings of random schedules, whole or one segment at a time', () => {
   const seen = new Set<string>();
   const check = (eventChoices: readonly number[]): void => {
+    // n1 to n3 are the voters, and n4 and n5 may join.
     const schedule = new RandomSchedule([n1, n2, n3], [n4, n5]);
     const recorders = () => schedule.cluster.ids.map((id) => schedule.cluster.core(id).recorder);
     for (const [step, choice] of eventChoices.entries()) {
@@ -34,18 +35,23 @@ it('replays and accepts recordings of random schedules, whole or one segment at 
       schedule.play([choice]);
     }
     schedule.heal();
+
+    // The recordings pass through JSON, as they do on their way to a file.
     const recordings = recorders().map(
       (recorder) => JSON.parse(JSON.stringify(recorder.recording(0))) as Recording,
     );
     const singleSegments = recordings.flatMap((recording) =>
       recording.segments.map((segment) => ({ ...recording, segments: [segment] })),
     );
+
     for (const recordingSet of [recordings, singleSegments]) {
       const replays = recordingSet.map(replayRecording);
       const judgement = checkSteps(replays);
       expect(replays.flatMap(({ divergences }) => divergences)).toEqual([]);
       expect(replays.filter(({ verdict }) => verdict !== 'verified')).toEqual([]);
-      // The page's reasons for a refusal must agree with the answers that the core sent at once.
+
+      // `refusalsOf` gives the reasons for a denied vote that the replay shows. It must find none exactly
+      // when the core granted the vote in the same step.
       for (const step of judgement.legal) {
         const { input, effects } = step;
         if (input.kind !== 'receive') continue;
@@ -55,11 +61,13 @@ it('replays and accepts recordings of random schedules, whole or one segment at 
           if (effect.kind === 'send' && 'granted' in effect.message)
             expect(refusalsOf(step, from, message).length === 0).toBe(effect.message.granted);
       }
+
       expect(judgement.illegal.map(({ why }) => why)).toEqual([]);
       for (const { input } of judgement.legal) seen.add(input.kind);
       if (recordingSet === recordings && buildDiagram(replays, judgement) !== null) seen.add('diagram');
     }
   };
+
   // The schedules were not trivial: some took a snapshot, and some could be drawn as a diagram.
   assertCovering(fc.property(choices, check), randomRuns(120), () => ({
     snapshot: seen.has('snapshot-taken'),

@@ -31,6 +31,7 @@ const ALL_KINDS: Readonly<Record<Message['kind'], true>> = {
 const entryAt = (index: number, inTerm: number) =>
   sealEntry(term(inTerm), logIndex(index), { kind: 'commands', clusterTimeMs: 5, payload: Uint8Array.of(9) });
 
+/** A valid AppendEntries of term 3 with the entries 5 and 6, except for the given fields. */
 const append = (fields: Partial<AppendEntries>): AppendEntries => ({
   kind: 'append-entries',
   term: term(3),
@@ -67,6 +68,8 @@ describe('encodeMessage and decodeMessage', () => {
     const encoded = encodeMessage(append({}));
     pool.set(encoded, 1000);
     const decoded = decodeMessage(pool.subarray(1000, 1000 + encoded.byteLength));
+
+    // All entries share one copy, which is not the pool.
     if (decoded.kind !== 'append-entries') throw new Error('another kind came back');
     for (const entry of decoded.entries) {
       expect(entry.bytes.buffer).not.toBe(pool.buffer);
@@ -104,12 +107,14 @@ describe('encodeMessage and decodeMessage', () => {
   });
 
   it('reject a term above 2^53 - 1', () => {
+    // The term is 2^53: its seventh byte is 0x20, and 2^5 * 2^48 = 2^53.
     const frame = Uint8Array.of(12, 0, 0, 0, 0, 0, 0, 0x20, 0);
     expect(() => decodeMessage(frame)).toThrow(/above 2\^53 - 1/);
   });
 
   it('reject an entry count that cannot fit in the frame, before allocating for it', () => {
     const frame = encodeMessage(append({ entries: [] }));
+    // Without entries, the frame ends with their count, a u32. It becomes 2^32 - 1.
     frame.fill(0xff, frame.byteLength - 4);
     expect(() => decodeMessage(frame)).toThrow(/4294967295 entries cannot be in 0 bytes/);
   });
@@ -130,6 +135,7 @@ describe('encodeMessage and decodeMessage', () => {
   });
 
   it('throw only CodecError for messages with changed or missing bytes', () => {
+    // Each frame loses its last `cut` bytes, and has the byte at `at` replaced.
     const damage = fc.record({
       message,
       at: fc.nat(),
@@ -155,6 +161,7 @@ describe('encodeMessage and decodeMessage', () => {
  * An entry has at least 34 bytes, and starts with its length (4 bytes) and its checksum (4 bytes).
  */
 function repairFirstChecksum(frame: Uint8Array): void {
+  // The kind (1 byte), four u64 fields and the count of entries (4 bytes) come first.
   const firstEntryOffset = 37;
   if (frame.byteLength < firstEntryOffset + 34) return;
   const view = new DataView(frame.buffer, frame.byteOffset);
