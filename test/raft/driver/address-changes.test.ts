@@ -4,6 +4,9 @@
  *
  * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
  * condition was met.
+ *
+ * The address in the log is `n2:1` for n2, and a moved node has `n2.new:1`. A test node's `nodes` is its
+ * configuration, which it reads at each start, and `dials` are the peers that it wants to connect to.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -24,12 +27,15 @@ describe('changing node addresses', () => {
     const cluster = startMemoryCluster(3);
     for (const node of cluster.nodes) cluster.kill(node);
     for (const node of cluster.nodes) node.nodes = cluster.nodes.map(({ id }) => movedAddresses(id));
+
+    // n1 starts alone. It tries n2's configured address first, and then the one in the log.
     cluster.start(cluster.at(0));
     expect(dialTargetOf(cluster.at(0), 'n2')).toEqual({
       id: 'n2',
       address: 'n2:1',
       places: ['n2.new:1', 'n2:1'],
     });
+
     cluster.start(cluster.at(1));
     cluster.start(cluster.at(2));
     const newAddresses = ['n1.new:1', 'n2.new:1', 'n3.new:1'];
@@ -47,9 +53,12 @@ describe('changing node addresses', () => {
     cluster.kill(third);
     third.nodes = [...third.nodes.slice(0, 2), movedAddresses(third.id)];
     cluster.start(third);
+
     expect(
       cluster.runTicks(500, () => cluster.nodes.every((node) => addressesInLog(node)[2] === 'n3.new:1')),
     ).toBe(true);
+
+    // n1 tries the new address before the one in its own configuration. The other members have not moved.
     expect(dialTargetOf(cluster.at(0), 'n3')?.places).toEqual(['n3.new:1', 'n3:1']);
     expect(addressesInLog(third).slice(0, 2)).toEqual(['n1:1', 'n2:1']);
   });
@@ -60,6 +69,7 @@ describe('changing node addresses', () => {
     cluster.kill(first);
     first.nodes = [addressesOf(first.id), movedAddresses(cluster.at(1).id), movedAddresses(cluster.at(2).id)];
     cluster.start(first);
+
     cluster.runTicks(200);
     expect(addressesInLog(cluster.leader!)).toEqual(['n1:1', 'n2:1', 'n3:1']);
   });

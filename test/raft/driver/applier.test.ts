@@ -6,6 +6,10 @@
  * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
  * condition was met. `machine.bodies` are the commands that a node has applied. A turn is one uninterrupted
  * piece of a node's work on the event loop. `safeReads` are the confirmed reads.
+ *
+ * A turn lasts about 8 ms. `cluster.turn(node)` runs one turn if the node wants one, and `cluster.step()`
+ * runs one round of turns, disk writes and deliveries. Both return whether anything happened. `isInSync` is
+ * whether all running nodes have the same applied index and state hash.
  */
 
 import { describe, expect, it, vi } from 'vitest';
@@ -105,6 +109,8 @@ describe('snapshots under heavy load', () => {
 
   it('does not wait under a light load', () => {
     const { cluster, leader } = startSlowCluster({ snapshots: byTime });
+
+    // With these pauses, applying takes 1/31 of the time, which is below `heavyLoadShare`.
     expect(load(cluster, leader, EVERY_COMMANDS + 10, 30 * COMMAND_MS)).toEqual([EVERY_COMMANDS]);
   });
 
@@ -207,6 +213,8 @@ describe('snapshots with a slow state machine', () => {
 describe('CommandCopies', () => {
   it('keeps copies intact when the source is overwritten and more copies are made', () => {
     const copies = new CommandCopies();
+
+    // Payloads of up to 4,096 bytes share a buffer of 64 KiB, and the last 40 fill more than two of those.
     const lengths = [0, 1, 4_096, 4_097, 70_000, ...Array<number>(40).fill(4_000)];
     const payloads = lengths.map((length, position) => {
       const payload = Buffer.alloc(length, position + 1);
@@ -232,6 +240,7 @@ describe('an entry with many slow commands', () => {
     const { lastIndex } = leader.node.status();
     beginEntry(cluster, leader);
 
+    // Count the commands that the leader applies in each turn.
     const perTurn = [leader.machine.resultCount];
     let before = leader.machine.resultCount;
     while (cluster.turn(leader)) {
@@ -240,6 +249,7 @@ describe('an entry with many slow commands', () => {
     }
     cluster.runTicks(5);
 
+    // All commands were in one entry. At 3 ms each, the third uses up a turn.
     expect(leader.node.status().lastIndex).toBe(lastIndex + 1);
     expect(Math.max(...perTurn)).toBe(3);
     for (const node of cluster.nodes) expect(appliedBy(node)).toEqual(COMMANDS);
@@ -269,6 +279,7 @@ describe('an entry with many slow commands', () => {
   });
 
   it('delays a snapshot until it is complete, but not until later entries are', () => {
+    // The 60 commands become three entries, and the snapshot is requested in the middle of the first.
     const { cluster, leader } = startSlowCluster({
       submitter: { ...settings.submitter, batchCommands: 20 },
     });

@@ -4,6 +4,9 @@
  *   flight is applied) or 'next-input' (hold them until the node has handled one more event).
  * - `sent(lastSeq, commands)` records a sent batch.
  * - `applied(seq, waitingCommands)` records that command `seq` was applied while others wait.
+ *
+ * After a batch is applied, the next one is expected to have the commands that waited then, plus one for each
+ * command of that batch, because each of their clients may send another.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -11,6 +14,7 @@ import { BatchPacing } from '../../../src/raft/driver/submitter.ts';
 
 const limits = { batchCommands: 1000, batchBytes: 10_000 };
 
+/** Returns a pacing that has sent the commands 1 to 3 as one batch. */
 function withBatchInFlight(): BatchPacing {
   const pacing = new BatchPacing(limits);
   pacing.sent(3, 3);
@@ -29,15 +33,17 @@ describe('BatchPacing', () => {
     expect(pacing.next(4, 40)).toBe('gather');
   });
 
-  it('waits for one more input if fewer commands wait than were just applied or held', () => {
+  it('waits for one more input, but only once, if fewer commands wait than expected', () => {
     const pacing = withBatchInFlight();
+    // A batch of three was applied while two waited, so five are expected.
     pacing.applied(3, 2);
     expect(pacing.next(4, 40)).toBe('next-input');
     expect(pacing.next(4, 40)).toBe('go');
   });
 
-  it('sends at once if as many commands wait as were just applied or held', () => {
+  it('sends at once if as many commands wait as expected', () => {
     const pacing = withBatchInFlight();
+    // Three were applied while two waited, which makes five.
     pacing.applied(3, 2);
     expect(pacing.next(5, 50)).toBe('go');
   });
@@ -61,6 +67,7 @@ describe('BatchPacing', () => {
 
   it('always sends once enough commands or bytes are waiting', () => {
     const pacing = withBatchInFlight();
+    // Enough means 128 commands, or `batchBytes`, or a lower `batchCommands`.
     expect(pacing.next(128, 1280)).toBe('go');
     expect(pacing.next(1, 10_000)).toBe('go');
     expect(new BatchPacing({ ...limits, batchCommands: 2 }).next(2, 20)).toBe('go');
@@ -68,8 +75,10 @@ describe('BatchPacing', () => {
 
   it('stops counting batches as in flight when they are to be resent', () => {
     const pacing = withBatchInFlight();
+    // `resendAfter(seq)` reports that the commands after `seq` will be sent again.
     pacing.resendAfter(0);
     expect(pacing.next(1, 10)).toBe('go');
+
     pacing.sent(3, 3);
     pacing.sent(5, 2);
     pacing.resendAfter(3);

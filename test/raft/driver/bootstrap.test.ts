@@ -1,6 +1,10 @@
 /*
  * Bootstrap is the first start of a cluster. Each node decides from its peers' greetings (the first message
  * on a connection) whether to create the cluster or to wait.
+ *
+ * `decideBootstrap(self, greetings, refusals)` makes that decision. `admitToBootstrap` checks a peer's
+ * greeting on a node that has no cluster yet, and `admitToCluster` on a node that has one. The cluster's ID
+ * is 'c1'.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -19,6 +23,7 @@ import type { Greeting } from '../../../src/raft/driver/peers.ts';
 import { addressesOf } from './support/memory-cluster.ts';
 
 const [n1, n2, n3] = [nodeId('n1'), nodeId('n2'), nodeId('n3')];
+/** The configured nodes. They are out of order, so that "first by name" differs from "first in the list". */
 const nodes = [n2, n1, n3];
 const folderOf = (id: NodeId): string => `folder-of-${id}`;
 /** A peer's greeting to n1. A peer without a cluster ID is "empty": it has no cluster data yet. */
@@ -101,6 +106,8 @@ describe('cluster bootstrap', () => {
     expect(decision.kind === 'wait' && decision.for).toMatch(
       /^its cluster to admit it: the data folder of n1 held data of a cluster, which was set aside/,
     );
+
+    // It also refuses an empty peer, so that no other node can start a new cluster with it.
     const refusal = admitToBootstrap(forgetful, greeting(n2));
     expect(refusal.kind === 'refused' && refusal.why).toContain('the data folder of n1 held data');
     expect(admitToBootstrap(forgetful, greeting(n2, 'c1')).kind, 'a peer of a running cluster').toBe(
@@ -138,6 +145,7 @@ describe('admitToCluster', () => {
 });
 
 describe('a node without a cluster yet', () => {
+  /** What n1 concludes, with this data folder, when a peer reports the members of a running cluster. */
   const discoverWithFolder = (folderId: string): DiscoveredCluster => {
     const report = { commitIndex: 40, members: encodeMembers(initialMembership) };
     return discoverCluster({ ...ownState(n1), folderId }, encodeFrame({ kind: 'cluster', report }));

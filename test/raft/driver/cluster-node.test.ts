@@ -7,6 +7,9 @@
  * condition was met. In a node's status, `incarnation` numbers its current run, and is null until it accepts
  * commands. `machine.bodies` are the commands that a node has applied. A turn is one uninterrupted piece of a
  * node's work on the event loop. `safeReads` are the confirmed reads.
+ *
+ * `cluster.turn(node)` runs one turn if the node wants one, and `settle()` runs all nodes until they are
+ * idle, without a tick. `batchOf(node, incarnation, firstSeq, commands)` encodes a batch of commands.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -28,12 +31,16 @@ describe('ClusterNode input queue', () => {
       member.events.flatMap((event) => (event.kind === 'disk-room' ? [event.room] : []));
     const reportDisk = (room: 'short' | 'enough') =>
       cluster.receive(member, n2, encodeFrame({ kind: 'room', room }));
+
+    // Six inputs are queued, and the first turn handles two.
     for (let n = 0; n < 3; n += 1) {
       reportDisk('short');
       reportDisk('enough');
     }
     expect(cluster.turn(member), 'another turn is scheduled').toBe(true);
     expect(diskReports()).toEqual(['short', 'enough']);
+
+    // A seventh input queues behind the other four.
     reportDisk('short');
     while (diskReports().length < 7) {
       const before = diskReports().length;
@@ -55,6 +62,7 @@ describe('ClusterNode applying a long log', () => {
     for (let n = 0; n < 64; n += 1) member.node.submit(new Uint8Array(60 * 1024));
     cluster.settle();
     cluster.completeDisk(member);
+
     const before = member.machine.bodies.length;
     // The last few commands still wait for their batch to fill.
     while (member.machine.bodies.length < before + 60) {
@@ -72,6 +80,7 @@ describe('ClusterNode validation of frames from peers', () => {
     'holds more than it announces': (payload: Uint8Array) => Buffer.concat([payload, Buffer.alloc(5)]),
     'has a length that goes past its end': (payload: Uint8Array, bodyOffset: number) => {
       const corrupted = Buffer.from(payload);
+      // The body starts with the length of the first command.
       corrupted[bodyOffset + 2] = 0xff;
       return corrupted;
     },
@@ -84,9 +93,11 @@ describe('ClusterNode validation of frames from peers', () => {
     const incarnation = other.node.status().incarnation!;
     const batch = batchOf(other.id, incarnation, 1, [Uint8Array.of(1), Uint8Array.of(2)]);
     const payload = corrupt(batch.payload, batch.bodyOffset);
+
     const lastIndex = leader.node.core!.log.lastIndex;
     cluster.receive(leader, other.id, encodeFrame({ kind: 'commands', batch: { ...batch, payload } }));
     cluster.settle();
+
     expect(leader.node.core!.log.lastIndex).toBe(lastIndex);
     expect(leader.events.some(({ kind }) => kind === 'bad-frame')).toBe(true);
   });
@@ -97,11 +108,14 @@ describe('ClusterNode validation of frames from peers', () => {
     const [member, other] = cluster.nodes.filter((node) => node !== leader);
     const incarnation = member!.node.status().incarnation!;
     const lastIndex = leader.node.core!.log.lastIndex;
+
+    // `other` sends a command of `member`, and then a request to end the run of `member`.
     const batch = batchOf(member!.id, incarnation, 1, [Uint8Array.of(1)]);
     cluster.receive(leader, other!.id, encodeFrame({ kind: 'commands', batch }));
     const payload = { node: member!.id, replaces: incarnation, nonce: ENDED };
     cluster.receive(leader, other!.id, encodeFrame({ kind: 'incarnation', payload }));
     cluster.settle();
+
     expect(leader.node.core!.log.lastIndex).toBe(lastIndex);
     expect(leader.events.filter(({ kind }) => kind === 'bad-frame')).toHaveLength(2);
   });
@@ -120,6 +134,7 @@ describe('ClusterNode reads', () => {
       const message = messageIn(bytes);
       return message?.kind === 'append-entries' && message.entries.length > 0;
     };
+
     // The leader appends entries that are not delivered, is cut off, steps down and is re-elected. Its no-op
     // is then far ahead of the other logs.
     cluster.shouldDeliver = ({ bytes }) => !hasEntries(bytes);
@@ -130,14 +145,18 @@ describe('ClusterNode reads', () => {
     cluster.shouldDeliver = () => false;
     cluster.runTicks(TEST_SETTINGS.electionTicks + 1);
     expect(first.node.core?.role).not.toBe('leader');
+    // Only its own pre-votes are delivered, so no other node can win.
     cluster.shouldDeliver = ({ from, bytes }) =>
       !hasEntries(bytes) && (from === first.id || messageIn(bytes)?.kind !== 'pre-vote');
     expect(cluster.runTicks(100, () => first.node.core?.role === 'leader')).toBe(true);
     expect(cluster.runTicks(100, () => reader.node.leader() === first.id)).toBe(true);
 
+    // The read's index is that no-op, which the reader lacks, so the read waits.
     const read = reader.node.read();
     cluster.settle();
     expect([...reader.machine.safeReads, ...reader.machine.failedReads]).not.toContain(read);
+
+    // The leader is cut off again, and its successor has a shorter log.
     cluster.shouldDeliver = ({ from, to }) => from !== first.id && to !== first.id;
     const hasNewLeader = () =>
       cluster.nodes.some((member) => member !== first && member.node.core?.role === 'leader');
@@ -151,12 +170,14 @@ describe('ClusterNode bootstrap with differing node lists', () => {
     const cluster = new MemoryCluster(3, { configuredNodes: { n2: [n1, n2] } });
     cluster.connectAll();
     const misconfigured = cluster.at(1);
+
     expect(cluster.at(0).node.status().clusterId).not.toBeNull();
     expect(cluster.at(2).node.status().clusterId).not.toBeNull();
     expect(misconfigured.node.status().clusterId).toBeNull();
     expect(misconfigured.node.status().waitingFor).toContain(
       `this node's lists n1, n2, but the cluster was founded with n1, n2, n3`,
     );
+
     cluster.runTicks(100);
     expect(
       misconfigured.events.filter(({ kind }) => kind === 'waiting').length,
@@ -171,6 +192,8 @@ describe('ClusterNode bootstrap with a power failure', () => {
     const cluster = new MemoryCluster(3);
     cluster.autoCompleteDisks = false;
     cluster.connectAll();
+
+    // Only the disk of n1 completes its writes, so only n1 has stored the new cluster.
     const firstNode = cluster.at(0);
     while (cluster.completeDisk(firstNode)) cluster.settle();
     expect(firstNode.node.core).not.toBeNull();
@@ -179,6 +202,7 @@ describe('ClusterNode bootstrap with a power failure', () => {
       others.map(({ pendingIo }) => pendingIo.length),
       'their first write is pending',
     ).toEqual([1, 1]);
+
     for (const member of cluster.nodes) cluster.kill(member);
     cluster.autoCompleteDisks = true;
     for (const member of cluster.nodes) cluster.start(member);

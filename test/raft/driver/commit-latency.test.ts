@@ -2,7 +2,8 @@
  * No tick passes between a submission and the check of its result, so these tests fail if a result has to
  * wait for a heartbeat.
  *
- * The test cluster runs in memory.
+ * The test cluster runs in memory. `machine.results` holds the results of a node's own commands, and
+ * `pendingIo` its unfinished disk operations.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -24,6 +25,7 @@ function settleWith(cluster: MemoryCluster, disks: readonly TestNode[]): void {
   }
 }
 
+/** Names the nodes. The two followers are alike until a test holds back the disk of one. */
 function rolesOf(cluster: MemoryCluster): {
   readonly leader: TestNode;
   readonly slow: TestNode;
@@ -66,15 +68,21 @@ describe('the result of a command', () => {
       [first, second],
       [second, first],
     ] as const) {
+      // The first command after a tick goes to both followers, and `quickest` stores it first.
       cluster.runTicks(1);
       cluster.submit(leader, 'to all');
       settleWith(cluster, [leader, quickest]);
       settleWith(cluster, cluster.nodes);
+
+      // The second goes only to `quickest`, whose disk now hangs.
       const id = cluster.submit(leader, 'to one');
       settleWith(cluster, [leader, other]);
       expect(leader.machine.results.has(id)).toBe(false);
+
+      // After a millisecond without a commit, the leader also sends it to the other follower.
       while (cluster.advanceMillisecond()) settleWith(cluster, [leader, other]);
       expect(leader.machine.results.has(id)).toBe(true);
+
       settleWith(cluster, cluster.nodes);
       cluster.autoCompleteDisks = true;
     }
@@ -92,11 +100,14 @@ describe('the result of a command', () => {
     const { leader, slow, quick } = rolesOf(cluster);
     cluster.submit(leader, 'not for them');
     settleWith(cluster, [leader, quick]);
+
     // So far, the slow disk has only the first command pending.
     const earlierWrites = slow.pendingIo;
     slow.pendingIo = [];
     const id = cluster.submit(slow, 'hello');
     settleWith(cluster, [leader, quick]);
+
+    // The slow disk completes the write of the first command alone, and then that of the second.
     const laterWrites = slow.pendingIo;
     slow.pendingIo = earlierWrites;
     cluster.completeDisk(slow);

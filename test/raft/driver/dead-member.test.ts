@@ -17,6 +17,7 @@ import {
   type MemoryCluster,
 } from './support/memory-cluster.ts';
 
+/** Sends an admin request to the leader, and expects it to be done within 50 ticks. */
 function administer(cluster: MemoryCluster, leader: TestNode, request: AdminRequest): void {
   let answer = '';
   leader.node.administer(request, ({ kind }) => (answer = kind));
@@ -37,11 +38,15 @@ function twoVoters(): {
 describe('a leader whose last other voter dies and is removed', () => {
   it('completes the waiting reads and commands, and later reads', () => {
     const { cluster, leader, other } = twoVoters();
+
+    // One of two voters is no majority, so reads and commands wait.
     cluster.kill(other);
     const reads = [leader.node.read(), leader.node.read()];
     cluster.submit(leader, 'waiting');
     cluster.settle();
     expect(leader.machine.safeReads).toEqual([]);
+
+    // The removal applies as soon as it is appended, and makes the leader a majority by itself.
     administer(cluster, leader, { kind: 'remove-member', id: other.id });
     reads.push(leader.node.read());
     cluster.settle();
@@ -52,10 +57,13 @@ describe('a leader whose last other voter dies and is removed', () => {
 
   it('stops reporting the full disk of that voter', () => {
     const { cluster, leader, other } = twoVoters();
+
+    // The other voter reports a full disk, and dies.
     cluster.receive(leader, other.id, encodeFrame({ kind: 'room', room: 'short' }));
     cluster.kill(other);
     cluster.settle();
     expect(leader.node.status().shortOfRoom).toEqual([other.id]);
+
     administer(cluster, leader, { kind: 'remove-member', id: other.id });
     expect(leader.node.status().shortOfRoom).toEqual([]);
   });
@@ -69,6 +77,7 @@ describe('a leadership transfer to a dead node', () => {
     cluster.kill(target!);
     leader.node.transfer(target!.id);
     cluster.runTicks(1);
+
     const ids = [cluster.submit(other!, 'a'), cluster.submit(leader, 'b')] as const;
     expect(
       cluster.runTicks(400, () => other!.machine.results.has(ids[0]) && leader.machine.results.has(ids[1])),
@@ -85,6 +94,7 @@ describe('a single voter whose learner never connected', () => {
       kind: 'add-member',
       member: { ...addressesOf(nodeId('n2')), folderId: null },
     });
+
     leader.node.stop();
     expect(cluster.runTicks(5, () => leader.node.stopped)).toBe(true);
   });

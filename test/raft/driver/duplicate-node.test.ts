@@ -2,7 +2,8 @@
  * Two processes that claim the same node name, which status and events call "twins". A greeting is the first
  * message on a connection, and names the sender, its data folder and its process.
  *
- * The test cluster runs in memory.
+ * The test cluster runs in memory. A peer counts as silent after `silenceTicks` without a message.
+ * `admit(greeting)` decides whether a node accepts a connection, and `accepted` reports that it is open.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -16,6 +17,7 @@ import {
 } from './support/memory-cluster.ts';
 
 const n3 = nodeId('n3');
+/** Longer than a node remembers that it has seen twins. */
 const LONG_WAIT_TICKS = 10 * TEST_SETTINGS.silenceTicks;
 
 /**
@@ -44,6 +46,8 @@ describe('a second process with the name of a member', () => {
       );
       cluster.runTicks(TEST_SETTINGS.silenceTicks);
     }
+
+    // The membership still names the original folder.
     expect(peer.node.status().members.find(({ id }) => id === n3)?.folderId).toBe(cluster.get(n3).folderId);
   });
 
@@ -53,6 +57,7 @@ describe('a second process with the name of a member', () => {
     connectDuplicate();
     expect(peer.events.filter(({ kind }) => kind === 'twins-seen')).toMatchObject([{ node: 'n3' }]);
     expect(peer.node.status().twins).toMatchObject([expect.stringMatching(/two processes run as n3/)]);
+
     cluster.runTicks(LONG_WAIT_TICKS);
     expect(peer.node.status().twins).toEqual([]);
   });
@@ -66,9 +71,11 @@ describe('a second process with the name of a member', () => {
   it('is admitted by the leader if the member is connected but silent for too long', () => {
     const { cluster, peer, connectDuplicate } = withDuplicate();
     if (cluster.leader !== peer) return;
+
     cluster.shouldDeliver = ({ from }) => from !== n3;
     cluster.runTicks(TEST_SETTINGS.silenceTicks - 1);
     expect(connectDuplicate()).not.toBe('admitted');
+
     cluster.runTicks(2);
     expect(connectDuplicate()).toBe('admitted');
   });
@@ -86,14 +93,19 @@ describe('a second process on a copy of a member’s folder', () => {
       if (admission.kind === 'admitted') peer.node.accepted(duplicatedId, greeting);
       return admission.kind === 'admitted' ? 'admitted' : admission.why;
     };
+
+    // The second process takes over, and may reconnect.
     expect([connectDuplicate(first), connectDuplicate(second), connectDuplicate(second)]).toEqual([
       'admitted',
       'admitted',
       'admitted',
     ]);
+
+    // The first is now refused, which does not disturb the second.
     expect(connectDuplicate(first)).toMatch(/on a copy of the same data folder/);
     expect(connectDuplicate(second)).toBe('admitted');
     expect(peer.node.status().twins).toMatchObject([expect.stringMatching(/on copies of one data folder/)]);
+
     cluster.shouldDeliver = ({ from }) => from !== duplicatedId;
     cluster.runTicks(TEST_SETTINGS.silenceTicks);
     expect(connectDuplicate(first), 'the second process is silent').toBe('admitted');

@@ -2,7 +2,8 @@
  * A session holds the number of a node's last command. A new leader scans its unapplied entries to find the
  * sessions as of the end of its log. `scan` returns null until it is done.
  *
- * The signature of the fixture is `batchOf(node, incarnation, firstSeq, commands)`.
+ * `sessions.replace` starts a run of a node, and `sessions.advance` records a batch as applied. One scan
+ * reads a slice of at most 5,000 entries. `batchOf(node, incarnation, firstSeq, commands)` encodes a batch.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -38,9 +39,12 @@ describe('LogEndSessions', () => {
     const applied = nothingApplied();
     const search = new LogEndSessions(applied);
     const log = newLog();
+
     let slices = 1;
     let found = search.scan(log, applied, DEFAULT_SUPPORTED_VERSIONS.batches);
     for (; found === null; slices += 1) found = search.scan(log, applied, DEFAULT_SUPPORTED_VERSIONS.batches);
+
+    // The 12,001 entries need three slices of 5,000.
     expect(slices).toBe(3);
     expect(found.get(n1)).toEqual({ incarnation: 1, nonce, lastSeq: COMMANDS });
     expect(applied.sessions.get(n1).lastSeq, 'the applied sessions are unchanged').toBe(0);
@@ -50,10 +54,13 @@ describe('LogEndSessions', () => {
     const search = new LogEndSessions(nothingApplied());
     const log = newLog();
     expect(search.scan(log, nothingApplied(), DEFAULT_SUPPORTED_VERSIONS.batches)).toBeNull();
+
+    // Meanwhile the node applies and drops entries 1 to 8,001: the start of the run, and 8,000 commands.
     const sessions = new Sessions();
     sessions.replace(incarnationStart);
     sessions.advance(batchOf(n1, 1, 1, Array<Uint8Array>(8_000).fill(Uint8Array.of(0))));
     log.dropUpTo(logIndex(8_001));
+
     const found = search.scan(
       log,
       { sessions, appliedIndex: logIndex(8_001) },
@@ -64,14 +71,18 @@ describe('LogEndSessions', () => {
 
   it('is blocked by entries that have left memory, until they are applied', () => {
     const log = newLog();
+    // The commands up to entry 100 are now only on disk.
     log.release(logIndex(100), 0);
     const search = new LogEndSessions(nothingApplied());
     expect(search.scan(log, nothingApplied(), DEFAULT_SUPPORTED_VERSIONS.batches)).toBeNull();
     expect(search.isBlocked).toBe(true);
+
+    // The node applies those entries: the start of the run, and 99 commands.
     const sessions = new Sessions();
     sessions.replace(incarnationStart);
     sessions.advance(batchOf(n1, 1, 1, Array<Uint8Array>(99).fill(Uint8Array.of(0))));
     const applied = { sessions, appliedIndex: logIndex(100) };
+
     let found = search.scan(log, applied, DEFAULT_SUPPORTED_VERSIONS.batches);
     expect(search.isBlocked).toBe(false);
     while (found === null) found = search.scan(log, applied, DEFAULT_SUPPORTED_VERSIONS.batches);

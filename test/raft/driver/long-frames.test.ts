@@ -75,10 +75,14 @@ describe('a frame that takes longer than an election timeout', () => {
 
   it('does not delay reads if short frames can overtake it', () => {
     const { cluster, leader, followers } = threeNodes();
+
+    // Only the frames that may overtake a long one arrive, so the command does not.
     cluster.shouldDeliver = ({ bytes }) => mayOvertake(bytes);
     cluster.submit(leader, new Uint8Array(100));
     for (const { node } of cluster.nodes) node.read();
     cluster.runTicks(2);
+
+    // Each node's read is confirmed while the command is still uncommitted.
     expect([leader, ...followers].map(({ machine }) => machine.safeReads.length)).toEqual([1, 1, 1]);
     expect(leader.node.core!.commitIndex).toBeLessThan(leader.node.core!.log.lastIndex);
   });
@@ -86,13 +90,16 @@ describe('a frame that takes longer than an election timeout', () => {
   it('is preceded by heartbeats while the leader copies its command', () => {
     const { cluster, leader, followers } = threeNodes();
     cluster.runTicks(TEST_SETTINGS.heartbeatTicks);
+
+    // Record the Raft messages that one follower is sent.
     const kinds: string[] = [];
     cluster.shouldDeliver = ({ to, bytes }) => {
       const frame = decodeFrame(bytes);
       if (to === followers[0]!.id && frame.kind === 'raft') kinds.push(frame.message.kind);
       return false;
     };
-    // A command of 8 MiB.
+
+    // A leader repeats its last heartbeat before each copy of 8 MiB or more. This command causes two.
     cluster.submit(leader, new Uint8Array(8 << 20));
     cluster.settle();
     expect(kinds).toEqual(['heartbeat', 'heartbeat', 'append-entries']);

@@ -4,6 +4,10 @@
  * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
  * condition was met. In a node's status, `incarnation` numbers its current run, and is null until it accepts
  * commands.
+ *
+ * The tail is the uncommitted end of a log. A node reads its commands back from disk to apply them, so it
+ * applies nothing while a test holds back its reads. `log.entries[index - 1]` is the entry at `index` on
+ * disk.
  */
 import { expect, it } from 'vitest';
 import { DiskError } from '../../../src/disk/disk.ts';
@@ -23,6 +27,7 @@ function submitEach(cluster: MemoryCluster, node: TestNode, commands: number): v
   }
 }
 
+/** Kills all nodes. Each will start as on a long log, with its commands left on disk. */
 function killAll(cluster: MemoryCluster): void {
   for (const node of cluster.running) cluster.kill(node);
   for (const { log } of cluster.nodes) log.leavesCommandsOnDisk = true;
@@ -57,11 +62,13 @@ function stoppedWithTail(): {
   const oldLeader = cluster.leader!;
   submitEach(cluster, oldLeader, 20);
   cluster.runTicks(5);
+
   const others = cluster.nodes.filter((node) => node !== oldLeader);
   for (const node of others) cluster.kill(node);
   submitEach(cluster, oldLeader, 1);
   const tailIndex = oldLeader.node.core!.log.lastIndex;
   expect(oldLeader.node.core!.commitIndex).toBe(tailIndex - 1);
+
   killAll(cluster);
   return { cluster, oldLeader, others, tailIndex };
 }
@@ -81,9 +88,12 @@ it('followers that finish applying first serve as soon as the leader finishes', 
   submitEach(cluster, cluster.leader!, 20);
   cluster.runTicks(5);
   killAll(cluster);
+
   const releases = new Map(cluster.nodes.map((node) => [node, holdReads(node)]));
   for (const node of cluster.nodes) cluster.start(node);
   expect(cluster.runTicks(100, () => cluster.leader !== undefined)).toBe(true);
+
+  // The followers apply their logs first, and the leader two ticks later.
   const leader = cluster.leader!;
   for (const [node, release] of releases) if (node !== leader) release();
   cluster.runTicks(2);
@@ -119,11 +129,13 @@ it.each(['with', 'without'] as const)(
 it.each([3, 5, 7])('the first of %i nodes to apply its log becomes leader and serves at once', (size) => {
   const { cluster, releases } = startWithReadsHeld(size);
   cluster.runTicks(10 * electionTicks);
-  // The last node in membership order after the leader.
+
+  // Take the node before the leader, which is the last that it would try in membership order.
   const first = cluster.nodes.at(cluster.nodes.indexOf(cluster.leader!) - 1)!;
   releases.get(first)!();
   expect(cluster.runTicks(electionTicks / 2, () => serves(first))).toBe(true);
   expect(cluster.leader).toBe(first);
+
   for (const [node, release] of releases) if (node !== first) release();
   expect(cluster.runTicks(2 * electionTicks, () => allServe(cluster))).toBe(true);
 });
@@ -132,6 +144,8 @@ it('an elected node sends its uncommitted tail from the disk', () => {
   const { cluster, oldLeader, others, tailIndex } = stoppedWithTail();
   for (const node of [oldLeader, others[0]!]) cluster.start(node);
   expect(cluster.runTicks(100, () => allServe(cluster))).toBe(true);
+
+  // The follower now has the old leader's command.
   expect(others[0]!.log.entries[tailIndex - 1]).toEqual(oldLeader.log.entries[tailIndex - 1]);
   expect(oldLeader.log.entries[tailIndex - 1]!.kind).toBe('commands');
 });
@@ -140,6 +154,8 @@ it('a node truncates an uncommitted tail that is only on the disk', () => {
   const { cluster, oldLeader, others, tailIndex } = stoppedWithTail();
   for (const node of others) cluster.start(node);
   expect(cluster.runTicks(100, () => allServe(cluster))).toBe(true);
+
+  // The new leader's no-op entry replaces the old leader's command.
   cluster.start(oldLeader);
   expect(cluster.runTicks(100, () => allServe(cluster))).toBe(true);
   expect(oldLeader.log.entries[tailIndex - 1]!.kind).toBe('noop');
@@ -148,10 +164,14 @@ it('a node truncates an uncommitted tail that is only on the disk', () => {
 it('a leader that cannot read its uncommitted tail stops, and another node is elected', () => {
   const { cluster, oldLeader, others } = stoppedWithTail();
   oldLeader.log.readEntries = (_, done) => done(null);
+
+  // Of these two, only the old leader can win, because its log is longer.
   for (const node of [oldLeader, others[0]!]) cluster.start(node);
   expect(cluster.runTicks(100, () => cluster.leader === oldLeader)).toBe(true);
+
   cluster.start(others[1]!);
   expect(() => cluster.runTicks(10 * electionTicks)).toThrow(DiskError);
+
   cluster.kill(oldLeader);
   expect(cluster.runTicks(100, () => allServe(cluster))).toBe(true);
 });

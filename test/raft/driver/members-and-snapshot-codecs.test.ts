@@ -29,10 +29,12 @@ import { MAX_PIECE_BYTES } from '../../../src/raft/storage/snapshot-file.ts';
 import { addressesOf } from './support/memory-cluster.ts';
 
 const n1 = nodeId('n1');
-const read = (pieces: readonly Uint8Array[]): SnapshotHead | null => {
+/** Decodes a head from its pieces. Returns null if they are not all there. */
+const readHead = (pieces: readonly Uint8Array[]): SnapshotHead | null => {
   const reader = new SnapshotHeadReader();
   return pieces.map((piece) => reader.add(piece).whole).at(-1) ?? null;
 };
+/** Identifies a snapshot file of 100 bytes. */
 const file = { index: 7, term: 2, bytes: 100, checksum: 4_000_000_000 };
 
 describe('members payload', () => {
@@ -56,7 +58,7 @@ describe('snapshot head', () => {
     sessions.replace({ node: n1, replaces: 0, nonce: nonceOf(Uint8Array.of(1, 2, 3, 4, 5, 6, 7, 8)) });
     const pieces = encodeSnapshotHead({ versions: { writes: 3, behaviour: 2 }, sessions });
     expect(pieces).toHaveLength(1);
-    const head = read(pieces);
+    const head = readHead(pieces);
     expect(head?.versions).toEqual({ writes: 3, behaviour: 2 });
     expect(head?.sessions.entries()).toEqual(sessions.entries());
   });
@@ -67,9 +69,10 @@ describe('snapshot head', () => {
     for (let node = 0; node < 3_000; node += 1)
       sessions.replace({ node: nodeId(`a-node-with-quite-a-long-name-${node}`), replaces: 0, nonce });
     const pieces = encodeSnapshotHead({ versions: { writes: 3, behaviour: 2 }, sessions });
+
     expect(Math.max(...pieces.map(({ byteLength }) => byteLength))).toBeLessThanOrEqual(MAX_PIECE_BYTES);
-    expect(read(pieces)?.sessions.entries()).toEqual(sessions.entries());
-    expect(read(pieces.slice(0, -1))).toBeNull();
+    expect(readHead(pieces)?.sessions.entries()).toEqual(sessions.entries());
+    expect(readHead(pieces.slice(0, -1))).toBeNull();
   });
 });
 
@@ -103,6 +106,8 @@ describe('members, snapshot and version decoders', () => {
       encodeVersions({ writes: 1, behaviour: 1 }),
       encodeSnapshotProgress({ term: term(1), file, received: 1 }),
     ];
+
+    // The input is pure noise, or the first `at` bytes of a valid encoding followed by noise.
     fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 80 }),

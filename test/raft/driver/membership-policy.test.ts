@@ -3,6 +3,9 @@
  * to the log, or null for no change. The leader then reports `appended()` or `refused(reason)`.
  * `CatchUpTracker.tick(learner, matchIndex, lastIndex)` follows a learner in rounds. A round ends when the
  * learner reaches the index at which the leader's log ended when the round began.
+ *
+ * `request(request, respond)` queues an operator's request. A learner is a member that does not vote;
+ * `promote` marks it to become a voter, and `replaces` names the member that is to be removed then.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -33,6 +36,10 @@ const membersOf = (...members: ClusterMember[]): MembersPayload => ({
   genesis: new Uint8Array(),
 });
 const threeVoters = membersOf(voter(n1), voter(n2), voter(n3));
+/**
+ * The state as the leader n1 sees it. By default the membership is committed, and every peer has all 100
+ * entries and is connected with the folder and address that the membership names.
+ */
 const policyInput = (members: MembersPayload, overrides: Partial<PolicyInput> = {}): PolicyInput => ({
   self: n1,
   members,
@@ -59,11 +66,16 @@ describe('MembershipPolicy', () => {
       [n2, 'new'],
       [n3, 'f-n3'],
     ]);
+
+    // n2 is connected with a new folder, and has acknowledged nothing.
     const proposed = policy.tick(policyInput(threeVoters, { folders, matchIndexes: new Map([[n3, 100]]) }));
     expect(proposed?.members[1]).toMatchObject({ id: n2, folderId: 'new', role: 'learner', promote: true });
     policy.appended();
+
+    // It stays a learner while it has only 50 of the 100 entries.
     const behind = new Map([[n2, 50]]);
     expect(policy.tick(policyInput(proposed!, { folders, matchIndexes: behind }))).toBeNull();
+
     // The promotion may take a second tick.
     const voting =
       policy.tick(policyInput(proposed!, { folders })) ?? policy.tick(policyInput(proposed!, { folders }));
@@ -89,8 +101,11 @@ describe('MembershipPolicy', () => {
     const n2At = (peer: string): Partial<PolicyInput> => ({
       addresses: new Map([[n2, { ...addressesOf(n2), peer }]]),
     });
+
+    // An address that changes with every tick is never recorded.
     for (let n = 0; n < 30; n += 1)
       expect(policy.tick(policyInput(threeVoters, n2At(`by-turns:${n % 2}`)))).toBeNull();
+
     for (let n = 0; n < ELECTION_TICKS; n += 1)
       expect(policy.tick(policyInput(threeVoters, n2At('new:1')))).toBeNull();
     const proposed = policy.tick(policyInput(threeVoters, n2At('new:1')));
@@ -106,11 +121,16 @@ describe('MembershipPolicy', () => {
     const answers: AdminAnswer[] = [];
     policy.request(addN4, (answer) => answers.push(answer));
     policy.request({ kind: 'remove-member', id: n2 }, (answer) => answers.push(answer));
+
     const proposed = policy.tick(policyInput(threeVoters));
     expect(rolesIn(proposed)).toEqual(['n1 voter', 'n2 voter', 'n3 voter', 'n4 learner']);
     policy.appended();
+
+    // While the addition is uncommitted, it gets no response and the removal waits.
     expect(policy.tick(policyInput(proposed!, { committed: false }))).toBeNull();
     expect(answers).toEqual([]);
+
+    // Now it is committed. No peer is connected, so the removal is the only change to make.
     const next = policy.tick(policyInput(proposed!, { folders: new Map([[n1, 'f-n1']]) }));
     expect(answers).toMatchObject([{ kind: 'done' }]);
     expect(rolesIn(next)).toEqual(['n1 voter', 'n3 voter', 'n4 learner']);
@@ -121,9 +141,12 @@ describe('MembershipPolicy', () => {
     const answers: AdminAnswer[] = [];
     policy.request(addN4, (answer) => answers.push(answer));
     expect(policy.tick(policyInput(threeVoters))).not.toBeNull();
+
+    // This refusal is temporary, so the change is proposed again after an election timeout.
     policy.refused('leader-too-new');
     for (let n = 1; n < ELECTION_TICKS; n += 1) expect(policy.tick(policyInput(threeVoters))).toBeNull();
     expect(policy.tick(policyInput(threeVoters))).not.toBeNull();
+
     policy.refused('too-few-would-count');
     expect(answers).toMatchObject([
       { kind: 'refused', why: expect.stringContaining('a majority of the remaining voters') },
@@ -132,9 +155,12 @@ describe('MembershipPolicy', () => {
 
   it('removes a member as soon as the first of its two replacements votes', () => {
     const policy = new MembershipPolicy(ELECTION_TICKS);
+
+    // n4 and n5 are both to replace n3, and n4 already votes.
     const successor: ClusterMember = { ...learner, role: 'voter', promote: false };
     const other: ClusterMember = { ...learner, ...addressesOf(nodeId('n5')), promote: false };
     const proposed = policy.tick(policyInput(membersOf(...threeVoters.members, successor, other)));
+
     expect(rolesIn(proposed)).toEqual(['n1 voter', 'n2 voter', 'n4 voter', 'n5 learner']);
     expect(proposed?.members.map(({ replaces }) => replaces)).toEqual([null, null, null, null]);
   });
@@ -151,6 +177,8 @@ describe('MembershipPolicy', () => {
     const policy = new MembershipPolicy(ELECTION_TICKS);
     const withLearner = membersOf(...threeVoters.members, learner);
     expect(policy.tick(policyInput(withLearner, { matchIndexes: new Map([[n4, 50]]) }))).toBeNull();
+
+    // n4 has gone from 50 entries to all 100.
     const promoted = policy.tick(policyInput(withLearner));
     expect(rolesIn(promoted)).toEqual(['n1 voter', 'n2 voter', 'n3 voter', 'n4 voter']);
     policy.appended();
@@ -173,6 +201,8 @@ describe('MembershipPolicy', () => {
     policy.request({ kind: 'remove-member', id: n2 }, (answer) => answers.push(answer));
     policy.tick(policyInput(threeVoters));
     policy.appended();
+
+    // n2 is the new leader. The addition is already in the log, and the removal was only queued.
     policy.end(n2);
     expect(answers).toMatchObject([
       { kind: 'refused', why: expect.stringContaining('its outcome is unknown'), inDoubt: true },
@@ -194,11 +224,13 @@ describe('CatchUpTracker', () => {
   it('reports caught-up after a round within an election timeout (dissertation §4.2.1)', () => {
     const tracker = new CatchUpTracker(ELECTION_TICKS);
     for (let n = 1; n <= ELECTION_TICKS; n += 1) expect(tracker.tick(n2, n, 100)).toBe('catching-up');
+
     // The first round ends too late. The log has grown to 140 meanwhile, which is the target of the second
     // round.
     expect(tracker.tick(n2, 100, 140)).toBe('catching-up');
     expect(tracker.tick(n2, 120, 150)).toBe('catching-up');
     expect(tracker.tick(n2, 140, 160)).toBe('caught-up');
+
     expect(tracker.tick(n2, 0, 1_000), 'it stays caught up').toBe('caught-up');
     tracker.forget(n2);
     expect(tracker.tick(n2, 0, 1_000)).toBe('catching-up');
@@ -243,6 +275,7 @@ describe('a learner that never catches up', () => {
     let lastIndex = 1_000;
     for (let n = 0; n < rounds * (2 * ELECTION_TICKS + 2); n += 1) {
       lastIndex += 10;
+      // The log grows by 10 entries in each tick, and the followers have what it held 15 ticks ago.
       const matchIndexes = new Map(
         members.members.map(({ id }) => [id, lastIndex - 10 * (ELECTION_TICKS + 5)]),
       );
@@ -261,11 +294,16 @@ describe('a learner that never catches up', () => {
 
   it('is reported as lagging and not promoted if the majority would grow', () => {
     const policy = new MembershipPolicy(ELECTION_TICKS);
+
     const withLearner = membersOf(...threeVoters.members, learner);
+
+    // A few slow rounds are not reported, but `MAX_CATCH_UP_ROUNDS` of them are.
     expect(lagFor(policy, withLearner, MAX_CATCH_UP_ROUNDS / 2, {})).toBeNull();
     expect(policy.laggingLearners(withLearner)).toEqual([]);
     expect(lagFor(policy, withLearner, MAX_CATCH_UP_ROUNDS, {})).toBeNull();
     expect(policy.laggingLearners(withLearner)).toEqual([n4]);
+
+    // The learner is promoted after all if it reaches the end of the log.
     const atTheEnd = policyInput(withLearner, { lastIndex: 100_000, matchIndexes: new Map([[n4, 100_000]]) });
     // The round that ends now was too slow to count. The next one is fast.
     const promoted = policy.tick(atTheEnd) ?? policy.tick(atTheEnd);

@@ -6,6 +6,9 @@
  * condition was met. In a node's status, `standing` is whether it may vote; `incarnation` numbers its current
  * run, and is null until it accepts commands. `machine.bodies` are the commands that a node has applied. A
  * voided command will never be applied.
+ *
+ * `cluster.join(name)` starts a node with an empty folder that waits to be added. `isInSync` is whether all
+ * running nodes have the same applied index and state hash.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -22,6 +25,7 @@ import {
 const newMember = (name: string) => ({ ...addressesOf(nodeId(name)), folderId: null });
 const rolesOf = ({ node }: TestNode): Record<string, string> =>
   Object.fromEntries(node.status().members.map(({ id, role }) => [id, role]));
+/** Sends an admin request. The returned list gets the answer once there is one. */
 const administer = (target: TestNode, request: AdminRequest): AdminAnswer[] => {
   const answers: AdminAnswer[] = [];
   target.node.administer(request, (answer) => answers.push(answer));
@@ -50,6 +54,7 @@ describe('adding a node', () => {
     const leader = cluster.leader!;
     for (let n = 0; n < 50; n += 1) cluster.submit(leader, `m${n}`);
     cluster.settle();
+
     const joining = cluster.join('n4');
     cluster.connectAll();
     cluster.runTicks(20);
@@ -60,14 +65,19 @@ describe('adding a node', () => {
     expect(cluster.runTicks(20, () => answers.length > 0)).toBe(true);
     expect(answers).toMatchObject([{ kind: 'done' }]);
     expect(rolesOf(leader)).toEqual({ n1: 'voter', n2: 'voter', n3: 'voter', n4: 'learner' });
+
+    // It is promoted although commands keep arriving.
     const promoted = () => cluster.nodes.every((member) => rolesOf(member)['n4'] === 'voter');
     expect(underLoad(cluster, leader, 300, promoted)).toBe(true);
     expect(cluster.runTicks(100, () => cluster.isInSync && joining.node.status().incarnation !== null)).toBe(
       true,
     );
     expect(joining.node.status().standing).toBe('voting');
+
     const id = cluster.submit(joining, 'mine');
     expect(cluster.runTicks(50, () => joining.machine.results.has(id))).toBe(true);
+
+    // The leader has reported both steps, and keeps a connection to the new node.
     expect(leader.events.map(({ kind }) => kind)).toEqual(
       expect.arrayContaining(['member-added', 'member-promoted']),
     );
@@ -83,6 +93,7 @@ describe('adding a node', () => {
       cluster.submit(leader, `m${n}`.padEnd(400));
       cluster.settle();
     }
+
     const joining = cluster.join('n4');
     cluster.connectAll();
     administer(leader, { kind: 'add-member', member: newMember('n4') });
@@ -94,6 +105,7 @@ describe('adding a node', () => {
   it('is refused for an existing member, for a peer address in use, and at a follower', () => {
     const cluster = startMemoryCluster(3);
     const follower = cluster.nodes.find((member) => member !== cluster.leader)!;
+
     const alreadyMember = administer(cluster.leader!, { kind: 'add-member', member: newMember('n2') });
     const peer = addressesOf(nodeId('n2')).peer;
     const sameAddress = administer(cluster.leader!, {
@@ -104,6 +116,7 @@ describe('adding a node', () => {
     expect(
       cluster.runTicks(30, () => alreadyMember.length > 0 && sameAddress.length > 0 && atFollower.length > 0),
     ).toBe(true);
+
     expect(sameAddress).toMatchObject([
       { kind: 'refused', why: `n2 already uses the peer address ${peer}; give n4 another one` },
     ]);
@@ -119,13 +132,16 @@ describe('removing a node', () => {
     const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
     const removed = cluster.nodes.find((member) => member !== leader)!;
+
     const answers = administer(leader, { kind: 'remove-member', id: removed.id });
     expect(cluster.runTicks(50, () => answers.length > 0)).toBe(true);
     expect(answers).toMatchObject([{ kind: 'done' }]);
+
     expect(cluster.runTicks(100, () => removed.node.status().removed)).toBe(true);
     const ended = () =>
       leader.events.some((event) => event.kind === 'incarnation-ended' && event.node === removed.id);
     expect(cluster.runTicks(50, ended)).toBe(true);
+
     cluster.runTicks(200);
     expect(cluster.leader, 'the removed node causes no election').toBe(leader);
     cluster.submit(leader, 'after');
@@ -138,10 +154,13 @@ describe('removing a node', () => {
     const fourth = cluster.join('n4');
     cluster.connectAll();
     administer(leader, { kind: 'add-member', member: newMember('n4') });
+
+    // The run would stop at the first tick at which the flag is set, so it was not set at any of them.
     const isLeftOut = () => fourth.node.isLeftOut;
     cluster.runTicks(100, isLeftOut);
     expect(isLeftOut()).toBe(false);
     expect(rolesOf(fourth)).toMatchObject({ n4: 'voter' });
+
     administer(leader, { kind: 'remove-member', id: fourth.id });
     expect(cluster.runTicks(100, isLeftOut)).toBe(true);
     expect(cluster.nodes.filter(({ node }) => node.isLeftOut)).toEqual([fourth]);
@@ -155,6 +174,7 @@ describe('removing a node', () => {
     administer(leader, { kind: 'remove-member', id: removed.id });
     cluster.runTicks(50);
     expect(Object.keys(rolesOf(leader))).not.toContain(removed.id);
+
     cluster.start(removed);
     expect(cluster.runTicks(50, () => removed.node.status().removed)).toBe(true);
     cluster.runTicks(200);
@@ -170,6 +190,8 @@ describe('removing a node', () => {
       others.some(({ node }) => node.core?.role === 'leader') && leader.node.core?.role !== 'leader';
     expect(cluster.runTicks(200, hasNewLeader)).toBe(true);
     expect(answers).toMatchObject([{ kind: 'done' }]);
+
+    // The other two carry on as the only members.
     const id = cluster.submit(others[0]!, 'after');
     expect(cluster.runTicks(100, () => others[0]!.machine.results.has(id))).toBe(true);
     expect(rolesOf(others[0]!)).toEqual(Object.fromEntries(others.map((member) => [member.id, 'voter'])));
@@ -192,6 +214,7 @@ describe('replacing a node', () => {
     cluster.join('n4');
     cluster.connectAll();
     administer(leader, { kind: 'replace-member', old: old.id, member: newMember('n4') });
+
     const replaced = () => {
       const roles = rolesOf(leader);
       return roles['n4'] === 'voter' && roles[old.id] === undefined;
@@ -205,6 +228,7 @@ describe('replacing a node', () => {
     const cluster = startMemoryCluster(3);
     for (let n = 0; n < 20; n += 1) cluster.submit(cluster.leader!, `m${n}`);
     cluster.settle();
+
     for (const [old, name] of [
       ['n1', 'n4'],
       ['n2', 'n5'],
@@ -219,6 +243,7 @@ describe('replacing a node', () => {
         old: nodeId(old),
         member: newMember(name),
       });
+
       const done = () =>
         cluster.leader !== undefined &&
         rolesOf(cluster.leader)[old] === undefined &&
@@ -227,6 +252,7 @@ describe('replacing a node', () => {
       cluster.runTicks(50);
       cluster.kill(cluster.get(nodeId(old)));
     }
+
     expect(cluster.runTicks(200, () => cluster.leader !== undefined && cluster.isInSync)).toBe(true);
     expect(cluster.at(3).voters, 'its folder records the new voters').toEqual(['n4', 'n5', 'n6']);
     expect(cluster.running.map(({ id }) => id)).toEqual(['n4', 'n5', 'n6']);

@@ -1,6 +1,9 @@
 /*
  * Inside the Raft core, a server's ID is `name@folderId`, so a node with a new data folder is a different
  * server. `NodeCore` translates between these IDs and plain node names.
+ *
+ * A core's `step` takes one input and returns its effects. `effectsOf(effects, kind)` picks effects, and
+ * `sent(effects, kind)` picks messages. After `ELECTION_TICKS`, the core sends a pre-vote to each peer.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -49,9 +52,12 @@ describe('NodeCore', () => {
     } as const;
     const requestVote = () =>
       core.step({ kind: 'receive', from: n2, message: { ...message, reason: 'timeout' } });
+
     const [persisted] = effectsOf(requestVote(), 'persist');
     expect([core.votedFor, persisted?.hardState?.votedFor]).toEqual([n2, 'n2@f-n2']);
     core.step({ kind: 'persisted', ticket: persisted!.ticket });
+
+    // A repeated request is granted again, but only while it comes from the same folder.
     expect(sent(requestVote(), 'request-vote-response')).toMatchObject([{ granted: true }]);
     peerFolders.set(n2, 'another');
     expect(sent(requestVote(), 'request-vote-response'), 'a new folder is a different server').toMatchObject([
@@ -67,13 +73,18 @@ describe('NodeCore', () => {
 
   it('installs a leader’s snapshot, but does not acknowledge it to that node’s new folder', () => {
     const { core, peerFolders } = createCore();
+
+    // n1 follows n2 in term 3.
     const heartbeat = { kind: 'heartbeat', term: term(3), commitIndex: logIndex(0), readSeq: 0 } as const;
     const [persisted] = effectsOf(core.step({ kind: 'receive', from: n2, message: heartbeat }), 'persist');
     core.step({ kind: 'persisted', ticket: persisted!.ticket });
+
+    // n2 reconnects with a new folder just before its snapshot is complete.
     peerFolders.set(n2, 'another');
     const members = membersPayload([n1, n2, n3].map((id) => voter(id, folderOf(id))));
     const meta = { index: logIndex(50), term: term(3), clusterTimeMs: 0, members };
     const effects = core.step({ kind: 'snapshot-received', from: n2, term: term(3), meta });
+
     expect([core.leader, core.commitIndex]).toEqual([n2, 50]);
     expect(sent(effects, 'append-entries-accepted')).toEqual([]);
   });

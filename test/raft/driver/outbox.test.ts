@@ -2,6 +2,9 @@
  * `Outbox` collects the messages of one event loop turn and sends them on `flush`. It holds back heartbeats
  * that a later message may make unnecessary. A heartbeat with a new `readSeq` starts a round that confirms
  * reads.
+ *
+ * `heartbeat(commitIndex, readSeq)` and `append(prevLogIndex, leaderCommit)` build messages of term 3.
+ * `outbox.tick()` reports a tick, after which heartbeats are no longer held back.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -66,8 +69,12 @@ function afterFirstHeartbeat(): Harness {
 describe('Outbox with a heartbeat that only advances the commit index', () => {
   it('delays it until the next tick, or drops it for an AppendEntries that covers it', () => {
     const harness = afterFirstHeartbeat();
+
+    // The AppendEntries carries commit index 6, which makes the heartbeat for 5 unnecessary.
     expect(harness.turn(heartbeat(5))).toEqual([]);
     expect(harness.turn(append(5, 6))).toEqual(['append-entries']);
+
+    // Nothing follows this heartbeat, so the tick releases it.
     expect(harness.turn(heartbeat(7))).toEqual([]);
     harness.outbox.tick();
     expect(harness.turn()).toEqual(['heartbeat']);
@@ -145,16 +152,19 @@ describe('Outbox with AppendEntries', () => {
 
   it('encodes messages separately if their entries or commit indexes differ', () => {
     const entries = [entryOf(6, 'a'), entryOf(7, 'b')];
+
     const fewer = sentTo({ ...append(5, 4), entries }, { ...append(5, 4), entries: entries.slice(0, 1) });
     expect(fewer.map((frame) => decodeFrame(frame))).toMatchObject([
       { message: { entries: [{ index: 6 }, { index: 7 }] } },
       { message: { entries: [{ index: 6 }] } },
     ]);
+
     const later = sentTo({ ...append(5, 4), entries }, { ...append(6, 4), entries: entries.slice(1) });
     expect(later.map((frame) => decodeFrame(frame))).toMatchObject([
       { message: { prevLogIndex: 5 } },
       { message: { prevLogIndex: 6, entries: [{ index: 7 }] } },
     ]);
+
     const commits = sentTo({ ...append(5, 4), entries }, { ...append(5, 5), entries });
     expect(commits.map((frame) => decodeFrame(frame))).toMatchObject([
       { message: { leaderCommit: 4 } },

@@ -6,6 +6,10 @@
  * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
  * condition was met. In a node's status, `shortOfRoom` lists the nodes with full disks. `safeReads` are the
  * confirmed reads. A voided command will never be applied.
+ *
+ * `log.fill()` makes a node's disk full, and `log.makeRoom()` frees it. Nodes report this to each other in
+ * `room` frames. A leader reports a follower as silent after `silenceTicks` without progress. `shouldDeliver`
+ * decides which frames arrive.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -53,6 +57,8 @@ function flood(cluster: MemoryCluster, ticks: number, accepted: Map<TestNode, nu
     cluster.runTicks(1);
   }
 }
+
+/** The number of a node's accepted commands that have no outcome yet. */
 const pendingAt = (accepted: Map<TestNode, number>, member: TestNode): number =>
   (accepted.get(member) ?? 0) -
   member.machine.resultCount -
@@ -66,6 +72,7 @@ describe('a cluster that cannot commit, under full load for ten minutes', () => 
     const dead = cluster.nodes.find((member) => member !== cluster.leader)!;
     cluster.kill(dead);
     const alive = cluster.running;
+
     // The two remaining nodes can exchange everything except log entries.
     cluster.shouldDeliver = ({ bytes }) => {
       const frame = decodeFrame(bytes);
@@ -73,20 +80,25 @@ describe('a cluster that cannot commit, under full load for ten minutes', () => 
         frame.kind !== 'raft' || frame.message.kind !== 'append-entries' || frame.message.entries.length === 0
       );
     };
+
+    // The queues are full after one minute, and must not grow in nine more.
     flood(cluster, TICKS_A_MINUTE, accepted);
     const afterOneMinute = alive.map((member) => [
       pendingAt(accepted, member),
       member.node.core!.log.lastIndex,
     ]);
     flood(cluster, 9 * TICKS_A_MINUTE, accepted);
+
     for (const [index, member] of alive.entries()) {
       const [pendingBefore, lastIndex] = afterOneMinute[index]!;
+      // The 4,096 bytes are slack for a log that ends slightly above the limit.
       expect(uncommittedBytes(member)).toBeLessThanOrEqual(settings.maxUncommittedBytes + 4_096);
       expect(pendingAt(accepted, member)).toBeLessThanOrEqual(pendingBefore!);
       // Each leader that cannot commit adds only the no-op of its term.
       expect(member.node.core!.log.lastIndex - lastIndex!).toBeLessThan(500);
       expect(member.node.submit(COMMAND)).toEqual({ kind: 'refused', reason: 'full' });
     }
+
     cluster.shouldDeliver = () => true;
     expect(cluster.runTicks(400, () => cluster.leader !== undefined && cluster.isInSync)).toBe(true);
   });
@@ -99,17 +111,22 @@ describe('a leader whose followers acknowledge no entries', () => {
     const refusals: string[] = [];
     const stuck = new Set(cluster.nodes.filter((member) => member !== leader));
     const accepted = new Map<TestNode, number>();
+
+    // Record the reasons of the leader's refusals, and drop the followers' acknowledgements.
     cluster.shouldDeliver = ({ from, bytes }) => {
       const frame = decodeFrame(bytes);
       if (frame.kind === 'refusal') refusals.push(frame.refusal.reason);
       const accepts = frame.kind === 'raft' && frame.message.kind === 'append-entries-accepted';
       return !(accepts && [...stuck].some(({ id }) => id === from));
     };
+
+    // The flood ends before the followers would count as silent.
     flood(cluster, TEST_SETTINGS.silenceTicks - 10, accepted);
     expect(leader.node.core?.role).toBe('leader');
     expect(uncommittedBytes(leader)).toBeLessThanOrEqual(settings.maxUncommittedBytes + 4_096);
-    // `gap` answers the probe that follows a refusal.
+    // After a refusal, a follower sends an empty batch to ask what the leader lacks. `gap` answers that.
     expect(new Set(refusals)).toEqual(new Set(['too-much-uncommitted', 'gap']));
+
     cluster.shouldDeliver = () => true;
     expect(
       cluster.runTicks(
@@ -133,6 +150,7 @@ describe('a follower that sends messages but makes no progress', () => {
         frame.message.kind === 'append-entries-accepted'
       );
     };
+
     cluster.submit(leader, 'something to follow');
     const isReportedSilent = () =>
       leader.events.some((event) => event.kind === 'node-silent' && event.node === stuckFollower.id);
@@ -164,6 +182,7 @@ describe('full disks', () => {
     expect(cluster.runTicks(200, () => cluster.leader !== leader && cluster.leader !== undefined)).toBe(true);
     expect(cluster.runTicks(200, () => other.machine.results.has(id))).toBe(true);
     expect(other.node.status().shortOfRoom).toEqual([leader.id]);
+
     // The old leader catches up as soon as it has space.
     leader.log.makeRoom();
     expect(
@@ -180,11 +199,14 @@ describe('full disks', () => {
     expect(cluster.runTicks(100, allReportTwoFull)).toBe(true);
     for (const { node } of cluster.nodes)
       expect(node.submit(COMMAND)).toEqual({ kind: 'refused', reason: 'no-room' });
+
     const read = third.node.read();
     expect(
       cluster.runTicks(100, () => third.machine.safeReads.includes(read)),
       'reads still succeed',
     ).toBe(true);
+
+    // Space on one of the two restores a majority that can write.
     member.log.makeRoom();
     expect(cluster.runTicks(100, () => third.node.submit(COMMAND).kind === 'accepted')).toBe(true);
     expect(cluster.runTicks(300, () => third.machine.resultCount > 0)).toBe(true);
@@ -203,6 +225,8 @@ describe('full disks', () => {
       cluster.runTicks(1);
     }
     cluster.runTicks(30);
+
+    // The follower is 50 commands behind. On average it is sent less than one command in each tick.
     const ticks = 200;
     let sentBytes = 0;
     cluster.shouldDeliver = ({ to, bytes }) => {
@@ -212,11 +236,14 @@ describe('full disks', () => {
     full.events.length = 0;
     cluster.runTicks(ticks);
     expect(sentBytes).toBeLessThan(ticks * COMMAND.byteLength);
+
+    // The entries that it could not store all arrived in the same buffer, so none was kept.
     const buffers = new Set<ArrayBufferLike>();
     for (const event of full.events)
       if (event.kind === 'received' && event.message.kind === 'append-entries')
         for (const { bytes } of event.message.entries) buffers.add(bytes.buffer);
     expect(buffers.size).toBe(1);
+
     full.log.makeRoom();
     expect(cluster.runTicks(100, () => cluster.isInSync)).toBe(true);
   });
@@ -230,6 +257,8 @@ describe('full disks', () => {
     const submitter = { ...TEST_SETTINGS.submitter, batchCommands: 1 };
     const cluster = startMemoryCluster(3, { settings: { ...TEST_SETTINGS, submitter } });
     const leader = cluster.leader!;
+
+    // The leader appends the commands, but no frame with entries arrives.
     cluster.shouldDeliver = ({ bytes }) => {
       const frame = decodeFrame(bytes);
       return !(
@@ -242,12 +271,14 @@ describe('full disks', () => {
       cluster.submit(leader, COMMAND);
       cluster.settle();
     }
+
     const others = cluster.nodes.filter((member) => member !== leader);
     for (const member of others) {
       fillDisk(member);
       member.log.reserveBytes = reserveBytes;
     }
-    // Keep the followers from electing one of themselves.
+
+    // The leader restarts and wins a new term. Keep the followers from electing one of themselves.
     cluster.shouldDeliver = ({ from, to, bytes }) =>
       from === leader.id || to === leader.id || decodeFrame(bytes).kind === 'room';
     cluster.restart(leader);
@@ -265,9 +296,13 @@ describe('full disks', () => {
     const cluster = withFullFollowers(5, Number.MAX_SAFE_INTEGER);
     const [member] = cluster.nodes.filter((node) => node !== cluster.leader) as [TestNode];
     const { lastIndex } = cluster.leader!.node.core!.log;
+
+    // A read must wait for the new leader's no-op entry, which comes after the five commands.
     const read = member.node.read();
     expect(cluster.runTicks(100, () => member.machine.safeReads.includes(read))).toBe(true);
     expect(member.node.core!.commitIndex).toBeGreaterThanOrEqual(lastIndex);
+
+    // The reserve is not for new commands.
     cluster.runTicks(30);
     expect(member.node.submit(COMMAND)).toEqual({ kind: 'refused', reason: 'no-room' });
   });
@@ -278,6 +313,8 @@ describe('full disks', () => {
     const before = member.log.entries.length;
     cluster.runTicks(50);
     expect(member.log.entries.length).toBe(before);
+
+    // This is enough for one command with its headers, but not for two.
     member.log.reserveBytes = COMMAND.length + 500;
     cluster.runTicks(50);
     expect(member.log.entries.length).toBe(before + 1);
@@ -288,10 +325,13 @@ describe('full disks', () => {
     const leader = cluster.leader!;
     const others = cluster.nodes.filter((member) => member !== leader);
     for (const member of others) fillDisk(member);
+
+    // `unaware` never learns that the other follower is full too, so it accepts a command and forwards it.
     const [unaware, other] = others as [TestNode, TestNode];
     cluster.shouldDeliver = ({ from, to, bytes }) =>
       !(from === other.id && to === unaware.id && decodeFrame(bytes).kind === 'room');
     expect(cluster.runTicks(100, () => leader.node.status().shortOfRoom.length === 2)).toBe(true);
+
     const { lastIndex } = leader.node.core!.log;
     expect(unaware.node.submit(COMMAND).kind).toBe('accepted');
     cluster.runTicks(30);
@@ -304,11 +344,14 @@ describe('full disks', () => {
     fillDisk(other);
     const isKnownAsFull = (): boolean => member.node.status().shortOfRoom.includes(other.id);
     expect(cluster.runTicks(100, isKnownAsFull)).toBe(true);
+
+    // The connection breaks, and the same process connects again.
     const greeting = other.node.greetingFor(member.id);
     member.node.disconnected(other.id, 'it was reset');
     member.node.connected(other.id, greeting);
     cluster.runTicks(20);
     expect(isKnownAsFull(), 'remembered without a new report').toBe(true);
+
     other.log.makeRoom();
     cluster.restart(other);
     expect(isKnownAsFull()).toBe(false);
@@ -330,12 +373,15 @@ describe('a disk that is slow to reserve the next segment', () => {
     const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
     const { term } = leader.node.status();
+
+    // Unlike `fill()`, this leaves no room without reporting a lack of space.
     for (const { log } of cluster.nodes) log.roomBytes = 0;
     const id = cluster.submit(leader, 'while it waits');
     cluster.runTicks(10 * TEST_SETTINGS.electionTicks);
     for (const { node } of cluster.nodes) expect(node.status().shortOfRoom).toEqual([]);
     expect(leader.machine.results.has(id)).toBe(false);
     expect(leader.node.submit(COMMAND).kind).toBe('accepted');
+
     for (const { log } of cluster.nodes) log.makeRoom();
     expect(cluster.runTicks(200, () => leader.machine.results.has(id))).toBe(true);
     expect([cluster.leader, leader.node.status().term]).toEqual([leader, term]);

@@ -29,6 +29,8 @@ describe('PassedTicks', () => {
   it('counts the elapsed ticks when a message arrives, and keeps its wake-up time', () => {
     const passed = sleepingFor(8);
     expect(passed.nextMs).toBe(1_080);
+
+    // Three ticks of 10 ms have passed by 1,034 ms, and no more by 1,039. The timer gets the other five.
     expect(passed.takeBeforeMessage(1_034)).toBe(3);
     expect(passed.takeBeforeMessage(1_039)).toBe(0);
     expect(passed.nextMs).toBe(1_080);
@@ -46,6 +48,8 @@ describe('PassedTicks', () => {
     const passed = sleepingFor(3);
     expect(passed.takeDue(9_000)).toBe(3);
     expect(passed.nextMs, 'the next tick has its full length').toBe(9_010);
+
+    // After another pause, a message comes first. It gets all planned ticks but the last.
     passed.plan(3);
     expect(passed.takeBeforeMessage(20_000)).toBe(2);
     expect(passed.takeDue(20_000)).toBe(1);
@@ -95,6 +99,8 @@ describe('an idle cluster', () => {
     const settings = { ...TEST_SETTINGS, electionTicks: 30, heartbeatTicks: 5 };
     const cluster = startMemoryCluster(3, { tickMs: TICK_MS, settings });
     cluster.sleep(1_000);
+
+    // Count the ticks that reach the leader's core.
     const core = cluster.leader!.node.core!;
     const step = core.step.bind(core);
     let ticks = 0;
@@ -102,16 +108,19 @@ describe('an idle cluster', () => {
       if (input.kind === 'tick') ticks += 1;
       return step(input);
     };
+
+    // 85 ms is not a whole number of ticks, so every second command arrives in the middle of one.
     for (let n = 0; n < 40; n += 1) {
       cluster.submit(cluster.leader!, 'hello');
       cluster.sleep(85);
     }
+
     // At least 97% of the ticks in 40 sleeps of 85 ms.
     expect(ticks).toBeGreaterThan((0.97 * 40 * 85) / TICK_MS);
     expect(ticks).toBeLessThanOrEqual((40 * 85) / TICK_MS + 1);
   });
 
-  it('elects a new leader within two election timeouts after the leader dies', () => {
+  it('elects a new leader within two of the longest election timeouts after the leader dies', () => {
     const { cluster, leader } = startIdleCluster();
     cluster.kill(leader);
     const longestMs = 2 * TEST_SETTINGS.electionTicks * TICK_MS;
@@ -123,6 +132,9 @@ describe('an idle cluster', () => {
   it('keeps its leader when all nodes are paused for longer than an election timeout', () => {
     const { cluster, leader } = startIdleCluster();
     const { term } = leader.node.core!;
+
+    // With no node awake, `sleep` is a pause. Each is ten election timeouts or more, and the 7 ms vary where
+    // in a tick it ends.
     for (let n = 0; n < 20; n += 1) {
       cluster.sleep(1_000 + 7 * n, undefined, []);
       cluster.sleep(35);

@@ -1,6 +1,10 @@
 /*
  * `PersistBatcher` merges the core's write requests into one disk write. A `ticket` is a write sequence
  * number.
+ *
+ * `entry(index, term)` builds an entry, and `persistRequest(ticket, entries, truncateFrom)` a request that
+ * first removes the entries from `truncateFrom` on. A `reset` empties the log, which then continues after a
+ * snapshot.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -42,6 +46,7 @@ describe('PersistBatcher', () => {
     batcher.add(persistRequest(1, [entry(5, 2), entry(6, 2)]));
     batcher.add(persistRequest(2, [entry(6, 3)], 6));
     const merged = batcher.take();
+    // The replaced entry 6 never reached the disk, so there is nothing to truncate there.
     expect(merged?.batch.truncateFrom).toBeNull();
     expect(merged?.batch.entries.map(({ index, term }) => [index, term])).toEqual([
       [5, 2],

@@ -1,4 +1,6 @@
 /*
+ * Whatever faults occur, every command whose result a node has reported must end up on all members, once.
+ *
  * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
  * condition was met. In a node's status, `standing` is whether it may vote. `machine.bodies` are the commands
  * that a node has applied. A start with 'emptied' wipes the data folder. A start with 'suspect' removes the
@@ -31,6 +33,7 @@ class RandomScenario {
   readonly cluster: MemoryCluster;
   readonly acknowledged = new Set<string>();
   readonly #random: { below(limit: number): number };
+  /** For each node, the text of the commands submitted to its current process, by submission ID. */
   readonly #waiting = new Map<TestNode, Map<number, string>>();
   /**
    * Nodes whose data folder has changed. They count as different servers until the cluster makes them voters
@@ -60,6 +63,8 @@ class RandomScenario {
     else if (action === 10 && target.isUp) target.node.transfer(null);
     else if (action === 11 && this.#random.below(4) === 0) this.#powerCut();
     else if (action === 11) this.#replaceRandomMember();
+
+    // Then 1 to 15 ticks pass. In one step of three, the network loses 30% of the frames meanwhile.
     const lossPercent = this.#random.below(3) === 0 ? 30 : 0;
     cluster.shouldDeliver = () => this.#random.below(100) >= lossPercent;
     cluster.runTicks(1 + this.#random.below(15));
@@ -118,6 +123,7 @@ class RandomScenario {
     }
   }
 
+  /** Checks that nodes with the same applied index have the same state. */
   #compareStateHashes(): void {
     const hashes = new Map<number, string>();
     for (const { node, id } of this.cluster.running) {
@@ -180,6 +186,7 @@ describe('a cluster with random process, network and disk faults', () => {
     const scenario = new RandomScenario(seed);
     for (let n = 0; n < STEPS; n += 1) scenario.step();
     expect(scenario.heal(), 'the cluster recovers').toBe(true);
+
     for (const target of scenario.members) {
       const texts = textsOf(target);
       expect(new Set(texts).size, `twice at ${target.id}`).toBe(texts.length);

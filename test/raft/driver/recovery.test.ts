@@ -6,6 +6,9 @@
  * condition was met. In a node's status, `standing` is whether it may vote; `doubt` is why it may not.
  * `machine.bodies` are the commands that a node has applied. A start with 'emptied' wipes the data folder. A
  * start with 'suspect' removes the last `lost` entries, and the node knows that some may be missing.
+ *
+ * `waitingFor` in the status says what keeps a node from serving. `isInSync` is whether all running nodes
+ * have the same applied index and state hash.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -36,14 +39,17 @@ describe('a node whose data folder was wiped', () => {
     const cluster = startMemoryCluster(3);
     commitCommand(cluster, cluster.leader!, 'before');
     const [emptied] = followersOf(cluster);
-    const folder = emptied.folderId;
+    const oldFolderId = emptied.folderId;
+
     cluster.restart(emptied, { kind: 'emptied' });
     expect(emptied.events.some(({ kind }) => kind === 'recovering')).toBe(true);
     expect(cluster.runTicks(200, () => isVoting(emptied) && cluster.isInSync)).toBe(true);
     expect(emptied.events.some(({ kind }) => kind === 'readmitted')).toBe(true);
+
     const known = cluster.leader!.node.status().members.find(({ id }) => id === emptied.id);
-    expect(known?.folderId).not.toBe(folder);
+    expect(known?.folderId).not.toBe(oldFolderId);
     expect(known?.folderId).toBe(emptied.folderId);
+
     expect(appliedTexts(emptied)).toEqual(['before']);
     commitCommand(cluster, emptied, 'after');
   });
@@ -53,6 +59,8 @@ describe('a node whose data folder was wiped', () => {
     commitCommand(cluster, cluster.leader!, 'before');
     const [emptied, second] = followersOf(cluster);
     const leader = cluster.leader!;
+
+    // Only the leader and the wiped node run. The leader's only result remains that of 'before'.
     cluster.kill(emptied);
     cluster.kill(second);
     cluster.start(emptied, { kind: 'emptied' });
@@ -61,6 +69,8 @@ describe('a node whose data folder was wiped', () => {
     expect(leader.machine.resultCount).toBe(1);
     expect(cluster.leader).toBeUndefined();
     expect(emptied.node.status().doubt).toContain('cannot vote');
+
+    // With the third node there is a majority, which readmits the wiped one.
     cluster.start(second);
     expect(
       cluster.runTicks(400, () => isVoting(emptied) && cluster.isInSync && cluster.leader !== undefined),
@@ -76,6 +86,8 @@ describe('a node whose data folder was wiped', () => {
     cluster.start(first, { kind: 'emptied' });
     cluster.start(second, { kind: 'emptied' });
     cluster.runTicks(400);
+
+    // The empty nodes have started no Raft core, and have not taken the cluster's ID.
     expect(survivor.node.status().waitingFor).toContain('an operator');
     for (const { node, clusterId } of [first, second]) {
       expect([node.core, clusterId]).toEqual([null, null]);
@@ -87,14 +99,18 @@ describe('a node whose data folder was wiped', () => {
     const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
     const [emptied, lagging] = followersOf(cluster);
+
+    // Only the leader and one follower store the commands, and that follower is then wiped.
     cluster.kill(lagging);
     for (let n = 0; n < 20; n += 1) commitCommand(cluster, leader, `m${n}`);
     cluster.restart(emptied, { kind: 'emptied' });
     cluster.kill(leader);
     cluster.start(lagging);
+
     // Neither the lagging node nor the wiped one has the commands, so they must not elect a leader.
     cluster.runTicks(300);
     expect(cluster.leader).toBeUndefined();
+
     cluster.start(leader);
     expect(
       cluster.runTicks(500, () => cluster.leader !== undefined && isVoting(emptied) && cluster.isInSync),
@@ -119,12 +135,15 @@ describe('a node that was down while the disks of other nodes were replaced', ()
     const cluster = startMemoryCluster(5);
     const stopped = cluster.nodes.findLast((node) => node !== cluster.leader)!;
     cluster.kill(stopped);
-    for (const node of cluster.nodes.filter((first) => first !== stopped).slice(0, 3)) {
+
+    // Three of the five get new folders, one after another. The stopped node knows only their old ones.
+    for (const node of cluster.nodes.filter((other) => other !== stopped).slice(0, 3)) {
       cluster.restart(node, { kind: 'emptied' });
       expect(
         cluster.runTicks(600, () => isVoting(node) && cluster.isInSync && cluster.leader !== undefined),
       ).toBe(true);
     }
+
     const before = stopped.events.length;
     cluster.start(stopped);
     expect(cluster.runTicks(400, () => cluster.isInSync)).toBe(true);
@@ -142,10 +161,13 @@ describe('two of three nodes with wiped data folders', () => {
     cluster.start(first, { kind: 'emptied' });
     cluster.start(second, { kind: 'emptied' });
     cluster.runTicks(500);
+
     expect(cluster.leader).toBeUndefined();
     expect(third.node.status().waitingFor).toMatch(
       /^an operator: n1 and n2 came back with other data folders, and only n3 has the data.*run conclave recover/,
     );
+
+    // The wiped nodes belong to the old cluster, without a vote.
     for (const emptied of [first, second]) {
       expect(emptied.node.status().standing).toBe('recovering');
       expect(emptied.node.status().clusterId).toBe(third.node.status().clusterId);
@@ -160,6 +182,7 @@ describe('two of three nodes with wiped data folders', () => {
     cluster.start(first, { kind: 'emptied' });
     cluster.start(second, { kind: 'emptied' });
     cluster.runTicks(100);
+
     for (const node of cluster.nodes) cluster.kill(node);
     for (const node of cluster.nodes) cluster.start(node);
     cluster.runTicks(300);
@@ -172,8 +195,10 @@ describe('a node whose log may have lost its last entries', () => {
     const cluster = startMemoryCluster(3);
     for (let n = 0; n < 10; n += 1) commitCommand(cluster, cluster.leader!, `m${n}`);
     const [suspect] = followersOf(cluster);
+
     cluster.restart(suspect, { kind: 'suspect', lost: 4 });
     expect(suspect.node.status().doubt ?? 'none').toContain('the log ends before its mark');
+
     expect(cluster.runTicks(200, () => isVoting(suspect) && cluster.isInSync)).toBe(true);
     expect(suspect.node.status().doubt).toBeNull();
     expect(appliedTexts(suspect)).toHaveLength(10);
@@ -183,11 +208,13 @@ describe('a node whose log may have lost its last entries', () => {
     const cluster = startMemoryCluster(3);
     for (let n = 0; n < 10; n += 1) commitCommand(cluster, cluster.leader!, `m${n}`);
     const [first, second, third] = cluster.nodes as [TestNode, TestNode, TestNode];
+
     for (const node of cluster.nodes) cluster.kill(node);
     cluster.start(first, { kind: 'suspect', lost: 1 });
     cluster.start(second, { kind: 'suspect', lost: 1 });
     cluster.start(third);
     cluster.runTicks(400);
+
     expect(cluster.leader).toBeUndefined();
     expect(third.node.status().waitingFor).toContain('conclave recover');
     expect(third.log.entries.filter(({ kind }) => kind === 'commands')).toHaveLength(10);
@@ -206,13 +233,19 @@ describe('a node whose log may have lost its last entries', () => {
     const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
     const [damaged, lagging] = followersOf(cluster);
+
+    // Only the leader and one follower store the commands, and that follower then loses the last seven
+    // entries.
     cluster.kill(lagging);
     for (let n = 0; n < 20; n += 1) commitCommand(cluster, leader, `m${n}`);
     cluster.restart(damaged, { kind: 'suspect', lost: 7 });
+
+    // Neither of the other two has all commands, so they must not elect a leader.
     cluster.kill(leader);
     cluster.start(lagging);
     cluster.runTicks(300);
     expect(cluster.leader).toBeUndefined();
+
     cluster.start(leader);
     expect(
       cluster.runTicks(

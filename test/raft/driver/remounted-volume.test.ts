@@ -8,6 +8,9 @@
  * condition was met. In a node's status, `standing` is whether it may vote. `machine.bodies` are the commands
  * that a node has applied. A start with 'suspect' removes the last `lost` entries, and the node knows that
  * some may be missing.
+ *
+ * `dataFolderOf(node)` returns the folder that a node uses now. A start with 'remounted' uses the one in
+ * `unmountedFolder`, which is the folder from before the last 'emptied' start unless a test sets another.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -61,10 +64,12 @@ describe('a remounted, outdated data folder', () => {
     const cluster = startMemoryCluster(3);
     const [first, second, third] = cluster.nodes as [TestNode, TestNode, TestNode];
     commitWithReplacementFolder(cluster, [first, second, third]);
+
     cluster.start(second, { kind: 'remounted' });
     cluster.start(third);
     cluster.runTicks(300);
     expect(cluster.leader, 'neither has the acknowledged command').toBeUndefined();
+
     cluster.start(first);
     expect(cluster.runTicks(600, isHealthy(cluster))).toBe(true);
     for (const node of cluster.nodes) expect(appliedTexts(node)).toEqual(['promised']);
@@ -77,16 +82,22 @@ describe('a remounted, outdated data folder', () => {
   it('does not vote either if it is an initial member that never received the log', () => {
     const cluster = new MemoryCluster(3);
     const [first, second, third] = cluster.nodes as [TestNode, TestNode, TestNode];
+
+    // The cluster is founded while `second` receives nothing, so its first folder stays without a log.
     cluster.shouldDeliver = ({ to }) => to !== second.id;
     cluster.connectAll();
     expect(cluster.runTicks(400, () => cluster.leader !== undefined)).toBe(true);
     expect(second.node.core).toBeNull();
     cluster.shouldDeliver = () => true;
+
     commitWithReplacementFolder(cluster, [first, second, third]);
+
+    // Neither that folder nor `third` has the command.
     cluster.start(second, { kind: 'remounted' });
     cluster.start(third);
     cluster.runTicks(300);
     expect(cluster.leader).toBeUndefined();
+
     cluster.start(first);
     expect(cluster.runTicks(600, () => cluster.leader !== undefined && cluster.isInSync)).toBe(true);
     for (const node of cluster.nodes) expect(appliedTexts(node)).toEqual(['promised']);
@@ -98,6 +109,9 @@ describe('a remounted folder that receives a snapshot', () => {
     const cluster = startMemoryCluster(3);
     const first = cluster.leader!;
     const [second, third] = cluster.nodes.filter((node) => node !== first) as [TestNode, TestNode];
+
+    // The leader's snapshot names the new folder of `second`. 'promised' comes after it, while `third` is
+    // down.
     cluster.restart(second, { kind: 'emptied' });
     expect(cluster.runTicks(400, isHealthy(cluster))).toBe(true);
     cluster.kill(third);
@@ -105,20 +119,27 @@ describe('a remounted folder that receives a snapshot', () => {
     first.node.administer({ kind: 'take-snapshot' }, () => (hasSnapshot = true));
     expect(cluster.runTicks(50, () => hasSnapshot)).toBe(true);
     commitCommand(cluster, first, 'promised');
+
+    // The old folder comes back.
     cluster.shouldDeliver = () => false;
     cluster.restart(second, { kind: 'remounted' });
     cluster.shouldDeliver = () => true;
+
     // Run until the snapshot is stored, and kill the node before it resets its log.
     for (let n = 0; n < 5_000 && second.snapshots.newest === null; n += 1)
       if (!cluster.step()) for (const { node } of cluster.running) node.tick();
+    // The snapshot is on disk, while the log still records that the node may vote.
     expect([second.snapshots.newest === null, second.log.hardState.standing]).toEqual([false, 'voting']);
     cluster.kill(second);
     cluster.kill(first);
+
+    // At its start, the node sees from the snapshot that its folder is outdated.
     cluster.start(second);
     expect(second.node.core?.standing).toBe('recovering');
     cluster.start(third);
     cluster.runTicks(300);
     expect(cluster.leader).toBeUndefined();
+
     cluster.start(first);
     expect(cluster.runTicks(600, isHealthy(cluster))).toBe(true);
     for (const node of cluster.nodes) expect(appliedTexts(node)).toEqual(['promised']);
@@ -128,14 +149,20 @@ describe('a remounted folder that receives a snapshot', () => {
 describe('a majority of outdated or suspect folders', () => {
   it('elects no leader until a current folder is mounted', () => {
     const cluster = startMemoryCluster(3);
+
+    // Every node gets a new folder before the command is committed.
     for (const node of cluster.nodes) {
       cluster.restart(node, { kind: 'emptied' });
       expect(cluster.runTicks(600, isHealthy(cluster))).toBe(true);
     }
     commitCommand(cluster, cluster.leader!, 'promised');
     const [first, second, third] = cluster.nodes as [TestNode, TestNode, TestNode];
+
+    // Two of them go back to their old folders.
     const currentFolder = dataFolderOf(second);
     cluster.kill(first);
+
+    // One current folder is enough, because it forms a majority with that of `third`.
     cluster.kill(second);
     cluster.start(first, { kind: 'remounted' });
     cluster.start(second, { kind: 'remounted' });
@@ -159,6 +186,8 @@ describe('a majority of outdated or suspect folders', () => {
         cluster.restart(second, { kind: 'suspect', lost: 0 });
         expect(cluster.runTicks(600, isHealthy(cluster))).toBe(true);
       }
+
+      // 'promised' is stored only by `first` and by the new folder of `second`.
       cluster.restart(second, { kind: 'emptied' });
       expect(cluster.runTicks(600, isHealthy(cluster))).toBe(true);
       cluster.kill(third);
@@ -166,6 +195,9 @@ describe('a majority of outdated or suspect folders', () => {
       commitCommand(cluster, first, 'promised');
       cluster.kill(first);
       cluster.kill(second);
+
+      // After the power cut, `first` doubts its log, `second` has its old folder, and `third` cannot catch
+      // up.
       const currentFolder = dataFolderOf(second);
       cluster.start(first, { kind: 'suspect', lost: 0 });
       cluster.start(second, { kind: 'remounted' });
@@ -174,6 +206,8 @@ describe('a majority of outdated or suspect folders', () => {
       cluster.start(third);
       cluster.runTicks(400);
       expect(cluster.leader).toBeUndefined();
+
+      // The cluster recovers once `second` has its current folder again.
       cluster.kill(second);
       second.unmountedFolder = currentFolder;
       cluster.shouldDeliver = () => true;
@@ -198,9 +232,11 @@ describe('a power cut on all nodes while one rejoins with another folder', () =>
           expect(cluster.runTicks(600, isHealthy(cluster))).toBe(true);
           cluster.restart(affected, { kind: 'remounted' });
         }
+
         // A moment is a number of whole ticks, plus up to seven single steps.
         cluster.runTicks(Math.floor(moment / 8));
         for (let n = moment % 8; n > 0; n -= 1) cluster.step();
+
         for (const node of cluster.nodes) cluster.kill(node);
         for (const node of cluster.nodes) cluster.start(node);
         expect(cluster.runTicks(600, isHealthy(cluster)), `cut at moment ${moment}`).toBe(true);
@@ -217,17 +253,21 @@ describe('a node that is added with the name of a removed node', () => {
     const done: string[] = [];
     leader.node.administer({ kind: 'remove-member', id: removed.id }, ({ kind }) => done.push(kind));
     expect(cluster.runTicks(200, () => done.length === 1)).toBe(true);
+
+    // The node gets a new folder, and is added again with that folder's ID while it is down.
     cluster.restart(removed, { kind: 'emptied' });
     cluster.kill(removed);
     const member = { ...addressesOf(removed.id), folderId: removed.folderId };
     leader.node.administer({ kind: 'add-member', member }, ({ kind }) => done.push(kind));
     expect(cluster.runTicks(200, () => done.length === 2)).toBe(true);
     expect(done).toEqual(['done', 'done']);
+
     // The leader's frames are dropped, so the node learns of the cluster from the followers.
     cluster.shouldDeliver = ({ from }) => from !== leader.id;
     cluster.start(removed);
     cluster.runTicks(10, () => removed.node.core !== null);
     expect(removed.node.core?.standing).toBe('recovering');
+
     cluster.shouldDeliver = () => true;
     expect(cluster.runTicks(400, () => isVoting(removed) && cluster.isInSync)).toBe(true);
   });

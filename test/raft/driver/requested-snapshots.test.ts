@@ -38,6 +38,7 @@ describe('a requested snapshot', () => {
     cluster.settle();
     const frozenAt = member.node.status().appliedIndex;
 
+    // One more command is applied while the first request is still unanswered.
     cluster.submit(member, 'acknowledged while the snapshot is written');
     runTurns(cluster, member);
     cluster.completeDisk(member);

@@ -4,6 +4,9 @@
  *
  * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
  * condition was met.
+ *
+ * `submitAndWait(count, bytes, ticks)` submits `count` commands of that size on the follower, and returns
+ * whether all were applied within `ticks`.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -60,7 +63,7 @@ function withSlowFollower(bytesPerTick: number) {
       return ids.every((id) => follower.machine.results.has(id));
     });
   };
-  return { leader, link, run: submitAndWait };
+  return { leader, link, submitAndWait };
 }
 
 const lastIndexOf = ({ node }: TestNode): number => node.core!.log.lastIndex;
@@ -74,7 +77,7 @@ describe('a follower on a slow link', () => {
   ])(
     'sends $count commands of $bytes bytes once at $bytesPerTick bytes per tick',
     ({ count, bytes, bytesPerTick }) => {
-      const { link, run: submitAndWait } = withSlowFollower(bytesPerTick);
+      const { link, submitAndWait } = withSlowFollower(bytesPerTick);
       expect(submitAndWait(count, bytes, 1_000)).toBe(true);
       expect(link.sent).toBe(count);
       expect(submitAndWait(1, 10, 5), 'the next command does not wait behind copies').toBe(true);
@@ -82,14 +85,18 @@ describe('a follower on a slow link', () => {
   );
 
   it('resends only once after a loss, although every later batch is refused', () => {
-    const { link, run: submitAndWait } = withSlowFollower(12_500);
+    const { link, submitAndWait } = withSlowFollower(12_500);
+
+    // The first of eight commands is lost, so the leader refuses the other seven. All eight are sent twice.
     link.loses = (frame) => link.sent === 1 && commandsIn(frame) === 1;
     expect(submitAndWait(8, 250_000, 1_000)).toBe(true);
     expect(link.sent).toBe(2 * 8);
   });
 
   it('resends nothing while the leader refuses commands, and once afterwards', () => {
-    const { leader, link, run: submitAndWait } = withSlowFollower(1_250);
+    const { leader, link, submitAndWait } = withSlowFollower(1_250);
+
+    // The leader's disk has no room for 400 ticks, by which time the four commands have been sent just once.
     leader.log.roomBytes = 0;
     let ticks = 0;
     const makeRoomLater = (): void => {
@@ -98,6 +105,7 @@ describe('a follower on a slow link', () => {
       expect(link.sent).toBe(4);
       leader.log.makeRoom();
     };
+
     expect(submitAndWait(4, 100_000, 1_000, makeRoomLater)).toBe(true);
     expect(link.sent).toBe(2 * 4);
   });
@@ -105,32 +113,39 @@ describe('a follower on a slow link', () => {
 
 describe('a probe for lost commands', () => {
   it('makes the follower resend a last batch that was lost, within an election timeout', () => {
-    const { link, run: submitAndWait } = withSlowFollower(Infinity);
+    const { link, submitAndWait } = withSlowFollower(Infinity);
     link.loses = (frame) => link.sent === 1 && commandsIn(frame) === 1;
     expect(submitAndWait(1, 2_000_000, electionTicks + 5)).toBe(true);
     expect(link.sent).toBe(2);
   });
 
   it('is retried if it is lost, as is the resent batch', () => {
-    const { link, run: submitAndWait } = withSlowFollower(Infinity);
+    const { link, submitAndWait } = withSlowFollower(Infinity);
     // The batch, the first probe, and the resent batch are lost.
     const lostFrameNumbers = new Set([1, 2, 4]);
     let frames = 0;
     link.loses = (frame) => commandsIn(frame) !== null && lostFrameNumbers.has((frames += 1));
     expect(submitAndWait(1, 10, 4 * electionTicks)).toBe(true);
+    // The command was sent once, and resent twice. Probes hold no commands.
     expect(link.sent).toBe(3);
   });
 
   it('does not delay a later resend if it found nothing lost', () => {
-    const { link, run: submitAndWait } = withSlowFollower(25_000);
+    const { link, submitAndWait } = withSlowFollower(25_000);
+
+    // The first command needs 80 ticks on this link, which is long enough for a probe.
     expect(submitAndWait(1, 2_000_000, 1_000)).toBe(true);
+
+    // The second is lost. It has time for one election timeout, the 80 ticks of its resend, and some slack.
     link.loses = (frame) => link.sent === 2 && commandsIn(frame) === 1;
     expect(submitAndWait(1, 2_000_000, electionTicks + 100)).toBe(true);
   });
 
   it('adds no entry to the log', () => {
-    const { leader, run: submitAndWait } = withSlowFollower(1_250);
+    const { leader, submitAndWait } = withSlowFollower(1_250);
     const before = lastIndexOf(leader);
+
+    // The first command needs 160 ticks, so probes are sent. The log grows only by the two commands.
     expect(submitAndWait(1, 200_000, 1_000)).toBe(true);
     expect(submitAndWait(1, 10, 5)).toBe(true);
     expect(lastIndexOf(leader)).toBe(before + 2);

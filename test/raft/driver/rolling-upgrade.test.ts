@@ -28,6 +28,7 @@ function submitEverywhere(cluster: MemoryCluster, text: string): readonly number
   if (!cluster.runTicks(400, done)) throw new Error(`${text}: the nodes did not converge`);
   return ids.map(([member, id]) => member.machine.results.get(id)!);
 }
+/** Restarts a node with this release, and waits until it accepts commands again. */
 function restartWith(cluster: MemoryCluster, node: TestNode, program: SupportedVersions | undefined): void {
   cluster.kill(node);
   node.program = program;
@@ -42,6 +43,7 @@ function raiseVersion(cluster: MemoryCluster): AdminAnswer {
   cluster.runTicks(20, () => answers.length > 0);
   return answers[0]!;
 }
+/** The formats of the batches in a node's log. The format is the first byte of a batch. */
 const formatsIn = ({ log }: TestNode): Set<number> =>
   new Set(log.entries.filter(({ kind }) => kind === 'commands').map(({ payload }) => payload[0]!));
 
@@ -49,14 +51,19 @@ describe('a rolling upgrade', () => {
   it('switches format and rules on all nodes only when the version is raised', () => {
     const cluster = startMemoryCluster(3);
     const results = [...submitEverywhere(cluster, 'old')];
+
+    // Upgrade one node at a time. The attempt to raise the version before each upgrade must change nothing.
     for (const member of cluster.nodes) {
       const before = raiseVersion(cluster);
       expect(before.kind).not.toBe('not-leader');
       restartWith(cluster, member, NEXT_PROGRAM);
       results.push(...submitEverywhere(cluster, `upgraded ${member.id}`));
     }
+
+    // Four rounds of three commands ran under the old rules, and were written in the old format.
     expect(results.toSorted((a, b) => a - b)).toEqual(Array.from({ length: 12 }, (_, n) => n + 1));
     for (const member of cluster.nodes) expect([...formatsIn(member)]).toEqual([1]);
+
     expect(raiseVersion(cluster).kind).toBe('done');
     cluster.runTicks(10);
     // Commands 13 to 15, under the new rules.
@@ -65,6 +72,7 @@ describe('a rolling upgrade', () => {
       expect([...formatsIn(member)]).toEqual([1, 200]);
       expect(member.node.status().versions).toEqual({ writes: 2, behaviour: 2, highestReadable: 2 });
     }
+
     for (const member of cluster.nodes) {
       cluster.restart(member);
       cluster.runTicks(50);
@@ -80,14 +88,19 @@ describe('a rolling upgrade', () => {
     const cluster = startMemoryCluster(3);
     const leader = cluster.leader!;
     const [member, other] = cluster.nodes.filter((node) => node !== leader) as [TestNode, TestNode];
+
+    // The leader and one follower are upgraded. The leader may have lost its role by restarting, and gets it
+    // back.
     restartWith(cluster, member, NEXT_PROGRAM);
     restartWith(cluster, leader, NEXT_PROGRAM);
     cluster.leader!.node.transfer(leader.id);
     expect(cluster.runTicks(300, () => leader.node.core?.role === 'leader' && cluster.isInSync)).toBe(true);
+
     expect(raiseVersion(cluster)).toMatchObject({
       kind: 'refused',
       why: `${other.id} runs a program that does not read version 2: upgrade there first`,
     });
+
     cluster.kill(other);
     expect(raiseVersion(cluster)).toMatchObject({
       kind: 'refused',
@@ -101,9 +114,11 @@ describe('a rolling upgrade', () => {
     const leader = cluster.leader!;
     const others = cluster.nodes.filter((node) => node !== leader);
     expect(raiseVersion(cluster)).toEqual({ kind: 'done', what: 'the cluster writes version 1 already' });
+
     for (const member of others) restartWith(cluster, member, NEXT_PROGRAM);
     cluster.leader!.node.transfer(leader.id);
     expect(cluster.runTicks(300, () => leader.node.core?.role === 'leader' && cluster.isInSync)).toBe(true);
+
     const ids = others.map(({ id }) => id).join(' and ');
     expect(raiseVersion(cluster)).toEqual({
       kind: 'refused',
@@ -125,6 +140,7 @@ describe('a rolling upgrade', () => {
     for (const member of cluster.nodes) restartWith(cluster, member, NEXT_PROGRAM);
     expect(raiseVersion(cluster).kind).toBe('done');
     submitEverywhere(cluster, 'new');
+
     const [member] = cluster.nodes as [TestNode];
     cluster.kill(member);
     member.program = undefined;
@@ -141,8 +157,11 @@ describe('a rolling upgrade', () => {
     const [member] = cluster.nodes as [TestNode];
     restartWith(cluster, member, NEXT_PROGRAM);
     expect(raiseVersion(cluster).kind).toBe('done');
+
+    // These commands cause snapshots, which drop the entry that raised the version from the log.
     for (let n = 0; n < 20; n += 1) submitEverywhere(cluster, `new ${n}`.padEnd(100));
     expect(member.log.entries.every(({ kind }) => kind !== 'version')).toBe(true);
+
     cluster.kill(member);
     member.program = undefined;
     expect(() => cluster.start(member)).toThrow(VersionError);
@@ -155,12 +174,16 @@ describe('a rolling upgrade', () => {
     for (const member of cluster.nodes) restartWith(cluster, member, NEXT_PROGRAM);
     expect(raiseVersion(cluster).kind).toBe('done');
     cluster.runTicks(5);
+
+    // These commands cause snapshots, so the wiped node cannot get the version from the log.
     const wiped = cluster.nodes.find((member) => member !== cluster.leader)!;
     for (let n = 0; n < 20; n += 1) submitEverywhere(cluster, `new ${n}`.padEnd(100));
     cluster.restart(wiped, { kind: 'emptied' });
     expect(cluster.runTicks(300, () => cluster.isInSync && wiped.node.status().incarnation !== null)).toBe(
       true,
     );
+
+    // Its results are multiples of ten, as the new rules demand.
     expect(wiped.node.status().versions).toMatchObject({ writes: 2, behaviour: 2 });
     expect(submitEverywhere(cluster, 'end').every((result) => result % 10 === 0)).toBe(true);
   });

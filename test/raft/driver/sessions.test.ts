@@ -25,6 +25,7 @@ import { batchOf } from './support/batch-of.ts';
 
 const n1 = nodeId('n1');
 const nonce = nonceOf(Uint8Array.of(1, 2, 3, 4, 5, 6, 7, 8));
+/** A batch of `count` commands of n1, numbered from `firstSeq`. Each command is one byte, its own number. */
 const batch = (incarnation: number, firstSeq: number, count: number) =>
   batchOf(
     n1,
@@ -38,6 +39,8 @@ describe('Sessions', () => {
     const sessions = new Sessions();
     sessions.replace({ node: n1, replaces: 0, nonce });
     expect(sessions.classify(batch(1, 1, 3))).toEqual({ kind: 'next' });
+
+    // Commands 1 to 3 are applied, so 4 is the next one.
     sessions.advance(batch(1, 1, 3));
     expect(sessions.classify(batch(1, 1, 3))).toEqual({ kind: 'known' });
     expect(sessions.classify(batch(1, 2, 3))).toEqual({ kind: 'overlaps', from: 4 });
@@ -76,6 +79,7 @@ describe('Sessions', () => {
         (sends) => {
           const sessions = new Sessions();
           sessions.replace({ node: n1, replaces: 0, nonce });
+
           const applied: number[] = [];
           for (const [firstSeq, count] of sends) {
             const sent = batch(1, firstSeq, count);
@@ -85,6 +89,8 @@ describe('Sessions', () => {
             forEachCommand(rest, (_seq, start) => applied.push(rest.payload[start]!));
             sessions.advance(sent);
           }
+
+          // However many were applied, they are 1, 2, 3 and so on.
           expect(applied).toEqual(applied.map((_, offset) => offset + 1));
         },
       ),

@@ -43,6 +43,7 @@ function clusterWithLostEntry(): {
   return { cluster, leader, forgetful, lagging };
 }
 
+/** Starts the node, expects it to throw when the leader's messages reveal the loss, and ends its process. */
 const startAndExpectDataLoss = (cluster: MemoryCluster, forgetful: TestNode): void => {
   expect(() => {
     cluster.start(forgetful);
@@ -55,10 +56,13 @@ describe('a node whose leader detects that it lost acknowledged entries', () => 
   it('stops, restarts as a non-voter, and votes again once it has the entries', () => {
     const { cluster, leader, forgetful, lagging } = clusterWithLostEntry();
     startAndExpectDataLoss(cluster, forgetful);
+
+    // The leader alone is no majority, so the node cannot be readmitted until `lagging` is back.
     cluster.start(forgetful);
     cluster.runTicks(60);
     expect(forgetful.node.status()).toMatchObject({ standing: 'recovering' });
     expect(forgetful.node.status().doubt).toContain('the disk has lost entries');
+
     cluster.start(lagging);
     const isVoting = (): boolean => forgetful.node.status().standing === 'voting';
     expect(cluster.runTicks(200, () => isVoting() && cluster.isInSync)).toBe(true);
@@ -69,10 +73,13 @@ describe('a node whose leader detects that it lost acknowledged entries', () => 
   it('does not help elect a node that lacks the entries after that leader dies', () => {
     const { cluster, leader, forgetful, lagging } = clusterWithLostEntry();
     startAndExpectDataLoss(cluster, forgetful);
+
+    // Neither of the two running nodes has 'paid'.
     cluster.kill(leader);
     cluster.start(lagging);
     cluster.start(forgetful);
     expect(cluster.runTicks(300, () => cluster.leader !== undefined)).toBe(false);
+
     cluster.start(leader);
     expect(cluster.runTicks(300, () => cluster.leader !== undefined && cluster.isInSync)).toBe(true);
     commitCommand(cluster, cluster.leader!, 'after');
@@ -85,9 +92,12 @@ describe('a node whose leader detects that it lost acknowledged entries', () => 
     const failToRecord = (): never => {
       throw new Error('the disk is full');
     };
+
     expect(() => recordDataLoss(lossError, failToRecord)).toThrow(
       /in its data folder before it votes, and could not \(the disk is full\).*start the node again/,
     );
+
+    // Without a function to record the loss, the original error is thrown.
     expect(() => recordDataLoss(lossError, undefined)).toThrow(lossError);
   });
 });

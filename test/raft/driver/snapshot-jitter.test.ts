@@ -36,8 +36,10 @@ describe('snapshot jitter', () => {
 
   it('makes nodes snapshot at different indexes instead of the same ones', () => {
     const [first = [], ...others] = withoutJitter;
+    // The 600 commands of 4,000 bytes are about 30 intervals of 80,000 bytes.
     expect(first.length).toBeGreaterThan(20);
     expect(others).toEqual([first, first]);
+
     const all = withJitter.flat();
     // Some indexes still coincide by chance.
     expect(new Set(all).size).toBeGreaterThan(0.7 * all.length);
@@ -48,6 +50,7 @@ describe('snapshot jitter', () => {
     const shortest = Math.min(...intervals);
     for (const jittered of withJitter.map(intervalsBetween)) {
       expect(Math.min(...jittered)).toBeGreaterThanOrEqual(shortest);
+      // A jitter of 1/2 adds at most half, and an interval is rounded up to a whole entry.
       expect(Math.max(...jittered)).toBeLessThanOrEqual(1.5 * shortest + 1);
       expect(new Set(jittered).size, 'the intervals vary').toBeGreaterThan(3);
     }
@@ -56,6 +59,7 @@ describe('snapshot jitter', () => {
 
 describe('snapshots that a heavy load has postponed', () => {
   it('start at different times after the load has ended', () => {
+    // The load is heavy while applying takes more than `heavyLoadShare` of the time. Snapshots then wait.
     const snapshots = {
       ...TEST_SETTINGS.snapshots,
       everyLogBytes: 30_000,
@@ -73,11 +77,13 @@ describe('snapshots that a heavy load has postponed', () => {
     const countWithSnapshot = (): number =>
       cluster.nodes.filter(({ events }) => events.some(({ kind }) => kind === 'snapshot-taken')).length;
 
+    // Each command takes 3 ms to apply, and there is no pause between them.
     for (let n = 0; n < 500; n += 1) {
       cluster.submit(cluster.leader!, 'x');
       cluster.runTicks(1);
     }
 
+    // No node has a snapshot yet. In seven idle seconds they take theirs, never two in the same tick.
     const counts = new Set([countWithSnapshot()]);
     for (let tick = 0; tick < 700; tick += 1) {
       cluster.advanceClock(10);

@@ -4,6 +4,9 @@
  * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
  * condition was met. In a node's status, `incarnation` numbers its current run, and is null until it accepts
  * commands.
+ *
+ * `node.transfer(id)` asks a leader to pass its role to that node. "ready" in a title is the position of the
+ * one node that is not loading, so each order of the members is tried.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -46,6 +49,7 @@ describe('a node that is still loading its snapshot', () => {
     const { cluster, leader, loading } = loadingFollower();
     leader.node.transfer(loading.id);
     expect(cluster.runTicks(50, () => cluster.leader === loading)).toBe(true);
+
     const other = cluster.nodes.find((candidate) => candidate !== leader && candidate !== loading)!;
     const id = cluster.submit(other, 'meanwhile');
     expect(cluster.runTicks(4 * TEST_SETTINGS.electionTicks, () => other.machine.results.has(id))).toBe(true);
@@ -62,6 +66,9 @@ describe('a node that is still loading its snapshot', () => {
       expect(cluster.runTicks(100, () => cluster.leader === ready && cluster.isInSync)).toBe(true);
       const loading = cluster.nodes.filter((candidate) => candidate !== ready);
       for (const candidate of loading) startLoading(cluster, candidate);
+
+      // Each loading node becomes the leader in turn. One more term shows that it chose `ready` at the first
+      // try.
       for (const candidate of loading) {
         ready.node.transfer(candidate.id);
         expect(cluster.runTicks(50, () => cluster.leader === candidate)).toBe(true);
@@ -81,6 +88,7 @@ describe('a node that is still loading its snapshot', () => {
     const member = { ...addressesOf(learner.id), folderId: null };
     leader.node.administer({ kind: 'add-member', member, voter: false }, () => undefined);
     expect(cluster.runTicks(200, () => learner.node.status().incarnation !== null)).toBe(true);
+
     leader.node.transfer(loading.id);
     expect(cluster.runTicks(50, () => cluster.leader === loading)).toBe(true);
     const id = cluster.submit(learner, 'meanwhile');
@@ -93,6 +101,8 @@ describe('a node that is still loading its snapshot', () => {
     const { cluster, leader, loading } = loadingFollower();
     leader.node.transfer(loading.id);
     expect(cluster.runTicks(50, () => cluster.leader === loading)).toBe(true);
+
+    // The former leader begins to stop, and no node submits a command.
     const { term } = loading.node.status();
     leader.node.stop();
     cluster.runTicks(3 * TEST_SETTINGS.electionTicks);
@@ -106,17 +116,21 @@ describe('a node that is still loading its snapshot', () => {
       const ready = cluster.nodes[readyIndex]!;
       cluster.leader!.node.transfer(ready.id);
       expect(cluster.runTicks(100, () => cluster.leader === ready && cluster.isInSync)).toBe(true);
+
       const loading = cluster.nodes.filter((candidate) => candidate !== ready);
       for (const candidate of loading) startLoading(cluster, candidate);
       ready.node.transfer(loading[0]!.id);
       expect(cluster.runTicks(50, () => cluster.leader === loading[0])).toBe(true);
-      // Nodes that are far behind with applying send commands like these.
+
+      // Every node sends an empty batch to the loading ones, as a node that is far behind with applying does.
+      // So a sender need not be able to lead, and the two must not pass leadership back and forth.
       const allSend = (): void => {
         for (const { id } of cluster.nodes) {
           const frame = encodeFrame({ kind: 'commands', batch: encodeCommandBatch(id, 0, 1, 0, []) });
           for (const to of loading) if (to.id !== id) cluster.receive(to, id, frame);
         }
       };
+
       const isReadyNodeElected = cluster.runTicks(8 * TEST_SETTINGS.electionTicks, () => {
         allSend();
         return cluster.leader === ready;

@@ -3,6 +3,10 @@
  * reports to the leader (`received` is a byte count there), the list `received` holds the last index of each
  * complete snapshot, and `disk()` completes pending writes. `store.receptions` counts the files begun.
  * `tick(20)` passes one tick, with a timeout of 20 ticks.
+ *
+ * `receiver.chunk(sender, chunk, leadership)` also takes the term and leader that the follower knows, here n1
+ * in term 3. `firstFile` is a snapshot up to index 10, and `otherFile` one up to index 20. `SnapshotFolder`
+ * is the real store, which runs on a `SimDisk` whose operations complete when the test says so.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -91,6 +95,7 @@ describe('SnapshotReceiver', () => {
     expect(answers).toEqual([]);
     disk();
     expect(answers.map((answer) => answer.received)).toEqual([9]);
+
     receiver.chunk(n1, chunk(firstFile, 9), leadership);
     expect(received).toEqual([]);
     disk();
@@ -121,9 +126,13 @@ describe('SnapshotReceiver', () => {
 
   it('drops a partial file when another one starts, and never mixes their chunks', () => {
     const { receiver, received, disk, store } = createReceiver();
+
+    // The middle of the other file must not be appended to the start of the first.
     receiver.chunk(n1, chunk(firstFile, 0, 9), leadership);
     receiver.chunk(n1, chunk(otherFile, 9), leadership);
     disk();
+
+    // The start of the other file does replace it, so the rest of the first comes too late.
     receiver.chunk(n1, chunk(otherFile, 0), leadership);
     disk();
     receiver.chunk(n1, chunk(firstFile, 9), leadership);
@@ -138,7 +147,9 @@ describe('SnapshotReceiver', () => {
     receiver.chunk(n1, chunk(firstFile, 20), leadership);
     receiver.chunk(n1, chunk(firstFile, 0, 9), leadership);
     disk();
+    // The gap and the duplicate are answered at once, before the first chunk has been written.
     expect(answers.map((answer) => answer.received)).toEqual([0, 0, 9]);
+
     receiver.chunk(n1, chunk(firstFile, 9), leadership);
     disk();
     expect(received).toEqual([10]);
@@ -162,11 +173,15 @@ describe('SnapshotReceiver', () => {
         { term: term(3), file, offset: index * size, bytes: new Uint8Array(size) },
         leadership,
       );
+
+    // Send chunks and complete their writes, until the store starts a sync.
     let sent = 0;
     for (; !disk.pending.some(({ kind }) => kind === 'sync'); sent += 1) {
       send(sent);
       while (disk.pending.length > 0 && disk.pending[0]?.kind !== 'sync') disk.completeNext();
     }
+
+    // Two more arrive during the sync, and neither is dropped.
     send(sent);
     send(sent + 1);
     disk.completeAll();
@@ -200,10 +215,12 @@ describe('SnapshotReceiver', () => {
       ...firstFile,
       bytes: Uint8Array.from(firstFile.bytes, (byte, index) => (index === 12 ? byte ^ 1 : byte)),
     };
+
     receiver.chunk(n1, chunk(corrupted, 0), leadership);
     disk();
     expect(received).toEqual([]);
     expect(answers.at(-1)?.received).toBe(0);
+
     receiver.chunk(n1, chunk(firstFile, 0), leadership);
     disk();
     expect(received).toEqual([10]);
@@ -212,11 +229,15 @@ describe('SnapshotReceiver', () => {
   it('ignores chunks for a while after the disk was full, without responding', () => {
     const { store, receiver, answers, disk } = createReceiver();
     const begin = (): void => receiver.chunk(n1, chunk(firstFile, 0, 5), leadership);
+
+    // On this full disk, the first chunk fits and the second fails.
     store.hasRoom = false;
     begin();
     receiver.chunk(n1, chunk(firstFile, 5, 10), leadership);
     disk();
     answers.length = 0;
+
+    // For one timeout, no new file is begun.
     for (let ticks = 0; ticks < 20; ticks += 1) {
       begin();
       disk();
@@ -224,6 +245,7 @@ describe('SnapshotReceiver', () => {
     }
     expect(store.receptions).toBe(1);
     expect(answers).toEqual([]);
+
     begin();
     expect(store.receptions).toBe(2);
   });
@@ -249,6 +271,8 @@ describe('SnapshotReceiver', () => {
         disk.completeAll();
       }
     };
+
+    // The file of 0.2 MB is sent three times, a timeout apart, to a disk with 0.15 MB free.
     disk.freeBytes = 150_000;
     for (let tries = 0; tries < 3; tries += 1) {
       send();
@@ -259,6 +283,7 @@ describe('SnapshotReceiver', () => {
     expect(failures).toEqual([]);
     expect(alarms).toHaveLength(1);
     expect(alarms[0]).toMatch(/^no-space-for-snapshot: .*0\.2 MB.*0\.15 MB/);
+
     disk.freeBytes = 1_000_000;
     send();
     expect(received).toEqual([10]);
@@ -269,12 +294,15 @@ describe('SnapshotReceiver', () => {
     const disk = new SimDisk();
     const folder = new SnapshotFolder(disk, null, () => undefined);
     const announced = diskFile(20, 300_000).id;
-    const firstFile = diskFile(10, 200_000);
-    const reception = folder.receive(firstFile.id);
-    reception.add(firstFile.bytes, () => undefined);
+    const older = diskFile(10, 200_000);
+    const reception = folder.receive(older.id);
+    reception.add(older.bytes, () => undefined);
     disk.completeAll();
+
+    // The announced 300,000 bytes fit in the free 150,000 plus the 200,000 of the partial file.
     disk.freeBytes = 150_000;
     expect(folder.hasRoomFor(announced)).toBe(true);
+
     reception.finish(() => undefined);
     disk.completeAll();
     expect(folder.newest?.meta.index).toBe(10);

@@ -1,6 +1,10 @@
 /*
  * `SnapshotSender` decides which chunk of a snapshot file the leader sends next. `next()` returns null while
  * there is none to send, and `progress` is the follower's report of how many bytes it has received.
+ *
+ * The window allows three unacknowledged chunks. The sender resends after `resendTicks` without progress, and
+ * is overdue after `stallTicks` without progress or `transferTicks` in total. `takeChunks` takes all chunks
+ * that may be sent now.
  */
 
 import fc from 'fast-check';
@@ -69,6 +73,8 @@ describe('SnapshotSender', () => {
     const stalled = createSender();
     for (let n = 0; n < settings.stallTicks; n += 1) stalled.tick();
     expect(stalled.isOverdue).toBe(true);
+
+    // This follower reports one more byte in each tick, so the transfer never stalls.
     const slow = createSender();
     for (let n = 1; n <= settings.transferTicks; n += 1) {
       slow.tick();
@@ -89,12 +95,15 @@ describe('SnapshotSender', () => {
             if (chunk !== null && chunk.offset === received) received += chunk.bytes;
             sender.progress(progress(received));
           };
+
           for (const event of events) {
             if (event === 'chunk') deliverNextChunk();
             else if (event === 'lost') sender.next();
             else if (event === 'resend') sender.resend();
             else received = 0;
           }
+
+          // After the faults, the transfer must finish.
           for (let n = 0; n < 100 && !sender.isComplete; n += 1) {
             deliverNextChunk();
             sender.resend();

@@ -4,6 +4,11 @@
  * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
  * condition was met. `machine.bodies` are the commands that a node has applied. A turn is one uninterrupted
  * piece of a node's work on the event loop. A voided command will never be applied.
+ *
+ * A snapshot is due after `everyLogBytes` of log, and `trailingBytes` of the covered log are kept. A transfer
+ * or a failed attempt times out after `stallTicks`. `snapshots.hasRoom = false` makes writes of snapshots
+ * fail, and `snapshots.receptions` counts the transfers that a node has begun to receive. `isInSync` is
+ * whether all running nodes have the same applied index and state hash.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -48,7 +53,7 @@ function laggingFollower(): { cluster: MemoryCluster; leader: TestNode; lagging:
  * Restarts a slow node that has `entries` entries of 1,000 bytes and no snapshot. `taken` is the index of its
  * first snapshot.
  */
-function restartedBehind(entries: number): { one: TestNode; lastIndex: number; taken: number } {
+function restartedBehind(entries: number): { member: TestNode; lastIndex: number; taken: number } {
   const cluster = startMemoryCluster(1, { settings, clockStepMs: 3 });
   const member = cluster.at(0);
   member.snapshots.hasRoom = false;
@@ -57,11 +62,12 @@ function restartedBehind(entries: number): { one: TestNode; lastIndex: number; t
     cluster.settle();
   }
   const { lastIndex } = member.node.status();
+
   member.snapshots.hasRoom = true;
   member.events.length = 0;
   cluster.restart(member);
   expect(cluster.runTicks(50, () => eventsOf(member, 'snapshot-taken').length > 0)).toBe(true);
-  return { one: member, lastIndex, taken: eventsOf(member, 'snapshot-taken')[0]!.index };
+  return { member, lastIndex, taken: eventsOf(member, 'snapshot-taken')[0]!.index };
 }
 
 describe('taking a snapshot', () => {
@@ -84,6 +90,8 @@ describe('taking a snapshot', () => {
     const cluster = startMemoryCluster(1, { settings });
     const member = cluster.at(0);
     submitMany(cluster, member, 0, 60);
+
+    // The snapshot begins after 60 commands, and 30 more are applied before it is complete.
     cluster.autoCompleteDisks = false;
     member.node.administer({ kind: 'take-snapshot' }, () => undefined);
     cluster.settle();
@@ -96,6 +104,8 @@ describe('taking a snapshot', () => {
     cluster.autoCompleteDisks = true;
     cluster.settle();
     expect(member.node.status().snapshot?.index).toBe(frozenAt);
+
+    // After a restart, the snapshot and the log add up to the same 90 commands, none of them twice.
     const before = member.node.status();
     cluster.restart(member);
     expect(cluster.runTicks(50, () => cluster.leader === member)).toBe(true);
@@ -123,7 +133,7 @@ describe('taking a snapshot', () => {
   });
 
   it('waits until a restarted node has caught up', () => {
-    const { one: member, lastIndex, taken } = restartedBehind(400);
+    const { member, lastIndex, taken } = restartedBehind(400);
     expect(eventsOf(member, 'applied').length, 'it took many turns').toBeGreaterThan(100);
     // Within 64 entries of the end counts as caught up here.
     expect(taken).toBeGreaterThanOrEqual(lastIndex - 64);
@@ -137,6 +147,7 @@ describe('taking a snapshot', () => {
   });
 
   it.each([
+    // A turn writes about 256 KiB in pieces of up to 64 KiB, and less if its time runs out.
     { clock: 'stands still', clockStepMs: 0, maxWriteBytes: (256 + 64) * 1_024, minWrites: 3 },
     { clock: 'runs fast', clockStepMs: 3, maxWriteBytes: 3 * 64 * 1_024, minWrites: 8 },
   ])('writes in small batches if the clock $clock', ({ clockStepMs, maxWriteBytes, minWrites }) => {
@@ -146,9 +157,12 @@ describe('taking a snapshot', () => {
       cluster.submit(member, body(n));
       cluster.settle();
     }
+
     member.node.administer({ kind: 'take-snapshot' }, () => undefined);
     cluster.settle();
     expect(eventsOf(member, 'snapshot-taken')).toHaveLength(1);
+
+    // The state is 250 commands of 4,000 bytes.
     const { writes } = member.snapshots;
     expect(writes.reduce((sum, bytes) => sum + bytes, 0)).toBeGreaterThan(1_000_000);
     expect(Math.max(...writes)).toBeLessThan(maxWriteBytes);
@@ -161,10 +175,12 @@ describe('taking a snapshot', () => {
     member.snapshots.hasRoom = false;
     submitMany(cluster, member, 0, 100);
     expect(member.node.status().snapshot).toBeNull();
+
     cluster.runTicks(2 * settings.snapshots.stallTicks);
     const attempts = eventsOf(member, 'snapshot-failed').length;
     expect(attempts).toBeGreaterThan(1);
     expect(attempts, 'not in every turn').toBeLessThan(5);
+
     member.snapshots.hasRoom = true;
     expect(
       cluster.runTicks(settings.snapshots.stallTicks + 1, () => member.node.status().snapshot !== null),
@@ -175,6 +191,7 @@ describe('taking a snapshot', () => {
 });
 
 describe('the snapshot interval with a large state', () => {
+  /** The log between two snapshots must be as large as the last snapshot, and at least 50,000 bytes. */
   const proportional = { ...settings.snapshots, everyLogBytes: 50_000, logPerSnapshotByte: 1 };
 
   /** Returns the total bytes of all snapshots but the last, and the bytes of all commands. */
@@ -196,6 +213,8 @@ describe('the snapshot interval with a large state', () => {
   it('grows with the state, so that snapshots write no more bytes than the log', () => {
     const { snapshotBytes, logBytes } = bytesWritten(proportional);
     expect(snapshotBytes).toBeLessThanOrEqual(logBytes);
+
+    // For comparison, a fixed interval writes far more.
     const fixedInterval = bytesWritten({ ...proportional, logPerSnapshotByte: 0 });
     expect(fixedInterval.snapshotBytes).toBeGreaterThan(2 * fixedInterval.logBytes);
   });
@@ -204,6 +223,8 @@ describe('the snapshot interval with a large state', () => {
     const cluster = startMemoryCluster(3, { settings: { ...settings, snapshots: proportional } });
     const leader = cluster.leader!;
     const lagging = cluster.nodes.find((member) => member !== leader)!;
+
+    // The follower is sent a snapshot of 200 commands, so its next one is due about 200 commands later.
     cluster.kill(lagging);
     submitMany(cluster, leader, 0, 200);
     leader.node.administer({ kind: 'take-snapshot' }, () => undefined);
@@ -212,6 +233,8 @@ describe('the snapshot interval with a large state', () => {
     expect(cluster.runTicks(300, () => cluster.isInSync)).toBe(true);
     const { snapshot } = lagging.node.status();
     expect(eventsOf(lagging, 'snapshot-installed')).toHaveLength(1);
+
+    // It has taken none after 180 more, despite a restart among them, and one after 220.
     submitMany(cluster, leader, 200, 300);
     cluster.restart(lagging);
     expect(cluster.runTicks(300, () => cluster.isInSync)).toBe(true);
@@ -227,11 +250,14 @@ describe('a corrupt stored snapshot', () => {
     const { cluster, leader, lagging } = laggingFollower();
     leader.snapshots.corrupt();
     const corruptIndex = leader.node.status().snapshot?.index;
+
+    // The leader cannot write a new snapshot yet, so the damage stays in its status.
     leader.snapshots.hasRoom = false;
     cluster.start(lagging);
     cluster.runTicks(50);
     expect(leader.node.status().damagedSnapshotAt).toBe(corruptIndex);
     expect(eventsOf(leader, 'snapshot-damaged')).toMatchObject([{ index: corruptIndex }]);
+
     leader.snapshots.hasRoom = true;
     expect(cluster.runTicks(2 * settings.snapshots.stallTicks, () => cluster.isInSync)).toBe(true);
     expect(lagging.machine.bodies).toHaveLength(200);
@@ -270,6 +296,8 @@ describe('a restarted node', () => {
     const other = cluster.nodes.find((member) => member !== leader)!;
     submitMany(cluster, leader, 0, 200);
     cluster.runTicks(10);
+
+    // The follower restarts with a disk that completes nothing, so its snapshot is never read.
     cluster.kill(other);
     cluster.autoCompleteDisks = false;
     cluster.start(other);
@@ -280,6 +308,7 @@ describe('a restarted node', () => {
     expect(other.machine.bodies).toHaveLength(0);
     expect(leader.node.core?.role, 'the leader keeps leading').toBe('leader');
     expect(other.node.leader()).toBe(leader.id);
+
     cluster.autoCompleteDisks = true;
     expect(cluster.runTicks(50, () => cluster.isInSync)).toBe(true);
   });
@@ -293,6 +322,8 @@ describe('a follower that needs entries which the leader has dropped', () => {
     expect(lagging.machine.bodies).toHaveLength(200);
     expect(eventsOf(leader, 'snapshot-sent')).toMatchObject([{ to: lagging.id }]);
     expect(eventsOf(lagging, 'snapshot-installed')).toHaveLength(1);
+
+    // The follower also accepts commands again.
     submitMany(cluster, lagging, 200, 210);
     expect(cluster.runTicks(100, () => cluster.isInSync && lagging.machine.resultCount === 10)).toBe(true);
   });
@@ -310,12 +341,16 @@ describe('a follower that needs entries which the leader has dropped', () => {
       }
       return true;
     };
+
+    // The connection breaks at every fifth step, and a tick passes at every twentieth.
     for (let n = 0; n < 2_000 && !cluster.isInSync; n += 1) {
       cluster.step();
       if (n % 5 === 4) cluster.reconnect(leader, lagging);
       if (n % 20 === 19) cluster.runTicks(1);
     }
     expect(cluster.runTicks(100, () => cluster.isInSync)).toBe(true);
+
+    // The follower began the file only once.
     expect(lagging.snapshots.receptions).toBe(1);
     expect(chunks, 'chunks sent, including resends').toBeGreaterThanOrEqual(offsets.size);
     expect(lagging.machine.bodies).toHaveLength(200);
@@ -347,6 +382,8 @@ describe('a follower that needs entries which the leader has dropped', () => {
       to !== lagging.id || decodeFrame(bytes).kind !== 'snapshot-chunk';
     cluster.runTicks(TEST_SETTINGS.snapshots.stallTicks + 50);
     expect(eventsOf(leader, 'snapshot-failed').length).toBeGreaterThan(0);
+
+    // The start of the leader's log moves on, although the follower still lacks those entries.
     const { firstIndex } = leader.node.status();
     submitMany(cluster, leader, 200, 500);
     cluster.runTicks(TEST_SETTINGS.snapshots.stallTicks + 50);
@@ -368,6 +405,8 @@ describe('a follower that has just been sent a snapshot', () => {
       return to !== lagging.id || !hasEntries;
     };
     expect(cluster.runTicks(300, () => sent() === 1)).toBe(true);
+
+    // These 1.2 MB are enough for several more snapshots on the leader.
     submitMany(cluster, leader, 200, 500);
     cluster.shouldDeliver = () => true;
     expect(cluster.runTicks(100, () => cluster.isInSync)).toBe(true);
@@ -384,6 +423,7 @@ describe('pending commands of a follower that installs a snapshot', () => {
       true,
     );
     cluster.runTicks(3);
+
     // The follower's commands reach the leader, but it receives only heartbeats.
     const [first, ...others] = cluster.nodes.filter((member) => member !== lagging);
     cluster.shouldDeliver = ({ to, bytes }) => {
@@ -395,10 +435,14 @@ describe('pending commands of a follower that installs a snapshot', () => {
     cluster.settle();
     submitMany(cluster, first!, 1_000, 1_200);
     expect(lagging.machine.resultCount).toBe(0);
+
+    // The 200 later commands have pushed the follower's out of the log, so it gets a snapshot and no results.
     cluster.shouldDeliver = () => true;
     expect(cluster.runTicks(300, () => cluster.isInSync)).toBe(true);
     expect(lagging.machine.lostIds).toEqual(ids);
     expect(lagging.machine.incarnationsEnded).toBe(0);
+
+    // Its run continues. Another node has applied a sample of its commands once, and the new one last.
     const again = cluster.submit(lagging, 'after the jump');
     expect(cluster.runTicks(50, () => lagging.machine.results.has(again) && cluster.isInSync)).toBe(true);
     const texts = others[0]!.machine.bodies.map((bytes) => Buffer.from(bytes).toString());
@@ -412,11 +456,14 @@ describe('pending commands of a follower that installs a snapshot', () => {
     expect(cluster.runTicks(300, () => cluster.isInSync && lagging.node.status().incarnation !== null)).toBe(
       true,
     );
+
+    // The follower is cut off for longer than `silenceTicks`, so the leader ends its incarnation (its run).
     const other = cluster.nodes.find((member) => member !== lagging)!;
     cluster.shouldDeliver = ({ from, to }) => from !== lagging.id && to !== lagging.id;
     const ids = Array.from({ length: 5 }, (_, n) => cluster.submit(lagging, `mine ${n}`));
     cluster.runTicks(TEST_SETTINGS.silenceTicks + 40);
     submitMany(cluster, other, 1_000, 1_200);
+
     cluster.shouldDeliver = () => true;
     expect(cluster.runTicks(400, () => cluster.isInSync && lagging.node.status().incarnation !== null)).toBe(
       true,

@@ -6,6 +6,9 @@
  * that are recycled.
  * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
  * condition was met. A start with 'emptied' wipes the data folder.
+ *
+ * `log.readEntries` is a node's read from disk, which tests replace to make it fail or wait. `isInSync` is
+ * whether all running nodes have the same applied index and state hash.
  */
 
 import { expect, it, vi } from 'vitest';
@@ -63,6 +66,7 @@ it('applied commands leave memory, and a lagging follower gets them from the lea
   const absent = cluster.nodes.find((member) => member !== cluster.leader)!;
   commitWithout(cluster, absent);
   for (const member of cluster.running) expect(entriesInMemory(member)).toBeLessThan(COMMANDS / 5);
+
   cluster.restart(absent);
   expect(cluster.runTicks(400, () => cluster.isInSync)).toBe(true);
   expect(cluster.leader!.events.filter(({ kind }) => kind === 'snapshot-sent')).toEqual([]);
@@ -78,11 +82,13 @@ it('entries other than commands stay intact when the memory around them is reuse
     if (n % 100 === 50) cluster.restart(cluster.nodes.find((member) => member !== cluster.leader)!);
   }
   expect(cluster.runTicks(200, () => cluster.isInSync)).toBe(true);
+
   for (const { node } of cluster.nodes) {
     const { log } = node.core!;
     const others = log
       .slice(log.firstIndex, log.lastIndex, Number.MAX_SAFE_INTEGER)
       .filter(({ kind }) => kind === 'members' || kind === 'incarnation');
+    // At least the first membership, the first run of each node, and some of the restarts.
     expect(others.length).toBeGreaterThan(4);
     expect(others.filter(({ payload }) => payload.byteLength === 0)).toEqual([]);
   }
@@ -94,16 +100,20 @@ it('commands still leave memory while a slow read for a follower is pending', ()
   const absent = cluster.nodes.find((member) => member !== leader)!;
   // The first of these have already left memory, and all fit in one message.
   commitWithout(cluster, absent, 30);
+
   const read = leader.log.readEntries.bind(leader.log);
   const heldReads: (() => void)[] = [];
   leader.log.readEntries = (wanted, done) => void heldReads.push(() => read(wanted, done));
   cluster.restart(absent);
   expect(cluster.runTicks(20, () => heldReads.length > 0)).toBe(true);
+
+  // While the read waits, the leader commits 50,000 bytes, and never has more than 8,000 in memory.
   for (let n = 0; n < COMMANDS / 3; n += 1) {
     cluster.submit(leader, '1'.padEnd(500, ' '));
     cluster.runTicks(1);
     expect(leader.node.core!.bytesInMemory).toBeLessThan(4 * settings.keptLogBytes!);
   }
+
   // Each tick lets one held read proceed.
   const isInSync = cluster.runTicks(200, () => {
     heldReads.shift()?.();
@@ -119,6 +129,7 @@ it('entries reach a follower after a few failed reads', () => {
   commitWithout(cluster, absent);
   const { log } = cluster.leader!;
   const read = log.readEntries.bind(log);
+  // Entries count as damaged only after four failed reads.
   let failedReads = 3;
   log.readEntries = (wanted, done) => {
     if (failedReads === 0) return read(wanted, done);
@@ -136,10 +147,13 @@ it('an unreadable entry is reported, and the follower is sent a snapshot instead
   const leader = cluster.leader!;
   const absent = cluster.nodes.find((member) => member !== leader)!;
   commitWithout(cluster, absent);
+
+  // One entry in the middle of those that the follower lacks cannot be read.
   const unreadableIndex = leader.node.core!.log.lastIndex - COMMANDS / 2;
   const read = leader.log.readEntries.bind(leader.log);
   leader.log.readEntries = (wanted, done) =>
     wanted.some(({ index }) => index === unreadableIndex) ? done(null) : read(wanted, done);
+
   cluster.restart(absent);
   expect(cluster.runTicks(1_000, () => cluster.isInSync)).toBe(true);
   const eventsOfKind = (kind: string) => leader.events.filter((event) => event.kind === kind);
@@ -147,6 +161,7 @@ it('an unreadable entry is reported, and the follower is sent a snapshot instead
   expect(eventsOfKind('snapshot-sent')).toHaveLength(1);
   expect(leader.node.core!.log.firstIndex).toBeGreaterThan(unreadableIndex);
   expect(leader.node.status().unreadableLogAt).toBeGreaterThanOrEqual(unreadableIndex);
+
   // Later entries are still readable, so no second snapshot is needed.
   commitWithout(cluster, absent);
   cluster.restart(absent);
@@ -159,6 +174,7 @@ it('a leader does not use a snapshot beyond its commit index in place of unreada
   const leader = cluster.leader!;
   const absent = cluster.nodes.find((member) => member !== leader)!;
   commitWithout(cluster, absent);
+
   // Simulates a snapshot from an earlier leader that arrived after this node was elected.
   const index = logIndex(leader.node.core!.commitIndex + 5);
   const late = { meta: { index, term: term(1), clusterTimeMs: 0, members: new Uint8Array() } };
@@ -171,8 +187,11 @@ it('a leader does not use a snapshot beyond its commit index in place of unreada
     failedReads += 1;
     done(null);
   };
+
+  // Four failed reads mark the entries as damaged. The leader gets well beyond that without throwing.
   cluster.restart(absent);
   expect(cluster.runTicks(200, () => failedReads > 8)).toBe(true);
+
   newest.mockRestore();
   leader.log.readEntries = read;
   expect(cluster.runTicks(1_000, () => cluster.isInSync)).toBe(true);
@@ -183,17 +202,21 @@ it('entries that are read after the leader’s term has ended are not sent', () 
   const oldLeader = cluster.leader!;
   const absent = cluster.nodes.find((member) => member !== oldLeader)!;
   commitWithout(cluster, absent);
+
   // Hold back the reads for the follower until another node leads.
   const heldReads: (() => void)[] = [];
   const read = oldLeader.log.readEntries.bind(oldLeader.log);
   oldLeader.log.readEntries = (wanted, done) => void heldReads.push(() => read(wanted, done));
   cluster.restart(absent);
   expect(cluster.runTicks(100, () => heldReads.length > 0)).toBe(true);
+
   const { term } = oldLeader.node.core!;
   oldLeader.node.transfer(null);
   expect(cluster.runTicks(200, () => cluster.leader !== undefined && cluster.leader !== oldLeader)).toBe(
     true,
   );
+
+  // The reads complete now, and the old leader must send no message of its old term.
   oldLeader.events.length = 0;
   for (const resume of heldReads) resume();
   expect(cluster.runTicks(1_000, () => cluster.isInSync)).toBe(true);
@@ -206,11 +229,14 @@ it('entries that were read for a closed connection are not sent over the next on
   const leader = cluster.leader!;
   const absent = cluster.nodes.find((member) => member !== leader)!;
   commitWithout(cluster, absent);
+
   const heldReads: (() => void)[] = [];
   const read = leader.log.readEntries.bind(leader.log);
   leader.log.readEntries = (wanted, done) => void heldReads.push(() => read(wanted, done));
   cluster.restart(absent);
   expect(cluster.runTicks(100, () => heldReads.length > 0)).toBe(true);
+
+  // The follower comes back with a new folder before the leader's reads for the old one complete.
   const forOldServer = heldReads.splice(0);
   cluster.restart(absent, { kind: 'emptied' });
   leader.events.length = 0;
@@ -227,12 +253,15 @@ it('a deposed leader with a stalled disk catches up after its pending entries ar
   };
   submitLarge(oldLeader, 4);
   expect(cluster.runTicks(100, () => cluster.isInSync)).toBe(true);
+
   // The leader is partitioned, and accepts commands while its disk is stalled.
   const complete = cluster.completeDisk.bind(cluster);
   cluster.completeDisk = (member) => member !== oldLeader && complete(member);
   cluster.shouldDeliver = ({ from, to }) => from !== oldLeader.id && to !== oldLeader.id;
   submitLarge(oldLeader, 4);
   cluster.runTicks(3);
+
+  // A new leader commits other commands at the same indexes.
   const others = cluster.nodes.filter((member) => member !== oldLeader);
   expect(cluster.runTicks(200, () => others.some(({ node }) => node.core!.role === 'leader'))).toBe(true);
   const next = others.find(({ node }) => node.core!.role === 'leader')!;
@@ -240,6 +269,8 @@ it('a deposed leader with a stalled disk catches up after its pending entries ar
     submitLarge(next, 3);
     cluster.runTicks(10);
   }
+
+  // The old leader learns of them first, and its disk resumes only 30 ticks later.
   cluster.shouldDeliver = () => true;
   cluster.runTicks(30);
   cluster.completeDisk = complete;
@@ -252,6 +283,8 @@ it('committed commands stay in a follower’s memory until its own disk has them
   const slow = cluster.nodes.find((member) => member !== cluster.leader)!;
   holdWrites(slow);
   commitBurst(cluster);
+
+  // Most of the 30 entries are committed but not on this disk, and none of those has left memory.
   const { log, durableIndex, commitIndex } = slow.node.core!;
   expect(commitIndex).toBeGreaterThan(durableIndex + 20);
   expect(log.slice(logIndex(durableIndex + 1), log.lastIndex, Infinity).filter(isOnlyOnDisk)).toEqual([]);
@@ -264,13 +297,18 @@ it('a pending log write keeps the bytes of its entries when a snapshot overtakes
   const releaseWrites = holdWrites(slow);
   // `MemoryLog` cannot drop entries that are not written yet.
   slow.log.dropUpTo = () => undefined;
+
+  // The follower's snapshot covers entries whose write is still held back.
   commitBurst(cluster);
   slow.node.administer({ kind: 'take-snapshot' }, () => undefined);
   cluster.runTicks(5);
   expect(core.log.baseIndex).toBeGreaterThan(core.durableIndex);
+
   // These entries would reuse the memory of those that the snapshot covers.
   commitBurst(cluster);
   cluster.runTicks(5);
+
+  // `MemoryLog` decodes each entry that it writes, and throws if the bytes have changed.
   releaseWrites();
   expect(cluster.runTicks(200, () => cluster.isInSync && core.durableIndex === core.log.lastIndex)).toBe(
     true,

@@ -3,6 +3,11 @@
  * incarnation (a run of the node), within which commands are numbered from 1 (`seq`) when they are first
  * sent. Submission IDs count from 1 in the order of submission. `applied(seq)` returns the command's
  * submission ID. The window is the number of commands that may be sent but not yet applied.
+ *
+ * `nextBatch()` returns a batch, null if there is nothing to send, or 'next-input' if it waits for one more
+ * event in the hope of a larger batch. `command(n)` is the single byte n, and `bodies(batch)` lists the
+ * number and that byte of each command. `withdraw` returns 'in-doubt' if it cannot promise that the command
+ * will not apply.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -53,9 +58,12 @@ describe('Submitter', () => {
     const highLimits = { ...limits, waitingCommands: 100, waitingBytes: 1e6, windowCommands: 100 };
     const submitter = new Submitter(nodeId('n1'), { ...highLimits, batchCommands: 100, batchBytes: 1e6 });
     const lengths = [3, 0, 70_000, 5, 60_000, 10_000, 7];
+
+    // Each command is filled with its position. The fourth, of 5 bytes, is withdrawn.
     for (const [index, length] of lengths.entries()) submitter.submit(new Uint8Array(length).fill(index));
     submitter.withdraw(submissionId(4));
     submitter.begin(1);
+
     const found: number[][] = [];
     const batch = nextBatch(submitter);
     if (batch !== null)
@@ -81,6 +89,9 @@ describe('Submitter', () => {
     let submitted = 0;
     let applied = 0;
     const resent: boolean[] = [];
+
+    // Each round fills the queue, checks one batch, and applies 90 commands. The length and the bytes of a
+    // command follow from its number.
     while (applied < 20_000) {
       while (submitter.submit(new Uint8Array(50 + (submitted % 200)).fill(submitted)).kind === 'accepted')
         submitted += 1;
@@ -104,10 +115,13 @@ describe('Submitter', () => {
     const submitter = new Submitter(nodeId('n1'), limits);
     for (const n of [1, 2, 3, 4]) submitter.submit(command(n));
     submitter.begin(7);
+
+    // A batch holds two commands and the window three, so the fourth has to wait.
     const first = nextBatch(submitter);
     expect(first).toMatchObject({ node: 'n1', incarnation: 7, firstSeq: 1, count: 2 });
     expect(bodies(nextBatch(submitter))).toEqual([{ seq: 3, body: 3 }]);
     expect(nextBatch(submitter)).toBeNull();
+
     expect(submitter.applied(1)).toBe(1);
     expect(submitter.applied(2)).toBe(2);
     expect(submitter.applied(3)).toBe(3);
@@ -119,9 +133,12 @@ describe('Submitter', () => {
     submitter.begin(1);
     submitter.submit(command(1));
     expect(bodies(nextBatch(submitter))).toEqual([{ seq: 1, body: 1 }]);
+
     submitter.submit(command(2));
     expect(nextBatch(submitter)).toBeNull();
     expect(submitter.withdraw(submissionId(2)), 'it has no number yet').toBe('withdrawn');
+
+    // The withdrawn command used no number, so the third becomes number 2.
     submitter.submit(command(3));
     submitter.applied(1);
     expect(bodies(nextBatch(submitter))).toEqual([{ seq: 2, body: 3 }]);
@@ -132,10 +149,14 @@ describe('Submitter', () => {
     submitter.begin(1);
     submitter.submit(command(1));
     submitter.nextBatch();
+
+    // The next batch is expected to have two commands: the one that waits, and one more from the first
+    // client.
     submitter.submit(command(2));
     submitter.applied(1);
     expect(submitter.nextBatch()).toBe('next-input');
     expect(submitter.withdraw(submissionId(2)), 'it has no number yet').toBe('withdrawn');
+
     submitter.submit(command(3));
     submitter.submit(command(4));
     expect(submitter.nextBatch()).toMatchObject({ firstSeq: 2, count: 2 });
@@ -171,6 +192,7 @@ describe('Submitter', () => {
     submitter.submit(command(2));
     submitter.submit(command(3));
     expect(submitter.withdraw(submissionId(2))).toBe('withdrawn');
+    // The submitter no longer knows the command.
     expect(submitter.withdraw(submissionId(2))).toBe('in-doubt');
     submitter.begin(1);
     expect(bodies(nextBatch(submitter))).toEqual([
@@ -207,6 +229,8 @@ describe('Submitter', () => {
     submitter.begin(1);
     nextBatch(submitter);
     expect(bodies(nextBatch(submitter))).toEqual([{ seq: 3, body: 3 }]);
+
+    // Command 3 is resent, together with 4, for which the window now has room.
     submitter.resendFrom(3);
     submitter.applied(1);
     submitter.applied(2);
@@ -215,6 +239,7 @@ describe('Submitter', () => {
       { seq: 4, body: 4 },
     ];
     expect(bodies(nextBatch(submitter))).toEqual(rest);
+
     submitter.resendFrom(1);
     expect(bodies(nextBatch(submitter))).toEqual(rest);
   });
@@ -232,6 +257,8 @@ describe('Submitter', () => {
     nextBatch(submitter);
     submitter.applied(1);
     submitter.withdraw(submissionId(4));
+
+    // Command 1 was applied and 4 withdrawn. Command 2 has a number, and 3 has none yet.
     expect(submitter.end()).toEqual([2, 3]);
     expect(submitter.pendingCount).toBe(0);
     expect(nextBatch(submitter)).toBeNull();
@@ -254,6 +281,7 @@ describe('Submitter', () => {
       if (submitter.submit(large).kind === 'accepted') accepted += 1;
       while (nextBatch(submitter) !== null);
     }
+
     // Two commands are in flight, and two are waiting.
     expect(accepted).toBe(4);
     submitter.applied(1);

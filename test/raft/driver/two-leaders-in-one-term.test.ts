@@ -35,6 +35,8 @@ function createTwoLeaders(): TwoLeaders {
   const second = cluster.leader!;
   const others = cluster.nodes.filter((node) => node !== second);
   cluster.runTicks(10);
+
+  // `second` leads now. It is cut off, and the other two elect `first` in the next term and commit 'paid'.
   let isolated = second;
   // No frame passes between `isolated` and the other nodes.
   cluster.shouldDeliver = ({ from, to }) => (from === isolated.id) === (to === isolated.id);
@@ -48,6 +50,8 @@ function createTwoLeaders(): TwoLeaders {
   const { term } = first.node.core!;
   const id = cluster.submit(first, 'paid');
   expect(cluster.runTicks(100, () => first.machine.results.has(id))).toBe(true);
+
+  // The voter's disk goes back to before that vote. `first` is now the one cut off, so the voter votes again.
   cluster.kill(voter);
   Object.assign(voter.log, diskBackups.get(voter.id));
   isolated = first;
@@ -90,6 +94,7 @@ function runWithRestarts(cluster: MemoryCluster, ticks: number): readonly string
   return errors;
 }
 
+/** Ends the partition, and expects both leaders to end up with the same commands, and all nodes to vote. */
 function healAndExpectConvergence({ cluster, first, second }: TwoLeaders): void {
   cluster.shouldDeliver = () => true;
   runWithRestarts(cluster, 300);
@@ -98,6 +103,8 @@ function healAndExpectConvergence({ cluster, first, second }: TwoLeaders): void 
   expect(cluster.nodes.map(({ node }) => node.status().standing)).toEqual(['voting', 'voting', 'voting']);
 }
 
+// `first` has committed 'paid', and `second` has accepted 'other'. Only 'other' survives. Where 15 ticks pass
+// first, which is more than an election timeout, `first` steps down before the partition ends.
 describe('two leaders in one term, after a disk lost a vote', () => {
   it('converge on the log of the leader that kept the voter', () => {
     const scenario = createTwoLeaders();

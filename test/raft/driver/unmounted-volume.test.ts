@@ -4,6 +4,9 @@
  *
  * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
  * condition was met. In a node's status, `standing` is whether it may vote.
+ *
+ * The old folder stays a voter until the new one has caught up, unless the number of voters is even. Then the
+ * majority shrinks without it, so it is dropped at once.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -27,9 +30,10 @@ interface Scenario {
   readonly unmounted: TestNode;
   readonly others: readonly TestNode[];
   /** The ID of its original data folder. */
-  readonly known: string;
+  readonly originalFolderId: string;
 }
 
+/** Starts `size` nodes, commits one command, and restarts a follower with an empty folder. */
 function withoutVolume(size: number, settings = TEST_SETTINGS): Scenario {
   const cluster = startMemoryCluster(size, { settings });
   const leader = cluster.leader!;
@@ -41,7 +45,7 @@ function withoutVolume(size: number, settings = TEST_SETTINGS): Scenario {
   cluster.shouldDeliver = ({ to }) => to !== unmounted.id;
   cluster.start(unmounted, { kind: 'emptied' });
   cluster.runTicks(30);
-  return { cluster, leader, unmounted, others, known: originalFolderId };
+  return { cluster, leader, unmounted, others, originalFolderId };
 }
 
 const folderInMembership = ({ leader, unmounted }: Scenario): string | undefined =>
@@ -55,8 +59,10 @@ const isHealthy = (cluster: MemoryCluster) => (): boolean =>
 describe('a node that starts without its volume', () => {
   it('keeps its old folder as a voter if the number of voters is odd, so a remount restores it', () => {
     const scenario = withoutVolume(3);
-    const { cluster, unmounted, others, known: originalFolderId } = scenario;
+    const { cluster, unmounted, others, originalFolderId } = scenario;
     expect(folderInMembership(scenario)).toBe(originalFolderId);
+
+    // The other follower dies, so the leader has a majority only if the old folder still votes.
     cluster.shouldDeliver = () => true;
     cluster.kill(others[0]!);
     cluster.restart(unmounted, { kind: 'remounted' });
@@ -66,8 +72,10 @@ describe('a node that starts without its volume', () => {
 
   it('loses its old folder’s vote at once if the number of voters is even', () => {
     const scenario = withoutVolume(4);
-    const { cluster, leader, others, known: originalFolderId } = scenario;
+    const { cluster, leader, others, originalFolderId } = scenario;
     expect(folderInMembership(scenario)).not.toBe(originalFolderId);
+
+    // Two running voters would be no majority of four.
     cluster.kill(others[0]!);
     expect(cluster.runTicks(200, () => cluster.leader !== undefined)).toBe(true);
     commitCommand(cluster, leader, 'two of three voters are there');
@@ -79,9 +87,12 @@ describe('a node that starts without its volume', () => {
     let hasSnapshot = false;
     leader.node.administer({ kind: 'take-snapshot' }, () => (hasSnapshot = true));
     expect(cluster.runTicks(50, () => hasSnapshot)).toBe(true);
+
     cluster.shouldDeliver = () => true;
     expect(cluster.runTicks(400, isHealthy(cluster))).toBe(true);
     expect(folderInMembership(scenario)).toBe(unmounted.folderId);
+
+    // Without the other follower, this command needs the new folder.
     cluster.kill(others[0]!);
     commitCommand(cluster, unmounted, 'with the new folder');
   });
@@ -89,6 +100,7 @@ describe('a node that starts without its volume', () => {
   it('votes with the new folder even if it copies more slowly than the leader writes', () => {
     const settings = { ...TEST_SETTINGS, maxAppendBytes: 1_000, maxInflightBytes: 2_000 };
     const { cluster, leader, unmounted } = withoutVolume(3, settings);
+
     // Each tick adds more bytes to the log than are delivered to the node.
     let bytesLeft = 0;
     cluster.shouldDeliver = ({ to, bytes }) => {
@@ -101,6 +113,7 @@ describe('a node that starts without its volume', () => {
       const { members } = leader.node.status();
       return members.some(({ role, folderId }) => role === 'voter' && folderId === unmounted.folderId);
     };
+
     for (let tick = 0; tick < 500 && !votes(); tick += 1) {
       bytesLeft = 1_500;
       cluster.submit(leader, 'x'.repeat(900));
@@ -124,10 +137,12 @@ describe('a node that starts without its volume', () => {
     }
     const progress = (): unknown => leader.node.core!.peers.find(({ id }) => id === unmounted.id)?.progress;
     expect(progress()).toBe('snapshot');
+
     // The process without the volume is stopped before any of its frames reach the leader.
     cluster.shouldDeliver = ({ from }) => from !== unmounted.id;
     cluster.start(unmounted, { kind: 'emptied' });
     cluster.runTicks(5);
+
     cluster.shouldDeliver = () => true;
     cluster.restart(unmounted, { kind: 'remounted' });
     expect(cluster.runTicks(200, isHealthy(cluster))).toBe(true);

@@ -5,6 +5,9 @@
  * The test cluster runs in memory. `runTicks(n, condition)` runs at most n ticks, and returns whether the
  * condition was met. In a node's status, `incarnation` numbers its current run, and is null until it accepts
  * commands. A turn is one uninterrupted piece of a node's work on the event loop.
+ *
+ * With `log.leavesCommandsOnDisk`, a node starts without its commands in memory. Its tail is the uncommitted
+ * end of its log. `machine.results` holds the results of a node's own commands.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -39,6 +42,7 @@ function submitEach(cluster: MemoryCluster, node: TestNode, commands: number): v
  * incarnation).
  */
 const serves = ({ node }: TestNode): boolean => node.status().incarnation !== null;
+/** How often the node has given up leadership because its disk stalled. */
 const stepDowns = ({ events }: TestNode): number =>
   events.filter((event) => event.kind === 'role-changed' && event.reason === 'disk-stalled').length;
 
@@ -67,6 +71,8 @@ describe('a leader with one damaged entry', () => {
       const read = leader.log.readEntries.bind(leader.log);
       leader.log.readEntries = (wanted, done) =>
         wanted.some(({ index }) => index === lastShared + distance) ? done(null) : read(wanted, done);
+
+      // Only the follower that is behind is left to form a majority with the leader.
       cluster.start(away[0]!);
       cluster.kill(current[0]!);
       const id = cluster.submit(leader, 'needs the follower');
@@ -83,14 +89,20 @@ describe.each(STALL_KINDS)('a leader whose disk reads %s', (stall) => {
     const oldLeader = cluster.leader!;
     submitEach(cluster, oldLeader, 20);
     cluster.runTicks(electionTicks);
+
+    // The leader appends one command that the others lack.
     const others = cluster.nodes.filter((node) => node !== oldLeader);
     for (const node of others) cluster.kill(node);
     submitEach(cluster, oldLeader, 1);
     cluster.kill(oldLeader);
+
+    // It restarts with that command only on disk. Its longer log wins the election, but it cannot send it.
     oldLeader.log.leavesCommandsOnDisk = true;
     oldLeader.log.readEntries = STALLS[stall];
     for (const node of [oldLeader, others[0]!]) cluster.start(node);
     expect(cluster.runTicks(10 * electionTicks, () => cluster.leader === oldLeader)).toBe(true);
+
+    // The other two are now a majority without it.
     cluster.start(others[1]!);
     expect(cluster.runTicks(6 * electionTicks, () => others.every(serves))).toBe(true);
     expect(stepDowns(oldLeader)).toBe(1);
@@ -99,6 +111,9 @@ describe.each(STALL_KINDS)('a leader whose disk reads %s', (stall) => {
   it('steps down for a healthy majority that lacks committed entries', () => {
     const { cluster, leader, away, current } = withMinorityBehind(5);
     leader.log.readEntries = STALLS[stall];
+
+    // Of five nodes, the leader and one follower are up to date. A commit needs one of the two that are
+    // behind.
     for (const node of away) cluster.start(node);
     cluster.kill(current[0]!);
     const id = cluster.submit(current[1]!, 'needs a follower that is behind');
@@ -148,12 +163,16 @@ describe.each(STALL_KINDS)('a leader whose disk reads %s', (stall) => {
 describe('leaders whose disk reads are slow', () => {
   it('wait longer after each step-down, so that one of them commits', () => {
     const { cluster, leader, away, current } = withMinorityBehind(5);
+
+    // On every node that could lead, a read takes five election timeouts. `due` holds the tick at which each
+    // ends.
     let now = 0;
     const due = new Map<() => void, number>();
     for (const { log } of [leader, ...current]) {
       const read = log.readEntries.bind(log);
       log.readEntries = (wanted, done) => void due.set(() => read(wanted, done), now + 5 * electionTicks);
     }
+
     for (const node of away) cluster.start(node);
     cluster.kill(current[0]!);
     const id = cluster.submit(leader, 'needs a follower that is behind');
