@@ -4,7 +4,10 @@
  *
  * `noteForgotten` records in identity.json that peers have proved a loss.
  * `memberFolder(n = 8)` is the data folder of n1 on a simulated disk, with n log entries, two in each segment
- * file. `fixture.open()` simulates a process start. `disk.crash(keep)` is a power failure, and
+ * file. Its entries all have term 1. `cutLastBatch` zeroes the end of entry 8, and `flipBitMidLog` corrupts
+ * the second segment, which has entries 3 and 4.
+ *
+ * `fixture.open()` simulates a process start. `disk.crash(keep)` is a power failure, and
  * `disk.kill(keep)` ends only the process; `keep` selects the unsynced sectors that survive.
  * Builders: `entryOf(index, term, payload)`, `hardStateOf(term, votedFor)`.
  */
@@ -48,6 +51,7 @@ describe('a data folder that has lost acknowledged data', () => {
     const { folderId } = fixture.folder;
     damage(fixture);
     const before = fixture.fileContents();
+
     const opened = fixture.open();
     expect(opened.doubt).toMatchObject({ kind });
     expect(opened.folderId).not.toBe(folderId);
@@ -58,6 +62,7 @@ describe('a data folder that has lost acknowledged data', () => {
     expect(again.doubt, 'reported only once').toBeNull();
     expect(again.folderId).toBe(opened.folderId);
     expect(again.recovered.entries).toEqual(opened.recovered.entries);
+
     const next = lastRecoveredIndex(again) + 1;
     fixture.append(batchOf({ hardState: hardStateOf(2, null, 'voting'), entries: [entryOf(next, 2)] }));
     expect(lastRecoveredIndex(fixture.open())).toBe(next);
@@ -68,6 +73,8 @@ describe('a data folder that has lost acknowledged data', () => {
   it('leaves the commands of a long log on disk, as an intact folder does', () => {
     const fixture = memberFolder();
     cutLastBatch(fixture);
+
+    // With 'of-short-log', only a short log keeps its commands in memory. Entries 1 to 7 are left.
     const { doubt, recovered } = fixture.open('of-short-log');
     expect(doubt).toMatchObject({ kind: 'suspect' });
     expect(recovered.entries.map(isOnlyOnDisk)).toEqual(Array.from({ length: 7 }, () => true));
@@ -80,6 +87,7 @@ describe('a data folder that has lost acknowledged data', () => {
     // A later update of identity.json by the same process must not erase the note.
     fixture.folder.rememberVoters(['n1', 'n2', 'n3', 'n4']);
     const before = fixture.fileContents();
+
     const opened = fixture.open();
     expect(opened.doubt).toMatchObject({
       kind: 'suspect',
@@ -88,6 +96,8 @@ describe('a data folder that has lost acknowledged data', () => {
     expect(opened.folderId).not.toBe(folderId);
     expect(lastRecoveredIndex(opened)).toBe(8);
     expectNothingDeleted(before, fixture);
+
+    // The loss is reported only once.
     fixture.disk.completeAll();
     expect(fixture.open().doubt).toBeNull();
   });
@@ -97,13 +107,18 @@ describe('a data folder that has lost acknowledged data', () => {
     const { folderId } = fixture.folder;
     fixture.folder.noteForgotten('a term was led twice', 'useless');
     const before = fixture.fileContents();
+
     const opened = fixture.open();
     expect([lastRecoveredIndex(opened), opened.snapshots.newest]).toEqual([0, null]);
     expect(opened.folderId).not.toBe(folderId);
     expect(opened.doubt?.what).toMatch(/^a term was led twice\. The folder's files were renamed/);
     expectNothingDeleted(before, fixture);
+
+    // The files that were set aside still hold all 8 entries.
     const found = readFolder(fixture.disk)!;
     expect([lastEntryPosition(found).index, found.problem]).toEqual([8, null]);
+
+    // The next start finds nothing wrong, and the log stays empty.
     fixture.disk.completeAll();
     expect(fixture.open().doubt).toBeNull();
     expect(lastRecoveredIndex(fixture.folder)).toBe(0);
@@ -113,14 +128,18 @@ describe('a data folder that has lost acknowledged data', () => {
     const fixture = memberFolder();
     fixture.folder.noteForgotten('a term was led twice', 'useless');
     const before = fixture.fileContents();
+
+    // The process is killed at the third rename.
     const rename = fixture.disk.rename.bind(fixture.disk);
     let renamed = 0;
     fixture.disk.rename = (from, to) => {
       if ((renamed += 1) > 2) throw new Error('killed');
       rename(from, to);
     };
+
     expect(() => fixture.open()).toThrow('killed');
     fixture.disk.rename = rename;
+
     expect(lastRecoveredIndex(fixture.open())).toBe(0);
     expectNothingDeleted(before, fixture);
     expect(lastEntryPosition(readFolder(fixture.disk)!).index).toBe(8);
@@ -141,6 +160,7 @@ describe('a data folder that has lost acknowledged data', () => {
     // The process dies before the doubt is cleared from identity.json.
     const { folderId } = fixture.open();
     fixture.disk.crash(() => false);
+
     flipBitMidLog(fixture);
     const before = fixture.fileContents();
     expect(fixture.open().doubt).toMatchObject({ kind: 'suspect' });
@@ -154,20 +174,26 @@ describe('a data folder that has lost acknowledged data', () => {
       damage(fixture);
       return fixture;
     };
+
+    // An uninterrupted repair shows where the log should end, and how many disk calls the repair takes.
     const expected = damagedFolder();
     const calls = expected.disk.blockingCalls;
     const end = lastRecoveredIndex(expected.open());
     const steps = expected.disk.blockingCalls - calls;
     expect(steps).toBeGreaterThan(0);
+
     for (const survive of [true, false]) {
       for (let step = 1; step <= steps; step += 1) {
         const fixture = damagedFolder();
         const before = fixture.fileContents();
         const { folderId } = readIdentity(fixture.disk) ?? { folderId: '' };
+
         // `offset >> 9` is the sector number, so every other sector survives.
         fixture.disk.cutPowerAt(step, (_file, offset) => (offset === 0 ? survive : (offset >> 9) % 2 === 0));
+        // `cutPowerAt` makes that disk call throw.
         expect(() => fixture.open()).toThrow(SimPowerCut);
         fixture.disk.crash(() => survive);
+
         const opened = fixture.open();
         expect(opened.doubt, `cut at step ${step}`).not.toBeNull();
         expect(lastRecoveredIndex(opened)).toBe(end);
@@ -182,10 +208,12 @@ describe('a data folder that has lost acknowledged data', () => {
     for (let steps = 0; steps <= 9; steps += 1) {
       const fixture = memberFolder();
       damage(fixture);
+
       const first = fixture.open();
       for (let step = 0; step < steps; step += 1) fixture.disk.completeNext();
       const isRepairDurable = readIdentity(fixture.disk)?.doubt === null;
       fixture.disk.crash(() => false);
+
       const second = fixture.open();
       expect(second.doubt === null).toBe(isRepairDurable);
       // A log that is still empty counts as lost again, and gets another ID. The first ID was never used.
@@ -202,6 +230,7 @@ describe('a data folder that has lost acknowledged data', () => {
     expect(lastRecoveredIndex(fixture.folder)).toBe(2);
     expect(recovered.entries).toHaveLength(2);
     expect(doubt?.file).toBe(`/sim/${SECOND_SEGMENT}`);
+    // The text names the damaged file, the last intact entry, and the later segments that were set aside.
     expect(doubt?.what).toMatch(
       /damaged in \/sim\/log-0000000002\.seg at byte \d+: .*later batch.* The log is intact up to entry 2 of term 1\. Set aside: .*aside-0001-damaged-log-0000000003\.seg.* Nothing was deleted/,
     );
@@ -225,6 +254,8 @@ describe('a data folder that has lost acknowledged data', () => {
       bytes.subarray(0, 4096 + Math.floor((endOfRecords(fixture, LAST_SEGMENT) - 4096) / 2)),
     );
     expect(fixture.open().doubt?.kind).toBe('suspect');
+
+    // The repaired log accepts entries up to index 12, in term 2.
     fixture.disk.completeAll();
     fixture.appendEntries(lastRecoveredIndex(fixture.folder) + 1, 12, 2);
     expect(lastRecoveredIndex(fixture.open())).toBe(12);
@@ -234,6 +265,8 @@ describe('a data folder that has lost acknowledged data', () => {
     const fixture = memberFolder();
     fixture.disk.destroy(name);
     expect(fixture.open().doubt).toMatchObject({ kind: 'damaged', file: `/sim/${name}` });
+
+    // The log ends with the last entry before the missing segment.
     expect(lastRecoveredIndex(fixture.folder)).toBe(
       { [FIRST_SEGMENT]: 0, [SECOND_SEGMENT]: 2, [LAST_SEGMENT]: 6 }[name],
     );
@@ -241,11 +274,14 @@ describe('a data folder that has lost acknowledged data', () => {
 
   it('is damaged when it contains a segment from another folder', () => {
     const fixture = memberFolder();
+    // Another seed gives the other folder another ID.
     const other = new FolderFixture(new SimDisk(), 77);
     other.open();
     other.append(batchOf({ entries: [entryOf(1, 1)] }));
     fixture.disk.plant('log-0000000003.seg', other.disk.readFile(FIRST_SEGMENT));
+
     expect(fixture.open().doubt).toMatchObject({ kind: 'damaged', file: '/sim/log-0000000003.seg' });
+    // The first two segments are left.
     expect(lastRecoveredIndex(fixture.folder)).toBe(4);
   });
 
@@ -254,6 +290,7 @@ describe('a data folder that has lost acknowledged data', () => {
     if (how === 'gone') fixture.disk.destroy('identity.json');
     else fixture.disk.plant('identity.json', Uint8Array.of(0));
     const before = fixture.fileContents();
+
     const { doubt, recovered, clusterId } = fixture.open();
     expect(doubt?.kind).toBe('damaged');
     expect([recovered.entries, clusterId]).toEqual([[], null]);
@@ -291,6 +328,8 @@ describe('a data folder that has lost nothing', () => {
       const fixture = memberFolder(2);
       fixture.folder.store.append(batchOf({ entries: [entryOf(3, 1, 'x'.repeat(3000))] }), () => undefined);
       for (let step = 0; step < steps; step += 1) fixture.disk.completeNext();
+
+      // Every other sector of 512 bytes survives.
       fixture.disk.kill((_file, offset) => (offset >> 9) % 2 === 0);
       expect(fixture.open().doubt).toBeNull();
     }
@@ -298,12 +337,14 @@ describe('a data folder that has lost nothing', () => {
 
   it('is refused, not repaired, if its log has an unknown format version', () => {
     const fixture = memberFolder();
+    // Rewrites the segment's header, its first 512 bytes, with format version 9.
     fixture.disk.overwrite(
       FIRST_SEGMENT,
       0,
       segmentOfVersion(fixture.disk.readFile(FIRST_SEGMENT).subarray(0, 512), 9),
     );
     const before = fixture.fileContents();
+
     expect(() => fixture.open()).toThrow(LogFormatError);
     expect(fixture.fileContents()).toEqual(before);
   });

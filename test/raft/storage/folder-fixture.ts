@@ -95,6 +95,7 @@ export class FolderFixture {
     return new Map(this.disk.list().map((name) => [name, this.disk.readFile(name)]));
   }
 
+  /** Flips the bits of `mask` in one byte of a file. */
   flip(name: string, offset: number, mask = 0x10): void {
     this.disk.overwrite(name, offset, Uint8Array.of((this.disk.readFile(name)[offset] ?? 0) ^ mask));
   }
@@ -123,6 +124,7 @@ export const expectNothingDeleted = (
     const used = bytes.subarray(0, bytes.findLastIndex((byte) => byte !== 0) + 1);
     if (name === 'identity.json' || used.byteLength === 0) continue;
     const aside = [...after].find(([other]) => other.startsWith('aside-') && other.endsWith(name))?.[1];
+
     const holds = (file: Uint8Array | undefined): boolean => {
       const kept = file?.subarray(0, used.byteLength) ?? new Uint8Array();
       if (!name.endsWith('.seg')) return sameBytes(kept, used);

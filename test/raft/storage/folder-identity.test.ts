@@ -54,6 +54,7 @@ describe('readIdentity and writeIdentity', () => {
         throw error;
       }
     };
+
     const undetectedBits: number[] = [];
     for (let bit = 0; bit < 8 * bytes.length; bit += 1) {
       const damaged = bytes.slice();

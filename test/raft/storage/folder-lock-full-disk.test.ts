@@ -51,10 +51,13 @@ describe('locking a data folder on a full disk', () => {
     const fixture = memberFolder();
     const members = encodeMembers({ clusterId: CLUSTER_ID, members: [], genesis: new Uint8Array() });
     fixture.takeSnapshot(8, 1, ['a'], { ...metaOf(8, 1), members });
+
+    // Copy the folder to the real disk, which is then full until the first segment is deleted.
     const path = temporaryFolder();
     fullDisk.unlessGone = '';
     for (const name of fixture.disk.list()) writeFileSync(join(path, name), fixture.disk.readFile(name));
     fullDisk.unlessGone = join(path, FIRST_SEGMENT);
+
     const folder = await openRaftFolder({
       path,
       nodeId: 'n1',
@@ -63,6 +66,7 @@ describe('locking a data folder on a full disk', () => {
       onAlarm: () => undefined,
       onFailure: () => undefined,
     });
+
     expect(existsSync(join(path, 'lock'))).toBe(true);
     expect(folder.doubt).toBeNull();
     expect(folder.snapshots.newest?.meta.index).toBe(8);

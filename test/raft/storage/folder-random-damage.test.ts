@@ -19,8 +19,8 @@ import { positionOf, batchOf, entryOf, hardStateOf } from './log-fixture.ts';
  */
 
 /**
- * A fully acknowledged folder with votes, a truncation and a snapshot in the middle of its log. `drop` also
- * compacts the log.
+ * A fully acknowledged folder with votes, a truncation and a snapshot in the middle of its log. With
+ * `compacts`, the segments that the snapshot covers are deleted.
  */
 const intactFolder = (compacts: boolean): FolderFixture => {
   const fixture = memberFolder(6);
@@ -41,9 +41,11 @@ const copyOf = (fixture: FolderFixture): FolderFixture => {
   return new FolderFixture(disk, 2);
 };
 
+/** The encoded entries of an opened folder, by index. */
 const payloads = ({ folder }: FolderFixture): ReadonlyMap<number, string> =>
   new Map(folder.recovered.entries.map(({ index, bytes }) => [index, Buffer.from(bytes).toString('base64')]));
 
+/** `file` selects a file by its index in the folder's listing, modulo the number of files. */
 type Damage =
   | { readonly kind: 'flip'; readonly file: number; readonly at: number; readonly bit: number }
   | { readonly kind: 'cut'; readonly file: number; readonly at: number }
@@ -117,31 +119,37 @@ describe('a randomly damaged data folder', () => {
         fc.boolean(),
         fc.array(anyDamage, { minLength: 1, maxLength: 3 }),
         (isCompacted, damages) => {
+          // An undamaged copy shows what the folder contained.
           const folder = isCompacted ? folders[1] : folders[0];
           const original = copyOf(folder);
           const { folderId } = original.open();
           const expected = payloads(original);
           const last = lastRecoveredIndex(original.folder);
+
           const fixture = copyOf(folder);
           for (const damage of damages) applyDamage(fixture, damage);
           const before = fixture.fileContents();
           const { doubt, recovered } = fixture.open();
           outcomes.add(doubt?.kind ?? 'sound');
+
           const found = payloads(fixture);
           const known = [...expected.values(), ...formerEntries];
           for (const bytes of found.values())
             expect(known.includes(bytes), 'the entry was once in the log').toBe(true);
+
           if (doubt !== null) expect(fixture.folder.folderId, 'the folder has a new ID').not.toBe(folderId);
           // Several damages together can erase both data and all evidence of it, but a single one cannot.
           else if (damages.length === 1) {
             expect(lastRecoveredIndex(fixture.folder)).toBe(last);
             expect(recovered.hardState).toEqual(original.folder.recovered.hardState);
           }
+
           // If no loss was detected, opening may delete leading segments that the snapshot covers.
           const first = doubt === null ? fixture.disk.list().find((name) => name.startsWith('log-')) : '';
           const kept = [...before].filter(([name]) => !name.startsWith('log-') || name >= (first ?? ''));
           expectNothingDeleted(new Map(kept), fixture);
 
+          // The folder accepts a new entry, which survives a power failure.
           fixture.disk.completeAll();
           const next = lastRecoveredIndex(fixture.folder) + 1;
           fixture.append(batchOf({ hardState: hardStateOf(9, 'n3'), entries: [entryOf(next, 9)] }));
@@ -160,6 +168,8 @@ describe('a randomly damaged data folder', () => {
         ],
       },
     );
+
+    // The runs have covered a folder that lost nothing, and both kinds of damage.
     expect([...outcomes]).toEqual(expect.arrayContaining(['sound', 'suspect', 'damaged']));
   });
 

@@ -4,7 +4,8 @@
  *
  * `memberFolder(n = 8)` is the data folder of n1 on a simulated disk, with n log entries, two in each segment
  * file. `fixture.open()` simulates a process start. `disk.crash(keep)` is a power failure; `keep` selects the
- * unsynced sectors that survive.
+ * unsynced sectors that survive. `othersConfigured = false` configures n1 alone, instead of n1 to n3.
+ * `cutLastBatch` zeroes the end of the last segment, and `flipBitMidLog` corrupts the second one.
  * Builders: `entryOf(index, term, payload)`, `hardStateOf(term, votedFor)`.
  */
 
@@ -53,6 +54,7 @@ describe('the damaged data folder of a single-node cluster', () => {
       fixture.othersConfigured = false;
       fixture.append(batchOf({ hardState: hardStateOf(7, 'n1'), entries: [entryOf(9, 7)] }));
       cutLastBatch(fixture);
+      // This start finds that the batch of term 7 is lost. The power fails while it repairs the folder.
       fixture.open();
       for (let step = 0; step < steps; step += 1) fixture.disk.completeNext();
       fixture.disk.crash(() => false);
@@ -69,12 +71,15 @@ describe('the check for peers that can repair a data folder', () => {
   };
 
   it('uses the recorded voters instead of the configuration', () => {
+    // Three voters are recorded, but only this node is configured.
     const grown = folderWithVoters('n1', 'n2', 'n3');
     grown.othersConfigured = false;
     flipBitMidLog(grown);
     const before = grown.fileContents();
     expect(grown.open().doubt?.kind).toBe('damaged');
     expectNothingDeleted(before, grown);
+
+    // Only this node is recorded, but three nodes are configured.
     const shrunk = folderWithVoters('n1');
     flipBitMidLog(shrunk);
     expect(() => shrunk.open()).toThrow(LogDamagedError);
@@ -113,6 +118,7 @@ describe('forgotCluster, which stops a folder of unknown origin from bootstrappi
     ['corrupt', (fixture: FolderFixture) => fixture.flip('identity.json', 3)],
     ['missing', (fixture: FolderFixture) => fixture.disk.destroy('identity.json')],
   ] as const)('is set if identity.json is %s, whenever the power fails', (_what, damage) => {
+    // Cuts the power one disk call later in each round, until opening finishes before the cut.
     for (let call = 1; ; call += 1) {
       const fixture = memberFolder();
       damage(fixture);
@@ -125,9 +131,11 @@ describe('forgotCluster, which stops a folder of unknown origin from bootstrappi
         isCut = true;
         fixture.disk.crash(() => false);
       }
+
       fixture.disk.noPowerCut();
       expect(fixture.open(), `cut at call ${call}`).toMatchObject({ forgotCluster: true });
       if (!isCut) {
+        // Several rounds were really interrupted.
         expect(call).toBeGreaterThan(4);
         return;
       }
@@ -140,6 +148,7 @@ describe('forgotCluster, which stops a folder of unknown origin from bootstrappi
     fixture.disk.completeAll();
     openAsOtherNode(fixture);
     expect([fixture.open().forgotCluster, fixture.folder.doubt?.kind]).toEqual([false, 'foreign']);
+
     fixture.disk.completeAll();
     fixture.nodeId = 'n3';
     expect(fixture.open().forgotCluster, 'copied once more').toBe(false);

@@ -5,6 +5,7 @@
  * `fixture.acknowledged` counts the batches confirmed as durable since then. `fixture.states` holds the
  * expected log at the start and after each batch. `disk.crash(keep)` is a power failure, and
  * `disk.kill(keep)` ends only the process; `keep` selects the unsynced sectors that survive.
+ * A recovered log's `base` is the position before its first entry.
  * Builders: `entryOf(index, term, payload)`, `hardStateOf(term, votedFor)`, `positionOf(index, term)`.
  */
 
@@ -22,7 +23,7 @@ const SECOND = 'log-0000000002.seg';
 const THIRD = 'log-0000000003.seg';
 const SIXTH = 'log-0000000006.seg';
 
-/** A log of eight entries, two in each segment. */
+/** A log of eight entries, two in each of the segments 1 to 4. Segment 5 is reserved, but still empty. */
 const longLog = (): LogFixture => {
   const fixture = new LogFixture();
   fixture.open();
@@ -52,6 +53,7 @@ describe('log compaction on disk', () => {
     expect(segmentNumbers(fixture)).toEqual([2, 3, 4, 5]);
     compactUpTo(fixture, 5);
     expect(segmentNumbers(fixture)).toEqual([3, 4, 5]);
+
     fixture.open(positionOf(5, 1));
     expect(fixture.recovered?.base).toEqual(positionOf(4, 1));
     expect(indexesOf(fixture)).toEqual([5, 6, 7, 8]);
@@ -62,6 +64,7 @@ describe('log compaction on disk', () => {
     const fixture = longLog();
     compactUpTo(fixture, 8);
     expect(segmentNumbers(fixture)).toEqual([4, 5]);
+
     fixture.open(positionOf(8, 1));
     fixture.appendDurably(batchOf({ entries: [entryOf(9, 1)] }));
     fixture.open(positionOf(8, 1));
@@ -70,12 +73,14 @@ describe('log compaction on disk', () => {
 
   it('keeps term and vote when the new segment is still empty', () => {
     const fixture = longLog();
+    // Entry 9 is so large that it fills segment 5, and entry 10 must start segment 6.
     fixture.append(batchOf({ entries: [entryOf(9, 1, 'x'.repeat(3000))] }));
     fixture.append(batchOf({ entries: [entryOf(10, 1, 'x'.repeat(3000))] }));
     while (fixture.acknowledged < 9) fixture.disk.completeNext();
     // Run until segment 6 is about to be written.
     while (!fixture.disk.pending.some(({ kind, file }) => kind === 'write' && file.includes('6')))
       fixture.disk.completeNext();
+
     compactUpTo(fixture, 9);
     fixture.disk.crash(() => false);
     expect(fixture.open(positionOf(9, 1)).hardState).toEqual(hardStateOf(1, 'n1'));
@@ -88,6 +93,7 @@ describe('log compaction on disk', () => {
     const isFirstBatch = ({ kind, file, bytes }: PendingOperation): boolean =>
       kind === 'write' && file === SIXTH && bytes > 3000;
     while (!fixture.disk.pending.some(isFirstBatch)) fixture.disk.completeNext();
+
     fixture.store.dropUpTo(logIndex(8));
     fixture.disk.completeAll();
     expect(segmentNumbers(fixture)[0]).toBeGreaterThanOrEqual(4);
@@ -118,8 +124,10 @@ describe('log compaction on disk', () => {
     const [, second] = fixture.disk.list();
     fixture.store.dropUpTo(logIndex(5));
     fixture.disk.completeAll();
+    // After the crash, segment 1 is back, but segment 2 is not.
     fixture.disk.crash((file) => file !== second);
     expect(segmentNumbers(fixture)).toEqual([1, 3, 4, 5]);
+
     fixture.open(positionOf(5, 1));
     expect(indexesOf(fixture)).toEqual([5, 6, 7, 8]);
     compactUpTo(fixture, 5);
@@ -128,6 +136,7 @@ describe('log compaction on disk', () => {
 
   it('tolerates damage in a segment that the snapshot covers', () => {
     const fixture = longLog();
+    // Byte 4400 is in the segment's first entry, since records start at byte 4096.
     const byte = fixture.disk.readFile(SECOND)[4400] ?? 0;
     fixture.disk.overwrite(SECOND, 4400, Uint8Array.of(byte ^ 1));
     expect(() => fixture.open()).toThrow(LogDamagedError);
@@ -137,6 +146,7 @@ describe('log compaction on disk', () => {
 
   it('loads one segment more than the snapshot requires, for lagging followers', () => {
     const fixture = longLog();
+    // The snapshot requires segment 4, which has entry 8. Segment 3 begins after entry 4.
     fixture.open(positionOf(7, 1));
     expect(fixture.recovered?.base).toEqual(positionOf(4, 1));
   });
@@ -155,8 +165,11 @@ describe('log compaction on disk', () => {
         entries: [entryOf(4, 2, payload), entryOf(5, 2)],
       }),
     );
+
     compactUpTo(fixture, 4);
     expect(fixture.disk.list()).not.toContain(SECOND);
+
+    // Entries 4 and 5 of the new leader are left.
     const expected = fixture.states.at(-1)?.entries.slice(3);
     const { base } = fixture.open(positionOf(4, 2));
     expect(base).toEqual(positionOf(3, 1));
@@ -195,11 +208,14 @@ describe('resetting the log to a snapshot', () => {
     ['conflicts with the snapshot', positionOf(7, 2)],
   ])('happens at startup if the log %s', (_why, snapshot) => {
     const fixture = longLog();
+    // The snapshot is from term 2, so the term rises from 1 to 2, and the vote is cleared.
     expect(fixture.open(snapshot)).toMatchObject({
       base: snapshot,
       entries: [],
       hardState: hardStateOf(2, null),
     });
+
+    // The reset survives a power failure, and the log continues after the snapshot.
     fixture.disk.crash(() => false);
     fixture.open(snapshot);
     fixture.appendDurably(batchOf({ entries: [entryOf(snapshot.index + 1, 2)] }));
@@ -211,6 +227,7 @@ describe('resetting the log to a snapshot', () => {
 describe('random appends, resets, compactions and kills', () => {
   it('never lose an acknowledged entry that the snapshot does not cover', () => {
     const step = fc.constantFrom('append', 'append', 'complete', 'complete', 'complete', 'snapshot', 'reset');
+    // When the process is killed, each unfinished sector survives with a probability of `survivors` in 8.
     const processRun = fc.record({ steps: fc.array(step, { maxLength: 60 }), survivors: fc.nat({ max: 8 }) });
     fc.assert(
       fc.property(fc.nat(), fc.array(processRun, { minLength: 1, maxLength: 6 }), (seed, processRuns) => {
@@ -219,29 +236,34 @@ describe('random appends, resets, compactions and kills', () => {
         let snapshot: LogPosition | null = null;
         /** The index and term of the last acknowledged entry. */
         const durableEnd = (): { index: number; term: number } => {
+          // The base is written as "index@term", and each entry starts with the same, followed by a space.
           const state = fixture.states[fixture.acknowledged];
           const [index = 0, inTerm = 0] = (state?.entries.at(-1) ?? state?.base ?? '')
             .split(/[@ ]/)
             .map(Number);
           return { index, term: inTerm };
         };
+
         fixture.open();
         for (const { steps, survivors } of processRuns) {
           for (const step of steps) {
             if (step === 'append') {
               const batch = fixture.randomBatch(random, 2000);
+              // Entries that a snapshot covers are committed, so they are never truncated.
               if (batch.truncateFrom === null || batch.truncateFrom > (snapshot?.index ?? 0))
                 fixture.append(batch);
             } else if (step === 'complete') {
               if (fixture.disk.pending.length > 0)
                 fixture.disk.complete(random.below(fixture.disk.pending.length));
             } else if (step === 'reset') {
+              // A snapshot arrives that ends beyond the log.
               fixture.disk.completeAll();
               const end = durableEnd();
               const inTerm = Math.max(end.term, fixture.states.at(-1)?.hardState.term ?? 0);
               snapshot = positionOf(end.index + 1 + random.below(20), inTerm);
               fixture.append(batchOf({ reset: snapshot }));
             } else {
+              // A snapshot is taken of the whole log. Compaction may spare its last few entries.
               fixture.disk.completeAll();
               const end = durableEnd();
               if (end.index > (snapshot?.index ?? 0)) {
@@ -250,10 +272,14 @@ describe('random appends, resets, compactions and kills', () => {
               }
             }
           }
+
           const { states, acknowledged } = fixture;
           const keep = (): boolean => random.below(8) < survivors;
           fixture.disk.kill(keep);
           const found = contentsOf(fixture.open(snapshot));
+
+          // Beyond the snapshot, the log must be as it was after the last acknowledged batch, or a later one.
+          // It must also leave no gap after the snapshot.
           const covered = snapshot?.index ?? 0;
           const entriesAfterSnapshot = (entries: readonly string[]): string[] =>
             entries.filter((entry) => Number.parseInt(entry, 10) > covered);

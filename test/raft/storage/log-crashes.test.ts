@@ -62,6 +62,8 @@ function play({ seed, processRuns, maxPayload }: Scenario): void {
       else if (fixture.disk.pending.length > 0)
         fixture.disk.complete(random.below(fixture.disk.pending.length));
     }
+
+    // Opening replaces `fixture.states`, whose first element is then the recovered log.
     const { states, acknowledged } = fixture;
     fixture.disk[interruption](() => random.below(8) < survivors);
     fixture.open();
@@ -97,6 +99,7 @@ describe('log recovery after a power failure', () => {
             else if (step === 'mark') fixture.store.markEnd();
             else fixture.disk.completeNext();
           }
+
           fixture.disk.kill(() => true);
           const found = contentsOf(fixture.open());
           fixture.disk.crash(() => false);

@@ -17,6 +17,7 @@ import { batchOf, contentsOf, entryOf, FOLDER_ID, LogFixture, hardStateOf } from
  */
 const FILES = ['log-0000000001.seg', 'log-0000000002.seg'] as const;
 
+/** Segments of 5120 bytes have room for only 1024 bytes of records, so this log needs two. */
 const intactLog = (): LogFixture => {
   const fixture = new LogFixture(5120);
   fixture.open();
@@ -40,6 +41,7 @@ describe('log recovery after one changed byte', () => {
   const fixture = intactLog();
   const expected = contentsOf(recoverLog({ disk: fixture.disk, folderIds: [FOLDER_ID], snapshot: null }).log);
 
+  /** Flips the bits of `mask` in a copy of the log and recovers it. Fails if another log comes back. */
   const outcomeOf = (name: string, offset: number, mask: number): 'same' | 'refused' => {
     const disk = copyOf(fixture);
     disk.overwrite(name, offset, Uint8Array.of((disk.readFile(name)[offset] ?? 0) ^ mask));
@@ -89,6 +91,7 @@ describe('log recovery after one changed byte', () => {
   });
 
   it('returns the same log if the byte is in a durability mark', () => {
+    // Each mark has 64 bytes, so the second one ends at 1088.
     for (let offset = 512; offset < 1088; offset += 1) expect(outcomeOf(FILES[1], offset, 2)).toBe('same');
   });
 });
@@ -106,9 +109,11 @@ describe('log recovery with a missing last segment', () => {
       fixture.append(large(2));
       for (let n = 0; n < completed; n += 1) fixture.disk.completeNext();
       if (fixture.disk.pending.length === 0) break;
+
       fixture.disk.crash(() => true);
       const { entries } = fixture.open();
       fixture.appendDurably(large(entries.length + 1));
+
       fixture.disk.destroy('log-0000000002.seg');
       for (const name of fixture.disk.list()) if (name > 'log-0000000002.seg') fixture.disk.destroy(name);
       expect(() => fixture.open(), `cut after ${completed} calls`).toThrow(LogDamagedError);

@@ -43,6 +43,7 @@ const logWithPendingWrite = (): LogFixture => {
   const fixture = new LogFixture(SEGMENT_BYTES);
   fixture.open();
   fixture.append(batchOf({ hardState: hardStateOf(1, 'n1') }));
+  // Completing the newest operation each time leaves the older reservation pending.
   while (fixture.acknowledged === 0) fixture.disk.complete(fixture.disk.pending.length - 1);
   fixture.append(batchOf({ entries: [entryOf(1, 1, 'x'.repeat(12_000))] }));
   return fixture;
@@ -64,6 +65,7 @@ describe('roomBytes of the log', () => {
     while (fixture.acknowledged === 0) fixture.disk.complete(fixture.disk.pending.length - 1);
     expect(fixture.disk.pending.map(({ kind }) => kind)).toEqual(['reserve']);
     expect(fixture.store.roomBytes).toBeGreaterThan(0);
+    // A quarter of the segment is withheld from commands, and its records start only at byte 4096.
     expect(fixture.store.roomBytes).toBeLessThanOrEqual((SEGMENT_BYTES * 3) / 4 - 4096);
   });
 
@@ -86,13 +88,18 @@ describe('the log on a full disk', () => {
   it('refuses commands but keeps storing votes, also after a restart', () => {
     const fixture = logWithVote();
     fixture.disk.freeBytes = 0;
+    // 200 commands of 900 bytes are far more than the reserved segments hold.
     fill(fixture, 200);
     expect(fixture.alarms).toEqual(['no-space']);
     expect(fixture.store.roomBytes).toBe(0);
     expect(fill(fixture, 10)).toBe(0);
+
+    // The full log still stores the votes of many elections.
     for (let inTerm = 2; inTerm <= 60; inTerm += 1)
       fixture.appendDurably(batchOf({ hardState: hardStateOf(inTerm, 'n2') }));
     expect(fixture.acknowledged, 'every batch is acknowledged').toBe(fixture.states.length - 1);
+
+    // After a restart, the log is complete and full again, and it stores another vote.
     const expected = fixture.states.at(-1);
     fixture.disk.crash(() => false);
     fixture.open();
@@ -108,11 +115,15 @@ describe('the log on a full disk', () => {
   it('has room for a vote after all the commands that queued up behind a slow write', () => {
     const fixture = logWithPendingWrite();
     expect(fixture.disk.pending.map(({ kind }) => kind)).toEqual(['reserve', 'write']);
+
+    // Queue commands until no further one fits.
     for (let index = 2; fixture.store.roomBytes > 1200; index += 1)
       fixture.append(batchOf({ entries: [entryOf(index, 1, 'x'.repeat(900))] }));
+
     fixture.disk.freeBytes = 0;
     fixture.disk.completeAll();
     expect(fixture.alarms).toEqual(['no-space']);
+
     fixture.appendDurably(batchOf({ hardState: hardStateOf(2, 'n2') }));
     expect(fixture.acknowledged, 'every batch is acknowledged').toBe(fixture.states.length - 1);
   });
@@ -131,6 +142,7 @@ describe('the log on a full disk', () => {
     fixture.disk.freeBytes = 0;
     fill(fixture, 200);
     expect(fixture.store.roomBytes).toBe(0);
+
     let appended = 0;
     for (;;) {
       const entry = entryOf((fixture.states.at(-1)?.entries.length ?? 0) + 1, 1, 'x'.repeat(900));
@@ -139,6 +151,7 @@ describe('the log on a full disk', () => {
       appended += 1;
     }
     expect(appended).toBeGreaterThan(10);
+
     for (let inTerm = 2; inTerm <= 60; inTerm += 1)
       fixture.appendDurably(batchOf({ hardState: hardStateOf(inTerm, 'n2') }));
     expect(fixture.acknowledged, 'every batch is acknowledged').toBe(fixture.states.length - 1);
@@ -148,7 +161,7 @@ describe('the log on a full disk', () => {
     const fixture = logWithVote();
     fixture.disk.freeBytes = 0;
     fill(fixture, 200);
-    const full = [0, 'space'];
+    const full = [0, 'space']; // `roomBytes` and `lacks`
     for (let tries = 0; tries < 2; tries += 1) {
       fixture.store.retryReserve();
       expect(fixture.disk.pending.map(({ kind }) => kind)).toEqual(['reserve']);
@@ -160,9 +173,11 @@ describe('the log on a full disk', () => {
 
   it('reports a lack of space only once a reservation fails, not while it is slow', () => {
     const fixture = logWithPendingWrite();
+
     for (let index = 2; fixture.store.roomBytes > 1200; index += 1)
       fixture.append(batchOf({ entries: [entryOf(index, 1, 'x'.repeat(900))] }));
     expect(fixture.store.lacks).toBe('nothing');
+
     fixture.disk.freeBytes = 0;
     fixture.disk.completeAll();
     expect(fixture.store.lacks).toBe('space');
@@ -174,6 +189,7 @@ describe('the log on a full disk', () => {
     fill(fixture, 200);
     fixture.disk.freeBytes = 10 * SEGMENT_BYTES;
     expect(fixture.store.roomBytes).toBe(0);
+
     fixture.store.retryReserve();
     fixture.disk.completeAll();
     expect(fixture.alarms).toEqual(['no-space', 'room-again']);
@@ -186,6 +202,7 @@ describe('the log on a full disk', () => {
     fill(fixture, 400);
     expect(fixture.store.roomBytes).toBe(0);
     const last = entryOf(1, 1).index + (fixture.states.at(-1)?.entries.length ?? 0) - 1;
+
     fixture.store.dropUpTo(entryOf(last, 1).index);
     fixture.disk.completeAll();
     fixture.store.retryReserve();

@@ -46,10 +46,13 @@ it('reads entries across segment boundaries, in consecutive calls', () => {
   const fixture = longLog();
   const from = (first: number, count: number) =>
     positions(...Array.from({ length: count }, (_, offset) => [first + offset, 1] as const));
-  expect(fixture.disk.list().filter((position) => position.startsWith('log-')).length).toBeGreaterThan(3);
+
+  expect(fixture.disk.list().filter((name) => name.startsWith('log-')).length).toBeGreaterThan(3);
+  // Each text starts with "index@term", followed by the index that `longLog` put into the payload.
   expect(readBack(fixture, from(5, 30))?.map((text) => text.split(' ', 2))).toEqual(
     from(5, 30).map(({ index }) => [`${index}@1`, `${index}`]),
   );
+  // The next call reads the rest, entries 35 to 60.
   expect(readBack(fixture, from(35, 26))).toHaveLength(26);
 });
 
@@ -78,12 +81,16 @@ it('distinguishes permanent read failures from temporary ones', () => {
     fixture.disk.completeAll();
     return failure;
   };
+
   const fixture = longLog();
   expect(readFailureAt(fixture, 20)).toBe('none');
   fixture.disk.failNext('read', 'too-many-files');
   expect(readFailureAt(fixture, 20)).toBe('for-now');
   fixture.disk.failNext('read', 'io');
   expect(readFailureAt(fixture, 20)).toBe('for-ever');
+
+  // Entry 20 is in the second segment. A missing file counts as temporary, because it may have been
+  // compacted.
   const [, second = ''] = fixture.disk.list();
   fixture.disk.destroy(second);
   expect(readFailureAt(fixture, 20)).toBe('for-now');
@@ -91,14 +98,19 @@ it('distinguishes permanent read failures from temporary ones', () => {
 
 it('returns null for entries that are compacted, missing or damaged', () => {
   const fixture = longLog();
+  // The log ends at entry 60.
   expect(readBack(fixture, positions([61, 1]))).toBeNull();
+
+  // Entry 5 is compacted.
   fixture.store.dropUpTo(positionOf(40, 1).index);
   fixture.disk.completeAll();
   expect(readBack(fixture, positions([5, 1]))).toBeNull();
-  const position = fixture.disk
+  const lastUsedSegment = fixture.disk
+
+    // Overwrite the records of the last used segment, which start at byte 4096.
     .list()
     .findLast((file) => file.startsWith('log-') && fixture.disk.readFile(file)[5_000] !== 0)!;
-  fixture.disk.overwrite(position, 4_096, new Uint8Array(12_000).fill(7));
+  fixture.disk.overwrite(lastUsedSegment, 4_096, new Uint8Array(12_000).fill(7));
   expect(readBack(fixture, positions([59, 1], [60, 1]))).toBeNull();
 });
 
@@ -111,10 +123,13 @@ it('never returns wrong entries during truncations, and always returns retained 
   const textOf = (index: number, term: number): string => `${index} of ${term} ${'x'.repeat(1_000)}`;
   const check = (steps: readonly { kind: string; size: number }[]): void => {
     const fixture = openLog(16_384);
+    // The expected log, as the term of each entry. `durable` has "index@term" of each acknowledged entry.
     const terms: number[] = [];
     const durable = new Set<string>();
     let term = 1;
     let pendingReads = 0;
+
+    // Reads up to `count` entries after the first `from`, if all of them are durable, and checks their texts.
     const read = (from: number, count: number): void => {
       const wanted = positions(
         ...terms.map((entryTerm, offset) => [offset + 1, entryTerm] as const).slice(from, from + count),
@@ -123,17 +138,20 @@ it('never returns wrong entries during truncations, and always returns retained 
       pendingReads += 1;
       fixture.store.readEntries!(wanted, (entries) => {
         pendingReads -= 1;
+        // A read may fail only if one of its entries was truncated meanwhile.
         if (entries === null && wanted.some((position) => terms[position.index - 1] !== position.term))
           return;
         const texts = entries?.map(({ payload }) => Buffer.from(payload).toString());
         expect(texts).toEqual(wanted.map((position) => textOf(position.index, position.term)));
       });
     };
+
     for (const { kind, size } of steps) {
       if (kind === 'read') read(size % (terms.length + 1), 1 + (size % 20));
       else if (kind === 'disk')
         for (let count = size % 12; count > 0; count -= 1) fixture.disk.completeNext();
       else {
+        // A truncation shortens the log and starts a new term. Either kind of step then appends entries.
         const truncates = kind === 'truncate' && terms.length > 0;
         if (truncates) [terms.length, term] = [size % terms.length, term + 1];
         const from = terms.length + 1;
@@ -145,6 +163,8 @@ it('never returns wrong entries during truncations, and always returns retained 
         });
       }
     }
+
+    // In the end, every entry can be read, and every read has been answered.
     fixture.disk.completeAll();
     for (const from of terms.keys()) read(from, 2);
     fixture.disk.completeAll();
@@ -178,6 +198,8 @@ describe('cached read positions', () => {
     const diskReads = longSegment();
     // Without a cached position, the segment is scanned from its start.
     expect(diskReads(240)).toBeGreaterThan(10);
+
+    // The fast reader makes 50 calls, more than the cache has positions. The slow one then continues.
     for (let first = 1; first < 200; first += 4) diskReads(first);
     expect(diskReads(244)).toBe(1);
   });
@@ -185,6 +207,7 @@ describe('cached read positions', () => {
   it('are kept for each of two readers of the same entries', () => {
     const diskReads = longSegment();
     for (const first of [240, 240]) diskReads(first);
+    // Each reader continues where it stopped, in any order, with a single disk read.
     expect([244, 244, 248, 252, 248, 252].map(diskReads)).toEqual([1, 1, 1, 1, 1, 1]);
   });
 });

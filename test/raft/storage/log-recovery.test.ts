@@ -123,7 +123,10 @@ describe('recoverLog with keptCommands: of-short-log', () => {
 });
 
 describe('a torn tail', () => {
-  /** Kills the process while it writes a fourth batch. `keep` selects the sectors that survive. */
+  /**
+   * Kills the process while it writes a fourth batch, entries 4 to 6, which spans byte 5000. `keep` selects
+   * the sectors that survive, and `end` is where the third batch ends.
+   */
   const logWithTornBatch = (keep: (offset: number) => boolean): { fixture: LogFixture; end: number } => {
     const { fixture, ends } = threeBatchLog();
     fixture.append(batchOf({ entries: [4, 5, 6].map((index) => entryOf(index, 1, 'y'.repeat(600))) }));
@@ -148,6 +151,8 @@ describe('a torn tail', () => {
     const { fixture, ends } = threeBatchLog();
     fixture.append(batchOf({ entries: [entryOf(4, 1, 'y'.repeat(3000))] }));
     while (fixture.disk.pending[0]?.kind === 'write') fixture.disk.completeNext();
+
+    // The header and the marks survive, and so does the end of the batch, but not its start.
     fixture.disk.crash((_file, offset) => offset < 4096 || offset > 6000);
     const recovered = fixture.open();
     expect(recovered.entries).toHaveLength(3);
@@ -183,6 +188,7 @@ describe('a torn tail', () => {
     fixture.open();
     fixture.append(batchOf({ entries: [entryOf(4, 1, payload.toUpperCase()), entryOf(5, 1)] }));
     fixture.disk.kill((_file, offset) => offset < boundary);
+
     expect(fixture.open().entries).toHaveLength(3);
   });
 
@@ -213,6 +219,7 @@ describe('a torn tail', () => {
 describe('a damaged log', () => {
   it('is reported with file and offset when a batch before the last is corrupt', () => {
     const { fixture, ends } = threeBatchLog();
+    // The flipped bit is in the second batch, so the damage is reported where the first one ends.
     flipBit(fixture, (ends[1] ?? 0) - 10);
     const error = openError(fixture);
     expect(error).toBeInstanceOf(LogDamagedError);
@@ -227,6 +234,8 @@ describe('a damaged log', () => {
     const end = endOf(fixture);
     flipBit(fixture, end - 10);
     expect(openError(fixture)).toMatchObject({ code: 'LOG_DAMAGED', file: `/sim/${FIRST}` });
+
+    // With the whole last batch zeroed, only the next segment shows that something is missing.
     fixture.disk.overwrite(FIRST, end - 2000, new Uint8Array(2000));
     expect(String(openError(fixture))).toMatch(/though the next segment was started after batch/);
   });
@@ -239,6 +248,7 @@ describe('a damaged log', () => {
 
   it('is reported when the last segment is missing', () => {
     const fixture = longLog();
+    // A segment that is only reserved has no header, so it starts with a zero.
     const used = fixture.disk.list().filter((name) => fixture.disk.readFile(name)[0] !== 0);
     for (const name of fixture.disk.list()) {
       if (name >= (used.at(-1) ?? '')) fixture.disk.destroy(name);
@@ -308,6 +318,7 @@ describe('a suspect log', () => {
     fixture.append(batchOf({ entries: [entryOf(4, 1)] }));
     fixture.disk.kill(keepAllSectors);
     expect(fixture.open().entries).toHaveLength(4);
+
     fixture.disk.overwrite(FIRST, ends[2] ?? 0, new Uint8Array(200));
     expect(openError(fixture)).toBeInstanceOf(LogSuspectError);
   });

@@ -89,12 +89,16 @@ describe('DiskLogStore', () => {
     const fixture = logWithOneEntry();
     fixture.store.markEnd();
     expect(pendingOperations(fixture), 'the mark is up to date').toEqual([]);
+
+    // `markEnd` writes the mark of entry 2.
     fixture.append(batchOf({ entries: [entryOf(2, 1)] }));
     fixture.disk.completeAll();
     fixture.store.markEnd();
     expect(pendingOperations(fixture)).toEqual([`write ${SEGMENT}`]);
     fixture.disk.completeAll();
     expect(newestMark(fixture.disk.readFile(SEGMENT), identityOf(fixture))).toMatchObject({ index: 2 });
+
+    // Without it, the mark of entry 3 is written together with entry 4.
     fixture.append(batchOf({ entries: [entryOf(3, 1)] }));
     fixture.disk.completeAll();
     fixture.append(batchOf({ entries: [entryOf(4, 1)] }));
@@ -106,10 +110,12 @@ describe('DiskLogStore', () => {
   it('groups the batches that arrive during a sync into one further sync', () => {
     const fixture = logWithOneEntry(32_768);
     for (let index = 2; index <= 30; index += 1) fixture.append(batchOf({ entries: [entryOf(index, 1)] }));
+
     const completed: string[] = [];
     while (fixture.disk.pending.length > 0) {
       completed.push(fixture.disk.pending[0]?.kind ?? '');
       fixture.disk.completeNext();
+      // Only a sync raises the count: from the set-up's batch to entry 2, and then to all 30.
       expect([1, 2, 30]).toContain(fixture.acknowledged);
     }
     // The first batch, and then the other 28 together with the durability mark.
@@ -173,6 +179,8 @@ describe('DiskLogStore', () => {
     fixture.appendDurably(batchOf({ entries: [entryOf(2, 1, 'x'.repeat(2000))] }));
     expect(fixture.disk.list()).toEqual([SEGMENT, 'log-0000000002.seg']);
     expectSurvivesCrash(fixture);
+
+    // Entry 3 needs the second segment, and the full disk could not reserve a new one.
     fixture.disk.freeBytes = 0;
     fixture.appendDurably(batchOf({ entries: [entryOf(3, 1, 'x'.repeat(2000))] }));
     expect(fixture.acknowledged).toBe(1);
@@ -198,6 +206,7 @@ describe('DiskLogStore when the disk runs out of space', () => {
       fixture.append(batchOf({ entries: [entryOf(index, 1, 'x'.repeat(1500))] }));
       fixture.disk.completeAll();
     }
+    // The set-up's batch, and entries 2 to 5: two in the current segment, and two in the reserved one.
     expect(fixture.acknowledged).toBe(5);
     fixture.store.retryReserve();
     fixture.disk.completeAll();
@@ -219,6 +228,7 @@ describe('DiskLogStore when the disk runs out of space', () => {
     fixture.append(batchOf({ hardState: hardStateOf(1, 'n1') }));
     fixture.disk.completeAll();
     expect([fixture.alarms, fixture.acknowledged]).toEqual([['no-space'], 0]);
+
     fixture.disk.freeBytes = 1_000_000;
     fixture.store.retryReserve();
     fixture.disk.completeAll();
@@ -242,6 +252,7 @@ describe('DiskLogStore when the disk fails', () => {
       fixture.append(batchOf({ entries: [entryOf(3, 1)] }));
       fixture.disk.completeAll();
       expect([fixture.failures, fixture.acknowledged]).toEqual([['io'], 1]);
+
       fixture.append(batchOf({ entries: [entryOf(4, 1)] }));
       fixture.store.retryReserve();
       expect(fixture.disk.pending).toEqual([]);
@@ -281,6 +292,7 @@ describe('DiskLogStore on a full copy-on-write file system', () => {
       0,
       0,
     ]);
+
     fixture.disk.freeBytes = 1_000_000;
     fixture.store.retryReserve();
     // If this second call started another retry, that would overwrite the next batch.
@@ -292,6 +304,7 @@ describe('DiskLogStore on a full copy-on-write file system', () => {
       3,
     ]);
     expect(fixture.store.roomBytes).toBeGreaterThan(0);
+
     fixture.disk.crash(() => false);
     expect(fixture.open().entries).toHaveLength(3);
   });
@@ -305,6 +318,7 @@ describe('DiskLogStore on a full copy-on-write file system', () => {
     fixture.store.markEnd();
     fixture.disk.completeAll();
     expect([fixture.alarms, fixture.store.roomBytes]).toEqual([['no-space'], 0]);
+
     fixture.disk.freeBytes = 1_000_000;
     fixture.append(batchOf({ entries: [entryOf(3, 1)] }));
     fixture.disk.completeAll();
@@ -323,6 +337,7 @@ describe('DiskLogStore on a full copy-on-write file system', () => {
     fixture.append(batchOf({ entries: [entryOf(3, 1, 'x'.repeat(3_000))] }));
     fixture.disk.completeAll();
     expect([fixture.alarms, fixture.acknowledged]).toEqual([['no-space'], 2]);
+
     fixture.disk.freeBytes = 1_000_000;
     fixture.store.retryReserve();
     fixture.disk.completeAll();
@@ -338,12 +353,15 @@ describe('DiskLogStore on a full copy-on-write file system', () => {
     fixture.disk.freeBytes = 0;
     fixture.disk.kill(() => true);
     expect(fixture.open().entries).toHaveLength(2);
+
+    // Entry 3 is synced but not marked, so the next start writes it again, which needs space.
     fixture.disk.freeBytes = 1_000_000;
     fixture.append(batchOf({ entries: [entryOf(3, 1)] }));
     fixture.disk.completeAll();
     fixture.disk.kill(() => true);
     fixture.disk.freeBytes = 0;
     expect(() => fixture.open()).toThrow(/no room/);
+
     fixture.disk.freeBytes = 1_000_000;
     expect(fixture.open().entries).toHaveLength(3);
   });

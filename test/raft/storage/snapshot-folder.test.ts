@@ -7,7 +7,7 @@
  * file. `fixture.open()` simulates a process start. `disk.crash(keep)` is a power failure, and
  * `disk.kill(keep)` ends only the process; `keep` selects the unsynced sectors that survive.
  * Builders: `entryOf(index, term, payload)`, `positionOf(index, term)`, `metaOf(index, term)`,
- * `takeSnapshot(index, term, pieces)`.
+ * `takeSnapshot(index, term, pieces = ['a', 'b'])`.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -101,6 +101,7 @@ describe('writing a snapshot', () => {
         yield memory.subarray(0, memory.write(text));
       }
     }
+
     const writer = fixture.folder.snapshots.write(metaOf(5, 1));
     writer.add(pieces(), () => writer.add(pieces(), () => writer.finish(() => undefined)));
     fixture.disk.completeAll();
@@ -126,6 +127,7 @@ describe('writing a snapshot', () => {
     const fixture = memberFolder();
     fixture.takeSnapshot(3, 1);
     const [before] = snapshotFiles(fixture);
+
     const writer = fixture.folder.snapshots.write(metaOf(6, 1));
     writer.add([new TextEncoder().encode('piece')], () => undefined);
     fixture.disk.completeAll();
@@ -134,6 +136,7 @@ describe('writing a snapshot', () => {
       expect(fixture.disk.list()).toContain(before);
       fixture.disk.completeNext();
     }
+
     fixture.disk.completeAll();
     expect(snapshotFiles(fixture)).toHaveLength(1);
     expect(fixture.open().snapshots.newest?.meta.index).toBe(6);
@@ -152,8 +155,10 @@ describe('writing a snapshot', () => {
           }),
         );
         for (let step = 0; step < steps; step += 1) fixture.disk.completeNext();
+
         // `offset >> 9` is the sector number, so every other sector survives.
         fixture.disk.crash((_file, offset) => (offset === 0 ? survive : (offset >> 9) % 2 === 0));
+
         const { snapshots, doubt } = fixture.open();
         expect(doubt).toBeNull();
         expect([3, 6]).toContain(snapshots.newest?.meta.index);
@@ -178,6 +183,7 @@ describe('writing a snapshot', () => {
       });
       for (let step = 0; step < steps && fixture.folder.snapshots.newest === null; step += 1)
         fixture.disk.completeNext();
+
       const before = calls;
       writer.abandon();
       fixture.disk.completeAll();
@@ -203,6 +209,8 @@ describe('snapshot transfer', () => {
       const fixture = newFolder();
       expect(receive(fixture, idOf(stored), bytes, chunkBytes)).toEqual(stored);
       expect(newestPieces(fixture)).toEqual(['a', 'b'.repeat(60_000)]);
+
+      // The received snapshot survives a power failure, and can be sent on unchanged.
       fixture.append(batchOf({ reset: positionOf(5, 1), entries: [entryOf(6, 1)] }));
       fixture.disk.crash(() => false);
       expect(fixture.open().snapshots.newest).toEqual(stored);
@@ -252,6 +260,7 @@ describe('snapshot transfer', () => {
       .add(bytes.subarray(0, 10), () => undefined);
     fixture.disk.completeAll();
     fixture.disk.kill(() => true);
+
     const leftovers = snapshotFiles(fixture);
     expect(leftovers).toHaveLength(1);
     const partial = fixture.open().snapshots.receive(idOf(stored));
@@ -283,6 +292,7 @@ describe('snapshot transfer', () => {
     const reader = fixture.folder.snapshots.open(first);
     fixture.takeSnapshot(10, 1, ['the same state, in other pieces']);
     expect(receive(fixture, idOf(first), bytes)).toEqual(first);
+
     reader.close();
     fixture.disk.completeAll();
     expect(snapshotFiles(fixture)).toHaveLength(1);
@@ -295,13 +305,19 @@ describe('snapshot transfer', () => {
     const file = fixture.folder.snapshots.open(stored);
     const reader = fixture.folder.snapshots.read(stored);
     fixture.takeSnapshot(6, 1);
+
+    // Closing one reader twice must not count for the other, so the old file stays.
     file.close();
     file.close();
     fixture.disk.completeAll();
     expect(snapshotFiles(fixture)).toHaveLength(2);
+
+    // `readPieces` closes the last reader, and the old file is deleted.
     expect(readPieces(fixture, reader)).toEqual(['a', 'b']);
     fixture.disk.completeAll();
     expect(snapshotFiles(fixture)).toHaveLength(1);
+
+    // A reader that comes later finds nothing.
     let answer: string | null = null;
     fixture.folder.snapshots.open(stored).read(0, 1, (error) => {
       answer = error?.code ?? null;
@@ -385,17 +401,19 @@ describe('a damaged snapshot', () => {
     const fixture = memberFolder();
     const stored = fixture.takeSnapshot(5, 1, ['a piece', 'another']);
     const reader = fixture.folder.snapshots.read(stored);
-    // Damages a byte near the end of the file.
+    // Damages the last piece, just before the file's trailer of 20 bytes.
     fixture.flip(snapshotFiles(fixture)[0] ?? '', stored.bytes - 22);
     expect(readPieces(fixture, reader)).toEqual(['error io']);
   });
 
   it('yields the pieces before the damaged block, and then an error', () => {
     const fixture = memberFolder();
+    // The file is read in blocks of 16 such pieces. The damage is in the last piece, in the second block.
     const pieces = Array.from({ length: 18 }, (_, n) => n.toString(36).repeat(64 * 1024));
     const stored = fixture.takeSnapshot(5, 1, pieces);
     const whole = fixture.folder.snapshots.read(stored);
     expect(readPieces(fixture, whole)).toEqual(pieces);
+
     const reader = fixture.folder.snapshots.read(stored);
     fixture.flip(snapshotFiles(fixture)[0] ?? '', stored.bytes - 22);
     expect(readPieces(fixture, reader)).toEqual([...pieces.slice(0, 16), 'error io']);
@@ -407,6 +425,7 @@ describe('writing a snapshot to a full disk', () => {
     const fixture = memberFolder();
     fixture.takeSnapshot(3, 1);
     fixture.disk.freeBytes = 500;
+
     const writer = fixture.folder.snapshots.write(metaOf(6, 1));
     const codes: unknown[] = [];
     writer.add([new Uint8Array(1000)], (error) => codes.push(error?.code));
@@ -415,6 +434,7 @@ describe('writing a snapshot to a full disk', () => {
     expect(fixture.alarms).toEqual(['no-space-for-snapshot']);
     expect(snapshotFiles(fixture)).toHaveLength(1);
     expect(fixture.disk.freeBytes).toBe(500);
+
     fixture.disk.freeBytes = 100_000;
     fixture.takeSnapshot(6, 1);
     expect(fixture.alarms).toEqual(['no-space-for-snapshot', 'snapshot-written-again']);

@@ -34,10 +34,12 @@ describe('sending a snapshot that was corrupted after it was stored', () => {
     const [name = ''] = snapshotFiles(fixture);
     for (const chunkBytes of [1, 3, 7, stored.bytes - 2, stored.bytes])
       expect(send(fixture, stored, chunkBytes)).toEqual([]);
+
     for (let offset = 0; offset < stored.bytes; offset += 1) {
       fixture.flip(name, offset);
       for (const chunkBytes of [4, 9, stored.bytes])
         expect(send(fixture, stored, chunkBytes), `byte ${offset}`).not.toEqual([]);
+      // The second flip restores the byte.
       fixture.flip(name, offset);
     }
   });
@@ -52,11 +54,13 @@ describe('sending a snapshot that was corrupted after it was stored', () => {
       file.read(from, to - from, (error) => errors.push(error?.message ?? null));
       fixture.disk.completeAll();
     };
+
     read(0, 10);
     read(10, 20);
     read(10, 20);
     read(20, stored.bytes);
     expect(errors).toEqual([null, null, null, null]);
+
     fixture.flip(name, 30);
     read(0, 20);
     read(20, stored.bytes);
