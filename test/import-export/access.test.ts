@@ -3,6 +3,10 @@
  * exports, and import them into an in-memory chat. "Here" means in Conclave. An author who gets no account is
  * shown with a "~" after the name.
  *
+ * `slack(channels, users, files)` builds an export, in which a user's ID is the username, and a channel's is
+ * "C-" plus its name. `rooms()` shows each room as "open" or "invited", followed by its members, the owner
+ * first.
+ *
  * The chat runs version 5 of the chat rules, under which a repeated import only reports excess access and
  * does not revoke it.
  */
@@ -38,12 +42,9 @@ function rooms(): Readonly<Record<string, string>> {
   return Object.fromEntries(
     view
       .rooms()
-      .map((mattermostChannel) => [
-        mattermostChannel.name,
-        [
-          mattermostChannel.entry,
-          ...view.membersOf(mattermostChannel).map((account) => view.accountName(account)),
-        ].join(' '),
+      .map((room) => [
+        room.name,
+        [room.entry, ...view.membersOf(room).map((account) => view.accountName(account))].join(' '),
       ]),
   );
 }
@@ -51,10 +52,10 @@ function rooms(): Readonly<Record<string, string>> {
 /** The messages of a room, as "AUTHOR: TEXT". */
 function texts(name: string): readonly string[] {
   const view = chat.machine.exportViews();
-  const mattermostChannel = view.rooms().find((candidate) => candidate.name === name);
-  return mattermostChannel === undefined
+  const room = view.rooms().find((candidate) => candidate.name === name);
+  return room === undefined
     ? []
-    : Array.from(view.textsIn(mattermostChannel.index), ({ from, text }) => `${from}: ${text}`);
+    : Array.from(view.textsIn(room.index), ({ from, text }) => `${from}: ${text}`);
 }
 
 /** The output of a dry run: its report on access and on earlier imports. */
@@ -102,11 +103,14 @@ describe('importing from Slack', () => {
     await runImport(
       slack(channels, USERS, { ...messageOn('D1', 13, 'one'), ...messageOn('mpdm', 13, 'two') }),
     );
+
+    // The group became a private room, and the direct messages a conversation of two (a pair).
     expect(Object.values(rooms())).toEqual(['invited ann cem']);
     expect(chat.machine.exportViews().pairs()).toHaveLength(1);
   });
 
   it('treats a channel listed twice as private, and gives a shared folder to the private one', async () => {
+    // groups.json lists the private channels. Both files have the same den, but two different plans.
     const groups = [channel('den', ['ann']), channel('plans', ['ann'], { id: 'G2' })];
     const channels = [channel('den', ['ann']), channel('plans', ['ann', 'ben'])];
     await runImport(slack(channels, USERS, { 'groups.json': groups, ...messageOn('plans', 13, 'secret') }));
@@ -132,9 +136,11 @@ describe('importing from Slack', () => {
       USERS_WITH_OUTSIDERS,
       messageOn('shared', 13, 'hi', 'gus'),
     );
+
     expect(await report(contents)).toMatch(
       /Guests get no account: gus, uli\n.*workspace get no account: eve, sam/,
     );
+
     await runImport(contents);
     expect(chat.names()).toEqual(['ann', 'ben', 'cem']);
     expect(texts('#shared')).toEqual(['gus~: hi']);
@@ -166,7 +172,10 @@ describe('importing from Slack', () => {
       ],
       users,
     );
+
+    // The workspace's owner (cem) is preferred to an admin (ben). No admin is in #den, so it goes to ann.
     expect(await report(contents)).toContain('can own them: #den (ann)');
+
     await runImport(contents);
     expect(rooms()).toEqual({
       '#both': 'open cem ann ben',
@@ -184,6 +193,7 @@ describe('importing from Slack', () => {
       channel('few', ['ann'], closed),
       channel('many', ['ann', 'cem'], closed),
     ];
+
     await runImport(
       slack(channels, USERS, {
         ...messageOn('lobby', 13, text),
@@ -191,6 +201,8 @@ describe('importing from Slack', () => {
         ...messageOn('many', 13, text),
       }),
     );
+
+    // Everyone who can read #few is also in #merger. That is not true of the other two rooms.
     expect(['#lobby', '#many', '#few'].flatMap(texts)).toEqual([
       'ann: see #private-channel or #lobby',
       'ann: see #private-channel or #lobby',
@@ -223,6 +235,8 @@ describe('importing from Slack', () => {
       'teams/paris/channels.json': [channel('general', ['ben'], { id: 'C2' })],
       ...messageOn('teams/paris/general', 13, 'salut', 'ben'),
     });
+
+    // Only a channel that has everyone as a member stays open.
     expect(rooms()).toEqual({
       '#all-hands': 'open ann ben',
       '#some': 'invited ann',
@@ -250,6 +264,7 @@ describe('importing from Slack', () => {
       [...users, user('cem', { profile: { email: 'cem@example.org' } })],
     );
     expect(await report(contents)).toContain('ann (Desk@example.org), ben (Desk@example.org)');
+
     await runImport(contents);
     expect(
       chat.machine
@@ -297,6 +312,7 @@ describe('importing from Mattermost', () => {
         team('board', settings),
         mattermostChannel('board', 'pay'),
         mattermostUser('bea', 'board', ['pay']),
+        // Nils is in another team, so an open room would admit an outsider.
         mattermostUser('nils', 'acme', []),
       ),
     );
@@ -317,6 +333,7 @@ describe('importing from Mattermost', () => {
       ),
     );
     expect(chat.names()).toEqual(['ann', 'root']);
+    // The admin root owns the open room. A channel without a type counts as private.
     expect(rooms()).toEqual({ '#lunch': 'open root ann', '#odd': 'invited ann' });
   });
 
@@ -383,11 +400,14 @@ describe('a username that has another email address in a later export', () => {
 
   it('keeps its account if the operator passes --same', async () => {
     await runImport(first);
+
+    // Without a decision by the operator, the import asks about max.
     const facts = chat.machine.exportViews().facts();
     const archive = withReusedNames(await openArchive(folderWith(second), READ_BYTES), facts, []);
     expect(sameNamePrompt(planFor(archive, facts, { samePersonNames: null, takeNames: false }))).toMatch(
       /max has the address max@example.org here, but new@example.org in the export.*--same max\./,
     );
+
     await runImport(second, { same: ['max'] });
     expect(rooms()).toEqual({ '#pay': 'invited max' });
     expect(directMessages()).toEqual(['eva max one two']);
@@ -399,6 +419,8 @@ describe('importing again', () => {
     const closed = { is_private: true };
     await runImport(slack([channel('den', ['ann'], closed), channel('pay', ['ann'])]));
     const facts = chat.machine.exportViews().facts();
+
+    // In the later export, #pay is private too. Ben has been invited here to both rooms.
     const archive = await openArchive(
       folderWith(slack([channel('den', ['ann'], closed), channel('pay', ['ann'], closed)])),
       READ_BYTES,
@@ -408,10 +430,13 @@ describe('importing again', () => {
       ...imported,
       access: { ...imported.access!, invited: ben },
     }));
+
     const plan = planFor(archive, facts, { samePersonNames: null, takeNames: false });
     const review = reviewAccess(archive, plan, { ...facts, rooms: roomsWithBenInvited });
     const commands = { cluster: String, importAgain: String };
     const text = accessReport(archive, plan, { review, gaps: [], joined: new Map() }, commands).join('\n');
+
+    // One command restricts #pay. The room that was always private gets a warning and a command of its own.
     expect(text).toMatch(
       /--restrict=pay\n.*#den has members who were invited here.*: ben\n[^]*--restrict=den$/,
     );
@@ -422,13 +447,16 @@ describe('importing again', () => {
     const [nosy, shy] = [chat.createUser('nosy'), chat.createUser('shy')];
     for (const joiner of [nosy, shy]) chat.do(joiner, { kind: 'join', room: '#den' });
     chat.do(shy, { kind: 'leave', room: '#den' });
+
     const closed = slack(
       [channel('den', ['ann'], { is_private: true })],
       USERS,
       messageOn('den', 14, 'secret'),
     );
+
     const text = await report(closed);
     expect(text).toContain('#den is private in Slack and open here. Joined since the import: nosy, shy');
+    // Only nosy is still in the room. The report then suggests the command that restricts it.
     expect(text).toMatch(/no access in Slack: nosy\n.*\n.*\$ import --restrict=den/);
     expect(text).toContain('#den: 1 newer message (2020-09-14)');
     expect(await runImport(closed)).toMatchObject({ lines: 0 });
@@ -439,9 +467,11 @@ describe('importing again', () => {
     const users = [user('ann'), user('ben', { deleted: true })];
     const channels = ['den', 'new'].map((name) => channel(name, ['ann', 'ben'], { is_private: true }));
     const laterExport = slack(channels, users, messageOn('den', 14, 'about ben'));
+
     expect(await report(laterExport)).toMatch(
       /ben is deactivated.*\n.*\$ users ban ben\n.*cem is not in the export/,
     );
+
     await runImport(laterExport);
     expect([texts('#den'), rooms()['#new']]).toEqual([[], 'invited ann']);
   });
@@ -481,9 +511,12 @@ describe('importing again', () => {
         Object.assign({}, ...dates.map((date) => messageOn('a1', date, 'hi'))),
       );
     await runImport(days(12, 15));
+    // Days 11 and 14 are missing here, and older than the last imported message. The report suggests an undo.
     expect(await report(days(11, 12, 14, 15))).toMatch(
       /#a1: 2 older messages \(2020-09-11 to 2020-09-14\)[^]*--undo --yes/,
     );
+
+    // After a local post, newer messages cannot be added either, and no import command is suggested.
     const zoe = chat.createUser('zoe');
     chat.do(zoe, { kind: 'join', room: '#a1' });
     chat.do(zoe, send('#a1', 'first here'));
@@ -499,6 +532,8 @@ describe('importing again', () => {
       ts: `${1_600_000_000 + at}`,
     }));
     await runImport(slack([channel('a1', ['ann'])], USERS, { 'a1/2020-09-13.json': messages }));
+
+    // The room is identified by its origin: the format, the team ID, and the channel ID.
     const first = chat.machine.exportViews().importedLines('slack T1 C-a1', 0);
     const second = chat.machine.exportViews().importedLines('slack T1 C-a1', first.next ?? 0);
     expect([...first.times, ...second.times]).toEqual(messages.map(({ ts }) => 1_000 * Number(ts)));
@@ -506,6 +541,7 @@ describe('importing again', () => {
   });
 
   it("finds an earlier import that was recorded under an external user's team ID", async () => {
+    // The first import is recorded under T9. In the later export, only the external user eve has that team.
     await runImport(slack([channel('den', ['ann'])], [user('ann', { team_id: 'T9' })]));
     const users = [user('eve', { team_id: 'T9' }), ...USERS];
     expect(await report(slack([channel('den', ['ann'], { is_private: true })], users))).toContain(

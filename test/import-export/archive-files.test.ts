@@ -68,6 +68,7 @@ describe('reading the files of an export', () => {
       join(scratch.folder, 'outside', '2020-09-15.json'),
       join(folder, 'general', '2020-09-15.json'),
     );
+
     const files = await openFiles(folder);
     expect([...files.names].sort()).toEqual(['channels.json', 'general/2020-09-13.json', 'users.json']);
     expect(await textsIn(folder)).toEqual(DEFAULT_TEXTS);
@@ -93,14 +94,18 @@ describe('reading the files of an export', () => {
     await expect(textsIn(other)).rejects.toThrow(
       'it has neither channels.json nor a file that ends with .jsonl',
     );
+
     const nested = await scratch.zip('outer.zip', { 'slack.zip': 'PK' });
     await expect(textsIn(nested)).rejects.toThrow('and import slack.zip');
+
     const withControlCharacters = await scratch.zip('odd.zip', { '\u{1b}[2Jslack.zip': 'PK' });
     await expect(textsIn(withControlCharacters)).rejects.toThrow('and import \\u{1b}[2Jslack.zip');
+
     writeFileSync(join(scratch.folder, 'half.zip'), 'PK but not really');
     await expect(textsIn(join(scratch.folder, 'half.zip'))).rejects.toThrow(
       'is not a zip file, or is damaged',
     );
+
     await expect(textsIn(join(scratch.folder, 'none.zip'))).rejects.toThrow('there is no file');
   });
 
@@ -129,6 +134,7 @@ describe('reading the files of an export', () => {
     );
     const archive = await openArchive(path, READ_BYTES);
     expect((await linesIn(archive)).map(({ text }) => text)).toEqual(DEFAULT_TEXTS);
+    // The limit of 1,000,000 bytes is less than a whole MB, so it is shown as 0.
     expect(archive.notes.malformedSamples).toEqual([
       'general/2020-09-14.json is larger than the read limit of 0 MB: add --read-mb 1 to read it',
     ]);

@@ -41,6 +41,7 @@ const utf32: Encode = (text) =>
 
 describe.each([
   ['Slack', slack, SLACK_DAY_FILE],
+  // The post follows the records of the version, the channel and the user.
   ['Mattermost', mattermost, 'import.jsonl, line 4'],
 ])('encoding of a %s export', (_, exportOf, location) => {
   it.each<[string, Encode]>([
@@ -80,6 +81,7 @@ describe('lines of a Mattermost export', () => {
 
   it('are read up to the last whole line if the file ends inside a character', async () => {
     const bytes = Buffer.from(mattermostText({ message: 'hi' }, { message: '🎉' }));
+    // The text ends with the emoji's four bytes and `"}}`, so this cuts the emoji in half.
     expect(await textsIn({ 'import.jsonl': bytes.subarray(0, -5) })).toEqual(['hi']);
   });
 });

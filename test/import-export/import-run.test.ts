@@ -66,7 +66,7 @@ const DEFAULT_MESSAGES = [
   ['ann', 'hello'],
   ['ben', 'hi @ann'],
 ];
-/** The export's file for the next day in #general, with these messages. */
+/** The export's file for the next day in #general. Each message is [user ID, text, second]. */
 const day = (...messages: readonly (readonly [user: string, text: string, second: number])[]): Contents => ({
   'general/2020-09-14.json': messages.map(([user, text, second]) => ({
     user,
@@ -99,9 +99,12 @@ describe('ImportRun', () => {
         'other/2020-09-14.json': [{ user: 'U2', text: 'there', ts: '1600084800.1' }],
       }),
     );
+
     // Simulates a lost connection after two batches.
     await expect(runImport(path, { maxBatches: 2 })).rejects.toThrow('the cable is out');
     expect(messagesSeenBy('ann', '#general')).toBe('no-room');
+
+    // All three messages had arrived, so the second run only completes the rooms.
     expect(await runImport(path)).toMatchObject({ lines: 0, alreadyImported: 3 });
     expect([messagesSeenBy('ann', '#general'), messagesSeenBy('ann', '#other')]).toEqual([
       DEFAULT_MESSAGES,
@@ -119,13 +122,17 @@ describe('ImportRun', () => {
         ...more,
       });
     await runImport(await scratch.zip('monday.zip', rooms()));
+
     const zoe = chat.createUser('zoe');
     for (const room of ['#general', '#other']) chat.do(zoe, { kind: 'join', room });
     chat.do(zoe, send('#other', 'first here'));
+
     const laterExport = rooms({
       ...day(['U1', 'a week later', 1]),
       'other/2020-09-14.json': [{ user: 'U2', text: 'too late', ts: '1600084800.1' }],
     });
+
+    // The new message in #general is added. The one in #other is not, because zoe has posted there.
     expect(await runImport(await scratch.zip('friday.zip', laterExport))).toMatchObject({
       lines: 1,
       alreadyImported: 3,
@@ -136,11 +143,13 @@ describe('ImportRun', () => {
 
   it('does not count lines as imported if a user posts before their batch is applied', async () => {
     await runImport(await scratch.zip('monday.zip', slackWith()));
+
     const zoe = chat.createUser('zoe');
     chat.do(zoe, { kind: 'join', room: '#general' });
     const newer = Array.from({ length: 600 }, (_, index) => ['U1', `line ${index}`, index + 1] as const);
     const laterExport = await scratch.zip('friday.zip', slackWith(day(...newer)));
     const beforeBatch = (): void => void chat.do(zoe, send('#general', 'first'));
+
     expect(await runImport(laterExport, { beforeBatch })).toMatchObject({
       lines: 0,
       alreadyImported: 2,
@@ -163,7 +172,7 @@ describe('ImportRun', () => {
   });
 
   it('imports direct messages, using a private group if a participant has no account', async () => {
-    const day = [{ user: 'U1', text: 'psst', ts: '1600000000.1' }];
+    const messages = [{ user: 'U1', text: 'psst', ts: '1600000000.1' }];
     const path = await scratch.zip(
       'a.zip',
       slackWith({
@@ -174,10 +183,12 @@ describe('ImportRun', () => {
         ],
         'mpims.json': [{ id: 'G1', name: 'mpdm-ann--ben--cem-1', members: ['U1', 'U2', 'U3'] }],
         ...Object.fromEntries(
-          ['D1', 'D2', 'D3', 'mpdm-ann--ben--cem-1'].map((id) => [`${id}/2020-09-13.json`, day]),
+          ['D1', 'D2', 'D3', 'mpdm-ann--ben--cem-1'].map((id) => [`${id}/2020-09-13.json`, messages]),
         ),
       }),
     );
+
+    // Two messages of #general, and one each of D1, D2 and G1. D3 is skipped: neither member has an account.
     expect(await runImport(path)).toMatchObject({ lines: 5, desertedRooms: 1 });
     const SECRET_MESSAGE = [['ann', 'psst']];
     expect([
@@ -186,6 +197,8 @@ describe('ImportRun', () => {
       messagesSeenBy('ben', groupName('#ann-ben-cem~')),
     ]).toEqual([SECRET_MESSAGE, SECRET_MESSAGE, SECRET_MESSAGE]);
     expect(messagesSeenBy('ben', groupName('#ann-cem~'))).toBe('no-room');
+
+    // Ann is account 1, and ben account 2.
     const rooms = chat.machine.exportViews().rooms();
     expect(rooms.toSorted((a, b) => (a.name < b.name ? -1 : 1))).toMatchObject([
       { topic: 'from Slack, with cem~', groupAccounts: [1, 2] },
@@ -195,6 +208,7 @@ describe('ImportRun', () => {
   });
 
   it('skips an empty group conversation, and turns an oversized one into a private room', async () => {
+    // A group conversation can have at most 20 members.
     const people = Array.from({ length: 21 }, (_, index) => ({
       id: `U${index}`,
       team_id: 'T1',
@@ -222,13 +236,16 @@ describe('ImportRun', () => {
     await runImport(await scratch.zip('monday.zip', slackWith({ 'channels.json': [generalChannel] })), {
       same,
     });
+
     chat.do(ann, send('#general', 'first here'));
     chat.do(ben, { kind: 'leave', room: '#general' });
+
     const laterExport = slackWith({
       'users.json': [...SLACK_PEOPLE, { id: 'U7', team_id: 'T0001', name: 'zoe' }],
       'channels.json': [{ ...generalChannel, members: ['U1', 'U2', 'U7'] }],
     });
     await runImport(await scratch.zip('friday.zip', laterExport));
+
     expect(messagesSeenBy('zoe', '#general')).toContainEqual(['ann', 'first here']);
     expect(messagesSeenBy('ben', '#general')).toBe('not-a-member');
   });
@@ -244,6 +261,7 @@ describe('ImportRun', () => {
         'D1/2020-09-13.json': [{ user: 'U1', text: 'psst', ts: '1600000000.1' }],
       }),
     );
+
     await runImport(path, { same: ['ann', 'ben'] });
     expect(messagesSeenBy('ben', 'ann')).toEqual([['ann', 'hello here']]);
     expect(messagesSeenBy('ben', groupName('#ann-ben~'))).toEqual([['ann', 'psst']]);
@@ -254,6 +272,7 @@ describe('ImportRun', () => {
     chat.do(NODE, { kind: 'clock', wallTimeMs: Date.now() });
     const later = [1, 2, 3].map((second): [string, string, number] => ['U1', `${second}`, second]);
     const path = await scratch.zip('a.zip', slackWith(day(...later)));
+    // An import may fill half of the limit, which is four of the five messages.
     expect(await runImport(path)).toMatchObject({ lines: 4, skippedForSpace: 1 });
     expect(messagesSeenBy('ann', '#general')).toHaveLength(4);
   });
@@ -287,15 +306,18 @@ describe('ImportRun', () => {
 
   it('restores the same chat from its own export', async () => {
     await runImport(await scratch.zip('a.zip', slackWith(day(['U3', '*bye* :tada:', 1]))));
+
     const path = `${scratch.folder}/out.zip`;
     const view = chat.machine.exportViews();
     await writeMattermost(
       { chat: view, identity: 'f00d', version: '1', files: '', existingFileIds: new Set() },
       path,
     );
+
     const other = chatWithNextRules();
     other.do(NODE, { kind: 'clock', wallTimeMs: Date.now() });
     await runImport(path, { into: other });
+
     expect(messagesSeenBy('ben', '#general', other)).toEqual(messagesSeenBy('ben', '#general'));
     const [before, after] = [chat, other].map(({ machine }) => machine.exportViews().rooms()[0]);
     expect(after).toMatchObject({

@@ -109,6 +109,8 @@ describe('import of a Slack user who is missing from users.json', () => {
       'dms.json': [{ id: 'D1', members: ['U1', 'U9'] }],
       'D1/2020-09-14.json': [message(4, 'U9', 'psst', { user_profile: { name: 'zoe' } })],
     });
+
+    // U9 and U8 are named by later messages. U7 is named nowhere, and keeps the ID.
     expect(lines).toEqual(['zoe~: hi', 'yan~: hi @zoe @U7']);
     expect(topics).toContain('from Slack, with zoe~');
     expect(accounts).toEqual(['ann', 'ben']);
@@ -122,6 +124,7 @@ describe('import of a Slack user who is missing from users.json', () => {
         message(3, 'U3', 'bye'),
       ],
     });
+    // U9 is not the listed ann, and U8 is not the former member cem (U3).
     expect(lines).toEqual(['ann~: hi', 'cem2~: @ann~', 'cem~: bye']);
   });
 });

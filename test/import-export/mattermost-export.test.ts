@@ -77,6 +77,7 @@ describe('reading a Mattermost export', () => {
         direct_post: { channel_members: ['ann', 'ann'], user: 'ann', message: 'x', create_at: BASE_TIME_MS },
       },
     );
+
     expect(origin).toBe('mattermost crew');
     expect(people).toMatchObject([
       { id: 'ann', displayName: 'Ann Lee', mail: 'ann@example.org', category: 'here' },
@@ -106,6 +107,7 @@ describe('reading a Mattermost export', () => {
       post('joined', { type: 'system_join_channel' }),
       post('*waves*', { type: 'me', create_at: BASE_TIME_MS + 10 }),
     );
+
     expect(await linesIn(archive)).toMatchObject([
       { text: 'a cat', file: { name: 'cat.png', bytes: 5, from: 'archive', at: 'data/2020/ab12/cat.png' } },
       { text: 'second', isPinned: true, reactions: [{ emoji: '👍', by: ['ben', 'ann'] }] },
@@ -141,7 +143,9 @@ describe('reading a Mattermost export', () => {
       post('fine'),
       post('nanoseconds', { create_at: BASE_TIME_MS * 1_000_000 }),
     );
+
     expect((await linesIn(archive)).map(({ text }) => text)).toEqual(['fine']);
+    // The six records of `openExport` come first, so these start at line 7.
     expect(archive.notes.malformedSamples).toEqual([
       'import.jsonl, line 7 is not valid JSON',
       'import.jsonl, line 8 has no time',
@@ -251,6 +255,7 @@ describe("exporting a chat in Mattermost's format", () => {
   it('leaves no output file if an uploaded file cannot be read', async () => {
     const driver = sampleChat();
     sendCat(driver);
+    // A folder in place of the uploaded file makes reading it fail.
     mkdirSync(join(scratch.folder, 'saved.files', FILE_ID), { recursive: true });
     const source = { chat: driver.chat.machine.exportViews(), identity: 'f00d', version: '1' };
     const path = join(scratch.folder, 'chat.zip');
@@ -265,6 +270,7 @@ describe("exporting a chat in Mattermost's format", () => {
       driver.views.linesAfter(driver.account('ann'), 0, 100, 'all').find((line) => line.text === text)?.id ??
       0;
     const id = idOf('hello');
+
     driver.typeAll(
       'ann',
       `reply|${id}|an answer`,
@@ -282,6 +288,7 @@ describe("exporting a chat in Mattermost's format", () => {
     driver.type('Ben.B', `edit|${id}|hello there`);
     sendCat(driver);
     driver.do('cem', { kind: 'delete', id: 'cem123' });
+
     openedArchive = await openArchive(await exportChat(driver), READ_BYTES);
     expect(openedArchive.format).toBe('Conclave');
     expect(openedArchive.people).toMatchObject([
@@ -295,11 +302,13 @@ describe("exporting a chat in Mattermost's format", () => {
       { kind: 'direct', members: ['ann', 'ben.b'] },
       { kind: 'direct', members: ['ann'] },
     ]);
+
     // Moves the direct messages, which have the earliest timestamps, after the room's lines.
     const lines = (await linesIn(openedArchive)).toSorted(
       (a, b) => Number(b.atMs > BASE_TIME_MS) - Number(a.atMs > BASE_TIME_MS),
     );
     const textAt = (ms: number): string => lines.find(({ atMs }) => atMs === ms)?.text ?? '';
+    // Each row has the room, the author, the text, the text that it replies to, and the kind.
     expect(lines.map((line) => [line.room, line.by, line.text, textAt(line.replyToMs), line.kind])).toEqual([
       ['Lobby', 'ben.b', 'hello there', '', 'edited'],
       ['Lobby', 'ann', 'an answer', 'hello there', 'text'],

@@ -58,6 +58,8 @@ beforeAll(async () => {
     })),
   });
   await importInto(driver.chat, path);
+
+  // Ann creates a private room with the name of Mattermost's default channel, and bans troll from #lobby.
   driver.typeAll(
     'Ann',
     'create|#town-square|invited',
@@ -67,13 +69,16 @@ beforeAll(async () => {
   );
   const hello = driver.views
     .linesAfter(driver.account('Ann'), 0, 100, 'all')
+
     .find((line) => line.text === 'hello');
-  /* quiet reacts, and later deletes the account. */ driver.typeAll(
+  driver.typeAll(
+    // The user quiet reacts, and later deletes the account.
     'quiet',
     'join|#lobby',
     `react|${hello?.id}|👍🏽`,
   );
-  /* troll posts identical messages, a very long one, and an emoji with a long name. */ driver.typeAll(
+  driver.typeAll(
+    // The user troll posts identical messages, a very long one, and an emoji with a long name.
     'troll',
     'create|#odd|all',
     '3|#odd|+1',
@@ -89,6 +94,7 @@ beforeAll(async () => {
     `reply|${repeatedMessage?.id}|ok`,
     `react|${repeatedMessage?.id}|🧑🏼‍🦼‍➡️`,
   );
+
   driver.do('quiet', { kind: 'delete', id: 'quiet123' });
   driver.asNode({ kind: 'operate', operator: 'root', command: { kind: 'ban', name: 'spammer', note: '' } });
 
@@ -127,6 +133,7 @@ it('lists the deleted user of a reaction, and keeps the skin tone', () => {
 });
 
 it('deactivates banned accounts, and makes a room private if it has a ban', () => {
+  // An active user has a `delete_at` of 0. The user troll is banned only from a room, and stays active.
   expect([users.get('spammer')?.delete_at === 0, users.get('troll')?.delete_at === 0]).toEqual([false, true]);
   expect(records.find(({ channel }) => channel?.name === 'lobby')?.channel?.type).toBe('P');
   expect(exported).toMatchObject({ closed: ['#lobby'], withHiddenHistory: ['#town-square'] });
@@ -146,6 +153,7 @@ it('gives each message of a channel a unique time, since Mattermost merges equal
 it('splits long messages, and keeps emoji names and email addresses valid for Mattermost', () => {
   const parts = posts.filter(({ message }) => message.startsWith('word')).map(({ message }) => message);
   expect(parts.join(' ')).toBe(`${'word '.repeat(8_000)}word`);
+  // 16,383 characters is Mattermost's limit for a post.
   for (const { length } of parts) expect(length).toBeLessThanOrEqual(16_383);
   const names = posts.flatMap(({ reactions }) => reactions.map((reaction) => reaction.emoji_name));
   expect(names).toHaveLength(2);

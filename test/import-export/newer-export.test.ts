@@ -86,7 +86,9 @@ describe('revoking rights that a later export no longer grants', () => {
       ' revokes Ban 1 account of people who are deactivated in Slack: dora',
       ' Remove from #den: ben, dora',
     ]);
+
     expect(members()).toEqual(EVERYONE);
+
     await runImport(laterExport);
     expect([members(), texts()]).toEqual([
       ['ann', 'cem'],
@@ -115,10 +117,12 @@ describe('revoking rights that a later export no longer grants', () => {
 
   it('keeps members who were invited here, and still imports new messages', async () => {
     await runImport(slack(['ann']));
+
     driver.typeAll('ann', 'invite|#den|zoe', 'invite|#den|ben');
     driver.type('zoe', 'join|#den');
     expect(await dryRun(slack(['ann'], TWO_MESSAGES))).toBe('');
     await runImport(slack(['ann'], TWO_MESSAGES));
+
     // Even an explicit command to remove zoe has no effect.
     const zoe = [{ account: driver.account('zoe'), rank: 'none' }] as const;
     const { origin } = denRoom();
@@ -141,6 +145,8 @@ describe('revoking rights that a later export no longer grants', () => {
     driver.typeAll('zoe', 'join|#den', 'invite|#den|ben');
     driver.type('ann', 'invite|#den|cem');
     for (const name of ['ben', 'cem']) driver.type(name, 'join|#den');
+
+    // Zoe joined the open room on her own, and invited ben. Cem was invited by the owner.
     await runImport(slack(['ann'], TWO_MESSAGES));
     expect([denRoom().entry, members(), texts()]).toEqual(['invited', ['ann', 'cem'], ['one', 'two']]);
   });
@@ -182,6 +188,7 @@ describe('revoking rights that a later export no longer grants', () => {
     await runImport(mattermost('ann', 'ben'));
     driver.type('ann', 'rank|#den|cem|operator');
     await runImport(mattermost('ann', 'dora'));
+
     expect(EVERYONE.filter((name) => view().isOperator(denRoom(), driver.account(name)))).toEqual([
       'ann',
       'cem',
@@ -196,6 +203,7 @@ describe('revoking rights that a later export no longer grants', () => {
     ],
   ])('revokes nothing if the export looks wrong: %s', async (warning, contents) => {
     await runImport(slack(EVERYONE, TWO_MESSAGES));
+
     expect(await dryRun(contents)).toContain(warning);
     await runImport(contents);
     expect(members()).toEqual(EVERYONE);
@@ -245,6 +253,7 @@ describe('new members of a private channel', () => {
     const unaddedMembers = [{ room: '#den', names: ['cem'] }];
     expect(await runImport(laterExport)).toMatchObject({ unaddedMembers });
     expect(await runImport(laterExport)).toMatchObject({ unaddedMembers });
+
     driver.asNode({ kind: 'configure', limits });
     await runImport(laterExport);
     expect(members()).toEqual(['ann', 'cem']);
@@ -285,6 +294,8 @@ describe('imported messages that are older than a local post', () => {
       '[2020-09-14 00:00 UTC] two',
       expect.stringMatching(/^\[2020-09-15 00:00 UTC\]\n```/),
     ]);
+
+    // The appended reply still refers to its parent, and is stored with a time after the local post.
     const [one, here, two] = lines();
     expect(two?.about).toBe(one?.id);
     expect(two?.wallTimeMs).toBeGreaterThan(here!.wallTimeMs);
@@ -302,6 +313,7 @@ describe('imported messages that are older than a local post', () => {
       opening: null,
       isLate: true,
     } as const;
+
     driver.asNode(lateImport);
     driver.asNode(lateImport);
     expect(texts()).toEqual(['one', 'here', 'late']);
@@ -315,6 +327,7 @@ describe('imported messages that are older than a local post', () => {
 
   it('are reported and skipped if they would push the local post out of the history', async () => {
     const { limits } = driver.chat.machine.conversations()!;
+    // The history keeps three lines, and the room already has two.
     driver.asNode({ kind: 'configure', limits: { ...limits, historyLines: 3 } });
     const later = slack(['ann', 'ben'], { messages });
     expect(await dryRun(later)).toMatch(/cannot add +#den: 2 newer messages/);
@@ -331,9 +344,10 @@ it('counts the reactions of people who left, without their names', async () => {
   await runImport(
     slack(['ann', 'ben'], { deactivated: ['cem'], messages: [message(13, 'one', { reactions })] }),
   );
+
   const [line] = lines();
   driver.type('ann', `react|${line?.id}|🎉`);
-  // Only ann, who is account 0, is stored as having reacted with 🎉.
+  // The stored list has 0 for a person without an account, here U-gone. `line` predates ann's reaction.
   expect(line?.metadata?.reactions[1]?.by).toEqual([accountIndex(0)]);
   expect(driver.views.reactionsTo(driver.account('ann'), line!.id)?.reactions).toEqual([
     { emoji: '👍', count: 3, names: ['ben'] },

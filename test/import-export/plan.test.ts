@@ -53,6 +53,7 @@ describe('planFor', () => {
       'Zoe.Weiss',
       undefined,
     ]);
+
     expect([plan.room('C-büro'), plan.room('D1')]).toEqual(['buro', undefined]);
   });
 
@@ -72,6 +73,7 @@ describe('planFor', () => {
     const plan = planFor(ARCHIVE, facts, NO_CHOICE);
     expect(plan.ambiguousNames).toEqual(['Ann']);
     expect(namesWithStatus(plan.people)[0]).toBe('ann2 new');
+
     const decided = planFor(ARCHIVE, facts, { ...NO_CHOICE, samePersonNames: ['ann'] });
     expect(decided.ambiguousNames).toEqual([]);
     expect(namesWithStatus(decided.people)[0]).toBe('Ann same');
@@ -88,6 +90,7 @@ describe('planFor', () => {
         { name: '#general', lines: 3, ...IMPORT_FIELDS, origin: 'slack T2 C-general' },
       ],
     };
+
     const plan = planFor(ARCHIVE, facts, NO_CHOICE);
     expect(namesWithStatus(plan.people)).toEqual(['anna known', 'Zoe.Weiss new', 'cem known']);
     expect(namesWithStatus(plan.rooms)).toEqual(['#lobby known', '#buro new', ' new']);
@@ -100,8 +103,10 @@ describe('planFor', () => {
       ...EMPTY_CLUSTER,
       rooms: [general, { name: '#general.old', lines: 1, ...IMPORT_FIELDS, origin: '' }],
     };
+
     const plan = planFor(ARCHIVE, facts, NO_CHOICE);
     expect([plan.conflictingRooms, namesWithStatus(plan.rooms)[0]]).toEqual([[general], '#general2 new']);
+
     const taken = planFor(ARCHIVE, facts, { ...NO_CHOICE, takeNames: true });
     expect(namesWithStatus(taken.rooms)[0]).toBe('#general new');
     expect(taken.roomRenames).toEqual(new Map([['#General', '#General.old2']]));

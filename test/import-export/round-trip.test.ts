@@ -76,6 +76,7 @@ it('restores the same chat from its own export', async () => {
   const idOf = (text: string): number =>
     driver.views.linesAfter(driver.account('ann'), 0, 200, 'all').find((line) => line.text === text)?.id ?? 0;
   const file = { id: FILE_ID, name: 'a cat.png', type: 'image/png', bytes: 5, checksum: 'c' };
+
   driver.typeAll(
     'ann',
     'profile|name|Anna Müller',
@@ -83,6 +84,7 @@ it('restores the same chat from its own export', async () => {
     'topic|#Lobby|all things',
     'create|#den|invited',
   );
+
   driver.typeAll('ann', 'create|#old', '3|#old|it was nice', 'room|#old|writes|nobody');
   driver.typeAll('Ben.B', 'join|#Lobby', '3|#Lobby|hello');
   driver.typeAll(
@@ -97,6 +99,8 @@ it('restores the same chat from its own export', async () => {
     '3|#Lobby|*bold* `@here :tada:`',
     'notice|#Lobby|beep',
   );
+
+  // Replies, reactions, pins, an edit and a file.
   const hello = idOf('hello');
   driver.typeAll(
     'ann',
@@ -114,6 +118,8 @@ it('restores the same chat from its own export', async () => {
     text: textWithFile('look', { ...file, width: null, height: null, isGone: false }),
     file,
   });
+
+  // A comment in a thread, more rooms, ranks and room settings.
   driver.typeAll(
     'cem',
     `comment|${hello}|in the thread only`,
@@ -128,6 +134,8 @@ it('restores the same chat from its own export', async () => {
     'room|#Lobby|writes|operators',
   );
   driver.typeAll('ann', 'room|#Lobby|topics|operators', 'room|#Lobby|shows|all');
+
+  // Direct messages, and a group conversation.
   driver.typeAll('ann', '3|Ben.B|just us', '3|ann|a note', 'talk|Ben.B,cem');
   const groupName = driver.chat.machine.exportViews().rooms().at(-1)?.name ?? '';
   driver.typeAll('ann', `3|${groupName}|the three of us`);
@@ -139,6 +147,7 @@ it('restores the same chat from its own export', async () => {
   const path = join(scratch.folder, 'chat.zip');
   const source = { chat: driver.chat.machine.exportViews(), identity: 'f00d', version: '1', files };
   await writeMattermost({ ...source, existingFileIds: new Set([FILE_ID]) }, path);
+
   const importedChat = chatWithNextRules();
   importedChat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: START_TIME_MS + 3_600_000 });
   await importInto(importedChat, path);

@@ -158,6 +158,8 @@ describe('reading a Slack export', () => {
         ],
       }),
     );
+
+    // A message with two files becomes three lines: its text, and one for each file.
     expect(lines.map(({ text, file }) => [text, file?.from, file?.at])).toEqual([
       ['the plan', 'web', url],
       ['two', undefined, undefined],
@@ -222,6 +224,8 @@ describe('reading a Slack export', () => {
       'old-name/2020-09-13.json': [{ user: 'U1', text: 'lost', ts: '1600000001.1' }],
     });
     expect((await linesIn(archive)).map(({ text }) => text)).toEqual(['fine']);
+
+    // `SLACK_PEOPLE` has four people, so the malformed ones are numbers 5 and 6.
     expect(archive.notes.malformedSamples).toEqual([
       'users.json, person 5 has no ID or no name',
       'users.json, person 6 has no ID or no name',
@@ -354,6 +358,7 @@ describe('reading a Slack export', () => {
   });
 
   it('splits a long code block into messages that are each fenced', async () => {
+    // The 11,000 characters need two messages.
     const texts = await textsOf({ text: `\`\`\`\n${'let a = 1;\n'.repeat(1_000)}\`\`\`` });
     expect(texts.map((text) => /^```\n(?:let a = 1;\n)+```$/.test(text))).toEqual([true, true]);
   });
@@ -378,6 +383,7 @@ describe('reading a Slack export', () => {
   it('splits a text that is too long into several messages', async () => {
     const words = 'word '.repeat(3_000).trim();
     const texts = await textsOf({ text: words }, { text: 'short' });
+    // Two parts of the long text, and the short one.
     expect(texts).toHaveLength(3);
     expect(texts.slice(0, 2).join(' ')).toBe(words);
   });

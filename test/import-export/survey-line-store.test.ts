@@ -63,10 +63,13 @@ it('makes timestamps unique within a room, and keeps the order of ties', () => {
 });
 
 it("resolves a reply to its parent's timestamp, whatever order they were added in", () => {
+  // `between` replies to the later line `later`, so it gets no parent. `later` replies to `first`.
   store.add(0, line('later', { atMs: AUGUST + 9 }), 1);
   store.add(0, line('first', { atMs: AUGUST }), -1);
   store.add(0, line('between', { atMs: AUGUST + 1 }), 0);
   store.finish();
+
+  // In time order, the lines are `first`, `between` and `later`.
   expect([0, 1, 2].map((index) => store.lineAt(index).replyToMs)).toEqual([0, 0, AUGUST]);
 });
 

@@ -67,6 +67,7 @@ describe('import of Slack threads', () => {
 
   it('keeps every part of a long reply and each of its files in the thread', async () => {
     const files = ['F1', 'F2'].map((id) => ({ id, name: id, url_private: `https://files.slack.com/${id}` }));
+    // The text is split into two messages, and each file becomes a message with its address.
     const lines = await runImport(slack(message(1, 'root', 1), message(2, 'x'.repeat(9_000), 1, { files })));
     expect(lines).toEqual([
       'root',
@@ -90,6 +91,7 @@ describe('import of Slack threads', () => {
 
   it('continues a thread whose root came with an earlier export', async () => {
     await runImport(slack(message(1, 'root'), message(3, 'other')));
+    // The A replies belong to the imported root. The root of the B replies, second 2, is in neither export.
     const later = slack(message(4, 'A1', 1), message(5, 'B1', 2), message(6, 'A2', 1), message(7, 'B2', 2));
     expect(await runImport(later)).toEqual(['root', 'other', 'A1 in root', 'B1', 'A2 in root', 'B2 in B1']);
   });
