@@ -46,11 +46,13 @@ describe('BackupNotes', () => {
       onFailure: () => undefined,
       onFolder: ({ message }) => expect.unreachable(message),
     });
+
     const notes = new BackupNotes(folder);
     notes.add();
     await notes.close();
     // Runs the periodic check of the folder. Any finding goes to `onFolder`, which fails the test.
     raft.tend();
+
     await raft.close();
     expect(await reload()).toEqual({ since, lastAt: notes.lastAt });
   });

@@ -43,6 +43,7 @@ describe('CommonClock', () => {
     clock.recordReading(n2, NOON - 20, 'greeting');
     clock.recordReading(n3, NOON + 10, 'greeting');
     expect(clock.nowMs()).toBe(NOON + 10);
+    // The offset is measured from the median.
     expect(clock.errors).toEqual([{ node: n1, aheadMs: 400 * DAY_MS - 10 }]);
   });
 
@@ -58,6 +59,7 @@ describe('CommonClock', () => {
     aheadMs = DAY_MS;
     clock.recordReading(n2, NOON, 'greeting');
     expect(clock.nowMs()).toBe(NOON);
+
     lastSentMs = NOON + DAY_MS / 2;
     passedMs = 1_000;
     expect(clock.nowMs()).toBe(NOON + DAY_MS + 1_000);
@@ -68,6 +70,7 @@ describe('CommonClock', () => {
     expect(clock.nowMs()).toBe(NOON + 700);
     passedMs = 1_000;
     expect(clock.nowMs()).toBe(NOON + 1_000);
+
     lastSentMs = NOON + DAY_MS;
     expect(clock.nowMs()).toBe(NOON + 1_000);
   });
@@ -77,6 +80,8 @@ describe('CommonClock', () => {
     clock.recordReading(n3, NOON, 'greeting');
     clock.recordReading(n2, NOON - 9_000, 'receipt');
     expect(clock.errors).toEqual([]);
+
+    // The clock keeps the last 8 readings of a node, so these replace the correct one.
     for (let readings = 0; readings < 8; readings += 1) clock.recordReading(n2, NOON - 9_000, 'receipt');
     expect(clock.errors).toEqual([{ node: n2, aheadMs: -9_000 }]);
   });
@@ -84,6 +89,7 @@ describe('CommonClock', () => {
 
 describe('clockWarnings', () => {
   it('names the node and the offset of a wrong clock', () => {
+    // The second argument is the number of known clocks.
     const [warningWithThreeClocks] = clockWarnings([{ node: n2, aheadMs: 400 * DAY_MS }], 3);
     expect(warningWithThreeClocks).toBe(
       "the clock of n2 is 400 days ahead. Correct it. Messages are timestamped by the other nodes' clocks",

@@ -43,6 +43,7 @@ it('startNode rejects on a disk write error during startup, and throws nothing a
     return node.status().snapshot !== null;
   });
   await node.stop();
+
   const disk = new NodeDisk(join(folder, 'n1'));
   // Drop the checksum, which `writeIdentity` computes again.
   const { check: _, ...identity } = JSON.parse(readFileSync(join(folder, 'n1/identity.json'), 'utf8'));

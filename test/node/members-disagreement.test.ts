@@ -37,6 +37,7 @@ describe('disagreementWith', () => {
   });
 
   it('lists every correction for an outdated file', () => {
+    // In the log, n2 has another client port, and n4 has replaced n3.
     const changed = [
       ...members.slice(0, 1),
       { ...memberAddresses(node(2)), client: '127.0.0.1:9999' },

@@ -62,6 +62,7 @@ describe('MembershipMonitor with an outdated node list in the file', () => {
     const { monitor, warnings } = createMonitor(2, { members: () => members, isCurrent: () => isCurrent });
     monitor.check();
     expect([monitor.disagreement, warnings]).toEqual([null, []]);
+
     isCurrent = true;
     monitor.check();
     expect(monitor.disagreement).toContain('remove n2');
@@ -72,9 +73,13 @@ describe('MembershipMonitor with an outdated node list in the file', () => {
 describe('MembershipMonitor with a chat limit changed in the file', () => {
   it('warns once that the limit from bootstrap still applies', () => {
     const members = [1, 2, 3].map((n) => ({ id: nodeId(`n${n}`), peer: '', client: '', http: '' }));
+
+    // The first monitor only supplies the configuration. The file has the default of 200,000 accounts, and
+    // the cluster's limit is 2.
     const { config } = createMonitor(3, { members: () => members, isCurrent: () => true });
     const limits = () => ({ ...chatLimits(config, 0), accounts: 2 });
     const { monitor, warnings } = createMonitor(3, { members: () => members, isCurrent: () => true, limits });
+
     monitor.check();
     monitor.check();
     expect(monitor.ignoredLimits).toBe(
@@ -92,6 +97,8 @@ describe('MembershipMonitor with a chat limit changed in the file', () => {
       limitMonitor.check();
       return limitMonitor.ignoredLimits;
     };
+
+    // A command can change `accounts`, but not `clientsPerAccount`.
     expect(ignoredLimitsWith({ accounts: 2 })).toBeNull();
     expect(ignoredLimitsWith({ clientsPerAccount: 2 })).toContain('limits.clientsPerAccount is 2');
   });
@@ -116,6 +123,7 @@ describe('MembershipMonitor on a removed node', () => {
     const overrides = { members: () => [], isCurrent: () => false, isRemoved: () => isRemoved };
     const { monitor, warnings } = createMonitor(3, overrides);
     monitor.warnIfRemoved();
+
     isRemoved = true;
     monitor.warnIfRemoved();
     monitor.check();

@@ -42,6 +42,7 @@ describe('NodeFiles', () => {
     // An upload ticket is a signed permission to upload. Its first 32 characters are the file's ID.
     const issuedFileId = (): string => files.importUploadTicket(requestedId, 1)?.slice(0, 32) ?? '';
     expect(issuedFileId()).toBe(requestedId);
+
     const used: string[] = [];
     // Undo the import twice. Each time the next ID is new, and the same on every request.
     for (let undoCount = 0; undoCount < 2; undoCount++) {
@@ -55,10 +56,13 @@ describe('NodeFiles', () => {
   it('issues no upload ticket after a restore, until a command sets the cluster time', async () => {
     const users = new NamedUsers(['ann']);
     users.chat.do({ node: n1, number: 0 }, { kind: 'sign-uploads', key: 'key' });
+    // The copy is restored from a snapshot.
     users.chat.machine = copyOf(users.chat.machine);
     const files = await startFiles(users.chat.machine);
+
     const askForTicket = () =>
       new Promise<UploadTicketAnswer>((done) => files.issueUploadTicket(users.account('ann'), 10, done));
+
     expect(users.chat.machine.files()?.uploadKey).toBe('key');
     expect(await askForTicket()).toMatchObject({ code: 'unavailable' });
 

@@ -50,7 +50,10 @@ class TwoNodes {
     return nodes;
   }
 
-  /** Keeps the node's only thread busy for the rest of this event loop turn. */
+  /**
+   * Keeps the node's only thread busy for the rest of this event loop turn. The `false` forbids delegating
+   * this job.
+   */
   occupy(): this {
     this.pool.run(CHEAP_JOB, false, () => undefined);
     return this;
@@ -77,6 +80,8 @@ const stored = (cost = 'ln=15,r=8,p=3'): string => `$scrypt$${cost}$${'A'.repeat
 describe('hashing passwords on other nodes', () => {
   it('creates and checks the same hashes as the node itself', async () => {
     const [first, second] = await Promise.all([TwoNodes.withOffer(), TwoNodes.withOffer()]);
+    // Each node runs the first of its two jobs itself, and delegates the second. So each hash is checked on
+    // the other side from where it was made.
     const [local, remote] = await Promise.all([first.hash('grüße'), first.hash('other')]);
     expect(await Promise.all([second.check('other', remote), second.check('grüße', local)])).toEqual([
       CORRECT,
@@ -87,6 +92,7 @@ describe('hashing passwords on other nodes', () => {
 
   it('delegates only the first password guess for an account', async () => {
     const nodes = await TwoNodes.withOffer();
+    // All three guesses are for the same stored hash, which stands for the account.
     const guesses = [nodes.occupy().check('a', stored()), nodes.check('b', stored())];
     expect(await Promise.all(guesses)).toEqual([WRONG, WRONG]);
     expect(await nodes.occupy().check('c', stored())).toEqual(WRONG);
@@ -109,6 +115,8 @@ describe('hashing passwords on other nodes', () => {
     expect(await nodes.occupy().check('a', stored())).toEqual(WRONG);
     // Two requests were sent: the one for an offer, and the job. No offered threads are left.
     expect([nodes.sent.length, nodes.remote.count()]).toEqual([2, 0]);
+
+    // A node asks for an offer once a second.
     nodes.respond = (body) => hashForPeer(nodes.peerPool, body);
     nodes.nowMs += 1_000;
     await until('the peer has offered threads again', () => nodes.remote.count() === 2);
@@ -117,16 +125,22 @@ describe('hashing passwords on other nodes', () => {
   it('sends no password to a node without a recent offer, such as one of an older version', async () => {
     const nodes = await TwoNodes.withOffer();
     nodes.respond = () => Promise.reject(new Error('answered 404'));
+    // An offer expires after five seconds.
     nodes.nowMs += 5_000;
     expect(nodes.remote.count()).toBe(0);
     expect(await nodes.occupy().check('a', stored())).toEqual(WRONG);
+    // Both requests only asked for an offer.
     expect(nodes.sent).toEqual(['{}', '{}']);
   });
 
   it('declines a job if its threads are busy with its own clients, or the cost differs', async () => {
     const pool = new ScryptPool(1);
     const request = (cost: object): string => JSON.stringify({ job: { password: 'a', salt: 'AAAA', cost } });
+
+    // An answer without a key declines the job.
     expect(await hashForPeer(pool, request({ ...SCRYPT_COST, p: 99 }))).toBe('{"threads":1}');
+
+    // A job of its own takes the only thread.
     pool.run(CHEAP_JOB, true, () => undefined);
     expect(await hashForPeer(pool, request(SCRYPT_COST))).toBe('{"threads":0}');
     await expect(hashForPeer(pool, '{"job":1}')).rejects.toThrow('expected object');

@@ -111,6 +111,7 @@ describe('RemovalGuard', () => {
   it('needs only one remaining copy of a file that is sent during the wait', async () => {
     const { world, afterSurvey } = guardOf('a', { n1: 'a', n2: 'a', n3: '' });
     await afterSurvey();
+
     Object.assign(world, { files: 'ab', held: { n1: 'ab', n2: 'a', n3: 'a' } });
     expect(await afterSurvey()).toContain('1 file');
 

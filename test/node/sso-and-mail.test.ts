@@ -32,16 +32,19 @@ test('notifies the old email address when an account changes to a different one'
     emails.push(email);
     return 'sent';
   };
+
   chat.createUser('ann');
   const account = chat.cluster.machine.people()!.byName('ann')!.account;
   const setAddress = (mail: string): void => {
     node.submitLinkCommand({ kind: 'set-mail', account, mail }, () => undefined);
     chat.settle();
   };
+
   setAddress('ann@example.com');
   // A change of case is no different address.
   setAddress('Ann@example.com');
   expect(emails).toEqual([]);
+
   setAddress('thief@example.com');
   expect(emails).toMatchObject([
     { to: 'Ann@example.com', text: expect.stringMatching(/^Email for ann now goes to a different/) },
@@ -60,13 +63,17 @@ test('records a reminder email in the log before the mail server confirms it', a
   };
   const views = chat.cluster.machine;
   const node = new SsoAndMail({ ...parts, views, site: () => 'https://chat.example.org', submit });
+
   const settings = { server: server.address, from: 'chat@example.com', user: '', password: '' };
   chat.n1.service.nodeCommands.operate('root', { kind: 'mail', mail: 'on', ...settings }, () => undefined);
   chat.settle();
+
+  // Ann goes offline with an email address, and then gets a message.
   chat.createUser('ann').send('bye');
   const { account } = views.people()!.byName('ann')!;
   submit({ kind: 'set-mail', account, mail: 'ann@example.com' }, () => undefined);
   chat.createUser('bob').send('3|ann|hello');
+
   const clock = vi.spyOn(performance, 'now');
   try {
     // A reminder of unread messages is due after an hour offline.

@@ -77,6 +77,8 @@ describe('LogPurge in an idle chat', () => {
     expect(node.hasOnDisk('first secret')).toBe(true);
     node.advanceHours(3);
     expect(node.hasOnDisk('first secret')).toBe(false);
+
+    // Later purges are three days apart, so the text is still there after two days, and gone after four.
     node.write('second secret');
     node.advanceHours(48);
     expect(node.hasOnDisk('second secret')).toBe(true);
@@ -87,11 +89,13 @@ describe('LogPurge in an idle chat', () => {
   it('erases text that a snapshot already covers, and the node can restart afterwards', () => {
     const node = new IdleNode();
     node.write('a secret');
+    // The snapshot alone leaves the text in the log's segment, until the purge that follows the start.
     node.raft.node.administer({ kind: 'take-snapshot' }, () => undefined);
     node.advanceHours(1);
     expect(node.hasOnDisk('a secret')).toBe(true);
     node.advanceHours(2);
     expect(node.hasOnDisk('a secret')).toBe(false);
+
     const restarted = new IdleNode(node.disk);
     restarted.write('more');
     expect(restarted.hasOnDisk('more')).toBe(true);

@@ -106,6 +106,7 @@ describe('purgeMessages', () => {
     const last = chat.say('spammer', 'ann', 'buy, ann');
     // Ann confirms that her first direct message has arrived.
     chat.do('ann', delivered(1));
+
     expect(await chat.purge()).toMatchObject(['done', { subject: 'spammer', count: 3 }]);
     expect(chat.read('ann')).toEqual([
       'joined',
@@ -114,9 +115,12 @@ describe('purgeMessages', () => {
       'ann: no',
       `an operator removed what spammer wrote from ${first} to ${last}`,
     ]);
+
     expect(chat.read('ann', 'spammer')).toEqual([
       `an operator removed what spammer wrote from ${last} to ${last}`,
     ]);
+
+    // A client can read the name and the range of IDs from the notice.
     expect(clearingIn(chat.history('ann').at(-1)!)).toEqual({ name: 'spammer', first, last });
   });
 
@@ -124,7 +128,9 @@ describe('purgeMessages', () => {
     const chat = new SpammedChat();
     for (let i = 0; i < 2_500; i += 1) chat.say('spammer', '#hall', 'buy');
     chat.do('ann', { kind: 'remove', room: '#hall', name: 'spammer' });
+
     expect(await chat.purge()).toMatchObject(['done', { count: 2_500 }]);
+    // Each command removes 100 messages.
     expect(chat.removals).toBe(25);
     expect(chat.read('ann').filter((line) => line.includes('removed what'))).toHaveLength(1);
     expect(chat.chat.machine.people()?.auditLog).toMatchObject([
@@ -157,8 +163,10 @@ describe('purgeMessages', () => {
     const chat = new SpammedChat();
     chat.say('spammer', 'ann', 'buy');
     expect(chat.chat.textsInFlight(chat.connectionOf('ann'))).toEqual(['buy']);
+
     await chat.purge();
     expect(chat.chat.textsInFlight(chat.connectionOf('ann'))).toEqual(['']);
+
     chat.do('ann', delivered(1));
     await chat.purge();
     expect(chat.read('ann', 'spammer')).not.toContain('deleted');
@@ -171,6 +179,7 @@ describe('purgeMessages', () => {
     chat.do('ann', { kind: 'pin', message: id });
     chat.do('ann', { kind: 'react', message: id, emoji: '👍' });
     chat.do('ann', { kind: 'reply', message: id, text: 'never' });
+
     await chat.purge();
     expect(chat.read('bob')).toEqual([
       'joined',
@@ -211,10 +220,14 @@ describe('purge removal commands', () => {
     const interrupted = new SpammedChat();
     for (const chat of [uninterrupted, interrupted])
       for (let i = 0; i < 2_500; i += 1) chat.say('spammer', '#hall', `buy ${i}`);
+
     await uninterrupted.purge();
+
+    // Two commands remove only 200 messages, so the history is still full of spam.
     interrupted.crashAfter = 2;
     expect(await interrupted.purge()).toEqual(['in-doubt']);
     expect(interrupted.read('ann').length).toBeGreaterThan(400);
+
     interrupted.crashAfter = Infinity;
     await interrupted.purge();
     expect(interrupted.read('ann')).toEqual(uninterrupted.read('ann'));
@@ -261,7 +274,10 @@ describe('the removal of long messages', () => {
     for (let i = 0; i < 30; i++) chat.say('spammer', '#hall', 'x'.repeat(7_500));
     const people = chat.chat.machine.people()!;
     const written = withoutYielding(people.writtenBy({ name: 'spammer', room: '', sinceMs: 0 }));
+    // `written` selects the messages by their author, and `old` by a date that is later than all of them.
     const old = withoutYielding(people.writtenBy({ beforeMs: 2 * START_MS }));
+
+    // Thirteen messages of 7,500 bytes fit into 100 kB, so 30 need three commands.
     for (const commands of [
       [...removalCommands(people.byName('spammer')!.account, written, {})],
       [...deletionCommands(2 * START_MS, old)],

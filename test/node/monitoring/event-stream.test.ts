@@ -99,6 +99,7 @@ describe('ClusterEvents', () => {
 
   it('reports an election live, with the time of the last contact with the old leader', () => {
     const oldLeader = elect();
+
     const subscription = subscribe(cluster.nodes.find((node) => node !== oldLeader)!);
     cluster.runTicks(5);
     const heardAtMs = Date.now();
@@ -106,6 +107,7 @@ describe('ClusterEvents', () => {
     vi.setSystemTime(heardAtMs + 300);
     const before = eventsIn(subscription).length;
     const leader = elect();
+
     expect(leader).not.toBe(oldLeader);
     const newEvents = eventsIn(subscription).slice(before);
     expect(newEvents.find(({ kind }) => kind === 'role')).toMatchObject({ leaderHeardAtMs: heardAtMs });
@@ -117,9 +119,11 @@ describe('ClusterEvents', () => {
   it('samples the log, timer, sent messages and commit latency of the node', () => {
     const leader = elect();
     const subscription = subscribe(leader);
+
     for (const text of ['a', 'b', 'c']) cluster.submit(leader, text);
     cluster.settle();
     vi.advanceTimersByTime(SAMPLE_MS);
+
     const { core } = leader.node;
     const sample = lastSample(subscription);
     expect(sample).toMatchObject({
@@ -129,6 +133,7 @@ describe('ClusterEvents', () => {
       appliedIndex: core!.commitIndex,
       lastIndex: core!.log.lastIndex,
       connections: 4,
+      // A leader's timer is its heartbeat interval, in ticks of 10 ms.
       timer: { timeoutMs: 20 },
     });
     expect(sample.logEnd.at(-1)).toEqual({ term: core!.term, kind: 'commands' });
@@ -140,6 +145,7 @@ describe('ClusterEvents', () => {
       core!.log.lastIndex,
     ]);
 
+    // The next sample covers only the time since this one.
     vi.advanceTimersByTime(SAMPLE_MS);
     expect(lastSample(subscription)).toMatchObject({
       sent: [],
@@ -171,6 +177,7 @@ describe('ClusterEvents', () => {
     for (const node of cluster.nodes) if (node !== leader) cluster.kill(node);
     const before = eventsIn(subscribe(leader)).find(({ kind }) => kind === 'first-commit');
     cluster.runTicks(20_000);
+
     const subscription = subscribe(leader);
     // At most 500 events are stored.
     expect(subscription.messages.length).toBeLessThan(600);

@@ -126,6 +126,7 @@ describe('statusSource warnings', () => {
   });
 
   it('report an event loop pause of two election timeouts or more', () => {
+    // The fixture's election timeout is 300 ms.
     expect(warningsFor({}, { watch: { longestPauseMs: 599 } })).toEqual([]);
     expect(warningsFor({}, { watch: { longestPauseMs: 600 } })[0]).toContain('froze for 600 ms');
   });
@@ -137,6 +138,8 @@ describe('statusSource warnings', () => {
     expect(warningsFor({}, memoryUse(89, 100))).toEqual([]);
     expect(warningsFor({}, memoryUse(0, 0))).toEqual([]);
     expect(warningsFor({}, memoryUse(90, 100))[0]).toContain('the chat uses 90% of its memory limit');
+
+    // From version 5 of the rules, the warning suggests a command that raises the limit by half.
     const versions = { writes: 5, behaviour: 5, highestReadable: 5 };
     expect(warningsFor({ versions }, memoryUse(95 * 2 ** 20, 100 * 2 ** 20))[0]).toMatch(
       /To raise the limit of 100 MB: npx --no conclave limits memoryMB=150$/,

@@ -37,6 +37,7 @@ describe('documented limits on output for operators', () => {
       if (i % 2 === 0) reports.connectionRefused('192.0.2.7', 'too many', i / 5);
       else reports.loginFailed({ address: '192.0.2.7' } as never, 'ann123', i, i / 5);
     expect(lines).toHaveLength(20);
+
     reports.connectionRefused('192.0.2.7', 'too many', 1_000);
     expect(lines.at(-1)?.unwritten).toBe(4_980);
   });
@@ -71,6 +72,7 @@ describe('documented limits on output for operators', () => {
 
   it('formats a table of 300,000 rows', () => {
     const rows = Array.from({ length: 300_000 }, (_, i) => [`#room${i}`, 'x']);
+    // One more line is the header.
     expect(alignTable(['ROOM', 'NAME'], rows, new Set())).toHaveLength(300_001);
   });
 });

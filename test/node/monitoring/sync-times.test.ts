@@ -29,8 +29,11 @@ function createFixture(): Fixture {
 describe('SyncTimes', () => {
   it('reports the 99th percentile', () => {
     const { times, record } = createFixture();
+    // The buckets around these durations end at 5 ms and at 500 ms.
     record(4, 990);
     expect(times.p99Ms).toBe(5);
+
+    // The slow syncs are just over 1% of all 1,001.
     record(300, 11);
     expect(times.p99Ms).toBe(500);
   });
@@ -46,6 +49,7 @@ describe('SyncTimes', () => {
     record(900, 200);
     advance(6 * MINUTE_MS);
     expect(times.p99Ms).toBe(1_000);
+
     record(4, 200);
     advance(6 * MINUTE_MS);
     expect(times.p99Ms).toBe(5);
@@ -58,6 +62,7 @@ describe('SyncTimes', () => {
     expect(times.all.counts.at(-1)).toBe(100);
     // The histogram counts in seconds.
     expect(times.all.sum).toBe(6_000);
+    // The highest bound is 10 seconds.
     expect(times.p99Ms).toBe(10_000);
   });
 });

@@ -76,6 +76,8 @@ describe('SettingsFile live reload', () => {
     ]);
     expect(inForce.strangers.commandsPerSecond).toBe(20_000);
     expect(inForce.nodes[0]?.publicUrl).toBe('https://chat.example.com');
+
+    // Removing the keys restores the defaults.
     write(validFile());
     expect(logLines.at(-1)).toBe('n1.publicUrl was removed (it was "https://chat.example.com")');
     expect(inForce.openAccounts).toBe('loopback');
@@ -92,12 +94,14 @@ describe('SettingsFile live reload', () => {
       `strangers.commandsPerSecond in ${FILE}: must be a whole number from 1 to 10000000, without quotes, not "20000". The last valid settings are in use.`,
     );
     expect([settings.inForce.openAccounts, logLines]).toEqual(['loopback', []]);
+
     write('{');
     expect(warning).toContain('is not valid JSON');
     write('');
     expect(warning).toContain('is empty');
     write(validFile({ nodes: [node(2)] }));
     expect(warning).toContain('does not list n1 any more');
+
     write(validFile({ openAccounts: 'nowhere' }));
     expect([settings.inForce.openAccounts, warning]).toEqual(['nowhere', null]);
   });
@@ -105,6 +109,8 @@ describe('SettingsFile live reload', () => {
   it('applies a new log level, and logs the change at the more verbose of the two', () => {
     write(validFile({ log: { level: 'error' } }));
     expect(logLines).toEqual(['log.level changed from "info" to "error"']);
+
+    // At the level `error`, a change of another key is not logged.
     write(validFile({ log: { level: 'error' }, openAccounts: 'nowhere' }));
     expect(logLines).toHaveLength(1);
     write(validFile({ log: { level: 'debug' }, openAccounts: 'nowhere' }));
@@ -120,8 +126,11 @@ describe('SettingsFile changes that need a restart', () => {
       limits: { appendBytes: 2_048, lineBytes: 1_024 },
       tls: { certFile: 'cert.pem', keyFile: 'key.pem' },
     });
+    // The second edit repeats the same pending changes, which must not be logged again.
     write(file);
     write({ ...file, openAccounts: 'nowhere' });
+
+    // `limits.lineBytes` is not listed, because it applies at once.
     expect(settings.waiting).toEqual([
       { key: 'timings.tickMs', inForce: '10', inFile: '20' },
       { key: 'limits.appendBytes', inForce: '262144', inFile: '2048' },
@@ -131,6 +140,7 @@ describe('SettingsFile changes that need a restart', () => {
     ]);
     expect(logLines.filter((line) => line.endsWith('This takes effect at the next start'))).toHaveLength(5);
     expect(settings.inForce).toMatchObject({ timings: { tickMs: 10 }, limits: { lineBytes: 1_024 } });
+
     write(validFile());
     expect(settings.waiting).toEqual([]);
   });
@@ -148,11 +158,15 @@ describe('SettingsFile changes that need a restart', () => {
     const tls = { certFile: 'cert.pem', keyFile: 'key.pem' };
     start(validFile({ tls }));
     write(validFile({ tls, nodes: [node(1, https(1)), node(2, https(2)), node(3, https(3))] }));
+
+    // The address of n1 is pending, and so is that of n2. The new node n3 gets its address at once.
     expect(settings.inForce.nodes.map((entry) => entry.https?.host)).toEqual([
       undefined,
       undefined,
       'chat3.example.com',
     ]);
+
+    // Once the address of n1 is no longer pending, that of n2 applies.
     write(validFile({ tls, nodes: [node(1), node(2, https(2))] }));
     expect(settings.inForce.nodes.map((entry) => entry.https?.host)).toEqual([
       undefined,

@@ -133,6 +133,8 @@ it('migrates the shared settings from the files into the log', async () => {
     'strangers',
     {},
   );
+
+  // `conclave doctor` finds no difference between the nodes, and only advises removing the migrated keys.
   expect(differentSettings(all, [])).toEqual([]);
   expect(redundantSettings(all)).toEqual([
     expect.stringContaining('remove publicUrl and strangers.httpProxies from the files of n1, n2 and n3'),
@@ -148,6 +150,7 @@ it('applies a change on all nodes without a restart, and reports the files that 
   await untilAllAcceptHost('new.example');
   expect(await acceptsHost('n2', 'old.example')).toBe(false);
   expect(await warningsInStatus()).toEqual([]);
+
   // `examine` is `conclave doctor`. It lists urgent findings in `toDo`, and harmless ones in `known`.
   const { toDo, known } = examine({
     ...(await queryCluster({ config: configFile })),
@@ -191,6 +194,7 @@ it('still accepts operator commands under the strictest settings', async () => {
   ];
   await change(...strictest, 'publicUrl=http://127.0.0.1', 'n1.publicUrl=https://strict.example');
   await until('the strict settings apply', () => acceptsHost('n1', 'strict.example'));
+
   // `NAME=` resets a setting.
   const reset = strictest.map((setting) => setting.replace(/=.*/, '='));
   expect((await change(...reset, 'publicUrl=https://new.example', 'n1.publicUrl=')).code).toBe('done');
@@ -227,6 +231,7 @@ it('starts with the last shared settings while there is no majority', async () =
 
 it("keeps per-node URLs that appear only in each node's own file at bootstrap", async () => {
   await stopAll();
+  // A second cluster, in new data folders. Each node's file has a publicUrl only for that node.
   const fileOf = (id: string): string => join(folder, `${id}.config.json`);
   for (const id of IDS) {
     writeConfig({}, { dataDir: join(folder, 'second') });
@@ -236,8 +241,11 @@ it("keeps per-node URLs that appear only in each node's own file at bootstrap", 
     );
     writeFileSync(fileOf(id), JSON.stringify({ ...written, nodes }));
   }
+
   await Promise.all(IDS.map((id) => start(id, fileOf(id))));
   for (const id of IDS) expect(await acceptsHost(id, `${id}.example`)).toBe(true);
+
+  // The three URLs then become shared settings, so every node accepts each of them.
   await waitForSettings(({ shared }) => Object.keys(shared ?? {}).length === IDS.length);
   for (const id of IDS) await untilAllAcceptHost(`${id}.example`);
   expect(await warningsInStatus()).toEqual([]);
