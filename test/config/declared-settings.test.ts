@@ -1,5 +1,6 @@
 /*
- * Every setting declares its scope, which says how a change takes effect. `scope.ts` explains the scopes.
+ * Every setting declares its scope, which says how a change takes effect: `reload` at once, `restart` at the
+ * next start, `shared` through the cluster and not the file, and `new-cluster` only at bootstrap.
  * `strangers` is the configuration's group of abuse limits.
  */
 
@@ -126,6 +127,7 @@ describe('the order of settings', () => {
     ]);
   });
 
+  // A cluster runs with the default limits, and then four of them are changed in its file.
   const atStart = configWith({});
   const inForce = chatLimits(atStart, 2 ** 30);
   const edited = configWith({ limits: { rooms: 5, clientsPerAccount: 5, accounts: 5, stateHeapPercent: 5 } });
@@ -136,6 +138,7 @@ describe('the order of settings', () => {
   });
 
   it('follows the declarations in the warning, which omits limits that a command changes', () => {
+    // The last argument of `ignoredLimitsWarning` says whether the cluster can change limits with a command.
     const namesIn = (warning: string | null) => warning?.match(/limits\.\w+/g);
     expect(namesIn(ignoredLimitsWarning(edited, inForce, false))).toEqual([
       'limits.accounts',

@@ -30,6 +30,7 @@ describe('findDataFolder', () => {
     const literal = join(baseFolder, '~/chat');
     mkdirSync(join(literal, 'n1'), { recursive: true });
     expect(findDataFolder('~/chat', baseFolder)).toMatchObject({ path: join(homedir(), 'chat') });
+
     writeFileSync(join(literal, 'n1/identity.json'), '{}');
     expect(findDataFolder('~/chat', baseFolder)).toEqual({
       kind: 'folder',

@@ -106,6 +106,7 @@ describe('fallback to the last valid configuration', () => {
 
   it('does not start from an abandoned data folder if the file names another', () => {
     simulateEarlierRun(configText('./data'));
+    // A comment names the old folder. The real dataDir does not exist, and openAccounts is invalid.
     const text = `// "dataDir": "./data"\n${configText('/not/mounted').replace('"nowhere"', '1')}`;
     expect(() => startWith(text)).toThrow('openAccounts');
   });
@@ -118,6 +119,7 @@ describe('fallback to the last valid configuration', () => {
   it('never uses the settings of another file or node', () => {
     simulateEarlierRun(VALID);
     expect(() => startWith(`${VALID}x`, 'n2')).toThrow('not valid JSON');
+
     file = join(folder, 'other.json');
     expect(() => startWith(`${VALID}x`)).toThrow('not valid JSON');
   });
@@ -125,6 +127,8 @@ describe('fallback to the last valid configuration', () => {
   it('uses the last value of a repeated key if an older release saved no settings', () => {
     const text = VALID.replace('{', '{ "openAccounts": "everywhere",');
     expect(() => startWith(text)).toThrow('appears twice');
+
+    // An older release has left a data folder, but no saved settings in it.
     mkdirSync(join(folder, 'my chat/store/n1'), { recursive: true });
     writeFileSync(join(folder, 'my chat/store/n1/identity.json'), '{}');
     expect(startWith(text)).toMatchObject({

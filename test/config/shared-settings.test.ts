@@ -116,6 +116,8 @@ it('lists each backup value that the file replaces, including defaults and per-n
   const stored = { 'n1.publicUrl': 'https://old.example', openAccounts: 'nowhere', 'limits.connections': 5 };
   const url = 'https://new.example';
   const file = { openAccounts: 'loopback', limits: { connections: 5 }, strangers: { wrongPasswords: 7 } };
+
+  // An empty string stands for a URL that is not set. 5 is the default of `strangers.wrongPasswords`.
   expect(changedByOverrides(overridesOf(configWith(file, url, url), stored), stored)).toEqual([
     { name: 'n1.publicUrl', before: 'https://old.example', after: '' },
     { name: 'publicUrl', before: '', after: url },
@@ -145,11 +147,13 @@ it('applies only the first migration, and rejects changes that exceed the size l
   changeSettings({ movedFrom: '"n1"', a: '1', b: '1' });
   changeSettings({ a: '2', b: null });
   changeSettings({ movedFrom: '"n2"', a: '3' });
-  // One value is too long, and then there are too many settings.
+
+  // A name and its value may have 4,096 characters together. There may be 64 settings, and two exist.
   expect(changeSettings({ c: 'x'.repeat(4_096) })).toBe('unreadable');
   expect(changeSettings(Object.fromEntries(Array.from({ length: 63 }, (_, at) => [at, '1'])))).toBe(
     'unreadable',
   );
+
   const { machine } = users.chat;
   expect(Object.fromEntries(machine.people()?.sharedSettings ?? [])).toEqual({ movedFrom: '"n1"', a: '2' });
   // The incrementally updated state hash is still correct.

@@ -43,6 +43,7 @@ describe.runIf(process.getuid?.() === 0)('ownership of files that root writes (s
     chmodSync(file, 0o640);
     replaceFile(file, 'new');
     expect([ownerOf('secret.json'), statSync(file).mode & 0o777]).toEqual([{ uid: 1, gid: 2 }, 0o640]);
+
     writeFileSync(`${file}.part`, 'newer');
     publishFile(`${file}.part`, file);
     expect([ownerOf('secret.json'), statSync(file).mode & 0o777]).toEqual([{ uid: 1, gid: 2 }, 0o640]);
@@ -55,6 +56,7 @@ describe.runIf(process.getuid?.() === 0)('ownership of files that root writes (s
     const disk = new NodeDisk(path);
     await new Promise((resolve) => disk.reserve('log', 4_096, resolve));
     await new Promise((resolve) => disk.create('snapshot', resolve));
+
     const created = [
       ['new.json'],
       ['data'],

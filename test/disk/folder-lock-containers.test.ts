@@ -61,6 +61,7 @@ describe.runIf(existsSync('/proc/self/ns/pid'))('lockFolder with two containers 
         ),
       }),
     );
+
     first.kill('SIGKILL');
     // The process in the container exits shortly after `unshare`.
     const lock = await until('the folder is free', () => {

@@ -47,6 +47,7 @@ describe('lockFolder', () => {
     const pid = child.pid ?? 0;
     writeLock(folder, { pid, started: processStart(pid) });
     expect(() => lockFolder(folder)).toThrow(expect.objectContaining({ code: 'locked' }));
+
     const exited = once(child, 'exit');
     child.kill('SIGKILL');
     await exited;

@@ -50,10 +50,12 @@ describe('GuardedDisk', () => {
   it('restores a deleted data folder with all its files, and continues writing there', async () => {
     const before = filesIn(folder);
     expect(disk.checkFolder().kind).toBe('there');
+
     rmSync(join(folder, '..'), { recursive: true });
     expect(disk.checkFolder().kind).toBe('written-again');
     expect(filesIn(folder)).toEqual(before);
     expect(readdirSync(folder)).toContain('lock');
+
     await errorOf((done) => disk.writeInOrder('log', [{ offset: 4, chunks: [bytes('more')] }], done));
     expect(filesIn(folder)).toEqual({ ...before, log: 'saidmore' });
     expect(disk.checkFolder().kind).toBe('there');
@@ -92,9 +94,12 @@ describe('GuardedDisk', () => {
       kind: 'gone',
       what: `the data folder ${folder} was moved to ${elsewhere}. Move it back. If this node stops before that, do not start it until the folder is back`,
     });
+
+    // A new folder at the old path stays empty.
     mkdirSync(folder);
     const refused = await errorOf((done) => disk.reserve('log-2', 8, done));
     expect([refused?.code, readdirSync(folder)]).toEqual(['not-found', []]);
+
     rmSync(folder, { recursive: true });
     renameSync(elsewhere, folder);
     expect(disk.checkFolder().kind).toBe('there');
@@ -110,6 +115,7 @@ describe('GuardedDisk', () => {
       what: expect.stringContaining('Do not stop this node'),
     });
     expect(filesIn(folder)).toEqual({ [IDENTITY_FILE]: '{"folderId":"theirs"}' });
+
     rmSync(folder, { recursive: true });
     expect(disk.checkFolder().kind).toBe('written-again');
   });
@@ -118,6 +124,8 @@ describe('GuardedDisk', () => {
     const copy = `${folder}-copy`;
     cpSync(folder, copy, { recursive: true });
     await errorOf((done) => disk.writeInOrder('log', [{ offset: 4, chunks: [bytes('more')] }], done));
+
+    // The copy, which lacks that write, replaces the folder.
     rmSync(folder, { recursive: true });
     renameSync(copy, folder);
     rmSync(join(folder, 'lock'));
@@ -132,6 +140,7 @@ describe('GuardedDisk', () => {
       kind: 'gone',
       what: expect.stringContaining('cannot be restored'),
     });
+
     rmSync(join(folder, '..'));
     expect(disk.checkFolder().kind).toBe('written-again');
   });

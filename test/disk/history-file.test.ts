@@ -52,6 +52,7 @@ describe('HistoryFile', () => {
         const at = offsetSeed % length;
         const count = 1 + (countSeed % (length - at));
         expect(windowOf(cold, at, count)).toEqual(bytes.subarray(at, at + count));
+
         raw.settle();
         expect(file.status.unwrittenBytes).toBe(0);
         expect(windowOf(cold, at, count)).toEqual(bytes.subarray(at, at + count));
@@ -77,6 +78,7 @@ describe('HistoryFile', () => {
     const done = vi.fn<() => void>();
     pending.whenDone(done);
     expect(done).not.toHaveBeenCalled();
+
     raw.settle();
     expect(done).toHaveBeenCalledOnce();
     expect(windowOf(cold, 100, 400)).toEqual(bytesOf(1_000).subarray(100, 500));
@@ -112,8 +114,10 @@ describe('HistoryFile', () => {
     file.retry();
     raw.settle();
     expect(file.status).toMatchObject({ writeError: expect.stringMatching(/ENOSPC/) });
+    // Nearly all of the 50 × 300 bytes are still in memory.
     expect(file.status.unwrittenBytes).toBeGreaterThan(14_000);
     expect(handles[7]?.readAllSync()).toEqual(bytesOf(300, 7));
+
     raw.isFull = false;
     file.retry();
     raw.settle();
@@ -124,16 +128,22 @@ describe('HistoryFile', () => {
   it('limits the unwritten bytes while the disk is slow', () => {
     const { file } = new SmallHistory();
     for (let count = 0; count < 500; count++) file.put(bytesOf(100));
+    // 50,000 bytes were stored, and the disk has completed no write.
     expect(file.status.unwrittenBytes).toBeLessThan(4_000);
   });
 
   it('zeroes bytes that are no longer retained, and reuses their space', () => {
     const history = historyWithBytes(300);
     const { file, raw, cold } = history;
+
+    // While they are retained, the bytes survive any number of sweeps.
     sweep(history, 20, cold);
     expect(windowOf(cold, 0, 300)).toEqual(bytesOf(300));
+
     sweep(history, 6);
     expect(raw.bytes.every((byte) => byte === 0)).toBe(true);
+
+    // The next bytes fit into the freed space, so the file does not grow.
     const next = file.put(bytesOf(290, 9));
     raw.settle();
     expect(file.status.fileBytes).toBe(300);
@@ -153,9 +163,11 @@ describe('HistoryFile on a real disk', () => {
     });
     const cold = file.put(bytesOf(40_000));
     await vi.waitFor(() => expect(file.status.writeError).toMatch(/ENOENT/), 60_000);
+
     mkdirSync(folder);
     file.retry();
     await vi.waitFor(() => expect(file.status.unwrittenBytes).toBe(0), 60_000);
+
     expect(readdirSync(folder)).toEqual([]);
     expect(windowOf(cold, 16_000, 1_000)).toEqual(bytesOf(40_000).subarray(16_000, 17_000));
     expect(await new Promise((resolve) => cold.readAll(resolve))).toEqual(bytesOf(40_000));

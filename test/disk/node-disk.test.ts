@@ -65,7 +65,10 @@ describe('NodeDisk', () => {
     expect(await errorOf((done) => disk.sync('file', done))).toBeNull();
     const bytes = disk.readFile('file');
     expect(bytes.byteLength).toBe(3_000_000);
+    // The written bytes are "abcd", with a zero on each side.
     expect(bytes.subarray(9, 15)).toEqual(Uint8Array.of(0, 97, 98, 99, 100, 0));
+
+    // `writeDurably` is the blocking form of a write.
     disk.writeDurably('file', 11, encode('X'));
     expect(disk.readFile('file').subarray(10, 14)).toEqual(encode('aXcd'));
     await disk.close();
@@ -88,6 +91,7 @@ describe('NodeDisk', () => {
       { offset: 1, chunks: [encode('e')] },
     ];
     const writing = errorOf((done) => disk.writeInOrder('file', parts, done));
+    // The third part has overwritten the "d" of the second.
     expect(Buffer.from(disk.readFile('file')).toString()).toBe('ce\0\0ab');
     expect(await writing).toBeNull();
     expect(await errorOf((done) => disk.writeInOrder('none', parts, done))).toMatchObject({
@@ -119,13 +123,17 @@ describe('NodeDisk', () => {
     expect(await errorOf((done) => disk.write('growing', 4, [encode('two')], done))).toBeNull();
     expect(await errorOf((done) => disk.sync('growing', done))).toBeNull();
     expect(Buffer.from(disk.readFile('lasting')).toString()).toBe('before');
+
     expect(await errorOf((done) => disk.publish('growing', 'lasting', done))).toBeNull();
     expect(disk.list()).toEqual(['lasting']);
     expect(Buffer.from(disk.readFile('lasting')).toString()).toBe('one two');
+
     expect(await errorOf((done) => disk.write('lasting', 0, [encode('ONE')], done))).toBeNull();
     expect(Buffer.from(disk.readFile('lasting')).toString(), 'the write went to the published file').toBe(
       'ONE two',
     );
+
+    // The old name is gone.
     expect(await errorOf((done) => disk.publish('growing', 'lasting', done))).toMatchObject({
       code: 'not-found',
     });
@@ -214,6 +222,7 @@ describe('NodeDisk', () => {
     const disk = new NodeDisk(folder);
     await errorOf((done) => disk.create('kept', done));
     const refused: (DiskError | null)[] = [];
+    // Once the disk is closing, the callback starts four operations that report an error, and a removal.
     const ended = new Promise<void>((resolve) => {
       const recordError: DiskDone = (error) => {
         if (refused.push(error) === 4) resolve();
@@ -226,6 +235,7 @@ describe('NodeDisk', () => {
         disk.remove('kept');
       });
     });
+
     await disk.close();
     const names = readdirSync(folder);
     await ended;
@@ -304,6 +314,7 @@ describe('the Raft log on NodeDisk', () => {
     );
     await append(found.store, batchOf({ entries: [entryOf(301, 1)] }));
     await second.close();
+
     const again = new NodeDisk(folder);
     expect(open(again).recovered.entries).toHaveLength(301);
     await again.close();
@@ -317,6 +328,7 @@ describe('the Raft log on NodeDisk', () => {
     store.markEnd();
     await disk.close();
     const file = join(folder, 'log-0000000001.seg');
+    // Cuts the file four bytes into its records, which start at byte 4096.
     truncateSync(file, 4100);
     expect(() => open(new NodeDisk(folder))).toThrow(file);
     expect(readFileSync(file)).toHaveLength(4100);

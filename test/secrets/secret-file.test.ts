@@ -29,6 +29,7 @@ describe('cluster secret file', () => {
     expect(readSecretFile(file)).toMatchObject(keys);
     expect(statSync(file).mode & 0o777).toBe(0o600);
     expect(permissionWarning(file)).toBeNull();
+
     chmodSync(file, 0o640);
     expect(permissionWarning(file)).toContain(`chmod 600 ${file}`);
   });
@@ -60,6 +61,7 @@ describe('cluster secret file', () => {
     writeFileSync(file, '');
     chmodSync(file, 0o440);
     expect(permissionWarning(file)).toContain('chmod 600');
+
     vi.stubEnv('CREDENTIALS_DIRECTORY', dirname(file));
     onTestFinished(() => void vi.unstubAllEnvs());
     expect(permissionWarning(file)).toBeNull();
