@@ -26,6 +26,7 @@ describe('status', () => {
     await cluster.until(leader.takeSnapshot());
 
     const { node, term, appliedIndex, stateHash, snapshot } = leader.snapshot();
+    // The machine's hash is its list, here "7". The replica appends eight hexadecimal digits of its own.
     expect(stateHash).toMatch(/^7[0-9a-f]{8}$/);
     expect(leader.status()).toMatchObject({
       id: node,

@@ -81,6 +81,7 @@ describe('a burst of commands', () => {
     };
 
     expect(await all).toEqual(Array.from({ length: COMMANDS }, (_, at) => at + 1));
+    // A run ends after a few milliseconds, and each command takes two.
     expect(longestRun).toBeLessThanOrEqual(5);
   });
 

@@ -2,6 +2,7 @@
  * `PromisedLog` wraps the callback-based log in promises. A rejection has the code NOT_DONE if the command
  * certainly had no effect, and IN_DOUBT if it may still be applied. The log reports a command as
  * `applied(id, index, result)`, `voided` (it will never be applied) or `lost` (its outcome is unknown).
+ * Submissions and reads each get the IDs 1, 2, and so on. No test depends on the index given to `applied`.
  * `setLeftOut` reports whether the replica is removed from its cluster.
  */
 
@@ -80,6 +81,7 @@ describe('PromisedLog', () => {
 
   it('retries readWhenSafe until it succeeds or its signal aborts', async () => {
     const log = new PromisedLog<string>(new StubLog());
+    // The first attempt fails. The second follows a change of leader, and succeeds.
     const read = log.readWhenSafe();
     log.readFailed(readId(1), 'no-leader');
     await Promise.resolve();
@@ -87,6 +89,8 @@ describe('PromisedLog', () => {
     await new Promise(setImmediate);
     log.readSafe(readId(2));
     await read;
+
+    // The next read fails once, and is aborted before it is tried again.
     const controller = new AbortController();
     const waiting = log.readWhenSafe({ signal: controller.signal });
     log.readFailed(readId(3), 'no-leader');
@@ -128,15 +132,19 @@ describe('PromisedLog', () => {
     const log = new PromisedLog<string>(stub);
     const [proposal, read] = [log.propose(command), log.readWhenSafe()];
     log.setLeftOut(true);
+
     const refused = { code: 'NOT_DONE', message: expect.stringContaining('removed from its cluster') };
     await expect(proposal).rejects.toMatchObject(refused);
     await expect(read).rejects.toMatchObject(refused);
     await expect(log.propose(command)).rejects.toMatchObject(refused);
     await expect(log.readWhenSafe()).rejects.toMatchObject(refused);
+
     log.setLeftOut(false);
     const again = log.propose(command);
     log.applied(submissionId(stub.submitted), 7, 'done');
     expect(await again).toBe('done');
+
+    // A stopped log stays stopped, even if the replica is re-added.
     log.end();
     log.setLeftOut(false);
     await expect(log.propose(command)).rejects.toThrow('has stopped');
@@ -160,6 +168,8 @@ describe('PromisedLog', () => {
     controller.abort(new Error('enough'));
     await expect(sent).rejects.toMatchObject({ code: 'IN_DOUBT', cause: { message: 'enough' } });
     await expect(read).rejects.toMatchObject({ code: 'NOT_DONE', cause: { message: 'enough' } });
+
+    // A proposal with a signal that is already aborted is never submitted.
     await expect(log.propose(command, { signal })).rejects.toMatchObject({ code: 'NOT_DONE' });
     expect(stub.submitted).toBe(1);
   });

@@ -31,10 +31,14 @@ describe('a replica', () => {
     const leaders: (string | null)[] = [];
     await cluster.restart(id, { onLeaderChanged: (leader) => leaders.push(leader) });
     await cluster.settle();
+
     await cluster.crash(oldLeader);
     await cluster.until(cluster.replica(id).propose(COMMAND));
+    // The restarted follower finds the old leader, loses it, and finds the new one.
     expect(leaders).toEqual([oldLeader, null, cluster.leader]);
+
     const counters = cluster.replica(id).counters();
+    // Losing the leader does not count as a change.
     expect(counters).toMatchObject({
       leaderChanges: 2,
       entriesApplied: cluster.replica(id).status().appliedIndex,
@@ -53,11 +57,15 @@ describe('a replica', () => {
       heartbeatMs: 100,
       onWarning,
     });
+
+    // There is no new leader 1,800 ms after the crash, because the timeout is 2,000 ms.
     const oldLeader = cluster.leader!;
     await cluster.crash(oldLeader);
     await cluster.advance(1_800);
     expect([cluster.leader, seen]).toEqual([null, []]);
     await cluster.settle();
+
+    // The old leader returns with another heartbeat interval.
     await cluster.restart(oldLeader, { heartbeatMs: 200 });
     await cluster.settle();
     expect(seen).toContainEqual({
@@ -105,10 +113,13 @@ describe('a replica', () => {
     const cluster = await TestCluster.start({ machine, nodes: ['n1'], snapshotEveryBytes: 500, onWarning });
     const replica = cluster.replica('n1');
     Object.assign(cluster.machine('n1'), { takeSnapshot });
+
     for (let expectedCount = 1; expectedCount <= 30; expectedCount += 1)
       expect(await cluster.until(replica.propose(COMMAND))).toBe(expectedCount);
     await expect(cluster.until(replica.takeSnapshot())).rejects.toThrow('takeSnapshot threw');
     expect(seen.map(({ code }) => code)).toEqual(['snapshot-failed']);
+
+    // With the machine's own method back, the retry succeeds.
     Reflect.deleteProperty(cluster.machine('n1'), 'takeSnapshot');
     await cluster.until(() => replica.counters().snapshotsTaken === 1);
     await cluster.restart('n1');
@@ -139,7 +150,11 @@ describe('a non-voting member', () => {
         .replica('n1')
         .status()
         .members.map(({ role }) => role);
+
     await cluster.until(cluster.replica('n1').addMember('n2', '', { voter: false }));
+
+    // Each round proposes one command on n2 and one on n1, so those of n2 are the first and the third. The
+    // second round starts with a wiped disk.
     for (const expectedCount of [1, 3]) {
       await cluster.restart('n2');
       await cluster.advance(2_000);
@@ -149,6 +164,8 @@ describe('a non-voting member', () => {
       await cluster.wipe('n2');
       await cluster.until(cluster.replica('n1').propose(COMMAND));
     }
+
+    // Adding the member again, as a voter, promotes it.
     await cluster.restart('n2');
     await cluster.until(cluster.replica('n1').addMember('n2'));
     await cluster.settle();
@@ -160,6 +177,7 @@ describe('foundCluster', () => {
   it('bootstraps a cluster from a machine’s state, and never overwrites a folder', async () => {
     const options = { id: 'n1', nodes: ['n1', 'n2'], folder: join(temporaryFolder(), 'new', 'n1') };
     await foundCluster({ ...options, machine: Object.assign(new ListMachine(), { items: [7, 8] }) });
+
     const list = new ListMachine();
     const replica = await startReplica({
       ...options,
@@ -169,6 +187,7 @@ describe('foundCluster', () => {
     await replica.propose(COMMAND);
     await replica.stop();
     expect(list.items).toEqual([7, 8, 1]);
+
     await expect(foundCluster({ ...options, machine: list })).rejects.toThrow('already exists');
   });
 });

@@ -82,6 +82,7 @@ describe('a snapshot with a single piece', () => {
     await first.takeSnapshot();
     await first.propose(encode('after'));
     await first.stop();
+
     const again = new TextStore();
     const second = await start('n1', again);
     await second.read();
@@ -114,6 +115,7 @@ describe('recoverReplica after a lost majority', () => {
   }
 
   it('restores all commands from the files that were set aside', async () => {
+    // Each node gets a log of its own: n1 has 3 commands in a snapshot, and n2 has 5 in its log.
     for (const [id, count] of [
       ['n1', 3],
       ['n2', 5],
@@ -124,6 +126,7 @@ describe('recoverReplica after a lost majority', () => {
       await replica.kill();
       await setLogAside(id);
     }
+
     for (const [id, count] of [
       ['n1', 3],
       ['n2', 5],
@@ -158,6 +161,7 @@ describe('backpressure on a replica that cannot commit', () => {
     const waiting = [1, 2, 3].map(() => replica.propose(large, { signal: controller.signal }));
     // 48 MiB are queued, of 64 MiB.
     expect(replica.pressure).toBe(0.75);
+
     const drained = replica.drained();
     controller.abort();
     await Promise.allSettled(waiting);
@@ -175,6 +179,8 @@ describe('a cluster of replicas over TCP', () => {
     const stores = [new TextStore(), new TextStore(), new TextStore()] as const;
     const [n1, n2] = await Promise.all([start('n1', stores[0], first), start('n2', stores[1], first)]);
     await n1.propose(encode('one'));
+
+    // A follower refuses to add a member, and names the leader.
     const leaderOf = (replicas: readonly RunningReplica<number>[]) =>
       replicas.find((replica) => replica.status().role === 'leader');
     const follower = leaderOf([n1, n2]) === n1 ? n2 : n1;
@@ -182,6 +188,7 @@ describe('a cluster of replicas over TCP', () => {
     expect(refusal).toBeInstanceOf(AdminError);
     expect(refusal).toMatchObject({ code: 'NOT_LEADER', leader: leaderOf([n1, n2])?.status().id });
 
+    // n3 joins, and takes over as leader.
     await leaderOf([n1, n2])!.addMember('n3', addresses.n3);
     const all = { nodes: Object.keys(addresses), joining: true, network: tcpNetwork(addresses) };
     const n3 = await start('n3', stores[2], all);
@@ -191,6 +198,8 @@ describe('a cluster of replicas over TCP', () => {
     await n3.propose(encode('two'));
     await leaderOf([n1, n2])!.transferLeadership('n3');
     await until('n3 leads', () => n3.status().role === 'leader');
+
+    // The removed n2 refuses all calls, while the cluster continues.
     await n3.removeMember('n2');
     const refused = { code: 'NOT_DONE', message: expect.stringContaining('removed from its cluster') };
     await until('n2 is removed and has no leader', () => n2.status().removed && n2.status().leader === null);
@@ -201,6 +210,7 @@ describe('a cluster of replicas over TCP', () => {
     await expect(n3.removeMember('n9')).rejects.toMatchObject({ code: 'REFUSED' });
     await Promise.all([n1, n2, n3].map((replica) => replica.kill()));
 
+    // With all nodes gone, the folder of n3 becomes a cluster of one that has every command.
     const options = { id: 'n3', nodes: ['n3'], folder: join(folder, 'n3') };
     const recovered = await recoverReplica({ ...options, machine: new TextStore() });
     expect(recovered.problem).toBeNull();

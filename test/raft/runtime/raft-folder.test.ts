@@ -61,11 +61,14 @@ describe('openRaftFolder', () => {
       first.store.append(batchOf({ hardState: hardStateOf(1, 'n1'), entries }), resolve),
     );
     await first.close();
+
     const folder = await openRaftFolder(options);
     const [found] = folder.recovered.entries;
     expect(found).toEqual(noop);
+    // The entry's buffer is far smaller than the segment that it was read from.
     expect(found!.bytes.buffer.byteLength).toBeLessThan(options.segmentBytes / 4);
     expect(folder.recovered.entries).toHaveLength(2);
+
     releaseRecoveredLog(folder);
     expect(folder.recovered.entries).toEqual([]);
     await folder.close();
@@ -87,6 +90,7 @@ describe('openRaftFolder', () => {
         first.store.append(batchOf({ hardState: hardStateOf(1, 'n1'), entries: [entry] }), resolve),
       );
     await first.close();
+
     const folder = await openRaftFolder(options);
     await folder.close();
     const lengths = (list: readonly Entry[]): number[] => list.map(({ payload }) => payload.length);

@@ -86,6 +86,7 @@ async function kill(id: string): Promise<void> {
   running.delete(id);
 }
 
+/** Proposes commands of 2,000 bytes, ten at a time. Fifty of them fill `snapshotEveryBytes`. */
 async function proposeMany(node: Running, count: number): Promise<void> {
   for (let n = 0; n < count; n += 10) {
     const commands = Array.from({ length: 10 }, (_, m) => encode(`${n + m} `.padEnd(2_000)));
@@ -112,6 +113,7 @@ describe('a cluster of replicas on real data folders', () => {
       all.every(({ replica }) => replica.status().lastSnapshot !== null),
     );
     await until('all have a shorter log', () => all.every(({ replica }) => replica.status().firstIndex > 1));
+
     for (const id of nodes) await kill(id);
     const again = await Promise.all(nodes.map(start));
     await again[0]!.replica.propose(encode('after'));
@@ -126,6 +128,7 @@ describe('a cluster of replicas on real data folders', () => {
     const all = await Promise.all(nodes.map(start));
     await proposeMany(all[0]!, 200);
     await until('all have a shorter log', () => all.every(({ replica }) => replica.status().firstIndex > 1));
+
     await kill('n2');
     rmSync(join(folder, 'n2'), { recursive: true });
     const emptied = await start('n2');

@@ -71,6 +71,8 @@ describe('Turns', () => {
     turns.scheduleLater();
     await nextImmediate();
     expect(count()).toBeLessThanOrEqual(1);
+
+    // After the delayed turn and one ordinary turn, there has been no third.
     while (count() === 0) await nextImmediate();
     turns.schedule();
     await nextImmediate();
@@ -85,6 +87,7 @@ describe('Turns', () => {
     turns.runNow();
     expect(count()).toBe(1);
     expect(vi.getTimerCount()).toBe(0);
+
     turns.scheduleLater();
     turns.stop();
     expect(vi.getTimerCount()).toBe(0);

@@ -60,7 +60,8 @@ async function run(
   return cluster.clock.nowMs;
 }
 
-// The body of a generator runs only when its pieces are read, so even a copy is made too late.
+// A replica reads the first piece at once, and may apply commands before it reads the others. So a generator
+// must copy all of the state before its first piece, which none of these does.
 const FAULTY = {
   *'iterates over the live map'(rows) {
     for (const row of rows) yield pieceOf(row);

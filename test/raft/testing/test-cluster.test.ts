@@ -21,9 +21,11 @@ async function runWithFaults(
 ): Promise<{ items: readonly number[]; done: readonly number[]; endMs: number }> {
   const cluster = await TestCluster.start({ machine, seed, snapshotEveryBytes: 500 });
   Object.assign(cluster.network, { loss: 0.1, duplication: 0.1, jitterMs: 8 });
+
   const done: number[] = [];
   for (let command = 0; command < 60; command += 1) {
     const id = `n${1 + cluster.random.below(3)}`;
+    // One draw of twelve picks the fault. Draws of 5 and more cause none.
     const fault = cluster.random.below(12);
     if (fault === 0) cluster.network.isolate(id);
     if (fault === 1 || fault === 2) cluster.network.isolate();
@@ -38,6 +40,7 @@ async function runWithFaults(
       );
     await cluster.advance(cluster.random.below(120));
   }
+
   cluster.network.heal();
   // A disk failure that was injected but has not happened yet can still stop a node, so restart nodes for
   // several rounds.
@@ -78,6 +81,7 @@ describe('TestCluster', () => {
     network.isolate('n1');
     network.heal({ onlyPartitions: true });
     expect([network.reaches('n1', 'n2'), network.loss, network.duplication]).toEqual([true, 0.1, 0.2]);
+
     network.heal();
     expect([network.loss, network.duplication]).toEqual([0, 0]);
   });
@@ -85,12 +89,14 @@ describe('TestCluster', () => {
   it('simulates stalled, full and failing disks', async () => {
     const cluster = await TestCluster.start({ machine, nodes: ['n1'] });
     const replica = cluster.replica('n1');
+    // A stalled disk delays a proposal.
     cluster.stalledDisks.add('n1');
     const proposal = replica.propose(Uint8Array.of(1));
     await expect(cluster.until(proposal, 200)).rejects.toThrow('Still waiting');
     cluster.stalledDisks.clear();
     expect(await cluster.until(proposal)).toBe(1);
 
+    // A full disk raises an alarm, which ends when there is space again.
     const alarms: string[] = [];
     await cluster.restart('n1', { onDiskAlarm: ({ state }) => alarms.push(state) });
     cluster.disk('n1').freeBytes = 0;
@@ -103,6 +109,7 @@ describe('TestCluster', () => {
     cluster.disk('n1').freeBytes = Infinity;
     await cluster.until(() => alarms.includes('over'));
 
+    // A failed sync stops the node.
     cluster.disk('n1').failNext('sync');
     cluster
       .replica('n1')
@@ -114,11 +121,13 @@ describe('TestCluster', () => {
   });
 
   it('fails the test if a state machine throws or is not deterministic', async () => {
+    // The machine of n2 ignores every command.
     const divergent = await TestCluster.start({
       machine: (id) => Object.assign(new ListMachine(), id === 'n2' ? { apply: () => 0 } : {}),
     });
     await divergent.until(divergent.replica('n1').propose(Uint8Array.of(1)));
     await expect(divergent.settle()).rejects.toThrow('their states differ');
+
     divergent.machine('n1').apply = () => {
       throw new Error('cannot apply');
     };
