@@ -69,22 +69,13 @@ beforeAll(async () => {
   );
   const hello = driver.views
     .linesAfter(driver.account('Ann'), 0, 100, 'all')
-
     .find((line) => line.text === 'hello');
-  driver.typeAll(
-    // The user quiet reacts, and later deletes the account.
-    'quiet',
-    'join|#lobby',
-    `react|${hello?.id}|👍🏽`,
-  );
-  driver.typeAll(
-    // The user troll posts identical messages, a very long one, and an emoji with a long name.
-    'troll',
-    'create|#odd|all',
-    '3|#odd|+1',
-    '3|#odd|+1',
-    `3|#odd|${'word '.repeat(8_000)}word`,
-  );
+
+  // The user quiet reacts, and later deletes the account.
+  driver.typeAll('quiet', 'join|#lobby', `react|${hello?.id}|👍🏽`);
+
+  // The user troll posts identical messages, a very long one, and an emoji with a long name.
+  driver.typeAll('troll', 'create|#odd|all', '3|#odd|+1', '3|#odd|+1', `3|#odd|${'word '.repeat(8_000)}word`);
   const repeatedMessage = driver.views
     .linesAfter(driver.account('troll'), 0, 100, 'all')
     .find((line) => line.text === '+1');

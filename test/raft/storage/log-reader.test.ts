@@ -105,9 +105,9 @@ it('returns null for entries that are compacted, missing or damaged', () => {
   fixture.store.dropUpTo(positionOf(40, 1).index);
   fixture.disk.completeAll();
   expect(readBack(fixture, positions([5, 1]))).toBeNull();
-  const lastUsedSegment = fixture.disk
 
-    // Overwrite the records of the last used segment, which start at byte 4096.
+  // Overwrite the records of the last used segment, which start at byte 4096.
+  const lastUsedSegment = fixture.disk
     .list()
     .findLast((file) => file.startsWith('log-') && fixture.disk.readFile(file)[5_000] !== 0)!;
   fixture.disk.overwrite(lastUsedSegment, 4_096, new Uint8Array(12_000).fill(7));

@@ -235,7 +235,7 @@ describe('a damaged log', () => {
     flipBit(fixture, end - 10);
     expect(openError(fixture)).toMatchObject({ code: 'LOG_DAMAGED', file: `/sim/${FIRST}` });
 
-    // With the whole last batch zeroed, only the next segment shows that something is missing.
+    // A zeroed end is reported too, with the next segment as the evidence.
     fixture.disk.overwrite(FIRST, end - 2000, new Uint8Array(2000));
     expect(String(openError(fixture))).toMatch(/though the next segment was started after batch/);
   });

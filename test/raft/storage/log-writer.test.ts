@@ -98,7 +98,7 @@ describe('DiskLogStore', () => {
     fixture.disk.completeAll();
     expect(newestMark(fixture.disk.readFile(SEGMENT), identityOf(fixture))).toMatchObject({ index: 2 });
 
-    // Without it, the mark of entry 3 is written together with entry 4.
+    // Without `markEnd`, the mark of entry 3 is written together with entry 4.
     fixture.append(batchOf({ entries: [entryOf(3, 1)] }));
     fixture.disk.completeAll();
     fixture.append(batchOf({ entries: [entryOf(4, 1)] }));
