@@ -1,7 +1,9 @@
 /*
  * A simulated run must depend only on its seed. `drawPlan` generates the settings and faults of a run from
  * the seed, which also decides the options that are null. The digest of a run is a checksum of all its
- * events.
+ * events. `randomRuns(n)` is n in the long test run, and less otherwise.
+ *
+ * All randomness comes from `Dice`: `new Dice(seed).of(...name)` is the stream of numbers with that name.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -17,14 +19,14 @@ describe('simulator determinism', () => {
   it('produces the same digest for the same seed, with or without a listener', () => {
     for (let seed = 1; seed <= randomRuns(4); seed += 1) {
       const events: RecordedEvent[] = [];
-      const [first, again, withListener] = [
-        run(planForSeed(seed)),
-        run(planForSeed(seed)),
-        run(planForSeed(seed), (event) => events.push(event)),
-      ];
+      const first = run(planForSeed(seed));
+      const again = run(planForSeed(seed));
+      const withListener = run(planForSeed(seed), (event) => events.push(event));
+
       expect(again.digest).toBe(first.digest);
       expect(withListener.digest).toBe(first.digest);
       expect(again.events).toBe(first.events);
+      // The listener was really called, and the runs were long enough to diverge.
       expect(events.length).toBeGreaterThan(1_000);
     }
   });
@@ -41,9 +43,10 @@ describe('Dice (named random streams)', () => {
   };
 
   it('gives a stream the same numbers regardless of draws from other streams', () => {
-    const [dice, other] = [new Dice(7), new Dice(7)];
-    firstFiveNumbers(other, 'something', 'else');
-    expect(firstFiveNumbers(other, 'delay', 'n1')).toEqual(firstFiveNumbers(dice, 'delay', 'n1'));
+    const [fresh, used] = [new Dice(7), new Dice(7)];
+    firstFiveNumbers(used, 'something', 'else');
+
+    expect(firstFiveNumbers(used, 'delay', 'n1')).toEqual(firstFiveNumbers(fresh, 'delay', 'n1'));
   });
 
   it('gives different numbers for each stream name and seed', () => {
@@ -54,13 +57,17 @@ describe('Dice (named random streams)', () => {
       firstFiveNumbers(dice, 'loss', 'n1'),
       firstFiveNumbers(new Dice(8), 'delay', 'n1'),
     ];
-    expect(new Set(all.flat()).size).toBe(20);
+
+    // No number occurs twice among the five numbers of each of the four streams.
+    expect(new Set(all.flat()).size).toBe(4 * 5);
   });
 
   it('distributes numbers uniformly', () => {
     const stream = new Dice(1).of('spread');
     const buckets = Array.from({ length: 10 }, () => 0);
     for (let n = 0; n < 10_000; n += 1) buckets[stream.below(10)]! += 1;
+
+    // Each bucket should get 1,000 of the draws. The tolerance is five standard deviations of 30.
     for (const bucket of buckets) expect(Math.abs(bucket - 1_000)).toBeLessThan(150);
   });
 });

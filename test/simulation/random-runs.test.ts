@@ -4,7 +4,8 @@
  * The budget `within` destroys at most a minority of the disks; `over` destroys more.
  *
  * `drawPlan` generates the settings and faults of a run; the seed decides the options that are null, and a
- * theme focuses the run on one area. `IS_DEEP` is set in the long test run.
+ * theme focuses the run on one area. `IS_DEEP` is set in the long test run. `randomRuns(n)` is n in that
+ * run, and a twelfth of it otherwise.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -20,7 +21,10 @@ const RUNS = randomRuns(48);
 const RUNS_OVER_BUDGET = randomRuns(16);
 const RUNS_WITH_ROOMS = randomRuns(16);
 const SEEDS_PER_TEST = 4;
+/** The faults of a run end after this many events. */
 const STEPS = IS_DEEP ? 12_000 : 4_000;
+/** How many of its last events the report of a failed run shows. */
+const REPORTED_EVENTS = 40;
 
 /** Splits the seeds from 1 to `runs` into [first, last] ranges, one for each test. */
 const seedRanges = (runs: number) =>
@@ -29,10 +33,11 @@ const seedRanges = (runs: number) =>
     Math.min((group + 1) * SEEDS_PER_TEST, runs),
   ]);
 
+/** Simulates one run for each seed from `first` to `last`. The simulator itself makes all the checks. */
 function expectNoFailure(first: number, last: number, budget: Budget, theme: string | null = null): void {
   for (let seed = first; seed <= last; seed += 1) {
     const outcome = run(drawPlan(seed, { nodes: null, steps: STEPS, budget, theme }));
-    expect(outcome.failure, failureReport(outcome, 40)).toBeNull();
+    expect(outcome.failure, failureReport(outcome, REPORTED_EVENTS)).toBeNull();
   }
 }
 
@@ -65,19 +70,21 @@ describe('simulated cluster under version 7 of the chat rules', () => {
     expectNoFailure(1, randomRuns(6), 'within', theme);
   });
 
+  // The upgrade from version 6 begins after `version6ForMs`, unless the faults and the load have ended by
+  // then. They end after 600 ms. `NEXT` is the version of the rules that is in development.
   it.each([
     { ending: 'stays on version 6', version6ForMs: 60_000, rulesVersion: 6 },
     { ending: 'is upgraded from version 6 under load', version6ForMs: 300, rulesVersion: NEXT },
   ])('holds all invariants if it $ending', ({ version6ForMs, rulesVersion }) => {
     const plan = drawPlan(3, { nodes: 3, steps: null, budget: 'within', theme: 'administrators' });
     const outcome = run({ ...plan, forMs: 600, version6ForMs });
-    expect(outcome.failure, failureReport(outcome, 40)).toBeNull();
+    expect(outcome.failure, failureReport(outcome, REPORTED_EVENTS)).toBeNull();
     expect(outcome.counts).toMatchObject({ rulesVersion });
   });
 });
 
 describe('simulated cluster under version 6 of the chat rules', () => {
-  // The names of the simulator's counters for these features.
+  // The simulator's names for the features of version 6. A run has a counter for each one that it used.
   const FEATURES =
     'comment files activity-read mute picture remove-picture invitation display found-as until hours settings revoke-imported';
 
@@ -85,10 +92,13 @@ describe('simulated cluster under version 6 of the chat rules', () => {
     const unusedFeatures = new Set(FEATURES.split(' '));
     for (let seed = 1; seed <= 60 && unusedFeatures.size > 0; seed += 1) {
       const outcome = run(drawPlan(seed, { nodes: null, steps: STEPS, budget: 'within', theme: 'rooms' }));
-      expect(outcome.failure, failureReport(outcome, 40)).toBeNull();
+      expect(outcome.failure, failureReport(outcome, REPORTED_EVENTS)).toBeNull();
+
+      // `installed` counts the snapshots that nodes installed.
       if (outcome.counts['installed'] !== 0)
         for (const feature of Object.keys(outcome.counts)) unusedFeatures.delete(feature);
     }
+
     expect([...unusedFeatures]).toEqual([]);
   });
 });

@@ -21,6 +21,8 @@ import type { RecordedEvent } from './report/event-log.ts';
 import { run, type Outcome } from './run.ts';
 
 const FAILURE = { invariant: 'Election Safety', what: 'two leaders', stack: '' };
+/** How many of its last events the report of a failed run shows. */
+const REPORTED_EVENTS = 10;
 
 function runWithTrace(): { plan: Plan; recorded: readonly RecordedEvent[]; outcome: Outcome } {
   const recorded: RecordedEvent[] = [];
@@ -33,7 +35,10 @@ describe('trace export of a simulated run', () => {
 
   it('htmlTrace embeds the diagram data and loads no external resources', () => {
     const page = htmlTrace(plan, recorded, outcome);
+
+    // `stretches` is the diagram's list of the periods in which a node kept its term and role.
     expect(page.includes('"stretches":[{'), 'the diagram data is embedded').toBe(true);
+    // No `src` or `href` starts with `http://`, `https://` or `//`.
     expect(/(src|href)="(https?:)?\/\//.test(page), 'it loads nothing').toBe(false);
   });
 
@@ -42,6 +47,7 @@ describe('trace export of a simulated run', () => {
       .trimEnd()
       .split('\n')
       .map((line) => JSON.parse(line) as Record<string, unknown>);
+
     const names = new Set(events.map((event) => event['name']));
     for (const name of [
       'InitState',
@@ -55,6 +61,8 @@ describe('trace export of a simulated run', () => {
     ]) {
       expect(names).toContain(name);
     }
+
+    // `nid` is the node's ID, and `log` the length of its log.
     for (const event of events) {
       expect(event).toMatchObject({
         nid: expect.any(String) as string,
@@ -68,7 +76,8 @@ describe('trace export of a simulated run', () => {
 describe('handling of a failed simulated run', () => {
   const plan = drawPlan(9, { nodes: 3, steps: null, budget: 'within' });
   const culprit = plan.faults[Math.floor(plan.faults.length / 2)]!;
-  const [outcome] = [run(drawPlan(9, { nodes: 3, steps: 500, budget: 'within' }))];
+  // A short real run, which only supplies the remaining fields of the fake outcomes below.
+  const outcome = run(drawPlan(9, { nodes: 3, steps: 500, budget: 'within' }));
   /** A fake simulator, whose run fails exactly if the plan contains the `culprit` fault. */
   const fakeRun = (candidate: Plan): Outcome => ({
     ...outcome,
@@ -79,17 +88,23 @@ describe('handling of a failed simulated run', () => {
   });
 
   it('shrink reduces the plan to the one fault that causes the failure', () => {
-    const smallest = shrink(fakeRun(plan), 500, fakeRun);
+    const failed = fakeRun(plan);
+    const maxAttempts = 500;
+
+    const smallest = shrink(failed, maxAttempts, fakeRun);
+
     expect(smallest.plan.faults).toEqual([culprit]);
+    // The failure needs no users, so they are removed too.
     expect(smallest.plan.people).toBe(0);
     expect(smallest.failure).toEqual(FAILURE);
   });
 
   it('failureReport shows the seed and invariant, and saveRegression stores the plan', () => {
     const failed = fakeRun(plan);
-    const report = failureReport(failed, 10);
+    const report = failureReport(failed, REPORTED_EVENTS);
     expect(report).toContain('seed 9 broke: Election Safety');
     expect(report).toContain('npm run simulate -- --seed 9');
+
     const folder = mkdtempSync(join(tmpdir(), 'conclave-regressions-'));
     try {
       const saved = JSON.parse(readFileSync(saveRegression(failed, folder), 'utf8')) as Regression;
@@ -101,13 +116,17 @@ describe('handling of a failed simulated run', () => {
 
   it('failureReport prints a replay command with all options of the plan', () => {
     const themed = drawPlan(9, { nodes: null, steps: 500, budget: null, theme: 'left behind' });
-    const report = failureReport({ ...outcome, plan: themed, failure: FAILURE }, 10);
+    const report = failureReport({ ...outcome, plan: themed, failure: FAILURE }, REPORTED_EVENTS);
+
+    // The command also has the options that were left open: the cluster size, and the budget of destroyed
+    // disks, which is 'within' for a theme.
     expect(report).toContain(
       `npm run simulate -- --seed 9 --theme 'left behind' --nodes ${themed.nodes} --budget within --steps 500\n`,
     );
-    expect(drawPlan(9, { nodes: 3, steps: 500, budget: 'within', scope: 'paper' }).drawnWith).toEqual([
-      '--paper',
-    ]);
+
+    // The scope 'paper' gets into the command in the same way as a theme, through `drawnWith`.
+    const paperPlan = drawPlan(9, { nodes: 3, steps: 500, budget: 'within', scope: 'paper' });
+    expect(paperPlan.drawnWith).toEqual(['--paper']);
   });
 
   it('readRegression keeps the stored values and fills in missing settings', () => {
@@ -115,11 +134,16 @@ describe('handling of a failed simulated run', () => {
     try {
       const path = saveRegression(fakeRun(plan), folder);
       const file = JSON.parse(readFileSync(path, 'utf8')) as Regression;
+
+      // Rewrite the file without the setting `windowCommands`, and with new values for `loss` and `thinkMs`.
       const { windowCommands: _, ...submitter } = file.plan.settings.raft.submitter;
       const settings = { ...file.plan.settings, raft: { ...file.plan.settings.raft, submitter } };
       const weather = { ...file.plan.weather, loss: 0.42 };
       writeFileSync(path, JSON.stringify({ ...file, plan: { ...file.plan, settings, weather, thinkMs: 3 } }));
+
       const { plan: read } = readRegression(path);
+
+      // The missing setting is drawn from the seed again, so it has the same value as in `plan`.
       expect(read).toEqual({ ...plan, thinkMs: 3, weather: { ...plan.weather, loss: 0.42 } });
     } finally {
       rmSync(folder, { recursive: true });

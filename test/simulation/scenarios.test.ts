@@ -5,9 +5,16 @@
  * cluster must recover. `over` may destroy more, and the cluster must then stop instead of giving wrong
  * answers.
  *
- * In a fault, `luck` decides its random choices, and `keep` is the percentage of unsynced data that survives.
- * The counter `doubts` is the number of data folders that reported a possible loss. `IS_DEEP` is set in the
- * long test run.
+ * A fault begins at `atMs`, and lasts `forMs` or keeps its node down for `downMs`. Its `id` and `luck` decide
+ * its random choices, and `keep` is the percentage of unsynced data that survives a crash.
+ *
+ * Most counters count the events that they are named after. These need an explanation:
+ * - `readmitted`: a node that had lost data was accepted as a member again.
+ * - `doubts`: a starting node found its log suspect, which means that it may have lost data.
+ * - `hints`: a node found that the leader's process was gone, without waiting for the election timeout.
+ *
+ * A listener, the second argument of `runAndCheck`, sees each event of the run as a `happening`. `IS_DEEP` is
+ * set in the long test run.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -47,13 +54,18 @@ const damage = (
   how,
   downMs,
 });
+
 const SEEDS = [1];
 
 describe('simulated three-node cluster', () => {
   it.runIf(IS_DEEP).each(SEEDS)(
     'readmits a node with a wiped data folder by sending it a snapshot, seed %i',
     (seed) => {
-      const counts = runAndCheck(planWithFaults(seed, 'within', [damage(1, 500, n2, 'wipe', 300)]));
+      const downMs = 300;
+      const wipe = damage(1, 500, n2, 'wipe', downMs);
+
+      const counts = runAndCheck(planWithFaults(seed, 'within', [wipe]));
+
       expect(counts['readmitted']).toBe(1);
       expect(counts['snapshotsSent']).toBeGreaterThan(0);
     },
@@ -62,7 +74,10 @@ describe('simulated three-node cluster', () => {
   it.runIf(IS_DEEP).each(SEEDS)(
     'loses no acknowledged write when one log is truncated, one node lags and one crashes, seed %i',
     (seed) => {
+      // n3 lags because of its slow disk. So the entries that n2 loses at 600 ms may be only on n1, which
+      // loses power 20 ms later.
       const slowDisk: Fault = { id: 1, atMs: 200, kind: 'slow-disk', node: n3, factor: 100, forMs: 1_000 };
+      const truncation = damage(3, 600, n2, 'cut-short');
       const crash: Fault = {
         id: 2,
         atMs: 620,
@@ -72,9 +87,10 @@ describe('simulated three-node cluster', () => {
         loss: { of: 'power', keep: 0 },
         downMs: 400,
       };
-      const counts = runAndCheck(
-        planWithFaults(seed, 'within', [slowDisk, damage(3, 600, n2, 'cut-short'), crash]),
-      );
+
+      const counts = runAndCheck(planWithFaults(seed, 'within', [slowDisk, truncation, crash]));
+
+      // Only n2 lost durable data, so no other node may need to be readmitted.
       expect(counts['readmitted']).toBeLessThanOrEqual(1);
     },
   );
@@ -87,10 +103,10 @@ describe('simulated three-node cluster', () => {
   });
 
   it('stays safe when all disks lose a batch that they had confirmed', () => {
-    for (let index = 0; index < (IS_DEEP ? 4 : 1); index += 1)
-      runAndCheck(
-        planWithFaults(index + 1, 'over', [powerCutOnAllNodes(300 + 10 * index, 'power-and-batch')]),
-      );
+    for (let index = 0; index < (IS_DEEP ? 4 : 1); index += 1) {
+      const cut = powerCutOnAllNodes(300 + 10 * index, 'power-and-batch');
+      runAndCheck(planWithFaults(index + 1, 'over', [cut]));
+    }
   });
 
   it.each(SEEDS)('readmits no node when two of the three data folders are wiped, seed %i', (seed) => {
@@ -107,14 +123,18 @@ describe('simulated three-node cluster', () => {
         [n2, n3],
         [n3, n1],
       ] as const;
+      // The three connections take turns, for 1.8 seconds.
       const resets = Array.from({ length: 180 }, (_, index): Fault => {
         const [a, b] = pairs[index % 3]!;
         return { id: index + 1, atMs: 100 + 10 * index, kind: 'reset-link', a, b };
       });
+
       let leaders = 0;
       const counts = runAndCheck(planWithFaults(seed, 'within', resets), ({ happening }) => {
         if (happening.kind === 'role' && happening.role === 'leader') leaders += 1;
       });
+
+      // Only the first election took place, and no node mistook a reset for the leader's death.
       expect(leaders).toBe(1);
       expect(counts['hints']).toBe(0);
     },
@@ -123,7 +143,6 @@ describe('simulated three-node cluster', () => {
   it.each(SEEDS)("notices that the leader's process is gone before the election timeout, seed %i", (seed) => {
     const crash: Fault = { id: 1, atMs: 700, kind: 'leader', suffers: 'crash', forMs: 500 };
     const counts = runAndCheck(planWithFaults(seed, 'within', [crash]));
-    // `hints` counts how often a node found the leader's process gone.
     expect(counts['hints']).toBeGreaterThan(0);
   });
 
@@ -132,7 +151,10 @@ describe('simulated three-node cluster', () => {
       { id: 1, atMs: 300, kind: 'members', change: 'add', luck: seed },
       { id: 2, atMs: 1_200, kind: 'members', change: 'remove-leader', luck: seed },
     ] as const;
-    const counts = runAndCheck(planWithFaults(seed, 'within', changes, 1));
+    const spareNodes = 1;
+
+    const counts = runAndCheck(planWithFaults(seed, 'within', changes, spareNodes));
+
     expect(counts['promoted']).toBeGreaterThan(0);
     expect(counts['removed']).toBeGreaterThan(0);
   });
@@ -140,10 +162,13 @@ describe('simulated three-node cluster', () => {
   it.runIf(IS_DEEP)(
     'stays safe when a leader with an unreplicated removal returns after its successor crashed',
     () => {
+      // The test does not know which node leads or succeeds it. So it tries every pair of a node that
+      // crashes (`successor`) and another node whose log is damaged.
       const nodes = [n1, n2, n3];
       const pairs = nodes.flatMap((successor) =>
         nodes.filter((one) => one !== successor).map((one) => [successor, one] as const),
       );
+
       const termCounts = pairs.map(([successor, damaged]) => {
         const crash: Fault = {
           id: 4,
@@ -155,40 +180,54 @@ describe('simulated three-node cluster', () => {
           downMs: 1_500,
         };
         const faults: readonly Fault[] = [
+          // The leader is asked once to remove a voter. `luck` is that voter's position in the list.
           { id: 1, atMs: 500, kind: 'members', change: 'remove-once', luck: nodes.indexOf(successor) },
           // The leader is isolated as it appends the removal. When it returns, the entries committed since
           // then exist only on the crashed node and on the disk that lost them.
           { id: 3, atMs: 500, kind: 'leader', suffers: 'isolation', forMs: 120 },
           crash,
+          // The end of the log is lost, along with the marks that would reveal the loss.
           { id: 5, atMs: 610, kind: 'damage', node: damaged, how: 'unmarked', downMs: 1 },
         ];
         const plan = planWithFaults(1, 'within', faults);
+
+        // A snapshot is due only after 1 MiB of log, so the entries stay in the logs.
         const { raft } = plan.settings;
         const snapshots = { ...raft.snapshots, everyLogBytes: 1 << 20 };
-        return (
-          runAndCheck({ ...plan, settings: { ...plan.settings, raft: { ...raft, snapshots } } })['terms'] ?? 0
-        );
+        const settings = { ...plan.settings, raft: { ...raft, snapshots } };
+        return runAndCheck({ ...plan, settings })['terms'] ?? 0;
       });
+
+      // `terms` counts the terms that had a leader. At least one run must really have elected a successor.
       expect(Math.max(...termCounts)).toBeGreaterThan(1);
     },
   );
 
+  // A `backlog` is a long frame (a message between nodes) that occupies the leader's connections. If it
+  // `stalls`, its bytes stop arriving. The elections include the cluster's first one.
   it.each([
-    ['keeps a leader whose heartbeats overtake a long frame that is still arriving', false, 1],
-    ['replaces a leader whose connections stall behind a long frame', true, 2],
-  ] as const)('%s', (_, stalls, expected) => {
+    [
+      'keeps a leader whose heartbeats overtake a long frame that is still arriving',
+      { stalls: false, elections: 1 },
+    ],
+    ['replaces a leader whose connections stall behind a long frame', { stalls: true, elections: 2 }],
+  ] as const)('%s', (_, { stalls, elections }) => {
     const backlog: Fault = { id: 1, atMs: 300, kind: 'backlog', node: 'leader', stalls, forMs: 500 };
+
     let leaders = 0;
     runAndCheck(planWithFaults(1, 'within', [backlog]), ({ happening }) => {
       if (happening.kind === 'role' && happening.role === 'leader') leaders += 1;
     });
-    expect(leaders).toBe(expected);
+
+    expect(leaders).toBe(elections);
   });
 
   it.each(SEEDS)('raises the version on every node after a rolling upgrade, seed %i', (seed) => {
-    const counts = runAndCheck(
-      planWithFaults(seed, 'within', [{ id: 1, atMs: 400, kind: 'roll', everyMs: 150 }]),
-    );
+    const rollingUpgrade: Fault = { id: 1, atMs: 400, kind: 'roll', everyMs: 150 };
+
+    const counts = runAndCheck(planWithFaults(seed, 'within', [rollingUpgrade]));
+
+    // Each of the three nodes reports that the version was raised.
     expect(counts['raised']).toBeGreaterThanOrEqual(3);
   });
 
@@ -197,6 +236,7 @@ describe('simulated three-node cluster', () => {
     (seed) => {
       const full: Fault = { id: 1, atMs: 300, kind: 'full-disks', nodes: [n1, n2], forMs: 1_500 };
       const counts = runAndCheck(planWithFaults(seed, 'within', [full]));
+      // `short` counts the reports of low disk space.
       expect(counts['short']).toBeGreaterThan(0);
     },
   );
@@ -204,12 +244,15 @@ describe('simulated three-node cluster', () => {
 
 describe('simulated five-node cluster', () => {
   it.runIf(IS_DEEP).each([1, 2])('shrinks to one voter and grows back to five, seed %i', (seed) => {
+    // The theme sets up five nodes. Its random faults are replaced by a single `shrink`, in which the
+    // operator removes all members but one, and then adds those four again.
     const drawn = drawPlan(seed, { nodes: null, steps: null, budget: 'within', theme: 'shrunk to one' });
     const counts = runAndCheck({
       ...drawn,
       forMs: 1_200,
       faults: [{ id: 1, atMs: 200, kind: 'shrink', luck: seed }],
     });
+
     expect(counts['removed']).toBeGreaterThanOrEqual(4);
     expect(counts['promoted']).toBeGreaterThanOrEqual(4);
   });

@@ -1,9 +1,11 @@
 /*
- * Simulated runs in which one file of a node stalls while its other files work, and starts on a long log.
- * `runAndCheck` fails if a run breaks an invariant or the cluster does not recover, and returns its counters.
+ * Simulated runs in which one file of a node stalls while its other files work, and runs in which a node
+ * restarts on a long log. `runAndCheck` fails if a run breaks an invariant or the cluster does not recover,
+ * and returns its counters. Its second argument sees each event of the run as a `happening`.
  *
  * `planWithFaults(seed, budget, faults)` builds a run with only these faults, and `drawPlan` one with the
- * random faults of a theme. The budget 'within' means that the cluster must recover.
+ * random faults of a theme. The budget 'within' means that the cluster must recover. In a plan, clients
+ * send commands for `forMs`, and `thinkMs` is the mean time between the commands of one client.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -21,8 +23,8 @@ const planOfTheme = (theme: string, seed: number): Plan =>
 describe('simulated node with a stalled file', () => {
   /** Stalls the writes to a file of the follower n2, and counts its log writes meanwhile. */
   function logWritesDuringStall(file: 'log' | 'snapshot'): number {
-    // Whichever node was elected, it hands the leadership to n1 before the stall.
     const stallMs = 200;
+    // Whichever node was elected, it hands the leadership to n1 before the stall.
     const faults: readonly Fault[] = [
       { id: 0, atMs: 100, kind: 'transfer', node: n2, to: n1 },
       { id: 1, atMs: 100, kind: 'transfer', node: n3, to: n1 },
@@ -30,6 +32,7 @@ describe('simulated node with a stalled file', () => {
     ];
     const plan = { ...planWithFaults(1, 'within', faults), forMs: 400, thinkMs: 8 };
 
+    // A 'durable' event is a completed log write. None counts before the stall sets `stallEndUs`.
     let stallEndUs = 0;
     let writes = 0;
     const counts = runAndCheck(plan, ({ atUs, happening }) => {
@@ -48,6 +51,7 @@ describe('simulated node with a stalled file', () => {
   });
 
   it('keeps writing its log while its snapshot stalls', () => {
+    // The exact number depends on the clients. More than ten writes show that the log was not held up.
     expect(logWritesDuringStall('snapshot')).toBeGreaterThan(10);
   });
 
@@ -55,6 +59,7 @@ describe('simulated node with a stalled file', () => {
     'holds all invariants under the random faults of the theme "%s"',
     (theme) => {
       const heldCalls = [1, 2, 3].map((seed) => runAndCheck(planOfTheme(theme, seed))['heldCalls'] ?? 0);
+      // In at least one of the runs, a stall really held back a disk call.
       expect(Math.max(...heldCalls)).toBeGreaterThan(0);
     },
   );
@@ -67,9 +72,10 @@ describe('simulated node with a long log', () => {
     const faults = [
       { id: 1, atMs: 400, kind: 'crash', node: n2, moment: 'at-once', loss, downMs: 20 },
     ] as const;
+    // The theme has small log segments and no snapshots, so the log is long by the time of the crash.
     const plan = { ...planOfTheme('long logs', 1), steps: null, forMs: 500, thinkMs: 8, faults };
 
-    // `longStarts` counts the starts that left their commands on disk.
+    // `longStarts` counts the starts that left their commands on disk. The restart of n2 is the only one.
     expect(runAndCheck(plan)['longStarts']).toBe(1);
   });
 });

@@ -43,14 +43,19 @@ describe.runIf(IS_DEEP)('simulated cluster with unreadable logs', () => {
         { id: 3, atMs: 350, kind: 'stall-reads', node: n1, how, restarts: false, forMs: 400 },
         crash(4, 420, n4, 300),
       ]);
+
+      // Without snapshots, and with no log kept in memory, n1 must read what n2 and n3 lack from its disk.
       const { raft } = plan.settings;
       const snapshots = { ...raft.snapshots, everyLogBytes: 1_000_000_000 };
       const settings = { ...plan.settings, raft: { ...raft, snapshots, keptLogBytes: 0 } };
+
+      // Run with five nodes, and collect the leaders that step down because of their disks.
       const stalledLeaders: string[] = [];
       runAndCheck({ ...plan, nodes: 5, thinkMs: 8, settings }, ({ happening }) => {
         if (happening.kind === 'role' && happening.reason === 'disk-stalled')
           stalledLeaders.push(happening.node);
       });
+
       expect(stalledLeaders).toEqual([n1]);
     },
   );

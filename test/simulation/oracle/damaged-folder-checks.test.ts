@@ -41,14 +41,17 @@ describe('assertNothingDeleted', () => {
       const mark = { counter: batch, position, sealed: false, term: term(1), index: logIndex(1), batch };
       before.set(encodeMark(identity, { ...mark, cutTo: 0 }), markOffset(batch));
     }
+
     // Corrupts the newest mark, unless `flippedBits` is 0.
     before[markOffset(2) + 30]! ^= flippedBits;
+
     // The disk after recovery holds only the first batch.
     const disk = Object.assign(Object.create(SimDisk.prototype) as SimDisk, {
       list: () => [name],
       readFile: () => before.slice(0, RECORDS_START + 32),
     });
     Object.defineProperty(disk, 'pending', { value: [] });
+
     expect(() => assertNothingDeleted('n1', new Map([[name, before]]), disk)).toThrowError(
       /is there no more/,
     );

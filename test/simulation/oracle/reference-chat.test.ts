@@ -33,14 +33,14 @@ describe('ReferenceChat with a command that it does not model', () => {
   it('returns the first result for a retry, and a conflict if the fingerprint differs', () => {
     const chat = new ReferenceChat(LIMITS);
     applyToModel(chat, { kind: 'hello', client: clientKey('c1'), floor: 1 }, null, { kind: 'hello' });
-    expect(applyToModel(chat, unknownCommand, { number: 1, fingerprint: 'a' }, firstResult)).toEqual(
-      firstResult,
-    );
-    expect(applyToModel(chat, unknownCommand, { number: 1, fingerprint: 'a' }, laterResult)).toEqual(
-      firstResult,
-    );
-    expect(applyToModel(chat, unknownCommand, { number: 1, fingerprint: 'b' }, laterResult)).toEqual({
-      kind: 'conflict',
-    });
+
+    const original = applyToModel(chat, unknownCommand, { number: 1, fingerprint: 'a' }, firstResult);
+    expect(original).toEqual(firstResult);
+
+    const retry = applyToModel(chat, unknownCommand, { number: 1, fingerprint: 'a' }, laterResult);
+    expect(retry).toEqual(firstResult);
+
+    const otherContent = applyToModel(chat, unknownCommand, { number: 1, fingerprint: 'b' }, laterResult);
+    expect(otherContent).toEqual({ kind: 'conflict' });
   });
 });

@@ -5,6 +5,10 @@
  *
  * Each line has an event `name`, the node's ID (`nid`), its log length (`log`), and the number of the `step`
  * that it belongs to. 'Ready' means that the disk has confirmed the write with the number `ticket`.
+ * 'InitState' is the start of a process, and its `terms` are those of the entries that it found on disk.
+ * `durable` is the last index that the node knows to be on disk, and `msg` the message sent or received.
+ *
+ * A node always counts itself. So once all responses are tampered with, the checker finds a count of 1.
  */
 
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -37,7 +41,10 @@ const parseTrace = (text: string): readonly TraceLine[] =>
     .split('\n')
     .map((line) => JSON.parse(line) as TraceLine);
 
-/** Groups the lines by step number and checks each step. Throws `TraceRejected` if a step breaks a rule. */
+/**
+ * Groups the lines by step number and checks each step. The first line of a step is its cause. Throws
+ * `TraceRejected` if a step breaks a rule.
+ */
 function checkTrace(lines: readonly TraceLine[]): void {
   const steps = new Map<number, { nid: string; cause: TraceLine; events: TraceLine[] }>();
   for (const line of lines) {
@@ -45,12 +52,14 @@ function checkTrace(lines: readonly TraceLine[]): void {
     if (step === undefined) steps.set(line.step, { nid: line.nid, cause: line, events: [] });
     else step.events.push(line);
   }
+
   const checker = new TraceChecker('complete');
   for (const step of steps.values()) checker.checkStep(step);
 }
 
 describe('TraceChecker on traces of simulated runs', () => {
   let folder = '';
+  /** The valid trace of one run. Each test of a rejection tampers with a copy of it. */
   let lines: readonly TraceLine[] = [];
 
   beforeAll(() => {
@@ -77,9 +86,12 @@ describe('TraceChecker on traces of simulated runs', () => {
   it.each(IS_DEEP ? [1, 2, 3, 4, 21] : [1])('accepts a complete trace, seed %i', (seed) => {
     const path = join(folder, `${seed}.ndjson`);
     writeTrace(seed, path);
+
+    // The run is worth checking: it has an election, replication, disk writes and commits.
     const names = new Set(parseTrace(readFileSync(path, 'utf8')).map(({ name }) => name));
     for (const name of ['InitState', 'BecomeLeader', 'Replicate', 'Append', 'Persist', 'Ready', 'Commit'])
       expect(names).toContain(name);
+
     expect(() => checkTrace(parseTrace(readFileSync(path, 'utf8')))).not.toThrow();
   });
 
@@ -93,22 +105,26 @@ describe('TraceChecker on traces of simulated runs', () => {
   );
 
   it('rejects a leader that was elected without a majority of votes', () => {
+    // Turn every vote that the first leader got before its election into a refusal.
     const leader = lines.find(({ name }) => name === 'BecomeLeader')!;
     const tampered = lines.map((line) =>
       line.msg?.type === 'request-vote-response' && line.msg.to === leader.nid && line.step <= leader.step
         ? { ...line, msg: { ...line.msg, reject: true } }
         : line,
     );
+
     expect(() => checkTrace(tampered)).toThrow(/leads with 1 votes/);
   });
 
   it('rejects a received message that was never sent', () => {
     const isAcceptedAppend = ({ name, msg }: TraceLine): boolean =>
       name === 'ReceiveAppendEntriesResponse' && msg?.reject === false;
+    // The leader receives an acknowledgment of one entry more than the follower acknowledged.
     const invented = withChangedLine(isAcceptedAppend, (line) => ({
       ...line,
       msg: { ...line.msg!, index: (line.msg?.index ?? 0) + 1 },
     }));
+
     expect(() => checkTrace(invented)).toThrow(/nobody has sent that/);
   });
 
@@ -116,12 +132,14 @@ describe('TraceChecker on traces of simulated runs', () => {
     const firstAppend = lines.find(({ name }) => name === 'Append')!;
     const isReady = ({ name, nid, step }: TraceLine): boolean =>
       name === 'Ready' && nid === firstAppend.nid && step > firstAppend.step;
-    expect(() => checkTrace(withChangedLine(isReady, (line) => ({ ...line, ticket: 0 })))).toThrow(
-      TraceRejected,
-    );
+    // With ticket 0, the first 'Ready' after the append no longer confirms that write.
+    const unconfirmed = withChangedLine(isReady, (line) => ({ ...line, ticket: 0 }));
+
+    expect(() => checkTrace(unconfirmed)).toThrow(TraceRejected);
   });
 
   it('rejects a read that is served without confirmation by a majority', () => {
+    // `readSeq` is the round of read confirmations that a heartbeat response belongs to. 0 confirms none.
     const tampered = lines.map((line) =>
       line.msg?.type === 'heartbeat-response' ? { ...line, msg: { ...line.msg, readSeq: 0 } } : line,
     );
@@ -136,11 +154,13 @@ describe('TraceChecker on traces of simulated runs', () => {
   });
 
   it('rejects a restart with fewer entries than were durable', () => {
+    // Take the first start with more than two entries on disk, and leave the node only the first one.
     const restart = lines.filter(({ name, terms }) => name === 'InitState' && (terms?.length ?? 0) > 2)[0]!;
     const withLostEntries = withChangedLine(
       (line) => line === restart,
       (line) => ({ ...line, log: 1, durable: 1, terms: line.terms!.slice(0, 1) }),
     );
+
     expect(() => checkTrace(withLostEntries)).toThrow(/another state than its disk can have had/);
   });
 
@@ -161,11 +181,15 @@ describe('TraceChecker on traces of simulated runs', () => {
       (line) => ({ ...line, log: line.log + 1 }),
       (line) => ({ ...line, durable: line.durable + 1 }),
     ];
-    // The checker takes a node's first state as given, so those lines are left unchanged.
+
+    // The checker takes a node's first state as given, so those lines are left unchanged, as are crashes.
+    // `conf[0]` lists the voters.
     const firstSeen = new Set(
       lines[0]!.conf[0].map((id) => lines.find(({ name, nid }) => name === 'InitState' && nid === id)),
     );
     const checkedLines = lines.filter((line) => line.name !== 'Crash' && !firstSeen.has(line));
+
+    // Each run applies one random corruption to one random line.
     fc.assert(
       fc.property(
         fc.nat({ max: checkedLines.length - 1 }),
