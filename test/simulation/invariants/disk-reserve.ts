@@ -47,13 +47,17 @@ export const diskReserveIsKept: Invariant = {
       if (reserveUse.ticksWithRoom >= REFILLED_TICKS) Object.assign(reserveUse, nothingYet());
       return;
     }
+
     reserveUse.ticksWithRoom = 0;
     reserveUse.ticksFull = pace === 'usual' ? reserveUse.ticksFull + 1 : 0;
+
     // If bursts are large compared with a segment, a single admitted burst may exceed the space.
     const burstBytes = Math.max(limits.maxInflightBytes, limits.maxUncommittedBytes);
     if (reserveUse.hasMembers || burstBytes > limits.segmentBytes * GUARANTEED_RESERVE) return;
     // A new or truncated log may have no segment to write to.
     if (record.durableState === null || record.core?.standing !== 'voting') return;
+
+    // How long the oldest unconfirmed batch has waited on a disk that is full but responsive.
     const waits = Math.min(reserveUse.ticksFull, record.ticks - (record.issuedAtTick[0] ?? record.ticks));
     if (waits <= MAX_WAIT_TICKS || reserveUse.bytes > limits.segmentBytes * GUARANTEED_RESERVE) return;
     throw new BrokenInvariant(

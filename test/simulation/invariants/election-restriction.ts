@@ -31,6 +31,7 @@ export const electionRestriction: Invariant = {
     if (message.kind !== 'request-vote' && message.kind !== 'pre-vote') return;
     let asked = requestsByRun.get(history);
     if (asked === undefined) requestsByRun.set(history, (asked = new Map()));
+
     const { log } = record.core ?? {};
     const ours: LogEnd = { lastLogTerm: log?.lastTerm ?? 0, lastLogIndex: log?.lastIndex ?? 0 };
     const key = keyOf(record, from, message);
@@ -39,6 +40,8 @@ export const electionRestriction: Invariant = {
       asked.set(key, { theirs: message, ours, unanswered: message });
       return;
     }
+
+    // Among repeated requests, keep the log ends that excuse the voter most.
     if (isBehind(known.theirs, message)) known.theirs = message;
     if (isBehind(ours, known.ours)) known.ours = ours;
     if (known.unanswered === null || isBehind(message, known.unanswered)) known.unanswered = message;

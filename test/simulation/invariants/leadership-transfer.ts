@@ -36,6 +36,7 @@ export const handingOver: Invariant = {
       if (before !== undefined) transferOf.delete(record);
       return;
     }
+
     const { lastIndex } = core.log;
     // A turn is checked as a whole. Within one, a leader may time out, append, and start a new transfer to
     // the same node.
@@ -44,6 +45,8 @@ export const handingOver: Invariant = {
       transferOf.set(record, { term: core.term, target, sinceTick: record.ticks, lastIndex });
       return;
     }
+
+    // The same transfer is still going on. The log must not grow, and the transfer must not last too long.
     if (lastIndex > before.lastIndex)
       throw new BrokenInvariant(
         this.name,

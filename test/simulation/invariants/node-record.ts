@@ -85,6 +85,7 @@ export class NodeRecord {
   readonly peerFolderIds = new Map<NodeId, string>();
   /** The peers whose processes the network has reported to it as gone. */
   readonly reportedGone = new Set<NodeId>();
+  /** The number of batches that were issued and that the disk has not confirmed. */
   #unanswered = 0;
 
   constructor(id: NodeId) {

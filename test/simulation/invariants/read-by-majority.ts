@@ -39,6 +39,8 @@ export const readByMajority: Invariant = {
     if (askedAt === undefined) return;
     const { core } = record;
     if (core === null) return;
+
+    // The leader counts itself, and each peer that confirmed a round later than the one at the request.
     const voters = votersAt(core);
     const confirming = voters.filter((id) =>
       id === record.id ? true : (rounds.confirmed.get(id) ?? 0) > askedAt,

@@ -40,6 +40,9 @@ export const snapshotTransferResumes: Invariant = {
     if (sending === undefined || sending.term !== term || !isSame(sending.file, file))
       all.set(to, (sending = { term, file, received: 0, sinceTick: record.ticks, amiss: 0 }));
     if (offset <= sending.received) sending.sinceTick = record.ticks;
+
+    // A chunk is too far ahead if it ends beyond the window. It is too late if the chunk that the follower
+    // needs should have been sent again by now.
     const isAhead = offset + bytes.length > sending.received + Math.max(windowBytes, bytes.length);
     const isLate = record.ticks - sending.sinceTick > resendTicks + SLACK_TICKS;
     sending.amiss = isAhead || isLate ? sending.amiss + 1 : 0;

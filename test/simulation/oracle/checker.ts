@@ -55,6 +55,7 @@ export class Checker {
     return this.#applied.get(host) ?? 0;
   }
 
+  /** The callbacks through which a node's process reports its disk writes, reads and applied commands. */
   eventsOf(host: NodeHost) {
     const { history } = this;
     return {
@@ -231,6 +232,7 @@ export class Checker {
     this.#compareHash(host, expected, hash);
   }
 
+  /** The item that this node must apply next, according to the model. Advances the node's position. */
   #next(host: NodeHost, what: string): Executed {
     const core = host.process?.node.core ?? null;
     if (core !== null) this.history.noteCommitted(host.id, core);

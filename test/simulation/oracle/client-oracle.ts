@@ -66,6 +66,8 @@ export class ClientOracle {
       this.counts.inDoubt += 1;
       return;
     }
+
+    // Some replies have no command in the log, such as the list of accounts (`2`).
     if (line === '2' || line.startsWith('2|')) return this.#read(invocation, lines);
     if (line === 'bye' || code === 'invalid') return;
     // A node needs the account to look up an upload, so it refuses by itself if the client is logged out.
@@ -75,6 +77,8 @@ export class ClientOracle {
       return;
     if (executed === undefined && lines.join().includes('there is already a room') && this.#hasTwin(line))
       return;
+
+    // Any other reply needs a command in the log, after all that was acknowledged before it was sent.
     this.counts.replies += 1;
     if (executed === undefined && this.#wasRefusedLocally(invocation, lines.join('\n'))) return;
     if (executed === undefined)
@@ -88,6 +92,9 @@ export class ClientOracle {
         `was executed as number ${executed.ordinal}, though ${invocation.floor} were known to be done when it was asked for`,
       );
     this.#known = Math.max(this.#known, executed.ordinal);
+
+    // The reply must equal the model's. If the model has no wording for it, only success or failure is
+    // compared.
     if (executed.command === null) return;
     const expected = referenceReply(executed.command, executed.result);
     if (expected === null) {
@@ -110,6 +117,7 @@ export class ClientOracle {
     return [...this.#roomNames].some((it) => it !== name && it.toLowerCase() === name.toLowerCase());
   }
 
+  /** Checks a list of accounts. It must have been right at some moment between request and reply. */
   #read(invocation: Invocation, lines: readonly string[]): void {
     this.counts.reads += 1;
     const pattern = invocation.line === '2' ? '' : invocation.line.slice(2);
@@ -190,6 +198,7 @@ function refusalByNode(
   atMs: number,
 ): ReturnType<typeof refused> | null {
   const [word, subject = ''] = line.split('|');
+  // The operation `4` reads a mailbox, `5` deletes an account, and `1` creates one.
   if (word === '4' || word === '5') {
     const ban = bans.get(subject.toLowerCase());
     return ban === undefined ? null : refused('banned', ban);
@@ -201,6 +210,7 @@ function refusalByNode(
   return invitations.some((it) => it.key === key && it.untilMs >= atMs) ? null : refused('no-invitation', '');
 }
 
+/** The name in `create|#name` or `room|#room|display|name`; empty for other lines. */
 const newRoomNameIn = (line: string): string =>
   /^(?:create\|#|room\|[^|]*\|display\|)([^|]*)/.exec(line)?.[1] ?? '';
 

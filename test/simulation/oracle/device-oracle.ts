@@ -36,6 +36,7 @@ export class DeviceOracle {
         `${who} was shown line ${line.id} after line ${last}`,
       );
     this.#assertMayBeShown(who, key, line);
+
     const hole = this.#unseen(key, last).find(({ id }) => id < line.id);
     if (hole !== undefined)
       throw new BrokenInvariant(
@@ -62,6 +63,8 @@ export class DeviceOracle {
       if (!isHistory && !line.text.includes(conversation))
         throw new BrokenInvariant('Search', `${who} asked for ${asked}, and was told "${line.text}"`);
     }
+
+    // A search lists the newest line first. A page of history must also have no holes.
     const ascending = isHistory ? ids : ids.toReversed();
     const [first = 0, last = 0] = [ascending[0], ascending.at(-1)];
     const missing = this.#readable(key, first).find(
@@ -74,7 +77,7 @@ export class DeviceOracle {
       );
   }
 
-  /** Whether the device has received some its lines. */
+  /** Whether the device has received all its lines. */
   hasAll(who: string, key: string): boolean {
     const last = this.#last.get(who)?.id ?? this.#conversations?.beginnings.get(key);
     return last !== undefined && this.#unseen(key, last).length === 0;
@@ -121,6 +124,8 @@ export class DeviceOracle {
     const wasSent = original?.wordings.has(wordingOf({ kind, text })) ?? message?.text === text;
     if (message === undefined || !wasSent || message.from !== from)
       throw new BrokenInvariant('Nothing Is Invented', `${who} was shown line ${id} "${text}" from ${from}`);
+
+    // The line was really sent. The account must also be a reader, and see the conversation's right name.
     const isTheirs =
       original === undefined ? message.account === account : original.readers.has(account ?? 0);
     const line = state?.conversations?.lines.get(id);

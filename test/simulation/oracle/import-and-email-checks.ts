@@ -127,6 +127,8 @@ export class ImportAndEmailChecks {
       const after = accessNow();
       if (after?.members.includes(after.owner) !== true)
         throw new BrokenInvariant('What People Wrote Stays', `${origin} has lost its owner`);
+
+      // Listed members go, unless they were invited to the private room in this chat. The last member stays.
       const invitedHere = new Set(before.entry === 'open' ? [] : before.invitedBy?.map(([it]) => it));
       const isListed = (it: number): boolean =>
         members.some(({ account }) => account === it) &&
@@ -184,6 +186,7 @@ export class ImportAndEmailChecks {
     this.#unsubscribed.delete(account);
   }
 
+  /** `mailed` records an email about missed messages. With `upTo: 0`, it unsubscribes the account instead. */
   #checkEmailRecord({ account, upTo }: Of<'mailed'>, ordinal: number): ResultCheck {
     const hasMail = (this.#machine.people()?.at(account)?.mail ?? '') !== '';
     const isThere = this.#state !== null && isOnline(this.#state, account);

@@ -9,13 +9,18 @@ export class RareEventCounter {
   readonly counts = {
     snapshotsTaken: 0,
     snapshotsSent: 0,
+    /** Snapshots that nodes installed. */
     installed: 0,
+    /** Nodes that became voters again after a loss of data. */
     readmitted: 0,
     added: 0,
     promoted: 0,
     removed: 0,
+    /** How often a node applied a raise of the version. */
     raised: 0,
+    /** How often a node found that the leader's process was gone. */
     hints: 0,
+    /** Reports of low disk space. */
     short: 0,
     /**
      * Folders that were found suspect at startup. `refusals` counts those on which the node refused to start.

@@ -86,6 +86,7 @@ export function applyOperatorCommand(
     const { days } = command.issuer === '' ? state.provider : command;
     state.provider = { isOn: command.login === 'on', days };
   }
+
   const account = 'name' in command ? state.accountCalled(command.name) : undefined;
   if (account === undefined) return machineResult;
   const { index } = account;
@@ -160,6 +161,8 @@ export function purgeMessages(
   const texts = lines.filter(({ kind }) => ['text', 'edited', 'notice'].includes(kind));
   const underway = texts.filter(({ id }) => state.stored.has(id) && !mailboxes.has(id));
   const received = lines.filter(({ id }) => !state.stored.has(id));
+
+  // Announce the purge in each conversation in which somebody may have seen the messages.
   for (const { conversation, first, last, isSeen } of ended) {
     const where = conversations.all[conversation - 1];
     if (where?.status !== 'living') continue;
@@ -174,6 +177,7 @@ export function purgeMessages(
     const text = `removed what ${author.name} wrote from ${first} to ${last}`;
     conversations.add(where, { kind: 'clearing', sender: 0, from: 'an operator', about: 0, text });
   }
+
   for (const { id } of lines) if (state.stored.has(id)) state.removed.add(id);
   for (const { id } of lines) if (mailboxes.has(id)) remove(state, conversations, id);
   for (const line of underway) conversations.rewrite(line, 'deleted', '');
@@ -196,6 +200,7 @@ export function deleteBefore(
   const texts = lines.filter(({ kind }) => ['text', 'edited', 'notice'].includes(kind));
   const underway = texts.filter(({ id }) => state.stored.has(id) && !mailboxes.has(id));
   const received = lines.filter(({ id }) => !state.stored.has(id));
+
   for (const id of [...lines.map((it) => it.id), ...oldMail]) {
     if (state.stored.has(id)) state.removed.add(id);
     if (mailboxes.has(id)) remove(state, conversations, id);

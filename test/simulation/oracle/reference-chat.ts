@@ -93,6 +93,12 @@ export class ReferenceChat {
     state.conversations.hasVersion4 = true;
   }
 
+  /** Version 5: write permissions in rooms. */
+  enableVersion5(): void {
+    const { conversations } = this.state;
+    if (conversations !== null) conversations.hasVersion5 = true;
+  }
+
   /** Version 6: deleted accounts leave their rooms in steps. */
   enableVersion6(): void {
     const { conversations } = this.state;
@@ -108,18 +114,14 @@ export class ReferenceChat {
       if (accounts.get(index)?.bannedBy !== null) voidInvitations(conversations, index);
   }
 
-  /** Version 5: write permissions in rooms. */
-  enableVersion5(): void {
-    const { conversations } = this.state;
-    if (conversations !== null) conversations.hasVersion5 = true;
-  }
-
   /** `atMs` is the cluster time. `machineResult` comes from a real machine that applied the same log. */
   apply(node: string, command: ChatCommand, atMs: number, machineResult: ChatResult): ChatResult {
     const { conversations } = this.state;
     const { connection, body } = command;
     this.#machineResult = machineResult;
     if (conversations !== null) conversations.atMs = atMs;
+
+    // Connection 0 stands for the node itself. Its commands that the model lacks get the machine's result.
     if (isKnown(body)) {
       if (!isSupportedBy(this.#version, body)) return { kind: 'unreadable' };
     } else if (connection === 0 || machineResult.kind === 'unreadable') return machineResult;
@@ -127,16 +129,19 @@ export class ReferenceChat {
     if (body.kind === 'clock' || body.kind === 'trim' || body.kind === 'configure')
       return applyHousekeeping(conversations, node, connection, body);
     if (isNodeCommand(body) && connection !== 0) return { kind: 'unreadable' };
+
     const shouldTrim = !AUTOMATIC_COMMANDS.has(body.kind) && conversations.needsTrimming;
     const before = this.state.messages.length;
     const result = isNodeCommand(body)
       ? this.#applyNodeCommand(conversations, body)
       : this.#applyToConnection(node, command);
+
     // A new status replaces a void invitation.
     for (const { voided, memberships } of conversations.rooms)
       for (const invitee of voided.keys()) if (memberships.has(invitee)) voided.delete(invitee);
     for (let id = before + 1; id <= this.state.messages.length; id += 1)
       noteReaders(this.state, conversations, id);
+
     // A refused node command does not trigger trimming.
     if (shouldTrim && (!isNodeCommand(body) || result.kind === 'done')) conversations.trim();
     return result;
@@ -216,6 +221,7 @@ export class ReferenceChat {
       default:
         break;
     }
+
     switch (connection?.status) {
       case 'replaced':
         return { kind: 'replaced' };
@@ -228,6 +234,8 @@ export class ReferenceChat {
     const client = clientOf(state, connection);
     if (client === undefined)
       return request === null ? this.#execute(node, number, body, null) : { kind: 'not-a-client' };
+
+    // A client numbers its requests. A retry gets the remembered result, and is not executed again.
     if (request === null) return { kind: 'unreadable' };
     if (request.number < client.floor) return { kind: 'below-floor', floor: client.floor };
     const before = client.results.get(request.number);
@@ -235,6 +243,7 @@ export class ReferenceChat {
       return before.fingerprint === request.fingerprint
         ? this.#refreshed(before.result as ChatResult, client.held.get(request.number)?.messages ?? [])
         : { kind: 'conflict' };
+
     const limit = state.limits.outstandingPerClient;
     if (request.number >= client.floor + limit) return { kind: 'too-many-outstanding', limit };
     const result = this.#execute(node, number, body, request.number);
@@ -258,17 +267,23 @@ export class ReferenceChat {
 
   #hello(node: string, number: number, key: string, floor: number, as: 'hello' | 'hello-device'): ChatResult {
     const { state } = this;
+
+    // Only a device has `received`. A client cannot change between being a device and not being one.
     const there = state.clients.get(key);
     if (there?.isExpired === false && (there.received === null) === (as === 'hello-device'))
       return { kind: 'refused', why: 'other-kind-of-client', subject: '', limit: 0 };
     const known = state.connections.get(`${node}/${number}`);
     if (known?.status === 'replaced') return { kind: 'replaced' };
     if (known?.status === 'client' && known.client !== key) return { kind: 'conflict' };
+
+    // A plain connection loses its login when it becomes a client's.
     if (clientOf(state, known) === undefined) {
       const login = loginOf(state, known);
       if (login !== null) endSession(state, login);
     }
     const connection = connectionAt(state, node, number);
+
+    // An unknown client with a floor above 1 had made requests before, so it must have been forgotten.
     let client = state.clients.get(key);
     if (client === undefined ? floor > 1 : client.isExpired) {
       connection.status = 'expired';
@@ -279,6 +294,7 @@ export class ReferenceChat {
       client = { ...newClient(key), received: as === 'hello-device' ? 0 : null };
       state.clients.set(key, client);
     }
+
     this.#raiseFloor(client, floor);
     this.#move(client, connection);
     return { kind: 'hello' };
@@ -495,6 +511,8 @@ export class ReferenceChat {
     if (account.mailbox.length === 0) return { kind: 'nothing-kept' };
     const messages = this.#mail(account.mailbox);
     const collected = { kind: 'collected', id: `${account.name}123`, messages } as const;
+
+    // A client's reply holds the messages until the client confirms it. Otherwise they go in flight.
     const client = clientOf(state, here);
     if (client !== undefined && request !== null) {
       client.held.set(request, { account: account.index, messages: account.mailbox });
@@ -514,12 +532,15 @@ export class ReferenceChat {
     if (this.#refusal !== null) return this.#refusal;
     if (account.passwordHash !== null && loginOf(state, here) !== account.index)
       return { kind: 'login-first' };
+
+    // No message may be undelivered, except those that this connection has already read.
     const isClient = clientOf(state, here) !== undefined;
     const read = here?.flight.filter(
       (it) => it.account === account.index && (it.by === 'collect' || !isClient),
     );
     if (account.mailbox.length > 0 || account.outstanding > (read?.length ?? 0))
       return { kind: 'mailbox-not-empty' };
+
     if (state.conversations !== null) leaveAllRooms(state.conversations, account);
     if (here !== undefined) arrive(state, here, (it) => it.account === account.index);
     endSession(state, account.index);

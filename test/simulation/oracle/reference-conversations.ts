@@ -9,7 +9,6 @@ import { ReferenceHooks } from './reference-hooks.ts';
 import type { RefAccount, ReferenceState } from './reference-state.ts';
 
 /** One line of a conversation. `about` is the ID of the message that it replies to or changes, or 0. */
-
 export interface RefLine {
   readonly id: MessageId;
   readonly conversation: RefConversation;
@@ -141,8 +140,11 @@ export class ReferenceConversations {
   /** By device, the line after which it must receive everything since its login. */
   readonly beginnings = new Map<string, number>();
   readonly #state: ReferenceState;
+  /** By node, the offset of its wall clock from cluster time. */
   readonly #clocks = new Map<string, number>();
+  /** By line, the hour of cluster time in which it was written. */
   readonly #hours = new Map<number, number>();
+  /** Lines up to this ID are trimmed, unless they are pinned or undelivered. */
   #forgottenTo: number;
   /** By flooder, the message up to which its own lines are trimmed. Has the latest eight. */
   readonly #floodsForgottenTo = new Map<number, number>();
@@ -226,11 +228,15 @@ export class ReferenceConversations {
     this.#state.messages.push({ id, from, wallTimeMs, text, account: waitsFor });
     if (waitsFor !== 0) this.#state.stored.add(id);
     this.lines.set(id, added);
+
+    // Record how the line may be shown. An edit shows its message's text, and looks like a deletion to users
+    // who block its sender.
     const now = line.kind === 'edit' ? (this.lines.get(line.about)?.text ?? '') : text;
     const wordings = new Set([wordingOf({ kind: line.kind, text: now })]);
     if (line.kind === 'edit' && this.#isBlocked(line.sender))
       wordings.add(wordingOf({ kind: 'deletion', text: '' }));
     this.ever.set(id, { wordings, readers: new Set() });
+
     this.#hours.set(id, Math.floor(this.atMs / HOUR_MS));
     this.#shorten(conversation, TRIM_LIMITS.dropsOfALine);
     return added;
@@ -375,6 +381,8 @@ export class ReferenceConversations {
       for (const { id } of this.linesOf(ended).slice(0, TRIM_LIMITS.drops)) this.#drop(id);
     this.#thinOut();
     this.#forget(this.#expiredTo(), TRIM_LIMITS.drops);
+
+    // If history is still too large, it is taken from flooders, else from a busy conversation, else from all.
     if (!this.#isCrowded()) return;
     const maxDrops = this.#isNearlyFull() ? TRIM_LIMITS.drops : TRIM_LIMITS.dropsAboveItsShare;
     if (this.hasVersion7 && this.#flooders().some((it) => this.#trimFlooder(it, maxDrops))) return;
@@ -469,6 +477,7 @@ export class ReferenceConversations {
     }
   }
 
+  /** After the length limit was lowered, shortens the conversations one after another. */
   #thinOut(): void {
     for (let looks = 0; looks < TRIM_LIMITS.looks && this.#thinning !== 0; looks++) {
       const conversation = this.all[this.#thinning - 1];
@@ -477,6 +486,7 @@ export class ReferenceConversations {
     }
   }
 
+  /** Drops the oldest lines beyond the length limit. Returns `longer` if `maxDrops` was not enough. */
   #shorten(conversation: RefConversation, maxDrops: number): 'longer' | 'short-enough' {
     const lines = this.linesOf(conversation).filter(({ id }) => !this.#isPinned(id));
     const tooMany = lines.slice(0, Math.max(0, lines.length - this.limits.historyLines));

@@ -76,18 +76,22 @@ export class ReferenceHooks {
     const botName = `${command.name}-bot`;
     const named = this.hooks.find(({ bot }) => bot.name.toLowerCase() === botName.toLowerCase());
     const isHere = named?.rooms.includes(room) === true;
+
     if (command.kind === 'unhook') {
       if (!isHere) return refused('no-hook', command.name);
       const line = addRoomLine(this.#conversations, room, named.bot, 'left', actor.name);
       this.leave(named, room);
       return succeed('hook-ended', named, line);
     }
+
     const { key } = command;
     if (named === undefined) {
       const hook = { bot: this.#state.addAccount(botName, 'none'), rooms: [], key, creator: actor.index };
       this.hooks.push(hook);
       return succeed('hook-made', hook, this.#enter(hook, room));
     }
+
+    // The webhook exists. The same code adds it to another room, and a new code replaces the old one.
     if (isHere && named.key === key) return succeed('hook-made', named, null);
     if (!isHere && (named.key !== key || !this.#conversations.hasVersion7))
       return refused('bot-taken', botName);
@@ -126,12 +130,14 @@ export class ReferenceHooks {
     if (room === undefined) return refused('no-room', '');
     const deniesRoom = machineResult.kind === 'refused' && machineResult.why === 'no-room';
     if (isLeftToMachine(machineResult) && !deniesRoom) return machineResult;
+
     const about = thread?.message ?? 0;
     if (thread !== undefined && messageFor(conversations, bot.index, about)?.conversation !== room)
       return refused('no-message', `${about}`);
     if (parts.length > MAX_FILES) return refused('too-many-files', '', MAX_FILES);
     if (parts[0] !== undefined && ticket?.account !== bot.index)
       return refused('no-upload', parts[0].file.id);
+
     const [first, ...more] = (parts.length === 0 ? [{ text }] : parts).map((it) =>
       conversations.add(room, {
         sender: bot.index,

@@ -58,6 +58,8 @@ export function importLines(
     const author = state.accounts.get(account);
     return { kind, sender: author?.index ?? 0, from: author?.name ?? name, about: 0, text: plainText(text) };
   };
+
+  // Lines of a newer export are appended at the end, after whatever was written here.
   if (isLate === true) {
     if (known === undefined || (known.kind === 'room' && known.owner === 0)) return importedResult(0);
     const lateMs = Math.max(known.lateMs ?? 0, came.at(-1)?.wallTimeMs ?? 0);
@@ -67,9 +69,12 @@ export function importLines(
     known.lateMs = lines.reduce((ms, { laterMs }) => ms + laterMs, after);
     return importedResult(known.lateMs);
   }
+
+  // A batch takes effect only if it continues from the last line, so a repeated one changes nothing.
   const lastMs = (isWritten ? there : came).at(-1)?.wallTimeMs ?? 0;
   if (lastMs !== after || (lines.length > 0 && isWritten)) return importedResult(lastMs);
   if (machineResult.kind !== 'done') return machineResult;
+
   const conversation = known ?? begin(conversations, origin, beginning);
   const last = there.at(-1)?.id ?? 0;
   for (const { id } of lines.length > 0 ? added : []) conversations.remove(id);
@@ -147,6 +152,8 @@ export function revokeImported(
     }
     room.memberships.delete(person.index);
   }
+
+  // If the owner was removed, the longest-serving room operator takes over, or else a member.
   if (!room.memberships.has(room.owner)) {
     const people = [...room.memberships].flatMap(([account, membership]) =>
       membership.kind === 'member' && !conversations.hooks.has(account) && state.accounts.has(account)
@@ -156,6 +163,7 @@ export function revokeImported(
     const byAge = people.sort((a, b) => a.since - b.since || a.account - b.account);
     room.owner = (byAge.find(({ rank }) => rank === 'operator') ?? byAge[0])?.account ?? 0;
   }
+
   if (closes && room.entry === 'open') {
     room.entry = 'invited';
     const text = 'closed the room: people need an invitation';

@@ -197,6 +197,8 @@ export class ReferenceLog {
     const { node, incarnation, payload: bytes } = batch;
     const { index, clusterTimeMs } = entry;
     if (!session.live || session.incarnation !== incarnation || batch.firstSeq > session.lastSeq + 1) return;
+
+    // Commands that an earlier copy of the batch has already applied are skipped.
     forEachCommand(batch, (seq, start, end) => {
       if (seq <= session.lastSeq) return;
       session.lastSeq = seq;
@@ -250,6 +252,7 @@ export class ReferenceLog {
     return this.chat.apply(node, { ...command, body }, atMs, machineResult);
   }
 
+  /** Indexes an executed command for the oracles. `client` is the key of its connection's client, if any. */
   #note(
     executed: Extract<Executed, { kind: 'command' }>,
     { connection, request, body }: ChatCommand,
@@ -260,14 +263,17 @@ export class ReferenceLog {
     const there = this.byConnection.get(key);
     if (there === undefined) this.byConnection.set(key, [executed]);
     else there.push(executed);
+
     const isNew = request === null || this.#isFirst(client, request.number, result);
     if (request !== null && client !== undefined && isNew)
       this.byNumber.set(`${client}#${request.number}`, executed);
     if (!isNew) return;
+
     const isSent = result.kind === 'sent' || (result.kind === 'done' && SENDING_RESULTS.has(result.action));
     const text = isSent ? firstTextOf(body) : undefined;
     if (text !== undefined) count(this.sends, text);
     if (result.kind === 'created') count(this.creations, result.name);
+
     const names = this.chat?.state.names ?? [];
     // Names also change when a webhook's bot is created, or deleted with its room.
     const namesChanged = names.join() !== this.names.at(-1)?.names.join();
@@ -285,6 +291,7 @@ export class ReferenceLog {
     return this.chat?.state.connections.get(`${node}/${connection}`)?.client ?? undefined;
   }
 
+  /** Whether this is the first result of the request that the cluster remembers for retries. */
   #isFirst(client: string | undefined, number: number, result: ChatResult): boolean {
     if (client === undefined || this.byNumber.has(`${client}#${number}`)) return false;
     const notRemembered: readonly ChatResult['kind'][] = [

@@ -27,6 +27,7 @@ export function logInWithoutPassword(
     logIn(state, here, made.index);
     return machineResult;
   }
+
   const account = machineResult.kind === 'logged-in' ? state.accountCalled(machineResult.name) : undefined;
   if (account === undefined) return machineResult;
   if (body.kind === 'log-in-app') {
@@ -34,6 +35,7 @@ export function logInWithoutPassword(
     logIn(state, here, account.index, app);
     return machineResult;
   }
+
   if (body.kind === 'vouch') account.usesSso = true;
   const { passwordHash } = account;
   if (body.kind === 'renew-password') setPassword(account, body.passwordHash);
@@ -60,6 +62,7 @@ export function changeApps(
     // Invalidates password checks in flight, which may have been for this password.
     account.credentialVersion += 1;
   } else account.apps.delete(name);
+
   const { session } = account;
   const holder =
     session?.kind === 'client' ? state.clients.get(session.key) : state.connections.get(session?.at ?? '');

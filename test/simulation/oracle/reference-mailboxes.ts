@@ -4,7 +4,6 @@ import type { ReferenceState, RefAccount, RefClient, RefConnection, RefFlight } 
  * Sends all messages in the account's mailbox to a connection. In the model, an undelivered message is in a
  * mailbox, in flight to a connection, or held by a client's reply.
  */
-
 export function pushMailbox(state: ReferenceState, account: number, to: string, by: RefFlight['by']): void {
   const owner = state.accounts.get(account);
   const connection = state.connections.get(to);
@@ -56,6 +55,7 @@ export function returnToMailboxes(
     );
 }
 
+/** Returns outstanding messages to the mailbox, and pushes them again if the account's client is online. */
 export function putBack(state: ReferenceState, account: number, messages: readonly number[]): void {
   const owner = state.accounts.get(account);
   if (owner === undefined) return;

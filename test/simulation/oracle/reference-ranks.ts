@@ -84,6 +84,7 @@ function change(
   const next = conversations.nextLine;
   const announce = (action: string, words: string): ChatResult =>
     done(action, room.name, '', addRoomLine(conversations, room, sender, 'room', words));
+
   if (setting === 'name') {
     const other = conversations.roomCalled(to);
     if (other !== undefined && other !== room) return refused('room-taken', to);
@@ -95,6 +96,7 @@ function change(
     room.displayName = '';
     return announce('renamed', `renamed ${before} to ${to}`);
   }
+
   if (setting === 'display') {
     const other = to === '' ? undefined : conversations.roomCalled(`#${to}`);
     if (other !== undefined && other !== room) return refused('room-taken', `#${to}`);
@@ -104,6 +106,7 @@ function change(
     room.displayName = to;
     return done(to === '' ? 'display-cleared' : 'display-set', room.name, to, line);
   }
+
   if (setting === 'entry') {
     const isOpen = to === 'open';
     if ((room.entry === 'open') === isOpen) return done(isOpen ? 'opened' : 'closed', room.name, '', null);
@@ -113,12 +116,14 @@ function change(
       ? announce('opened', 'opened the room to everybody')
       : announce('closed', 'closed the room: people need an invitation');
   }
+
   if (setting === 'writes') {
     const writes = to as RefRoom['writes'];
     if (room.writes === writes) return done(`writes-${writes}`, room.name, '', null);
     room.writes = writes;
     return announce(`writes-${writes}`, WRITES[writes]);
   }
+
   if (setting === 'topics') {
     const topics = to as RefRoom['topics'];
     if (room.topics === topics) return done(`topics-${topics}`, room.name, '', null);
@@ -128,6 +133,8 @@ function change(
       `lets ${topics === 'all' ? 'everybody' : 'only operators'} set the topic`,
     );
   }
+
+  // The remaining setting is `shows`: whether new members read earlier messages.
   const showsAll = to === 'all';
   const action = showsAll ? 'history-opened' : 'history-closed';
   if ((room.shows === 'all') === showsAll) return done(action, room.name, '', null);
@@ -150,6 +157,7 @@ function rank(
 ): ChatResult {
   const membership = room.memberships.get(person.index);
   const isOwner = room.owner === sender.index;
+
   if (wanted === 'operator' || wanted === 'member' || wanted === 'speaker') {
     const isOperator = membership?.kind === 'member' && membership.rank === 'operator';
     if (!isOwner && (!conversations.hasVersion5 || wanted === 'operator' || isOperator))
@@ -158,6 +166,7 @@ function rank(
     if (membership?.kind !== 'member') return refused('no-member', person.name);
     if (conversations.hooks.has(person.index)) return refused('only-posts', person.name);
     if (room.owner === person.index) return refused('owns-the-room', person.name);
+
     const action = `made-${wanted}`;
     const announce = (words: string): ChatResult =>
       done(action, room.name, person.name, addRoomLine(conversations, room, sender, 'room', words));
@@ -173,6 +182,8 @@ function rank(
     const words = wanted === 'operator' ? 'an operator' : 'a member like others';
     return announce(`made ${person.name} ${words}`);
   }
+
+  // `none` withdraws an invitation or lifts a ban.
   if (wanted === 'none') {
     if (membership === undefined) return refused('no-place', person.name);
     if (membership.kind === 'member') return refused('member-already', person.name);
@@ -181,6 +192,8 @@ function rank(
     room.memberships.delete(person.index);
     return done(isInvited ? 'invitation-withdrawn' : 'unbanned', room.name, person.name, null);
   }
+
+  // The remaining rank is `banned`.
   const refusal = removalRefusal(room, sender, person);
   if (refusal !== null) return refusal;
   if (membership?.kind === 'member') {
@@ -214,6 +227,7 @@ function openGroupConversation(
     if (person !== sender) others.add(person);
   }
   if (others.size < 2) return refused('talk-of-two', [...others][0]?.name ?? '');
+
   const people = [sender, ...others];
   const of = people.map(({ index }) => index).sort((a, b) => a - b);
   const known = conversations.rooms.find((it) => it.of?.join() === of.join());
@@ -225,6 +239,7 @@ function openGroupConversation(
   const [first] = others;
   if (known === undefined && missing.length === 1) return refused('blocked-by', first!.name);
   if (machineResult.kind === 'refused') return machineResult;
+
   const number = conversations.all.length + 1;
   const called = people.map(({ name }) => name).sort();
   const name = `#${called.join('-')}~${number}`;

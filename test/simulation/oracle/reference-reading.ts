@@ -196,18 +196,22 @@ export function chatsOf(
           ? it.people.get(account)
           : it.memberships.get(account);
     if (mark === undefined || !('read' in mark)) return [];
+
     const lines = conversations.linesOf(it);
     const seen = lines.flatMap((line) => {
       const as = seenOf(conversations, account, line);
       return as === null ? [] : [{ ...line, ...as, kind: as.kind }];
     });
     const last = seen.at(-1);
+
     // Writing counts as reading, even if the text was deleted. Replying does not.
     const answer = seen.findLast(
       (line) => line.sender === account && line.about === 0 && (isText(line) || line.kind === 'deleted'),
     );
     const readTo = mark.unread === 0 ? Math.max(mark.read, answer?.id ?? 0) : mark.unread - 1;
     const unread = seen.filter((line) => line.id > readTo && isText(line) && line.sender !== account);
+
+    // The other side has received everything before the account's first undelivered message.
     const waits = lines.findIndex(({ id, sender }) => sender === account && state.stored.has(id));
     const received = waits === -1 ? last : lines[waits - 1];
     return [

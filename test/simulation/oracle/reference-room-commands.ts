@@ -157,6 +157,7 @@ function rewrite(
     const refusal = deleteAsRoomOperator(conversations, sender, old);
     if (refusal !== null) return refusal;
   }
+
   const isKnown = conversations.hasVersion4
     ? messageFor(conversations, sender.index, id) !== null
     : knowsOf(conversations, sender.index, old);
@@ -170,6 +171,7 @@ function rewrite(
     const [other, { name }] = otherSide(conversation, sender.index);
     if (isBlockedBy(conversations, other, sender.index)) return refused('blocked-by', name);
   }
+
   // An edited notice stays a notice.
   conversations.rewrite(old, as === 'edited' && old.kind === 'notice' ? 'notice' : as, text);
   if (as === 'deleted') conversations.lastEdits.delete(id);
@@ -222,6 +224,7 @@ function block(
   const before = (conversations.blocks.get(sender.index) ?? []).map((it) =>
     it.upTo === null && !state.accounts.has(it.who) ? { ...it, upTo: now } : it,
   );
+
   const lasting = before.filter(({ upTo }) => upTo === null);
   const known = lasting.find(({ who }) => who === person.index);
   const limit = conversations.limits.blocked;
@@ -232,6 +235,8 @@ function block(
     kind === 'block' && known === undefined
       ? [...ended, { who: person.index, after: now, upTo: null }]
       : ended;
+
+  // An ended block is kept while it still hides lines. Before version 6, only the latest of those are kept.
   const hiding = all.filter(
     ({ after, upTo }) =>
       upTo !== null &&

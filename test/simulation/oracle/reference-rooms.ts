@@ -28,6 +28,7 @@ export function storeFullRefusal(
   conversations: ReferenceConversations,
 ): ChatResult | null {
   const limit = limits.storedMessages;
+  // While there is history that trimming can drop, the store may exceed its limit by a sixteenth.
   const maxCount = conversations.history > 0 ? (limit * 17) / 16 : limit;
   return conversations.stored >= maxCount ? { kind: 'full', what: 'messages', limit } : null;
 }
@@ -317,6 +318,7 @@ export function join(conversations: ReferenceConversations, sender: RefAccount, 
   const membership = room.memberships.get(sender.index)?.kind;
   if (membership === 'member') return done('joined', room.name, '', null);
   if (membership === 'banned') return refused('banned-from', room.name);
+
   const isParticipant = room.of?.includes(sender.index) === true;
   const isWelcome =
     membership === 'invited' || (membership === undefined && (room.entry === 'open' || isParticipant));
@@ -343,6 +345,7 @@ export function leaveRoom(
   const line = addRoomLine(conversations, room, who, 'left', removedBy);
   if (membership === null) room.memberships.delete(who.index);
   else room.memberships.set(who.index, membership);
+
   const bots = conversations.hooks.in(room);
   const byAge = membersOf(room)
     .filter(({ account }) => !bots.some(({ bot }) => bot.index === account))
@@ -374,6 +377,7 @@ export function invite(
   const limit = conversations.limits.roomMembers;
   if (membership === undefined && !hasSpaceForOutsider(conversations, room))
     return refused('room-full', room.name, limit);
+
   const before = room.memberships.get(person.index);
   const wasBarred = before?.kind === 'invited' ? before.wasBarred === true : membership === 'barred';
   room.memberships.set(person.index, {
@@ -381,6 +385,8 @@ export function invite(
     wasBarred: conversations.hasVersion7 && wasBarred,
     ...(conversations.departing !== null && { by: sender.index }),
   });
+
+  // Only a first invitation is announced to the invitee, in their direct conversation.
   if (membership === 'invited') return done('invited', room.name, person.name, null);
   const pair =
     conversations.pairOf(sender.index, person.index) ?? conversations.openPair(sender.index, person.index);

@@ -64,6 +64,7 @@ export function sendDirect(
   if (refusal !== null) return refusal;
   if (recipient.mailbox.length + recipient.outstanding + more.length >= limit)
     return { kind: 'mailbox-full', recipient: name, limit };
+
   const pair = conversations.pairOf(sender.index, index) ?? conversations.openPair(sender.index, index);
   const line = { sender: sender.index, from: sender.name, kind: 'text', about, text };
   const { id, wallTimeMs } = conversations.add(pair, line, index);

@@ -4,7 +4,6 @@ import type { ReferenceState, RefClient, RefConnection } from './reference-state
 import { returnToMailboxes, pushMailbox, putBack } from './reference-mailboxes.ts';
 
 /** The connection with this number on this node, created if it is new. */
-
 export function connectionAt(state: ReferenceState, node: string, number: number): RefConnection {
   const key = `${node}/${number}`;
   const known = state.connections.get(key);
@@ -38,6 +37,7 @@ export function loginOf(state: ReferenceState, connection: RefConnection | undef
   return connection.status === 'client' ? (clientOf(state, connection)?.account ?? null) : connection.account;
 }
 
+/** Ends the account's one login that is not a device's. Pushed messages return to the mailbox. */
 export function endSession(state: ReferenceState, account: number): void {
   const owner = state.accounts.get(account);
   const session = owner?.session ?? null;
@@ -62,6 +62,8 @@ export function logIn(state: ReferenceState, connection: RefConnection, account:
     logInDevice(state, client, account);
     return;
   }
+
+  // Apart from devices, an account has one login at a time, and so has a connection.
   if (before !== null) endSession(state, before);
   endSession(state, account);
   const owner = state.accounts.get(account);

@@ -7,7 +7,6 @@ import type { ReferenceConversations } from './reference-conversations.ts';
  * An account in the reference model. The model uses plain objects in plain maps: nothing is hashed, frozen or
  * shared.
  */
-
 export interface RefAccount {
   readonly index: number;
   readonly name: string;
@@ -31,6 +30,7 @@ export interface RefAccount {
 export type RefSession =
   { readonly kind: 'connection'; readonly at: string } | { readonly kind: 'client'; readonly key: string };
 
+/** A message in flight to a connection: pushed, or in the reply to a read of the mailbox (`collect`). */
 export interface RefFlight {
   readonly ordinal: number;
   readonly by: 'push' | 'collect';
@@ -57,7 +57,9 @@ export interface RefClient {
   readonly isExpired: boolean;
   /** For a device, the message up to which it has received everything. Null for other clients. */
   received: number | null;
+  /** The lowest request number that the client may still use. Results below it are forgotten. */
   floor: number;
+  /** The account whose limit of clients it counts against, even while it is logged out. */
   boundTo: number | null;
   account: number | null;
   /** The name of the app password that it logged in with; empty if none. */
@@ -65,6 +67,7 @@ export interface RefClient {
   connection: string | null;
   lastUse: number;
   readonly results: Map<number, { readonly fingerprint: string; readonly result: unknown }>;
+  /** By request number, the messages in replies that the client has not confirmed yet. */
   readonly held: Map<number, { readonly account: number; readonly messages: readonly number[] }>;
 }
 
@@ -98,6 +101,7 @@ export class ReferenceState {
   /** Whether accounts that use single sign-on may not log in with a password. */
   isSsoRequired = false;
   accountsEver = 0;
+  /** A counter that orders the clients by their last use. */
   uses = 0;
 
   constructor(limits: ChatLimits) {

@@ -102,6 +102,9 @@ export class ShownOracle {
         `${who} was shown message ${id} from ${from} after message ${last}`,
       );
     shown.lastOfSender.set(from, id);
+
+    // The accounts `c0`, `c1` and so on have one client each, so their texts (`m123`) show the order of
+    // sending.
     if (!/^c\d+$/.test(from)) return;
     const asked = Number(text.slice(1));
     const lastAsked = shown.lastTextOfSender.get(from) ?? 0;
