@@ -29,6 +29,7 @@ export function damage(world: World, host: NodeHost, fault: Extract<Fault, { kin
   host.kill('crashed', { of: 'process', keep: 100 }, null, fault.id);
   host.health.damage = 'damaged';
   host.health.keepsPart = !EMPTYING.has(fault.how) && fault.how !== 'foreign';
+
   const stream = world.dice.of('damage', fault.id);
   const { sim } = host.disk;
   sim.settleNames();
@@ -37,6 +38,7 @@ export function damage(world: World, host: NodeHost, fault: Extract<Fault, { kin
   const segment = segments[stream.below(Math.max(1, segments.length))];
   // A new folder has nothing to lose before its node has contacted others.
   const hadContactedPeers = segments.some((name) => holdsRecords(sim, name)) && knowsItsCluster(sim);
+
   switch (fault.how) {
     case 'flip':
       if (segment !== undefined) flip(sim, segment, 0, stream, markedEnd(sim.readFile(segment)));
@@ -85,6 +87,8 @@ export function damage(world: World, host: NodeHost, fault: Extract<Fault, { kin
     default:
       fault.how satisfies never;
   }
+
+  // If no record of its log is left, the node must not start again as the same server.
   record.markDamaged();
   if (hadContactedPeers && record.hadBefore.length > 0 && !sim.list().some((name) => holdsRecords(sim, name)))
     record.isEmptied = true;
@@ -114,9 +118,12 @@ function unmark(sim: SimDisk, segments: readonly string[], stream: Stream): void
   if (last === undefined) return;
   const file = sim.readFile(last);
   const batches = batchesOf(file);
+
+  // `kept` is the last batch that stays: the third or a later one.
   const kept = batches[2 + stream.below(Math.max(1, batches.length - 3))];
   if (kept === undefined) return;
   sim.overwrite(last, kept.end, new Uint8Array(Math.max(0, endOfBytes(file) - kept.end)));
+  // The two marks are in the two sectors after the header.
   sim.overwrite(last, SECTOR_BYTES, new Uint8Array(2 * SECTOR_BYTES));
 }
 

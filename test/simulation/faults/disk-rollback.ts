@@ -50,6 +50,7 @@ function captureDisk(world: World, { id, disk: { sim } }: NodeHost): DiskImage {
   return { files: sim.durableFiles(), folderId: folderOf(sim), entries: [...durable], state: durableState };
 }
 
+/** Whether the rollback loses no term, vote or membership, and only entries that a majority still has. */
 function mayGoBack(world: World, host: NodeHost, { folderId, entries, state }: DiskImage): boolean {
   const { durable, durableState } = world.checker.history.record(host.id);
   const isSameTermAndVote = state?.term === durableState?.term && state?.votedFor === durableState?.votedFor;
@@ -68,6 +69,7 @@ function goBack(world: World, host: NodeHost, { files, entries }: DiskImage, { w
     what === 'segment' ? name === last : name !== IDENTITY_FILE && !name.startsWith('aside-');
   for (const name of sim.list()) if (isRolledBack(name) && !files.has(name)) sim.destroy(name);
   for (const [name, bytes] of files) if (isRolledBack(name)) sim.plant(name, bytes);
+
   host.health.goesBack();
   world.checker.history.record(host.id).goesBackTo(entries);
   world.record({ kind: 'fault', what: `the disk of ${host.id} goes back: ${what}` });
@@ -76,6 +78,7 @@ function goBack(world: World, host: NodeHost, { files, entries }: DiskImage, { w
 const isWritten = (name: string, bytes: Uint8Array = new Uint8Array()): boolean =>
   sequenceOf(name) !== null && endOfData(bytes, RECORDS_START) > RECORDS_START;
 
+/** The folder's ID; null if it has none, or if the folder is marked as suspect. */
 function folderOf(sim: SimDisk): string | null {
   const identity = sim.list().includes(IDENTITY_FILE) ? readIdentity(sim) : null;
   return identity?.doubt === null ? identity.folderId : null;

@@ -91,6 +91,7 @@ function drawWhole(seed: number, options: PlanOptions): Plan {
   const ids = nodeIds(nodes);
   const budget =
     options.budget ?? (theme === null && dice.of('budget').chance(OVER_BUDGET_SHARE) ? 'over' : 'within');
+
   const plan: Plan = {
     seed,
     drawnWith: [
@@ -116,12 +117,14 @@ function drawWhole(seed: number, options: PlanOptions): Plan {
       ...(budget === 'over' ? drawMajorityDamage(dice, ids, forMs) : []),
     ]),
   };
+
   if (theme !== null) return withTheme(plan, theme, dice);
   const mayBeThemed = budget === 'within' && nodes > 1 && options.scope !== 'paper';
   const drawn = mayBeThemed ? drawTheme(dice) : null;
   return drawn === null ? plan : withTheme(plan, drawn, dice);
 }
 
+/** Themes with their own share of the runs get the first chance. Null: the run has no theme. */
 function drawTheme(dice: Dice): Theme | null {
   const independent = THEMES.find(({ name, inRuns = 0 }) => dice.of('theme', 'apart', name).chance(inRuns));
   if (independent !== undefined) return independent;
@@ -165,6 +168,7 @@ function withTheme(plan: Plan, theme: Theme, dice: Dice): Plan {
   };
 }
 
+/** The upgrade time may be up to 30% past the end of the faults. The cluster then stays on version 6. */
 const drawVersion6 = (stream: Stream, forMs: number): Pick<Plan, 'version6ForMs'> =>
   stream.chance(VERSION_6_SHARE) ? { version6ForMs: stream.below(Math.round(1.3 * forMs)) } : {};
 

@@ -269,12 +269,12 @@ export class FaultRunner {
     }
   }
 
-  #cut(from: readonly NodeId[], to: readonly NodeId[], credentials: 'one' | 'both', forMs: number): void {
+  #cut(from: readonly NodeId[], to: readonly NodeId[], directions: 'one' | 'both', forMs: number): void {
     const change = (delta: 1 | -1): void => {
       for (const a of from) {
         for (const b of to) {
           this.#world.mesh.cut(a, b, delta);
-          if (credentials === 'both') this.#world.mesh.cut(b, a, delta);
+          if (directions === 'both') this.#world.mesh.cut(b, a, delta);
         }
       }
     };
@@ -289,12 +289,14 @@ export class FaultRunner {
       (a, b) => (b.process?.node.core?.term ?? 0) - (a.process?.node.core?.term ?? 0),
     )[0];
     if (leader === undefined) return;
+
     const others = allIds.filter((node) => node !== leader.id);
     // Entries of an isolated leader are never committed. Add a membership change, to test that it gets
     // truncated.
     const isCutOff = suffers === 'isolation' || suffers === 'succession' || suffers === 'overtaken';
     if (isCutOff && id % 2 === 0)
       this.#later(1, () => this.#world.operator.changeMembers({ change: 'add', luck: id }));
+
     switch (suffers) {
       case 'isolation':
         this.#cut([leader.id], others, 'both', forMs);
@@ -340,6 +342,10 @@ export class FaultRunner {
     }
   }
 
+  /**
+   * Isolates the leader until a successor has committed an entry of its own term. The others then take
+   * snapshots, and the old leader is reconnected.
+   */
   #overtake(leader: NodeHost, forMs: number): void {
     const { mesh, hosts } = this.#world;
     const others = hosts.filter((host) => host !== leader);
@@ -353,6 +359,7 @@ export class FaultRunner {
       for (const host of others) host.act(requestSnapshot);
       this.#later(SNAPSHOT_MS, () => mesh.isolate(leader.id, -1));
     };
+
     mesh.isolate(leader.id, 1);
     wait(200 + forMs);
   }
@@ -396,6 +403,7 @@ export class FaultRunner {
 const SNAPSHOT_MS = 25;
 /** The time until the operator repairs a disk. */
 const REPAIR_AFTER_MS = 40;
+/** Before a power cut of several nodes, their disks are this many times slower for `BUSY_MS`. */
 const BUSY_FACTOR = 40;
 const BUSY_MS = 30;
 

@@ -152,9 +152,11 @@ export type Fault = Timed &
         readonly kind: 'cut';
         readonly from: readonly NodeId[];
         readonly to: readonly NodeId[];
+        /** The directions that are cut: only from `from` to `to`, or both. */
         readonly credentials: 'one' | 'both';
         readonly forMs: number;
       }
+    /** The connection between two nodes is alternately cut and restored, for `everyMs` each. */
     | {
         readonly kind: 'flap';
         readonly a: NodeId;
@@ -281,6 +283,7 @@ export type Fault = Timed &
     | { readonly kind: 'roll'; readonly everyMs: number }
     /** A leadership transfer. Without `to`, the most up-to-date follower takes over. */
     | { readonly kind: 'transfer'; readonly node: NodeId; readonly to?: NodeId }
+    /** The node shuts down gracefully, and restarts after `downMs`. */
     | { readonly kind: 'leave'; readonly node: NodeId; readonly downMs: number }
     | {
         readonly kind: 'client-cut';

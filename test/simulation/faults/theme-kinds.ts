@@ -6,13 +6,13 @@ import { kindOf, type Drawn, type Kind } from './kinds.ts';
  * Defines a fault for a theme. Compared with those of random runs, these are often longer, shorter or more
  * frequent.
  */
-
 export const kind = (
   name: Kind['name'],
   perSecond: number,
   draw: (stream: Stream, ids: readonly NodeId[]) => Drawn,
 ): Kind => ({ name, inRuns: 1, perSecond, draw });
 
+/** A fault of the random runs, changed to occur in every run of the theme. */
 export const always = (name: Kind['name']): Kind => ({ ...kindOf(name), inRuns: 1 });
 
 export const joined = kind('members', 4, (s) => ({ kind: 'members', change: 'add', luck: s.below(1_000) }));

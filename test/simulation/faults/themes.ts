@@ -87,7 +87,9 @@ export interface Theme {
   readonly inRuns?: number;
 }
 
+/** A snapshot drops the whole log before it, so a follower that lags needs the snapshot. */
 const NO_TRAIL: Partial<SnapshotSettings> = { trailingBytes: 0 };
+/** Snapshots are frequent. */
 const often = (stream: Stream): Partial<SnapshotSettings> => ({
   ...NO_TRAIL,
   everyLogBytes: stream.pick([400, 1_500]),
@@ -104,6 +106,7 @@ const oftenOrSeldom = (stream: Stream): Partial<SnapshotSettings> => ({
   everyLogBytes: stream.pick([400, 1_500, 1_500, 15_000, 1_000_000_000]),
 });
 
+/** Short times between a client's commands, in milliseconds. */
 const BUSY = [8, 25];
 
 /** Other users are few and slow, because they take over the guided clients' accounts and delete them. */

@@ -82,6 +82,8 @@ export class FileWorld {
       this.#randomEvent();
       this.#advance(STEP_MS);
     }
+
+    // End the faults, and give the nodes five minutes to copy what they lack.
     this.#weather = 'calm';
     for (const node of this.#nodes) {
       node.isFull = false;
@@ -89,6 +91,7 @@ export class FileWorld {
     }
     for (let step = 0; step < 3_000; step++) this.#advance(STEP_MS);
     this.#checkAllHaveAll();
+
     this.#advance(KEEP_UNREFERENCED_MS);
     for (const { keeper } of this.#nodes) keeper.sweep(this.#nowMs);
     this.#checkNothingIsLeft();
@@ -99,6 +102,7 @@ export class FileWorld {
     return filesReferencedBy(this.#log);
   }
 
+  /** Draws one of 24 equally likely cases. An event with more cases is likelier, and 11 cases do nothing. */
   #randomEvent(): void {
     const node = this.#pick(this.#nodes);
     switch (this.#random.below(24)) {
@@ -108,6 +112,7 @@ export class FileWorld {
       case 1:
         return this.#loseDisk(node);
       case 2:
+        // A full disk gets space again, and at most one disk is full at a time.
         node.isFull = !node.isFull && this.#nodes.every(({ isFull }) => !isFull);
         return;
       case 3:
@@ -195,6 +200,8 @@ export class FileWorld {
     });
     node.keeper.setMembers(this.#nodes.map(({ id }) => ({ id, role: 'voter' })));
     for (const [id, sinceMs] of node.disk) node.keeper.addHeld(id, sinceMs, this.#nowMs);
+
+    // The process resumes from a random earlier point of the log, as it would from a snapshot.
     node.applied = this.#random.below(node.applied + 1);
     node.heardFrom = this.#log.length;
     node.keeper.setReferenced(filesReferencedBy(this.#log.slice(0, node.applied)));
@@ -212,6 +219,7 @@ export class FileWorld {
    */
   #loseDisk(node: Node): void {
     const up = this.#nodes.filter(({ isUp }) => isUp);
+    // How many more nodes could fail while a majority can still write.
     const spareVotes = up.filter(({ isFull }) => !isFull).length - Math.ceil((NODES + 1) / 2);
     const { spare } = this.#assessCopies();
     if (!node.isUp || Math.min(spareVotes, spare ?? spareVotes) < 1) return;

@@ -47,6 +47,7 @@ export class TicketChecks {
   delete(id: string): void {
     this.#users.do(this.#tickets.get(id)!.uploader, { kind: 'erase', message: this.#messages.get(id)! });
     const { chat } = this.#users;
+    // Sometimes continue from a snapshot, which must remember the spent tickets too.
     if (this.#random.below(8) === 0) chat.machine = copyOf(chat.machine, NEXT_RULES);
     this.#sendAgain(id);
   }

@@ -17,6 +17,7 @@ const DAY_MS = 86_400_000;
 /** The shared accounts, which any client may use. */
 const ACCOUNTS = ['w0', 'w1', 'w2', 'w3', 'w4'] as const;
 
+/** The imported room `#old` arrives in this many batches. */
 const OLD_PARTS = 3;
 const LINES_OF_PART = 3;
 const OLD_LINE_MS = 1_000;
@@ -77,6 +78,7 @@ export class AccountOperator {
   #act(): void {
     const running = this.#world.hosts.filter(({ process }) => process !== null);
     if (running.length === 0 || !this.#world.hasVersion3) return;
+
     const host = this.#stream.pick(running);
     if (this.#world.guided !== undefined && this.#stream.chance(0.99)) return this.#actGuided(host);
     if (this.#world.hasVersion7 && this.#stream.chance(0.04)) return this.#deleteOld(host);
@@ -194,6 +196,7 @@ function ssoCommand(stream: Stream): OperatorCommand {
     : { kind: 'login', login: 'off', issuer: '', ...provider };
 }
 
+/** A random operator command on a shared account, or an invitation. */
 function accountCommand(stream: Stream): OperatorCommand {
   const name = stream.pick(ACCOUNTS);
   const roll = stream.next();

@@ -50,6 +50,7 @@ export class CommandSubmitter {
         if (isAwaited()) this.submit(body, done, isAwaited);
       });
     };
+
     this.#world.in(TIMEOUT_MS * MS, askNext);
     this.host?.act(({ service }) =>
       service.nodeCommands.submit(body, (outcome, result) => {

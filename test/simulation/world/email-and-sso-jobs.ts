@@ -28,6 +28,7 @@ const PROVIDER = {
 
 /** What a leader remembers about an offline user with unread messages. */
 interface Absent {
+  /** When the email is due; `Infinity` once it was sent. */
   mailAtUs: number;
   /** The last message that the email covers, once the mail server has accepted it. */
   mailedUpTo: MessageId | null;
@@ -92,10 +93,14 @@ export class EmailAndSsoJobs {
       const chats = process.machine.conversations()?.chats(account) ?? [];
       const upTo = chats.find(({ unread }) => unread > 0)?.last ?? 0;
       if (upTo === 0) continue;
+
+      // A user who was already absent at the last poll keeps the time that was set then.
       const it = before?.get(account) ?? { mailAtUs: nowUs + WAITS_MS * MS, mailedUpTo: null };
       absent.set(account, it);
       if (it.mailedUpTo !== null) submit(host, { kind: 'mailed', account, upTo: it.mailedUpTo });
       if (nowUs < it.mailAtUs) continue;
+
+      // The email is due, and is sent only once.
       it.mailAtUs = Infinity;
       checker.reference.importAndEmail.reminded(account, checker.appliedBy(host));
       this.#world.record({ kind: 'operator', what: `account ${account} is mailed what it has missed` });
@@ -136,6 +141,7 @@ export class EmailAndSsoJobs {
       kind: 'operator',
       what: unsubscribes ? `account ${account} wants no more mail` : `account ${account} confirms ${mail}`,
     });
+    // `mailed` with `upTo: 0` is the command that unsubscribes.
     submitter.submit(
       unsubscribes ? { kind: 'mailed', account, upTo: 0 } : { kind: 'set-mail', account, mail },
       () => undefined,

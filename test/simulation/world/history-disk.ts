@@ -60,12 +60,15 @@ export class HistoryDisk {
       if (access === 'reads') this.#pendingReads += 1;
       later(() => this.#complete(complete, access));
     };
+
     const { isFull } = this.#raw;
     this.#raw = Object.assign(new MemoryFile(call), { isFull, misread: () => this.#takeMisread() });
     this.failure = null;
     this.#pendingReads = 0;
     this.#lent = [];
     this.#hasMisread = false;
+
+    // A read may fail only after an injected misread.
     const onFailure = (error: Error): void => {
       if (!this.#hasMisread) throw new BrokenInvariant('A Sound History File Is Read', error.message);
       machine().poison(error);
@@ -91,6 +94,7 @@ export class HistoryDisk {
         'Lent Bytes Never Change',
         'the history file reused memory that it gave to a reader',
       );
+
     if (this.#pendingReads === 0) this.#notReadingAtMs = nowMs;
     if (nowMs - this.#notReadingAtMs > MAX_READING_MS) return;
     // A busy node prepares no searches, so the read that stalls can be one that erases deleted text.

@@ -150,12 +150,15 @@ export class Importer {
     if (before?.takes !== true && this.#stream.chance(0.9)) return;
     // Wait for the devices' accounts, or the import would create new ones.
     if (EXISTING_ACCOUNTS.some((name) => before?.people.some((it) => it.name === name) !== true)) return;
+
     const plan = planFor(ARCHIVE, before ?? { people: [], rooms: [] }, {
       samePersonNames: EXISTING_ACCOUNTS,
       takeNames: false,
     });
     const newcomers = plan.people.filter(({ status }) => status !== 'known');
     if (newcomers.length > 0) yield this.#importPeople(newcomers, before);
+
+    // Import the lines of each conversation. Rooms are opened to their members only after all lines are in.
     const facts = this.#facts();
     if (facts === null) return;
     const accounts = new Map(facts.people.map(({ origin, account }) => [origin, account]));
@@ -173,6 +176,7 @@ export class Importer {
       if (form === 'room' && lastMs !== null && known?.isComing !== false)
         opening.push({ ...partOf(room, beginning, lastMs, []), opening: openingOf(room, accountOf) });
     }
+
     for (const it of opening) yield it;
     if (facts.takesUpdates === true) yield* this.#update(facts);
   }
@@ -193,6 +197,8 @@ export class Importer {
         const closes = this.#stream.chance(0.3);
         yield { kind: 'revoke-imported', operator: 'mover', origin, members, closes, archives: false };
       }
+
+      // Append the next two late lines, if any are left.
       const after = lateAppendStartMs(known, 0, Infinity);
       if (after === null || after >= BEGAN_MS + (LINES + LATE_LINES) * LINE_MS) continue;
       const next = Math.max(LINES, (after - BEGAN_MS) / LINE_MS + 1);
@@ -215,6 +221,7 @@ export class Importer {
     return { kind: 'bring-people', operator: 'mover', from: ARCHIVE.origin, people };
   }
 
+  /** Repeats the undo until nothing is left, or until it makes no progress. */
   *#undo(): ImportRun {
     for (let before = ''; ;) {
       const ending = this.#undoableRooms(this.#facts());
@@ -273,6 +280,10 @@ function* importLines(
   return lastMs;
 }
 
+/**
+ * One batch of an import. `after` is the time of the last line before it, and `lines` has the numbers of its
+ * lines.
+ */
 function partOf(
   room: ArchiveRoom,
   beginning: ImportCommand['beginning'],

@@ -61,6 +61,7 @@ export class NodeHost {
   readonly #passwordDelay: Stream;
   readonly #clock: HostClock;
   readonly #options: StartOptions;
+  /** Events that wait for the end of a pause. */
   readonly #held: (() => void)[] = [];
   readonly #crashes = new ArmedCrashes();
   #startCount = 0;
@@ -68,6 +69,7 @@ export class NodeHost {
   #laterTurnPlanned = false;
   #ticks = 0;
   #nextTickMs: number | null = null;
+  /** Why the process must stop after the current event; null if it need not. */
   #halted: string | null = null;
   #leavingDownMs: number | null = null;
   #tapped: Raft | null = null;
@@ -120,11 +122,13 @@ export class NodeHost {
     this.#turnPlanned = false;
     this.#laterTurnPlanned = false;
     const world = this.#world;
+
     const before = this.health.contentsBefore();
     const { configured, joining } = this.#options.next(this.disk.sim);
     world.mesh.nodeStarting(this, configured);
     const cut = this.#cutAtStart;
     if (cut !== null) this.disk.sim.cutPowerAt(cut.call, cut.keep);
+
     try {
       this.process = new NodeProcess({
         id: this.id,
@@ -156,6 +160,7 @@ export class NodeHost {
       if (!(error instanceof SimPowerCut)) this.#willNotCutStart();
       return;
     }
+
     this.refusesConnections = true;
     this.#willNotCutStart();
     if (cut !== null) this.arm(cut.crash);
@@ -244,6 +249,8 @@ export class NodeHost {
       });
       return;
     }
+
+    // Three errors are expected results of faults, and end the process. Any other one fails the run.
     try {
       this.history.isNodeActing = true;
       act(process);
@@ -283,6 +290,8 @@ export class NodeHost {
     const applied = this.process?.node.status().appliedIndex ?? 0;
     // While uncommitted commands are only on disk, a failed read that includes them rightly stops the node.
     if (core === null || core.log.termAt(core.commitIndex) !== core.term) return;
+
+    // Choose an index above the match index of the slowest follower, and at most `applied`.
     const after = Math.min(applied - 1, ...core.peers.map(({ matchIndex }) => matchIndex));
     const index = applied - (choice % (applied - after));
     this.logReads.damagedIndex = index;
@@ -316,12 +325,14 @@ export class NodeHost {
     for (const act of this.#held.splice(0)) act();
   }
 
+  /** Checks the invariants after an event, and then carries out a crash or shutdown that is due. */
   #eventIsOver(process: NodeProcess): void {
     const { core } = process.node;
     this.#tap(process);
     this.#planTick(process);
     if (core !== null && !this.health.isForeign) this.#world.checker.stepped(this, process, core);
     if (core !== null) this.health.stepped(process, core);
+
     const struck = this.#crashes.takeStruck();
     if (struck !== null) this.kill(`crashed (${struck.moment})`, struck.loss, struck.downMs, struck.id);
     else if (this.#halted !== null) this.#halt();

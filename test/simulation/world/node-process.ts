@@ -82,11 +82,13 @@ export class NodeProcess {
       onFailure: diskFailed,
       keptCommands: 'of-short-log',
     });
+
     const { folderId, forgotCluster, store } = folder;
     const events = parts.eventsOf(folder);
     events.recovered(withAllCommands(folder, disk), folderId);
     this.folder = folder;
     this.store = store;
+
     const cold =
       settings.historyFiles === true
         ? parts.history.open(
@@ -95,6 +97,7 @@ export class NodeProcess {
           )
         : null;
     this.machine = new RecordingMachine(events, release.rules, cold);
+
     this.node = new ClusterNode<ChatResult>(
       {
         ...folder,

@@ -75,6 +75,7 @@ export class Operator {
     const leader = this.leader?.id;
     const choose = <T>(list: readonly T[]): T | undefined => list[luck % Math.max(1, list.length)];
     const leaves = change.endsWith('leader') ? leader : choose(voters);
+
     switch (change) {
       case 'add':
         this.#add(choose(this.#unusedSpares), null);
@@ -280,6 +281,7 @@ export class Operator {
     return first.length >= 2;
   }
 
+  /** Starts the node and asks the leader to add it. If `old` is given, the node replaces that member. */
   #add(host: NodeHost | undefined, old: NodeId | null): void {
     if (host === undefined) return;
     if (this.#isRaiseRequested) host.release = this.#world.nextRelease;
@@ -310,6 +312,7 @@ export class Operator {
       !(this.#mayLeave(request.id) && othersHaveIntactMajority(this.#world, request.id))
     )
       return;
+
     let answered = false;
     const onAnswer = (answer: AdminAnswer): void => {
       const what =
@@ -318,6 +321,7 @@ export class Operator {
       // A leader on the current release knows no later version, and reports success.
       answered = answer.kind === 'done' && (request.kind !== 'raise-version' || this.#isRaised);
     };
+
     const leader = this.leader;
     if (leader !== undefined) {
       this.#log(`asks ${leader.id}: ${JSON.stringify(request)}`);

@@ -77,6 +77,7 @@ export class PeerMesh {
     for (const link of this.#links.values()) this.#close(link, 'the network was repaired');
   }
 
+  /** Adds (1) or removes (-1) a cut in one direction. Cuts can overlap, so they are counted. */
   cut(from: NodeId, to: NodeId, change: 1 | -1): void {
     const link = this.#link(from, to);
     if (link !== undefined) link.cuts = Math.max(0, link.cuts + change);
@@ -88,7 +89,10 @@ export class PeerMesh {
       if (link.from === node || link.to === node) this.cut(link.from, link.to, change);
   }
 
-  /** See the fault `backlog`. */
+  /**
+   * Blocks the node's connections with a long frame for `forMs`. Heartbeats overtake it. If it `stalls`, they
+   * do so only briefly, and the connections are closed in the end.
+   */
   backlog(from: NodeId, { stalls, forMs }: { readonly stalls: boolean; readonly forMs: number }): void {
     const endUs = this.#world.nowUs + forMs * MS;
     for (const link of this.#links.values()) {
@@ -208,6 +212,8 @@ export class PeerMesh {
     const [a, b] = [from.process?.node, to.process?.node];
     // A node that is down dials again when it starts.
     if (a === undefined || !this.#isWanted(link)) return;
+
+    // If the other end cannot be reached, dial again later.
     const back = this.#link(link.to, link.from);
     const isCut = link.cuts > 0 || (back?.cuts ?? 0) > 0;
     if (b === undefined || isCut || from.isPaused || to.isPaused) {
@@ -215,6 +221,8 @@ export class PeerMesh {
       this.#unreached(link, isRefused ? 'refused' : 'no answer');
       return this.#dial(link, 100);
     }
+
+    // The nodes exchange greetings, and either of them may refuse the other.
     const [hello, answer] = [a.greetingFor(link.to), b.greetingFor(link.from)];
     const there = b.admit(hello);
     const here = a.admit(answer);
@@ -228,6 +236,7 @@ export class PeerMesh {
       }
       return this.#dial(link, 300);
     }
+
     link.state = 'open';
     link.epoch += 1;
     link.blockedUntilUs = 0;
@@ -238,6 +247,7 @@ export class PeerMesh {
     // Pre-vote requests from an earlier folder need no response.
     if (link.folders !== folders) this.#world.checker.history.record(link.from).preVotesAsked.delete(link.to);
     link.folders = folders;
+
     this.#world.record({ kind: 'link', from: link.from, to: link.to, now: 'open' });
     to.act(({ node }) => {
       this.#world.checker.history.record(link.to).peerFolderIds.set(link.from, hello.folderId);
@@ -302,6 +312,7 @@ export class PeerMesh {
   #send(host: NodeHost, to: NodeId, sent: Uint8Array): void {
     const link = this.#link(host.id, to);
     if (link === undefined || link.state !== 'open') return;
+
     // Copy the bytes as a socket would, so that the sender cannot change them in flight.
     const bytes = sent.slice();
     const core = host.process?.node.core ?? null;
@@ -312,12 +323,16 @@ export class PeerMesh {
     // Election messages are rare, so they are delayed and duplicated more often.
     const faultFactor = this.#inspect(host, to, bytes) === 'rare' ? 4 : 1;
     this.#remember(link, bytes);
+
+    // Every frame draws the same random numbers, whatever happens to it.
     const { loss, duplicate, lateDuplicate, straggler, stragglerMs, latencyMs } = this.weather;
     const { fate, epoch, folders } = link;
     const [isLost, again, late, straggles] = [fate.next(), fate.next(), fate.next(), fate.next()];
     const travelUs = 50 + fate.below(latencyMs * MS);
     const extraUs = fate.below(Math.max(1, stragglerMs) * MS);
     const lateUs = fate.skewed(4_000 * MS);
+
+    // The frame waits behind a long one, is lost, is delayed past later ones, or arrives in order.
     const { nowUs } = this.#world;
     if (nowUs < link.overtakesUntilUs && mayOvertake(bytes))
       this.#world.in(travelUs, () => this.#arrive(link, id, bytes, epoch, folders));
@@ -330,6 +345,8 @@ export class PeerMesh {
       link.lastArrivalUs = Math.max(link.lastArrivalUs, this.#world.nowUs + travelUs);
       this.#world.at(link.lastArrivalUs, () => this.#arrive(link, id, bytes, epoch, folders));
     }
+
+    // Duplicates come on top of that. A late one may arrive on a later connection.
     if (again < duplicate * faultFactor)
       this.#world.in(travelUs + extraUs + 1, () => this.#arrive(link, id, bytes, epoch, folders));
     if (late < lateDuplicate * faultFactor)
@@ -387,6 +404,10 @@ export class PeerMesh {
     if (received > 0 && received < file.bytes) this.#world.host(from).triggerCrash('snapshot-half-way');
   }
 
+  /**
+   * Shows an outgoing frame to observers and invariants, and triggers the crashes that wait for it. Returns
+   * `rare` for the frames that are to be delayed and duplicated more often.
+   */
   #inspect(host: NodeHost, to: NodeId, bytes: Uint8Array): 'rare' | 'common' {
     const frame = decodeFrame(bytes, ALL_FORMATS);
     for (const observer of this.observers) observer(host.id, to, frame);

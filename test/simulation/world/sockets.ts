@@ -172,6 +172,8 @@ export class Sockets {
   #writtenByClient(socket: Socket, text: string): void {
     if (socket.clientEnd === 'gone') return;
     const bytes = new TextEncoder().encode(text);
+
+    // One write in ten is split in two at a random byte.
     const cutAt = bytes.length > 1 && socket.fate.chance(0.1) ? socket.fate.between(1, bytes.length - 1) : 0;
     const breaks = socket.fate.chance(this.resetChance);
     const send = (part: Uint8Array, isRest: boolean): void =>
@@ -218,6 +220,7 @@ export class Sockets {
     this.#take(socket, bytes.length, 20 + socket.fate.below(400));
   }
 
+  /** Reports to the node that the socket accepted its output. That waits while the client reads nothing. */
   #take(socket: Socket, bytes: number, afterUs: number): void {
     const { process, host } = socket;
     host.later(afterUs, (now) => {
@@ -228,6 +231,7 @@ export class Sockets {
     });
   }
 
+  /** Reports to the node, 1 to 3 ms later, how many of its bytes have reached the client. */
   #follow(socket: Socket | undefined): void {
     socket?.host.later(1_000 + socket.fate.below(2_000), (now) => {
       if (now === socket.process && socket.serverEnd === 'open')
@@ -253,6 +257,7 @@ export class Sockets {
     });
   }
 
+  /** Passes input to the node, or queues it while the node has paused reading. */
   #atServer(socket: Socket, act: (process: NodeProcess) => void): void {
     if (socket.serverEnd !== 'open') return;
     socket.host.act((process) => {

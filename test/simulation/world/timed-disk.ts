@@ -140,6 +140,7 @@ export class TimedDisk implements Disk {
     this.#plan(200, 4_000);
   }
 
+  /** Schedules the completion of the call that was just made, after a random time in this range. */
   #plan(fromUs: number, toUs: number): void {
     const operation = this.sim.pending.at(-1);
     if (operation === undefined) throw new Error('the disk has no pending call');

@@ -63,6 +63,7 @@ export class World {
     this.ids = nodeIds(plan.nodes);
     this.allIds = nodeIds(plan.nodes + plan.spares);
     this.eventLog = new EventLog(listener);
+
     const { devices = 0 } = plan;
     const withRooms = plan.version6ForMs === undefined ? RELEASE_WITH_ROOMS : RELEASE_WITH_VERSION_6;
     this.nextRelease = devices > 0 ? withRooms : NEXT_RELEASE;
@@ -70,6 +71,7 @@ export class World {
     this.clientOracle = new ClientOracle(this.checker.reference);
     this.shownOracle = new ShownOracle(this.checker.reference);
     this.deviceOracle = new DeviceOracle(this.checker.reference);
+
     this.mesh = new PeerMesh(this);
     this.sockets = new Sockets(this);
     this.hosts = this.allIds.map(
@@ -82,6 +84,8 @@ export class World {
           index < plan.nodes ? 'initial' : 'spare',
         ),
     );
+
+    // Clients are numbered in this order: certain, wild, terminal users, devices.
     const { certainClients, wildClients, people } = plan;
     this.clients = Array.from(
       { length: certainClients + wildClients },
@@ -93,6 +97,7 @@ export class World {
       { length: people },
       (_, number) => new TerminalUser(this, certainClients + wildClients + number),
     );
+
     this.operator = new Operator(this);
     this.importer = new Importer(this);
     this.faults = new FaultRunner(this);
