@@ -7,6 +7,7 @@ import { EmailAndSsoJobs } from './world/email-and-sso-jobs.ts';
 import { MS } from './world/settings.ts';
 import { World } from './world/world.ts';
 
+/** The result of a run. `failure` is null if it broke no invariant. */
 export interface Outcome {
   readonly plan: Plan;
   readonly failure: { readonly invariant: string; readonly what: string; readonly stack: string } | null;
@@ -14,7 +15,9 @@ export interface Outcome {
   readonly simulatedMs: number;
   /** A checksum of all events, in order. */
   readonly digest: string;
+  /** The most recent events, for the report of a failure. */
   readonly last: readonly RecordedEvent[];
+  /** The counters of the run by name, with which a test checks that its scenario really happened. */
   readonly counts: Readonly<Record<string, number>>;
 }
 
@@ -35,6 +38,7 @@ export function run(plan: Plan, listener: Listener | null = null): Outcome {
     const what = error instanceof Error ? error.message : String(error);
     failure = { invariant, what, stack: error instanceof Error ? (error.stack ?? '') : '' };
   }
+
   const { eventLog, checker, clientOracle, shownOracle, deviceOracle } = world;
   return {
     plan,
@@ -60,6 +64,7 @@ export function run(plan: Plan, listener: Listener | null = null): Outcome {
 }
 
 function simulate(world: World): void {
+  // Start the nodes. In a calm birth, clients and faults wait until the cluster is bootstrapped.
   const hasRooms = world.plan.devices !== undefined;
   if (hasRooms && world.dice.of('rooms').chance(START_UPGRADED_SHARE)) world.operator.beginWithNext();
   for (const host of world.hosts) if (host.isInUse) host.start();
@@ -67,6 +72,8 @@ function simulate(world: World): void {
     expectEventually(world, 'A Cluster Is Born', () =>
       world.hosts.every(({ process, isInUse }) => !isInUse || (process?.node.core ?? null) !== null),
     );
+
+  // Start the clients, the faults, and the operators that the plan calls for.
   for (const client of world.clients) client.start();
   for (const person of world.people) person.start();
   world.faults.begin();
@@ -82,9 +89,11 @@ function simulate(world: World): void {
     world.importer.begin();
     new EmailAndSsoJobs(world).begin();
   }
+
   const { forMs, steps } = world.plan;
   const lastEvent = steps === null ? Infinity : world.events + steps;
   world.runUntil(() => world.events >= lastEvent, forMs);
+
   world.isFaultPhase = false;
   world.faults.end();
   settle(world);

@@ -21,6 +21,7 @@ export function settle(world: World): void {
       ({ health, process, isInUse }) => health.lost !== null || process !== null || !isInUse,
     );
   });
+
   switch (expectedOutcome(world)) {
     case 'recovers':
       checkRecovery(world);
@@ -32,6 +33,7 @@ export function settle(world: World): void {
       world.runUntil(() => false, livenessTimeoutMs(world));
       break;
   }
+
   // Let the last pushes reach the clients.
   world.runUntil(() => false, 300);
   world.clientOracle.settle();
@@ -43,6 +45,7 @@ export function settle(world: World): void {
  */
 function expectedOutcome(world: World): 'recovers' | 'unavailable' | 'either' {
   if (world.plan.budget === 'within') return 'recovers';
+
   // Wait first. Nodes with intact disks can vote from their start, and others may be readmitted meanwhile.
   world.runUntil(() => false, livenessTimeoutMs(world));
   const voters = votersOf(world, membersOf(world));
@@ -104,6 +107,7 @@ const isSettled = (world: World): boolean =>
   membersOf(world).every(({ promote, replaces }) => !promote && replaces === null);
 
 function checkRecovery(world: World): void {
+  // The cluster has a leader again, and finishes the upgrade and the membership changes that had begun.
   expectEventually(world, 'Liveness: A Leader', () => {
     world.operator.restartReadmitted();
     const all = membersThatRun(world);
@@ -116,6 +120,8 @@ function checkRecovery(world: World): void {
     expectEventually(world, 'Liveness: The Version Is Raised', () => world.operator.advanceUpgrade());
   if (world.plan.budget === 'within')
     expectEventually(world, 'Liveness: Learners Vote, And Who Was Replaced Is Gone', () => isSettled(world));
+
+  // The commands from the time of the faults come to an end.
   expectEventually(world, 'Liveness: Every Command Is Answered', () => {
     // A removal that the operator gave up on may be committed only now.
     world.operator.retireRemoved();
@@ -128,6 +134,7 @@ function checkRecovery(world: World): void {
   expectEventually(world, 'Liveness: Every Queue Of Commands Drains', () =>
     membersThatRun(world).every(({ process }) => (process?.node.pressure ?? 0) === 0),
   );
+
   // Check this before sending more commands: missed messages must arrive without a further command.
   const certain = world.clients.filter(({ kind }) => kind === 'certain');
   expectEventually(world, 'Liveness: What Came Is Shown', () =>
@@ -135,6 +142,8 @@ function checkRecovery(world: World): void {
   );
   const devices = world.clients.filter(({ kind }) => kind === 'device');
   expectEventually(world, 'Liveness: What Came Is Shown', () => devices.every(({ hasAll }) => hasAll));
+
+  // New commands succeed: each client sends itself a message (`3`) and lists the accounts (`2`).
   for (const client of world.clients) {
     client.ask(`3|${client.account}|${world.texts.next()}`);
     client.ask('2');
@@ -143,6 +152,8 @@ function checkRecovery(world: World): void {
   expectEventually(world, 'Liveness: A Write And A Read', () =>
     world.clients.every(({ unanswered }) => unanswered === 0),
   );
+
+  // Work that takes several commands is completed.
   if (world.plan.outside === true && world.hasVersion5) {
     let isFinished = false;
     world.importer.finish(() => {
@@ -155,6 +166,8 @@ function checkRecovery(world: World): void {
     'Liveness: Deleted Accounts Leave Their Rooms',
     () => (world.checker.reference.chat?.state.conversations?.departing?.size ?? 0) === 0,
   );
+
+  // All nodes end up healthy, with the same state.
   expectEventually(world, 'Liveness: All Replicas Equal', () => {
     // A retired node's readmission may be committed only now.
     world.operator.restartReadmitted();
@@ -169,6 +182,8 @@ function checkRecovery(world: World): void {
     if (machine !== undefined && machine.recomputeHash() !== machine.stateHash())
       throw new BrokenInvariant('The State Hash Is Maintained', `that of ${id} is not the hash of its state`);
   }
+
+  // Let the last pushes arrive. Then each `certain` client must have all the messages for its account.
   world.runUntil(() => false, 300);
   for (const { who, account } of certain) world.shownOracle.settle(who, account);
 }
@@ -186,12 +201,16 @@ function checkOutage(world: World): void {
       'No Leader Without A Majority',
       `${leader.id} still leads\n${describeCluster(world)}`,
     );
+
+  // At least one node must report why the cluster does not work.
   const reasons = world.hosts.flatMap(({ process, health }) => {
     const { waitingFor = null, doubt = null } = process?.node.status() ?? {};
     return [health.lost, waitingFor, doubt].filter((word) => word !== null);
   });
   if (reasons.length === 0 && world.mesh.refusals.length === 0)
     throw new BrokenInvariant('A Clear Refusal', `nobody says what it waits for\n${describeCluster(world)}`);
+
+  // Send requests to each running node. The probing clients get numbers that no other client has.
   const before = committed.length;
   const first = world.clients.length + world.people.length;
   for (const [index, { id, process }] of world.hosts.entries())

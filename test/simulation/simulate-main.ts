@@ -82,6 +82,7 @@ export async function main(argv: readonly string[]): Promise<void> {
     .option('--trace <file>', 'write the run as a picture (.html) or as events (.ndjson)')
     .option('--no-shrink', 'do not look for a smaller run that fails in the same way')
     .addHelpText('after', FAULTS_HELP);
+
   const options = program.parse([...argv]).opts<Options>();
   const plan: PlanOptions = {
     nodes: options.nodes ?? null,
@@ -90,12 +91,15 @@ export async function main(argv: readonly string[]): Promise<void> {
     scope: options.paper === true ? 'paper' : 'all',
     theme: options.theme ?? null,
   };
+
   const seed = options.seed ?? Math.floor(Math.random() * 1_000_000_000);
   const failed =
     options.for === undefined ? one(seed, plan, options.trace) : await runMany(seed, plan, options.for);
   if (failed === null) return;
+
   process.exitCode = 1;
   console.error(failureReport(failed, LAST_EVENTS));
+
   if (!options.shrink) return;
   console.error(`\nlooking for a smaller run that fails in the same way …`);
   const smallest = shrink(failed, SHRINKING_RUNS, run);
@@ -103,12 +107,14 @@ export async function main(argv: readonly string[]): Promise<void> {
   console.error(`saved: ${saveRegression(smallest, REGRESSIONS)}`);
 }
 
+/** Runs one seed, prints its counters, and writes its trace. Returns the outcome only if the run failed. */
 function one(seed: number, planOptions: PlanOptions, trace: string | undefined): Outcome | null {
   const recorded: RecordedEvent[] = [];
   const plan = drawPlan(seed, planOptions);
   const outcome = run(plan, trace === undefined ? null : (it) => recorded.push(it));
   if (trace?.endsWith('.html') === true) writeFileSync(trace, htmlTrace(plan, recorded, outcome));
   else if (trace !== undefined) writeFileSync(trace, ndjsonTrace(recorded));
+
   const { events, simulatedMs, digest, counts } = outcome;
   console.log(
     `seed ${seed}: ${plan.nodes} nodes, ${plan.budget} budget, ${events} events, ${simulatedMs} ms simulated, digest ${digest}`,
@@ -121,6 +127,7 @@ function one(seed: number, planOptions: PlanOptions, trace: string | undefined):
   return outcome.failure === null ? null : outcome;
 }
 
+/** Runs consecutive seeds on all cores for `forMs`. Returns the first failed run, or null. */
 async function runMany(seed: number, options: PlanOptions, forMs: number): Promise<Outcome | null> {
   const cores = availableParallelism();
   const started = Date.now();
@@ -132,6 +139,7 @@ async function runMany(seed: number, options: PlanOptions, forMs: number): Promi
       `${seconds.toFixed(0)} s: ${total.runs} runs, ${total.events} events (${Math.round(total.events / seconds)} a second), ${(total.simulatedMs / 1_000).toFixed(0)} s simulated`,
     );
   };
+
   console.log(`seeds from ${seed} on, on ${cores} cores`);
   const failed = await new Promise<Outcome | null>((resolve, reject) => {
     let running = cores;

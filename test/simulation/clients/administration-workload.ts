@@ -60,6 +60,7 @@ export function administrationLine(
     : roomLine(stream, state, sender, name);
 }
 
+/** A random action of an administrator. `name` is the room that it may concern. */
 function action(stream: Stream, state: ReferenceState, name: string): string {
   const room = state.conversations?.roomCalled(name);
   const where = (test: (account: RefAccount) => boolean): string => accountWhere(stream, state, test);
@@ -79,6 +80,7 @@ function roomLine(stream: Stream, state: ReferenceState, sender: RefAccount, nam
   const room = state.conversations?.roomCalled(name);
   if (room === undefined) return `create|${name}${stream.pick(['', '|invited', '|invited'])}`;
   // Invitees often wait, so that their invitations are still open when the sender is removed.
+  // The line `2` only lists the accounts.
   if (room.memberships.get(sender.index)?.kind === 'invited' && stream.chance(0.5)) return '2';
   if (!isMember(room, sender)) return `${stream.chance(0.9) ? 'join' : 'leave'}|${name}`;
   const where = (test: (account: RefAccount) => boolean): string => accountWhere(stream, state, test);

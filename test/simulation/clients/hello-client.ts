@@ -105,6 +105,9 @@ export class HelloClient {
       atClose: 'keep',
       ...(this.kind === 'device' ? { as: 'device' } : {}),
     });
+
+    // At its first start, the client creates its account (`1`). A device also logs in (`0`), because another
+    // device may have created the account.
     const isFirst = this.#saved === null;
     this.#handle({ kind: 'start' });
     if (isFirst && this.kind === 'certain')
@@ -114,7 +117,7 @@ export class HelloClient {
     this.#scheduleNextCommand();
   }
 
-  /** Whether it has received some its lines. It must count as a device even if its first node was lagging. */
+  /** Whether it has received all its lines. It must count as a device even if its first node was lagging. */
   get hasAll(): boolean {
     if (this.#machine?.as !== 'device') return false;
     return this.#world.deviceOracle.hasAll(this.who, clientKeyOf(this.#machine.savedState().clientId));
@@ -166,7 +169,8 @@ export class HelloClient {
     const { texts, plan } = this.#world;
     if (this.kind === 'wild' && plan.guided !== undefined) return this.#sendGuided();
     if (this.kind === 'device' && this.#world.hasVersion4 && this.#stream.chance(0.05)) this.#post();
-    const certain = plan.certainClients;
+
+    // The special workloads of the plan come first, as far as the version of the rules allows them.
     if (
       this.kind === 'device' &&
       plan.outside === true &&
@@ -190,21 +194,27 @@ export class HelloClient {
       return this.#send(retentionLine(this.#stream, texts, this.#own), null);
     if (this.kind !== 'certain' && this.#world.hasVersion6 && this.#version6.chance(0.2))
       return this.#send(this.#version6Line(), null);
-    const line =
-      this.kind === 'device'
-        ? this.#world.hasVersion5 && this.#stream.chance(0.3)
-          ? version5Line(this.#stream, texts, this.#own, this.#seen)
-          : this.#world.hasVersion4 && this.#stream.chance(0.4)
-            ? version4Line(this.#stream, texts, this.#own, this.#seen)
-            : deviceLine(this.#stream, certain, texts, this.#own)
-        : this.kind === 'certain'
-          ? certainLine(this.#stream, certain, texts)
-          : this.#world.hasVersion5 && this.#stream.chance(0.2)
-            ? loginLine(this.#stream)
-            : this.#world.hasVersion3 && this.#stream.chance(0.3)
-              ? version3Line(this.#stream)
-              : wildLine(this.#stream, certain, texts);
-    this.#send(line, this.#stream.chance(0.1) ? this.#nowMs + this.#stream.between(50, 800) : null);
+
+    const line = this.#ordinaryLine();
+    const deadlineMs = this.#stream.chance(0.1) ? this.#nowMs + this.#stream.between(50, 800) : null;
+    this.#send(line, deadlineMs);
+  }
+
+  /** A request for this kind of client, from one of the versions of the rules that are in force. */
+  #ordinaryLine(): string {
+    const { texts, plan, hasVersion3, hasVersion4, hasVersion5 } = this.#world;
+    const stream = this.#stream;
+    if (this.kind === 'certain') return certainLine(stream, plan.certainClients, texts);
+
+    if (this.kind === 'device') {
+      if (hasVersion5 && stream.chance(0.3)) return version5Line(stream, texts, this.#own, this.#seen);
+      if (hasVersion4 && stream.chance(0.4)) return version4Line(stream, texts, this.#own, this.#seen);
+      return deviceLine(stream, plan.certainClients, texts, this.#own);
+    }
+
+    if (hasVersion5 && stream.chance(0.2)) return loginLine(stream);
+    if (hasVersion3 && stream.chance(0.3)) return version3Line(stream);
+    return wildLine(stream, plan.certainClients, texts);
   }
 
   /** Sends a line that is chosen from the model's state. That is current only if no command is pending. */
@@ -362,6 +372,8 @@ export class HelloClient {
     const key = clientKeyOf(machine.savedState().clientId);
     const executed =
       number === null ? undefined : this.#world.checker.reference.byNumber.get(`${key}#${number}`);
+
+    // Queries are not in the log. Of their replies, only those of `history` and `search` are checked.
     if (
       /^(history|search|chats|rooms|members|who|blocked|show|reactions|pins|outsiders|people)\b/.test(line)
     ) {
@@ -369,6 +381,8 @@ export class HelloClient {
         this.#world.deviceOracle.onQueryReply(this.who, key, line, lines);
       return;
     }
+
+    // Of the reply to a sent message, only the last line is compared with the model.
     const answer: Answer = {
       code,
       lines: /^(3|reply|comment|answer|files?)\|/.test(line) ? [text] : [...lines, text],

@@ -17,6 +17,7 @@ interface PendingCommand {
 }
 
 const TIMEOUT_MS = 1_500;
+/** A pushed message, such as `w1: m17`. */
 const PUSH = /^[A-Za-z0-9_.-]+: m\d+$/;
 const NOTICE = /^You have been logged out: /;
 const UNAVAILABLE = 'The service is unavailable, nothing was done';
@@ -32,6 +33,7 @@ export class TerminalUser {
   readonly #number: number;
   readonly #stream: Stream;
   #socket: ClientSocket | null = null;
+  /** Numbers its connections, so that callbacks of an earlier one are ignored. */
   #visits = 0;
   #tagged = false;
   #commandsLeft = 0;
@@ -110,6 +112,7 @@ export class TerminalUser {
       this.#disconnect(this.#stream.chance(0.5) ? 'end' : 'destroy');
       return;
     }
+
     const line =
       this.#world.hasVersion5 && this.#stream.chance(0.2)
         ? loginLine(this.#stream)
@@ -120,6 +123,7 @@ export class TerminalUser {
     this.#pending = open;
     this.#world.record({ kind: 'asks', who: this.who, line });
     this.#socket?.write(this.#tagged ? `#t|${line}\n` : `${line}\n`);
+
     this.#world.in(TIMEOUT_MS * MS, () => {
       if (this.#pending === open) this.#disconnect('destroy');
     });
@@ -145,6 +149,9 @@ export class TerminalUser {
     const open = this.#pending;
     if (open === null) return;
     if (!this.#tagged) return this.#untagged(open, line);
+
+    // A tagged line is `#t|code|text`, and the code `+` means that more lines follow. In the reply to a sent
+    // message (`3`), such a line is not compared with the model.
     const [, code = '', text = ''] = /^#t\|(\+|[a-z-]+)\|(.*)$/.exec(line) ?? [];
     const isFacts = code === '+' && open.line.startsWith('3|');
     if (!isFacts) open.lines.push(text);
@@ -197,6 +204,7 @@ export class TerminalUser {
   }
 }
 
+/** Whether this command of the log can be the one that the request line caused. */
 function matchesLine(line: string, body: CommandBody | undefined): boolean {
   const [operation, first = '', second = ''] = line.split('|');
   switch (body?.kind) {

@@ -72,6 +72,8 @@ export function richPost(
   const { hooks, rooms, lines } = state.conversations!;
   const text = texts.next();
   if (hooks.hooks.length === 0) return { kind: 'post', key: hookKeyOf(stream.pick(CODES)), text };
+
+  // The post usually names a room that the webhook serves. Its thread may be in another of those rooms.
   const { key, bot, rooms: served } = stream.pick(hooks.hooks);
   const named = stream.chance(0.7) ? stream.pick(stream.chance(0.8) ? served : rooms) : undefined;
   const threadRoom = stream.chance(0.5) ? (named ?? served[0]) : stream.pick(served);
@@ -88,6 +90,8 @@ export function richPost(
     thread,
   } as const;
   if (stream.chance(0.6)) return post;
+
+  // A post may have ten files, so eleven must be refused. So must a ticket of another account than the bot.
   const parts = Array.from({ length: stream.pick([1, 1, 2, 2, 3, 10, 11]) }, (_, position) => {
     const file = { id: newFile(stream), name: 'report', type: 'text/plain', bytes: 300, checksum: '' };
     const shown = { ...file, width: null, height: null, isGone: false };

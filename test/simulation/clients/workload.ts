@@ -1,6 +1,7 @@
 /*
  * Generators of random request lines for the simulated clients. The numbered operations are 0 (log in), 1
  * (create an account), 2 (list accounts), 3 (send), 4 (read the mailbox) and 5 (delete the account).
+ * Operations 0, 4 and 5 take an account's ID, which is its name followed by `123`.
  */
 
 import type { Stream } from '../world/dice.ts';

@@ -68,6 +68,7 @@ export function pictureOf(plan: Plan, recorded: readonly RecordedEvent[], verdic
   const paused = new Set<number>();
   const endMs = (recorded.at(-1)?.atUs ?? 0) / 1_000;
 
+  /** Begins a new stretch for the node if its term, role or state has changed. */
   const stretch = (node: number, at: number): void => {
     const { term, role, running } = state.of(nodes[node]!);
     const next = { term, role, state: paused.has(node) ? 'paused' : running ? 'running' : 'down' } as const;

@@ -45,6 +45,7 @@ export function readRegression(path: string): Regression {
  */
 function completed(saved: Plan): Plan {
   const { seed, nodes, steps } = saved;
+  // The options `outside` and `departures` are not taken from the seed, so only the file turns them on.
   const {
     outside: _,
     departures: _departures,

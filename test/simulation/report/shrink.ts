@@ -17,6 +17,8 @@ export function shrink(failed: Outcome, attempts: number, run: (plan: Plan) => O
     best = outcome;
     return true;
   };
+
+  // `stillFails` keeps each smaller plan that fails as `best`. Repeat until a round finds none.
   for (let before: Outcome | null = null; best !== before;) {
     before = best;
     shorten(best, stillFails);
