@@ -2,6 +2,10 @@
  * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in, `2|PATTERN` lists accounts, `3|TO|TEXT`
  * sends a message, `4|ID` reads the mailbox, `5|ID` deletes an account. An account's ID is its name plus 123.
  * A password may follow the name or ID.
+ *
+ * A client that sends `hello|CLIENT_ID|1` numbers its requests (`#1|…`), and can resume on another
+ * connection. A `RawClient` writes arbitrary bytes, and counts the lines and bytes that it receives,
+ * including the greeting.
  */
 
 import { execFileSync } from 'node:child_process';
@@ -73,8 +77,10 @@ afterAll(() => cluster?.remove());
 
 afterEach(async () => {
   for (const rawClient of openClients.splice(0)) rawClient.destroy();
+
   expect(await ann.ask('3|bob|still here?')).toBe('Sender ann sends a new message still here? to bob');
   expect(await bob.nextLine()).toBe('ann: still here?');
+
   const after = await measureCluster();
   expect({ leader: after.leader, term: after.term }, 'the same node leads').toEqual({
     leader: baseline.leader,
@@ -131,7 +137,7 @@ describe.runIf(IS_DEEP)('oversized and excessive input', () => {
   it('answers a burst of empty lines on many connections', async () => {
     const clients = rawClients(60);
     for (const client of clients) client.write('\n'.repeat(2_000));
-    // Line counts in this file include the greeting.
+    // Each client receives the greeting and 2,000 replies.
     await until('every command has a reply', async () => clients.every(({ lines }) => lines === 2_001));
   });
 
@@ -156,7 +162,9 @@ describe.runIf(IS_DEEP)('large output', () => {
   it('serves other clients while many request the full account list', async () => {
     const clients = rawClients(100);
     for (const [index, client] of clients.entries())
+      // Together, they create 2,000 accounts whose names have 32 characters.
       for (let n = 0; n < 20; n += 1) client.write(`1|${`of-many-${index}-${n}-`.padEnd(32, 'x')}\n`);
+    // Each client has now received 21 lines: the greeting and 20 replies.
     await until('all accounts are created', async () => clients.every(({ lines }) => lines === 21));
 
     // Clients take turns, so each requests enough lists to keep the node busy for many rounds.
@@ -175,6 +183,7 @@ describe.runIf(IS_DEEP)('large output', () => {
   });
 
   it('redelivers all messages to a client that stopped reading and then reconnects', async () => {
+    // This client logs in, and then leaves 100 large messages unread.
     const hello = 'hello|Yj2mp7v0QsX4tHnOzRcEw1|1\n';
     const nonReader = rawClient();
     nonReader.write(`${hello}#1|1|deaf|secret\n`);
@@ -183,6 +192,9 @@ describe.runIf(IS_DEEP)('large output', () => {
     const friend = await createUser('friend-of-deaf');
     for (let n = 0; n < 100; n += 1) await friend.ask(`3|deaf|${n} ${'x'.repeat(7_000)}`);
     nonReader.destroy();
+
+    // The same client ID resumes on another node. A pushed message is `@ID|SENDER|…|TEXT`, and each text
+    // starts with its number.
     const again = await cluster.connect('n2');
     again.write(hello);
     const received = new Set<string>();
@@ -197,8 +209,10 @@ describe.runIf(IS_DEEP)('quotas', () => {
   it('stops one sender from filling a mailbox, and still accepts other senders', async () => {
     await (await createUser('away')).ask('bye');
     const [flood, friend] = [await createUser('flood'), await createUser('friend')];
+
     let reply = '';
     for (let sent = 0; sent <= 300 && !reply.startsWith('['); sent += 1) reply = await flood.ask('3|away|x');
+    // One sender may fill half of a mailbox, which holds 300 messages here.
     expect(reply).toBe('[away has not read 150 messages of yours yet, nothing was sent]');
     expect(await friend.ask('3|away|hello')).toBe("message from friend has been delivered to away's mailbox");
   });
@@ -207,6 +221,8 @@ describe.runIf(IS_DEEP)('quotas', () => {
     const flood = await createUser('flood-2');
     const sinks = Array.from({ length: 12 }, (_, index) => `sink-${index}`);
     for (const sink of sinks) await (await createUser(sink)).ask('bye');
+
+    // The cluster stores at most 3,000 messages here, so the flood must be refused before that.
     let reply = '';
     for (let sent = 0; sent < 3_000 && !reply.includes('all that there is room for'); sent += 1)
       reply = await flood.ask(`3|${sinks[sent % sinks.length]}|x`);
@@ -220,6 +236,7 @@ describe.runIf(IS_DEEP)('quotas', () => {
     expect(await client.untilReceived('within an hour')).toContain(
       'Your address has created 10 accounts within an hour, nothing was done: try again later',
     );
+    // Another address can still create an account.
     expect((await createUser('from-here')).isOver).toBe(false);
   });
 
@@ -228,6 +245,7 @@ describe.runIf(IS_DEEP)('quotas', () => {
     await until('one connection was refused', async () =>
       clients.some(({ tail }) => tail.includes('your address has 400 connections to this node already')),
     );
+
     expect(
       cluster
         .linesOf(NODE)
@@ -250,6 +268,7 @@ describe('password guessing', () => {
         NODE,
         `"event":"login-failed","address":"${OTHER_ADDRESS}","account":"bob123","failures":2`,
       );
+
       await createUser('owner');
       const owner = await cluster.connect(NODE);
       expect(await owner.ask('0|owner123|secret of owner')).toBe('user : owner is now logged in');
@@ -264,6 +283,8 @@ describe('password guessing', () => {
     client.write('PROXY TCP4 192.0.2.7 192.0.2.1 50000 6666\r\n0|bob123|guess\n');
     await client.untilReceived('is not recognized');
     await cluster.untilLogged(NODE, '"event":"login-failed","address":"192.0.2.7"');
+
+    // A trusted proxy must send the header.
     const withoutHeader = rawClient('127.0.0.99');
     withoutHeader.write('0|bob123|guess\n');
     await withoutHeader.untilReceived('must begin with the PROXY protocol');
@@ -307,6 +328,7 @@ describe('malicious and malformed text', () => {
     const client = await cluster.connect(NODE);
     await client.ask('0|","level":60,\u{1b}[2J\u{202e}"|guess');
     const line = await cluster.untilLogged(NODE, 'login-failed', from);
+    // 40 is the level of a warning. The injected level was 60.
     expect(JSON.parse(line)).toMatchObject({ level: 40, event: 'login-failed' });
     expect(line).not.toMatch(/[\p{Cc}\p{Cf}]/u);
   });
@@ -334,6 +356,7 @@ describe('malicious and malformed text', () => {
       '\u{0}',
       '{"a":1}',
     ];
+
     const accounts = (await cluster.status(NODE))?.accounts;
     const client = rawClient();
     for (const line of malformed) client.write(`${line}\n`);
@@ -354,7 +377,10 @@ describe('malicious and malformed text', () => {
     const client = rawClient();
     client.write('hello|Zk3nq8w1RtY5uIoP7aSdF2|1\n');
     await client.untilReceived('!hello|ok');
+
+    // Numbers may repeat with the same command, and arrive out of order.
     for (const number of [5, 5, 1, 9_999, 2]) client.write(`#${number}|2|nobody\n`);
+    // Request 3 is denied, because nobody is logged in. Its number is then used with another text.
     client.write('#3|3|ann|x\n#3|3|ann|y\n');
     expect(await client.untilReceived(/#3\|conflict/)).toContain('#3|denied');
   });
@@ -441,6 +467,7 @@ it.runIf(IS_DEEP)(
     const proto = await cluster.connect(NODE);
     await proto.ask('1|__proto__|secret');
     expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
+
     await cluster.killAll();
     cluster.startAll();
     await cluster.untilReady();

@@ -95,6 +95,7 @@ describe('the time of the last backup', () => {
     expect(await conclave('backup', 'mon', '--ask', addressOf('n1'))).toMatchObject({ code: 0, stderr: '' });
     await requestHttp(addressOf('n2'), '/backup', { timeoutMs: 60_000, credentials: credentials() });
 
+    // n1 sent the first backup, n2 the second, and n3 none.
     expect(await backupTimes()).toEqual([expect.any(String), expect.any(String), null]);
   });
 });
@@ -159,6 +160,7 @@ it('a file that is deleted after the snapshot does not fail the backup', async (
   await ann.ask(`delete|${messageId}`);
 
   const file = snapshot.files.find(({ name }) => name === 'brief.bin')!;
+  // 'lost' tells the backup to go on without the file. A failure would throw.
   expect(await downloads.saveFile(snapshot, file, at('brief'))).toBe('lost');
 });
 
@@ -235,7 +237,9 @@ describe('a file that nodes lack', () => {
 
   it('fails the backup, and keeps the older one, while an unreachable node may have it', async () => {
     await post('d.bin');
-    // Running nodes could still be receiving a second copy.
+
+    // Only n3 keeps the file, and stays down. All nodes are stopped first, because a running one could still
+    // be receiving a copy.
     await cluster.killAll();
     for (const node of ['n1', 'n2']) rmSync(copyOn(node, 'd.bin'));
     for (const node of ['n1', 'n2']) cluster.start(node);
@@ -250,7 +254,7 @@ describe('a file that nodes lack', () => {
   });
 
   it('fails the backup while a node cannot tell whether it has it', async () => {
-    // A link to itself makes every look-up fail, even for root.
+    // n3 is still down. On n2, a link to itself makes every look-up of the file fail, even for root.
     rmSync(copyOn('n2', 'd.bin'), { force: true });
     symlinkSync(ids['d.bin']!, copyOn('n2', 'd.bin'));
     const saved = await conclave('backup', 'mon');
@@ -261,6 +265,7 @@ describe('a file that nodes lack', () => {
   });
 
   it('is noted beside the backup if no node has it, and only then passes --verify', async () => {
+    // This was the last copy.
     rmSync(copyOn('n3', 'd.bin'));
     cluster.start('n3');
     await cluster.untilNodeReady('n3');
@@ -269,6 +274,8 @@ describe('a file that nodes lack', () => {
     const warning = expect.stringContaining('no node had when the backup was made: d.bin.');
     expect(await conclave('backup', 'mon')).toMatchObject({ code: 0, stderr: warning });
     expect(await verify('mon')).toMatchObject({ code: 0, stderr: warning });
+
+    // Without the note, the missing file counts as damage to the backup.
     rmSync(at('mon.missing.json'));
     expect(await verify('mon')).toMatchObject({ code: 2, stderr: expect.stringContaining('files: d.bin.') });
   });

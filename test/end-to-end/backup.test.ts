@@ -27,7 +27,7 @@ import { until } from '../support/until.ts';
 import { statusWith } from '../transport/http/stub-status.ts';
 import { IS_DEEP } from '../support/test-depth.ts';
 
-/** A client that registers with `hello` before the backup, and numbers its requests (`#1|…`). */
+/** The ID of a client that registers with `hello` before the backup, and numbers its requests (`#1|…`). */
 const CLIENT_ID = 'Zk3nq8w1RtY5uIoP7aSdF2';
 const BACKUP = 'chat.backup';
 /** The nodes whose disks are lost permanently. */
@@ -38,6 +38,10 @@ let cluster: RealCluster;
 const conclave = (target: RealCluster, ...args: string[]) =>
   Command.run([...args, '--config', target.config.file], target.folder);
 
+/**
+ * Creates three accounts (ann, wayne and mason) and two messages: one to wayne, and the line that records the
+ * creation of #lobby.
+ */
 beforeAll(async () => {
   cluster = await RealCluster.launch();
   const ann = await cluster.connect('n1');
@@ -64,9 +68,11 @@ async function expectRestoredChat(target: RealCluster, id: string, accounts: str
   await until(`${id} has all accounts`, async () => (await connection.ask('2')) === accounts);
   await connection.ask('0|wayne123');
   expect((await connection.askAll('4|wayne123')).join()).toContain('before the backup');
-  // Message IDs jump ahead. Devices may have seen IDs after the backup, and would hide a new message that
-  // reused one.
+
+  // Message IDs jump ahead, to nine digits or more. Devices may have seen IDs after the backup, and would
+  // hide a new message that reused one.
   expect(await connection.ask('#a|3|wayne|after it')).toMatch(/^#a\|\+\|id=[1-9]\d{8,};/);
+
   const client = await target.connect(id);
   expect(await client.ask(`hello|${CLIENT_ID}|2`)).toMatch(/^!hello\|expired\|/);
   expect(await client.ask('#2|1|eve')).toMatch(/^#2\|expired\|/);
@@ -77,8 +83,11 @@ it("conclave backup saves a running cluster's chat, and --verify reports the con
   expect(saved).toMatchObject({ code: 0, stderr: '' });
   const file = join(cluster.folder, BACKUP);
   expect(statSync(file).mode & 0o077).toBe(0); // Only the owner has access.
+  // No partial file is left.
   expect(readdirSync(cluster.folder).filter((name) => name.startsWith(BACKUP))).toEqual([BACKUP]);
+
   const checked = await Command.run(['backup', '--verify', BACKUP], cluster.folder);
+  // The final 2 is the first digit of the year.
   expect(checked.stdout).toMatch(
     /^chat\.backup is complete\. It contains 3 accounts and 2 messages, as of 2/,
   );
@@ -88,8 +97,10 @@ it('a node keeps the time of its last backup across a restart', async () => {
   const backupTimes = async (): Promise<readonly unknown[]> =>
     Promise.all(cluster.ids.map(async (id) => (await cluster.status(id))?.backupAt));
   const before = await backupTimes();
+  // Only the node that sent the backup has a time.
   expect(before.filter((at) => typeof at === 'string')).toHaveLength(1);
   const id = cluster.ids[before.findIndex((at) => typeof at === 'string')] ?? '';
+
   expect(await cluster.kill(id, 'SIGTERM')).toEqual({ code: 0, signal: null });
   cluster.start(id);
   await cluster.untilNodeReady(id);
@@ -126,6 +137,7 @@ describe('conclave backup when a node fails', () => {
       });
       return { node, server };
     });
+
     const members: MemberStatus[] = [];
     try {
       for (const { node, server } of servers) {
@@ -134,6 +146,8 @@ describe('conclave backup when a node fails', () => {
         const addresses = { peer: '127.0.0.1:1', client: '127.0.0.1:1', http: at };
         members.push({ id: node, role: 'voter', folderId: '', ...addresses, promote: false, replaces: null });
       }
+
+      // The command uses only the HTTP addresses. The other ports merely have to differ.
       const config = join(cluster.folder, 'refusing.json');
       writeFileSync(
         config,
@@ -173,6 +187,7 @@ describe('conclave backup when a node fails', () => {
 });
 
 it('conclave backup reports an unwritable file instead of blaming a node', async () => {
+  // A backup first deletes what an interrupted one left, such as NAME.part. That fails for a folder.
   mkdirSync(join(cluster.folder, 'taken.part'));
   const saved = await conclave(cluster, 'backup', 'taken');
   expect(saved).toMatchObject({ code: 2, stdout: '' });
@@ -180,15 +195,18 @@ it('conclave backup reports an unwritable file instead of blaming a node', async
 });
 
 it('conclave backup rejects a damaged backup, and replaces it with a new one', async () => {
+  // Flips one bit in the middle of a copy.
   const bytes = readFileSync(join(cluster.folder, BACKUP));
   const offset = bytes.length >> 1;
   bytes[offset] = (bytes[offset] ?? 0) ^ 1;
   writeFileSync(join(cluster.folder, 'rotten'), bytes);
+
   const verified = await Command.run(['backup', '--verify', 'rotten'], cluster.folder);
   expect(verified).toMatchObject({ code: 2, stdout: '' });
   expect(verified.stderr).toMatch(
     /rotten is not a backup, or is damaged: it.* does not match its checksum\./,
   );
+
   expect(await conclave(cluster, 'backup', 'rotten')).toMatchObject({ code: 0, stderr: '' });
   expect(await Command.run(['backup', '--verify', 'rotten'], cluster.folder)).toMatchObject({ code: 0 });
 });
@@ -202,10 +220,12 @@ it('conclave recover and restore refuse to run on a working cluster', async () =
 
 describe('recovery after two of three nodes have lost their data', () => {
   beforeAll(async () => {
+    // A fourth account, `late`, is in no backup. Only a recovery from n3's data can bring it back.
     const client = await cluster.connect('n2');
     await client.ask(`hello|${CLIENT_ID}|2`);
     await client.ask('#2|1|late');
     await cluster.hashesAtOneIndex();
+
     await cluster.killAll();
     for (const id of LOST_NODES) rmSync(cluster.dataDir(id), { recursive: true });
     if (!IS_DEEP) return;
@@ -236,11 +256,15 @@ describe('recovery after two of three nodes have lost their data', () => {
     const recovered = await conclave(cluster, 'recover', '--yes');
     expect(recovered).toMatchObject({ code: 0, stderr: '' });
     expect(readdirSync(cluster.config.dataDir)).toEqual(['n3', 'n3.old-1']);
+
+    // Puts back the folders that the setup moved aside, if it did.
     for (const id of LOST_NODES)
       if (existsSync(join(cluster.folder, id))) renameSync(join(cluster.folder, id), cluster.dataDir(id));
     cluster.startAll();
     for (const id of cluster.ids) await cluster.untilVoting(id);
+
     await expectRestoredChat(cluster, 'n1', 'Showing all accounts: ann,wayne,mason,late');
+
     // The new cluster tolerates the loss of a node.
     await cluster.kill('n3');
     const connection = await cluster.connect('n2');

@@ -49,6 +49,8 @@ describe.runIf(IS_DEEP)('conclave bench', () => {
     expect(code).toBe(0);
     expect(stdout).toMatch(/^\d+ messages per second acknowledged, 4 in flight over 4 connections$/m);
     expect(stdout).toMatch(/^latency to the recipient: p50 /m);
+
+    // The benchmark says how many messages it left, and the cluster must have exactly that many more.
     const [, count] =
       /^left in the cluster: the benchmark accounts, whose names start with b\w{8}, and (\d+) messages between them where history is kept$/m.exec(
         stdout,
@@ -62,6 +64,8 @@ describe.runIf(IS_DEEP)('conclave bench', () => {
     await cluster.hashesAtOneIndex();
     const { code, stderr } = await bench('--seconds', '1', '--in-flight', '1', '--online');
     expect([code, stderr]).toEqual([0, '']);
+
+    // A load with offline recipients can create its accounts too.
     const nodes = [cluster.node('n1').client];
     const accounts = async (): Promise<number> => (await cluster.status('n1'))!.accounts;
     const before = await accounts();

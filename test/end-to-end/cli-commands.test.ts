@@ -38,6 +38,7 @@ describe('conclave chat and status while nodes fail', () => {
   it('chat runs piped commands, prints the replies, and exits with 0 only if all succeed', async () => {
     expect(await run(['chat'], '2|nobody at all\n')).toMatchObject({ code: 1 });
     expect(await run(['chat'], '1|zed\n2\n')).toMatchObject({ code: 0 });
+
     const { code, stdout } = await run(['chat'], '1|ann\n2|a.n\n3|nobody|hi\n3|ann|to myself\n');
     expect(code, 'nobody has no account').toBe(1);
     const lines = stdout.trimEnd().split('\n');
@@ -46,6 +47,7 @@ describe('conclave chat and status while nodes fail', () => {
       'Account matched: ann',
       "Receiver: nobody doesn't exist",
     ]);
+    // The reply and the pushed message can arrive in either order.
     expect(lines.slice(3).toSorted()).toEqual([
       'Sender ann sends a new message to myself to ann',
       'ann: to myself',

@@ -48,6 +48,7 @@ async function expectData(suffix: string): Promise<void> {
   expect(await client.ask(`0|${mason}123|not it`)).toContain('is not recognized in the system');
   expect(await client.ask(`0|${mason}123|a secret`)).toBe(`user : ${mason} is now logged in`);
   expect(await client.ask(`4|${mason}123`)).toBe('No new messages');
+  // wayne's account has no password, so anyone may read its mailbox.
   expect(await client.ask(`4|${wayne}123`)).toBe(`undelivered message for user ID ${wayne}123: `);
   expect([await client.nextLine(), await client.nextLine(), await client.nextLine()]).toEqual([
     `${mason} sends: one`,

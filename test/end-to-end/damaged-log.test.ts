@@ -93,10 +93,12 @@ describe('a torn log tail', () => {
 
       cluster.start(VICTIM);
       const line = await cluster.untilLogged(VICTIM, 'torn tail', logStart);
+      // The reported length leaves out zeros at the end of the tail, which look like unused space.
       expect(JSON.parse(line)).toMatchObject({ file: path, offset: end, bytes: endOfData(tail, 0) });
       await cluster.untilReady();
       expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
 
+      // A second restart finds no torn tail, so the line from above stays the only one.
       await cluster.kill(VICTIM);
       cluster.start(VICTIM);
       await cluster.untilReady();
@@ -116,10 +118,12 @@ describe('log damage that a crash cannot cause', () => {
     async () => {
       const logStart = await killVictim();
       const { path, batches } = await readLogFile(cluster.dataDir(VICTIM));
+      // Flips one bit just after the first record header of a batch in the middle of the log.
       const { start } = batches[Math.floor(batches.length / 2)] ?? { start: 0 };
       const offset = start + RECORD_HEADER_BYTES + 1;
       const [byte = 0] = readFileSync(path).subarray(offset);
       overwrite(path, offset, Uint8Array.of(byte ^ 0x10));
+
       cluster.start(VICTIM);
       expect(JSON.parse(await cluster.untilLogged(VICTIM, '"doubt":"damaged"', logStart))).toMatchObject({
         offset: start,
@@ -138,6 +142,7 @@ describe('log damage that a crash cannot cause', () => {
       const half = start + Math.floor((markedEnd - start) / 2);
       // Not zeros: the second half of a small record may be zeros already, and then nothing would be damaged.
       overwrite(path, half, new Uint8Array(end - half).fill(0xee));
+
       cluster.start(VICTIM);
       expect(JSON.parse(await cluster.untilLogged(VICTIM, '"doubt":"suspect"', logStart))).toMatchObject({
         offset: start,
@@ -149,18 +154,22 @@ describe('log damage that a crash cannot cause', () => {
   it.runIf(IS_DEEP)(
     'loses no acknowledged message if one log is truncated, one node lags and one is down',
     async () => {
+      // n3 is frozen, so only n1 and the victim store the messages 21 to 60.
       cluster.signal('n3', 'SIGSTOP');
       await until('n1 or n2 leads', async () => {
         const leader = (await cluster.status('n1'))?.leader;
         return leader === 'n1' || leader === 'n2';
       });
       await send(21, 60);
+
+      // Both die, and the last third of the victim's log is overwritten with zeros.
       await cluster.kill('n1');
       await cluster.kill(VICTIM);
       const logStart = cluster.linesOf(VICTIM).length;
       const { path, end, batches } = await readLogFile(cluster.dataDir(VICTIM));
       const { start } = batches[Math.floor((batches.length * 2) / 3)] ?? { start: end };
       overwrite(path, start, new Uint8Array(end - start));
+
       cluster.start(VICTIM);
       cluster.signal('n3', 'SIGCONT');
       await cluster.untilLogged(VICTIM, 'recovering: ', logStart);
@@ -171,6 +180,7 @@ describe('log damage that a crash cannot cause', () => {
       // The lagging node and the truncated one must wait for n1, which alone has all entries.
       const early = await cluster.connect('n3');
       expect(await early.ask('2')).toMatch(/^The service is unavailable, nothing was done: /);
+
       cluster.start('n1');
       await cluster.untilVoting(VICTIM);
       await expectMessages(VICTIM, 60);

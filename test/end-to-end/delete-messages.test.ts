@@ -61,6 +61,7 @@ describe('conclave messages delete', () => {
     const now = new Date().toISOString();
     const counted = await run('--before', now);
     expect(counted.code).toBe(0);
+    // The second line tells the operator to add --yes.
     expect(counted.output).toMatch(/^Found 3 messages from before .* 0 pinned and 3 undelivered\.\n.*--yes/);
 
     // The chat refuses a time that its own clock has not reached yet.

@@ -52,6 +52,8 @@ describe.runIf(IS_DEEP)('conclave doctor --bundle', () => {
     await ann.ask('create|#PLANTED-room');
     expect(await ann.ask('3|#PLANTED-room|PLANTED message')).toContain('sent to');
     await ann.ask('0|PLANTEDann123|PLANTED-wrong');
+
+    // A webhook receives a body that is not valid JSON, which a node might quote in its log.
     const hook =
       /\/hooks\/([\w-]+)/.exec(await conclave('people', 'hook', 'PLANTED-room', 'PLANTED-hook'))?.[1] ?? '';
     await fetch(`http://${formatAddress(cluster.node('n1').http)}/hooks/${hook}`, {
@@ -85,15 +87,21 @@ describe.runIf(IS_DEEP)('conclave doctor --bundle', () => {
 
   it('contains the logs of stopped local nodes, from their folders or the systemd journal', async () => {
     await cluster.kill('n3');
+
+    // An existing bundle that anyone may read must become private.
     const file = join(cluster.folder, 'conclave-bundle.txt');
     writeFileSync(file, '');
     chmodSync(file, 0o644);
     expect(await writeBundle()).toContain('Also create a bundle on the machine of n3');
     expect(statSync(file).mode & 0o777).toBe(0o600);
+
+    // With all nodes stopped, the logs come from their folders.
     await cluster.killAll('SIGTERM');
     expect(await writeBundle()).toMatch(
       /down: no majority[^]*== n1: log, from its last exit[^]*info +stopped/,
     );
+
+    // Under systemd (CONCLAVE_UNIT), they come from `journalctl`. This stand-in prints private data.
     const bin = join(cluster.folder, 'bin');
     mkdirSync(bin);
     const journal = [
@@ -116,6 +124,7 @@ describe.runIf(IS_DEEP)('conclave doctor --bundle', () => {
   ])('does not quote %s from the configuration', async (_, start) => {
     const valid = readFileSync(cluster.config.file, 'utf8');
     writeFileSync(cluster.config.file, valid.replace('{', start));
+    // `writeBundle` makes the checks.
     await writeBundle().finally(() => writeFileSync(cluster.config.file, valid));
   });
 });

@@ -53,6 +53,8 @@ describe('a second process with the same node ID', () => {
           status?.alarms.some((alarm) => alarm.startsWith('two processes run as n3')),
         );
       });
+
+      // The first n3 is not affected.
       const client = await cluster.connect('n3');
       await until('n3 serves clients', async () => !(await client.ask('2')).includes('unavailable'));
       const { standing } = (await cluster.status('n3')) ?? {};

@@ -37,6 +37,7 @@ async function launchWithFiles(): Promise<readonly string[]> {
 
 const checksumOf = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex');
 
+/** The sorted checksums of a node's uploaded files. Each is named by its ID, which has no dot. */
 function checksumsAt(node: string): readonly string[] {
   const folder = join(cluster.dataDir(node), 'files');
   const names = existsSync(folder) ? readdirSync(folder).filter((name) => !name.includes('.')) : [];
@@ -54,6 +55,8 @@ describe('uploaded files after data loss', () => {
       await cluster.kill('n2');
       rmSync(cluster.dataDir('n2'), { recursive: true });
       cluster.start('n2');
+
+      // Records each new value of the count while n2 recovers.
       const missingCounts: number[] = [];
       await until('nothing is missing at n2', async () => {
         const { standing, files } = (await cluster.status('n2')) ?? {};
@@ -61,7 +64,10 @@ describe('uploaded files after data loss', () => {
         if (files.missing !== missingCounts.at(-1)) missingCounts.push(files.missing);
         return files.count === SIZES.length && files.missing === 0;
       });
+
       expect(checksumsAt('n2')).toEqual(sent);
+      // The count may rise at first, while n2 learns from the log which files exist. After that, it only
+      // falls.
       const countsFromPeak = missingCounts.slice(missingCounts.indexOf(Math.max(...missingCounts)));
       expect(countsFromPeak[0]).toBeGreaterThan(0);
       expect(countsFromPeak).toEqual(countsFromPeak.toSorted((a, b) => b - a));
@@ -86,17 +92,21 @@ describe('uploaded files after data loss', () => {
     const sent = await launchWithFiles();
     await cluster.killAll();
     for (const node of ['n1', 'n3']) rmSync(cluster.dataDir(node), { recursive: true });
+
+    // Without --yes, the command only prints the command that recovers from n2. The test then runs that one.
     const config = ['--config', cluster.config.file];
     const dryRun = await Command.run(['recover', ...config], cluster.folder);
     const suggestedArgs = /\S+conclave\.js (recover n2 --yes.*)/.exec(dryRun.stdout)?.[1]?.split(' ') ?? [];
     const recovered = await Command.run([...suggestedArgs], cluster.folder);
     expect(recovered).toMatchObject({ code: 0, stderr: '' });
     expect(recovered.stdout).toContain(`It includes ${SIZES.length} files.`);
+
     cluster.startAll();
     for (const node of cluster.ids) {
       await cluster.untilVoting(node);
       await untilNodeHasFiles(node, sent);
     }
+    // No node is still fetching files.
     const status = await Command.run(['status', ...config], cluster.folder);
     expect(status.stdout).not.toContain('fetches');
   });

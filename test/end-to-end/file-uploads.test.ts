@@ -49,6 +49,7 @@ describe('uploaded files', () => {
     );
     return client;
   };
+  /** Gets an upload ticket through `client`, and posts the bytes to the node. A stream needs its `length`. */
   const upload = async (
     client: LineClient,
     node: string,
@@ -68,6 +69,7 @@ describe('uploaded files', () => {
       ...({ duplex: 'half' } as object),
     });
   };
+  /** Returns the file's bytes, or undefined if the node does not serve it. */
   const download = async (node: string, path: string): Promise<Buffer | undefined> => {
     const response = await fetch(site(node) + path);
     return response.ok ? Buffer.from(await response.arrayBuffer()) : undefined;
@@ -94,6 +96,7 @@ describe('uploaded files', () => {
     const response = await upload(ann, 'n1', name, PIXEL);
     const file = (await response.json()) as Uploaded;
     expect(file).toMatchObject({ name, type: 'image/png', bytes: PIXEL.length, width: 1, height: 1 });
+    // A file is not served until a message refers to it.
     expect(await download('n1', file.path)).toBeUndefined();
 
     expect(await ann.ask(`file|#hall|${file.id}|look`)).toBe('[sent to #hall]');
@@ -103,6 +106,7 @@ describe('uploaded files', () => {
     expect(historyLine).toContain(`look ${name} (${PIXEL.length} bytes) ${site('n1')}${file.path}`);
     expect(await ann.ask(`file|#hall|${file.id}|again`)).toContain('was sent already');
 
+    // A line of the history starts with the message's ID.
     await ann.ask(`delete|${/^\[(\d+)/.exec(historyLine)?.[1]}`);
     for (const node of cluster.ids) {
       await until(
@@ -123,8 +127,11 @@ describe('uploaded files', () => {
     const file = (await (await post('n1', 'invoice')).json()) as Uploaded;
     await ann.ask(`file|#hall|${file.id}|`);
     for (const node of cluster.ids) await until(`${node} serves the file`, () => download(node, file.path));
+
+    // A line of the history starts with the message's ID.
     const historyLine = (await ann.askAll('history|#hall')).find((line) => line.includes(file.id)) ?? '';
     await ann.ask(`delete|${/^\[(\d+)/.exec(historyLine)?.[1]}`);
+
     for (const node of cluster.ids) {
       await until(
         `${node} no longer serves the file`,
@@ -141,6 +148,7 @@ describe('uploaded files', () => {
     const icon = Buffer.from('69636e730000001049434e2300000000', 'hex');
     const file = await (await upload(ann, 'n1', 'a.icns', icon)).json();
     expect(file).toMatchObject({ type: 'image/icns', width: null });
+    // The node still reads the size of the next picture.
     expect(await (await upload(ann, 'n1', 'a.png', PIXEL)).json()).toMatchObject({ width: 1 });
   });
 
@@ -151,6 +159,7 @@ describe('uploaded files', () => {
     const path = join(cluster.folder, 'notes.txt');
     writeFileSync(path, 'first\nsecond');
     const { id } = await ann.sendFile('#hall', path, { caption: 'as promised' });
+
     for await (const line of ann.messages()) {
       if (line.id !== id) continue;
       expect(line.file).toMatchObject({
@@ -162,6 +171,7 @@ describe('uploaded files', () => {
       expect(Buffer.from(await ann.readFile(line.file!)).toString()).toBe('first\nsecond');
       break;
     }
+
     await expect(ann.sendFile('#hall', join(cluster.folder, 'none'))).rejects.toThrow('cannot be read');
     await ann.close();
   });
@@ -171,10 +181,13 @@ describe('uploaded files', () => {
     const bytes = randomBytes(100_000);
     const { id } = (await (await upload(ann, 'n1', 'kept.bin', bytes)).json()) as Uploaded;
     await ann.ask(`file|#hall|${id}|`);
+
+    // The second file is notes.txt from the previous test.
     const config = ['--config', cluster.config.file];
     const saved = await Command.run(['backup', 'a.backup', ...config], cluster.folder);
     expect(saved).toMatchObject({ code: 0, stderr: '' });
     expect(saved.stdout).toMatch(/^Saved 2 files to \.\/a\.backup\.files/m);
+
     const restored = await Command.run(
       ['restore', 'a.backup', '--data', 'restored', ...config],
       cluster.folder,
@@ -187,7 +200,8 @@ describe('uploaded files', () => {
   it.runIf(IS_DEEP)('can arrive at 1 Mbit/s, which exceeds the timeout of other requests', async () => {
     const ann = await login('n2');
     const bytes = randomBytes(2_000_000);
-    const line = new ReadableStream({
+    const slowBody = new ReadableStream({
+      // A tenth of a megabit arrives every 100 ms, so the upload takes 16 seconds.
       async pull(controller) {
         const start = sent;
         sent += MEGABIT_PER_SECOND / 10;
@@ -197,7 +211,7 @@ describe('uploaded files', () => {
       },
     });
     let sent = 0;
-    const response = await upload(ann, 'n2', 'slow.bin', line, bytes.length);
+    const response = await upload(ann, 'n2', 'slow.bin', slowBody, bytes.length);
     expect(await response.json()).toMatchObject({ bytes: bytes.length });
   });
 

@@ -26,6 +26,7 @@ async function ask(client: LineClient, request: string): Promise<readonly string
 
 describe.runIf(IS_DEEP)('history file', () => {
   let cluster: RealCluster;
+  /** The ID of the oldest message, "the needle", which the later ones push into the history file. */
   let needleId: string;
   /** The path of the marker file that turns a fault on for a node. */
   const faultFile = (id: string, name: string): string => `${cluster.dataDir(id)}.${name}`;
@@ -39,7 +40,8 @@ describe.runIf(IS_DEEP)('history file', () => {
   }
 
   /**
-   * Searches for "needle", following `more` replies to older pages. Returns the first other line of a reply.
+   * Searches for "needle", and returns the first hit. A reply `#q|ok|more|CURSOR` without a hit means that
+   * the search must continue at the cursor.
    */
   async function findNeedle(id: string): Promise<string> {
     const ann = await logInAnn(id);
@@ -54,7 +56,10 @@ describe.runIf(IS_DEEP)('history file', () => {
     cluster = await RealCluster.prepare();
     for (const id of cluster.ids) cluster.start(id, FAULTY_PROGRAM);
     await cluster.untilReady();
+    // A new cluster stores its initial limits, which keep history for 100 years.
     await until('the limits are set', async () => (await conclave('limits')).includes('historyDays=36500'));
+
+    // n2's disk is full from the start.
     writeFileSync(faultFile('n2', 'full'), '');
     const ann = await cluster.connect('n1');
     for (const request of ['1|ann', 'create|#tea', '3|#tea|the needle']) await ask(ann, request);
@@ -69,6 +74,7 @@ describe.runIf(IS_DEEP)('history file', () => {
   it('keeps old messages in memory while the disk is full, warns, and writes them later', async () => {
     await until('n2 warns', async () => (await cluster.status('n2'))?.alarms.join().includes('history file'));
     expect(await findNeedle('n2')).toContain('the needle');
+
     rmSync(faultFile('n2', 'full'));
     await until('n2 has written and indexed the old messages', async () => {
       const { history, alarms = [] } = (await cluster.status('n2')) ?? {};
@@ -76,6 +82,7 @@ describe.runIf(IS_DEEP)('history file', () => {
         history?.unwrittenBytes === 0 && history.unpreparedBytes === 0 && !alarms.join().includes('history')
       );
     });
+    // Of the 22 MB that were sent, a large part is now in the file.
     expect((await cluster.status('n2'))?.history?.fileBytes).toBeGreaterThan(10_000_000);
     expect(await findNeedle('n2')).toContain('the needle');
   });
@@ -86,12 +93,15 @@ describe.runIf(IS_DEEP)('history file', () => {
       async () => (await cluster.status('n3'))?.history?.unwrittenBytes === 0,
     );
     writeFileSync(faultFile('n3', 'damaged'), '');
+
+    // To apply the edit, every node must read the old message from its history file.
     await cluster.leader();
     (await logInAnn('n1')).send(`edit|${needleId}|the new needle`);
     expect(await cluster.untilEnded('n3')).toMatchObject({ code: 1 });
     expect(cluster.process('n3').failure?.sentence).toMatch(
       /history file \(wrong checksum.*start the node again/,
     );
+
     rmSync(faultFile('n3', 'damaged'));
     cluster.start('n3', FAULTY_PROGRAM);
     await cluster.untilVoting('n3');
@@ -111,24 +121,31 @@ describe.runIf(IS_DEEP)('history file', () => {
       const { history } = (await cluster.status('n3')) ?? {};
       return history?.unwrittenBytes === 0 && history.unpreparedBytes === 0;
     });
+
     const ann = await logInAnn('n3');
     const logStart = cluster.linesOf('n3').length;
     writeFileSync(faultFile('n3', 'damaged'), '');
+    // Each search matches old messages, so it reads the file.
     for (let search = 0; search < 20; search++) ann.send(`search|${search} xxx`);
     expect(await cluster.untilEnded('n3')).toMatchObject({ code: 1 });
     expect(cluster.process('n3').failure?.sentence).toMatch(/history file \(wrong checksum/);
+    // The node prints no stack trace.
     expect(cluster.linesOf('n3').slice(logStart).join('\n')).not.toMatch(/^\s+at /m);
+
     rmSync(faultFile('n3', 'damaged'));
     cluster.start('n3', FAULTY_PROGRAM);
     await cluster.untilVoting('n3');
+    // The first stop was in an earlier test.
     expect(await conclave('doctor')).toContain('n3: this node stopped 2 times');
   });
 
   it('reports that lower limits delete history, until the operator sets history=keep', async () => {
+    // The history has the 2,800 messages of `LINES`, and a few more.
     expect(await conclave('status')).toMatch(/History: 2,8\d\d lines.*history file/);
     await conclave('limits', 'historyDays=365', 'storedMessages=2000000');
     for (const command of ['status', 'doctor', 'upgrade'])
       expect(await conclave(command)).toMatch(/deleted after 365 days.*limits history=keep/);
+
     await conclave('limits', 'history=keep');
     expect(await conclave('limits')).toMatch(/historyDays=36500[^]*storedMessages=50000000/);
     expect(await conclave('status')).not.toContain('history=keep');

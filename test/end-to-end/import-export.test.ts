@@ -46,6 +46,7 @@ it.runIf(IS_DEEP)(
     const path = await scratch.zip('slack.zip', slackWith());
     expect(await conclave('import', path)).toMatch(/2 messages[^]*Nothing was changed/);
     expect(await conclave('import', path, '--yes')).toMatch(/Imported 2 messages\.\nCreated 2 accounts/);
+    // The file starts with a byte order mark and the column names. Then it has a row for each new account.
     expect(readFileSync(join(cluster.folder, 'welcome.csv'), 'utf8')).toMatch(
       /^\ufeffmail,.*\nann@example\.org,.*,ann,/,
     );
@@ -58,6 +59,7 @@ it.runIf(IS_DEEP)(
     const [backup, out] = [join(scratch.folder, 'a.backup'), join(scratch.folder, 'out.zip')];
     await conclave('backup', backup);
     expect(await conclave('export', backup, out)).toMatch(/2 people, 1 room, 4 messages/);
+    // The export can be imported again. `--same` says that its ann and ben are the existing accounts.
     expect(await conclave('import', out, '--same', 'ann,ben')).toMatch(/^Conclave, .*: 2 people, 1 room/);
 
     expect(await conclave('import', later, '--undo')).toMatch(
@@ -77,6 +79,7 @@ it.runIf(IS_DEEP)(
  * zoe has left.
  */
 async function newerExport(target: RealCluster, name: string): Promise<string> {
+  /** The files of an export. The arguments add fields to the channel, and to the user zoe. */
   const workspace = (channel: object, zoe: object = {}): Contents => ({
     'users.json': ['uma', 'vic', 'zoe'].map((user) => ({
       id: user,
@@ -98,6 +101,7 @@ it.runIf(IS_DEEP)('an import revokes access that a newer export no longer grants
   const path = await newerExport(cluster, 'new');
   expect(await conclave('import', path)).toMatch(/^ *revokes /m);
   await conclave('import', path, '--yes');
+  // After the import, a new plan has nothing left to revoke.
   expect(await conclave('import', path)).not.toMatch(/revokes|fix access/);
   expect(await conclave('people', 'list')).toMatch(/zoe.*banned/);
 });
@@ -108,9 +112,12 @@ it.runIf(IS_DEEP)('under rules version 5, an import prints commands that revoke 
   const path = await newerExport(old, 'old');
   const report = await conclaveOn(old, 'import', path);
   expect(report).toContain('#layoffs is private in Slack and open here.');
+
+  // The report has two commands: one bans zoe, and one restricts the channel. The test runs both.
   const commands = [...report.matchAll(/ (users ban .*|import .*--restrict.*)/g)];
   expect(commands).toHaveLength(2);
   for (const [, command = ''] of commands) await conclaveOn(old, ...command.split(' '));
+
   expect(await conclaveOn(old, 'import', path)).not.toContain('fix access');
   expect(await conclaveOn(old, 'people', 'list')).not.toContain('import-');
 });

@@ -82,6 +82,7 @@ describe("a server that poses as a node without the cluster's secret", () => {
       ...commandLine.replace('THERE', impostorAddress).split(' '),
     );
     expect(code).not.toBe(0);
+    // The command does not repeat what the impostor would claim.
     expect(`${stdout}${stderr}`).not.toMatch(/leader n1|historyDays=365/);
     expect(receivedRequests).toEqual([]);
   });
@@ -92,6 +93,7 @@ describe("a server that poses as a node without the cluster's secret", () => {
     );
     const { stdout } = await conclave('doctor');
     expect(stdout).toContain(`n1: ${impostorAddress} ${KEY_REJECTED}`);
+    // The node is not down, so doctor must not suggest starting it.
     expect(stdout).not.toContain('Start it');
     expect(receivedRequests).toEqual([]);
   });

@@ -137,6 +137,8 @@ it.each(
     const cluster = await RealCluster.launch({ irc: true, timings: { commandTimeoutMs: 30_000 } });
     cleanups.push(() => cluster.remove());
     const [firstNode = '', other = ''] = cluster.ids;
+
+    // zoe creates the room and leaves it to the program under test. ann writes through a node that stays up.
     const zoeSetup = await cluster.connect(other);
     await zoeSetup.ask(`1|zoe|${PASSWORD}`);
     await zoeSetup.ask(`0|zoe123|${PASSWORD}`);
@@ -150,6 +152,8 @@ it.each(
     const folder = mkdtempSync(join(tmpdir(), 'conclave-irc-'));
     cleanups.push(() => until(`${name} has ended, and writes nothing more`, () => tryRemove(folder)));
     const port = await startProxy(cluster.ids.map((id) => cluster.node(id).irc?.port ?? 0));
+
+    // A terminal client runs in tmux, and a graphical one on an X server.
     const tmux = (...args: readonly string[]): number | null =>
       spawnSync('tmux', ['-S', join(folder, 'tmux'), ...args], { stdio: 'ignore' }).status;
     const [command = '', ...args] = prepare(folder, port);
@@ -160,12 +164,16 @@ it.each(
       const display = await openDisplay(shownOn);
       run(folder, command, [...args, `--display=${display}`]);
     }
+
+    // The proxy connects to the first node while it is up.
     const { http } = cluster.node(firstNode);
     await until(`${name} has logged in`, async () => {
       const metrics = await fetch(`http://${http.host}:${http.port}/metrics`);
       return (await metrics.text()).includes('conclave_irc_logins_total{result="ok"} 1');
     });
 
+    // Halfway through, the node dies. Before that, a direct message serves as a marker: once zoe has
+    // acknowledged it, she has acknowledged all earlier lines too.
     for (let number = 1; number <= MESSAGE_COUNT; number += 1) {
       await ann.ask(`3|#lobby|line ${number}`);
       if (number === MESSAGE_COUNT / 2) {
@@ -174,6 +182,7 @@ it.each(
         await cluster.kill(firstNode);
       }
     }
+
     await until(`${name} shows the rest`, () => loggedLineNumbers(folder).includes(MESSAGE_COUNT));
     expect(loggedLineNumbers(folder)).toEqual(Array.from({ length: MESSAGE_COUNT }, (_, index) => index + 1));
   },
@@ -251,6 +260,7 @@ it(
   { skip: !IS_DEEP || !isInstalled('supybot') },
   async () => {
     const { ann, folder, port, untilLoggedIn, killFirstNode } = await roomForZoe();
+
     const settings = {
       nick: 'zoe',
       networks: 'c',
@@ -267,6 +277,8 @@ it(
     writeFileSync(join(folder, 'bot.conf'), lines.join(''));
     run(folder, 'supybot', [join(folder, 'bot.conf')]);
     await untilLoggedIn(0);
+
+    // Each `@ping` must get one "pong". Any other line from the bot would be a third answer.
     const answers: string[] = [];
     const ask = async (): Promise<void> => {
       ann.send('3|#lobby|@ping');
@@ -276,6 +288,7 @@ it(
         if (line.endsWith('pong')) return;
       }
     };
+
     await ask();
     await killFirstNode();
     await untilLoggedIn(1);
@@ -289,6 +302,7 @@ it(
   { skip: !IS_DEEP || !isInstalled('znc') },
   async () => {
     const { ann, folder, port, untilLoggedIn, killFirstNode } = await roomForZoe();
+
     const zncPort = await freePort();
     const server = `\t<Network c>\n\t\tServer = 127.0.0.1 ${port} ${PASSWORD}\n\t</Network>\n`;
     const user = `<User zoe>\n\tNick = zoe\n\tPass = plain#through-znc\n${server}</User>\n`;
@@ -300,18 +314,24 @@ it(
     );
     run(folder, 'znc', ['--foreground', '--datadir', folder]);
     await untilLoggedIn(0);
+
+    // A plain IRC client reads through the bouncer, which is connected to the first node.
     const zoe = await IrcClient.connect(zncPort);
     cleanups.push(() => zoe.drop());
     zoe.send('PASS zoe/c:through-znc', 'NICK zoe', 'USER zoe 0 * :zoe');
     await zoe.until(/ JOIN :?#lobby$/);
     await ann.ask('3|#lobby|line 1');
     await zoe.until(/ PRIVMSG #lobby :line 1$/);
+
+    // Once ZNC has acknowledged this direct message, line 1 is not sent to it again.
     await ann.ask('3|zoe|in private');
     await untilReceived(ann);
     await killFirstNode();
+    // Line 2 is sent before ZNC has logged in at the second node, and line 3 afterwards.
     ann.send('3|#lobby|line 2');
     await untilLoggedIn(1);
     ann.send('3|#lobby|line 3');
+
     await zoe.until(/ PRIVMSG #lobby :.*line 3$/);
     const shown = zoe.lines.flatMap((line) => / PRIVMSG #lobby :.*(line \d)$/.exec(line)?.[1] ?? []);
     expect(shown).toEqual(['line 1', 'line 2', 'line 3']);

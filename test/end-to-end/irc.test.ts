@@ -80,13 +80,18 @@ it('an IRC client that changes nodes gets each message once, and others see no q
   const say = (from: number, to: number): void => {
     for (let index = from; index < to; index += 1) ann.say('#lobby', `line ${index}`);
   };
+
+  // zoe receives the first half on her first node, and acknowledges it together with the direct message.
   say(0, MESSAGE_COUNT / 2);
   ann.say('zoe', 'in private');
   await untilReceived(await cluster.connect(third));
+
+  // The second half is sent while she has no node. She then logs in at another one.
   await cluster.kill(first);
   say(MESSAGE_COUNT / 2, MESSAGE_COUNT);
   await connect(cluster, third, login);
   await until('zoe has received the rest', async () => received.length > MESSAGE_COUNT || undefined);
+
   const lines = Array.from({ length: MESSAGE_COUNT }, (_, index) => `line ${index}`);
   expect(received).toEqual([
     ...lines.slice(0, MESSAGE_COUNT / 2),
@@ -107,17 +112,21 @@ it('IRC clients see the reasons for KICK, PART and QUIT from other nodes', { ski
     await connect(cluster, third, { nick: 'eve' }),
   ];
   for (const client of [bob, eve]) await joinLobby(client);
+
   const reasons: string[] = [];
   for (const event of ['kick', 'part', 'quit'] as const)
     eve.on(event, ({ message }: { message: string }) => reasons.push(message));
   // A node ignores JOIN until it has applied the departure itself, which may be later than on eve's node.
   let departures = 0;
   for (const event of ['kick', 'part'] as const) bob.on(event, () => (departures += 1));
+
   owner.raw('KICK #lobby bob :enough for today');
   await until('bob and eve have seen the kick', async () => reasons.length === 1 && departures === 1);
+
   await joinLobby(bob);
   bob.part('#lobby', 'I do not like it here');
   await until('bob and eve have seen the part', async () => reasons.length === 2 && departures === 2);
+
   await joinLobby(bob);
   bob.quit('see you');
   await until('eve has seen the quit', async () => reasons.length === 3 || undefined);

@@ -34,6 +34,7 @@ interface Listener {
   readonly received: PushedMessage[];
 }
 
+/** Connects a client to a node, and collects the messages that are pushed to it. */
 function listen(cluster: RealCluster, node: string): Listener {
   const received: PushedMessage[] = [];
   const client = createCommandClient({
@@ -73,6 +74,7 @@ describe('kill -9 of the leader under load', () => {
 
     for (const sender of senders) sender.stop();
     await Promise.all(running);
+
     const sleeper = listen(cluster, 'n3');
     await sleeper.client.send('0|sleeper123');
     for (const [name, { received }] of [
@@ -84,10 +86,12 @@ describe('kill -9 of the leader under load', () => {
       await numbered[0]?.send(last);
       await until(`${name} has read everything`, () => received.some(({ text }) => text === last.text));
       expect(checkDelivery(senders, name, received)).toEqual(NO_PROBLEMS);
+      // Every sender got messages through, so the check above covered all of them.
       expect(new Set(received.map(({ from }) => from))).toEqual(
         new Set(senders.map((sender) => sender.name)),
       );
     }
+
     await Promise.all(numbered.map((sender) => sender.close()));
     expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
   });

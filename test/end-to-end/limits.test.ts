@@ -54,6 +54,7 @@ describe('conclave limits', () => {
 
   it.each(['n\n', '\n', ''])('changes nothing if the answer on a terminal is %j', async (typed) => {
     const { code, stdout, stderr } = await onTerminal(typed, 'historyLines=10', 'rooms=5');
+    // The history has 200 lines, and 10 would stay.
     expect(stdout).toContain('Lowering historyLines from 1000000 to 10 deletes about 190 messages');
     expect([code, stderr]).toEqual([1, 'conclave: nothing was changed.\n']);
     expect(await currentLimits()).toMatch(/rooms=1000\n[^]*historyLines=1000000\n/);
@@ -62,10 +63,12 @@ describe('conclave limits', () => {
   it('applies the change after a yes, and explains which messages historyDays keeps', async () => {
     const { code, stdout } = await onTerminal('y\n', 'historyDays=30');
     expect(code).toBe(0);
+    // The output has three parts: what the limit deletes and keeps, the prompt, and the result.
     expect(stdout).toMatch(/deletes no messages now[^]*Pinned[^]*import[^]*\[y\/N\] Set historyDays to 30/);
   });
 
   it('does not ask with --yes, or for changes that delete nothing', async () => {
+    // `[^?]*` means that no question is printed.
     expect((await onTerminal('', 'historyDays=20', '--yes')).stdout).toMatch(/from 30 to 20[^?]*Set /);
     expect((await onTerminal('', 'historyDays=40', 'rooms=9')).stdout).toBe(
       'Set rooms to 9, historyDays to 40.\n',
@@ -92,6 +95,7 @@ describe('conclave limits', () => {
   it('without a terminal, prints the count and the undo command, and an idle node deletes', async () => {
     const { code, stdout } = await limits('historyLines=100', 'rooms=5');
     expect(code).toBe(0);
+    // Half of the 200 lines go. The undo command has the earlier values, of which a test above set rooms=9.
     expect(stdout).toMatch(/deletes about 100 messages[^?]* limits historyLines=1000000 rooms=9\n$/);
     await until('100 lines are left', async () => (await cluster.status('n1'))?.history?.lines === 100);
   });
@@ -103,8 +107,9 @@ describe('the limits of a new cluster', () => {
     onTestFinished(() => cluster.remove());
     await untilLimitsAreSet();
     expect((await limits('historyDays=30')).code).toBe(0);
+
     await cluster.kill(await cluster.leader(), 'SIGTERM');
-    // This write follows whatever the new leader submits on its own.
+    // This change of an unrelated limit is applied after whatever the new leader submits on its own.
     await until('the new leader stores a change', async () => (await limits('blocked=7')).code === 0);
     expect(await currentLimits()).toContain('historyDays=30\n');
   });

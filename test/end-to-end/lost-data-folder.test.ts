@@ -50,6 +50,8 @@ describe('a node that lost its data folder', () => {
     const cluster = await launchCluster();
     const client = await cluster.connect('n1');
     await client.ask('1|wayne');
+
+    // While n2 is down, it loses its folder and misses the creation of mason.
     await cluster.kill('n2');
     rmSync(cluster.dataDir('n2'), { recursive: true });
     await cluster.leader();
@@ -65,6 +67,7 @@ describe('a node that lost its data folder', () => {
     expect(membershipCommitted).toBe(true);
     expect(members.map(({ id, role }) => [id, role])).toEqual(cluster.ids.map((id) => [id, 'voter']));
     expect(members.find(({ id }) => id === 'n2')?.folderId).not.toBe(folderBefore);
+
     await expectMajorityWith(cluster, 'n2', 'n1');
   });
 
@@ -74,15 +77,19 @@ describe('a node that lost its data folder', () => {
     await client.ask('1|wayne');
     await client.ask('1|mason');
     await cluster.hashesAtOneIndex();
+
+    // n2's folder is replaced by a copy of n3's, without its lock. n3 stays down for now.
     await cluster.kill('n3');
     await cluster.kill('n2');
     rmSync(cluster.dataDir('n2'), { recursive: true });
     cpSync(cluster.dataDir('n3'), cluster.dataDir('n2'), { recursive: true });
     rmSync(join(cluster.dataDir('n2'), 'lock'), { recursive: true, force: true });
+
     cluster.start('n2');
     await cluster.untilLogged('n2', 'waiting for its cluster to admit it');
     // n2 runs on n3's folder, so n1 and n2 must not form a majority.
     expect(await (await cluster.connect('n1')).ask('2')).toMatch(UNAVAILABLE);
+
     cluster.start('n3');
     await cluster.untilVoting('n2');
     await expectMajorityWith(cluster, 'n2', 'n1');
@@ -95,6 +102,8 @@ describe('a node that lost its data folder', () => {
       const client = await cluster.connect('n3');
       await client.ask('1|wayne');
       await cluster.hashesAtOneIndex();
+
+      // Two of the three nodes lose their data.
       await cluster.killAll();
       const emptied = ['n1', 'n2'];
       for (const id of emptied) rmSync(cluster.dataDir(id), { recursive: true });
@@ -102,6 +111,8 @@ describe('a node that lost its data folder', () => {
       await until('n3 reports that only it has the data', async () =>
         (await cluster.status('n3'))?.waitingFor?.includes('only n3 has the data of this cluster'),
       );
+
+      // No node serves the chat. Each has logged the start of a cluster only once, at the first launch.
       for (const id of cluster.ids) {
         expect(await (await cluster.connect(id)).ask('2')).toMatch(UNAVAILABLE);
         expect((await cluster.status(id))?.accounts).toBe(0);

@@ -42,6 +42,7 @@ describe('joining and removing a node', () => {
   it('copies the state to the new node, promotes it, notifies clients, and survives a restart', async () => {
     const user = await cluster.connect('n1');
     await user.ask('1|wayne');
+    // A client that has sent `hello` is told when the list of nodes changes.
     const client = await cluster.connect('n2');
     await client.ask('hello|Zk3nq8w1RtY5uIoP7aSdF2|1');
 
@@ -53,10 +54,12 @@ describe('joining and removing a node', () => {
     const listed = await conclave('members');
     expect(listed.stdout).toMatch(/^n4 +voter +voting /m);
     expect((await conclave('members', 'list')).stdout).toMatch(/^n4 +voter +voting /m);
+    // The configuration file does not list n4, so `status` suggests adding it.
     const status = await conclave('status');
     expect(status.stdout).toContain('n4 (');
     expect(status.stdout).toContain('is out of date: add n4 (');
 
+    // n4 restarts without --join, and still has wayne's account.
     await n4.kill();
     n4.start();
     await n4.untilMember('voter');
@@ -72,11 +75,15 @@ describe('joining and removing a node', () => {
     const unknown = await conclave('members', 'remove', 'n9');
     expect([unknown.code, unknown.stdout]).toEqual([1, '']);
     expect(unknown.stderr).toContain('n9 is not a member of this cluster');
+
     const invalidId = await conclave('members', 'remove', 'N 9');
     expect(invalidId.stderr).toContain('invalid node id "N 9"');
+
+    // n4 was stopped in the previous test, so nothing listens at its address.
     const unreachable = await conclave('node', 'n4', '--join', formatAddress(n4.http));
     expect(unreachable.code).toBe(1);
     expect(unreachable.stderr).toContain(`--join ${formatAddress(n4.http)}: `);
+
     const unconfigured = await conclave('node', 'n9');
     expect(unconfigured.stderr).toContain('To add a new node, pass --join');
   });
@@ -118,6 +125,7 @@ describe.runIf(IS_DEEP)('replacing a node under load', () => {
     await recipient.send('0|sleeper123');
     const sent = senders.reduce((sum, { outcomes }) => sum + outcomes.acknowledged.length, 0);
     await until('all messages have arrived', () => received.length >= sent);
+    // No message is lost, duplicated, invented or out of order.
     expect(checkDelivery(senders, 'sleeper', received)).toEqual(NO_PROBLEMS);
     await recipient.close();
     await Promise.all(senders.map((sender) => sender.close()));

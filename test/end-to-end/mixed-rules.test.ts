@@ -74,6 +74,8 @@ describe.runIf(IS_DEEP)('a cluster in which one node supports newer rules', () =
           `"${commandWordOf(protocol.syntax)}" is no command`,
         );
     }
+
+    // The operator's commands that need newer rules are refused too.
     expect(await post('n3', '/limits', { memoryMB: 1 })).toEqual({
       status: 409,
       message: expect.stringContaining('version 5 of the chat rules'),
@@ -83,6 +85,7 @@ describe.runIf(IS_DEEP)('a cluster in which one node supports newer rules', () =
   });
 
   it('can purge messages and raise limits up to the available memory after the upgrade', async () => {
+    // Before the upgrade, a spammer writes 50 messages.
     const [ann, spammer] = [await cluster.connect('n3'), await cluster.connect('n3')];
     await ann.ask('1|ann');
     await spammer.ask('1|spammer');
@@ -93,6 +96,8 @@ describe.runIf(IS_DEEP)('a cluster in which one node supports newer rules', () =
       await spammer.ask(`3|#hall|buy ${i}`);
       await ann.nextLine();
     }
+
+    // n1 and n2 restart with the current version, and the cluster switches to the newest rules.
     for (const id of ['n1', 'n2']) {
       await cluster.kill(id, 'SIGTERM');
       cluster.start(id);
@@ -103,19 +108,25 @@ describe.runIf(IS_DEEP)('a cluster in which one node supports newer rules', () =
       return (await cluster.status('n1'))?.versions.behaviour === RULES.length;
     });
     await untilRules(RULES.length);
+
     expect(await conclave('people', 'unsay', 'spammer')).toBe('Deleted 50 messages from spammer.\n');
     expect(await ann.nextLine()).toMatch(/^\[an operator removed what spammer wrote from \d+ to \d+\]$/);
     const history = await ann.askAll('history|#hall');
     expect(history.filter((line) => line.includes('buy'))).toEqual([]);
 
+    // The memory limit can be raised to the next whole megabyte.
     const limitBytes = (await cluster.status('n1'))?.room.limitBytes ?? 0;
     const megabytes = Math.floor(limitBytes / MEGABYTE) + 1;
     expect(await conclave('limits', `memoryMB=${megabytes}`, 'accounts=300000')).toBe(
       `Set memoryMB to ${megabytes}, accounts to 300000.\n`,
     );
     expect(await conclave('limits')).toContain(`memoryMB=${megabytes}\n`);
+
+    // It cannot exceed the nodes' memory, and the limit of accounts cannot fall below their number.
     expect(await conclave('limits', 'memoryMB=900000')).toContain('a node holds the chat twice');
     expect(await conclave('limits', 'accounts=1')).toContain('accounts cannot be less than');
+
+    // The memory limit cannot be raised while a node is down, because its memory is unknown.
     await cluster.kill('n2');
     expect(await conclave('limits', `memoryMB=${megabytes + 1}`)).toContain(
       'n2 did not report how much is available',
@@ -132,6 +143,7 @@ describe.runIf(IS_DEEP)('a cluster in which one node supports newer rules', () =
     expect(cluster.process('n1').failure?.sentence).toMatch(
       /^The cluster writes version 7 .* Nothing was changed\. Start this node with a program that reads version 7/,
     );
+
     cluster.start('n1');
     await cluster.untilVoting('n1');
     expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);

@@ -76,6 +76,7 @@ describe('GET /metrics', () => {
     const other = await cluster.connect('n2');
     other.send('0|wilhelmina123|wrongpassword');
     await other.nextLine();
+
     const text = await scrape('n2');
     expect(text).toMatch(/^conclave_pipe_commands_total\{result="created"\} 1$/m);
     expect(text).toMatch(/^conclave_pipe_commands_total\{result="sent"\} 1$/m);
@@ -115,6 +116,7 @@ describe('conclave doctor', () => {
     const { code, stdout, stderr } = await doctor();
     expect(stderr).toBe('');
     // On a busy machine, the nodes may report warnings.
+    // So both outcomes are allowed, but the exit code must agree with the output.
     expect(code === 0).toBe(stdout.startsWith('Nothing to do: all 3 nodes are healthy'));
     expect(stdout).toContain('Not known yet: when the disks of n1, n2 and n3 will be full');
     expect(stdout).not.toContain('differs between nodes');

@@ -93,6 +93,7 @@ describe.runIf(IS_DEEP && hasNginx)("the manual's nginx example", () => {
       origin,
       headers: { host: HOST },
     });
+    // An IRC server answers only when asked. The chat protocol greets first.
     socket.on('open', () => socket.send('CAP LS 302'));
     const message = new Promise<string>((resolve) => {
       socket.on('message', (data) => resolve((data as Buffer).toString()));
@@ -133,6 +134,7 @@ describe.runIf(IS_DEEP && hasNginx)("the manual's nginx example", () => {
     expect(await ann.ask('create|#ops')).toContain('#ops');
     const { stdout, stderr } = await Command.run(['webhooks', 'create', 'ops', 'backup'], cluster.folder);
     expect(stdout + stderr).toContain(`${PUBLIC_URL}/hooks/`);
+
     const form = new FormData();
     form.set('file', new Blob([Buffer.alloc(MAX_FILE_BYTES, 'x')]), 'backup.log');
     const encoded = new Response(form);

@@ -33,16 +33,19 @@ describe('a cluster without a majority', () => {
     await offlineUser.ask('bye');
     const plain = await cluster.connect(leader);
     await plain.ask('1|bob');
+
     await Promise.all(dead.map((id) => cluster.kill(id)));
     const reply = await plain.ask('3|ann|taken?');
     expect(reply).toMatch(/^The service is unavailable, /);
+
     for (const id of dead) cluster.start(id);
     await cluster.untilReady();
     expect(await plain.ask('3|ann|later')).toBe("message from bob has been delivered to ann's mailbox");
+
     const [, ...mailbox] = await plain.askAll('4|ann123');
     expect(mailbox.at(-1)).toBe('bob sends: later');
     const earlierMessages = mailbox.slice(0, -1);
-    // The first message may or may not have been committed. If it was, the reply must have allowed for that.
+    // The message "taken?" may have been committed. If it was, the reply must have allowed for that.
     if (earlierMessages.length > 0) {
       expect(earlierMessages).toEqual(['bob sends: taken?']);
       expect(reply).toContain('the command may still be carried out');
@@ -57,6 +60,7 @@ describe('a cluster without a majority', () => {
     await offlineUser.ask('bye');
     const plain = await cluster.connect(survivor);
     await plain.ask('1|mason');
+    // This client knows only the survivor, so it cannot fail over.
     client = createCommandClient({
       nodes: cluster.clientNodes(survivor).slice(0, 1),
       limits: { maxInFlight: 1 },
@@ -69,12 +73,14 @@ describe('a cluster without a majority', () => {
     for (const command of ['1|late', '3|wayne|lost', '2', '4|mason123']) {
       expect(await plain.ask(command)).toMatch(/^The service is unavailable, nothing was done: no leader/);
     }
+    // The numbered command is not refused. It waits for a leader.
     expect(client.unanswered).toBe(1);
 
     for (const id of dead) cluster.start(id);
     await cluster.untilReady();
     expect((await numbered).code).toBe('ok');
     expect(await plain.ask('3|wayne|hello')).toBe("message from mason has been delivered to wayne's mailbox");
+    // ann and bob are from the previous test. The refused `late` is missing, and so is the message "lost".
     expect(await plain.ask('2')).toBe('Showing all accounts: ann,bob,wayne,mason,program');
     expect(await plain.askAll('4|wayne123')).toEqual([
       'undelivered message for user ID wayne123: ',

@@ -50,6 +50,7 @@ describe('a leader whose network is turned off', () => {
         `${oldLeader} has noticed that it is alone`,
         async () => (await cluster.status(oldLeader))?.leader === null,
       );
+
       const answers: string[] = [];
       const replied = tcpClient.ask('2').then((answer) => answers.push(answer));
       web.socket.send('2\n');

@@ -64,9 +64,13 @@ describe('conclave people', () => {
         return { client, notices };
       }),
     );
+
     const oneTimePassword = codeIn(await peopleOutput('reset', 'ann'));
     for (const { notices } of devices)
       await until('the device is logged out', async () => notices.includes('logged-out operator'));
+
+    // The old password no longer works. The one-time password works once, and only together with a new one,
+    // here `my|own`.
     expect(await sendCommand('0|ann123|forgotten')).toContain('is not recognized');
     expect(await sendCommand(`0|ann123|${oneTimePassword}`, 'n2')).toContain(
       'this password only lets you choose your own',
@@ -83,20 +87,28 @@ describe('conclave people', () => {
     await eve.ask('1|eve|secret');
     expect(await peopleOutput('list', 'ev')).toMatch(/^eve +online +1 /m);
     expect(await peopleOutput('show', 'eve')).toContain('password=own');
+
     await peopleOutput('ban', 'eve', 'spam', 'for | everybody');
     expect(await eve.nextLine()).toBe('You have been logged out: an operator has ended your login');
     expect(await eve.ask('0|eve123|secret')).toBe(
       '[an operator has closed this account: spam for | everybody]',
     );
+
     await peopleOutput('unban', 'eve');
     expect(await eve.ask('0|eve123|secret')).toBe(loggedInReply('eve'));
+
     await peopleOutput('logout', 'eve');
     expect(await eve.nextLine()).toContain('an operator has ended your login');
+
     await peopleOutput('delete', 'eve');
     expect(await eve.ask('0|eve123|secret')).toContain('is not recognized');
+
     const journal = await peopleOutput('journal');
     for (const action of ['ban', 'unban', 'users logout', 'delete'])
       expect(journal).toMatch(new RegExp(`this machine +${action} +eve`));
+
+    // An unknown account or room is refused. `welcome` sets the rooms that new accounts join, and '' means
+    // none.
     const { code, stderr } = await people('ban', 'nobody');
     expect([code, stderr]).toEqual([1, 'conclave: Nothing was done: there is no account nobody.\n']);
     expect((await people('welcome', '#nosuch')).stderr).toBe(
@@ -125,6 +137,7 @@ describe('conclave people', () => {
     await sendCommand('1|reader|secret');
     for (let n = 0; n < 50; n += 1) await flood.ask(`3|reader|spam ${n}`);
     await friend.ask('3|reader|hello');
+
     expect(await peopleOutput('clear', 'flood', 'sent')).toBe('Deleted 50 unread messages from flood.\n');
     const reader = await cluster.connect('n3');
     await reader.ask('0|reader123|secret');
@@ -155,25 +168,32 @@ describe('conclave people', () => {
     expect(await sendCommand('1|max|secret')).toBe(
       '[accounts are created by invitation here: register|CODE|name|password]',
     );
+
     const code = codeIn(await peopleOutput('invite', '--uses', '2', '--note', 'for the choir'));
+    // The columns are the invitation's number, its remaining uses, and its note.
     expect(await peopleOutput('invitations')).toMatch(/^ *1 +2 +for the choir$/m);
+    // The case of the code does not matter.
     expect(await sendCommand(`register|${code.toUpperCase()}|max|secret`)).toBe(
       'Success New Account Creation! Your new Account ID: max123',
     );
+
     await peopleOutput('revoke', '1');
     expect(await sendCommand(`register|${code}|moritz|secret`)).toContain('this invitation is not known');
+
     await peopleOutput('registration', 'closed');
     expect(await sendCommand('1|moritz|secret')).toContain(
       'only the operators of this server create accounts',
     );
     const oneTimePassword = codeIn(await peopleOutput('add', 'moritz'));
     expect(await sendCommand(`0|moritz123|${oneTimePassword}|mine`)).toBe(loggedInReply('moritz'));
+
     await peopleOutput('registration', 'open');
     expect(await sendCommand('1|lena|secret')).toContain('Success');
   });
 
   it('lists a change of limits in the journal, and not among the invitations', async () => {
     const limits = (...changes: readonly string[]) => Command.run(['limits', ...changes], cluster.folder);
+    // The second change is refused, so only the first may be in the journal.
     expect((await limits('historyDays=900', 'fileMB=30')).code).toBe(0);
     expect((await limits('historyDays=0')).code).not.toBe(0);
     const journal = await until('the journal has the change', async () => {
@@ -188,9 +208,11 @@ describe('conclave people', () => {
 
   it('lets users change their own password, after which only the new one works', async () => {
     const [here, there] = [await cluster.connect('n1'), await cluster.connect('n2')];
+    // A password may contain `|`. The old one is `old|one`, and the new one is `new|one`.
     await here.ask('1|kim|old|one');
     const program = createCommandClient({ nodes: cluster.clientNodes('n3'), as: 'device' });
     await program.send('0|kim123|old|one');
+
     expect(await here.ask('password|wrong|new')).toBe(
       '[this is not your present password, nothing was changed]',
     );

@@ -127,8 +127,10 @@ async function replayPredecessorSessions(
     screens[person].push(command);
     style.say(clients[person], command);
     await read(person);
+    // This command also pushes a line to wayne.
     if (command === '3|wayne|hello') await read('wayne');
   }
+
   for (const person of ['mason', 'wayne'] as const) {
     screens[person].push('bye');
     style.leave(clients[person]);
@@ -191,7 +193,10 @@ function blockAfter(page: string, marker: string): readonly string[] {
   return block.split('\n');
 }
 
-/** Sends the inputs of an example, and compares the replies, ignoring trailing spaces. */
+/**
+ * Sends the inputs of an example, and compares the replies, ignoring trailing spaces. An example has the
+ * command that connects, the greeting, and then inputs, which start with `> `, and their replies.
+ */
 async function replaySession(page: string, marker: string, node: string): Promise<void> {
   const [, greeting, ...rest] = blockAfter(page, marker);
   const client = await LineClient.connect(cluster.node(node).client);
@@ -208,6 +213,7 @@ describe('README', () => {
     await replaySession(readme, 'conversation: 6666', 'n1');
     await replaySession(protocol, 'conversation: 6667', 'n2');
 
+    // This example pipes the text of a `printf` into `conclave chat`.
     const [line = '', ...replies] = blockAfter(protocol, 'piped');
     const input = /printf '(.*)' \|/.exec(line)?.[1]?.replaceAll('\\n', '\n');
     const chat = await Command.run(['chat', '--config', cluster.config.file], cluster.folder, input);
@@ -217,6 +223,7 @@ describe('README', () => {
 
   it('shows the banner that npm start prints with the default configuration', () => {
     const config = loadConfig(`${repository}cluster.config.json`);
+    // The process IDs, the term, the link and the folder vary, so they are given the README's values.
     const printed = renderBanner(
       {
         config,

@@ -106,6 +106,7 @@ describe.runIf(IS_DEEP)('a node that has founded a cluster of its own', () => {
       expect((await within('the command ended', command.ended)).code).toBe(2);
       return command.stderr;
     };
+
     const joining = machine.start('join', '127.0.0.1', '--replace', 'n1', '--address', '127.0.0.1');
     expect(await failureOf(joining)).toContain('has a cluster of its own');
     for (const verb of [['add'], ['replace', 'n1']])
@@ -113,6 +114,7 @@ describe.runIf(IS_DEEP)('a node that has founded a cluster of its own', () => {
         'n2 belongs to another cluster',
       );
 
+    // `node --join` refuses as well, and the first cluster still has only n1.
     node.kill();
     await node.ended;
     const rejoining = machine.start('node', 'n2', '--join', formatAddress(cluster.node('n1').http));
@@ -136,6 +138,7 @@ describe.runIf(IS_DEEP)('removing a node with files', () => {
     n2.start('--join', formatAddress(cluster.node('n1').http), '--replace', 'n1', ...n2.addresses);
     await n2.untilMember('voter');
 
+    // The reason has the form "n2 lacks COUNT, and reports: PROBLEM".
     await until('n2 leads, and reports why n1 stays', async () => {
       await conclave('transfer', 'n2').catch(() => undefined);
       return (await n2.status())?.postponedRemovals?.some(({ why }) => why.includes('and reports'));
@@ -166,6 +169,7 @@ describe.runIf(IS_DEEP)('removing a node with files', () => {
         return status?.count === 1 && status.missing === 0;
       });
 
+    // n1 and n2 lose the file, so only the dead n3 may still have it.
     await cluster.kill('n3');
     for (const node of ['n1', 'n2']) rmSync(join(filesOf(node), id));
     await cluster.leader();

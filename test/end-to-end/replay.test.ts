@@ -29,6 +29,7 @@ describe('conclave replay', () => {
     const old = await cluster.leader();
     await cluster.kill(old);
     await cluster.leader();
+
     const result = await conclave('replay');
     expect(result).toMatchObject({
       code: 0,
@@ -38,6 +39,7 @@ describe('conclave replay', () => {
     expect(readPage('replay.html')).toMatch(
       /has 2 of 3 votes[^]*had the same effects[^]*>(\d+) of \1 steps passed/,
     );
+
     const links = await conclave('replay', '--link');
     expect(links).toMatchObject({ code: 0, stderr: expect.stringContaining(`No link for ${old}`) });
     const [firstLink = '', secondLink = ''] = links.stdout.match(/http\S+/g) ?? [];
@@ -45,6 +47,8 @@ describe('conclave replay', () => {
     const cookie = (await fetch(firstLink, { redirect: 'manual' })).headers.get('set-cookie')!.split(';')[0]!;
     const served = await fetch(new URL('/replay', secondLink), { headers: { cookie } });
     expect(await served.text()).toContain('has 2 of 3 votes');
+
+    // The saved page alone is enough to build the page again.
     await cluster.killAll();
     const again = await conclave('replay', 'again.html', '--from', 'replay.html');
     expect(again).toMatchObject({ code: 0, stdout: result.stdout.replace('replay.html', 'again.html') });
@@ -54,14 +58,19 @@ describe('conclave replay', () => {
     'verifies nodes under load, after a snapshot installation and after a removal',
     async () => {
       cluster = await RealCluster.launch({ storage: { trailingBytes: 0 } });
+      /** Checks that replaying the recordings reproduces all their steps ("N of N"). */
       const expectVerified = async (): Promise<void> => {
         expect(await conclave('replay')).toMatchObject({ code: 0 });
         expect(readPage('replay.html')).toMatch(/>(\d+) of \1 steps passed/);
       };
+
+      // First, a replay runs under load, while the old leader is down.
       const old = await cluster.leader();
       await cluster.kill(old);
       await cluster.leader();
       await Promise.all([conclave('bench', '--seconds', '2'), expectVerified()]);
+
+      // The others take snapshots and keep no log before them, so the old leader must install one.
       for (const id of cluster.others(old)) {
         await conclave('snapshot', id);
         await until(
@@ -73,6 +82,7 @@ describe('conclave replay', () => {
       await cluster.untilLogged(old, 'loaded a snapshot');
       await cluster.untilVoting(old);
       await expectVerified();
+
       expect(await conclave('members', 'remove', await cluster.follower())).toMatchObject({ code: 0 });
       await expectVerified();
     },
@@ -88,6 +98,8 @@ describe('conclave replay', () => {
       const result = await conclave('replay');
       expect(result).toMatchObject({ code: 0, stderr: expect.stringContaining('n1 is unverified') });
       expect(result.stdout + result.stderr + readPage('replay.html')).not.toMatch(/passed|✓/);
+
+      // The other direction: the command of 0.6.0 reads the recording of a current node.
       await cluster.kill('n1');
       cluster.start('n1');
       await cluster.untilReady();
@@ -110,6 +122,8 @@ describe('conclave replay', () => {
         code: 2,
         stderr: expect.stringMatching(/there is no recording to replay.*No recording of n1/),
       });
+
+      // Only n1 is upgraded, so only it records. It becomes the leader, and hands over to n2.
       await cluster.kill('n1', 'SIGTERM');
       cluster.start('n1');
       await cluster.untilNodeReady('n1');
@@ -118,6 +132,7 @@ describe('conclave replay', () => {
           await conclave('transfer', next);
           return (await cluster.leader()) === next;
         });
+
       const result = await conclave('replay');
       expect(result).toMatchObject({
         code: 0,

@@ -127,6 +127,7 @@ describe.runIf(IS_DEEP)('documented proxy configurations', () => {
         running.kill('SIGTERM');
         return ended;
       });
+
       const site = `http://127.0.0.1:${port}`;
       await until(`${proxy.name} answers`, async () => {
         if (running.exitCode !== null) throw new Error(`${proxy.name} ended: ${stderr}`);
@@ -135,6 +136,8 @@ describe.runIf(IS_DEEP)('documented proxy configurations', () => {
           () => false,
         );
       });
+
+      // The proxy hides the operator's routes. `%73` is an encoded "s".
       for (const path of ['/status', '/%73tatus?a', '/metrics/targets', '/settings', '/limits'])
         expect((await fetch(site + path)).status, path).toBe(403);
 

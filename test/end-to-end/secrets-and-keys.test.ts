@@ -53,6 +53,8 @@ describe.runIf(IS_DEEP)('cluster secret and operator keys', () => {
       load.cluster.start(id);
       await load.cluster.untilNodeReady(id);
       await load.untilProgress();
+
+      // n3 restarts last. Until then, some node lacks the secret, and `secret finish` is refused.
       const { stdout } = await conclave('status');
       expect(stdout).toContain(id === 'n3' ? 'conclave.js secret finish' : 'no secret yet');
       expect((await conclave('secret', 'finish')).code).toBe(id === 'n3' ? 0 : 2);
@@ -70,6 +72,7 @@ describe.runIf(IS_DEEP)('cluster secret and operator keys', () => {
   });
 
   it('accepts commands with an operator key until the key is revoked', async () => {
+    // This folder has neither the configuration nor the secret, so only the key can authenticate.
     const elsewhere = join(load.cluster.folder, 'data');
     const added = await conclave('keys', 'add', 'anna');
     expect([added.code, added.stderr]).toEqual([0, '']);
@@ -101,8 +104,10 @@ describe.runIf(IS_DEEP)('cluster secret and operator keys', () => {
         2,
         expect.stringContaining('cluster.secret.json'),
       ]);
+
       n4.start(...join, ...n4.addresses);
       await n4.untilMember('voter');
+      // A restart needs no --join.
       await n4.kill('SIGTERM');
       n4.start();
       await n4.untilMember('voter');
@@ -116,12 +121,15 @@ describe.runIf(IS_DEEP)('cluster secret and operator keys', () => {
   it('rotates the secret under load without a restart', async () => {
     const [old = ''] = readSecretFile(secretFile()).secrets;
     const pids = load.cluster.ids.map((id) => load.cluster.process(id).pid);
+
     expect((await conclave('secret', 'new')).code).toBe(0);
     await untilKeys({ secrets: 2, plainPeers: 'refused' });
     await load.untilProgress();
     expect((await conclave('secret', 'finish')).code).toBe(0);
     await untilKeys({ secrets: 1, plainPeers: 'refused' });
     await load.untilProgress();
+
+    // The old secret is gone, and the same processes still run.
     expect(readSecretFile(secretFile()).secrets).not.toContain(old);
     expect(load.cluster.ids.map((id) => load.cluster.process(id).pid)).toEqual(pids);
   });
@@ -133,9 +141,11 @@ describe.runIf(IS_DEEP)('cluster secret and operator keys', () => {
     const refused = await conclave('secret', 'finish').finally(() =>
       load.cluster.signal(pausedNode, 'SIGCONT'),
     );
+    // The command fails with exit code 2, and the file keeps both secrets.
     expect([refused.code, readSecretFile(secretFile()).secrets.length]).toEqual([2, 2]);
     expect(refused.stderr).toMatch(new RegExp(`secret finish --without .*${pausedNode}`));
     await untilKeys({ secrets: 2, plainPeers: 'refused' });
+
     load.cluster.signal(pausedNode, 'SIGSTOP');
     const finished = await conclave('secret', 'finish', '--without', pausedNode).finally(() =>
       load.cluster.signal(pausedNode, 'SIGCONT'),
@@ -159,6 +169,7 @@ describe.runIf(IS_DEEP)('cluster secret and operator keys', () => {
 
   it('loses no message, and leaks no secret to logs, status or process arguments', async () => {
     await load.expectNothingLost();
+
     const { secrets } = readSecretFile(secretFile());
     const published = [
       ...load.cluster.ids.flatMap((id) => load.cluster.linesOf(id)),

@@ -66,7 +66,10 @@ async function editFile(differences: Settings, ...logMessages: readonly string[]
 /** The shared settings that the last `changeShared` set. The next call resets them. */
 let changedNames: readonly string[] = [];
 
-/** Like `editFile`, but changes the shared settings as `conclave settings` does. */
+/**
+ * Like `editFile`, but changes the shared settings as `conclave settings` does. `log` is not shared, so it
+ * still goes to the file.
+ */
 async function changeShared(
   { log, ...differences }: Settings,
   ...logMessages: readonly string[]
@@ -112,7 +115,8 @@ describe.runIf(IS_DEEP).each([
     );
     expect(await ann.ask('1|ann')).toContain('password');
     expect(await ann.ask(`2|${'x'.repeat(300)}`)).toContain('the line is longer than 256 bytes');
-    // At one command per second, these would take minutes.
+
+    // At one command per second, these would take minutes. They finish only because the limit is reset.
     const commands = Array.from({ length: 1_000 }, () => '2|ann');
     for (const command of commands) ann.send(command);
     await change({}, 'limits.commandsPerSecond changed from 1 to 50000');
@@ -127,9 +131,11 @@ describe.runIf(IS_DEEP).each([
     );
     const refused = new RawClient(cluster.node('n1').client);
     await refused.untilReceived('your address has 1 connections to this node already');
+
     await change({ limits: { connections: 1 } }, 'limits.connections changed from 20000 to 1');
     const another = new RawClient(cluster.node('n1').client);
     await another.untilReceived('this node has 1 connections already');
+
     await change({}, 'limits.connections changed from 1 to 20000');
     expect(await (await cluster.connect('n1')).ask('2|ann')).toBe('Account matched: ann');
   });
@@ -146,11 +152,16 @@ describe.runIf(IS_DEEP).each([
       'strangers.trustedProxies changed from [] to ["127.0.0.0/8"]',
       'strangers.commandsPerSecond changed from 10000 to 1',
     );
+
+    // Behind the proxy, the client's address may create one account and send one wrong password. So lee is
+    // refused.
     const proxied = new RawClient(cluster.node('n1').client);
     proxied.write('PROXY TCP4 192.0.2.7 192.0.2.1 50000 6666\r\n1|kim|secret of kim\n');
     await proxied.untilReceived('Success');
     proxied.write('1|lee|secret of lee\n0|kim123|wrong\n0|kim123|secret of kim\n');
     await proxied.untilReceived('Your address has created 1 accounts within an hour');
+
+    // These commands would take minutes at one per second. They finish because the limits are reset.
     proxied.write('2|ann\n'.repeat(1_000));
     await change(
       { strangers: { trustedProxies: ['127.0.0.0/8'] } },
@@ -158,6 +169,8 @@ describe.runIf(IS_DEEP).each([
     );
     // The greeting, four replies from above, and 1,000 more.
     await until('every command has a reply', async () => proxied.lines >= 1_005);
+
+    // Now the address may create lee.
     proxied.write('1|lee|secret of lee\n');
     await proxied.untilReceived('Your new Account ID: lee123');
     proxied.destroy();
@@ -165,6 +178,7 @@ describe.runIf(IS_DEEP).each([
   });
 
   it('applies a new public URL and log level', async () => {
+    // A node refuses an unknown host name with 421.
     expect(await httpStatusForHost('chat.example.com')).toBe(421);
     const nodes = originalConfig['nodes'] as readonly Settings[];
     await change(
@@ -173,6 +187,7 @@ describe.runIf(IS_DEEP).each([
       'log.level changed from "info" to "debug"',
     );
     expect(await httpStatusForHost('chat.example.com')).toBe(200);
+
     await change({}, 'n1.publicUrl was removed', 'log.level changed from "debug" to "info"');
     expect(await httpStatusForHost('chat.example.com')).toBe(421);
   });
@@ -195,11 +210,13 @@ describe.runIf(IS_DEEP)('conclave status after the configuration file changes', 
     expect((await Command.run(['status'], cluster.folder)).stdout).toContain(
       `restart n1: timings.tickMs changed from 10 to 20. On the machine of n1: stop it, then ${BIN} node n1\n`,
     );
+
     await editFile({ openAccounts: 'perhaps' }, 'The last valid settings are in use.');
     const expectedError = /openAccounts in .*: must be one of .*, not "perhaps"\. The last valid settings/;
     const status = await Command.run(['status'], cluster.folder);
     expect([status.stdout, status.stderr]).toEqual([expect.stringMatching(expectedError), '']);
     expect((await Command.run(['doctor'], cluster.folder)).stdout).toMatch(/^n1: openAccounts in /m);
+
     await editFile({}, 'is valid again');
     expect((await Command.run(['status'], cluster.folder)).stdout).not.toMatch(/openAccounts|restart/);
   });

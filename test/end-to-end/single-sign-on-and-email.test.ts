@@ -74,11 +74,13 @@ test.runIf(IS_DEEP)(
     const output = await conclave(
       `sso setup ${provider.issuer} --client ${CLIENT.client} --secret-file secret.txt --name Example_Ltd`,
     );
+    // The output lists one redirect URL for each of the three nodes.
     expect(output).toMatch(
       /^People can sign in with Example_Ltd now\. .* exactly these redirect URLs:\n(?: {2}http:\S+\/login\/done\n){3}To test it: \S+conclave\.js doctor\n$/,
     );
     expect(await conclave('audit')).not.toContain(CLIENT.secret);
 
+    // The login starts at the leader, and the browser visits the provider.
     const [first, second] = [await cluster.leader(), await cluster.follower()];
     const browser = new LoginBrowser(provider.ca);
     const providerUrl = await until('all nodes know the provider', async () => {
@@ -86,6 +88,8 @@ test.runIf(IS_DEEP)(
       return answer.headers.location;
     });
     const callbackUrl = await browser.visit(providerUrl, urlOf(first));
+
+    // The leader dies before the callback, which goes to another node.
     await cluster.kill(first);
     await cluster.leader();
     // Copies the cookie, as if a proxy served all nodes under one host name.
@@ -93,6 +97,8 @@ test.runIf(IS_DEEP)(
     browser.cookies.set(`${new URL(urlOf(second)).host} conclave-login`, cookie);
     const done = await browser.open(callbackUrl.replace(urlOf(first), urlOf(second)));
     const [, loginTicket = ''] = /^\/#entry=(.+)$/.exec(done.headers.location ?? '') ?? [];
+
+    // The ticket works on any node, but only with the code of its tab. The provider's user is ann.
     const [third = ''] = cluster.others(first).filter((id) => id !== second);
     expect(await sendCommand(third, `vouch|${loginTicket}|${TAB_CODE}`)).toMatch(
       /^Success New Account Creation!.* ann123$/,
@@ -112,12 +118,16 @@ test.runIf(IS_DEEP)(
     );
     expect(await sendCommand('n1', '1|bob|secret')).toContain('bob123');
     await conclave('users set-email bob bob@example.com');
+
+    // `mail|ADDRESS` asks for a link that sets a new password.
     await until('the node knows the address', async () => {
       await sendCommand('n2', 'mail|bob@example.com');
       return mail.mails.length > 0;
     });
     const [email] = mail.mails;
     expect(email).toMatchObject({ to: ['bob@example.com'], from: 'chat@example.com', isSecure: true });
+
+    // The link has a login ticket, which serves as a one-time password.
     const [, loginTicket = ''] = /#password=bob%7C(\S+)/.exec(email?.text ?? '') ?? [];
     expect(await sendCommand('n3', `0|bob123|${loginTicket}|a new one`)).toBe('user : bob is now logged in');
     expect(await sendCommand('n1', '0|bob123|a new one')).toBe('user : bob is now logged in');
@@ -125,6 +135,7 @@ test.runIf(IS_DEEP)(
     expect(await conclave('invitations create --to eve@example.com')).toContain(
       'on its way to eve@example.com',
     );
+    // With --mail-to, each of the three nodes sends a test email.
     const doctor = new Command(['doctor', '--mail-to', 'root@example.com'], cluster.folder);
     await within('conclave doctor ended', doctor.ended);
     expect(doctor.stdout).not.toMatch(/single sign-on with|cannot send email/);
@@ -139,6 +150,8 @@ test.runIf(IS_DEEP)(
     expect(subjects.toSorted(), 'each subject names its node').toEqual(
       cluster.ids.map((id) => `Test email from ${id}`),
     );
+
+    // Without the mail server, doctor reports a problem.
     mail.close();
     const later = new Command(['doctor'], cluster.folder);
     expect((await within('conclave doctor ended', later.ended)).code).toBe(1);

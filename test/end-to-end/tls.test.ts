@@ -168,6 +168,8 @@ describe('IRC clients with TLS', () => {
 describe('certificate reloading', () => {
   it('switches to a renewed certificate without disturbing old or new connections', async () => {
     const oldConnection = await sendOverTls('n3', '1|mason\n', 'mason123');
+
+    // New connections are opened again and again while the files are replaced.
     const seen = new Set<string>();
     const connecting = until('the second certificate is shown', async () => {
       const { socket } = await sendOverTls('n3', '2\n', 'mason');
@@ -179,6 +181,7 @@ describe('certificate reloading', () => {
     installCertificate('second');
     await connecting;
     expect([...seen].at(-1)).toBe('second');
+
     oldConnection.socket.write('3|mason|still there\n');
     await until('the older connection is answered', () =>
       oldConnection.received().includes('mason: still there'),
@@ -190,18 +193,21 @@ describe('certificate reloading', () => {
     const config = readFileSync(cluster.config.file, 'utf8');
     for (const name of ['cert.pem', 'key.pem'])
       copyFileSync(join(folder, name), join(folder, `moved-${name}`));
+    /** Writes the configuration, and waits until every node has loaded this certificate file. */
     const changeTo = async (text: string, certFile: string): Promise<void> => {
       const logStarts = cluster.ids.map((id) => cluster.linesOf(id).length);
       writeFileSync(cluster.config.file, text);
       for (const [index, id] of cluster.ids.entries())
         await cluster.untilLogged(id, `reloaded the certificate ${join(folder, certFile)}`, logStarts[index]);
     };
+
     await changeTo(
       config.replace('cert.pem', 'moved-cert.pem').replace('key.pem', 'moved-key.pem'),
       'moved-cert.pem',
     );
     const { socket } = await sendOverTls('n1', '2\n', 'mason');
     socket.destroy();
+    // No setting waits for a restart.
     expect((await cluster.status('n1'))?.waitingSettings).toEqual([]);
     await changeTo(config, 'cert.pem');
   });
@@ -212,8 +218,10 @@ describe('certificate reloading', () => {
     const hasCertificateWarning = async (): Promise<boolean | undefined> =>
       (await cluster.status('n2'))?.alarms.some((alarm) => alarm.includes('is not a PEM certificate'));
     await until('the status has the warning', hasCertificateWarning);
+    // New connections still work.
     const { socket } = await sendOverTls('n2', '2\n', 'mason');
     socket.destroy();
+
     installCertificate('second');
     await until('the warning is gone', async () => (await hasCertificateWarning()) === false);
   });

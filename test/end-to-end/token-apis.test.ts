@@ -144,6 +144,7 @@ describe("Slack's client", () => {
 
     await slack().chat.postMessage({ channel: 'ops', thread_ts: `1503435956.${id}`, text: 'late reply' });
 
+    // The reply did not go to this thread, which has only its first message.
     expect(await request(`thread|${Number(id)}`)).toHaveLength(1);
     expect(await lastLine('#ops')).toMatch(/late reply$/);
   });
@@ -234,6 +235,7 @@ describe("Mattermost's client", () => {
     const [, line] = await request(`thread|${Number(root.id.slice(1))}`);
     expect((await download(line)).equals(bytes)).toBe(true);
 
+    // A reply must be in the room of its thread.
     await expect(
       mattermost().createPost({ channel_id: 'ops', root_id: root.id, message: 'elsewhere' }),
     ).rejects.toMatchObject({ status_code: 400, server_error_id: 'api.post.create_post.root_id.app_error' });

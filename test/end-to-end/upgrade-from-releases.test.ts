@@ -38,6 +38,8 @@ const [HOOK_NAME, HOOK_CODE] = ['kettle', 'code-of-the-stored-data'];
 describe.runIf(IS_DEEP).each(RELEASES)('upgrade from release %s', (version) => {
   const contents = contentsOf(version);
   const received: PushedMessage[] = [];
+  // `contents` describes the stored data, with the commands that were asked of the old release and its
+  // replies.
   const hasWebhook = contents.talk?.asked.some(({ command }) => command === 'hooks|#hall') === true;
   const hasAdministrators = contents.version7 !== undefined;
   let cluster: RealCluster;
@@ -120,11 +122,12 @@ describe.runIf(IS_DEEP).each(RELEASES)('upgrade from release %s', (version) => {
   it('loses and duplicates no message during a rolling upgrade under load', async () => {
     const senders = [numberedSender, plainSender];
     const running = senders.map((sender) => sender.run());
-    // After this, a node of the old release is the leader.
+    // n1 is upgraded while old nodes lead. It then leads the old nodes while they are upgraded.
     await upgrade('n1');
     await transferLeadership('n1');
     await upgrade('n2');
     await upgrade('n3');
+
     // Until `conclave upgrade` is run, the cluster keeps the old release's rules, which may lack `password`.
     const client = await cluster.connect('n1');
     const supportsPasswordChange =
@@ -135,9 +138,11 @@ describe.runIf(IS_DEEP).each(RELEASES)('upgrade from release %s', (version) => {
     expect(await client.ask('administration')).toContain(
       hasAdministrators ? 'Please create or login your account first' : '"administration" is no command',
     );
+
     await activateNewestVersion();
     for (const sender of senders) sender.stop();
     await Promise.all(running);
+
     // A final message marks the end. Texts must end in a rising sequence number, hence the large one.
     const last = { to: LISTENER, text: 'program-1 1000000' };
     await numberedSender.send(last);
@@ -180,12 +185,17 @@ describe.runIf(IS_DEEP).each(RELEASES)('upgrade from release %s', (version) => {
     const [admin, max] = [new Dialogue(await cluster.connect('n1')), await cluster.connect('n3')];
     await admin.ask('1|admin-of-today|a long password');
     await max.ask('1|max-of-today');
+
+    // The ban is denied until the operator grants the role.
     expect(await admin.askTagged('#q|admin|ban|max-of-today|spam')).toEqual([
       expect.stringMatching(/^#q\|denied\|/),
     ]);
+
     const granted = await Command.run(['users', 'grant-admin', 'admin-of-today'], cluster.folder);
     expect(granted).toMatchObject({ code: 0, stderr: '' });
     expect(await admin.ask('admin|ban|max-of-today|spam')).toEqual(['[max-of-today is deactivated]']);
+
+    // The banned user cannot log in, and is told the reason.
     const login = await new Dialogue(await cluster.connect('n2')).askTagged('#q|0|max-of-today123');
     expect(login).toEqual([expect.stringMatching(/^#q\|denied\|.*spam/)]);
   });
@@ -196,6 +206,7 @@ describe.runIf(IS_DEEP).each(RELEASES)('upgrade from release %s', (version) => {
     await creator.ask('create|#kitchen');
     const added = await creator.ask(`hook|#kitchen|${HOOK_NAME}|${HOOK_CODE}`);
     expect(added.at(-1)).toContain('kettle-bot posts to #kitchen');
+
     for (const channel of ['#kitchen', '#hall']) {
       const text = `boiling in ${channel}`;
       const reply = await fetch(`http://${formatAddress(cluster.node('n2').http)}/hooks/${HOOK_CODE}`, {

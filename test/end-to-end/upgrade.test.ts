@@ -150,6 +150,7 @@ class RulesProbe {
     return new RulesProbe(client, name);
   }
 
+  /** Sends one message. Its text is its index in `outcomes`. */
   async write(): Promise<'refused' | 'redirected'> {
     const line = `3|${OLD_NAME}|${this.outcomes.length}`;
     const reply = await until('the message has a definite outcome', async () => {
@@ -185,6 +186,8 @@ describe.runIf(IS_DEEP)('a rolling upgrade under load', () => {
 
   it('refuses to activate the new version until all nodes support it, and reports progress', async () => {
     await makeLeader('n3');
+    // After the previous test, only n1 runs the next release. An old leader and a new one explain the refusal
+    // differently.
     await expectRefusal(
       ['upgrade'],
       1,
@@ -205,6 +208,8 @@ describe.runIf(IS_DEEP)('a rolling upgrade under load', () => {
     await cluster.leader();
     await load.untilProgress();
     await expectRefusal(['upgrade'], 1, 'n3 cannot be reached, so the versions supported there are unknown');
+
+    // All nodes can now read the next version, but without `conclave upgrade` none uses it.
     await startWithNextProgram('n3');
     const versions = { writes: CURRENT, behaviour: CURRENT, highestReadable: NEXT };
     expect(await allVersions()).toEqual([versions, versions, versions]);
@@ -230,6 +235,7 @@ describe.runIf(IS_DEEP)('a rolling upgrade under load', () => {
   it('replays old entries under the old rules after a restart', async () => {
     await cluster.kill('n1');
     await load.untilProgress();
+    // If n1 redirected the messages that were once refused, its state would differ from the others'.
     await startWithNextProgram('n1');
   });
 
@@ -239,6 +245,7 @@ describe.runIf(IS_DEEP)('a rolling upgrade under load', () => {
     await expectTooOld('n2');
     await startWithNextProgram('n2');
 
+    // The old release is also refused with an empty folder, and as a new node.
     await cluster.kill('n3');
     rmSync(cluster.dataDir('n3'), { recursive: true });
     await expectTooOld('n3');

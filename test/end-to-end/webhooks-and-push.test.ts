@@ -2,6 +2,9 @@
  * Tests incoming webhooks and Web Push on one shared cluster. `PushService` is a fake push service that
  * collects the notifications in `notices`. `phone` stands for a subscribed browser, and can decrypt them.
  *
+ * `conclave people` is the operator's command for accounts, webhooks (`hook`, `hooks`) and push settings. ann
+ * owns #ops, and stays online at n1.
+ *
  * Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message.
  */
 
@@ -82,12 +85,16 @@ describe('webhooks', () => {
     const bob = await cluster.connect('n3');
     await bob.ask('1|bob');
     await bob.ask('create|#build');
+    // bob creates the webhook `ci`, and chooses its code.
     await bob.ask('hook|#build|ci|bob-knows-this-code');
     await ann.ask('join|#build');
+
     expect(await people('ban', 'bob')).toContain('conclave.js webhooks create build ci');
     const { stdout } = await Command.run(['doctor'], cluster.folder);
     expect(stdout).toContain('The webhook ci in #build has no owner: bob');
     expect(stdout).toContain('is banned, deleted or no longer in the room');
+
+    // Creating it again replaces its code, so the one that bob knows stops working.
     await people('hook', 'build', 'ci');
     expect((await post('/hooks/bob-knows-this-code', 'x')).status).toBe(404);
     expect((await Command.run(['doctor'], cluster.folder)).stdout).not.toContain('has no owner');
@@ -119,6 +126,7 @@ describe('Prometheus and Alertmanager', () => {
     async () => {
       const path = await createWebhook('alerts');
       const [alertmanagerPort = 0, prometheusPort = 0] = await cluster.ports.take(2);
+
       const writeConfig = (name: string, content: string): void =>
         writeFileSync(join(cluster.folder, name), content);
       writeConfig(
@@ -132,6 +140,8 @@ receivers:
         text: '{{ .CommonAnnotations.summary }}'
 `,
       );
+
+      // The project's own alert rules, changed to fire at once.
       const rules = readFileSync(
         fileURLToPath(new URL('../../monitoring/alerts.yml', import.meta.url)),
         'utf8',
@@ -147,6 +157,7 @@ scrape_configs:
     static_configs: [{ targets: ${JSON.stringify(cluster.ids.map(httpOf))} }]
 `,
       );
+
       run(
         alertmanager ?? '',
         '--config.file=alertmanager.yml',
@@ -164,12 +175,14 @@ scrape_configs:
         const reply = await fetch(`http://127.0.0.1:${alertmanagerPort}/-/ready`).catch(() => null);
         return reply?.ok === true;
       });
+      // `sum(up)` is the number of nodes that Prometheus reaches.
       await until('Prometheus sees all nodes', async () => {
         const reply = await fetch(`http://127.0.0.1:${prometheusPort}/api/v1/query?query=sum(up)`).catch(
           () => null,
         );
         return (await reply?.text())?.includes('"3"') === true;
       });
+
       await cluster.kill('n3');
       const line = await untilAnnReceives(`The node at ${httpOf('n3')} does not answer.`);
       expect(line).toMatch(/^alerts-bot in #ops: \[FIRING:1\] ConclaveNodeDown/);
@@ -210,6 +223,8 @@ describe('push notifications', () => {
       return reply.includes('unread') && reply;
     });
     expect(chats).toMatch(/^\[dora, 1 unread/);
+
+    // Once rob is offline, a message notifies him at once. It is the first notification, so dora's was lost.
     rob.destroy();
     await until('rob is offline', async () => (await cleo.ask('3|rob|told')).includes('mailbox'));
     await until('the push service has a notification', () => service.notices.length > 0);
@@ -217,19 +232,23 @@ describe('push notifications', () => {
   });
 
   it.runIf(IS_DEEP)('stay off after a restore, like webhooks, until an operator turns them on', async () => {
+    // Besides the webhook `nightly`, the backup has one whose bot an operator banned.
     await people('hook', 'ops', 'banned');
     await people('ban', 'banned-bot', 'too loud');
     const path = await createWebhook('nightly');
-    const writeConfig = join(cluster.folder, 'night.backup');
-    await conclave(cluster, 'backup', writeConfig);
+    const backup = join(cluster.folder, 'night.backup');
+    await conclave(cluster, 'backup', backup);
+
     const restored = await RealCluster.prepare({ nodes: 1 });
     try {
-      expect(await conclave(restored, 'restore', writeConfig)).toContain(
+      expect(await conclave(restored, 'restore', backup)).toContain(
         'In case this is a rehearsal, push notifications are off',
       );
       restored.startAll();
       await restored.untilVoting('n1');
       expect(await conclave(restored, 'status')).toContain('conclave.js push on');
+
+      // rob's subscription from the previous test is in the backup. This message must not notify him.
       const gus = await restored.connect('n1');
       await gus.ask('1|gus');
       await gus.ask('3|rob|a rehearsal');
@@ -242,6 +261,7 @@ describe('push notifications', () => {
 
       expect(await conclave(restored, 'people', 'hooks', 'on')).toContain('banned-bot is still banned');
       expect(await postToRestored()).toEqual([200, 'ok']);
+
       await conclave(restored, 'people', 'push', 'on');
       expect(await conclave(restored, 'status')).not.toContain('rehearsal');
       await gus.ask('3|rob|for real');
@@ -251,6 +271,7 @@ describe('push notifications', () => {
       );
       expect(JSON.stringify(payloads())).not.toContain('a rehearsal');
 
+      // Webhooks that an operator turns off get another status than those paused by a restore.
       await conclave(restored, 'people', 'hooks', 'off');
       expect((await postToRestored())[0]).toBe(403);
       expect(await conclave(restored, 'people', 'hooks')).toMatch(/nightly .* disabled: webhooks are off/);

@@ -77,6 +77,7 @@ describe("the files of one user's webhooks", () => {
 
     await request(eve, 'unhook|#eve|e1');
     await request(eve, `hook|#eve|e2|${codeOf('e2')}`);
+    // The files of e1 still fill the quota, so e2 can upload by none of the three routes.
     expect(await postFile('e2')).toBe(503);
     expect((await call('e2', '/api/v4/files?filename=a.txt', 'x')).status).toBe(429);
     expect((await call('e2', '/api/files.getUploadURLExternal', 'filename=a&length=1')).status).toBe(429);

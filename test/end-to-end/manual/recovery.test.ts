@@ -46,6 +46,7 @@ const untilStatusSays = (text: string): Promise<true> =>
 const untilDone = (command: string): Promise<true> =>
   until(`${command} succeeds`, async () => (await machines[0]!.attempt(command)).code === 0);
 
+/** Logs in as ann on a new connection to the machine, and returns the reply to one command. */
 async function asAnn(machine: Machine, command: string): Promise<string> {
   const client = await machine.connect();
   try {
@@ -107,20 +108,29 @@ async function followSection(link: string, situation: Situation): Promise<string
  */
 async function followStep(step: Step, { here, others = [] }: Situation, printed: string): Promise<string> {
   const { prose, commands } = step;
+
+  // One step tells the operator to edit the addresses by hand. The nodes' first hosts are
+  // m1.localhost to m3.localhost.
   if (/addresses.* into `cluster\.config\.json`/.test(prose))
     for (const { id, host } of others) here.edit((text) => text.replaceAll(`m${id.at(-1)}.localhost`, host));
+
+  // If the step quotes a command as printed by an earlier one, it must really have been printed.
   const quoted = /the command that .* printed, such as `([^`]+)`/.exec(prose)?.[1];
   if (quoted !== undefined) expect(printed).toContain(`  ${quoted}\n`);
+
+  // The prose says where the commands run. Null means only on the operator's machine.
   const targets = /(every|each) machine/.test(prose)
     ? machines
     : /[Oo]n (each|the) (new|old) machine/.test(prose)
       ? others
       : null;
+
   let output = '';
   for (const machine of targets ?? [here])
     for (const documented of commands) {
       const command = documented
         .replace(/\bn\d\b/g, (id) => (targets === null ? id : machine.id))
+        // A step that is cited from another section has that section's addresses, which all mean `here`.
         .replace(/192\.0\.2\.1(\d)/g, (_, n: string) => (step.isBorrowed ? here : machines[+n - 1]!).host)
         .replaceAll('/mnt/backups', site.backups)
         .replaceAll('/var/lib', join(machine.root, 'var/lib'));
@@ -138,6 +148,7 @@ async function followStep(step: Step, { here, others = [] }: Situation, printed:
  * the loss.
  */
 async function expectWorkingChat(): Promise<void> {
+  // The manual itself says which output of `status` shows that the repair is complete.
   const [, verdict = ''] = /It is over\*\* when `conclave status` says `(.+)`/.exec(sectionOf(RECOVERY))!;
   await untilStatusSays(verdict);
   await untilAllHave('before the backup');
@@ -157,6 +168,7 @@ describe.runIf(IS_DEEP)('recovery procedures in the manual', () => {
     await Promise.all(machines.map((machine) => machine.systemctl(['start', `conclave@${machine.id}`])));
     await untilStatusSays('can lose 1 more');
     await untilDone(`conclave settings ${OVERRIDE}`);
+
     const client = await first.connect();
     for (const name of ['ann', 'bob']) await client.ask(`1|${name}|secret of ${name}`);
     client.destroy();
@@ -174,6 +186,7 @@ describe.runIf(IS_DEEP)('recovery procedures in the manual', () => {
       await followSection(RECOVERY, { here: machines[2]!, others, skip: /old machine/ });
       await expectWorkingChat();
       await untilAllHave('after the backup');
+      // The recovery keeps n3's old folder.
       expect(existsSync(join(machines[2]!.root, 'var/lib/conclave/n3.old-1'))).toBe(true);
     });
 

@@ -35,7 +35,7 @@ const deleting = (accountName: (attempt: Attempt) => string, { run, expects }: S
 });
 
 const selfDeleted = (attempt: Attempt): string => victim(1, attempt);
-/** Returns a different account in each attempt. */
+/** Returns a different account in each attempt. Every three attempts use up one group of victims. */
 const deletedByOperator = (attempt: Attempt): string =>
   victim([4, 3, 2][Math.floor(attempt.number / 3)]!, attempt);
 

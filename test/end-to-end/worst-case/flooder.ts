@@ -48,6 +48,7 @@ abstract class Flooder {
   }
 }
 
+/** Whether a line ends a reply. Its tag is then followed by a code such as `ok`, instead of `+`. */
 const isLastReplyLine = (line: string): boolean => /^#\d+\|[a-z]/.test(line);
 
 export class PipeFlooder extends Flooder {
@@ -104,6 +105,8 @@ export class IrcFlooder extends Flooder {
   send(commands: readonly string[]): Promise<readonly string[]> {
     const last = commands.at(-1)!;
     const labelled = last.startsWith('@') ? `@label=last;${last.slice(1)}` : `@label=last ${last}`;
+
+    // The labelled reply is a single line, or a batch that ends with `BATCH -ID`.
     let batch: string | undefined;
     return this.exchange([...commands.slice(0, -1), labelled], (line) => {
       if (batch !== undefined) return new RegExp(`BATCH :?-${batch}\\s*$`).test(line);

@@ -1,6 +1,7 @@
 /*
  * No request may block a node's event loop for long. This runs the walk (walk.ts), and limits the counted
- * work of each turn (counted-turns.ts).
+ * work of each turn (counted-turns.ts). The walk runs the most expensive known use of every command and
+ * route, one step each, on a node whose chat is near its limits. A turn is one callback of the event loop.
  */
 
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -36,6 +37,10 @@ const countingNode = (file: string): string => `
   await main(process.argv);
 `;
 
+/**
+ * A step with a command that only this test's node has (planted-commands.ts). With the word `speed`, it sets
+ * the speed of the node's clock. Otherwise it does `number` units of work, and the word says how it pauses.
+ */
 const planted = (word: string, number: number): Step =>
   anonymously(1, () => `planted|${word}|${number}`, /^invalid/);
 

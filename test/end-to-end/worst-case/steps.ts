@@ -1,6 +1,10 @@
 /*
  * The steps of the walk (walk.ts). Each step is the most expensive known way to use one command or route in
  * the chat that worst-chat.ts builds.
+ *
+ * A step's lines are requests of the pipe protocol: `0|NAME123` logs in, `1|NAME` creates an account, `2`
+ * lists accounts, `3|TO|TEXT` sends a message, `4|NAME123` reads the mailbox, and `6|ID` acknowledges a
+ * message. 99999999 is a message ID above all existing ones.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -92,6 +96,7 @@ export const victim = (step: number, { round }: Attempt): string => VICTIMS[3 * 
 const react = (word: string): Step =>
   asDevice(MANY, (at, { reactedTo }) => times(5, (it) => `${word}|${reactedTo[at]}|${EMOJI[it]}`));
 
+/** Uploads the bytes as the actor. Resolves with the file's ID, or with the node's reply if it refuses. */
 export async function upload(attempt: Attempt, bytes: string | Buffer): Promise<string> {
   const [uploadReply = ''] = await attempt.device.send([`upload|${Buffer.byteLength(bytes)}`]);
   const answer = await attempt.post(

@@ -49,6 +49,7 @@ export const FIRST_BLOCKED = PEOPLE - 900;
 const ENDED_BLOCKS = 8_500;
 
 export const EMOJI = times(20, (at) => String.fromCodePoint(0x1f600 + at));
+/** The code of a room's webhook. `room` is the N of #roomN, -1 for #big, or -2 for one with many rooms. */
 export const hookCode = (room: number, at: number): string => `a-code-for-a-webhook-${room}-${at}`;
 
 /** Texts of almost 8 kB that are costly in different ways. */
@@ -88,6 +89,7 @@ class Builder {
     { accounts: 200_000, storedMessages: 2_000_000, mailboxMessages: 10_000, clientsWithoutAccount: 1_000 },
     this.machine,
   );
+  /** Each user's connection, by name. */
   readonly #seats = new Map<string, TestConnection>();
 
   constructor() {
@@ -126,6 +128,10 @@ class Builder {
     return this.do(name, { kind: 'send', to, text, wallTimeMs: 0 });
   }
 
+  /**
+   * Adds what the actors and victims take part in: rooms with webhooks, group conversations, direct
+   * conversations, and blocks.
+   */
   rooms(): void {
     // Leaves space for more group conversations than the actors are in.
     this.#asNode({ kind: 'configure', limits: { ...DEFAULT_CONVERSATION_LIMITS, rooms: 2_000 } });
@@ -145,8 +151,10 @@ class Builder {
         });
       for (let line = 0; line < 100; line += 1) this.say(person(at), room, `@all line ${line}`);
     }
+
     for (let at = 0; at < GROUP_CONVERSATIONS; at += 1)
       this.do(person(at), { kind: 'talk', names: [...ACTORS, ...VICTIMS] });
+
     for (const name of [...ACTORS, ...VICTIMS]) {
       for (let at = 0; at < DIRECT_CONVERSATIONS; at += 1) this.say(name, person(at), 'hello');
       const ended = times(ENDED_BLOCKS, (at) => ({
@@ -173,6 +181,7 @@ class Builder {
         file: { id, name: 'a.png', type: 'image/png', bytes: 1, checksum: id + id },
       });
     }
+
     const values = [
       { name: 'invitationsPerUser', value: '100' },
       { name: 'movedFrom', value: '"n1"' },
@@ -182,6 +191,7 @@ class Builder {
       this.do(person(at), { kind: 'invitation', key: `${at}`.padStart(32, '0') });
   }
 
+  /** Gives each loner 12 rooms, each with 2,000 invited users and no other member. */
   abandonedRooms(): void {
     for (const [at, name] of times(12, () => LONERS)
       .flat()
@@ -201,6 +211,7 @@ class Builder {
     }
   }
 
+  /** Creates group conversations of three users, which all but a loner then leave. */
   abandonedGroups(): void {
     for (let at = 0; at < 2_400; at += 1) {
       const [first, second] = [person(10_000 + at), person(13_000 + at)];
@@ -211,6 +222,7 @@ class Builder {
     }
   }
 
+  /** Creates #big, with its members, invitations, a long thread, files, reactions and pins. */
   bigRoom(): Landmarks {
     const room = '#big';
     const owner = person(0);
@@ -221,15 +233,18 @@ class Builder {
     this.do(owner, { kind: 'hook', room, name: 'big', key: hookKeyOf(hookCode(-1, 0)) });
     for (let at = 0; at < 1_800; at += 1)
       this.do(owner, { kind: 'invite', room, name: person(MEMBERS + at) });
+
     const thread = this.say('ann', room, 'a thread');
     for (let at = 0, message = thread; at < 5_000; at += 1)
       message = this.do(person(at % 100), { kind: 'reply', message, text: '@ann @ben @cleo' });
+
     for (let at = 0; at < 3_000; at += 1) {
       const id = at.toString(16).padStart(32, '0');
       const file = { id, name: 'a.jpg', type: 'image/jpeg', bytes: 1, checksum: id + id };
       const text = `/files/${id}/a.jpg?bytes=1&type=image/jpeg`;
       this.do(VICTIMS[at % VICTIMS.length]!, { kind: 'file', to: room, text, file });
     }
+
     for (const name of ACTORS)
       for (const message of times(200, (at) => messageId(thread + 4_000 + at))) {
         this.do(name, { kind: 'mute', message, muted: true });
@@ -237,6 +252,7 @@ class Builder {
       }
     for (let at = 0; at < 2_000; at += 1)
       this.do(person(at % 100), { kind: 'comment', message: thread, text: '@ann @ben @cleo' });
+
     const own = new Map(ACTORS.map((name) => [name, times(100, (at) => this.say(name, room, longText(at)))]));
     const reactedTo = times(100, (at) => this.say(owner, room, longText(at)));
     for (const message of reactedTo)
@@ -273,6 +289,8 @@ export async function bootstrapWorstChat(config: ClusterConfig): Promise<Landmar
   builder.abandonedGroups();
   const landmarks = builder.bigRoom();
   builder.goOffline();
+
+  // The chat becomes the first state of a new cluster, which uses the newest format and rules.
   const { program } = THIS_RELEASE;
   const applier = new Applier(builder.machine, program);
   const payload = encodeVersions({ writes: program.reads.highest, behaviour: program.behaviour });
