@@ -31,6 +31,7 @@ describe('conclave command line', () => {
     expect(help.code).toBe(0);
     for (const command of ['up', 'node', 'chat', 'status', 'members', 'transfer', 'upgrade', 'demo'])
       expect(help.out).toMatch(new RegExp(`^ {2}${command} `, 'm'));
+    // `schema` exists, but is hidden.
     expect(help.out).not.toContain('schema');
   });
 

@@ -1,6 +1,7 @@
 /*
  * A node must always be able to exit, and should flush its log first. The child process, ending-process.js,
- * logs 2,000 lines and calls `endProcess(3)`. In the mode `on-stdin`, it first waits for input.
+ * logs 2,000 lines and calls `endProcess(3)`. In the mode `on-stdin`, it first waits for input. In the mode
+ * `blocked-thread`, it logs nothing, and one of its threads is stuck on the named pipe that the test passes.
  */
 
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';

@@ -107,6 +107,7 @@ describe('nodes of different clusters', () => {
 
 describe('a cluster whose release does not wait for files', () => {
   it('is not asked to remove a node whose files are needed', () => {
+    // In both cases, n1 has files that no remaining node has. In the first, it is the only node.
     expect(() => requireSafeRemoval(clusterOf(lacking(0)), 'n1', 'replace')).toThrow(
       'Update all nodes first',
     );
@@ -147,7 +148,8 @@ describe('Progress', () => {
     for (let minute = 0; minute <= 60; minute += 1)
       expect(progress.report(files(100 - minute), minute * 60_000)).toBeNull();
 
-    // The best so far is 40 files left. A transfer that starts again is no progress until it beats that.
+    // The best so far is 40 files left, at minute 60. A transfer that starts again is no progress until it
+    // beats that. The change counts as stuck after 75 seconds without progress.
     expect(progress.report(files(50), 61 * 60_000)).toBeNull();
     expect(progress.report(files(40), 62 * 60_000)).toContain('disk full');
   });

@@ -59,11 +59,13 @@ describe('conclave invitations create', () => {
   /** The third column has a manager's address, which must not be invited. */
   const LIST = 'Name;E-Mail;Chefin\r\nJörg;jo@müller.example;boss@example.com\r\nAnn;ann@example.com;\r\n';
 
+  // `ENCODINGS` has the Unicode encodings in which a file may be saved, each with a function that encodes.
   it.each([...ENCODINGS, ['Windows-1252', (text: string) => Buffer.from(text, 'latin1')] as const])(
     'sends the node only the addresses of a file in %s',
     async (_, encode) => {
       expect(await invite('--to-file', save(encode(LIST)))).toMatchObject({
         exitCode: 0,
+        // An international domain is sent in its ASCII form.
         bodies: [{ to: 'jo@xn--mller-kva.example,ann@example.com' }],
       });
     },
@@ -73,6 +75,7 @@ describe('conclave invitations create', () => {
     const files = [save('Email,Boss\nc@x.de,z@x.de', 'one'), save('Boss;Email\nz@x.de;a@x.de', 'two')];
     const options = ['--to', 'a@x.de', '--to', 'b@x.de', ...files.flatMap((file) => ['--to-file', file])];
 
+    // z@x.de is in the column of bosses, and a@x.de is sent only once.
     expect((await invite(...options)).bodies).toEqual([{ to: 'a@x.de,b@x.de,c@x.de' }]);
   });
 
@@ -87,6 +90,7 @@ describe('conclave invitations create', () => {
     const { exitCode, errors, bodies } = await invite('--to', 'Bob <b@x.de>; Sales', '--to-file', file);
 
     expect([exitCode, bodies]).toEqual([2, []]);
+    // The error lists the faulty entry of --to, and then that of the file, which is named "input".
     expect(errors).toMatch(/--to must .*\n {2}line 1: "Sales"[^]*input must .*\n {2}line 3: "Ben, ben.x.de"/);
   });
 

@@ -21,7 +21,10 @@ afterEach(() => {
   }
 });
 
-/** Starts a fake node that gives every HTTP request the same response, and returns its address. */
+/**
+ * Starts a fake node that gives every HTTP request the same response, and returns its address. It adds each
+ * request to `received`.
+ */
 async function startFakeNode(code: number, body: unknown, received: string[] = []): Promise<string> {
   const server = createServer((request, reply) => {
     let sent = '';
@@ -55,6 +58,7 @@ describe('sendAdminRequest', () => {
   it('gives up on a redirect loop', async () => {
     const body = { code: 'not-leader', message: 'n2 leads', leader: 'n2', http: '' };
     const selfRedirecting = await startFakeNode(307, body);
+    // The response is serialized for each request, so the node now redirects to itself.
     body.http = selfRedirecting;
     expect((await sendAdminRequest(selfRedirecting, request)).code).toBe('not-leader');
   });
@@ -91,6 +95,7 @@ describe('sendAdminRequest', () => {
   it('reports the HTTP status of another program, and that nothing was done on a closed port', async () => {
     const otherProgram = await startFakeNode(404, '<html>');
     await expect(sendAdminRequest(otherProgram, request)).rejects.toThrow('(status 404)');
+
     const closedAddress = await startFakeNode(200, {});
     servers.pop()?.close();
     await expect(sendAdminRequest(closedAddress, request)).rejects.toThrow(
@@ -121,6 +126,7 @@ describe('sendAdminRequest', () => {
   });
 
   it('is addressed to the leader if known, else to any running node (pickNodeAddress)', () => {
+    // The HTTP port of member N is 8000 + N. `up` and `down` build a node's answer to a status query.
     const members = [memberOf(1), memberOf(2)];
     expect(pickNodeAddress([up('n1'), up('n2', { role: 'leader' })], members)).toBe('127.0.0.1:8002');
     expect(pickNodeAddress([down('n2'), up('n1')], members)).toBe('127.0.0.1:8001');

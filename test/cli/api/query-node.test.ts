@@ -83,6 +83,8 @@ describe('queryNode', () => {
   it('rejects a deeply nested response and an endless one', async () => {
     const deep = `{"node":"n1","a":${'['.repeat(200_000)}${']'.repeat(200_000)}}`;
     expect((await queryNode(nodeId('n1'), await startServer(200, deep))).kind).toBe('down');
+
+    // The reader must give up near `maxBytes`. The bound below leaves room for the buffers of the sockets.
     let sentBytes = 0;
     server?.close();
     server = createServer((_request, reply) => {

@@ -5,6 +5,9 @@
  * `up` and `down` build a node's answer to a status query. In a status, `disk.shrunk` is the recent loss of
  * free space, `files.mostBytes` is the limit for all uploads, and `slowSyncMs` is the 99th percentile of the
  * time to sync the disk. In `settings`, `of` is the node, and `strangers` is the section for abuse limits.
+ *
+ * By default, `up` is a follower of n2 in term 7, and runs version 0.1.0. `down` refuses connections at
+ * 127.0.0.1:8003.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -91,6 +94,8 @@ describe('conclave doctor', () => {
       unknown: [],
       known: [expect.stringContaining('conclave push on')],
     });
+
+    // If only one node reports it, there is no suggestion.
     expect(runDoctor({ answers: answersWithN1({ pushUndecided: true }) }).known).toBeUndefined();
   });
 
@@ -125,6 +130,7 @@ describe('conclave doctor', () => {
 
   it('reports every node and the missing majority if no node answers', () => {
     const findings = runDoctor({ answers: IDS.map(down), members: [] });
+    // One problem for each of the three nodes, and one for the cluster.
     expect(findings.toDo).toHaveLength(4);
     expect(findings.toDo.at(-1)).toBe(
       'The cluster does not accept messages: no majority, 0 of 3 nodes up, need 2 (missing: n1, n2, n3)',
@@ -150,6 +156,7 @@ describe('conclave doctor', () => {
   it('reports a disk with too little space for the next snapshots', () => {
     const disk = { freeBytes: 2 * GB, sizeBytes: 100 * GB, shrunk: { bytes: 0, inMs: DAY_MS } };
     expect(toDo({ disk })).toEqual([]);
+    // A node needs 1 GB, and room for two snapshots.
     expect(toDo({ disk, snapshot: { index: 1, bytes: GB, at: null } })).toEqual([
       'n1: the disk has 2 GB free, but needs 3 GB. Free up space',
     ]);
@@ -159,6 +166,7 @@ describe('conclave doctor', () => {
     const disk = { freeBytes: 5 * GB, sizeBytes: 100 * GB, shrunk: { bytes: 0, inMs: DAY_MS } };
     const smallDisk = { ...HEALTHY, disk, files: { count: 1, bytes: GB, missing: 0, mostBytes: 10 * GB } };
     const fullDisk = { ...smallDisk, diskFull: true, disk: { ...disk, freeBytes: 0 } };
+    // n1's disk is full, and n2's is not, so n3 decides whether a majority can store a change.
     const advice = (third: Partial<NodeStatus>): string =>
       runDoctor({
         answers: [up('n1', fullDisk), up('n2', { ...smallDisk, role: 'leader' }), up('n3', third)],
@@ -176,10 +184,15 @@ describe('conclave doctor', () => {
     expect(report(findings, answers, noColours).split('\n').at(-1)).toBe(
       'Each node stores 1,200 files (3 GB). The limit allows 7 GB more.',
     );
+
+    // Files may exceed their limit by an eighth, so 11.25 − 3 = 8.25 GB more can arrive. The disk has room
+    // for 3 + 5 GB of files, less 1 GB for the log. 5,900 MiB and its eighth fit into those 7 GB.
     const disk = { freeBytes: 5 * GB, sizeBytes: 100 * GB, shrunk: { bytes: 0, inMs: DAY_MS } };
     expect(toDo({ disk, files: storedFiles })).toEqual([
       'n1: the disk has 5 GB free, but the file limit allows 8.3 GB more. Use a larger disk, or lower the limit: npx --no conclave limits filesMB=5900',
     ]);
+
+    // Here the limit that fits would be below the 3 GB that are stored.
     expect(toDo({ disk: { ...disk, freeBytes: 1.2 * GB }, files: storedFiles })).toEqual([
       expect.stringMatching(
         /Use a larger disk or free up space\. A limit that fits this disk would delete the oldest files$/,
@@ -192,6 +205,7 @@ describe('conclave doctor', () => {
     expect(toDo({ files: { ...storedFiles, lost: 1 } })[0]).toContain(
       'no node has 1 file attached to messages',
     );
+
     const others = { ...HEALTHY, files: { ...storedFiles, missing: 0 } };
     const answers = [
       up('n1', { ...HEALTHY, files: storedFiles }),
@@ -204,11 +218,13 @@ describe('conclave doctor', () => {
   });
 
   it('reports a certificate that expires in 20 days, but leaves the last week to the node', () => {
+    // The doctor warns from 21 days before the end. In the last 7 days, the node's own warning replaces that.
     expect(toDo({ certificateEndsAt: daysFromNow(22) })).toEqual([]);
     expect(toDo({ certificateEndsAt: daysFromNow(20) })).toEqual([
       'n1: the TLS certificate expires in 20 days. Renew it',
     ]);
     expect(toDo({ certificateEndsAt: daysFromNow(6) })).toEqual([]);
+
     const withDoubtfulCertificate = runDoctor({
       answers: answersWithN1({ certificateDoubt: 'its issuer is not in the file' }),
     });
@@ -288,13 +304,17 @@ describe('conclave doctor', () => {
     expect(old.toDo).toEqual([
       'There has been no backup for at least 9 days. Create one, and store it on another machine: npx --no conclave backup FILE',
     ]);
+    // Without any backup, the time counts from the nodes' start, 30 days ago.
     expect(runDoctor({ answers: answersWith({ backupAt: null }) }).toDo[0]).toContain('for at least 30 days');
+
     // Nodes of older releases forget the time of the last backup when they restart.
     const justRestarted = runDoctor({ answers: answersWith({ backupAt: null, startedAt: daysFromNow(-1) }) });
     expect(justRestarted).toEqual({
       toDo: [],
       unknown: [expect.stringContaining('whether there is a recent backup')],
     });
+
+    // Newer nodes remember it, and report since when they have kept that record.
     const restarted = { backupAt: daysFromNow(-9), startedAt: daysFromNow(-1) };
     expect(
       runDoctor({ answers: answersWith({ ...restarted, backupsKnownSince: daysFromNow(-40) }) }).toDo,
@@ -304,6 +324,7 @@ describe('conclave doctor', () => {
   it('reports settings that differ between nodes, except for the log level', () => {
     const settings = [
       { of: 'n1', settings: { timings: { tickMs: 10, heartbeatMs: 50 }, log: { level: 'debug' } } },
+      // `later` stands for a setting that only a later release has. It is no difference either.
       { of: 'n2', settings: { timings: { tickMs: 10, heartbeatMs: 100 }, log: { level: 'info' }, later: 1 } },
     ];
     expect(runDoctor({ settings }).toDo).toEqual([
@@ -316,6 +337,7 @@ describe('conclave doctor', () => {
     const settings = [
       { of: 'n1', settings: { strangers: { httpProxies: ['10.0.0.5'] }, publicUrl: { n1: url } } },
       { of: 'n2', settings: { strangers: {}, publicUrl: { n1: null } } },
+      // n3 stands for a release that does not report these settings, so it is not compared.
       { of: 'n3', settings: { strangers: {} } },
     ];
     expect(runDoctor({ settings }).toDo).toEqual([
@@ -331,20 +353,24 @@ describe('conclave doctor', () => {
       const [peer, client, http] = [1, 2, 3].map((offset) => `127.0.0.1:${port + offset}`);
       return { id, peer, client, http, ...more };
     };
-    const fileOf = (of: string, trustedProxies: string[], ...answersWithN1: object[]) => {
+    /** The settings that the node `of` reports if its file has these proxies and nodes. */
+    const fileOf = (of: string, trustedProxies: string[], ...nodes: object[]) => {
       const file = {
-        nodes: answersWithN1,
+        nodes,
         strangers: { trustedProxies },
         tls: { certFile: 'c', keyFile: 'k' },
       };
       return { of, settings: comparedSettings(resolveConfig(JSON.stringify(file), '/srv/c.json')) };
     };
+
     const [n1, n2] = [node('n1', 7000, { https: 'a.example:443' }), node('n2', 7010)];
     const n4 = node('n4', 7020, { publicUrl: 'https://d.example', clientTls: 'd.example:6697' });
+    // n1's file lacks n4, and n4's file lacks the HTTPS address of n1.
     const settings = [
       fileOf('n1', ['10.0.0.1', '10.0.0.2'], n1, n2),
       fileOf('n4', ['10.0.0.2', '10.0.0.1'], node('n1', 7000), n2, n4),
     ];
+
     expect(runDoctor({ settings }).toDo.map((finding) => finding.replace(/\. Set .*/, ''))).toEqual([
       'n1.https differs between nodes: "a.example:443" (n1), not set (n4)',
       'n4.publicUrl differs between nodes: not set (n1), "https://d.example" (n4)',

@@ -43,6 +43,7 @@ function statusesWith(history: Partial<HistoryStatus> | null): readonly NodeStat
 
 describe('status lines about message history', () => {
   it('show only the size if all history is kept', () => {
+    // The space is `linesLeft`, rounded. The chat uses 90 of its 360 MiB.
     expect(historySize(statusesWith({}))).toEqual([
       'History: 412,345 lines, space for about 460,000 more; memory limit 25 % used; history file 80 MB (not shown by du)',
     ]);
@@ -62,21 +63,25 @@ describe('status lines about message history', () => {
   });
 
   it('suggest a higher limit if a conversation has reached the limit of history=keep', () => {
+    // The suggestion is twice the present limit.
     expect(historyRetention(statusesWith({ fullConversations: 1 }))[0]).toMatch(
       /limits historyLines=2000000$/,
     );
   });
 
   it('warn eight weeks before memory is full, unless deletions offset the growth', () => {
+    // 100,000 lines last 50 days at 2,000 a day. The suggestion is twice the present limit of 360 MiB.
     expect(historyFull(statusesWith({ linesLeft: 100_000 }))[0]).toMatch(
       /reach memoryMB in about 50 days.*memoryMB=720$/,
     );
     expect(historyFull(statusesWith({ linesLeft: 100_000, deletedPerDay: 2_100 }))).toEqual([]);
+    // While the growth is unknown, there is no forecast.
     expect(historyFull(statusesWith({ linesLeft: 100_000, addedPerDay: null }))).toEqual([]);
   });
 
   it('report deletions for lack of space even if the forecast is turned off', () => {
     const full = statusesWith({ linesLeft: 0, limitedBy: 'storedMessages', deletedPerDay: 2_000 });
+    // The second argument is how far the forecast looks ahead.
     expect(historyFull(full, 0)[0]).toMatch(/oldest messages are deleted: about 2,000 a day.*history=keep$/);
   });
 });

@@ -26,6 +26,7 @@ describe('membersOf', () => {
   it('uses the list of the most up-to-date node while there is no leader', () => {
     const behind = up('n1', { members: fourMembers, commitIndex: 5 });
     expect(memberIds([behind, up('n2', { members: threeMembers, commitIndex: 9 })])).toHaveLength(3);
+    // A higher term counts as more up to date too.
     expect(
       memberIds([up('n1', { members: fourMembers, term: 8 }), up('n2', { members: threeMembers, term: 7 })]),
     ).toHaveLength(4);
@@ -48,6 +49,7 @@ describe('judgeCluster after a membership change', () => {
 
   it('does not count a learner or a recovering node towards the majority', () => {
     const members = [...threeMembers, { ...memberOf(4), role: 'learner' as const }];
+    // Of the three voters, only n2 and n3 count, which is exactly a majority.
     const answers = [
       up('n1', { standing: 'recovering' }),
       up('n2', { role: 'leader', members }),

@@ -14,6 +14,7 @@ import { down, keyRejected, up } from './node-answers.ts';
 const render = (answers: readonly NodeAnswer[]): string =>
   `\n${renderStatus(answers, judgeCluster(answers), withoutColours)}\n`;
 
+// LAG is the number of committed entries that a node has not applied. HASH is the start of its state's hash.
 it('prints the summary first, then a row for every node, including one that is down', () => {
   expect(
     render([

@@ -47,6 +47,7 @@ describe('status hints for a rolling upgrade', () => {
     const starting = { members, versions, incarnation: null };
     const startingNodes = [up('n1', starting), up('n2', { ...starting, role: 'leader' }), up('n3', starting)];
     expect(judgeCluster(startingNodes).hints).toEqual([]);
+
     const upgradedNode = up('n1', { members, versions: { ...versions, writes: 2 } });
     expect(judgeCluster([upgradedNode, ...startingNodes.slice(1)]).hints).toEqual([]);
   });

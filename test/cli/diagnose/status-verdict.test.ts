@@ -91,6 +91,8 @@ describe('judgeCluster with uploaded files, which every node should have a copy 
     const arriving = { files: { ...ALL_FILES, missing: 2, recent: 2 } };
     const { line, hints } = judgeCluster([up('n1', arriving), leaderWith(arriving), up('n3', arriving)]);
     expect([line, hints]).toEqual(['leader n2, term 7, can lose 1 more node', []]);
+
+    // n3 lacks older files, as after the loss of a disk. So the recent files that n1 lacks count too.
     expect(judgeCluster([up('n1', arriving), leaderWith(hasAll), up('n3', lacks(900))]).line).toBe(
       'leader n2, term 7, cannot lose another node: n1 still lacks 2 files, n3 still lacks 900 files',
     );
@@ -253,8 +255,10 @@ describe('judgeCluster', () => {
     const { healthy, line, warnings } = judgeCluster([up('n1', { alarms }), leader, up('n3', other)]);
     expect(healthy).toBe(false);
     expect(line).toMatch(
+      // The advice is to keep the larger cluster, to back up the other one, and then to stop its node.
       /^there are 2 clusters, led by n2 and n3\. Keep that of n1 and n2, .* n3\.backup --ask .* on the machine of n3, stop the node/,
     );
+    // n1's own warning would have the operator discard the data of the cluster that is to be kept.
     expect(warnings.join()).not.toContain('Move the data folder');
   });
 
@@ -268,6 +272,7 @@ describe('judgeCluster', () => {
   });
 
   it('warns when a disk is too full for pictures', () => {
+    // A node reserves 512 MiB (537 MB) for messages.
     const disk = { freeBytes: 530e6, sizeBytes: 1e10, shrunk: { bytes: 0, inMs: 0 } };
     expect(judgeCluster([up('n1', { disk }), leader]).warnings).toEqual([
       expect.stringMatching(/^n1: pictures and files are refused, because the disk has only 530 MB free/),
@@ -275,6 +280,7 @@ describe('judgeCluster', () => {
   });
 
   it('does not recommend a restart that would fail', () => {
+    // A changed setting normally causes one hint, which is to restart the node.
     const waitingSettings = [{ key: 'secretFile', inForce: null, inFile: '"/s.json"' }];
     const alarms = ['do not restart this node yet, because it would fail to start'];
     expect(judgeCluster([up('n1', { waitingSettings }), leader]).hints).toHaveLength(1);

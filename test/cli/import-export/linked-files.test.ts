@@ -74,6 +74,8 @@ describe('LinkedFiles (downloads of files that an export links to)', () => {
 
   it('fails if the response is truncated, too long or stalls', async () => {
     respond = ({ url }, response) => {
+      // /short announces 500 bytes, and closes the connection early. /long sends one byte too many. Any other
+      // path sends some bytes, and then stalls.
       if (url === '/short') response.writeHead(200, { 'content-length': '500' });
       if (url === '/long') response.write('x'.repeat(MAX_BYTES + 1), () => response.end());
       else response.write(FILE_CONTENT, () => url === '/short' && response.destroy());

@@ -25,6 +25,8 @@ it.each([
   ['Jörg', 'Jörg'],
   ['Lee, "Ann"', '"Lee, ""Ann"""'],
   ['\u001b[2Jann\nben', String.raw`\u{1b}[2Jann\u{a}ben`],
+  // A spreadsheet would run a field that starts with `=`, so the field gets an apostrophe. It may also split
+  // a row at a semicolon.
   [' =1+1', "' =1+1"],
   ['ann;=1+1', `"ann;'=1+1"`],
 ])('csvField writes %j without control characters or formulas', (text, written) => {

@@ -21,9 +21,7 @@ const [WARM_MS, RUN_MS] = [20, 50];
  */
 const runOptions = (
   { lines, open }: FakeLineServer,
-  inFlight: number,
-  connections: number,
-  count: number,
+  { inFlight, connections, count }: { inFlight: number; connections: number; count: number },
 ) => ({
   inFlight,
   connections,
@@ -38,7 +36,7 @@ const runOptions = (
 describe('runClosedLoop', () => {
   it("counts each of the server's acknowledgements exactly once", async () => {
     server = await startFakeLineServer(() => 'OK');
-    const result = await runClosedLoop(runOptions(server, 10, 3, 100));
+    const result = await runClosedLoop(runOptions(server, { inFlight: 10, connections: 3, count: 100 }));
     expect(result.acknowledgedInAll).toBe(server.lines.length);
     expect(result.unanswered).toBe(0);
     expect(result.acknowledged.count).toBeLessThanOrEqual(result.acknowledgedInAll);
@@ -47,14 +45,15 @@ describe('runClosedLoop', () => {
 
   it('sends no message twice', async () => {
     server = await startFakeLineServer(() => 'OK');
-    await runClosedLoop(runOptions(server, 8, 2, 100));
+    await runClosedLoop(runOptions(server, { inFlight: 8, connections: 2, count: 100 }));
     expect(new Set(server.lines).size).toBe(server.lines.length);
   });
 
   it('keeps exactly `inFlight` messages outstanding when the server stops replying', async () => {
     server = await startFakeLineServer((_line, count) => (count <= 40 ? 'OK' : null));
     const sent = server.lines;
-    const result = await runClosedLoop({ ...runOptions(server, 12, 4, 40 + 12), settleMs: 50 });
+    const options = runOptions(server, { inFlight: 12, connections: 4, count: 40 + 12 });
+    const result = await runClosedLoop({ ...options, settleMs: 50 });
     expect(sent.length).toBe(40 + 12);
     expect(result.acknowledgedInAll).toBe(40);
     expect(result.unanswered).toBe(12);
@@ -62,21 +61,21 @@ describe('runClosedLoop', () => {
 
   it('does not count a refusal as an acknowledgement', async () => {
     server = await startFakeLineServer((_line, count) => (count % 2 === 0 ? 'NO' : 'OK'));
-    const result = await runClosedLoop(runOptions(server, 4, 2, 20));
+    const result = await runClosedLoop(runOptions(server, { inFlight: 4, connections: 2, count: 20 }));
     expect(result.acknowledgedInAll).toBe(Math.ceil(server.lines.length / 2));
     expect(result.refused).toBeGreaterThan(0);
   });
 
   it('ignores lines that are not replies', async () => {
     server = await startFakeLineServer(() => 'somebody: hello\nOK');
-    const result = await runClosedLoop(runOptions(server, 4, 1, 100));
+    const result = await runClosedLoop(runOptions(server, { inFlight: 4, connections: 1, count: 100 }));
     expect(result.acknowledgedInAll).toBe(server.lines.length);
   });
 
   it('counts messages in flight on a broken connection as unanswered', async () => {
     const broken = await startFakeLineServer((_line, count) => (count <= 5 ? 'OK' : null));
     const result = await runClosedLoop({
-      ...runOptions(broken, 3, 1, 5 + 3),
+      ...runOptions(broken, { inFlight: 3, connections: 1, count: 5 + 3 }),
       onEnd: () => void broken.close(),
     });
     expect(result.acknowledgedInAll).toBe(5);

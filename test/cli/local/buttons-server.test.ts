@@ -64,6 +64,7 @@ describe('buttons server', () => {
     const { session: first } = await session(token);
     expect(await press('/nodes/n2/kill', `Bearer ${first}`)).toEqual({ status: 200, code: 'done' });
     expect(done).toEqual(['opened', 'kill n2']);
+
     expect((await session(token)).statusCode).toBe(403);
     expect(done).toEqual(['opened', 'kill n2']);
   });
@@ -71,11 +72,13 @@ describe('buttons server', () => {
   it('rejects actions without a valid session, and unknown actions', async () => {
     const { tokens, done, session, press } = createApp();
     const token = tokens.newToken();
+    // The link's token is no session. `secret-2` is the next secret, which has not been issued yet.
     for (const invalidAuthorization of [undefined, '', 'Bearer ', `Bearer ${token}`, 'Bearer secret-2'])
       expect(await press('/nodes/n2/kill', invalidAuthorization)).toMatchObject({
         status: 401,
         code: 'no-session',
       });
+
     const { session: validSession } = await session(token);
     expect((await press('/nodes/n2/explode', `Bearer ${validSession}`)).status).toBe(404);
     expect(done).toEqual(['opened']);
@@ -108,6 +111,8 @@ describe('buttons server', () => {
           (await app.inject({ method, url, headers: foreignHeaders, payload: { token } })).statusCode,
         ).toBe(403);
     expect(done).toEqual([]);
+
+    // The server's own host name is accepted.
     expect((await app.inject({ url: '/cluster', headers: { host: headers.host } })).body).toContain(
       'the page',
     );

@@ -9,7 +9,7 @@ export interface FakeLineServer {
   close(): Promise<void>;
 }
 
-/** `answer` returns the reply to a line, or null for no reply. */
+/** `answer` returns the reply to a line, or null for no reply. `count` numbers the lines from 1. */
 export async function startFakeLineServer(
   answer: (line: string, count: number) => string | null,
 ): Promise<FakeLineServer> {

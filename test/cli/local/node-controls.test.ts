@@ -77,6 +77,7 @@ describe('NodeControls', () => {
     expect(states()).toEqual(['1 ended']);
     expect(controls.hasKilled(first as unknown as NodeProcess)).toBe(true);
     expect(await controls.act('n1', 'pause')).toMatchObject({ kind: 'refused' });
+
     await controls.act('n1', 'bring-back');
     expect(states()).toEqual(['2 running']);
   });

@@ -1,6 +1,11 @@
 /*
  * `launchCluster` starts and supervises the node processes of `conclave up`. Here they are fake nodes.
  * `printed` collects the output, in which each log line starts with its node, as in "n1 | …".
+ *
+ * A fake node (fake-node.js) runs normally, with n1 as the leader, unless a test gives it one of these
+ * behaviours. `warns` logs the routine line "reading the log" and the warning "the disk is slow".
+ * `cannot-start` logs that routine line, and fails because its port is in use. `removed` is no member, and
+ * logs its pid. `disk-fails` exits with an error on SIGUSR2. `ignores-sigterm` only logs "will not stop".
  */
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -82,8 +87,10 @@ describe('launchCluster (conclave up)', () => {
   it("prints each node's log and the leader, and stops all nodes on request", async () => {
     const cluster = await launch();
     await untilPrinted(/Conclave is up: leader n1, term 1, can lose 1 more node\./);
+    // No log line, each of which has a `|`, comes before the banner.
     expect(printed).toMatch(/^Starting three nodes…\n[^|]*Conclave is up/);
     for (const node of ['n1', 'n2', 'n3']) await untilPrinted(new RegExp(`^${node} \\| .*listening$`, 'm'));
+
     cluster.stop();
     expect(await cluster.outcome).toEqual({ kind: 'stopped' });
     for (const node of ['n1', 'n2', 'n3'])
@@ -111,6 +118,7 @@ describe('launchCluster (conclave up)', () => {
     await untilPrinted(/Conclave is up: leader n1, term 1, cannot lose another node\./);
     const advice = 'is no longer in the cluster: remove it from ./three.json';
     expect(printed).toContain(`  n3  ${advice}\n`);
+
     const [, pid] = await untilPrinted(/^n3 \| .*is process (\d+)$/m);
     process.kill(Number(pid), 'SIGKILL');
     await untilPrinted(/^n3 \| not a member of the cluster, so there is no need to restart it$/m);

@@ -93,11 +93,14 @@ describe('joinCluster', () => {
     const room = { usedBytes: 0, limitBytes: 900 * 2 ** 20 };
     const addresses = { peer: '192.0.2.14:7001', client: '192.0.2.14:6666', http: '192.0.2.14:8001' };
     const join = () => joinCluster(nodeId('n4'), { join: memberAddress, ...addresses }, thisMachine);
+
     status = { ...status, room, versions: { writes: 5, behaviour: 5, highestReadable: 5 } };
+    // The chat may use 45 % of the heap of 1,000 MB. The advice aims for 35 %, and 900 / 0.35 is 2,572.
     await expect(join()).rejects.toThrow(
       'n4 has too little memory to join: the chat may use 900 MB, but this process can hold only 450 MB. ' +
         'Give the process more memory, for example with NODE_OPTIONS=--max-old-space-size=2572, or lower the limit first: npx --no conclave limits memoryMB=450',
     );
+
     // Before version 5 the limit cannot be lowered, so the node may join.
     status = { ...status, versions: { writes: 4, behaviour: 4, highestReadable: 4 } };
     await expect(join()).resolves.toBeDefined();
@@ -120,6 +123,7 @@ describe('joinCluster', () => {
       { join: memberAddress, ...addresses, ...options },
       thisMachine,
     );
+    // The HTTP port of the leader, n2, is 8002.
     expect(sentences[0]).toBe(
       `Nodes can be added only from the leader's machine (n2). Run this there, in the node's folder: npx --no conclave members ${verb} --peer 192.0.2.14:7001 --client 192.0.2.14:6666 --http 192.0.2.14:8001 --ask 127.0.0.1:8002`,
     );
@@ -148,6 +152,7 @@ describe('joinCluster', () => {
     mkdirSync(join(dataDir, 'n4'));
     writeFileSync(file, '');
     expect(() => loadJoined(dataDir, nodeId('n4'))).toThrow('start this node with --join ADDRESS again');
+
     const addresses = { peer: '192.0.2.14:7001', client: '192.0.2.14:6666', http: '192.0.2.14:8001' };
     const checkCanStart = (): Promise<void> => Promise.resolve();
     const thisMachine = {

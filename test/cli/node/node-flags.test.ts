@@ -30,6 +30,7 @@ describe('applyNodeFlags', () => {
     expect(execve).toHaveBeenCalledExactlyOnceWith(
       '/usr/bin/node',
       ['/usr/bin/node', ...NODE_FLAGS, '--inspect', '/x/conclave.js', 'node', 'n1'],
+      // A variable that the user has set, here the allocator's, keeps its value.
       { ...NODE_VARIABLES, HOME: '/home/ann', MALLOC_TRIM_THRESHOLD_: '1' },
     );
   });
@@ -61,7 +62,9 @@ it('optimizeEarly sets its flag after startup, unless the parent chose other fla
     optimizeEarly(self, (flag) => void flags.push(flag));
     return flags;
   };
+
   expect(flagsOf(manualStart)).toEqual([OPTIMIZE_EARLY]);
+  // A child of `conclave up` with the usual flags, and then a child whose parent chose none of them.
   expect(flagsOf({ ...manualStart, execArgv: NODE_FLAGS, send: () => true })).toEqual([OPTIMIZE_EARLY]);
   expect(flagsOf({ ...manualStart, send: () => true })).toEqual([]);
 });

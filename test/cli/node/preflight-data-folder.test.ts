@@ -55,9 +55,11 @@ describe('choice of the data folder', () => {
   it("uses --data, or else a folder next to the user's configuration file", async () => {
     const { configToStart } = await preflightInstalledIn(INSTALLED);
     expect(configToStart({ data: '../chat' }, cwd).dataDir).toBe(join(root, 'chat'));
+
     mkdirSync(join(cwd, 'conf'));
     copyFileSync(BUNDLED_CONFIG, join(cwd, 'conf/three.json'));
     expect(configToStart({ config: 'conf/three.json' }, cwd).dataDir).toBe(join(cwd, 'conf/data'));
+
     copyFileSync(BUNDLED_CONFIG, join(cwd, 'cluster.config.json'));
     expect(configToStart({}, cwd).dataDir).toBe(join(cwd, 'data'));
   });
@@ -73,7 +75,9 @@ describe('choice of the data folder', () => {
     const { configToStart } = await preflightInstalledIn('clone');
     mkdirSync(join(root, 'clone/data/n1'), { recursive: true });
     expect(configToStart({}, cwd).dataDir).toBe(join(root, 'clone/data'));
+    // The clone has no data of n4.
     expect(configToStart({}, cwd, ['n4']).dataDir).toBe(join(cwd, 'data'));
+
     mkdirSync(join(cwd, 'data/n1'), { recursive: true });
     expect(configToStart({}, cwd).dataDir).toBe(join(cwd, 'data'));
   });

@@ -56,6 +56,7 @@ describe('preflight checks before a node starts', () => {
     const [node] = config.nodes;
     const cause = Object.assign(new Error(), { code: 'EADDRINUSE' });
     const failure = new ListenError(formatAddress(node!.client), cause);
+    // The copy is not an element of `config.nodes`, so it counts as a node that is joining.
     expect(withConfigKey(failure, config, { ...node! })).toMatchObject({
       name: 'CliError',
       message: `--client ${formatAddress(node!.client)} is already in use, perhaps by another Conclave node. Stop that program, or choose another port.`,
@@ -113,22 +114,26 @@ describe('withConfigKey', () => {
   it("adds the configuration key to a listen error only if the address is the node's own", async () => {
     const { config, ports } = await configWithFreePorts('./data');
     const [node] = config.nodes;
+    // `ports` has the peer, client and HTTP port, in this order.
     const ownPortError = new ListenError(
       `127.0.0.1:${ports[1]}`,
       Object.assign(new Error('busy'), { code: 'EADDRINUSE' }),
     );
     const otherPortError = new ListenError('127.0.0.1:1', Object.assign(new Error('no'), { code: 'EACCES' }));
+
     expect(withConfigKey(ownPortError, config, node!)).toMatchObject({
       code: 'CONFIG',
       key: 'nodes[0].client',
     });
     expect(withConfigKey(otherPortError, config, node!)).toBe(otherPortError);
+
     // The next install would overwrite changes in the package, so the advice is to copy the file.
     const installed = { ...config, file: '/x/node_modules/conclave/cluster.config.json' };
     expect(withConfigKey(ownPortError, installed, node!)).toMatchObject({
       code: 'CLI',
       message: expect.stringContaining('(cp /x/node_modules/conclave/cluster.config.json .)'),
     });
+
     // An error without a key must still be understandable.
     expect(otherPortError.message).toBe(
       '127.0.0.1:1 may not be used by this user; ports below 1024 need special rights.',

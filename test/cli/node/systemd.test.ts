@@ -58,6 +58,7 @@ describe('notifyReady', () => {
       { incarnation: null },
       {},
     ];
+    // Each poll takes the next stage, and only the last one is ready. So no stage may be left at the end.
     const status = (): NodeStatus => statusWith({ ...VOTING, ...stages.shift() });
     await notifyReady({ status }, logger, NO_TIMEOUT);
     expect([stages, readFileSync(notificationsFile, 'utf8')]).toEqual([[], '--ready\n']);
@@ -120,8 +121,12 @@ it('log lines get a priority only if they go to the journal', () => {
   // The log levels debug, info, warn, error, fatal and unknown map to syslog priorities.
   const prefixes = (): readonly string[] =>
     [20, 30, 40, 50, 60, NaN].map((level) => journalPrefix(level, fd));
+
+  // systemd sets JOURNAL_STREAM to the device and inode of the journal's stream.
   vi.stubEnv('JOURNAL_STREAM', `${dev}:${ino}`);
   expect(prefixes()).toEqual(['<7>', '<6>', '<4>', '<3>', '<2>', '<6>']);
+
+  // The stream is another file, or there is none.
   vi.stubEnv('JOURNAL_STREAM', `${dev}:0`);
   expect(prefixes().join('')).toBe('');
   vi.stubEnv('JOURNAL_STREAM', undefined);

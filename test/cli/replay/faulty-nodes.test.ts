@@ -35,6 +35,7 @@ const bug = (name: string, file: string, find: string, replace: string): Mutant 
   replace,
 });
 
+/** Makes a node send its vote without waiting until the vote is on disk. */
 const EARLY_VOTE = bug(
   'a vote before the disk has it',
   'gate.ts',
@@ -118,6 +119,7 @@ describe('conclave replay --from', () => {
     const { page } = await replayFrom(await recordWith(EARLY_VOTE));
     const rows = page.match(/<article>[^]*?<\/article>/g)!;
 
+    // At the vote request, a correct core only writes the vote to disk. It does not respond yet.
     expect(rows.at(-1)).toMatch(
       /receives request-vote from (n\d)<\/h3><p>Input: term 2,.*does this: persist \(ticket \d+, hardState \{term 2, votedFor \1\}.*✕ mismatch/,
     );

@@ -3,6 +3,11 @@
  * `conclave replay` runs these recordings through the core again, checks every step, and renders an HTML
  * timeline. A stretch is a run of segments without a gap. Most recordings here come from in-memory clusters
  * (`MemoryCluster`).
+ *
+ * A verdict is `verified` if the core reproduces every step, and `mismatch` if it does not. It is `illegal`
+ * if the nodes broke a rule of Raft, and `unverified` for a recording of another release that cannot be
+ * checked. A new `MemoryCluster` has elected a leader in term 2. `runTicks(n, condition)` advances its clock
+ * by up to n ticks, and returns whether the condition was met.
  */
 
 import { readFileSync, readdirSync } from 'node:fs';
@@ -56,6 +61,7 @@ function crashedLeader(): { readonly leader: TestNode; readonly recording: Recor
   const cluster = startMemoryCluster(3);
   const leader = cluster.leader!;
   const other = cluster.nodes.find((node) => node !== leader)!;
+  // A follower claims to have entry 99, which the leader's log lacks.
   const message = {
     kind: 'append-entries-accepted',
     term: leader.node.core!.term,
@@ -80,6 +86,7 @@ function failOver(cluster: MemoryCluster): {
   return { old, next, others: cluster.running.filter((node) => node !== next) };
 }
 
+/** Commits `count` commands, one at a time. `body` gives the text of each. */
 function submit(cluster: MemoryCluster, count: number, body: (index: number) => string = String): void {
   for (let index = 0; index < count; index += 1) {
     cluster.submit(cluster.leader!, body(index));
@@ -94,6 +101,7 @@ describe('replay', () => {
     const { page, title, ...rest } = replayOf(cluster.running);
     expect(rest).toEqual(NO_PROBLEMS);
     expect(title).toMatch(`${old.id} fell silent. ${next.id} took over in`);
+
     const expected = [
       `${old.id} leads term 2, and is heard for the last time`,
       `${next.id} asks: would you vote for me?`,
@@ -103,6 +111,7 @@ describe('replay', () => {
       `${next.id} has 2 of 3 votes, and leads term 3`,
       `${others[0]!.id} follows ${next.id}`,
     ];
+    // The page has other rows too, and may repeat one. These must first appear in this order.
     expect([...new Set(rowsOf(page))].filter((row) => expected.includes(row))).toEqual(expected);
     expect(rowsOf(page)).toContainEqual(expect.stringMatching(/^Entry \d+ is committed/));
   });
@@ -120,7 +129,9 @@ describe('replay', () => {
     old.node.transfer(null);
     cluster.runTicks(5);
     expect(replayOf(cluster.nodes).title).toMatch(`${old.id} handed over to ${cluster.leader!.id}`);
+    // The old leader's recording alone shows it too.
     expect(replayOf([old]).title).toMatch(`${old.id} handed over to ${cluster.leader!.id}`);
+
     expect(replayOf(startMemoryCluster(1).nodes)).toMatchObject({
       ...NO_PROBLEMS,
       title: 'n1 was elected for term 2.',
@@ -134,6 +145,7 @@ describe('replay', () => {
     const { old, next } = failOver(cluster);
     // Enough commands, of varying sizes, to leave a gap in the recording after the election.
     submit(cluster, 9_000, (index) => 'x'.repeat(index % 97));
+
     cluster.start(old);
     expect(cluster.runTicks(50, () => cluster.isInSync)).toBe(true);
     expect(replayRecording(recordingOf(next)).stretches).toHaveLength(2);
@@ -146,16 +158,20 @@ describe('replay', () => {
   it('checks every step of a snapshot installation and a membership change', () => {
     const cluster = startMemoryCluster(3);
     const { old, next, others } = failOver(cluster);
+
+    // The new leader takes a snapshot, which the old one must install when it returns.
     submit(cluster, 5);
     next.node.administer({ kind: 'take-snapshot' }, () => undefined);
     cluster.runTicks(5);
     cluster.start(old);
     cluster.runTicks(30);
+
     next.node.administer({ kind: 'remove-member', id: others[0]!.id }, () => undefined);
     cluster.runTicks(30);
     expect(old.events.map(({ kind }) => kind)).toEqual(
       expect.arrayContaining(['snapshot-installed', 'member-removed']),
     );
+
     const { page, ...rest } = replayOf(cluster.nodes);
     expect(rest).toMatchObject(NO_PROBLEMS);
     expect(page).toMatch(/>(\d+) of \1 steps passed/);
@@ -166,12 +182,17 @@ describe('replay', () => {
       settings: { ...TEST_SETTINGS, keptLogBytes: 2_000, reusesMemory: true },
     });
     const { old, next } = failOver(cluster);
+
+    // The commands far exceed the 2,000 bytes of log that stay in memory, so an early entry is only on disk.
     submit(cluster, 50, () => 'x'.repeat(500));
     const core = next.node.core as NodeCore;
     expect(isOnlyOnDisk(core.log.entryAt(logIndex(20)))).toBe(true);
+
+    // The old leader catches up during a new segment, and needs those entries.
     core.recorder.endSegment();
     cluster.start(old);
     expect(cluster.runTicks(50, () => cluster.isInSync)).toBe(true);
+
     // On its own, the last segment knows only the terms of the entries that it sends, including the no-op.
     const recording = recordingOf(next);
     expect(replayRecording({ ...recording, segments: recording.segments.slice(-1) }).verdict).toBe(
@@ -188,8 +209,10 @@ describe('replay', () => {
     one.leader!.node.transfer(first!.id);
     other.leader!.node.transfer(second!.id);
     for (const cluster of [one, other]) cluster.runTicks(5);
+
     const recordings = [first!, other.get(second!.id)].map(recordingOf);
     const { violations, title, verdict } = replayAll(...recordings);
+    // The violation is also found in the recordings of an older release. A mismatch outranks it.
     expect([verdict, replayAll(...recordings.map(older)).verdict]).toEqual(['illegal', 'illegal']);
     expect(replayAll(...recordings, differingAt(0, recordingOf(old))).verdict).toBe('mismatch');
     expect(violations).toEqual([expect.stringContaining('Election Safety')]);
@@ -199,10 +222,12 @@ describe('replay', () => {
   it('skips a segment of an older recording that the core does not reproduce, and warns', () => {
     const { next, others } = failOver(startMemoryCluster(3));
     const recording = older(recordingOf(next));
+    // With another heartbeat interval in its start state, the core does something else than the node did.
     const segments = recording.segments.map((segment) => ({
       ...segment,
       start: segment.start.replace('"heartbeatTicks":2', '"heartbeatTicks":3'),
     }));
+
     const { warnings, page } = replay({
       recordings: [{ ...recording, segments }, recordingOf(others[0]!)],
       missing: [],
@@ -214,11 +239,14 @@ describe('replay', () => {
   it('folds the rounds of a long time without a majority', () => {
     const cluster = startMemoryCluster(5);
     const [old, ...followers] = [cluster.leader!, ...cluster.nodes.filter((node) => node !== cluster.leader)];
+    // Three of five nodes are down for 600 ticks, in which the other two ask for votes again and again.
     for (const node of [old, followers[0]!, followers[1]!]) cluster.kill(node);
     cluster.runTicks(600);
     cluster.start(followers[0]!);
     expect(cluster.runTicks(200, () => cluster.leader !== undefined)).toBe(true);
+
     const { page } = replayOf(cluster.running);
+    // The repeated rounds share a row, so the page is short without leaving rows out.
     expect(rowsOf(page).length).toBeLessThan(25);
     expect(page).toMatch(/This happens \d\d times, and changes no term or vote/);
     expect(page).not.toContain('are not shown');
@@ -227,11 +255,15 @@ describe('replay', () => {
   it("uses the cluster page's colours", () => {
     const theme = readFileSync(new URL('../../../src/web/shared/theme.css', import.meta.url), 'utf8');
     const { page } = replayOf(startMemoryCluster(1).nodes);
+
+    // The page has two `:root` rules, with the light and the dark colours. Each pair must be in the theme.
     const [light = [], dark = []] = [...page.matchAll(/:root\{(.*?)\}/g)].map(([, rule]) => [
       ...rule!.matchAll(/(--[\w-]+):(#\w+)/g),
     ]);
     for (const [index, [, name, value]] of light.entries())
       expect(theme).toContain(`${name}: var(--light, ${value}) var(--dark, ${dark[index]![2]});`);
+
+    // The page uses exactly the variables that it defines, apart from `--lane…`.
     const used = [...page.matchAll(/(?:var\(|')(--(?!lane)[\w-]+)/g)].map(([, name]) => name);
     expect(new Set(used)).toEqual(new Set(light.map(([, name]) => name)));
   });
@@ -241,11 +273,13 @@ describe('replay', () => {
     const { title, page, ...rest } = replayAll(recording);
     expect(rest).toEqual(NO_PROBLEMS);
     expect(title).toMatch(new RegExp(`^${leader.id} stopped: .* has entry 99`));
+    // The row of that input is marked as illegal, and has a diagram.
     expect(page).toMatch(/receives append-entries-accepted[^\n]*matchIndex 99[^\n]*>illegal<[^\n]*<svg/);
   });
 });
 
 describe('the verdict of a replay', () => {
+  /** Returns the recordings of the winner and of a voter after a failover. */
   const failover = () => {
     const { next, others } = failOver(startMemoryCluster(3));
     return [recordingOf(next), recordingOf(others[0]!)] as const;
@@ -322,6 +356,7 @@ describe('the verdict of a replay', () => {
     const { verdict, page } = replayAll(winner, older(voter));
     expect(verdict).toBe('unverified');
     expect(page).not.toContain('passed');
+    // Each row's facts start with its node, and end with its mark in bold.
     const marks = [...page.matchAll(/"facts"><span>(n\d):.*>([^<]+)<\/b>/g)].map(
       ([, id, mark]) => `${id} ${mark}`,
     );

@@ -71,6 +71,7 @@ describe('planNode for a joining machine', () => {
   it('chooses the next ID, and the address from which the machine reaches the cluster', async () => {
     expect(await plan({ replace: 'n3' })).toEqual(entryAt('n4', '127.0.0.1'));
     expect(await plan({ id: 'east', address: '2001:db8::4' })).toEqual(entryAt('east', '[2001:db8::4]'));
+    // The next ID is above the highest number in use, and above the number of distinct IDs.
     expect([nextId(['n1', 'n7', 'n1']), nextId(['a', 'b', 'c', 'a'])]).toEqual(['n8', 'n4']);
   });
 
@@ -81,18 +82,11 @@ describe('planNode for a joining machine', () => {
   it('keeps loopback addresses and the URL of a proxy, but not the URL of the old machine', async () => {
     const shared = { irc: '127.0.0.1:6667', publicUrl: 'https://chat.example.com' };
     const options = { replace: 'n3', address: '198.51.100.4' };
-    expect(
-      await plan(
-        options,
-        configWith(() => shared),
-      ),
-    ).toEqual({ ...entryAt('n4', '198.51.100.4'), ...shared });
-    expect(
-      await plan(
-        options,
-        configWith((host) => ({ publicUrl: `http://${host}:8001` })),
-      ),
-    ).toMatchObject({ publicUrl: 'http://198.51.100.4:8001' });
+    const behindProxy = configWith(() => shared);
+    expect(await plan(options, behindProxy)).toEqual({ ...entryAt('n4', '198.51.100.4'), ...shared });
+
+    const withOwnUrls = configWith((host) => ({ publicUrl: `http://${host}:8001` }));
+    expect(await plan(options, withOwnUrls)).toMatchObject({ publicUrl: 'http://198.51.100.4:8001' });
   });
 
   it.each([
@@ -187,6 +181,7 @@ describe('the configuration after a join', () => {
     ['n1', 'n2,n3,n4'],
     ['n3', 'n1,n2,n4'],
   ])('drops %s if the operator has already added the new node', (replacedId, ids) => {
-    expect(idsIn(withNode(withNode(text, n4, undefined), n4, replacedId))).toBe(ids);
+    const withN4 = withNode(text, n4, undefined);
+    expect(idsIn(withNode(withN4, n4, replacedId))).toBe(ids);
   });
 });

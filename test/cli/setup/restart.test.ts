@@ -14,7 +14,10 @@ import { PERMIT_MS } from '../../../src/transport/http/admin/restart-routes.ts';
 import { adminSourceWith } from '../../transport/http/admin/stub-admin-source.ts';
 import { statusWith } from '../../transport/http/stub-status.ts';
 
-/** A fake cluster whose leader serves the real HTTP routes. */
+/**
+ * A fake cluster whose leader, n1 at first, serves the real HTTP routes. A transfer makes n2 the leader.
+ * `changes` overrides fields in a node's status.
+ */
 class FakeCluster implements RestartCluster {
   leader = 'n1';
   term = 1;
@@ -85,8 +88,11 @@ describe('the restart permit', () => {
       null,
       'n2 is restarting.',
     ]);
+
+    // Only the holder can release the permit.
     await cluster.release('n3');
     expect(await cluster.requestPermit('n3')).toBe('n2 is restarting.');
+
     await cluster.release('n2');
     expect(await cluster.requestPermit('n3')).toBeNull();
   });
@@ -106,6 +112,7 @@ describe('the restart permit', () => {
     expect(await cluster.sendToLeader([], { method: 'POST', path: '/members/N!/restart' })).toMatchObject({
       code: 'bad-request',
     });
+
     cluster.changes.set('n1', { role: 'follower' });
     expect(await cluster.sendToLeader([], { method: 'POST', path: '/members/n2/restart' })).toMatchObject({
       code: 'refused',
@@ -168,6 +175,8 @@ describe('conclave restart', () => {
     cluster.sendToLeader = async () => ({ code: 'not-found', message: '' });
     const mayRestartAfter = (ms: number) =>
       Promise.all(['n1', 'n2', 'n3'].map(async (id) => (await cluster.requestPermit(id, ms)) === null));
+
+    // The nodes go in the order of the members, ten seconds apart.
     expect(await mayRestartAfter(0)).toEqual([true, false, false]);
     expect(await mayRestartAfter(10_000)).toEqual([true, true, false]);
   });
