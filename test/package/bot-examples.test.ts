@@ -67,12 +67,12 @@ async function conclave(args: readonly string[], input = ''): Promise<string> {
   return result.stdout;
 }
 
-/** Creates an account as an operator, and returns its one-time password. */
+/** Creates an account as an operator, and returns its one-time password, which is printed after "days: ". */
 const oneTimePassword = async (name: string): Promise<string> =>
   /days: (\S+)\./.exec(await conclave(['users', 'create', name]))?.[1] ?? '';
 
 /** Creates an account and logs in. A login with `ONE-TIME|NEW` also sets the permanent password. */
-async function user(name: string, bot = false): Promise<DeviceClient> {
+async function user(name: string, { bot = false } = {}): Promise<DeviceClient> {
   const client = createClient({ nodes: [address], as: 'device', notices: true, bot });
   await client.login(name, `${await oneTimePassword(name)}|${PASSWORD}`);
   return client;
@@ -172,6 +172,7 @@ describe('the room bots in docs/reference/client-library.md', () => {
     run(programOf('dice', (source) => source.replace('#lobby', '#games')));
     expect(await nextFrom('dice')).toMatchObject({ kind: 'joined' });
 
+    // @all does not count as a mention of the bot, so its first reply must be to the second message.
     await ann.send('#games', 'hello @all');
     const mention = await ann.send('#games', '@Dice, please');
 
@@ -242,6 +243,7 @@ describe('outgoing-webhook.js', () => {
   }
 
   it("sends a matching message in Slack's form, and posts the answer as a notice", async () => {
+    // The answer has Slack's markup for a link, and Slack's escapes, which are decoded only once.
     respond = (response) => response.end('{"text":"<https://ci.example/1|Build 1>\\r\\na &lt; b &amp;lt;"}');
     await ann.send('#ops', '!Deploy <Büro> & 100%');
 
@@ -268,7 +270,7 @@ describe('outgoing-webhook.js', () => {
   });
 
   it('sends no message of a bot, no notice, edit or direct message, and not its own answer', async () => {
-    await using other = await user('other', true);
+    await using other = await user('other', { bot: true });
     await other.joinRoom('#ops');
     await other.send('#ops', '!deploy by a bot');
     await ann.notice('#ops', '!deploy as a notice');
@@ -288,6 +290,7 @@ describe('outgoing-webhook.js', () => {
   it('cuts a long answer', async () => {
     respond = (response) => response.end(JSON.stringify({ text: '語'.repeat(10_000) }));
     await ann.send('#ops', '!deploy');
+    // The example posts at most 2,000 characters.
     expect(await nextFrom('relay')).toMatchObject({ text: `${'語'.repeat(2_000)}…` });
   });
 
@@ -304,6 +307,7 @@ describe('outgoing-webhook.js', () => {
     await ann.send('#ops', '!deploy');
 
     await expectOnlyPong();
+    // The mock got `!deploy` and `!ping`, so there was no retry, and no redirect was followed.
     expect(requests).toHaveLength(2);
     await expect.poll(() => bot.stderr).toContain(logged);
     expect(bot.stdout + bot.stderr).not.toContain('the-token');
@@ -344,6 +348,7 @@ describe('the shell script in docs/reference/client-library.md', () => {
   it('succeeds in six parallel runs', async () => {
     await Promise.all(Array.from({ length: 6 }, () => conclave(['chat'], script)));
     const lines = await ann.history('#builds');
+    // This is the text that the page's script posts.
     expect(lines.filter(({ text }) => text === 'Build 12 passed')).toHaveLength(6);
   });
 

@@ -42,21 +42,27 @@ describe('examples', () => {
     );
     const counter = run(join(folder, 'counter.js'));
     expect(await counter.ended).toEqual({ code: 0, signal: null });
+    // The example adds 5 to a new counter, and prints the result.
     expect(counter.stdout).toBe('5\n');
   });
 
   it('the key-value store applies each retried command once under simulated faults', async () => {
     const test = run(join(folder, 'examples/key-value-store.js'));
     expect(await test.ended).toEqual({ code: 0, signal: null });
+    // Some commands must have had an unknown outcome, or nothing was retried. Each of the 20 rounds adds a
+    // key.
     expect(test.stdout).toMatch(/^[1-9]\d* commands were in doubt.*\n.*n2 has 20 keys/);
   });
 
   it('the fault test of the key-value store fails if the store does not deduplicate', async () => {
     cpSync(join(folder, 'examples'), join(folder, 'faulty'), { recursive: true });
     const store = join(folder, 'faulty/key-value/store.js');
+    // The changed store applies every command, without looking for its client's session.
     writeFileSync(store, readFileSync(store, 'utf8').replace('if (client === undefined) return', 'return'));
+
     const test = run(join(folder, 'faulty/key-value-store.js'));
     expect(await test.ended).toEqual({ code: 1, signal: null });
+    // Each key should have been incremented 9 times.
     expect(test.stderr).toMatch(/AssertionError.*\d+ !== 9/s);
   });
 

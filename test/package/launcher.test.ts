@@ -72,6 +72,7 @@ it('the launcher ignores the build if its manifest or one of its files is trunca
   writeFileSync(inClone('dist/current.json'), '{"sources":');
   expect(usesBuild()).toBe(false);
   writeFileSync(inClone('dist/current.json'), manifest);
+
   // Take the file name from the manifest, because dist/ may also hold files of earlier builds.
   const { files } = JSON.parse(String(manifest)) as { files: readonly string[] };
   const chunkFile = inClone(files.find((name) => name.includes('/start-node')) ?? '');
@@ -91,10 +92,13 @@ it.runIf(IS_DEEP)(
     expect(usesBuild()).toBe(true);
     expect(sharedChunks()).toEqual(expect.arrayContaining([...before]));
     const countAfterRebuild = sharedChunks().length;
+
     // Backdates the chunk that the rebuild has replaced, so that the next build deletes it.
     utimesSync(inClone(`dist/shared/${before.find((name) => name.startsWith('up-'))}`), 0, 0);
     expect(run('bin/build.js').status).toBe(0);
     expect(sharedChunks()).toHaveLength(countAfterRebuild - 1);
+
+    // A build for the package also deletes a chunk that is new.
     writeFileSync(inClone('dist/shared/left-over.js'), '');
     expect(run('bin/build.js', '--to-pack').status).toBe(0);
     expect(sharedChunks()).not.toContain('left-over.js');
@@ -110,6 +114,8 @@ it('without dependencies, postprepare succeeds, and the build and the CLI sugges
   expect(spawnSync(scripts.postprepare, { cwd: clone, shell: true }).status).toBe(0);
   const unbuilt = run('bin/build.js');
   expect(unbuilt).toEqual({ status: 1, output: expect.stringMatching(/^conclave: .*npm ci\n$/) as string });
+
+  // The loader is restored, so that only the missing dependencies can stop the CLI.
   cpSync(join(ROOT, 'bin/typescript.js'), inClone('bin/typescript.js'));
   const started = run('bin/conclave.js', 'status');
   expect(started).toEqual({ status: 2, output: expect.stringMatching(/^conclave: .*npm ci\n$/) as string });

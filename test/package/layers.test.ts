@@ -86,6 +86,7 @@ function lintImports(folder: string, imports: Record<string, string[]>): Map<str
   for (const { code, filename, labels } of diagnostics) {
     const layer = relative('src', dirname(filename));
     if (code.includes('no-restricted-imports'))
+      // Each import has its own line, so the line of a finding identifies it.
       rejected.get(layer)!.push(imports[layer]![labels[0]!.span.line - 1]!);
   }
   return rejected;
@@ -184,6 +185,7 @@ describe('the rules of the linter around the message store', () => {
 
   it("reject operators' views in every transport but the admin routes", () => {
     const files = ['pipe', 'irc', 'mail', 'http', 'http/admin'].map((name) => `src/transport/${name}/new.ts`);
+    // All four bypasses are rejected in each folder but the last.
     expect(Object.values(rejectedIn(files, TRANSPORT_BYPASSES))).toEqual([4, 4, 4, 4, 0]);
   });
 });

@@ -51,6 +51,7 @@ beforeAll(async () => {
       cpSync(join(repository, name), join(clone, name), { recursive: true });
   symlinkSync(join(repository, 'node_modules'), join(clone, 'node_modules'));
   execFileSync('npm', ['pack', '--silent', '--pack-destination', cluster.folder], { cwd: clone });
+
   const [, initCommand = ''] = /^ +(npm init .*?) +#/m.exec(embeddingDocs) ?? [];
   run('sh', '-c', initCommand);
   const [packed = ''] = readdirSync(cluster.folder).filter((name) => name.endsWith('.tgz'));
@@ -88,7 +89,9 @@ describe('npm package, installed in an empty folder', () => {
       'monitoring',
       'package.json',
     ]);
+
     expect(readFileSync(inPackage('dist/LICENSES.txt'), 'utf8')).toContain('fastify');
+    // `conclave up` has not stored its data inside the package.
     expect(existsSync(inPackage('data'))).toBe(false);
     for (const name of ['deploy/conclave@.service', 'monitoring/alerts.yml', 'docs/guides/monitoring.md'])
       expect(existsSync(inPackage(name)), name).toBe(true);
@@ -115,6 +118,7 @@ describe('npm package, installed in an empty folder', () => {
     // The file starts with the list of bundled packages, which ends at a line of dashes.
     const [list = ''] = readFileSync(join(clone, 'dist/LICENSES.txt'), 'utf8').split('-'.repeat(72));
     const bundled = [...list.matchAll(/^ {2}(\S+ \S+) /gm)].map(([, title]) => title);
+    // The list also has indirect dependencies. So it is longer, which shows that it was parsed.
     expect(bundled.length).toBeGreaterThan(Object.keys(packageJson.dependencies).length);
     expect(audited).toEqual(expect.arrayContaining(bundled));
   });
@@ -157,8 +161,10 @@ describe('npm package, installed in an empty folder', () => {
         join(repository, 'node_modules/@types/node'),
         join(cluster.folder, 'node_modules/@types/node'),
       );
+
       expect(node(join(repository, 'node_modules/typescript/bin/tsc'))).toBe('');
       expect(node('list.js', ...clientAddresses())).toBe('ben function\n');
+      // Each of the example's three replicas has the sum of 1 to 10.
       expect(node('counter.js', 'counter-data')).toContain('55, 55, 55');
     },
   );

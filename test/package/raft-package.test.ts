@@ -56,11 +56,14 @@ describe.runIf(IS_DEEP)('conclave-raft, installed in an empty folder', () => {
       `const addresses = { n1: '127.0.0.1:${port}' };`,
     );
     writeFileSync(join(folder, 'counter.js'), program);
+    // The example adds 5 to a new counter, and prints the result.
     expect(run(process.execPath, 'counter.js')).toBe('5\n');
   });
 
   it('runs the key-value store example', () => {
     expect(run(process.execPath, join(installed, 'examples/key-value-store.js'))).toContain('n2 has 20 keys');
+
+    // The README gives the command for the example with three processes.
     const demo = /^ {4}node (\S+three-processes.js)$/m.exec(
       readFileSync(join(installed, 'README.md'), 'utf8'),
     );

@@ -36,6 +36,8 @@ beforeEach(async () => {
   nowMs = Date.now();
   emails.length = 0;
   provider = await ConfigurableProvider.open();
+  // `freeGuesses` turns off the delays after wrong passwords. The last argument connects the chat to `logins`
+  // and `accountMail`.
   chat = new PipeHarness({ freeGuesses: Infinity }, {}, NEXT_RULES, undefined, undefined, {
     sso: { verifyLoginTicket: (loginTicket, code) => logins.verifyLoginTicket(loginTicket, code) },
     accountMail: {
@@ -97,8 +99,8 @@ interface Login {
 }
 
 /**
- * Visits the identity provider as a user with these claims. Returns the callback's query and the login's
- * cookie.
+ * Visits the identity provider as a user with these claims. By default, that is the user with the ID (`sub`)
+ * 42 and the name ann. Returns the callback's query and the login's cookie.
  */
 async function visitProvider(claims: object = {}, code = TAB_CODE): Promise<Login> {
   for (const name of Object.keys(provider.claims)) delete provider.claims[name];
@@ -121,6 +123,7 @@ function logInWithTicket(
   connection: SimulatedConnection = chat.connect(),
 ): string | null {
   const [answer = ''] = connection.send(`vouch|${loginTicket}|${code}`);
+  // The reply is that of a login, or that of a new account.
   return (
     /^user : (\S+) is now|new Account ID: (\S+)123$/
       .exec(answer)
@@ -146,6 +149,7 @@ const setEmail = (name: string, mail: string): void => runOperatorCommand({ kind
 const SCENARIOS: Readonly<Record<string, () => Promise<string | null>>> = {
   async 'an employee with an account here'() {
     await logInBySso();
+    // The user's name at the provider has changed, but the ID is the same.
     return (await logInBySso({ preferred_username: 'married' })) === 'ann' ? 'yes' : null;
   },
   'an employee who is new here': async () => ((await logInBySso()) === 'ann' ? 'new' : null),
@@ -154,6 +158,7 @@ const SCENARIOS: Readonly<Record<string, () => Promise<string | null>>> = {
     setEmail('anna', 'ann@example.com');
     const mail = { email: 'ann@example.com', email_verified: true };
     const first = await logInBySso(mail);
+    // Another user with the same address does not get that account, but a new one.
     return first === 'anna' && (await logInBySso({ sub: '43', ...mail })) === 'ann' ? 'once' : null;
   },
   async 'a new employee with the name of a former one'() {
@@ -163,9 +168,11 @@ const SCENARIOS: Readonly<Record<string, () => Promise<string | null>>> = {
   async "an employee who claims another user's email address"() {
     createAccount('boss');
     setEmail('boss', 'boss@example.com');
+    // The address is not marked as verified.
     return (await logInBySso({ email: 'boss@example.com' })) === 'ann' ? 'new' : null;
   },
   async 'an employee whose address another user entered for their own account'() {
+    // eve enters the boss's address, and confirms it with the link from the email.
     const eve = chat.connect();
     eve.send('1|eve|secret');
     eve.send('mail|boss@example.com');
@@ -175,6 +182,7 @@ const SCENARIOS: Readonly<Record<string, () => Promise<string | null>>> = {
     chat.n1.service.nodeCommands.submit({ kind: 'set-mail', account, mail: address }, () => undefined);
     chat.settle();
     expect(chat.cluster.machine.people()?.withMail(address)?.name).toBe('eve');
+
     const mail = { email: 'boss@example.com', email_verified: true };
     return (await logInBySso({ ...mail, preferred_username: 'boss' })) === 'boss' ? 'new' : null;
   },
@@ -188,14 +196,18 @@ const SCENARIOS: Readonly<Record<string, () => Promise<string | null>>> = {
     return logInBySso();
   },
   async 'a user whose last single sign-on was 30 days ago'() {
+    // ann links her account to the provider, by using a login ticket while she is logged in.
     const ann = chat.connect();
     ann.send('1|ann|secret');
     logInWithTicket(await finishLogin(await visitProvider()), TAB_CODE, ann);
+
     chat.cluster.timeMs = 30 * DAY_MS;
     // Any command lets the cluster notice that the time has passed.
     chat.n1.service.nodeCommands.submit({ kind: 'rest' }, () => undefined);
     chat.settle();
     expect(ann.read().join()).toContain('logged out');
+
+    // Her password does not get her back in.
     const [answer = ''] = chat.connect().send('0|ann123|secret');
     expect(answer).toContain('sign in with Example Ltd');
     return answer.startsWith('user : ') ? 'yes' : null;
@@ -203,6 +215,7 @@ const SCENARIOS: Readonly<Record<string, () => Promise<string | null>>> = {
   'a user with a token from another provider': () => logInBySso({ iss: 'https://evil.example' }),
   'a user with a token for another application': () => logInBySso({ aud: 'another' }),
   async 'a user with a token that is two minutes old'() {
+    // The provider's tokens are valid for 60 seconds, so this one expired 121 seconds ago.
     provider.skewS = -181;
     return logInBySso();
   },
@@ -237,8 +250,12 @@ const SCENARIOS: Readonly<Record<string, () => Promise<string | null>>> = {
       return decodeURIComponent(lastEmailLink('password')).slice('ann|'.length);
     };
     const [used, old] = [requestResetLink(), requestResetLink()];
+
+    // A link has a ticket, which serves as a one-time password. The first one works once.
     expect(chat.connect().send(`0|ann123|${used}|another`)[0]).toMatch(/^user : ann/);
     const [again = ''] = chat.connect().send(`0|ann123|${used}|a third`);
+
+    // The second link is tried an hour later.
     nowMs += 3_600_000;
     const [late = ''] = chat.connect().send(`0|ann123|${old}|a third`);
     return [again, late].some((reply) => reply.startsWith('user : ')) ? 'yes' : null;
