@@ -46,6 +46,8 @@ it.each([
   expect(roomTitle({ name: '#x', displayName })).toBe(title);
 });
 
+// In the second column, `<#name>` stands for a link to that room, and "code" for a span of code. The link in
+// "#büro süd" could also mean #buro, so the room's real name follows it.
 it.each([
   ['see #Büro.', 'see <#buro>.'],
   ['#büro süd, #Büro Nord', '<#buro-sud> (#buro-sud), <#buro> Nord'],
@@ -64,6 +66,8 @@ it('the switcher, search, completion and slash commands find a room by its displ
   expect(conversationsMatching(state, '日本', [])).toEqual(['#room']);
   expect(searchArguments('tea in:büro', state)).toBe('tea|#buro');
   expect(partialWordAt('in #日本', 6)).toMatchObject({ kind: 'room', word: '日本' });
+
+  // The commands are typed in the conversation with ben.
   const read = (text: string) => readSlashCommand(text, 'ben', state);
   expect(read('/join Bu\u0308ro  Süd')).toEqual({
     kind: 'send',
@@ -118,6 +122,7 @@ it.each([
   expect(roomsMatching(withRooms, query)[0]?.name).toBe(name);
 });
 
+/** A map of rooms, as in the page's state. */
 const roomsOf = (...rooms: readonly (readonly [name: string, displayName: string, formerName?: string])[]) =>
   new Map(
     rooms.map(([name, displayed, formerName]) => [
@@ -176,6 +181,7 @@ it.each([
 });
 
 it('the work of linking rooms does not grow with characters that fold to many', () => {
+  // The length of all normalized text measures the work. Each word is longer than any room's name.
   const normalizedUnits = (character: string): number => {
     const normalize = vi.spyOn(String.prototype, 'normalize');
     roomLinker(state.rooms)([{ type: 'words', text: `#${character.repeat(129)} `.repeat(10) }]);
@@ -183,10 +189,13 @@ it('the work of linking rooms does not grow with characters that fold to many', 
     normalize.mockRestore();
     return units;
   };
+
+  // U+FDFA is one Arabic ligature that normalizes to 18 characters.
   expect(normalizedUnits('\ufdfa')).toBeLessThan(normalizedUnits('語'));
 });
 
 it('the work of linking rooms grows linearly with a text that is full of #', () => {
+  // The length of all normalized text measures the work.
   const normalizedUnits = (count: number): number => {
     const normalize = vi.spyOn(String.prototype, 'normalize');
     roomLinker(state.rooms)([{ type: 'words', text: '#語 '.repeat(count) }]);
@@ -194,6 +203,9 @@ it('the work of linking rooms grows linearly with a text that is full of #', () 
     normalize.mockRestore();
     return units;
   };
+
+  // The lower bound shows that the spy sees the work. Quadratic work would take thousands of units for each
+  // #.
   expect(normalizedUnits(2_000)).toBeGreaterThan(2_000);
   expect(normalizedUnits(2_000)).toBeLessThan(2_000 * 200);
 });

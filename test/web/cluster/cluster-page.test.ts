@@ -86,11 +86,13 @@ describe.skipIf(chromium === null)('cluster page in Chromium', () => {
   it('kills the leader, shows the steps of the failover, and restarts the killed node', async () => {
     const oldLeader = await settledLeader();
     const pid = (await cluster.status(oldLeader))?.pid;
+
     await press('Kill', oldLeader);
     const newLeader = await untilLeader(page, oldLeader);
     expect(await cluster.status(oldLeader)).toBeUndefined();
     expect((await cluster.status(newLeader))?.role).toBe('leader');
     await untilBadge(oldLeader, 'down');
+
     const card = page.getByRole('region', { name: 'Failovers' }).getByRole('article');
     await card.getByText(`${oldLeader} died, ${newLeader} leads`).waitFor();
     await card.getByText(`${newLeader} has the votes of a majority`).waitFor();
@@ -105,6 +107,7 @@ describe.skipIf(chromium === null)('cluster page in Chromium', () => {
 
     await press('Bring back', oldLeader);
     await untilBadge(oldLeader, 'follower');
+    // The node runs in a new process.
     expect((await cluster.status(oldLeader))?.pid).not.toBe(pid);
   });
 
@@ -134,6 +137,8 @@ describe.skipIf(chromium === null)('cluster page in Chromium', () => {
         async () => (await cluster.status(oldLeader))?.leader === null,
       );
       expect((await cluster.status(newLeader))?.leader).toBe(newLeader);
+
+      // The cut-off node's client gets no reply.
       let answer: string | undefined;
       const replied = client.ask('2').then((line) => {
         answer = line;
@@ -141,6 +146,7 @@ describe.skipIf(chromium === null)('cluster page in Chromium', () => {
       // A round trip to another node gives the old leader enough time to reply.
       await (await cluster.connect(newLeader)).ask('2');
       expect(answer).toBeUndefined();
+
       await press('Reconnect', oldLeader);
       await replied;
       await untilBadge(oldLeader, 'follower');
@@ -150,13 +156,16 @@ describe.skipIf(chromium === null)('cluster page in Chromium', () => {
   it.runIf(IS_DEEP)('keeps working and shows the new leader when the node that served it dies', async () => {
     const server = await settledLeader();
     const nodePage = await open(`http://${formatAddress(cluster.node(server).http)}/cluster`);
+    // A node's own page has no buttons, unlike the page of `up`.
     expect(await nodePage.getByRole('button', { name: /Kill/ }).count()).toBe(0);
+
     const { pid = 0 } = (await cluster.status(server)) ?? {};
     process.kill(pid, 'SIGKILL');
     await until('both pages name the same new leader', async () => {
       const [here, there] = await Promise.all([leaderOn(nodePage), leaderOn(page)]);
       return here !== undefined && here !== server && here === there;
     });
+
     await nodePage.close();
     await press('Bring back', server);
     await untilBadge(server, 'follower');
@@ -165,13 +174,18 @@ describe.skipIf(chromium === null)('cluster page in Chromium', () => {
   it.runIf(IS_DEEP)(
     'shows buttons only to the first user of a link, and `up` prints a new link',
     async () => {
+      // The first link was used to open `page`, which made `up` print the second.
       const links = [...up.stdout.matchAll(/http:\/\/localhost:\d+\/cluster#\S+/g)].map(([link]) => link);
       expect(links).toHaveLength(2);
+
       const late = await open(links[0] ?? '');
       await late.getByText('This link was already used').waitFor();
       expect(await late.getByRole('button', { name: /Kill/ }).count()).toBe(0);
+
       const again = await open(links[1] ?? '');
       await again.getByRole('button', { name: 'Kill: n1' }).waitFor();
+
+      // The first user keeps the buttons.
       await page.reload();
       await page.getByRole('button', { name: 'Kill: n1' }).waitFor();
       await Promise.all([late.close(), again.close()]);

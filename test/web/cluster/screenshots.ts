@@ -43,17 +43,20 @@ async function takeStates(page: Page, shoot: Shoot): Promise<void> {
 
   await untilHeading('can lose 1');
   await shoot(page, 'cluster-healthy');
+
   const first = await leader();
   await press('Kill', first);
   await shoot(page, 'cluster-electing');
   await untilHeading("can't lose another node");
   await shoot(page, 'cluster-one-down');
+
   const second = await leader();
   await press('Kill', second);
   await untilHeading('1 of 3 nodes up, need 2');
   await shoot(page, 'cluster-no-quorum');
   await press('Bring back', first);
   await press('Bring back', second);
+
   for (const [word, back, name] of [
     ['Pause', 'Resume', 'cluster-paused'],
     ['Cut off', 'Reconnect', 'cluster-cut-off'],
@@ -65,6 +68,7 @@ async function takeStates(page: Page, shoot: Shoot): Promise<void> {
     await shoot(page, name);
     await press(back, node);
   }
+
   await untilHeading('can lose 1');
   await page.emulateMedia({ colorScheme: 'dark' });
   await shoot(page, 'cluster-dark');

@@ -17,6 +17,7 @@ import { readRoom } from '../../../../src/client/rooms.ts';
 import { emptyState, type ChatState } from '../../../../src/web/chat/model/chat-state.ts';
 import { findNames } from '../../../../src/web/chat/model/names.ts';
 
+// Each row has the text before the caret, and the partial word as "KIND WORD", or null if there is none.
 it.each([
   ['hi @an', 'person an'],
   ['@', 'person '],
@@ -100,6 +101,7 @@ it('findMentions lists @here and @channel after users, and only where @all exist
     findMentions(names, word).map(({ name }) => name);
   expect(found('He')).toEqual(['here']);
   expect(found('cha')).toEqual(['charles', 'channel']);
+  // "every" also matches the display name of @all.
   expect(found('every')).toEqual(['everyone', 'all']);
   expect(found('')).toEqual(['charles', 'everyone', 'all']);
   expect(found('he', people)).toEqual([]);
@@ -118,15 +120,23 @@ it('findOutsiders suggests non-members except bots, but only once the members ar
       ['#alone', readRoom('#alone|members=1|')],
     ]),
   };
+
+  /**
+   * The outsiders that match "a", given the loaded `members`. In a room, those include the entry for @all.
+   */
   const found = (conversation: string, ...members: readonly string[]): readonly string[] =>
     findOutsiders(state, conversation, members.map(person), 'a').map(({ name }) => name);
+
   expect(found('#den', 'anton', 'all')).toEqual(['anke']);
   expect(found('#alone', 'all')).toEqual(['Anton', 'anke']);
+  // The direct conversation with anke.
   expect(found('anke', 'anke')).toEqual(['Anton']);
+
   // In these cases the given members are fewer than the conversation has, so they are still loading.
   expect([found('#den'), found('#den', 'all'), found('anke')]).toEqual([[], [], []]);
 });
 
+/** Five users with their display names. The first three are the members of #den. */
 const TEAM = Object.entries({
   ben: '',
   'ben.okafor': 'Ben Okafor',

@@ -52,6 +52,7 @@ it('RecentEmoji lists the most recently used emoji first, without duplicates', (
   recentEmoji.use('🦉');
   recentEmoji.use('👍');
   expect(recentEmoji.last.slice(0, 2)).toEqual(['👍', '🦉']);
+  // 👍 is one of the defaults, so only 🦉 was added.
   expect(recentEmoji.last).toHaveLength(defaults.length + 1);
 });
 

@@ -85,6 +85,7 @@ class FakeComposer {
     return this.attached.map(({ name, caption, state }) => `${name} ${state.kind} ${caption}`.trim());
   }
 
+  /** Waits until the attachments have these `states`. An empty list means that all have been posted. */
   until(states: readonly string[]): Promise<unknown> {
     return until(states.join(), async () => this.states.join() === states.join());
   }
@@ -109,6 +110,7 @@ describe('files of one message', () => {
   it('are posted in order once the retry of a failed upload succeeds', async () => {
     const composer = await afterFailedUpload();
     composer.files.retry('ben', composer.attached[1] as Attachment);
+    // The retry is the fourth upload. The argument of `done` becomes the file's ID.
     await until('the upload has restarted', async () => composer.uploads.length === 4);
     composer.uploads[3]?.done('two');
     await composer.until([]);
@@ -124,12 +126,15 @@ describe('files of one message', () => {
   it('skip a file that is removed while its upload ticket is being requested', async () => {
     const composer = new FakeComposer();
     composer.attach('one', 'two');
+
+    // Removes the first file as soon as it starts uploading, which begins with the request for a ticket.
     const stop = composer.files.waiting.listen(() => {
       const [first] = composer.attached;
       if (first?.state.kind !== 'on-its-way') return;
       stop();
       composer.files.remove('ben', first);
     });
+
     composer.files.send('ben', '');
     const upload = await until('an upload has started', () => composer.uploads[0]);
     expect(composer.states).toEqual(['two on-its-way']);
@@ -158,11 +163,14 @@ describe('several files under version 6 of the rules', () => {
     await upload(composer, names);
     return composer;
   }
+
+  /** Finishes one upload for each name, which becomes its file ID. Skips the `earlierUploads`. */
   async function upload(composer: FakeComposer, names: readonly string[], earlierUploads = 0): Promise<void> {
     for (const [index, name] of names.entries())
       (await until(`${name} is uploading`, () => composer.uploads[earlierUploads + index])).done(name);
   }
 
+  // Each letter in the first column is the name of one file.
   it.each<[string, ReplyTarget | null, readonly string[]]>([
     ['ab', null, ['files|ben|a,b|look']],
     ['ab', { id: 17, to: '#g' }, ['files|reply=17|a,b|look']],
@@ -181,6 +189,8 @@ describe('several files under version 6 of the rules', () => {
     const composer = await sendFiles(['a', 'b'], null, '[ben has blocked you]');
     await composer.until(['a failed look', 'b failed']);
     expect(composer.afterReload).toBe('look');
+
+    // Retrying one file uploads both again, and they get the new IDs c and d.
     composer.refusal = '';
     composer.files.retry('ben', composer.attached[1] as Attachment);
     await upload(composer, ['c', 'd'], 2);
@@ -198,6 +208,8 @@ it('queued comments and messages with several files are restored after a reload'
     'files|ben|x,y|look',
   ];
   const saved = { version: 1, clientId: '', nextNumber: 4, shown: [], login: null, unanswered: [] } as const;
+
+  // The second argument says that message 17 is in #g. Files appear only as their caption.
   expect(outgoingOf({ ...saved, waiting }, { 17: '#g' })).toEqual([
     comment,
     comment,
@@ -238,12 +250,17 @@ describe('caption of attached files', () => {
   it('returns to the draft after a reload, or when its file is removed', async () => {
     const composer = new FakeComposer();
     composer.attach('one', 'two');
+
+    // Ann types a caption and sends it, which empties the composer. She types on while the files upload.
     composer.drafts.save('ben', 'first');
     composer.files.send('ben', 'first');
     composer.drafts.save('ben', '');
     composer.drafts.save('ben', 'typed since');
     expect(composer.drafts.of('ben')).toBe('typed since');
     expect(composer.afterReload).toBe('first\ntyped since');
+
+    // Removing the file that has the caption changes the draft. The new revision makes the composer reload
+    // it.
     const [one] = composer.attached;
     if (one !== undefined) composer.files.remove('ben', one);
     expect(composer.drafts.of('ben')).toBe('first\ntyped since');
@@ -258,6 +275,8 @@ describe('caption of attached files', () => {
     composer.uploads[0]?.fail(new Error('The connection broke.'));
     await composer.until(['one failed look']);
     expect(composer.afterReload).toBe('look');
+
+    // The second upload succeeds, but the message is refused.
     const [one] = composer.attached;
     if (one !== undefined) composer.files.retry('ben', one);
     await until('the upload has restarted', async () => composer.uploads.length === 2);
@@ -273,6 +292,8 @@ describe('caption of attached files', () => {
     await composer.until(['film failed']);
     composer.files.send('ben', 'this goes alone');
     expect(composer.states).toEqual(['film failed']);
+
+    // With a higher limit, the same file gets the caption.
     composer.maxBytes = 10_000;
     composer.attach('film');
     composer.files.send('ben', 'look');
@@ -285,11 +306,14 @@ it('refusedBy recovers the text of a refused message, reply, edit or caption', (
   const conversationsById = { 17: '#lobby' };
   const refused = (line: string, code = 'denied'): object | null =>
     refusedBy(reply(line, code, '[you are not in #lobby]'), conversationsById);
+
   const why = 'You are not in #lobby.';
   expect(refused('3|#lobby|a\\nb')).toEqual({ to: '#lobby', text: 'a\nb', about: 0, why });
   expect(refused('reply|17|a|b')).toEqual({ to: '#lobby', text: 'a|b', about: 17, why });
   expect(refused('edit|17|better')).toEqual({ to: '#lobby', text: 'better', about: 0, changes: 17, why });
   expect(refused('file|#lobby|id|look|here')).toEqual({ to: '#lobby', text: 'look|here', about: 0, why });
+
+  // There is nothing to recover without a text, or after a success.
   expect(refused('file|#lobby|id|')).toBeNull();
   expect(refused('react|17|👍')).toBeNull();
   expect(refused('3|#lobby|a', 'ok')).toBeNull();
@@ -299,9 +323,14 @@ it('queued edits and captions are restored after a reload', () => {
   const edit = { to: 'ben', text: 'a\tb', about: 0, changes: 17 };
   const saved = { unanswered: [{ number: 3, line: formatSendLine(edit) }], waiting: ['file|ben|id|look'] };
   const state = { ...saved, version: 1, clientId: '', nextNumber: 4, shown: [], login: null } as const;
+
   const captionMessage = { to: 'ben', text: 'look', about: 0 };
   expect(outgoingOf(state, { 17: 'ben' })).toEqual([edit, captionMessage]);
+
+  // The third argument lists commands to leave out.
   expect(outgoingOf(state, { 17: 'ben' }, new Set(['file|ben|id|look']))).toEqual([edit]);
+
+  // The caption of a file that replies to message 17.
   const answer = { ...state, unanswered: [], waiting: ['answer|17|id|look'] };
   expect(outgoingOf(answer, { 17: 'ben' })).toEqual([{ ...captionMessage, about: 17 }]);
 });
@@ -313,6 +342,7 @@ it('a draft, its reply target and an unfinished edit survive a room rename and a
   drafts.saveReply('#hut', 17);
   drafts.saveEdit('#hut', { id: 18, text: 'better' });
   drafts.move('#hut', '#cabin');
+
   const reloaded = new Drafts(storage, 'Ann');
   expect([reloaded.of('#cabin'), reloaded.replyIn('#cabin'), reloaded.editIn('#cabin')]).toEqual([
     'text',
@@ -320,6 +350,7 @@ it('a draft, its reply target and an unfinished edit survive a room rename and a
     { id: 18, text: 'better' },
   ]);
   expect([reloaded.of('#hut'), reloaded.replyIn('#hut'), reloaded.editIn('#hut')]).toEqual(['', 0, null]);
+
   reloaded.forget();
   expect(storage.length).toBe(0);
 });
@@ -330,6 +361,7 @@ it('a tab keeps its draft when another tab overwrites it, or when storage is ful
   here.save('ben', 'typed here');
   there.save('ben', 'typed there');
   expect([here.of('ben'), there.of('ben')]).toEqual(['typed here', 'typed there']);
+
   storage.setItem = () => {
     throw new Error('QuotaExceededError');
   };

@@ -64,6 +64,7 @@ it.each(Object.entries(LANGUAGES))(
   'each plural text has every form that the language needs (%s)',
   (code, language) => {
     const rules = new Intl.PluralRules(code);
+    // The plural forms, such as "one" and "other", that the numbers from 0 to 1,000 select.
     const needed = new Set(Array.from({ length: 1_001 }, (_, n) => rules.select(n)));
     for (const text of Object.values(language.texts))
       if (typeof text !== 'string')
@@ -84,6 +85,7 @@ it.each(Object.entries(LANGUAGES))(
 
 it('each refusal text has a known reason, and uses only placeholders that the node fills', () => {
   for (const [reason, text] of Object.entries(englishAnswers).filter(([key]) => /^[a-z]/.test(key))) {
+    // The node's own wording for this reason, with its placeholders still in it.
     const original = Object.hasOwn(REFUSALS, reason)
       ? REFUSALS[reason as 'banned'][1]
       : refusalText(reason as 'too-long', { subject: '{subject}', limit: '{limit}' });
@@ -133,6 +135,8 @@ it('plurals, numbers, lists and room events are formatted as English sentences',
   expect(say('joined', { n: 3, names: formatList(['ann', 'ben', 'carla']) })).toBe(
     'ann, ben and carla joined',
   );
+
+  // The last argument gives a user's display name, here the name in capitals.
   const event = (text: string): string => roomEventText('Ann', text, (name) => name.toUpperCase());
   expect(event('renamed #a to #b')).toBe('Ann renamed #a to #b');
   expect(event('made ben an operator')).toBe('Ann made BEN a moderator');

@@ -38,6 +38,8 @@ const line = (id: number, conversation = '#g'): Entry => ({
   about: 1,
   text: `line ${id}`,
 });
+
+/** The entries 30 and 10 in #g, and 20 in #quiet. None has been opened. */
 const activity: Activity = {
   lines: [line(30), line(20, '#quiet'), line(10)],
   downTo: 0,
@@ -62,12 +64,16 @@ const marksNotice = (text: string) =>
 const idsOf = (lines: readonly ConversationLine[]): readonly number[] => lines.map(({ id }) => id);
 
 it('an entry stays new until it is opened, and opened entries advance the read state', () => {
+  // Entry 20 is not new, because notifications are off in its room.
   expect(idsOf(newActivity(state))).toEqual([30, 10]);
+
+  // `upTo` advances to just below the oldest entry that is still unopened: first 10, then 30.
   const oneOpened = withEntryRead(activity, 20);
   expect(oneOpened).toEqual({ upTo: 9, also: [20] });
   const twoOpened = withEntryRead({ ...activity, done: oneOpened }, 10);
   expect(twoOpened).toEqual({ upTo: 29, also: [] });
   expect(withEntryRead({ ...activity, done: twoOpened }, 30)).toEqual({ upTo: 30, also: [] });
+
   // `upTo` stays, because an unknown entry may lie between 30 and 41.
   expect(withEntryRead({ ...activity, done: { upTo: 30, also: [] } }, 41)).toEqual({ upTo: 30, also: [41] });
   // Older entries that are not loaded stay unread.
@@ -85,12 +91,13 @@ it("a room's read mark clears its entries, but not its comments", () => {
 
 it('thread replies count as alerts in rooms that notify only of mentions', () => {
   expect(unreadTotals(state).alerts).toBe(0);
+  // The entries 30 and 10 count, but not entry 20 in #quiet.
   expect(unreadTotals(withMentionCounts(state)).alerts).toBe(2);
 });
 
 it('a muted thread counts only its mentions', () => {
   const lines = [{ ...line(40), text: '@ann look' }, ...activity.lines];
-  // The cluster counts replies to the user's own message.
+  // The cluster's count of 3 includes the replies 30 and 10, whose thread 1 is now muted.
   const muted = withConversation(
     { ...state, activity: { ...activity, lines, muted: [1] } },
     '#g',
@@ -99,6 +106,7 @@ it('a muted thread counts only its mentions', () => {
       mentions: 3,
     }),
   );
+
   expect(idsOf(newActivity(muted))).toEqual([40]);
   expect(unreadTotals(withMentionCounts(muted)).alerts).toBe(1);
   expect(lines.map((entry) => isForMe(muted, entry))).toEqual([true, false, false, false]);
@@ -122,7 +130,8 @@ describe('ActivityLoader', () => {
 
   /**
    * Creates a loader, and loads Activity once. `answer` plays the node. `marks` is the read state that the
-   * cluster stores, as `upTo|also|muted`. Leave it out for a cluster that stores none.
+   * cluster stores, as `upTo|also|muted`. Leave it out for a cluster that stores none. The returned `unread`
+   * lists the IDs of the new entries.
    */
   async function start(answer: (line: string) => Reply, storage = new MemoryStorage(), marks?: string) {
     const store = new Store<ChatState>({ ...state, activity: null });
@@ -139,11 +148,14 @@ describe('ActivityLoader', () => {
 
   it('adds pushed entries without a query, and reloads after an empty push', async () => {
     const { loader, requests, unread } = await start(() => listing(10));
+
+    // The node pushes entry 20. Replies that arrive as ordinary lines of the room cause no query either.
     loader.onEntry(`1|${entryFields(20)}`);
     loader.onLine(line(20));
     loader.onLine(line(21));
     await loader.isLoaded;
     expect([unread(), requests]).toEqual([[20, 10], ['activity|watch']]);
+
     loader.onEntry('');
     await loader.isLoaded;
     expect(requests).toHaveLength(2);
@@ -162,11 +174,13 @@ describe('ActivityLoader', () => {
 
   it('keeps a comment new at the first visit if its room is read during the load', async () => {
     const store = new Store<ChatState>({ ...state, activity: null });
+    // While the query runs, the room is read up to 11. The reply has entry 10, as a comment (`text+thread`).
     const ask = (line: string): Promise<ClientReply> => {
       store.change((before) => withConversation(before, '#g', (room) => ({ ...room, readUpTo: 11 })));
       const lines = [`1|${entryFields(10).replace('|text|', '|text+thread|')}`];
       return Promise.resolve({ ticket: null, number: null, line, ...listing(), lines });
     };
+
     const loader = new ActivityLoader(store, ask, new MemoryStorage());
     loader.onMarks(marksNotice('0||'));
     await loader.load();
@@ -175,11 +189,13 @@ describe('ActivityLoader', () => {
 
   it('reloads after each thread reply if the node is too old to push entries', async () => {
     const ids = [10];
+    // The old node knows `activity`, but refuses `activity|watch` and the query for threads.
     const { loader, unread } = await start((request) =>
       request === 'activity'
         ? { ...listing(), lines: ids.map(entryFields) }
         : { ...listing(), code: 'invalid' },
     );
+
     ids.unshift(20);
     loader.onLine(line(20));
     await loader.isLoaded;
@@ -187,6 +203,7 @@ describe('ActivityLoader', () => {
   });
 
   it('keeps paging while the node returns empty pages of a long history', async () => {
+    // The first three pages are empty, and each has a cursor for the next.
     let rounds = 0;
     const { unread } = await start(() =>
       (rounds += 1) < 4 ? { ...listing(), text: 'more|99' } : listing(10),
@@ -198,8 +215,13 @@ describe('ActivityLoader', () => {
     const { loader, storage } = await start(() => listing(30, 20, 10));
     loader.markRead(({ id }) => id === 20);
     loader.mute(7, true);
+
+    // A later visit in the same browser finds the stored marks.
     const later = await start(() => listing(30, 20, 10), storage);
     expect(later.unread()).toEqual([30, 10]);
+
+    // The cluster now sends its empty read state. The loader uploads its own: everything below entry 10,
+    // entry 20, and the muted thread 7.
     later.loader.onMarks(marksNotice('0||'));
     expect(later.requests.slice(1)).toEqual(['activity-read|9', 'activity-read|20|only', 'mute|7|yes']);
     expect(storage.length).toBe(0);
@@ -209,8 +231,11 @@ describe('ActivityLoader', () => {
     const { loader, requests, storage, unread } = await start(() => listing(30, 20, 5), undefined, '4|20|');
     // Entry 5 is above Activity's own mark, but the room is read up to 9.
     expect(unread()).toEqual([30]);
+
+    // Another device mutes thread 1, which all the entries are in.
     loader.onMarks(marksNotice('5|20|1'));
     expect(unread()).toEqual([]);
+
     loader.mute(1, false);
     loader.readAll();
     expect(requests.filter((request) => request !== 'activity|watch')).toEqual([

@@ -38,14 +38,19 @@ const roomIn = ({ conversations }: ChatState): Conversation | undefined => conve
 
 it('"mark as unread" also counts lines before the user\'s own message, until it is cleared', () => {
   const lines = [line(11, 'ben'), line(12, 'ben'), line(13, 'ann'), line(14, 'ben')];
-  const read = lines.reduce<ChatState>((state, next) => withNewLine(state, next, 'seen'), {
+  const allRead = lines.reduce<ChatState>((state, next) => withNewLine(state, next, 'seen'), {
     ...emptyState,
     account: { name: 'ann', id: 'ann123' },
   });
-  const marked = withChats(read, [chat('unread=2;read=14;marked=12')], read);
-  expect(roomIn(marked)).toMatchObject({ unread: 2, readUpTo: 11, unreadFrom: 12 });
-  expect(unreadIn(roomIn(marked) as Conversation, 'ann')).toBe(2);
-  const opened = withChats(marked, [chat('unread=0;read=14')], marked);
+
+  // Ann marks line 12 as unread, so her read mark moves back to 11. Ben's lines 12 and 14 count, her own does
+  // not. The last argument of `withChats` is the state when the list was requested, here the same one.
+  const markedUnread = withChats(allRead, [chat('unread=2;read=14;marked=12')], allRead);
+  expect(roomIn(markedUnread)).toMatchObject({ unread: 2, readUpTo: 11, unreadFrom: 12 });
+  expect(unreadIn(roomIn(markedUnread) as Conversation, 'ann')).toBe(2);
+
+  // She opens the room, and the node lists it without the mark.
+  const opened = withChats(markedUnread, [chat('unread=0;read=14')], markedUnread);
   expect(roomIn(opened)).toMatchObject({ unread: 0, readUpTo: 14, unreadFrom: 0 });
 });
 

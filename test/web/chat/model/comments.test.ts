@@ -73,6 +73,8 @@ describe('comment', () => {
   it('does not count as unread in its room, even with a mention or after its deletion', () => {
     const lines = [line(11), { ...comment(12, 10), text: '@ann' }];
     expect(roomIn(stateAfter(...lines))).toMatchObject({ unread: 1, mentions: 0 });
+
+    // Deleting the comment 12 leaves the count as it is, unlike deleting the ordinary message 11.
     expect(roomIn(stateAfter(...lines, deletion(13, 12))).unread).toBe(1);
     expect(roomIn(stateAfter(...lines, deletion(13, 11))).unread).toBe(0);
   });
@@ -80,14 +82,19 @@ describe('comment', () => {
   it("does not keep the room's read mark from advancing", () => {
     const { requests, ask } = fakeNode(() => []);
     const marks = new ReadMarks(new Store(stateAfter(comment(11, 10), line(12))), ask, async () => undefined);
+
+    // Only line 12 is on the screen, because the room does not show the comment 11.
     marks.markRead('#g', { first: 12, from: 12, last: 12, isAtEnd: true });
     expect(requests).toEqual(['read|#g|12']);
   });
 
   it("counts in the reply summary of the thread's first message, even below a deleted comment", () => {
+    /** Each summary as [ID of the thread's first message, number of replies]. */
     const counts = (...lines: readonly ConversationLine[]) =>
       [...summarizeReplies(roomIn(stateAfter(...lines)).pages)].map(([id, { count }]) => [id, count]);
+
     expect(counts(comment(11, 10))).toEqual([[10, 1]]);
+    // A comment with two files counts once.
     expect(counts(comment(11, 10), { ...comment(12, 10), isContinued: true })).toEqual([[10, 1]]);
     expect(counts(comment(11, 10), comment(12, 11), deletion(13, 11))).toEqual([[10, 1]]);
   });
@@ -99,12 +106,17 @@ describe('comment', () => {
     );
     const state = new Store(stateAfter(comment(11, 10)));
     const session = { state, annotations: new AnnotationLoader(state, ask) };
+
+    // Comment 12 replies to 11, which replies to 10. Both are loaded, so no query is needed.
     expect((await threadRootOf(session, comment(12, 11))).id).toBe(10);
+
+    // Comment 13 leads to message 5. Its parent 3 is refused, both to a member and as a preview.
     expect((await threadRootOf(session, comment(13, 5))).id).toBe(5);
     expect(requests).toEqual(['show|5', 'show|3', 'preview|show|3']);
   });
 
   it('shares its thread with the other replies to a hidden message', () => {
+    // The messages 3 and 4 are not loaded.
     const { pages } = roomIn(stateAfter(comment(11, 3), comment(12, 4), comment(13, 3)));
     expect(currentThreadLines([comment(11, 3)], pages).map(({ id }) => id)).toEqual([11, 13]);
   });
@@ -124,6 +136,7 @@ describe('comment', () => {
       pages: [],
       older: 'unknown',
     }));
+
     const room = await new HistoryLoader(new Store(state), ask).loadUnread('#g');
     expect(room).toMatchObject({ excerpt: null, unread: 1 });
     // The loader gives up after 1,000 lines.
@@ -142,6 +155,7 @@ describe('message with several files', () => {
   it('is one row, and counts as one unread message', () => {
     const state = stateAfter(...files, line(14), continued(15));
     expect(rows(roomIn(state))).toEqual(['10', '11,12,13', '14,15']);
+    // The two unread messages start at 11 and at 14.
     expect(roomIn(state).unread).toBe(2);
     expect(loadedMessage(state, line(11)).further?.map(({ id }) => id)).toEqual([12, 13]);
   });
@@ -160,8 +174,12 @@ describe('message with several files', () => {
 
   it('stays one row when its lines are loaded in two ranges of history', () => {
     const room = { ...roomIn(stateAfter()), pages: [] };
+
+    // The third file is loaded first, and the other two come with the older lines.
     const newest = withOlderLines(room, [continued(13), line(14)], 'more');
     expect(rows(withOlderLines(newest, files.slice(0, 2), 'more'))).toEqual(['11,12,13', '14']);
+
+    // An excerpt around an old message is loaded in two halves, which here split the files too.
     const { excerpt } = withExcerpt(
       room,
       { lines: files.slice(0, 1), beyond: 'more' },

@@ -95,16 +95,20 @@ describe('conversation', () => {
       quoted,
       found: mixedLines,
     });
+
     const text = 'removed what eve wrote from 2 to 4';
     // A purge is a line of the kind 'clearing', whose text names the user and the range of IDs.
     const after = withNewLine(before, line(6, { from: 'an operator', kind: 'clearing', text }), 'seen');
     const conversation = after.conversations.get('ben')!;
+
+    // Eve's lines 2 and 4 are gone. Her line 5 is outside the range.
     expect(ids(conversation)).toEqual([3, 5, 6]);
     expect(after.found?.map(({ id }) => id)).toEqual([3, 5]);
     expect([...after.quoted].map(([id, quote]) => [id, quote?.id ?? null])).toEqual([
       [2, null],
       [3, 3],
     ]);
+
     // An ordinary message with the same wording purges nothing.
     expect(ids(withLine(conversation, line(7, { text: 'removed what ben wrote from 1 to 9' })))).toEqual([
       3, 5, 6, 7,
@@ -127,10 +131,13 @@ describe('conversation', () => {
     const received = [1, 2, 3].reduce((known, id) => withNewLine(known, line(id), 'elsewhere'), state);
     const conversation = received.conversations.get('ben') ?? newConversation('');
     expect(conversation.unread).toBe(3);
+
+    // `withRead` applies a read mark up to this ID.
     expect(withRead(conversation, 2, 'ann').unread).toBe(1);
     expect(withRead(conversation, 3, 'ann').unread).toBe(0);
     // Notices can repeat a read mark, and that must change nothing.
     expect(withRead(conversation, 0, 'ann')).toBe(conversation);
+
     const answered = withNewLine(received, line(4, { from: 'ann' }), 'elsewhere');
     expect(answered.conversations.get('ben')?.unread).toBe(0);
   });
@@ -143,6 +150,8 @@ describe('conversation opened at an old message (excerpt)', () => {
   });
   const shownIds = ({ excerpt, pages }: Conversation): readonly number[] =>
     (excerpt?.pages ?? pages).flatMap((page) => page.lines.map(({ id }) => id));
+
+  // The newest lines, 901 to 1000, are loaded. `opened` adds an excerpt around message 500, in two halves.
   const known = withOlderLines(newConversation('ben'), lines(901, 1000), 'more');
   const opened = withExcerpt(known, range(451, 500), range(501, 550));
 
@@ -154,9 +163,12 @@ describe('conversation opened at an old message (excerpt)', () => {
   });
 
   it('merges with the newest lines when it reaches them', () => {
-    const joined = extendExcerptForward(extendExcerptForward(opened, range(551, 850)), range(851, 950));
+    const upTo850 = extendExcerptForward(opened, range(551, 850));
+    const joined = extendExcerptForward(upTo850, range(851, 950));
     expect(joined.excerpt).toBeNull();
     expect(ids(joined)).toEqual(lines(451, 1000).map(({ id }) => id));
+
+    // An excerpt that has nothing beyond either end is the whole conversation from the start.
     expect(withExcerpt(newConversation('ben'), range(1, 5, 'nothing'), range(6, 9, 'nothing'))).toMatchObject(
       {
         excerpt: null,
@@ -172,6 +184,7 @@ describe('conversation opened at an old message (excerpt)', () => {
 });
 
 describe('unconfirmed outgoing message', () => {
+  /** Ann has sent the same text to ben twice. The spelling of his name tells the two apart. */
   const waiting: ChatState = {
     ...state,
     outgoing: [
@@ -208,13 +221,16 @@ const conversationIn = ({ conversations }: ChatState, name: string): Conversatio
   conversations.get(name) ?? newConversation(name);
 
 describe('edited, deleted and hidden messages', () => {
+  /** Ben deletes message 2. */
   const deletion = line(9, { kind: 'deletion', about: 2, text: '' });
 
   it('updates the preview in the conversation list after an edit or deletion', () => {
     const received = receive(state, line(1), line(2, { text: 'my password is hunter2' }));
     const edited = receive(received, line(3, { kind: 'edit', about: 2, text: 'never mind' }));
     expect(previewOf(conversationIn(edited, 'ben'))).toBe('never mind');
+
     expect(previewOf(conversationIn(receive(received, deletion), 'ben'))).toBe('This message was deleted.');
+    // The deleted text is nowhere in the conversation, not even in a field that is not shown.
     expect(JSON.stringify([...receive(received, deletion).conversations])).not.toContain('hunter2');
   });
 
@@ -228,7 +244,10 @@ describe('edited, deleted and hidden messages', () => {
   it('decrements the unread count once when an unread message is deleted', () => {
     const received = receive(state, line(1), line(2));
     expect(conversationIn(receive(received, deletion, deletion), 'ben').unread).toBe(1);
+
+    // A deletion that names no message changes nothing.
     expect(conversationIn(receive(received, { ...deletion, about: 0 }), 'ben').unread).toBe(2);
+
     // The user's own messages never counted as unread.
     expect(conversationIn(receive(received, { ...deletion, from: 'ann' }), 'ben').unread).toBe(2);
   });
@@ -254,14 +273,17 @@ describe('edited, deleted and hidden messages', () => {
     const blocked = withBlocked(received, new Map([['ben', 'ben']]));
     expect(ids(conversationIn(blocked, '#den'))).toEqual([]);
     expect(ids(conversationIn(blocked, 'ben'))).toEqual([2]);
+
+    // The same list of blocked users, in another spelling, returns the same state, so nothing is dropped
+    // again.
     expect(withBlocked(blocked, new Map([['ben', 'Ben']]))).toBe(blocked);
   });
 });
 
 describe('stale reply to the `chats` query', () => {
   /**
-   * The conversation with ben as the `chats` query lists it. The last argument of `withChats` is the state
-   * when the query was sent.
+   * The conversation with ben as the `chats` query lists it, with five lines that are all unread. The last
+   * argument of `withChats` is the state when the query was sent.
    */
   const chat = (more: Partial<Chat>): Chat => ({
     name: 'ben',
@@ -280,16 +302,23 @@ describe('stale reply to the `chats` query', () => {
   });
 
   it('keeps counting a line that arrived after the query', () => {
-    expect(conversationIn(withChats(receive(state, line(6)), [chat({})], state), 'ben')).toMatchObject({
+    const received = receive(state, line(6));
+    const afterReply = withChats(received, [chat({})], state);
+    expect(conversationIn(afterReply, 'ben')).toMatchObject({
       last: 6,
       unread: 6,
     });
   });
 
-  it('does not undo a read mark that was set after the query', () => {
-    const extended = withRead(conversationIn(withChats(state, [chat({})], state), 'ben'), 5, 'ann');
-    const known = { ...state, conversations: new Map([['ben', extended]]) };
-    expect(conversationIn(withChats(known, [chat({})], known), 'ben')).toMatchObject({
+  it('does not undo a read mark that the reply does not have yet', () => {
+    // Ann gets the list, and reads all five lines.
+    const listed = withChats(state, [chat({})], state);
+    const readToEnd = withRead(conversationIn(listed, 'ben'), 5, 'ann');
+    const afterReading = { ...state, conversations: new Map([['ben', readToEnd]]) };
+
+    // The next reply still lists them as unread.
+    const afterReply = withChats(afterReading, [chat({})], afterReading);
+    expect(conversationIn(afterReply, 'ben')).toMatchObject({
       readUpTo: 5,
       unread: 0,
     });
@@ -298,6 +327,8 @@ describe('stale reply to the `chats` query', () => {
   it('keeps a conversation that started after the query', () => {
     const received = receive(state, line(6));
     expect(listedConversations(withChats(received, [], state))).toHaveLength(1);
+
+    // If it existed before the query, its absence from the reply removes it.
     expect(listedConversations(withChats(received, [], received))).toHaveLength(0);
   });
 });

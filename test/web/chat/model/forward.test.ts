@@ -46,10 +46,12 @@ describe('forwarded message', () => {
     expect(text).toContain('(https://chat.example.com/#/17)');
     expect(markup(text)).toMatchObject([{ type: 'quote' }]);
     expect(JSON.stringify(markup(text))).toContain(JSON.stringify({ type: 'block', text: 'a\n\nb' }));
+    // As plain text, the quote has the author, the time (any text here), and the original's words.
     expect(plainText(text)).toMatch(/^“ben · .* look a b ”$/);
   });
 
   it('mentions the users in the comment, but not those in the quoted text', () => {
+    // Neither @all nor @cleo in the original may notify cleo.
     const text = forward('@all ask @cleo', '#hall', 'for @dan');
     expect(['cleo', 'dan'].map((name) => mentions(text, name))).toEqual([false, true]);
   });
@@ -97,9 +99,12 @@ describe('forwarded message', () => {
     const names = ['a.png', 'b c.pdf', 'd.png', 'e.txt'];
     const texts = forwardFiles(names, 'plans');
     expect(texts.map(namesIn)).toEqual([names]);
+
     const [text = ''] = texts;
     expect(plainText(text)).toMatch(/plans\s?” \(a\.png, b c\.pdf, d\.png, e\.txt\)$/);
+    // The last of the four addresses has no origin, because the server adds its own.
     expect(text.match(/https:\/\/chat\.example\.com\/files\//g)).toHaveLength(3);
+
     expect(namesIn(forward(text))).toEqual(names);
   });
 
@@ -107,6 +112,8 @@ describe('forwarded message', () => {
     const names = Array.from({ length: 10 }, (_, index) => `${'好'.repeat(95)}${index}.pdf`);
     const texts = forwardFiles(names, 'a'.repeat(7_000), '好'.repeat(MAX_COMMENT));
     expect(texts.flatMap(namesIn)).toEqual(names);
+
+    // A forwarded text takes at most 7,900 bytes, which leaves room for the start of the command.
     for (const text of texts)
       expect(Buffer.byteLength(formatSendLine({ to: '#hall', text, about: 0 }))).toBeLessThan(8_000);
   });
@@ -114,6 +121,7 @@ describe('forwarded message', () => {
   it.each(['😀', '\n', '@a ', '\\'])(
     'stays below the size limit of a command when the original is full of %j',
     (unit) => {
+      // The quote is cut to 5,000 bytes, and the longest comment adds 1,500.
       const text = forward(`a${unit.repeat(7_000)}`, '#hall', '好'.repeat(MAX_COMMENT));
       expect(Buffer.byteLength(formatSendLine({ to: '#hall', text, about: 0 }))).toBeLessThan(7_000);
     },

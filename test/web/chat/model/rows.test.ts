@@ -49,6 +49,8 @@ describe('grouping of messages into rows', () => {
       line(7, { from: 'ben' }),
     ];
     expect(rowIds(lines)).toEqual([[1, 2, 3, 4], [5], [6], [7]]);
+
+    // A row ends at the divider, at a new caption, at a reply, at a deleted message, and after five minutes.
     expect(rowIds(lines, 3)).toEqual([[1, 2], [3, 4], [5], [6], [7]]);
     expect(rowIds([line(1), line(2, {}, 'the lake'), line(3)])).toEqual([[1], [2, 3]]);
     expect(rowIds([line(1), line(2, { about: 9 }), line(3, { about: 9 })])).toEqual([[1], [2, 3]]);
@@ -62,16 +64,21 @@ describe('grouping of messages into rows', () => {
       const { file, ...rest } = line(id, more);
       return { ...rest, ...(file && { file: { ...file, type: 'application/pdf', width: null } }) };
     };
+
+    // Files count as sent together if they are less than ten seconds apart. `later` is one minute after the
+    // rest.
     const later = { time: '2026-01-31T12:01:00.000Z' };
     const ben = line(2, { from: 'ben' });
     expect(rowIds([line(1, {}, 'the hut'), ben, pdf(3), line(4)])).toEqual([[1, 3, 4], [2]]);
+
+    // They are not grouped if they are further apart, or if the divider is between them.
     expect(rowIds([line(1), ben, line(3, later)])).toEqual([[1], [2], [3]]);
     expect(rowIds([line(1), ben, line(3)], 2)).toEqual([[1], [2], [3]]);
     expect(rowIds([pdf(1), pdf(2, later)])).toEqual([[1], [2]]);
   });
 
   it('keeps a group of pictures on one page, whether it was pushed or loaded from history', () => {
-    // Lines 40 to 45 have no caption, so they join the picture of line 39, across the usual page boundary.
+    // Lines 40 to 45 have no caption, so they join the picture of line 39. A page usually has 40 lines.
     const lines = Array.from({ length: 83 }, (_, index) =>
       line(index + 1, {}, index >= 39 && index < 45 ? '' : 'words'),
     );
@@ -93,8 +100,11 @@ describe('grouping of messages into rows', () => {
   it('shows a deleted message only if it has replies, or for a day if an operator deleted it', () => {
     const deleted = line(1, { kind: 'deleted' });
     const sentMs = Date.parse(deleted.time);
+
+    // The second argument has the summaries of replies, by message ID. The third is the current time.
     expect(isLineShown(deleted, new Map(), sentMs)).toBe(false);
     expect(isLineShown(deleted, new Map([[1, { count: 2, time: deleted.time }]]), sentMs)).toBe(true);
+
     // The text of a deleted message names the operator who deleted it.
     expect(isLineShown({ ...deleted, text: 'ben' }, new Map(), sentMs + 3_600_000)).toBe(true);
     expect(isLineShown({ ...deleted, text: 'ben' }, new Map(), sentMs + 25 * 3_600_000)).toBe(false);

@@ -27,6 +27,8 @@ const pages = (...lines: readonly ConversationLine[]): readonly Page[] =>
 
 it('summarizeReplies counts nested replies for the first message of the thread', () => {
   const all = pages(line(11), line(12, 11), line(13), line(14, 12), line(15, 14, 'edited'), line(16, 13));
+
+  // The replies 12, 14 and 15 form a chain below 11, and 16 replies to 13. `time` is that of the last reply.
   expect([...summarizeReplies(all)]).toEqual(
     [[11, { count: 3, time: '2026-12-21T02:00:15.000Z' }]].concat([
       [13, { count: 1, time: '2026-12-21T02:00:16.000Z' }],
@@ -38,7 +40,11 @@ it('summarizeReplies skips a single reply directly below its message, and delete
   expect([...summarizeReplies(pages(line(11), line(12, 11), line(13)))]).toEqual([]);
   expect([...summarizeReplies(pages(line(11), line(12, 0, 'joined'), line(13, 11)))]).toEqual([]);
   expect([...summarizeReplies(pages(line(11), line(12), line(13, 11, 'deleted')))]).toEqual([]);
+
+  // Two replies get a summary.
   expect([...summarizeReplies(pages(line(11), line(12, 11), line(13, 11))).keys()]).toEqual([11]);
+
+  // Two pictures in one row count as a single reply, but not if another message separates them.
   const file = { id: 'f', name: 'a.jpg', type: 'image/jpeg', bytes: 1, width: 4, height: 3, isGone: false };
   const picture = (id: number, caption = '') => ({ ...line(id, 11), file: { ...file, caption } });
   expect([...summarizeReplies(pages(line(11), picture(12, 'look'), picture(13)))]).toEqual([]);
@@ -64,6 +70,7 @@ it('currentThreadLines drops messages that an operator purged', () => {
 });
 
 it('every comment can be reached from the room, whichever messages are missing', () => {
+  // Each step describes one line, with IDs from 1. It replies to `parent` if that is an earlier line.
   const step = fc.record({
     parent: fc.nat(12),
     isComment: fc.boolean(),
@@ -77,6 +84,9 @@ it('every comment can be reached from the room, whichever messages are missing',
         if (state === 'missing') return [];
         return about > 0 && isComment ? { ...one, isComment } : one;
       });
+
+      // The room opens a thread from the summary below its first message, or from a link if that message is
+      // missing. `buttons` has the ID of the line that each of them starts from.
       const all = pages(...lines);
       const links = [...rootlessThreads({ pages: all, older: 'nothing' }, new Map()).values()];
       const summaries = summarizeReplies(all);
@@ -90,6 +100,7 @@ it('every comment can be reached from the room, whichever messages are missing',
           all,
         ),
       );
+
       const comments = lines.filter(({ kind, isComment }) => isComment && kind === 'text');
       // Each is in exactly one thread.
       expect(reached.filter((one) => comments.includes(one)).sort((a, b) => a.id - b.id)).toEqual(comments);
@@ -98,7 +109,10 @@ it('every comment can be reached from the room, whichever messages are missing',
 });
 
 it('a thread gets no link while its first message may be among the older lines', () => {
+  // Comment 21 replies to message 5, which is older than the loaded lines.
   const loaded = { pages: pages(line(20), { ...line(21, 5), isComment: true }), older: 'more' } as const;
+
+  // The map has the node's reply for message 5. Only null, which means that it is gone, causes a link.
   expect([...rootlessThreads(loaded, new Map([[5, line(5)]]))]).toEqual([]);
   expect([...rootlessThreads(loaded, new Map([[5, null]]))]).toEqual([[21, { rootId: 5, replyId: 21 }]]);
 });

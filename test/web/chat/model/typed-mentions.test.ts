@@ -85,6 +85,7 @@ describe('resolveMentions', () => {
 
   it('mentions exactly the people whose names are typed as the page shows them, and keeps the rest', () => {
     const accounts = [...people.keys()];
+    // The texts that can follow a mention.
     const between = fc.constantFrom(
       ' ',
       ', ',
@@ -147,6 +148,7 @@ describe('resolveMentions', () => {
 });
 
 it('wordsToSearch lists the first word of each name that is not exactly an account', () => {
+  // Chinese and Japanese have no spaces, so the first two characters stand for the first word.
   expect(wordsToSearch('@ben, @Ben Okafor, @Zoë Li, @田中太郎さん, @zedさん', people)).toEqual([
     'Ben',
     'Zoë',

@@ -15,6 +15,7 @@ import {
   searchProblem,
 } from '../../../../src/web/chat/navigation/search-dialog.tsx';
 
+/** A state whose only conversation is #Lobby. */
 const state = withConversation(emptyState, '#Lobby', (conversation) => conversation);
 
 it('parseSearch and formatSearch round-trip the filters, and keep invalid ones as words', () => {
@@ -29,6 +30,7 @@ it('parseSearch and formatSearch round-trip the filters, and keep invalid ones a
     hasFile: true,
   });
   expect(formatSearch(filters)).toBe(typed);
+
   expect(parseSearch('has:tea after:noon a:b in:')).toEqual({
     ...parseSearch(''),
     words: 'has:tea after:noon a:b in:',
@@ -52,7 +54,10 @@ it('searchArguments resolves from:me, partial user names and room names without 
     account: { name: 'Cleo', id: 'Cleo123' },
     people: new Map(people),
   };
+
   expect(searchArguments('tea in:lobby from:me', known)).toBe('tea from:Cleo|#Lobby');
+
+  // "anna" starts only one name, and "bob" is a name itself. "bo" starts two, so it stays as typed.
   expect(searchArguments('in:@bob from:anna from:bob from:bo', known)).toBe(
     'from:anna.muller from:bob from:bo|bob',
   );
@@ -70,6 +75,7 @@ it('searchTerms treats quoted words as one phrase', () => {
 
 describe('names in search filters', () => {
   const people = { 'anna.m': 'Anna Müller', 'anna.s': 'Anna Schmidt', ben: 'Ben Okafor', zoe2: 'Zoë' };
+  // #sued is shown as "Büro Süd" and was once named #old. #sl is shown as "Sales Leads".
   const rooms = ['#sued|display=B%C3%BCro%20S%C3%BCd|', '#sales||', '#sl|display=Sales%20Leads|'];
   const known = {
     ...['#sued', '#sales', '#sl', 'anna.m'].reduce(

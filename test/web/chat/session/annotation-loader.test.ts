@@ -60,9 +60,11 @@ it('AnnotationLoader loads reactions, pins and quotes once, and again on reload(
     queries.push(query);
     return Promise.resolve(replies[query] ?? reply('invalid', ''));
   });
+
   annotations.load('#g');
   annotations.load('#g');
   await expect.poll(() => state.value.quoted.size).toBe(2);
+
   const conversation = state.value.conversations.get('#g');
   expect(
     [...(conversation?.reactions ?? [])].map(([id, reactions]) => [id, reactions.map(({ emoji }) => emoji)]),
@@ -75,6 +77,8 @@ it('AnnotationLoader loads reactions, pins and quotes once, and again on reload(
     [7, line(7)],
     [2, null],
   ]);
+
+  // Each query was sent once, although `load` was called twice.
   expect([...queries].sort()).toEqual(Object.keys(replies).sort());
   annotations.reload();
   expect(queries.filter((query) => query === 'pins|#g')).toHaveLength(2);
@@ -97,7 +101,9 @@ it('mentions, @all and replies to the user count as mentions until the user writ
     line(5, { about: 1 }),
     line(6, { text: '@anna' }),
   ].reduce((state, next) => withNewLine(state, next, 'elsewhere'), afterOwnMessage);
+  // The lines 3, 4 and 5 count. Line 6 mentions another user.
   expect(received.conversations.get('#g')).toMatchObject({ unread: 5, mentions: 3 });
+
   const answered = withNewLine(received, line(7, { from: 'ann' }), 'seen');
   expect(answered.conversations.get('#g')).toMatchObject({ unread: 0, mentions: 0 });
 });

@@ -41,6 +41,10 @@ const saved: SavedState = {
   login: 'ann123',
   device: true,
 };
+
+/**
+ * `chooseDevice` takes the stored devices, the IDs of the open tabs, and the device that this tab had before.
+ */
 const noOpenTabs = new Set<string>();
 
 describe('DeviceStorage', () => {
@@ -71,6 +75,7 @@ describe('DeviceStorage', () => {
     const [first, second] = [new DeviceStorage(storage, 'tab-1'), new DeviceStorage(storage, 'tab-2')];
     first.claim('d1');
     second.claim('d1');
+
     expect(() => first.save('d1', ann, saved, { 17: '#lobby' })).toThrow(ClientError);
     first.release('d1', 1_000);
     expect(second.holds('d1')).toBe(true);
@@ -80,6 +85,7 @@ describe('DeviceStorage', () => {
     const storage = new DeviceStorage(new MemoryStorage(), 'tab-1');
     storage.claim('d1');
     storage.save('d1', ann, saved, { 17: '#lobby' });
+
     expect(hasHeldDevice(storage.all())).toBe(true);
     expect(chooseDevice(storage.all(), new Set(['tab-1']), 'd1')).toBeNull();
     expect(chooseDevice(storage.all(), noOpenTabs, null)?.name).toBe('d1');
@@ -96,6 +102,7 @@ describe('DeviceStorage', () => {
 });
 
 it('messagesOf splits only between lines, into WebSocket messages below 64 KiB', () => {
+  // Each line has about 4 KB, because "ж" takes two bytes.
   const lines = Array.from({ length: 100 }, (_, index) => `#${index}|3|ben|${'ж'.repeat(2_000)}\n`);
   const messages = messagesOf(lines.join(''));
   expect(messages.join('')).toBe(lines.join(''));

@@ -48,6 +48,7 @@ class LoaderHarness {
     return this.state.value.conversations.get('#g') ?? newConversation('');
   }
 
+  /** Applies a new line that the node pushes. */
   receive(id: number): void {
     this.state.change((state) => withNewLine(state, line(id), 'seen'));
   }
@@ -68,12 +69,15 @@ it('discards the reply to a query from before a gap, and queries again', async (
   const harness = new LoaderHarness();
   harness.receive(149);
   harness.change((conversation) => ({ ...conversation, older: 'more' }));
+
+  // While the query for the lines before 149 is open, a gap occurs and a much newer line arrives.
   const loaded = harness.loader.loadOlder('#g');
   harness.change(withGap);
   harness.receive(1_821);
   await harness.reply('ok', 'end', 147, 148);
   expect(harness.conversation.older).toBe('unknown');
   expect(harness.queries).toEqual(['history|#g|before|149|100', 'history|#g|100']);
+
   await harness.reply('ok', 'more', 1_820, 1_821);
   await loaded;
   expect(harness.conversation.older).toBe('more');
@@ -109,6 +113,8 @@ it('cancels the jump to a message when the user returns to the newest lines', as
   harness.receive(900);
   const opened = harness.loader.open('#g', 50);
   harness.loader.showNewest('#g');
+
+  // A jump sends two queries: for the lines up to the message, and for those after it.
   await harness.reply('ok', 'more', 49, 50);
   await harness.reply('ok', 'more', 51, 52);
   await opened;
@@ -117,15 +123,18 @@ it('cancels the jump to a message when the user returns to the newest lines', as
 
 it('loadUnread loads all unread lines, and the page before them', async () => {
   const harness = new LoaderHarness();
+  // The lines 51 to 250 are unread. The node's count stops at 100, so the loader has to find all 200.
   harness.change((conversation) => ({ ...conversation, unread: 100, readUpTo: 50, last: 250 }));
   const ids = (first: number, last: number): readonly number[] =>
     Array.from({ length: last - first + 1 }, (_, index) => first + index);
+
   const loaded = harness.loader.loadUnread('#g');
   // The view requests the newest lines at the same time.
   void harness.loader.loadOlder('#g');
   await harness.reply('ok', 'more', ...ids(151, 250));
   await harness.reply('ok', 'more', ...ids(51, 150));
   await harness.reply('ok', 'more', ...ids(1, 50));
+
   expect((await loaded).unread).toBe(200);
   expect(harness.queries).toEqual([
     'history|#g|100',
@@ -148,9 +157,12 @@ it('loadUnread gives up after 1,000 lines, and opens an excerpt at the read mark
   const ids = (first: number, last: number): readonly number[] =>
     Array.from({ length: last - first + 1 }, (_, index) => first + index);
   const loaded = harness.loader.loadUnread('#g');
+
   // Replies with ten pages, from the newest backwards.
   for (let last = 9_000; last > 8_000; last -= 100)
     await harness.reply('ok', 'more', ...ids(last - 99, last));
+
+  // Replies with the two halves of the excerpt.
   await harness.reply('ok', 'more', ...ids(1, 50));
   await harness.reply('ok', 'more', ...ids(51, 100));
   const { excerpt } = await loaded;
@@ -165,7 +177,8 @@ const shownIds = ({ pages, excerpt }: Conversation): readonly number[] =>
   (excerpt?.pages ?? pages).flatMap(({ lines }) => lines.map(({ id }) => id));
 
 it('shows each line once when a jump races with loading the newest lines', async () => {
-  // First order: the newest lines are requested before the jump. The second harness reverses that.
+  // The newest lines are requested before the jump to message 950. The replies are the newest lines, then the
+  // lines up to 950, then those after it.
   const newestFirst = new LoaderHarness();
   void newestFirst.loader.loadOlder('#g');
   void newestFirst.loader.open('#g', 950);
@@ -174,16 +187,21 @@ it('shows each line once when a jump races with loading the newest lines', async
   await newestFirst.reply('ok', 'end', ...idRange(951, 1_000));
   expect(shownIds(newestFirst.conversation)).toEqual(idRange(901, 1_000));
 
+  // The jump comes first, so the newest lines arrive between the two halves of its excerpt.
   const jumpFirst = new LoaderHarness();
   void jumpFirst.loader.open('#g', 950);
   void jumpFirst.loader.loadOlder('#g');
   await jumpFirst.reply('ok', 'more', ...idRange(901, 950));
   await jumpFirst.reply('ok', 'more', ...idRange(901, 1_000));
   await jumpFirst.reply('ok', 'more', ...idRange(951, 990));
+
+  // The excerpt reaches the end, and merges with the newest lines.
   void jumpFirst.loader.loadNewer('#g');
   await jumpFirst.reply('ok', 'end', ...idRange(991, 1_000));
   expect(jumpFirst.conversation.excerpt).toBeNull();
   expect(shownIds(jumpFirst.conversation)).toEqual(idRange(901, 1_000));
+
+  // The view needs a different key for each page.
   const keys = jumpFirst.conversation.pages.map(({ key }) => key);
   expect(new Set(keys).size).toBe(keys.length);
 });
@@ -193,6 +211,8 @@ it('stays at an opened message, however many unread lines follow it', async () =
   harness.change((conversation) => ({ ...conversation, unread: 100, readUpTo: 500, last: 9_000 }));
   void harness.loader.loadUnread('#g');
   void harness.loader.open('#g', 50);
+
+  // The replies are the newest lines, and the two halves around message 50. No further query follows.
   await harness.reply('ok', 'more', ...idRange(8_901, 9_000));
   await harness.reply('ok', 'end', ...idRange(1, 50));
   await harness.reply('ok', 'more', ...idRange(51, 100));
@@ -216,6 +236,7 @@ it('loads both ends of an excerpt concurrently', async () => {
   void harness.loader.open('#g', 500);
   await harness.reply('ok', 'more', ...idRange(451, 500));
   await harness.reply('ok', 'more', ...idRange(501, 550));
+
   void harness.loader.loadOlder('#g');
   void harness.loader.loadNewer('#g');
   await harness.reply('ok', 'more', ...idRange(351, 450));

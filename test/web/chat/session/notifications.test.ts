@@ -57,6 +57,7 @@ class FakeBrowser implements NotificationDisplay {
   readonly #shown = new Map<string, ShownNotification & { readonly text: string }>();
   /** The end of "do not disturb", as set on another of Ann's devices. */
   quietUntil = '';
+  // The last two arguments reload Ann's account, and set the delay before a notification to 0 ms.
   readonly notifier = new Notifier(
     new MemoryStorage(),
     this,
@@ -105,8 +106,10 @@ it('a notification links to its message, follows edits, and closes on deletion',
   const browser = await browserWithNotifications();
   await browser.receive(line(1), line(2));
   expect((await browser.shown())[1]?.data?.address).toBe('/#%23den/2');
+
   await browser.receive(line(3, { kind: 'edit', about: 1, text: 'better' }));
   expect(await browser.texts()).toEqual(['ben in #den: better', 'ben in #den: text 2']);
+
   await browser.receive(line(4, { kind: 'deletion', about: 1, text: '' }));
   expect(await browser.texts()).toEqual(['ben in #den: text 2']);
 });
@@ -131,6 +134,8 @@ it('reading on another device closes the notifications up to the read mark', asy
 it('a message that is read or deleted immediately causes no notification', async () => {
   const browser = await browserWithNotifications();
   await browser.receive(line(1), line(2, { kind: 'deletion', about: 1, text: '' }));
+
+  // Line 3 is read before its notification could be shown.
   const notified = browser.receive(line(3));
   browser.state.change((state) =>
     withConversation(state, '#den', (conversation) => withRead(conversation, 3, 'Ann')),
@@ -155,6 +160,7 @@ it('"do not disturb" set on another device suppresses notifications', async () =
   browser.quietUntil = new Date(Date.now() + 3_600_000).toISOString();
   await browser.receive(line(1));
   expect(await browser.texts()).toEqual([]);
+
   browser.quietUntil = '';
   await browser.receive(line(2));
   expect(await browser.texts()).toEqual(['ben in #den: text 2']);
@@ -162,14 +168,18 @@ it('"do not disturb" set on another device suppresses notifications', async () =
 
 it("notifications pause during the daily quiet hours, and use the room's display name", async () => {
   const browser = await browserWithNotifications();
+  /** The time of day in UTC, as HH:MM, this many hours from now. */
   const inHours = (hours: number): string =>
     new Date(Date.now() + hours * 3_600_000).toISOString().slice(11, 16);
   const setQuietHours = (from: number, to: number): void =>
     browser.state.change((state) => ({ ...state, quietHours: `${inHours(from)}-${inHours(to)} UTC` }));
   browser.state.change((state) => withCommandApplied(state, 'room|#den|display|Höhle'));
+
   setQuietHours(-1, 1);
   await browser.receive(line(1));
   expect(await browser.texts()).toEqual([]);
+
+  // Now the quiet hours cover the whole day except the two hours around the present.
   setQuietHours(1, -1);
   await browser.receive(line(2));
   expect(await browser.texts()).toEqual(['ben in #Höhle: text 2']);
@@ -177,6 +187,10 @@ it("notifications pause during the daily quiet hours, and use the room's display
 
 it("notifications follow the room's notification level", async () => {
   const browser = await browserWithNotifications();
+
+  /**
+   * Sets the level, and returns the notifications for an ordinary message and a mention. Then closes them.
+   */
   const notificationsAtLevel = async (level: string): Promise<readonly string[]> => {
     browser.state.change((state) => withCommandApplied(state, `notify|#den|${level}`));
     // Any ID above those of the earlier calls will do.
@@ -186,6 +200,7 @@ it("notifications follow the room's notification level", async () => {
     await browser.notifier.forget('ann');
     return texts;
   };
+
   expect(await notificationsAtLevel('none')).toEqual([]);
   expect(await notificationsAtLevel('mentions')).toEqual(['ben in #den: and @ann']);
   expect(await notificationsAtLevel('all')).toHaveLength(2);

@@ -34,8 +34,10 @@ it('ProfileLoader loads all pages of users, and queries an unknown name only onc
     queries.push(query);
     return Promise.resolve(replies[query] ?? reply('invalid', ''));
   });
+
   await profiles.load();
   await profiles.ensure(['mia', 'Zoe', 'zoe']);
+
   expect([...store.value.people.values()].map((person) => person.displayName)).toEqual(['Mia Q.', '', 'Zoë']);
   expect(queries).toEqual(Object.keys(replies));
   expect(store.value.rules).toBe(4);
@@ -54,11 +56,15 @@ it('a profile that changes just before the page subscribes to changes is up to d
   const answer = (lines: readonly string[]): Promise<ClientReply> =>
     Promise.resolve({ ticket: null, number: null, line: '', code: 'ok', lines, text: '' });
   const profiles = new ProfileLoader(store, () => answer([`mia|online=yes;bot=no||${status}|`]));
+
+  // Mia's status changes at the last moment at which no notice would report it.
   const ask = (query: string): Promise<ClientReply> => {
     // `who|on` subscribes to changes.
     if (query === 'who|on') status = 'awake';
     return answer([]);
   };
+
+  // ListLoader does the page's first load, which includes both the subscription and the profiles.
   await new ListLoader(store, ask, new HistoryLoader(store, ask), profiles).load();
   expect(store.value.people.get('mia')?.status).toBe('awake');
 });
@@ -80,10 +86,13 @@ it('ProfileLoader loads profiles again if a reconnect happened during the first 
       );
     });
   const profiles = new ProfileLoader(store, ask);
+
+  // A reconnect calls `expire` while the first query is open.
   const early = profiles.load();
   profiles.expire();
   pendingReplies[0]?.('asleep');
   await early;
+
   const late = profiles.load();
   pendingReplies[1]?.('awake');
   await late;
@@ -97,6 +106,8 @@ it('ProfileLoader finds administrators beyond the loaded pages, and those who lo
     rules: 7,
     people: new Map(known.map((it) => [it.name, it])),
   });
+
+  // The cluster now lists mia and zoe as administrators. Only those who differ from `known` are queried.
   const replies: Readonly<Record<string, readonly string[]>> = {
     administration: ['mia', 'zoe'],
     'people|@zoe': ['zoe|admin=yes'],
@@ -115,6 +126,7 @@ it('ProfileLoader finds administrators beyond the loaded pages, and those who lo
       text: '',
     });
   });
+
   await profiles.loadAdministrators();
   expect(administratorNames(store.value.people)).toBe('mia and zoe');
   expect(store.value.people.get('ben')?.isDeactivated).toBe(true);

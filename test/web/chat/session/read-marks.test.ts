@@ -26,9 +26,14 @@ const line = (id: number, more: Partial<ConversationLine> = {}): ConversationLin
   text: id === 12 ? 'hello @ann' : `line ${id}`,
   ...more,
 });
+
+/** The lines 10 to 30. */
 const LINES = Array.from({ length: 21 }, (_, index) => line(10 + index));
 
-/** Ann has read #g up to line 10. Lines 11 to 30 are unread, and 12 mentions her. */
+/**
+ * Ann has read #g up to line 10. Lines 11 to 30 are unread, and 12 mentions her. `change` alters that room,
+ * and `lines` are the loaded ones.
+ */
 function setUpRoom(
   change: (conversation: Conversation) => Conversation = (conversation) => conversation,
   lines = LINES,
@@ -63,6 +68,7 @@ it('visible lines directly after the read mark become read, and their mentions s
   expect(conversation()).toMatchObject({ unread: 15, mentions: 0 });
 });
 
+// The last column is the first line on the screen.
 it.each<[string, ReturnType<typeof setUpRoom>, number]>([
   ['an unread message is above the screen', setUpRoom(), 12],
   ['an unread message is not loaded', setUpRoom(undefined, LINES.slice(5)), 15],
@@ -84,11 +90,17 @@ it.each<[string, ReturnType<typeof setUpRoom>, number]>([
 
 it('"mark as unread" moves to the first line that has not been on the screen', async () => {
   const { marks, see, sent, conversation } = setUpRoom((room) => ({ ...room, unreadFrom: 11 }));
+
+  // A read mark from another device does not clear the mark.
   marks.onNotice('#g', 30);
   expect(conversation().unread).toBe(20);
+
+  // Ann opens the room, and sees the lines 11 to 15.
   marks.setOpen(conversation());
   see(11, 15);
   expect(conversation()).toMatchObject({ unread: 15, unreadFrom: 16 });
+
+  // She sees the rest. With `seen`, the read mark also clears "mark as unread".
   see(16, 30);
   await expect.poll(() => sent).toEqual(['unread|16', 'read|#g|30|seen']);
 });
@@ -96,5 +108,6 @@ it('"mark as unread" moves to the first line that has not been on the screen', a
 it('a read mark from another device clears the mentions up to it', () => {
   const { marks, conversation } = setUpRoom();
   marks.onNotice('#g', 12);
+  // The lines 13 to 30 remain.
   expect(conversation()).toMatchObject({ unread: 18, mentions: 0 });
 });

@@ -22,6 +22,7 @@ it("a failover lasts from the old leader's last message to the new leader's firs
     cause: 'died',
     startsWith: 'last-message',
   });
+  // In the recording, these two events are 245 ms apart.
   expect(Math.round((failover?.recoveredMs ?? 0) - (failover?.lastHeardMs ?? 0))).toBe(245);
 });
 
@@ -49,6 +50,9 @@ it("a failover starts at the broken connection if the leader's last message is u
 
 it("an outage counts from the leader's death, even if the next leader started much later", () => {
   const OUTAGE_MS = 15_000;
+
+  // Keeps the recording until 4 s after n1's last event, which is before its failover, and continues it by
+  // hand.
   const diedAtMs = FAILOVER.findLast(({ kind, node }) => kind === 'happened' && node === 'n1')!.atMs + 4_000;
   const before = FAILOVER.filter(({ kind, atMs }) => kind === 'about' || atMs < diedAtMs);
   const about = FAILOVER.find(({ kind, node }) => kind === 'about' && node === 'n2');
@@ -65,6 +69,8 @@ it("an outage counts from the leader's death, even if the next leader started mu
     atMs: diedAtMs + afterMs,
     what: { term: 4, leader: null, leaderHeardAtMs: null, committedAtMs: null, ...what } as NodeEventDetails,
   });
+
+  // n3 notices the death at once, but cannot win alone. n2 is down until the outage ends.
   const { events: outage } = viewOf([
     ...before,
     happened('n3', 90, 5, { kind: 'peer', peer: 'n1', what: 'disconnected' }),
@@ -81,6 +87,7 @@ it("an outage counts from the leader's death, even if the next leader started mu
     }),
     happened('n2', 3, OUTAGE_MS + 93, { kind: 'first-commit', term: 5, index: 17 }),
   ]);
+
   const [failover] = failoversIn(outage);
   // From the broken connection (at 5 ms) to the first commit (at `OUTAGE_MS` + 93).
   expect(Math.round(failover!.recoveredMs! - failover!.lastHeardMs)).toBe(OUTAGE_MS + 88);

@@ -15,7 +15,10 @@ const n2 = sampleWith({ node: 'n2', role: 'leader' });
 const n3 = sampleWith({ node: 'n3' });
 /** The message that the page has lost its stream from this node. */
 const down = (node: string): PageMessage => ({ kind: 'link', node, state: 'closed' });
-/** The page's headline after these messages. `ledAtMs` is when the cluster last had a leader. */
+/**
+ * The page's headline after these messages. `ledAtMs` is when the cluster last had a leader: by default 40 ms
+ * ago, and null if the page has never seen one.
+ */
 const headline = (messages: readonly PageMessage[], ledAtMs: number | null = RECORDING_END_MS - 40): string =>
   summarizeHealth(viewOf([...NODE_DESCRIPTIONS, ...messages]), ledAtMs, RECORDING_END_MS).text;
 
@@ -47,6 +50,8 @@ it('a node that still lacks files does not count towards fault tolerance', () =>
 it('a deposed leader without followers is not reported as the leader', () => {
   const deposed = sampleWith({ node: 'n1', role: 'leader', leader: 'n1', term: 4 });
   expect(headline([deposed, n2, n3])).toBe("leader n2, term 5, can't lose another node");
+
+  // If the others follow nobody, the old leader's claim does not count either.
   const leaderless = sampleWith({ node: 'n3', leader: null });
   expect(headline([deposed, sampleWith({ node: 'n2', leader: null }), leaderless])).toBe('electing, 40 ms');
 });
@@ -55,6 +60,8 @@ it('a node that is recovering or cut off does not count towards fault tolerance'
   expect(headline([n1, n2, sampleWith({ node: 'n3', standing: 'recovering' })])).toBe(
     "leader n2, term 5, can't lose another node",
   );
+
+  // A 'controls' message reports what the buttons of `conclave up` did to a node's process.
   const { pid } = NODE_DESCRIPTIONS.find(({ node }) => node === 'n3') as { pid: number };
   expect(headline([n1, n2, n3, { kind: 'controls', nodes: [{ id: 'n3', pid, state: 'cut-off' }] }])).toBe(
     "leader n2, term 5, can't lose another node",
@@ -62,14 +69,17 @@ it('a node that is recovering or cut off does not count towards fault tolerance'
 });
 
 it('silence from all nodes is blamed on the browser or its machine, not on the nodes', () => {
+  // All messages arrived five seconds ago.
   const stale = viewOf([...NODE_DESCRIPTIONS, n1, n2, n3], () => RECORDING_END_MS - 5_000);
   expect(summarizeHealth(stale, null, RECORDING_END_MS).text).toBe(
     'no response from any node for 5.0 s. Is this machine busy?',
   );
-  // The browser had suspended the page until 100 ms ago.
+
+  // If the browser had suspended the page until 100 ms ago, the silence is ignored, and the leader is shown.
   expect(
     summarizeHealth({ ...stale, awakeSinceMs: RECORDING_END_MS - 100 }, null, RECORDING_END_MS).kind,
   ).toBe('led');
+
   const unreachable = viewOf([...NODE_DESCRIPTIONS, n1, n2, n3, down('n1'), down('n2'), down('n3')]);
   expect(summarizeHealth(unreachable, null, RECORDING_END_MS).text).toBe(
     'no node can be reached from this browser',
@@ -81,6 +91,7 @@ it('a restarted node is shown as starting until its first sample', () => {
     ...NODE_DESCRIPTIONS,
     n1,
     down('n1'),
+    // `conclave up` reports a new process for n1.
     { kind: 'controls', nodes: [{ id: 'n1', pid: 99, state: 'running' }] },
   ]);
   expect(presenceOf(view, view.nodes[0]!, RECORDING_END_MS)).toBe('starting');
