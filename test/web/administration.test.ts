@@ -2,6 +2,9 @@
  * Browser tests of Administration, on one node with version 7 of the rules. Mia is the administrator, and the
  * tests share her page. Each test creates the people whom it acts on.
  *
+ * A `Person` is a user with the chat page open in a browser. Its `errors` are the page's uncaught exceptions
+ * and console errors.
+ *
  * Protocol: `1|NAME|PASSWORD` creates an account and logs in, `0|NAME123|PASSWORD` logs in.
  */
 
@@ -197,9 +200,11 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
     const copied = await invite('the new intern', 'No email was sent');
     await row(screen, 'the new intern').getByText('Invited by Mia Müller · for 1 person').waitFor();
 
+    // This is the second invitation, after Dan's.
     await revoke('Invitation 2: the new intern');
     await expectAccessible(mia, 'invitations');
 
+    // Once an invitation is required, only the one that was not revoked works.
     await operator('POST', '/registration', { registration: 'invited' });
     expect(await register(copied, 'intern')).toContain('this invitation is not known');
     expect(await register(emailed, 'dan')).toContain('dan123');
@@ -345,6 +350,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
 
     await openTab('Audit log');
     await expect.poll(() => screen.getByRole('listitem').count()).toBe(50);
+    // The entry's second line has its time and its reason.
     expect(await screen.getByRole('listitem').first().innerText()).toMatch(
       /\(operator\) deactivated ida\.\n.*\d:\d\d.* · Again$/,
     );
@@ -399,6 +405,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
     await button(dialog(lea), 'Deaktivieren kai').tap();
 
     await expectAccessible(lea, 'german phone');
+    // The dialog does not scroll sideways.
     expect(await dialog(lea).evaluate((it) => it.scrollWidth - it.clientWidth)).toBe(0);
     await lea.page.context().close();
   });

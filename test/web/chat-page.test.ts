@@ -1,6 +1,9 @@
 /*
  * Tests the chat page in a real browser, against a real three-node cluster.
  *
+ * A `Person` is a user with the chat page open in a browser. Its `errors` are the page's uncaught exceptions
+ * and console errors.
+ *
  * Protocol: `1|NAME` creates an account and logs in. A password may follow the name.
  */
 
@@ -74,6 +77,8 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
     await mia.createAccount();
     await mia.page.getByRole('region', { name: 'Conversation with #general' }).waitFor();
     await mia.send('Who brings the **stove**?');
+
+    // The form shows the account name that it derives from Ole's name.
     const ole = await Person.open(cluster, 'n2', '', browser);
     await ole.page.getByLabel('Name').fill('Ole Åberg');
     await ole.page.getByText('ole.aberg').waitFor();
@@ -91,30 +96,36 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
         () => false,
       );
     });
+
     await menu.press('Enter');
     await ole.page.getByLabel('Also send to #general').check();
     await ole.page.getByRole('textbox', { name: 'Your reply' }).focus();
     await ole.page.keyboard.type('I do :tad');
     await ole.page.getByRole('option', { name: /tada/ }).waitFor();
+    // The first Enter completes the emoji, and the second sends the reply.
     await ole.page.keyboard.press('Enter');
     await ole.page.keyboard.press('Enter');
     await untilShows(mia, 'I do 🎉');
+
     await ole.page.getByRole('button', { name: 'Close the replies' }).click();
     await ole.page.locator('.thread').waitFor({ state: 'detached' });
     const answer = mia.page.locator('.message', { hasText: 'I do' });
     await answer.getByRole('link', { name: /In reply to Mia Müller ?: Who brings the stove/ }).waitFor();
     await answer.getByText('Ole Åberg').waitFor();
 
+    // Mia reacts, and Ole joins in. A reaction's label has its count and the names.
     await answer.hover();
     await answer.getByRole('button', { name: 'More' }).click();
     await mia.page.getByRole('group', { name: 'React' }).getByRole('button').first().click();
     await ole.page.getByRole('button', { name: /1 ?, Mia Müller$/ }).click();
     await answer.getByRole('button', { name: /2 ?, you and Ole Åberg$/ }).waitFor();
+
     await answer.hover();
     await answer.getByRole('button', { name: 'More' }).click();
     await mia.page.getByRole('button', { name: 'Pin' }).click();
     await ole.page.getByRole('button', { name: /^Pinned: ?Ole Åberg I do/ }).waitFor();
 
+    // A link with only a message's ID leads from another conversation to its room.
     const id = await answer.getAttribute('data-id');
     await ole.openConversation('mia.muller');
     await ole.page.evaluate((hash) => {
@@ -134,26 +145,32 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
     await ann.send('before');
     await untilShows(ben, 'before');
 
+    // Ann keeps sending while her node dies. The state 'moving' means that the page connects to another node.
     const connectionStates = await ann.recordConnectionStates();
     const killed = cluster.kill(leader);
     for (const text of ['one', 'two', 'three']) await ann.send(text);
     await killed;
     await ben.send('four');
+
     // Between these two states, the page may also report that its new node waits for a leader.
     await until('the page has reconnected', async () => {
       const seen = await connectionStates();
       return seen.includes('moving') && seen.at(-1) === 'connected';
     });
+    // Ann sees five messages, and only her own four have a delivery state.
     await until('all messages are delivered', async () => {
       const texts = await ann.messages();
       return texts.length === 5 && texts.filter((text) => text.endsWith('(delivered)')).length === 4;
     });
     await untilShows(ann, 'four');
+
+    // Ben has each message once, and Ann's in order. His own "four" may be anywhere among them.
     const sent = ['before', 'one', 'two', 'three', 'four'];
     const received = (await ben.messages()).map((text) => text.replace(/ \(.*/, ''));
     expect([...received].sort()).toEqual([...sent].sort());
     expect(received.filter((text) => text !== 'four')).toEqual(sent.slice(0, 4));
     expect([...ann.errors, ...ben.errors]).toEqual([]);
+
     cluster.start(leader);
     await cluster.untilVoting(leader);
   });
@@ -176,6 +193,7 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
       await until('the message is saved', async () =>
         (await carl.messages()).join().match(/first \((saved|delivered)\)/),
       );
+
       await cluster.kill('n2');
       await cluster.kill('n3');
       await carl.send('unsent');
@@ -185,6 +203,7 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
         (await carl.messages()).includes('unsent (sending)'),
       );
       expect(await carl.page.getByRole('textbox', { name: /^Message to/ }).inputValue()).toBe('half a sen');
+
       cluster.start('n2');
       cluster.start('n3');
       await until('the message is sent once', async () => {
@@ -211,9 +230,12 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
       await device.send(`from device ${index}`);
       for (const item of devices) await untilShows(item, `from device ${index}`);
     }
+
+    // The up arrow edits the last message, so there are still three.
     await dora.page.getByRole('textbox', { name: /^Message to/ }).press('ArrowUp');
     await dora.send('changed');
     for (const item of devices) await untilShows(item, 'changed');
+
     // A device shows its own edit before it is saved, and receipts reach the nodes one after another.
     const agreed = await until('all devices show the same', async () => {
       const [first = [], ...others] = await Promise.all(devices.map((device) => device.messages()));
@@ -247,6 +269,7 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
       await otto.page.getByRole('button', { name: 'Turn off' }).waitFor();
       // Until the service worker is ready, the page shows notifications without it.
       await otto.page.evaluate(async () => void (await navigator.serviceWorker.ready));
+
       const notifications = (): Promise<readonly string[]> =>
         otto.page.evaluate(async () => {
           const worker = await navigator.serviceWorker.getRegistration();
@@ -257,16 +280,21 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
             ({ body }) => body,
           );
         });
+
       await nora.openConversation(otto.name);
       await nora.send('hello');
       await nora.send('my password is hunter2');
       await until('both notifications are shown', async () => (await notifications()).length === 2);
+
+      // Nora deletes her last message, from the editor that the up arrow opens.
       await nora.page.getByRole('textbox', { name: /^Message to/ }).press('ArrowUp');
       await nora.page.getByRole('button', { name: 'Delete it' }).click();
       await nora.page.getByRole('button', { name: 'Delete', exact: true }).click();
       await until('one notification is left', async () => (await notifications()).join() === 'hello');
       expect(await otto.page.content()).not.toContain('hunter2');
       expect(await otto.page.title()).toBe('(1) Conclave');
+
+      // Otto reads the other message on a second device.
       const phone = await Person.open(cluster, 'n3', otto.name, browser);
       await phone.signIn();
       await phone.openConversation(nora.name);
@@ -283,6 +311,9 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
       await fred.openConversation('#big');
       await fred.page.getByRole('button', { name: 'Join #big' }).click();
       await untilShows(fred, 'line 10000');
+
+      // Scrolls up in steps. `maxRows` is the most rows that were rendered at once, and a jump is a visible
+      // message that moved because others were loaded.
       const { maxRows, jumps } = await fred.page.evaluate(scrollToText, { text: 'line 1', stepPx: -4_000 });
       expect(await fred.messages()).toContain('line 1');
       expect(maxRows).toBeLessThan(400);
@@ -293,14 +324,18 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
   it.runIf(IS_DEEP)(
     'opens a search result in its context, and scrolls on from there without jumps',
     async () => {
+      // The room #big is from the previous test.
       const gus = await signUp('gus');
       await gus.openConversation('#big');
       await gus.page.getByRole('button', { name: 'Join #big' }).click();
       await untilShows(gus, 'line 10000');
+
       await gus.page.getByRole('searchbox').fill('line 5000');
       await gus.page.getByRole('region', { name: 'Search results' }).getByText('line 5000').click();
       const found = gus.page.getByText('line 5000', { exact: true }).last();
       await until('the message is visible', () => found.isVisible());
+
+      // The message stays in place while its surroundings load.
       const top = (): Promise<number> => found.evaluate((row) => row.getBoundingClientRect().top);
       const before = await top();
       await until('the surrounding messages are loaded', async () => {
@@ -309,9 +344,11 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
       });
       expect(await top()).toBe(before);
       expect(await gus.messages()).not.toContain('line 10000');
+
       expect((await gus.page.evaluate(scrollToText, { text: 'line 5300', stepPx: 500 })).jumps).toBeLessThan(
         MAX_JUMPS,
       );
+
       await gus.page.getByRole('button', { name: 'Newest' }).click();
       await untilShows(gus, 'line 10000');
       expect(gus.errors).toEqual([]);
@@ -323,17 +360,21 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
     async () => {
       await adminRequest('/registration', { registration: 'invited' });
       const [link = ''] = /http\S+/.exec(await adminRequest('/invitations')) ?? [];
+
       const hans = await Person.open(cluster, 'n2', 'hans', browser);
       // Without a code, the visitor probably has an account already.
       await hans.page.getByRole('button', { name: 'Sign in', pressed: true }).waitFor();
       await hans.page.getByRole('button', { name: 'New account' }).click();
       await hans.page.getByLabel('Name').fill('hans');
       expect(await hans.page.getByLabel('Invitation code').inputValue()).toBe('');
+
+      // The link fills in the code.
       await hans.page.goto(link);
       await hans.page.reload();
       await hans.createAccount();
       await hans.page.reload();
       await hans.page.getByRole('button', { name: 'Your account: hans' }).waitFor();
+
       await adminRequest('/registration', { registration: 'closed' });
       const ida = await Person.open(cluster, 'n2', 'ida', browser);
       await ida.page.getByRole('button', { name: 'New account' }).click();
@@ -347,19 +388,24 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
     async () => {
       const jan = await Person.open(cluster, 'n1', 'jan', browser);
       await jan.createAccount('forgotten');
+
       const [oneTimePassword = ''] =
         /\w{4}-\w{4}-\w{4}/.exec(await adminRequest('/people/jan/password')) ?? [];
       await jan.page.getByText('An operator has signed you out.').waitFor();
+
       await jan.page.getByLabel('Password').fill(oneTimePassword);
       await jan.page.getByRole('button', { name: 'Sign in' }).last().click();
       await jan.page.getByLabel('New password').fill('my|own');
       await jan.page.getByRole('button', { name: 'Save and sign in' }).click();
+
+      // The new password works as the current one, although it contains the protocol's field separator.
       await jan.openSettings('Account');
       await jan.page.getByText('Change your password').click();
       await jan.page.getByLabel('Current password').fill('my|own');
       await jan.page.getByLabel('New password').fill('newer');
       await jan.page.getByRole('button', { name: 'Change password' }).click();
       await jan.page.getByText('Your password was changed.').waitFor();
+
       await adminRequest('/people/jan/ban', { reason: 'Too many jokes' });
       await jan.page.getByText('An operator has signed you out.').waitFor();
       await jan.page.getByLabel('Password').fill('newer');
@@ -375,11 +421,13 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
       const [kai, lea] = [await signUp('kai'), await signUp('lea')];
       await kai.openConversation('lea');
       await lea.openConversation('kai');
+
       await lea.page.getByRole('button', { name: 'About kai' }).click();
       await lea.page.getByRole('button', { name: 'Block kai' }).click();
       await lea.page.getByRole('button', { name: 'Unblock kai' }).waitFor();
       await kai.send('Hello?');
       await kai.page.getByText('Not sent. Lea has blocked you.').waitFor();
+
       await lea.page.getByRole('button', { name: 'Close' }).click();
       await lea.openSettings('Blocked');
       await lea.page.getByRole('button', { name: 'Unblock kai' }).click();
@@ -395,12 +443,15 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
       const mia = await signUp('mia');
       const clusterViewer = await Person.open(cluster, 'n2', 'nobody', browser);
       await clusterViewer.page.goto(new URL('/cluster', clusterViewer.page.url()).href);
+
       // Make n2 and n3 unreachable for Mia's page.
       for (const id of ['n2', 'n3'])
         await mia.page.routeWebSocket(new RegExp(`:${cluster.node(id).http.port}/`), (socket) =>
           socket.close(),
         );
       await mia.page.reload();
+
+      // The page reaches a node that joined after it was loaded through a worker.
       const workerStarted = mia.page.waitForEvent('worker', { timeout: 0 });
       const n4 = await ExtraNode.prepare(cluster, 'n4');
       try {
@@ -408,6 +459,8 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
         await n4.untilMember('voter');
         await within('the page starts the worker that connects to n4', workerStarted);
         await clusterViewer.page.getByRole('article', { name: 'n4' }).getByText('follower').first().waitFor();
+
+        // Without n1, the only node that Mia's page can reach is n4.
         await cluster.kill('n1');
         await mia.page.locator('.link-line[data-node="n4"]').waitFor({ state: 'attached' });
         await mia.openConversation('mia');
@@ -433,13 +486,16 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
         await page.keyboard.press('Escape');
         await page.locator('dialog').waitFor({ state: 'detached' });
       };
+
       await check('signing in');
+
       await eve.createAccount();
       await page.getByRole('region', { name: 'Conversation with #general' }).waitFor();
       await eve.send('See **https://example.com**, @all: `code` #general');
       // Until it is saved, the message is dimmed on purpose.
       await page.locator('.message.me[data-id]', { hasText: 'See' }).waitFor();
       await check('a conversation');
+
       await page.locator('.message.me').last().hover();
       await page.locator('.message.me').last().getByRole('button', { name: 'React' }).click();
       await page.getByRole('button', { name: 'grinning', exact: true }).waitFor();
@@ -448,17 +504,21 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
       await page.locator('.message.me').last().getByRole('button', { name: 'More' }).click();
       await check('the menu of a message');
       await closeDialog();
+
       await eve.openSettings('You');
       await check('settings');
       await closeDialog();
+
       await page.getByRole('button', { name: 'About this room' }).click();
       for (const section of ['About', 'People']) {
         await page.getByRole('tab', { name: section }).click();
         await check(section);
       }
       await closeDialog();
+
       await page.getByRole('button', { name: 'All people' }).click();
       await check('all people');
+
       await page.goto(`${new URL(page.url()).origin}/cluster`);
       await page.getByRole('heading').first().waitFor();
       await check('the cluster');
@@ -471,11 +531,14 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
       const late = await Person.open(cluster, 'n1', 'Late', browser);
       await late.page.getByLabel('Name').fill('Late');
       await late.page.getByLabel('Password').fill('a password of its own');
+
+      // Forty new accounts fill the queue of passwords that wait to be hashed.
       const others = Array.from({ length: 40 }, (_, index) => {
         const socket = connect({ ...cluster.node('n1').client });
         socket.write(`1|early${index}|a password of ${index}\n`);
         return socket.resume();
       });
+
       await late.page.getByRole('button', { name: 'Create account' }).click();
       await late.page.getByText(/You are number \d+ in line\. About \d+ s left\./).waitFor();
       await late.page.getByRole('navigation').waitFor();

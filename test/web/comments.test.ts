@@ -2,6 +2,9 @@
  * Browser tests of comments (replies that appear only in their thread) and of messages with several files.
  * Activity is the page's list of mentions and thread replies.
  *
+ * A `Person` is a user with the chat page open in a browser. Its `errors` are the page's uncaught exceptions
+ * and console errors.
+ *
  * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in, `3|TO|TEXT` sends a message. An
  * account's ID is its name plus 123.
  */
@@ -68,7 +71,11 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       };
     }
 
-    /** Opens the page for a new user, in a new room where another user has posted a first message. */
+    /**
+     * Opens the page for a new user, in a new room where another user has posted "Who has the stove?", with
+     * the ID `firstMessage`. `asUser` and `asOther` send commands as these two. `main` is the room's pane,
+     * and `thread` that of an open thread.
+     */
     async function setUpRoom(options: BrowserContextOptions = {}) {
       roomCount += 1;
       const [name, room] = [`user${roomCount}`, `#room${roomCount}`];
@@ -78,9 +85,11 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await page.locator('[data-conversation="#general"]').waitFor();
       // The link to Activity appears when the page has finished loading.
       await page.locator('a[href$="/activity"]').waitFor({ state: 'attached' });
+
       const [asOther, asUser] = [await connectRaw(), await connectRaw()];
       await asOther(`1|other${roomCount}`, `create|${room}`);
       await asUser(`0|${name}123`, `join|${room}`);
+      /** The room as the cluster lists it for this user, with its unread count and last line. */
       const chatOf = async (client: typeof asUser) =>
         readChat((await client('chats')).find((line) => line.startsWith(`${room}|`)) ?? '');
       /** Sends commands as the other user, and resolves with the ID of the room's last line. */
@@ -88,20 +97,25 @@ describe.skipIf(chromium === null || !IS_DEEP)(
         await asOther(...commands);
         return (await chatOf(asOther)).last;
       };
+
       const firstMessage = await write(`3|${room}|Who has the stove?`);
       await user.openConversation(room);
       const [main, thread] = [page.locator('.conversation:not(.thread)'), page.locator('.thread')];
       await savedMessage(main, 'the stove').waitFor();
       await main.getByText('2 members').waitFor();
+
+      /** Enter on a message opens its menu. */
       const chooseFromMenu = async (row: Locator, item: string): Promise<void> => {
         await row.press('Enter');
         await page.getByRole('dialog').getByRole('button', { name: item, exact: true }).click();
       };
+
       const field = thread.getByRole('textbox', { name: 'Your reply' });
       const reply = async (text: string): Promise<void> => {
         await field.fill(text);
         await thread.getByRole('button', { name: 'Send', exact: true }).click();
       };
+
       return {
         user,
         page,
@@ -130,11 +144,15 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       );
       await reply('I do');
       await main.getByRole('button', { name: /^1 reply/ }).waitFor();
+
+      // The up arrow edits the reply. Neither it nor its edit is unread in the other user's room.
       await field.press('ArrowUp');
       await thread.getByRole('button', { name: 'Delete it' }).waitFor();
       await reply('I had it');
       await savedMessage(thread, 'I had it').getByText('edited').waitFor();
       expect((await chatOf(asOther)).unread).toBe(0);
+
+      // The next reply also goes to the room, and the checkbox resets afterwards.
       const alsoSendToRoom = page.getByLabel(`Also send to ${room}`);
       await alsoSendToRoom.check();
       await reply('It is in the cellar');
@@ -149,11 +167,17 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       const { user, page, name, write, firstMessage, main, thread } = await setUpRoom({
         permissions: ['notifications'],
       });
+
       await user.openSettings('Notifications');
       await page.getByRole('button', { name: 'Turn on' }).click();
       await page.getByRole('button', { name: 'Turn off' }).waitFor();
       await page.keyboard.press('Escape');
       await page.evaluate(async () => void (await navigator.serviceWorker.ready));
+
+      /**
+       * The texts of the visible notifications. Without the lock, Chromium can lose one that is just being
+       * shown.
+       */
       const notifications = (): Promise<string> =>
         page.evaluate(async () => {
           const worker = await navigator.serviceWorker.getRegistration();
@@ -162,9 +186,11 @@ describe.skipIf(chromium === null || !IS_DEEP)(
             .map(({ body }) => body)
             .join();
         });
+
       await write(`comment|${firstMessage}|anybody?`, `comment|${firstMessage}|you, @${name}?`);
       await until('the mention is notified', async () => (await notifications()) === `you, @${name}?`);
       await main.getByRole('button', { name: /^2 replies/ }).waitFor();
+
       await page.getByRole('link', { name: /^Activity 1\b/ }).click();
       await page.locator('.activity .entry').click();
       await savedMessage(thread, 'anybody?').waitFor();
@@ -190,10 +216,12 @@ describe.skipIf(chromium === null || !IS_DEEP)(
     it('search and pins open an old comment in its thread, which follows edits and deletions', async () => {
       const { user, page, room, write, firstMessage, main, thread } = await setUpRoom();
       const id = await write(`comment|${firstMessage}|behind the paraffin`);
+      // 300 later messages push the comment out of the lines that the page loads at first.
       await write(`pin|${id}`, ...Array.from({ length: 300 }, (_, index) => `3|${room}|line ${index}`));
       await user.send('enough');
       await savedMessage(main, 'enough').waitFor();
       await page.reload();
+
       await page.getByRole('searchbox').fill('paraffin');
       await page.locator('.found').click();
       await savedMessage(thread, 'paraffin').waitFor();
@@ -201,9 +229,11 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       expect(await savedMessage(main, 'paraffin').count()).toBe(0);
       await page.getByRole('button', { name: 'Close the replies' }).click();
       await thread.waitFor({ state: 'detached' });
+
       await page.getByRole('button', { name: /^Pinned/ }).click();
       await page.getByRole('dialog').getByRole('link').click();
       await savedMessage(thread, 'paraffin').waitFor();
+
       // The room now loads only its newest lines.
       await page.reload();
       await savedMessage(thread, 'paraffin').waitFor();
@@ -217,12 +247,15 @@ describe.skipIf(chromium === null || !IS_DEEP)(
     it('a room with thousands of comments loads them in bounded steps', async () => {
       const { user, page, name, room, write, firstMessage, main } = await setUpRoom();
       await user.openConversation(name);
+      // 2,250 comments arrive while the user is in another conversation.
       for (let round = 0; round < 5; round += 1)
         await write(...Array.from({ length: 450 }, () => `comment|${firstMessage}|more`));
       // The page must not catch up on the comments after the reload.
       await write(`3|${name}|that was all`);
       await until('the last message has arrived', async () => (await page.title()).startsWith('(1)'));
       await page.reload();
+
+      // The page stops before it reaches the room's only message, and loads the rest on request.
       await user.openConversation(room);
       await main.getByRole('button', { name: 'Load more messages' }).click();
       await main.getByRole('button', { name: /^2,?250 replies/ }).waitFor();
@@ -234,11 +267,14 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       const { user, page, room, main, thread, chooseFromMenu, reply } = await setUpRoom(PHONE);
       await chooseFromMenu(savedMessage(main, 'the stove'), 'Reply');
       await page.getByLabel(`Also send to ${room}`).waitFor();
+
+      // The page's connections are closed until `isCut` is cleared.
       let isCut = true;
       await page.routeWebSocket(/pipe/, (socket) => void (isCut ? socket.close() : socket.connectToServer()));
       await page.reload();
       await reply('I do');
       await thread.locator('.waiting').waitFor();
+
       isCut = false;
       await savedMessage(thread, 'I do').waitFor();
       await page.goBack();
@@ -254,11 +290,14 @@ describe.skipIf(chromium === null || !IS_DEEP)(
         await where.locator('input[type=file]').setInputFiles(FILES);
         await where.locator('.attached li.ready').nth(1).waitFor();
       };
+
       await attach(main);
       await user.send('The way up');
       const message = savedMessage(main, 'The way');
       await message.getByText('route.txt').waitFor();
       expect((await chatOf(asOther)).unread).toBe(1);
+
+      // An edit changes the words, and keeps both files.
       await main.getByRole('textbox').press('ArrowUp');
       await main.getByRole('button', { name: 'Delete it' }).waitFor();
       await user.send('The way down');
@@ -274,10 +313,12 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await thread.waitFor({ state: 'detached' });
       await message.getByRole('button', { name: /^1 reply/ }).waitFor();
 
+      // The notes are the user's conversation with themselves.
       await chooseFromMenu(message, 'Save to your notes');
       await page.getByRole('dialog').waitFor({ state: 'detached' });
       await user.openConversation(name);
       for (const part of ['.picture', 'a.file']) await main.locator(`.message[data-id] ${part}`).waitFor();
+
       await user.openConversation(room);
       await chooseFromMenu(message, 'Delete');
       await page.getByRole('dialog').getByRole('button', { name: 'Delete', exact: true }).click();
@@ -303,6 +344,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
         'route.txt',
       ]);
 
+      // Each file has its own line, so the message starts at `last - 1`. 300 more messages follow the pin.
       const { last } = await chatOf(asOther);
       await write(`pin|${last - 1}`, ...Array.from({ length: 300 }, (_, index) => `3|${room}|line ${index}`));
       await user.send('enough');
@@ -316,10 +358,13 @@ describe.skipIf(chromium === null || !IS_DEEP)(
 
     it('a newcomer can open and answer a thread whose first message is hidden', async () => {
       const { user, page, room, asUser, write, main, thread, reply } = await setUpRoom();
+
+      // While the user is away, the room starts to show members only what was sent since they joined.
       await asUser(`leave|${room}`);
       const hidden = await write(`room|${room}|shows|joining`, `3|${room}|Before your time`);
       await asUser(`join|${room}`);
       await write(`comment|${hidden}|one`, `3|${room}|Welcome`, `comment|${hidden}|two`);
+
       await page.reload();
       await main.getByRole('button', { name: /^2 replies/ }).click();
       for (const text of ['one', 'two']) await savedMessage(thread, text).waitFor();
@@ -332,6 +377,8 @@ describe.skipIf(chromium === null || !IS_DEEP)(
 
     it("a deleted account's messages do not get the name, status or card of its successor", async () => {
       const { user, page, room, main } = await setUpRoom();
+
+      // Two accounts named carla post in turn. Command 5 deletes the first.
       const [before, after] = [await connectRaw(), await connectRaw()];
       await before('1|carla', `join|${room}`, `3|${room}|I was first`);
       await savedMessage(main, 'I was first').waitFor();
@@ -343,13 +390,17 @@ describe.skipIf(chromium === null || !IS_DEEP)(
         `join|${room}`,
         `3|${room}|I am new`,
       );
+
       for (const isReloaded of [false, true]) {
         if (isReloaded) await page.reload();
         await savedMessage(main, 'I am new').locator('.head', { hasText: 'Somebody Else hiking' }).waitFor();
         const old = savedMessage(main, 'I was first');
+        // The time follows the name directly, without a status between them.
         expect(await old.locator('.head').textContent()).toMatch(/^carla \(former user\)\s+\d/);
         expect(await old.locator('.author').isDisabled()).toBe(true);
       }
+
+      // The new carla's name opens her card, without leaving the room.
       await main.getByRole('button', { name: 'Somebody Else' }).click();
       await page.getByRole('dialog').getByText('Account: carla · hiking').waitFor();
       expect(await main.getAttribute('data-conversation')).toBe(room);
@@ -361,11 +412,14 @@ describe.skipIf(chromium === null || !IS_DEEP)(
     it('a room shows the day at its top edge, the date in tooltips, and no ticks', async () => {
       const { user, page, room, write, main } = await setUpRoom();
       expect(await main.locator('.sticky-day').count()).toBe(0);
+
       await write(...Array.from({ length: 100 }, (_, index) => `3|${room}|line ${index}`));
       await user.send('enough');
       const own = savedMessage(main, 'enough');
       expect(await own.locator('time').getAttribute('title')).toMatch(/\b20\d\d\b/);
       expect(await own.locator('.state').count()).toBe(0);
+
+      // Once the day's divider has scrolled out of view, its label sticks to the top edge.
       const divider = main.locator('.day:not(.unread)').last();
       await until('the day sticks', async () => (await main.locator('.sticky-day').count()) === 1);
       expect(await main.locator('.sticky-day').textContent()).toMatch(/^(Today|Yesterday)$/);

@@ -1,6 +1,9 @@
 /*
  * Browser tests of the composer, the field in which a user writes messages.
  *
+ * A `Person` is a user with the chat page open in a browser. Its `errors` are the page's uncaught exceptions
+ * and console errors.
+ *
  * Protocol: `1|NAME` creates an account and logs in.
  */
 
@@ -82,14 +85,18 @@ describe.skipIf(chromium === null || !IS_DEEP)('composer of the chat page (needs
       await page.keyboard.press('Enter');
       await page.getByRole('button', { name: `Remove ${name}` }).waitFor();
     }
+
     // Freezes the node, so that the conversation is still being created while Emil types.
     cluster.signal('n1', 'SIGSTOP');
     await page.keyboard.press('Enter');
     await page.keyboard.type('Hi you two\nshall we ');
     cluster.signal('n1', 'SIGCONT');
     await page.keyboard.type('meet at the station at seven tomorrow?', { delay: 20 });
+
     await savedMessage(emil, 'Hi you two').waitFor();
     expect(await composerOf(emil).inputValue()).toBe('shall we meet at the station at seven tomorrow?');
+
+    // Nothing was typed into the conversation that was open before.
     await emil.openConversation('#general');
     expect(await composerOf(emil).inputValue()).toBe('');
     expect(emil.errors).toEqual([]);
@@ -99,17 +106,21 @@ describe.skipIf(chromium === null || !IS_DEEP)('composer of the chat page (needs
     const fay = await signUp('fay');
     await fay.send('@here and `@channel`: ask @carla, not @nobody.');
     await savedMessage(fay, '@here and @channel').locator('mark', { hasText: '@here' }).waitFor();
+
     const offer = fay.page.getByText('carla is not in this room');
     await offer.waitFor();
     await fay.page.getByRole('button', { name: 'Invite' }).click();
     await offer.waitFor({ state: 'detached' });
+
     await fay.send('@carla, are you there?');
     await fay.page.getByText('Already invited: carla.').waitFor();
     expect(await fay.page.getByRole('button', { name: 'Invite' }).count()).toBe(0);
+
     await fay.openConversation('carla');
     await fay.page.getByText('You invited carla to').waitFor();
   });
 
+  /** The account names of the users whom the message with this text mentions. */
   const mentionsIn = async (person: Person, text: string): Promise<readonly (string | null)[]> => {
     await savedMessage(person, text).waitFor();
     const links = await savedMessage(person, text).locator('a.mention').all();
@@ -122,11 +133,16 @@ describe.skipIf(chromium === null || !IS_DEEP)('composer of the chat page (needs
     await nia.page.getByRole('option', { name: 'Ben Okafor' }).waitFor();
     await composerOf(nia).pressSequentially('for\n');
     expect(await mentionsIn(nia, 'first,')).toEqual(['ben.okafor']);
+
+    // The up arrow edits the last message.
     await composerOf(nia).press('ArrowUp');
     await nia.send('second, @rosa bianchi?');
     expect(await mentionsIn(nia, 'second,')).toEqual(['rosa.b']);
+
+    // A part of a display name mentions nobody.
     await nia.send('third, @Rosa?');
     await nia.page.getByText('Nobody was notified by @Rosa.').waitFor();
+
     await nia.send('/msg @carla fourth, ask @Rosa Bianchi.');
     expect(await mentionsIn(nia, 'fourth,')).toEqual(['rosa.b']);
   });
@@ -134,11 +150,14 @@ describe.skipIf(chromium === null || !IS_DEEP)('composer of the chat page (needs
   it('asks who an ambiguous name is before it sends the message', async () => {
     const oda = await signUp('oda');
     const { page } = oda;
+
+    // This can mean the user Will or the user Will Meet.
     await oda.send('@will meet at noon');
     await page.getByText('Who is @will meet?').waitFor();
     expect(await composerOf(oda).inputValue()).toBe('@will meet at noon');
     await page.getByRole('button', { name: 'Will (will)' }).click();
     expect(await mentionsIn(oda, 'at noon')).toEqual(['will']);
+
     await oda.send('/msg @carla ask @will meet first');
     await page.getByRole('region', { name: 'Conversation with carla' }).getByText('Who is @will').waitFor();
     await page.getByRole('button', { name: 'Will Meet (will.meet)' }).click();
@@ -147,15 +166,19 @@ describe.skipIf(chromium === null || !IS_DEEP)('composer of the chat page (needs
 
   it('uses Escape only to close or cancel something', async () => {
     const pia = await signUp('pia');
+    /** Presses Escape, and returns whether the composer consumed it with `preventDefault`. */
     const isUsed = () =>
       composerOf(pia).evaluate(
         (field) => !field.dispatchEvent(new KeyboardEvent('keydown', { key: 'Escape', cancelable: true })),
       );
+
     await pia.send('a typo');
     await savedMessage(pia, 'a typo').waitFor();
     await composerOf(pia).press('ArrowUp');
     await composerOf(pia).pressSequentially(' @Ros');
     await pia.page.getByRole('listbox').waitFor();
+
+    // The first Escape closes the suggestions, the second ends the edit, and the third has nothing to do.
     expect(await isUsed()).toBe(true);
     await pia.page.getByRole('listbox').waitFor({ state: 'detached' });
     expect(await isUsed()).toBe(true);
@@ -174,17 +197,23 @@ describe.skipIf(chromium === null || !IS_DEEP)('composer of the chat page (needs
       );
     await rex.send('for @Rosa Bianchi');
     expect(await mentionsIn(rex, 'b.txt')).toEqual(['rosa.b']);
+
+    // The up arrow edits the caption alone. Emptying it keeps the files.
     await composerOf(rex).press('ArrowUp');
     expect(await composerOf(rex).inputValue()).toBe('for @rosa.b');
     await composerOf(rex).fill('');
     await composerOf(rex).press('Enter');
     await savedMessage(rex, 'Rosa').waitFor({ state: 'detached' });
+
+    // Enter opens the message's menu.
     await savedMessage(rex, 'a.txt').press('Enter');
     await page.getByRole('button', { name: 'Forward' }).click();
     await page.getByLabel('To a room or a person').fill('carla');
     await page.keyboard.press('Enter');
     await page.getByRole('region', { name: 'Conversation with carla' }).waitFor();
     await savedMessage(rex, 'b.txt').locator('blockquote').waitFor();
+
+    // The editor has the quote, which starts with its author, but no address of a file.
     await composerOf(rex).press('ArrowUp');
     expect(await composerOf(rex).inputValue()).toMatch(/^> \*\*rex(?!.*\/files\/)/s);
     await rex.send('both files');
@@ -210,17 +239,21 @@ describe.skipIf(chromium === null || !IS_DEEP)('composer of the chat page (needs
     const { page } = jon;
     await jon.send('/me waves');
     await savedMessage(jon, 'jon waves').waitFor();
+
     await jon.send('/giphy cats');
     await page.getByRole('button', { name: 'Send as a message' }).click();
     await savedMessage(jon, '/giphy cats').waitFor();
+
     await jon.send('/join #nowhere');
     await page.getByRole('status').getByText('#nowhere').waitFor();
     await until(
       'the command is back in the field',
       async () => (await composerOf(jon).inputValue()) === '/join #nowhere',
     );
+
     await jon.send('/msg @ben a secret');
     await page.getByRole('region', { name: 'Conversation with ben' }).getByText('a secret').waitFor();
+
     await jon.openConversation('#general');
     await jon.send('/search waves');
     await page.getByRole('region', { name: 'Search results' }).getByText('* waves').waitFor();
@@ -235,17 +268,23 @@ describe.skipIf(chromium === null || !IS_DEEP)('composer of the chat page (needs
     const { page } = kim;
     await kim.send('/join devs');
     await page.getByRole('region', { name: 'Conversation with #devs' }).getByText('2 members').waitFor();
+
     await kim.openConversation('#general');
     await kim.send('ready, @devs and @devs/ui?');
     const message = savedMessage(kim, 'ready, @devs and @devs/ui?');
+
+    // Enter opens the message's menu.
     await message.press('Enter');
     await page.getByRole('button', { name: 'Save to your notes' }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
+
     await message.press('Enter');
     await page.getByRole('button', { name: 'Forward' }).click();
     await page.getByLabel('To a room or a person').fill('dev');
     await page.keyboard.press('Enter');
     await page.getByRole('region', { name: 'Conversation with #devs' }).locator('blockquote').waitFor();
+
+    // The copy in Kim's notes links back to the original.
     await kim.openConversation('kim');
     await savedMessage(kim, 'ready').locator('a[href^="#/"]').click();
     await page.getByRole('region', { name: 'Conversation with #general' }).waitFor();
@@ -256,11 +295,14 @@ describe.skipIf(chromium === null || !IS_DEEP)('composer of the chat page (needs
     const max = await signUp('max');
     const background = () => max.page.evaluate(() => getComputedStyle(document.body).backgroundColor);
     const light = await background();
+
     await max.openSettings('You');
     await max.page.getByLabel('Theme').selectOption('dark');
     await max.page.reload();
     await composerOf(max).waitFor();
+    // The dark theme's background.
     expect(await background()).toBe('rgb(20, 22, 27)');
+
     await max.page.emulateMedia({ colorScheme: 'dark' });
     await max.openSettings('You');
     await max.page.getByLabel('Theme').selectOption('light');
@@ -280,6 +322,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('composer of the chat page (needs
     const ida = await signUp('ida');
     await ida.send('lunch at 12');
     await savedMessage(ida, 'lunch at 12').waitFor();
+
     // Imitates a browser's translation, which replaces each text node with a <font> element.
     const translated = await ida.page.evaluate(() => {
       const walker = document.createTreeWalker(document.querySelector('#page') as Node, NodeFilter.SHOW_TEXT);
@@ -291,7 +334,10 @@ describe.skipIf(chromium === null || !IS_DEEP)('composer of the chat page (needs
       return texts.map(({ data }) => data);
     });
     expect(translated).toContain('lunch at 12');
+    // Names of rooms are marked as not to be translated.
     expect(translated).not.toContain('general');
+
+    // The up arrow edits the last message.
     await composerOf(ida).press('ArrowUp');
     await ida.send('lunch at 13');
     await savedMessage(ida, 'lunch at 13').waitFor();

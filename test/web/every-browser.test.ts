@@ -101,10 +101,13 @@ describe.runIf(IS_DEEP)('everyday use in every browser', () => {
         await ann.driver.type(`Ann ${name}`);
         await ann.click('Create account');
         await ann.sendMessage(`Hello from **${name}**`.replaceAll('*', ''));
+
         await friend.ask(`3|#general|Who has the key, @ann.${name.toLowerCase()}?`);
         // Include the browser's name, because the earlier browsers' tests posted the same text.
         const keyMessage = `Who has the key, @Ann ${name}`;
         await ann.untilVisible(keyMessage);
+
+        // Ann replies in the thread, and also to the room, where the reply quotes Ben.
         await ann.chooseFromMessageMenu(keyMessage, 'Reply');
         await ann.untilVisible('Also send to #general', '.thread');
         await ann.driver.click('.also input');
@@ -117,8 +120,12 @@ describe.runIf(IS_DEEP)('everyday use in every browser', () => {
           ann.driver.run(() => !document.querySelector('.thread'), null),
         );
         await ann.untilVisible(`Ben Yılmaz ${benName}`, '.message .quote');
+
         await ann.chooseFromMessageMenu(keyMessage, '👍');
         await ann.untilMessageContains(keyMessage, '👍 1');
+
+        // The up arrow in the empty composer edits her reply. `composerText` is null until that has the
+        // focus.
         await until('the field has the focus again', async () => {
           await ann.driver.run(
             () => document.querySelector<HTMLElement>('.composer textarea')?.focus(),
@@ -134,6 +141,7 @@ describe.runIf(IS_DEEP)('everyday use in every browser', () => {
         await ann.driver.type(', at home');
         await ann.driver.press('Enter');
         await ann.untilMessageContains(`${name} has it, at home`, 'edited');
+
         // A headless browser may lack the focus, and then marks nothing as read. Sending a message always
         // marks the room as read.
         await ann.sendMessage(`That is settled, says ${name}`);
@@ -145,6 +153,7 @@ describe.runIf(IS_DEEP)('everyday use in every browser', () => {
         await ann.driver.type(`Team ${name}`);
         await ann.driver.press('Enter');
         await ann.untilVisible(`#Team ${name}`, '.conversation header');
+
         await ann.click('About this room');
         await ann.click('People');
         await ann.focusField('Invite people');
@@ -158,6 +167,7 @@ describe.runIf(IS_DEEP)('everyday use in every browser', () => {
         await ann.driver.chooseFile('input[type=file]', join(folder, 'hut.png'));
         await ann.sendMessage(`the hut of ${name}`);
         await until('the picture has loaded', () => hasPicture(`the hut of ${name}`));
+
         await ann.driver.type('half a sen');
         await ann.driver.open(`http://${formatAddress(cluster.node('n1').http)}/`);
         await until('the draft is restored', async () => (await ann.composerText()) === 'half a sen');
@@ -170,6 +180,8 @@ describe.runIf(IS_DEEP)('everyday use in every browser', () => {
         const [third, fourth] = [`${benName}.3`, `${benName}.4`];
         const friend = await createBen(third);
         await createBen(fourth);
+
+        // Enter adds the first recipient, and the button adds the second.
         await ann.click('New message');
         await ann.focusField('To one person');
         await ann.driver.type(third);
@@ -181,9 +193,11 @@ describe.runIf(IS_DEEP)('everyday use in every browser', () => {
         await ann.driver.type('Hello');
         await ann.driver.press('Enter');
         await ann.untilVisible(`Ben Yılmaz ${third} and Ben Yılmaz ${fourth}`, '.conversation header');
+
         const conversation = await ann.driver.run(() => decodeURIComponent(location.hash.slice(1)), null);
         await friend.ask(`3|${conversation}|Where is the hut?`);
         await ann.untilVisible('Where is the hut?', '.message');
+
         await ann.chooseFromMessageMenu('Where is the hut?', 'Reply');
         await ann.driver.chooseFile('input[type=file]', join(folder, 'hut.png'));
         await ann.sendMessage(`here, says ${name}`);
@@ -195,9 +209,11 @@ describe.runIf(IS_DEEP)('everyday use in every browser', () => {
         const friend = await createBen(`${benName}.2`);
         for (let line = 1; line <= UNREAD_COUNT; line += 1)
           await friend.ask(`3|#general|news ${line} of ${name}`);
+
         await ann.openConversation('#general');
         await ann.untilVisible('New', '.day.unread');
         await ann.untilVisible(`${UNREAD_COUNT} new`, '.to-end');
+
         const isInViewport = (text: string): Promise<boolean> =>
           ann.driver.run((wanted) => {
             const view = document.querySelector('.scroller')?.getBoundingClientRect();
@@ -209,6 +225,7 @@ describe.runIf(IS_DEEP)('everyday use in every browser', () => {
               view !== undefined && box !== undefined && box.top >= view.top && box.bottom <= view.bottom
             );
           }, text);
+
         expect(await isInViewport(`news 1 of ${name}`)).toBe(true);
         await ann.driver.click('.to-end');
         await until('the last message is visible', () => isInViewport(`news ${UNREAD_COUNT} of ${name}`));
@@ -221,6 +238,7 @@ describe.runIf(IS_DEEP)('everyday use in every browser', () => {
         await ann.driver.chooseFile('input[type=file]', join(folder, 'hut.png'));
         await ann.sendMessage(`the hut of ${name}`);
         await until('the picture has loaded', () => hasPicture(`the hut of ${name}`));
+
         cluster.start('n1');
         await cluster.untilVoting('n1');
       });

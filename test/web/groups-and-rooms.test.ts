@@ -2,6 +2,9 @@
  * Browser tests of group conversations (private chats between several users, whose internal room names
  * contain a ~), and of changes to rooms.
  *
+ * A `Person` is a user with the chat page open in a browser. Its `errors` are the page's uncaught exceptions
+ * and console errors.
+ *
  * Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message.
  */
 
@@ -44,6 +47,7 @@ describe.skipIf(chromium === null)('group conversations and room changes (skippe
     const ann = await Person.open(cluster, 'n1', 'ann', browser);
     await ann.createAccount();
     const { page } = ann;
+
     await page.getByRole('button', { name: 'New message' }).click();
     const field = page.getByRole('combobox', { name: 'To one person, or several' });
     await field.fill('Zoë');
@@ -53,11 +57,14 @@ describe.skipIf(chromium === null)('group conversations and room changes (skippe
     await page.getByRole('dialog').getByRole('button', { name: 'Remove Zoë Quinn' }).waitFor();
     await page.getByRole('button', { name: 'Write', exact: true }).click();
     await page.getByRole('button', { name: 'Remove Ben Yılmaz' }).waitFor();
+
+    // The conversation is created only with its first message.
     expect(JSON.stringify(await ben.ask('rooms'))).not.toContain('~');
     await page.getByLabel('Your first message').fill('Hello');
     await page.getByRole('dialog').getByRole('button', { name: 'Send' }).click();
     await page.getByRole('heading', { name: 'Ben Yılmaz and Zoë Quinn' }).waitFor();
     const conversation = decodeURIComponent(await page.evaluate(() => location.hash.slice(1)));
+
     // Search must not show the conversation's internal name, which contains a ~.
     await page.getByRole('searchbox').fill('quinn');
     const found = page.getByRole('region', { name: 'Search results' });
@@ -107,12 +114,15 @@ describe.skipIf(chromium === null)('group conversations and room changes (skippe
       await ben.ask('create|#hut|all');
       await cleo.openConversation('#hut');
       await page.getByRole('button', { name: 'Join #hut' }).click();
+
       await cleo.send('Buy watches!');
       const own = page.locator('.message[data-id]', { hasText: 'Buy watches' });
       await own.waitFor();
       const id = await own.getAttribute('data-id');
       await ben.ask(`delete|${id}`);
       await page.getByText('Ben Yılmaz deleted this message.').waitFor();
+
+      // A room in which nobody may write is archived.
       await page.getByRole('textbox', { name: 'Message to #hut' }).fill('half a sentence');
       await ben.ask('room|#hut|writes|nobody');
       await page.getByText('This room is archived').waitFor();
@@ -122,6 +132,7 @@ describe.skipIf(chromium === null)('group conversations and room changes (skippe
       await page.getByRole('button', { name: 'Archived' }).waitFor();
       // On a phone, the list has the whole screen.
       await page.getByRole('main').waitFor({ state: 'hidden' });
+
       await ben.ask('room|#hut|writes|all');
       await page.getByRole('button', { name: 'Archived' }).waitFor({ state: 'detached' });
       expect(cleo.errors).toEqual([]);
@@ -140,6 +151,7 @@ describe.skipIf(chromium === null)('group conversations and room changes (skippe
       // favourites.
       await page.locator('.message', { hasText: 'three' }).waitFor();
       await page.getByRole('link', { name: /^Ben Yılmaz.* unread/ }).waitFor({ state: 'detached' });
+
       await page.getByRole('button', { name: 'About Ben Yılmaz' }).click();
       const star = page.getByLabel('Favourite: show it at the top of the list');
       await star.waitFor();
@@ -148,9 +160,12 @@ describe.skipIf(chromium === null)('group conversations and room changes (skippe
       expect(await star.isChecked()).toBe(false);
       await star.check();
       await page.keyboard.press('Escape');
+
       // A conversation stays in the sidebar's unread section until the user leaves it.
       await dora.openConversation('#general');
       await page.getByRole('heading', { name: 'Favourites' }).waitFor();
+
+      // Marking the second of the three messages makes two unread.
       await page.getByRole('link', { name: /^Ben Yılmaz/ }).click();
       const second = page.locator('.message', { hasText: 'two' });
       await second.focus();
@@ -159,6 +174,8 @@ describe.skipIf(chromium === null)('group conversations and room changes (skippe
       const entry = page.getByRole('link', { name: /^Ben Yılmaz.* 2 unread/ });
       await entry.waitFor();
       await page.locator('.day.unread + .message', { hasText: 'two' }).waitFor();
+
+      // The mark survives a reload, and opening the conversation clears it.
       await dora.openConversation('#general');
       await page.reload();
       await entry.click();
@@ -170,6 +187,7 @@ describe.skipIf(chromium === null)('group conversations and room changes (skippe
       );
       await entry.waitFor({ state: 'detached' });
 
+      // The settings can also mark everything as read.
       await dora.openConversation('#general');
       await ben.ask('3|dora|four');
       const unreadEntry = page.getByRole('link', { name: /^Ben Yılmaz.* 1 unread/ });

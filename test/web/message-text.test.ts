@@ -34,6 +34,7 @@ describe.skipIf(chromium === null)('message text on the chat page (skipped witho
     await field.press('Enter');
     await field.press('Enter');
     await untilShows('done 🎉');
+
     for (const text of ['Well done :DD', 'see you :P', 'in the :ddl']) {
       await field.pressSequentially(text);
       await field.press('Enter');
@@ -56,6 +57,8 @@ describe.skipIf(chromium === null)('message text on the chat page (skipped witho
       await ann.send(text);
       await untilShows(text);
     }
+
+    // A message from the previous test is still there, and a new one can be sent.
     await untilShows('Well done :DD');
     await ann.send('and another');
     await untilShows('and another');

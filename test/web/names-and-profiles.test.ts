@@ -3,6 +3,9 @@
  * pictures, expiring statuses, quiet hours and invitations by users. `PushService` is a fake push service,
  * and a `Phone` can decrypt its notifications.
  *
+ * A `Person` is a user with the chat page open in a browser. Its `errors` are the page's uncaught exceptions
+ * and console errors.
+ *
  * Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message.
  */
 
@@ -59,6 +62,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await person.page.getByRole('textbox', { name: 'Message to #general' }).waitFor();
       return person;
     };
+    /** Runs the `conclave` command as the cluster's operator, and expects success. */
     const conclave = async (...args: readonly string[]): Promise<void> => {
       const { code, stderr } = await Command.run([...args], cluster.folder);
       expect(code, stderr).toBe(0);
@@ -67,10 +71,13 @@ describe.skipIf(chromium === null || !IS_DEEP)(
     it('creates, shows, links and renames a room with a name in any script', async () => {
       const [ann, cleo] = [await signUp('ann'), await signUp('cleo')];
       const { page } = ann;
+
       await button(ann, 'New room').click();
       await page.getByLabel('Name', { exact: true }).fill('a|invited');
       await button(ann, 'Create').click();
       await page.locator('.problem', { hasText: 'The character | is not allowed here.' }).waitFor();
+
+      // No address (the room's ASCII name) can be derived from this name, so the form asks for one.
       await page.getByLabel('Name', { exact: true }).fill('日本語');
       await page.locator('dialog input:invalid').fill('nihongo');
       await button(ann, 'Create').click();
@@ -79,6 +86,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
         .getByRole('textbox', { name: 'Message to #日本語' })
         .waitFor();
       await page.getByRole('navigation').getByRole('link', { name: '日本語' }).waitFor();
+
       await ann.send('/invite cleo');
       await cleo.page.getByRole('link', { name: '#日本語 Invited by ann' }).click();
       await cleo.page.getByText('ann invited you to #日本語.').waitFor();
@@ -96,6 +104,8 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await button(ann, 'Rename').click();
       await cleo.page.getByRole('heading', { name: '#<b>Büro</b>', exact: true }).waitFor();
       await cleo.page.getByText('ann named the room #<b>Büro</b>').waitFor();
+
+      // A new address keeps the display name.
       await page.getByLabel('Address, for links and IRC').fill('office');
       await button(ann, 'Change').click();
       const renamed = cleo.page.locator('[data-conversation="#office"]');
@@ -106,11 +116,14 @@ describe.skipIf(chromium === null || !IS_DEEP)(
     it('follows the previous address of a room in a newly loaded page', async () => {
       const tove = await signUp('tove');
       const other = await cluster.connect('n1');
+      // Walt renames three rooms, each to its name plus "-new".
       for (const line of ['1|walt', 'welcome', 'create|#cellar|all', 'create|#loft|all', 'create|#shed|all'])
         await other.ask(line);
       for (const line of ['3|#general|see #cellar', '3|#shed|a rake', 'invite|#loft|tove'])
         await other.ask(line);
       for (const room of ['cellar', 'loft', 'shed']) await other.ask(`room|#${room}|name|#${room}-new`);
+
+      // The old names still work in a message's link, in a search, in /msg and in the page's URL.
       const { page } = tove;
       await tove.openConversation('#general');
       await page.reload();
@@ -136,17 +149,23 @@ describe.skipIf(chromium === null || !IS_DEEP)(
         await mia.send(`/join ${room}`);
         await mia.page.locator(`[data-conversation="${room}"]`).getByRole('textbox').waitFor();
       }
+
+      // Typed out, the name could also be #sales, followed by the word "Leads".
       const field = mia.page.getByRole('textbox', { name: 'Message to #Sales Leads' });
       await mia.send('/msg #Sales Leads is typed out');
       await mia.page.getByRole('status').getByText('can mean #sales or #leads').waitFor();
       await until('the command is back in the field', async () =>
         (await field.inputValue()).endsWith('is typed out'),
       );
+
+      // Picked from the list, it is not ambiguous.
       await field.clear();
       await field.pressSequentially('/msg #Sales');
       await mia.page.getByRole('option', { name: '#Sales Leads' }).click();
       await field.pressSequentially('the bonus is cut');
       await field.press('Enter');
+
+      // The message reaches only the private room, and "Leads" is not part of its text.
       const history = async (room: string): Promise<string> =>
         (await pia.askAll(`history|${room}`)).join('\n');
       await until('the message arrives', async () =>
@@ -170,12 +189,14 @@ describe.skipIf(chromium === null || !IS_DEEP)(
           `3|#general|Greetings from ${name}`,
         ])
           await client.askAll(line);
+
       for (const name of ['vera.k', 'vera.x'])
         await page.locator('.message', { hasText: `Vera Klein (${name})` }).waitFor();
       await page.getByPlaceholder('Search').fill('from:vera greetings');
       await page.getByText('@vera.k, @vera.x').waitFor();
       await page.getByPlaceholder('Search').fill('');
 
+      // The two unambiguous names become recipients, and the third stays in the field.
       await button(uma, 'New message').click();
       const field = page.getByRole('dialog').getByRole('combobox');
       await field.fill('Ben Yılmaz, Vera Klein, vera.k');
@@ -192,10 +213,12 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       const wim = await signUp('wim');
       const { page } = wim;
       await button(wim, 'New room').click();
+      // The "a" is Cyrillic.
       await page.getByLabel('Name', { exact: true }).fill('gener\u0430l');
       await page.getByLabel('Address, for links and IRC').fill('other');
       await button(wim, 'Create').click();
       await page.locator('.problem', { hasText: '#general' }).waitFor();
+
       await page.getByLabel('Name', { exact: true }).fill('Große Halle');
       await page.getByLabel('Address, for links and IRC').waitFor({ state: 'detached' });
       await button(wim, 'Create').click();
@@ -216,10 +239,12 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await nina.page.getByLabel('Only people who were invited').check();
       await button(nina, 'Create').click();
       await nina.page.getByRole('textbox', { name: 'Message to #plans' }).waitFor();
+
       await nina.send('/invite omar');
       await omar.page.getByRole('link', { name: '#plans Invited by nina' }).click();
       await nina.send('The first message');
       await nina.page.locator('.message[data-id]', { hasText: 'The first message' }).waitFor();
+
       await button(omar, 'Join #plans').click();
       await omar.page.locator('.message', { hasText: 'The first message' }).waitFor();
     });
@@ -228,6 +253,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       const [dora, emil] = [await signUp('dora'), await signUp('emil')];
       const { page } = dora;
       await dora.send('Hello');
+
       // The left half is red and the right half blue. The Exif rotation turns the left half to the top.
       const photo = await page.evaluate(() => {
         const canvas = Object.assign(document.createElement('canvas'), { width: 3_000, height: 1_500 });
@@ -238,6 +264,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
         }
         return canvas.toDataURL('image/jpeg').split(',')[1] ?? '';
       });
+
       await dora.openSettings('You');
       const choose = (buffer: Buffer): Promise<void> =>
         page
@@ -245,11 +272,14 @@ describe.skipIf(chromium === null || !IS_DEEP)(
           .setInputFiles({ name: 'me.jpg', mimeType: 'image/jpeg', buffer });
       await choose(Buffer.from('not a picture'));
       await page.getByText('This browser can’t read the file as a picture.').waitFor();
+
       await choose(withPhoneExif(Buffer.from(photo, 'base64')));
       // Moves the picture up, so that the crop shows its lower, blue half.
       for (let step = 0; step < 12; step += 1) await page.locator('.cropper canvas').press('ArrowUp');
       await button(dora, 'Use this picture').click();
 
+      // Emil's page shows the picture, which is stored with 320 pixels a side. One pixel near its top gives
+      // the colour.
       const avatar = emil.page.locator('.message', { hasText: 'Hello' }).locator('.avatar');
       const shown = await avatar.locator('img.loaded').evaluate((image: HTMLImageElement) => {
         const context = document.createElement('canvas').getContext('2d')!;
@@ -260,6 +290,8 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       expect(shown).toMatchObject({ size: [320, 320], isBlue: true });
       const stored = Buffer.from(await (await fetch(shown.address)).arrayBuffer());
       expect([stored.includes(LATITUDE), stored.includes('Exif')]).toEqual([false, false]);
+
+      // Without a picture, the avatar shows Dora's initial.
       await page.getByRole('button', { name: /^Remove.*your picture$/ }).click();
       await avatar.locator('img').waitFor({ state: 'detached' });
       expect(await avatar.textContent()).toBe('D');
@@ -268,13 +300,17 @@ describe.skipIf(chromium === null || !IS_DEEP)(
 
     it("keeps a status's expiry when its text changes, and clears it on an open page", async () => {
       const fay = await signUp('fay');
+
+      // Gus watches Fay's status, in a browser whose clock the test controls.
       const context = await browser.newContext();
       await context.clock.install();
       const gus = await Person.open(cluster, 'n1', 'gus', context);
       await gus.createAccount();
       await gus.page.getByRole('textbox', { name: 'Message to #general' }).waitFor();
       await gus.openConversation('fay');
+
       await fay.openSettings('You');
+      /** Saves Fay's status, and returns its expiry as the cluster reports it. */
       const save = async (): Promise<string | undefined> => {
         await button(fay, 'Save').click();
         await fay.page.getByText('Saved.').waitFor();
@@ -284,11 +320,13 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await fay.page.getByLabel('Clear status').selectOption('In 30 minutes');
       const expiry = await save();
       expect(expiry).toBeDefined();
+
       await fay.page.keyboard.press('Escape');
       await fay.page.locator('dialog').waitFor({ state: 'detached' });
       await fay.openSettings('You');
       await fay.page.getByLabel('Status', { exact: true }).fill('At dinner');
       expect(await save()).toBe(expiry);
+
       await gus.page.getByRole('button', { name: 'About fay' }).click();
       await gus.page.getByText(/At dinner \(until /).waitFor();
       await context.clock.fastForward(HOUR_MS);
@@ -299,6 +337,8 @@ describe.skipIf(chromium === null || !IS_DEEP)(
     it("saves quiet hours in the browser's time zone, and sends no push notification in them", async () => {
       await conclave('people', 'push', 'on');
       await conclave('people', 'push-services', service.name);
+
+      // Hal and Ida subscribe to push notifications, and join Ben's room, whose address is #kuche.
       await ben.ask('create|#Küche');
       const phone = new Phone();
       for (const name of ['hal', 'ida']) {
@@ -311,6 +351,8 @@ describe.skipIf(chromium === null || !IS_DEEP)(
         await client.ask('join|#kuche');
         client.end();
       }
+
+      // Only Hal sets quiet hours, which include the present.
       const hal = await Person.open(cluster, 'n1', 'hal', browser, { timezoneId: ZONE });
       await hal.signIn();
       await hal.openSettings('Notifications');
@@ -328,6 +370,8 @@ describe.skipIf(chromium === null || !IS_DEEP)(
 
       await until('both are offline', async () => !/\b(hal|ida)\b/.test((await ben.askAll('who')).join()));
       for (const name of ['hal', 'ida']) await ben.askAll(`3|#kuche|tea, @${name}?`);
+
+      // Hal was mentioned first, but only Ida is notified.
       const notified = () => service.notices.map(({ body }) => phone.read(body) as { account: string });
       await until('ida is notified', () => notified().some(({ account }) => account === 'ida'));
       expect(notified()).toMatchObject([{ account: 'ida', conversation: '#kuche', room: '#Küche' }]);
@@ -346,11 +390,14 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await jan.createAccount();
       await page.getByRole('textbox', { name: 'Message to #general' }).waitFor();
       await button(jan, 'New message').waitFor();
+
+      // Without display names, the room gets an ASCII name.
       await button(jan, 'New room').click();
       await page.getByLabel('Name', { exact: true }).fill('Büro 2');
       await page.getByText('The room will be called #Buero-2.').waitFor();
       await button(jan, 'Create').click();
       await page.locator('[data-conversation="#Buero-2"]').waitFor();
+
       await jan.openSettings('You');
       await page.getByLabel('Status', { exact: true }).fill('At lunch');
       expect(await page.getByRole('dialog').innerText()).not.toMatch(/picture|Clear status/);
@@ -363,6 +410,8 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       const nora = await signUp('nora');
       const { page } = nora;
       const dialog = page.getByRole('dialog');
+
+      // Of three users whose names start with "zy", two are banned.
       const [, zyg] = await Promise.all(
         ['zyra', 'zyg', 'zyon'].map(async (name) => {
           const client = await cluster.connect('n1');
@@ -375,6 +424,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await conclave('users', 'ban', 'zyg');
       await page.locator('nav .entry', { hasText: 'zyg' }).getByText('Deactivated').waitFor();
 
+      /** Types into the field, and expects exactly these suggestions. */
       const expectOptions = async (field: Locator, typed: string, names: string[]): Promise<void> => {
         await field.fill(typed);
         await expect.poll(() => page.getByRole('option').locator('.name').allTextContents()).toEqual(names);
@@ -408,15 +458,18 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       const kim = await signUp('kim');
       await conclave('people', 'registration', 'invited');
       await conclave('settings', 'invitationsPerUser=1');
+
       await until('the page offers invitations', async () => {
         await kim.page.reload();
         return (await kim.page.locator('meta[name="conclave-invitations"]').count()) > 0;
       });
+
       await button(kim, 'All people').click();
       await button(kim, 'Invite a colleague').click();
       const link = await kim.page.getByLabel(/^This link works once/).inputValue();
       await button(kim, 'Invite a colleague').click();
       await kim.page.getByText('You have reached the limit of unused invitations (1).').waitFor();
+
       const page = await (await browser.newContext()).newPage();
       await page.goto(link);
       await page.getByLabel('Name', { exact: true }).fill('lou');

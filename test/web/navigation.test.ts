@@ -3,6 +3,9 @@
  * connection. His command `talk` starts a group conversation, and `outsiders` lists those who are invited to
  * a room or banned from it.
  *
+ * A `Person` is a user with the chat page open in a browser. Its `errors` are the page's uncaught exceptions
+ * and console errors.
+ *
  * Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message.
  */
 
@@ -60,6 +63,8 @@ describe.skipIf(chromium === null || !IS_DEEP)('finding and joining conversation
     ] as const) {
       await ann.openConversation(room);
       await button(ann, action).waitFor();
+
+      // The node is frozen, so that the room is still being joined or created while Ann types.
       cluster.signal('n1', 'SIGSTOP');
       try {
         await button(ann, action).click();
@@ -67,11 +72,13 @@ describe.skipIf(chromium === null || !IS_DEEP)('finding and joining conversation
       } finally {
         cluster.signal('n1', 'SIGCONT');
       }
+
       // #attic is private, so the page cannot see that it exists, and creating it fails.
       if (room === '#attic') break;
       await savedMessage(ann, 'hello').waitFor();
       expect(await composerOf(ann).inputValue()).toBe('and then');
     }
+
     await ann.page.getByText('The room #attic already exists.').waitFor();
     await ann.page.locator('.refused', { hasText: 'hello' }).waitFor();
     expect(await ann.page.getByLabel('What you typed here').inputValue()).toBe('and then');
@@ -83,9 +90,12 @@ describe.skipIf(chromium === null || !IS_DEEP)('finding and joining conversation
     await ben.ask('invite|#den|emil');
     const invitation = emil.page.locator('.invitations a');
     await invitation.waitFor();
+
+    // Emil may join #den, and is already in #general.
     await button(emil, 'All rooms').click();
     const names = await emil.page.locator('.directory .name').allTextContents();
     expect([names[0], names.at(-1)]).toEqual(['#den, Invitation-only', '#general']);
+
     await emil.page.locator('.directory a').first().click();
     await button(emil, 'No, thanks').click();
     await invitation.waitFor({ state: 'detached' });
@@ -99,6 +109,8 @@ describe.skipIf(chromium === null || !IS_DEEP)('finding and joining conversation
     await page.keyboard.type('Büro 2');
     await page.keyboard.press('Enter');
     await page.locator('[data-conversation="#buero-2"]').getByRole('heading', { name: '#Büro 2' }).waitFor();
+
+    // The two known users are invited, and the unknown name stays in the field.
     await button(fay, '1 member').click();
     const field = page.getByRole('combobox', { name: /^Invite people/ });
     await field.fill('ben yilmaz, nobody, @carla');
@@ -126,6 +138,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('finding and joining conversation
       await page.keyboard.press('Control+k');
       await page.keyboard.type(`${typed}\n`);
     };
+
     await page.keyboard.press('Control+k');
     await page.keyboard.type('yilm');
     // Until the page has Ben's profile, the only option is to search the messages, and Enter would choose it.
@@ -133,16 +146,23 @@ describe.skipIf(chromium === null || !IS_DEEP)('finding and joining conversation
     await page.keyboard.type('\nhi\n');
     await page.getByRole('region', { name: 'Conversation with Ben Yılmaz' }).waitFor();
     await savedMessage(gus, 'hi').waitFor();
+
+    // With nothing typed, Enter returns to the previous conversation.
     await switchTo('');
     await page.locator('[data-conversation="#general"]').waitFor();
+
+    // Words that name no conversation start a search, and the second search replaces the first.
     for (const words of ['coffee', '"gas stove"']) await switchTo(words);
     const results = page.getByRole('region', { name: 'Search results' });
     await results.locator('mark').waitFor();
     expect(await results.locator('mark').allTextContents()).toEqual(['gas stove']);
+
+    // Opening a result shows the conversation, and a click in the search box brings the results back.
     await results.locator('.found').click();
     await button(gus, 'New room').waitFor();
     await page.getByRole('searchbox').click();
     await results.locator('.found').waitFor();
+
     await page.keyboard.press('Control+/');
     await page.getByRole('dialog', { name: 'Keyboard shortcuts' }).waitFor();
     expect(gus.errors).toEqual([]);
@@ -155,15 +175,20 @@ describe.skipIf(chromium === null || !IS_DEEP)('finding and joining conversation
     await page.getByRole('searchbox').fill('stove');
     const results = page.locator('main').getByRole('region', { name: 'Search results' });
     await until('both messages are found', async () => (await results.locator('.found').count()) === 2);
+    // This is wider than the sidebar.
     expect((await results.locator('.found').first().boundingBox())?.width).toBeGreaterThan(600);
+
     // The conversation is not on the screen, so a new message in it stays unread.
     await ben.ask('3|#general|while you search');
     await page
       .getByRole('link', { name: /^general/ })
       .locator('.count')
       .waitFor();
+
+    // The down arrow moves to the newest result.
     await page.keyboard.press('ArrowDown');
     expect(await page.locator(':focus').textContent()).toContain('no stove without gas');
+
     await results.getByRole('button', { name: 'Close' }).click();
     expect(await composerOf(sam).inputValue()).toBe('half a thought');
     expect(sam.errors).toEqual([]);
@@ -200,8 +225,10 @@ describe.skipIf(chromium === null || !IS_DEEP)('finding and joining conversation
     await vic.send('hello');
     const id = await savedMessage(vic, 'hello').getAttribute('data-id');
     await vic.openConversation('#general');
+
     await ben.ask(`comment|${id}|@vic look`);
     await until('the mention counts', async () => (await page.title()) === '(1) Conclave');
+
     await ben.ask('remove|#pit|vic');
     await until('the mention is gone', async () => !(await page.title()).includes('('));
   });
@@ -216,6 +243,8 @@ describe.skipIf(chromium === null || !IS_DEEP)('finding and joining conversation
     const result = page.locator('.found', { hasText: 'the gas stove' });
     await result.tap();
     await savedMessage(pia, 'the gas stove').waitFor();
+
+    // Both the browser's Back and the page's own link lead to the results.
     await page.goBack();
     await result.tap();
     await page.getByRole('link', { name: 'All conversations' }).tap();
@@ -223,6 +252,8 @@ describe.skipIf(chromium === null || !IS_DEEP)('finding and joining conversation
     expect(pia.errors).toEqual([]);
   });
 
+  // Each row has the user, the button that answers the offer, and the button that the settings show
+  // afterwards.
   it.each([
     ['nina', /^Enable notifications/, 'Turn off'],
     ['noah', /^No notifications/, 'Turn on'],
@@ -234,6 +265,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('finding and joining conversation
     await until('the choice is stored', () =>
       page.evaluate(() => localStorage.getItem('conclave.notifications') !== null),
     );
+
     await page.reload();
     await person.openSettings('Notifications');
     await button(person, setting).waitFor();
@@ -274,6 +306,8 @@ describe.skipIf(chromium === null || !IS_DEEP)('finding and joining conversation
     for (const text of ['yes', 'at twelve']) await ben.ask(`reply|${id}|${text}`);
     await savedMessage(ida, 'at twelve').waitFor();
     expect(await ida.page.locator('.message .quote').count()).toBe(1);
+
+    // Ben deletes the first reply, which has the quote.
     const first = ida.page.locator('.message', { has: ida.page.getByText('yes', { exact: true }) });
     const firstId = await first.getAttribute('data-id');
     await ben.ask(`delete|${firstId}`);

@@ -1,4 +1,11 @@
-/* Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message. */
+/*
+ * Browser tests of races between tabs, keys, links and timers in the chat page.
+ *
+ * A `Person` is a user with the chat page open in a browser. Its `errors` are the page's uncaught exceptions
+ * and console errors.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message.
+ */
 
 import type { Browser } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
@@ -44,12 +51,14 @@ describe.runIf(IS_DEEP && chromium !== null)('races in the chat page (needs Chro
 
   it('a new tab does not take the device of a tab that replies late', async () => {
     const first = await signUp('ann');
+    // The first tab's replies to other tabs take 600 ms.
     await first.page.evaluate(() => {
       const post = Reflect.get(BroadcastChannel.prototype, 'postMessage');
       BroadcastChannel.prototype.postMessage = function postLate(message: unknown) {
         setTimeout(() => post.call(this, message), 600);
       };
     });
+
     const second = await openTab(first);
     expect(await deviceOf(second)).not.toBe(await deviceOf(first));
     await first.send('from the first tab');
@@ -59,6 +68,7 @@ describe.runIf(IS_DEEP && chromium !== null)('races in the chat page (needs Chro
 
   it('a new tab takes the device of a frozen tab', async () => {
     const first = await signUp('ben');
+    // The first tab never replies to other tabs.
     await first.page.evaluate(() => {
       BroadcastChannel.prototype.postMessage = () => undefined;
     });
@@ -67,6 +77,7 @@ describe.runIf(IS_DEEP && chromium !== null)('races in the chat page (needs Chro
 
   it('a shortcut works as soon as its hint appears', async () => {
     const { page } = await signUp('cleo');
+    // Presses Ctrl+K, which opens the switcher, as soon as the hint is in the document.
     await page.addInitScript(() => {
       new MutationObserver((_changes, observer) => {
         if (document.querySelector('.key-hint') === null) return;
@@ -85,6 +96,8 @@ describe.runIf(IS_DEEP && chromium !== null)('races in the chat page (needs Chro
       const { page } = await signUp(`fay.${key.toLowerCase()}`);
       await page.getByRole('button', { name: 'Ctrl+K' }).click();
       await page.keyboard.type('general');
+
+      // Closes the switcher, and opens it again with Ctrl+K before the first one's `close` event.
       await page.locator('.switcher input:focus').evaluate(async (field, closingKey) => {
         const dialog = field.closest('dialog') as HTMLDialogElement;
         const closed = new Promise((resolve) => dialog.addEventListener('close', resolve));
@@ -104,6 +117,8 @@ describe.runIf(IS_DEEP && chromium !== null)('races in the chat page (needs Chro
     const dan = await signUp('dan');
     await dan.send('a message to link to');
     const id = await dan.page.locator('.message[data-id]', { hasText: 'to link to' }).getAttribute('data-id');
+
+    // Follows the link to the message, and at once a second link, to Dan's own conversation.
     await dan.page.evaluate((hash) => {
       addEventListener('hashchange', () => void (location.hash = 'dan'), { once: true });
       location.hash = hash;
@@ -119,7 +134,9 @@ describe.runIf(IS_DEEP && chromium !== null)('races in the chat page (needs Chro
     const writer = await cluster.connect('n1');
     writer.write('1|writer\n3|eva|unread\n');
     await page.getByRole('link', { name: /writer/ }).waitFor();
-    // Holds the last of the timers that repeat the scroll to the divider.
+
+    // Holds the last of the timers that repeat the scroll to the divider, which is the one of 500 ms. Its
+    // fake ID is negative, so that it matches no real timer.
     const held = await page.evaluateHandle(() => {
       const callbacks: (() => void)[] = [];
       const realSetTimeout = setTimeout;
@@ -131,6 +148,8 @@ describe.runIf(IS_DEEP && chromium !== null)('races in the chat page (needs Chro
     await eva.openConversation('writer');
     await page.locator('.day.unread').waitFor();
     await page.waitForFunction((callbacks) => callbacks.length > 0, held);
+
+    // Sixty lines arrive before the held timer runs. It must not scroll back to the divider.
     writer.write(Array.from({ length: 60 }, (_, index) => `3|eva|line ${index + 1}\n`).join(''));
     await page.locator('.message').getByText('line 60', { exact: true }).waitFor();
     const scrollTop = await held.evaluate((callbacks) => {

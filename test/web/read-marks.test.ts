@@ -3,6 +3,9 @@
  * shows "(1)" for a mention, and "•" for other unread messages. Activity is the list of mentions and thread
  * replies.
  *
+ * A `Person` is a user with the chat page open in a browser. Its `errors` are the page's uncaught exceptions
+ * and console errors.
+ *
  * Protocol: `1|NAME` creates an account and logs in, `0|ID` logs in, `3|TO|TEXT` sends a message. An
  * account's ID is its name plus 123.
  */
@@ -86,6 +89,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
         await writer(...texts.map((text) => `3|${room}|${text}`));
         return (await stored()).last;
       },
+      /** Follows a link to the message with this ID. */
       open: async (id: number): Promise<void> => {
         await page.evaluate((hash) => void (location.hash = hash), `${encodeURIComponent(room)}/${id}`);
         await page.locator(`.message[data-id="${id}"]`).waitFor();
@@ -109,13 +113,18 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
 
   it('opening a link to a message does not move the read mark or clear an older mention', async () => {
     const { reader, page, name, asReader, room, write, stored, open, skipped, leave } = await setUpRoom();
+
+    // The old message and 150 more are read. A mention and 130 messages after it are unread.
     const old = await write('the needle');
-    await asReader(`read|${room}|${await write(...lines(150, 'old'))}`);
+    const lastRead = await write(...lines(150, 'old'));
+    await asReader(`read|${room}|${lastRead}`);
     await write(`hello @${name}`);
     const recent = await write(...lines(130));
     const before = await stored();
     await page.reload();
     await until('the title counts the mention', async () => (await page.title()) === '(1) Conclave');
+
+    // The reader visits a message far above the unread ones, and then the newest.
     await open(old);
     await page.mouse.move(700, 300);
     await page.mouse.wheel(0, 200);
@@ -123,6 +132,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     await open(recent);
     await skipped.waitFor();
     await leave();
+
     // The node counts at most 100 unread messages.
     expect(await stored()).toMatchObject({ readUpTo: before.readUpTo, unread: 100, mentions: 1 });
     expect(reader.errors).toEqual([]);
@@ -132,6 +142,9 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     const { reader, page, name, room, write, stored, skipped, untilUnread } = await setUpRoom();
     await write(`hello @${name}`, ...lines(90));
     await page.getByRole('link', { name: /^Activity.*1/ }).waitFor();
+
+    // The room opens at the mention, which is the first of 91 unread messages. One screen shows fewer than
+    // 50.
     await reader.openConversation(room);
     await page.locator('.day.unread').waitFor();
     await page.mouse.move(700, 300);
@@ -140,12 +153,16 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     await page.getByRole('link', { name: 'Activity', exact: true }).waitFor();
     await until('some messages are read', async () => (await stored()).unread < 91);
     expect((await stored()).unread).toBeGreaterThan(40);
+
+    // The reader jumps to the end, returns to the first unread message, and scrolls through the rest.
     await page.getByRole('button', { name: /^\d+ new$/ }).click();
     await skipped.click();
     await skipped.waitFor({ state: 'detached' });
     await page.mouse.move(700, 300);
     await page.mouse.wheel(0, 10_000);
     await untilUnread(0);
+
+    // At the end of the room, a new message is read at once.
     await write('one more');
     await untilUnread(0);
     expect(reader.errors).toEqual([]);
@@ -158,12 +175,16 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     const first = await page.locator('.message[data-id]', { hasText: 'stove' }).getAttribute('data-id');
     await page.getByRole('link', { name: 'Activity' }).click();
     await page.getByRole('region', { name: 'Activity' }).waitFor();
+
     await writer(`reply|${first}|not me`, `reply|${first}|or is it?`);
     await page.getByRole('link', { name: /^Activity.*2/ }).waitFor();
     const row = page.locator('.activity .entry', { hasText: 'or is it?' });
     expect(await row.textContent()).toContain('not me');
+
     await page.getByRole('button', { name: 'Mute this thread' }).click();
     await row.waitFor({ state: 'detached' });
+
+    // The thread stays muted, and is still listed among the reader's threads.
     await page.reload();
     await page.getByRole('button', { name: 'Your threads' }).click();
     await page.getByRole('button', { name: 'Unmute this thread' }).waitFor();
@@ -178,18 +199,23 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     await write('hello');
     await reader.openConversation(room);
     await untilUnread(0);
+
     await reader.openSettings('Account');
     await write(...lines(60));
     await page.getByText('line 60', { exact: true }).waitFor();
     await page.keyboard.press('Escape');
     await skipped.waitFor();
     expect((await stored()).unread).toBe(60);
+
     await page.getByRole('button', { name: 'Mark as read' }).click();
     await untilUnread(0);
   });
 
+  // The page loads up to 1,000 unread messages, so one count is below that limit and one above it.
   it.each([80, 1_100])('%i messages that arrive after a reconnect stay unread', async (count) => {
     const { reader, page, room, write, stored, skipped, untilUnread } = await setUpRoom();
+
+    // While `isCut` is set, new connections are closed. `cuts` has a function that breaks each open one.
     let isCut = false;
     const cuts: (() => unknown)[] = [];
     await page.routeWebSocket(/pipe/, (socket) => {
@@ -201,14 +227,17 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
       cuts.push(() => Promise.all([socket.close(), server.close()]));
     });
     await page.reload();
+
     await write('hello');
     await reader.openConversation(room);
     await untilUnread(0);
     const { readUpTo } = await stored();
+
     isCut = true;
     await Promise.all(cuts.map((cut) => cut()));
     await write(...lines(count));
     isCut = false;
+
     await page.getByText(`line ${count}`, { exact: true }).waitFor();
     await skipped.waitFor();
     expect(await stored()).toMatchObject({ readUpTo });
@@ -222,6 +251,8 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     await writer(`reply|${firstMessage}|anybody?`, `reply|${firstMessage}|please`);
     await reader.openConversation(room);
     await untilUnread(0);
+
+    // Three messages arrive in the room while the thread covers it.
     await page.getByRole('button', { name: /^2 replies/ }).tap();
     await page.getByRole('textbox', { name: 'Your reply' }).fill('I do');
     await write(...lines(3));
@@ -229,6 +260,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     await page.locator('.thread .message[data-id]', { hasText: 'I do' }).waitFor();
     await until('the title shows unread messages', async () => (await page.title()) === '• Conclave');
     expect((await stored()).unread).toBe(3);
+
     await page.goBack();
     await untilUnread(0);
   });
@@ -239,9 +271,13 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     const last = await write(...lines(70));
     await asReader(`read|${room}|${last}`, `unread|${first}`);
     await until('the title shows unread messages', async () => (await page.title()) === '• Conclave');
+
+    // Seeing only the newest messages leaves all 71 unread.
     await open(last);
     await leave();
     expect(await stored()).toMatchObject({ unread: 71, unreadFrom: first });
+
+    // Scrolling down from the first one moves the mark along.
     await reader.openConversation(room);
     await page.locator('.day.unread').waitFor();
     await page.mouse.move(700, 300);
@@ -253,18 +289,25 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
 
   it('500 unread messages in twelve rooms are cleared from the keyboard, and stay read after a reload', async () => {
     const { reader, page, name, room, writer, asReader } = await setUpRoom();
+
     const rooms = [room, ...lines(11, room).map((it) => it.replace(' ', '-'))];
     await writer(...rooms.slice(1).map((it) => `create|${it}`));
     await asReader(...rooms.slice(1).map((it) => `join|${it}`));
+
+    // With the page closed, the first room gets 170 messages, and the other eleven get 30 each. Every room
+    // has one mention, and a comment adds the thirteenth.
     const address = page.url();
     await page.goto('about:blank');
     for (const [index, it] of rooms.entries())
       await writer(...[`hello @${name}`, ...lines(index === 0 ? 169 : 29)].map((text) => `3|${it}|${text}`));
     const chats = async () => (await asReader('chats')).filter((it) => it.startsWith('#')).map(readChat);
     await writer(`comment|${(await chats())[0]?.last}|and in a thread, @${name}`);
+
     await page.goto(address);
     await until('the title counts the mentions', async () => (await page.title()) === '(13) Conclave');
     await page.getByRole('link', { name: /^Activity.*13/ }).waitFor();
+
+    // Alt+Shift+Down opens the next unread conversation, and Escape marks it as read.
     const unreadRooms = page.locator('.sidebar .list .entry.unread');
     for (let left = rooms.length; left > 0; left -= 1) {
       const before = page.url();
@@ -277,6 +320,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
       await page.keyboard.press('Escape');
       await until('one room less is unread', async () => (await unreadRooms.count()) === left - 1);
     }
+
     // Reading the rooms has left the mention in the thread.
     await until('the title counts one mention', async () => (await page.title()) === '(1) Conclave');
     await page.keyboard.press('Alt+Shift+ArrowDown');
@@ -308,7 +352,9 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     const { reader, page, name, write, writer, asReader } = await setUpRoom();
     const first = await write(...lines(120, `@${name}`));
     await writer(`comment|${first}|@${name} too`, `3|${name}|hello`);
+    // 120 mentions in the room, one in a thread, and one direct message.
     await until('the title counts all', async () => (await page.title()) === '(122) Conclave');
+
     const field = page.getByRole('textbox', { name: /^Message to/ });
     await field.fill('a draft');
     await field.press('Shift+Escape');
@@ -324,34 +370,45 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     await open(last);
     await skipped.waitFor();
     const field = page.getByRole('textbox', { name: /^Message to/ });
+    /** Presses Escape, and expects that it closes this element while the room stays unread. */
     const escapeCloses = async (selector: string): Promise<void> => {
       await page.locator(selector).waitFor();
       await page.keyboard.press('Escape');
       await page.locator(selector).waitFor({ state: 'detached' });
       expect(await page.title(), selector).toBe('• Conclave');
     };
+
+    // The list of shortcuts, and a message's menu.
     await page.keyboard.press('Control+/');
     await page.getByText('Shift+Esc').waitFor();
     await escapeCloses('dialog');
     await page.locator(`.message[data-id="${last}"]`).press('Enter');
     await escapeCloses('dialog');
+
+    // The suggestions for a mention, and the editor of the reader's own message.
     await field.fill('@');
     await escapeCloses('.composer [role=listbox]');
     await field.fill('');
     await field.press('ArrowUp');
     await escapeCloses('.composer .editing');
+
+    // A thread, with the focus inside it or in the room's composer.
     for (const focus of ['.thread .scroller', '.conversation:not(.thread) textarea']) {
       await page.getByRole('button', { name: /^1 reply/ }).click();
       await page.locator('.thread').getByText('a reply').waitFor();
       await page.locator(focus).focus();
       await escapeCloses('.thread');
     }
+
+    // An Escape that belongs to an input method, and one that clears the search.
     await field.dispatchEvent('keydown', { key: 'Escape', isComposing: true, bubbles: true });
     const search = page.getByRole('searchbox');
     await search.fill('x');
     await search.press('Escape');
     await field.waitFor();
     expect([await search.inputValue(), await page.title()]).toEqual(['', '• Conclave']);
+
+    // Nothing is left to close.
     await field.press('Escape');
     await untilUnread(0);
     expect(reader.errors).toEqual([]);
@@ -359,11 +416,13 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
 
   it('a mention in a thread leaves the title when another client answers it', async () => {
     const { page, name, room, write, writer, asReader, stored } = await setUpRoom();
-    await writer(`comment|${await write('plans')}|@${name}?`);
+    const plans = await write('plans');
+    await writer(`comment|${plans}|@${name}?`);
     const { last } = await stored();
     await asReader(`read|${room}|${last}`);
     await page.reload();
     await until('the title counts the mention', async () => (await page.title()) === '(1) Conclave');
+
     await asReader(`comment|${last}|yes`);
     await until('the title is plain', async () => (await page.title()) === 'Conclave');
     await page.reload();
@@ -378,6 +437,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
       .locator('.sidebar')
       .getByText(`${room.slice(1)}-more`)
       .waitFor();
+
     const entry = page.locator('.sidebar .entry.person', { hasText: 'writer' });
     await entry.waitFor({ state: 'detached' });
     await writer(`3|${name}|do come`);
@@ -393,15 +453,19 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
       await other.openConversation(room);
       return other;
     };
+
+    // Of two more tabs, one stays open, and the other closes with a draft.
     const [open, closed] = [await tab(), await tab()];
     await closed.page.getByRole('textbox', { name: /^Message to/ }).fill('a draft');
     await closed.page.close({ runBeforeUnload: true });
+
     await reader.openSettings('Account');
     await page.getByRole('button', { name: 'Sign out' }).click();
     await page.getByRole('button', { name: 'Sign out' }).last().click();
-    const next = await Promise.all(
-      [page, open.page].map((tabPage) => tabPage.locator('.sign-in .card').waitFor()),
-    ).then(() => Person.open(cluster, 'n1', 'next', page.context()));
+    await Promise.all([page, open.page].map((tabPage) => tabPage.locator('.sign-in .card').waitFor()));
+
+    // The browser's next user finds no trace of the account, its rooms or its drafts.
+    const next = await Person.open(cluster, 'n1', 'next', page.context());
     expect(await next.page.getByLabel('Name').inputValue()).toBe('');
     const storedData = await page.evaluate(() => JSON.stringify([localStorage, sessionStorage]));
     expect(storedData).not.toMatch(/reader|draft|activity|room\d/);

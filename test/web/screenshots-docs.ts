@@ -9,6 +9,7 @@ import { Person } from './person.ts';
 
 const WIDTH = 1_180;
 const FAILOVERS = 5;
+/** How long the page stays hidden before the leader is killed, and again afterwards. */
 const CALM_MS = 2_000;
 
 /** Takes chat.png and cluster.png. */
@@ -32,6 +33,8 @@ async function takeChat(cluster: RealCluster, browser: Browser, path: string): P
   // On a machine with only a loopback interface, the page would say that it is offline.
   await ann.page.evaluate(() => void Object.defineProperty(navigator, 'onLine', { value: true }));
   await ann.createAccount();
+
+  /** Creates an account on a raw connection, and returns a function that sends its commands. */
   const colleague = async (account: string, name: string) => {
     const client = await cluster.connect(other);
     /** Resolves with the ID of the last message that the commands sent. */
@@ -52,6 +55,7 @@ async function takeChat(cluster: RealCluster, browser: Browser, path: string): P
   const ben = await colleague('ben', 'Ben Yılmaz');
   const carla = await colleague('carla', 'Carla Gómez');
   const zoe = await colleague('zoe', 'Zoë Quinn');
+
   const rooms = ['#design', '#support', '#release'];
   await ben(...rooms.map((room) => `create|${room}|all`));
   for (const run of [carla, zoe]) await run(...rooms.map((room) => `join|${room}`));
@@ -60,6 +64,7 @@ async function takeChat(cluster: RealCluster, browser: Browser, path: string): P
     await ann.page.getByRole('button', { name: `Join ${room}` }).click();
     await ann.page.getByRole('textbox', { name: `Message to ${room}` }).waitFor();
   }
+
   await ben('topic|#release|Version 2.4 ships on Thursday');
   const checklist = await carla(
     '3|#release|The release candidate is on **staging**. Who can test the upgrade from `2.3`?',
@@ -72,10 +77,12 @@ async function takeChat(cluster: RealCluster, browser: Browser, path: string): P
   await zoe('3|#support|A customer asks about the export.', '3|#support|I have sent them the guide.');
   await carla('3|#design|@ann.miller the new icons are ready for review.');
   await ben('3|ann.miller|Lunch at 12?');
+
   await ann.page.getByText('Lunch at 12?').waitFor({ state: 'attached' });
   await ann.page.getByRole('link', { name: /^Activity 1\b/ }).waitFor();
   await ann.page.getByRole('button', { name: 'No notifications' }).click();
   await ann.page.mouse.move(0, 0);
+
   // Pause the other nodes, or the page would reconnect before the screenshot is taken.
   for (const id of cluster.others(own)) cluster.signal(id, 'SIGSTOP');
   await cluster.kill(own);
@@ -99,10 +106,14 @@ async function takeFailover(page: Page, path: string): Promise<void> {
       setTimeout(() => document.body.style.removeProperty('display'), 2 * calmMs);
     }, CALM_MS);
     await pause(2 * CALM_MS);
+
+    // The failover's card shows its duration, such as "245 ms" or "1.2 s".
     const card = page.locator('.failover', { hasText: `${leader} died` });
     const [time = '', unit] = ((await card.locator('.gap', { hasText: /\d/ }).textContent()) ?? '').split(
       ' ',
     );
+
+    // The picture ends just below the card.
     await verdict('another node').waitFor();
     await page.evaluate(() => scrollTo(0, 0));
     const { y = 0, height = 0 } = (await card.boundingBox()) ?? {};
@@ -110,6 +121,7 @@ async function takeFailover(page: Page, path: string): Promise<void> {
     pictures.push({ ms: Number(time) * (unit === 'ms' ? 1 : 1_000), bytes: await page.screenshot({ clip }) });
     await page.getByRole('button', { name: `Bring back: ${leader}` }).click();
   }
+
   pictures.sort((a, b) => a.ms - b.ms);
   process.stdout.write(`failovers: ${pictures.map(({ ms }) => ms).join(', ')} ms\n`);
   writeFileSync(path, pictures[FAILOVERS >> 1]?.bytes ?? '');

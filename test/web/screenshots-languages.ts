@@ -30,12 +30,16 @@ async function takeLanguage(
   const page = await context.newPage();
   const [{ http }] = cluster.config.nodes as readonly [RealCluster['config']['nodes'][number]];
   await page.goto(`http://${formatAddress(http)}/`);
+
   await page.locator('form input').first().fill(`Zoë ${name}`);
   await shoot(page, `${name}-1-sign-in`);
   await page.locator('form .primary').click();
   await page.locator('.composer textarea').waitFor({ state: 'attached' });
   await page.goto(`${page.url().split('#')[0]}#`);
+
+  // The sidebar's headings, first of the rooms and then of the people. Each has round buttons.
   const list = page.locator('.list .heading');
+  /** Opens a dialog with this button, takes a screenshot of each of its tabs, and closes it. */
   const open = async (button: ReturnType<Page['locator']>, suffix: string): Promise<void> => {
     await button.click();
     const card = page.locator('dialog[open]');
@@ -50,6 +54,7 @@ async function takeLanguage(
     await page.keyboard.press('Escape');
     await card.waitFor({ state: 'detached' });
   };
+
   await shoot(page, `${name}-2-list`);
   await open(page.locator('.search .round'), '3-find');
   await open(list.first().locator('.round').first(), '4-rooms');
@@ -62,6 +67,7 @@ async function takeLanguage(
   await page.keyboard.press('Enter');
   await page.locator('.conversation header .round').waitFor();
   await open(page.locator('.conversation header .round'), '8-room');
+
   await page.locator('.composer textarea').fill('**1**');
   await page.locator('.composer .send').click();
   await page.locator('.message .state').waitFor();

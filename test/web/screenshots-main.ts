@@ -31,6 +31,7 @@ export async function main(argv: readonly string[]): Promise<void> {
     }
     return;
   }
+
   const cluster = await RealCluster.launch();
   const shoot = async (page: Page, name: string): Promise<void> => {
     await page.screenshot({ path: join(folder, `${name}.png`) });
@@ -71,6 +72,7 @@ async function takeAll(cluster: RealCluster, browser: Browser, shoot: Shoot): Pr
   await ben.send('Yes! I take the early train.\nShall I bring the stove?');
   await ben.send('And the maps');
   await ann.send('Please do. I have the rope.');
+
   await ann.page.getByRole('button', { name: 'New room' }).click();
   await shoot(ann.page, '04-new-room');
   await ann.page.getByLabel('Name', { exact: true }).fill('saturday');
@@ -82,11 +84,13 @@ async function takeAll(cluster: RealCluster, browser: Browser, shoot: Shoot): Pr
     if (other === carla) await shoot(carla.page, '05-doorstep');
     await other.page.getByRole('button', { name: 'Join #saturday' }).click();
   }
+
   await ben.send('The train leaves at 7:12, platform 4.');
   await carla.send('I am driving, and have room for two. Who wants to come with me?');
   await ann.send('Me!');
   await ben.send('אני אביא את המפות והכירה'.normalize());
   await carla.send('هل نلتقي عند المحطة؟ I can be there at 7.');
+
   await ann.page.getByRole('button', { name: 'About this room' }).click();
   await ann.page.getByLabel('Topic').fill('Hut weekend: train 7:12, platform 4');
   await ann.page.getByRole('button', { name: 'Set' }).click();
@@ -123,12 +127,14 @@ async function takeAll(cluster: RealCluster, browser: Browser, shoot: Shoot): Pr
     (await long.messages()).every((text) => text.includes('delivered')),
   );
   await shoot(long.page, '10-long-names-dark');
+
   await ann.page.getByRole('searchbox').fill('train');
   await ann.page.getByRole('region', { name: 'Search results' }).getByText('The train leaves').waitFor();
   await shoot(ann.page, '11-search');
   await ann.page.getByRole('region', { name: 'Search results' }).getByText('The train leaves').click();
   await shoot(ann.page, '11-found');
   await ann.page.getByRole('searchbox').fill('');
+
   await ann.openConversation('ben');
   await ann.page.getByRole('textbox', { name: 'Message to ben' }).press('ArrowUp');
   await shoot(ann.page, '12-editing');
@@ -179,11 +185,13 @@ async function takeMessages(desktop: Page, phone: Page, shoot: Shoot): Promise<v
   await shoot(desktop, '20-emoji');
   await desktop.keyboard.type('car');
   await desktop.keyboard.press('Enter');
+
   await asked.hover();
   await asked.getByRole('button', { name: 'More' }).click();
   await shoot(desktop, '21-menu');
   await desktop.getByRole('button', { name: 'Pin' }).click();
   await desktop.locator('.pinned').waitFor();
+
   await asked.hover();
   await asked.getByRole('button', { name: 'Reply' }).click();
   await desktop.getByLabel('Also send to').check();
@@ -194,6 +202,7 @@ async function takeMessages(desktop: Page, phone: Page, shoot: Shoot): Promise<v
   await desktop.keyboard.press('Enter');
   await phone.locator('.message .quote').waitFor();
   await desktop.getByRole('button', { name: 'Close the replies' }).click();
+
   await shoot(phone, '23-phone-reply');
   await phone.locator('.message').last().getByRole('button', { name: 'More' }).tap();
   await phone.getByRole('button', { name: 'Copy link' }).waitFor();

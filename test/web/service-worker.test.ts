@@ -71,7 +71,7 @@ class FakeBrowser {
     await done;
   }
 
-  /** Fetches the path through the service worker, and returns the body. */
+  /** Fetches the path through the service worker, and returns the body. A script has the `mode` 'cors'. */
   async open(path: string, mode = 'navigate'): Promise<string> {
     let response: Promise<Response> | undefined;
     this.#listeners.get('fetch')?.({
@@ -107,11 +107,14 @@ it("passes on a proxy's login page or a captive portal, but caches neither", asy
   const browser = new FakeBrowser();
   browser.networkResponse = html(PAGE);
   await browser.open('/');
+
   browser.networkResponse = html('Sign in to the proxy', 401);
   expect(await browser.open('/')).toBe('Sign in to the proxy');
   browser.networkResponse = html('Welcome to the hotel');
   expect(await browser.open('/')).toBe('Welcome to the hotel');
   expect(await browser.open('/assets/chat-1.js', 'cors')).toBe('Welcome to the hotel');
+
+  // Offline, the cache has the real page, and nothing under the script's address.
   browser.networkResponse = 'nothing';
   expect(await browser.open('/')).toBe(PAGE);
   await expect(browser.open('/assets/chat-1.js', 'cors')).rejects.toThrow('Failed to fetch');
@@ -125,6 +128,8 @@ it('limits the cache to 40 files, and keeps those that the cached page uses', as
     browser.networkResponse = html(PAGE);
     await browser.open('/');
   }
+
+  // The page uses chat-1.js, which is the oldest of the files.
   expect(browser.cached.size).toBe(40);
   expect([...browser.cached.keys()]).toContain(`${ORIGIN}/assets/chat-1.js`);
 });
@@ -151,6 +156,7 @@ it("shows a notification that a tab requests, and records the tab's ID in it", a
   const browser = new FakeBrowser();
   const data = { kind: 'tell', title: 'ann', options: { data: { address: '/#ann/17' } } };
   await browser.dispatch('message', { data, source: { id: 'b' } });
+  // A malformed message is ignored.
   await browser.dispatch('message', { data: null });
   expect(browser.actions).toEqual([`shows ann ${JSON.stringify(NOTIFICATION_DATA)}`]);
 });

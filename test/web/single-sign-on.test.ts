@@ -38,6 +38,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('single sign-on and password rese
   let page: Page;
 
   beforeAll(async () => {
+    // The proxy's port is part of the nodes' configuration, so it is chosen first.
     const ports = new ReservedPorts();
     const [port = 0] = await ports.take(1);
     site = `http://127.0.0.1:${port}`;
@@ -55,6 +56,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('single sign-on and password rese
       port,
     );
     cleanups.push(proxy.close);
+
     provider = await CertifiedProvider.open([`${site}/login/done`]);
     cleanups.push(() => provider.close());
     mail = await TestMailServer.open('hush');
@@ -62,6 +64,8 @@ describe.skipIf(chromium === null || !IS_DEEP)('single sign-on and password rese
     browser = await startChromium(chromium ?? '');
     cleanups.push(() => browser.close());
     await cluster.untilReady();
+
+    // The operator sets up single sign-on and email. The provider signs in ann, whose name is Anna Müller.
     writeFileSync(join(cluster.folder, 'secret.txt'), CLIENT.secret);
     writeFileSync(join(cluster.folder, 'password.txt'), 'hush');
     await runConclave(
@@ -130,6 +134,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('single sign-on and password rese
     };
     await button('Sign in with Example Ltd').click();
     await page.getByRole('button', { name: /^Your account.*Anna Müller/ }).waitFor();
+    // The one-time code that completed the login does not stay in the URL.
     expect(new URL(page.url()).hash).not.toContain('entry');
     cluster.start('n1');
     await cluster.untilNodeReady('n1');
@@ -144,10 +149,13 @@ describe.skipIf(chromium === null || !IS_DEEP)('single sign-on and password rese
       await button('Create').click();
       return page.getByLabel(`The password for ${name}`).inputValue();
     };
+
+    // The terminal client logs in with an app password, and then tries to set the account's password.
     const typed = `0|ann123|${await createAppPassword('terminal')}\npassword||mine\n`;
     const chat = await Command.run(['chat'], cluster.folder, typed);
     expect(chat.stdout).toContain('user : ann is now logged in');
     expect(chat.stdout).toContain('an app password only logs in');
+
     if (!hasIrssi) return console.warn('No irssi or no tmux: the login with IRC is left out.');
     const folder = mkdtempSync(join(cluster.folder, 'irssi-'));
     const tmux = (...words: readonly string[]) => spawnSync('tmux', ['-S', join(folder, 'tmux'), ...words]);
@@ -168,11 +176,16 @@ describe.skipIf(chromium === null || !IS_DEEP)('single sign-on and password rese
       const { pathname, searchParams } = new URL(request.url());
       if (pathname === '/auth') prompts.push(searchParams.get('prompt'));
     });
+
     let loginForms = 0;
     provider.duringLogin = async () => void (loginForms += 1);
+
+    // The page falls back to the prompt `login`, for which the provider shows its form once.
     await button('Sign in with Example Ltd').click();
     await page.getByRole('button', { name: /^Your account.*Anna Müller/ }).waitFor();
     expect([prompts, loginForms]).toEqual([['select_account', 'login'], 1]);
+
+    // 25 days later, the login is about to expire. Renewing it needs no prompt.
     const reminder = page.getByRole('button', { name: /^Sign in with Example Ltd again before / });
     expect(await reminder.count()).toBe(0);
     await page.clock.setFixedTime(Date.now() + 25 * DAY_MS);
@@ -188,11 +201,13 @@ describe.skipIf(chromium === null || !IS_DEEP)('single sign-on and password rese
     await until('bob exists', async () =>
       /Success|different username/.test(await setup.ask('1|bob|forgotten')),
     );
+
     const bobsPage = await newPage();
     await button('Sign in', bobsPage).first().click();
     await bobsPage.getByLabel('Name').fill('bob');
     await bobsPage.getByLabel('Password').fill('forgotten');
     await button('Sign in', bobsPage).last().click();
+
     await openAccount(bobsPage);
     await bobsPage.getByText('Email address').first().click();
     await bobsPage.getByLabel('Email address').fill('bob@example.com');
@@ -203,6 +218,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('single sign-on and password rese
     await button('Confirm', confirmationPage).click();
     await confirmationPage.getByText('Emails for bob now go to bob@example.com.').waitFor();
 
+    // The page responds alike to an unknown address, but sends no email to it.
     const other = await newPage();
     await button('Sign in', other).first().click();
     await button('Forgot your password?', other).click();
@@ -213,6 +229,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('single sign-on and password rese
     }
     const link = await emailedLink('bob@example.com', /http\S+#password\S+/);
     expect(mail.mails.some(({ to }) => to.includes('nobody@example.com'))).toBe(false);
+
     // Open the link in a browser where another user is signed in.
     await page.goto(link);
     await page.getByLabel('New password').fill('a new one');

@@ -1,6 +1,9 @@
 /*
  * Browser tests of the thread panel, the sidebar and the search form.
  *
+ * A `Person` is a user with the chat page open in a browser. Its `errors` are the page's uncaught exceptions
+ * and console errors.
+ *
  * Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message.
  */
 
@@ -40,6 +43,8 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       const ben = await Person.open(cluster, 'n1', 'ben', browser, PHONE);
       await ben.createAccount();
       await Promise.all([ann.openConversation('#general'), ben.openConversation('#general')]);
+
+      /** Ann replies to the message with the text `to`. */
       const reply = async (to: string, text: string): Promise<void> => {
         const row = ann.page.locator('.message[data-id]', { hasText: to }).first();
         await row.hover();
@@ -48,6 +53,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
         await ann.page.keyboard.press('Enter');
         await ann.page.locator('.message[data-id] .text', { hasText: text }).waitFor();
       };
+
       await ann.send('Who brings the stove?');
       await ann.send('The weather will be fine.');
       await reply('the stove', 'Not me');
@@ -56,6 +62,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await ann.page.locator('.thread').waitFor({ state: 'detached' });
       await ben.send(`The way up is ${'so long, '.repeat(20)}that I begin at six.`);
 
+      // On Ben's phone, the thread covers the room.
       const link = ben.page.getByRole('button', { name: /^2 replies, the last at/ });
       await link.tap();
       const thread = ben.page.getByRole('region', { name: 'Replies to ann' });
@@ -69,6 +76,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await thread.waitFor({ state: 'detached' });
       await ben.page.getByRole('region', { name: 'Conversation with #general' }).waitFor();
 
+      // Ann opens it by keyboard, and its composer suggests names too.
       const repliesButton = ann.page.getByRole('button', { name: /^3 replies/ });
       await repliesButton.focus();
       await ann.page.keyboard.press('Enter');
@@ -79,6 +87,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await ann.page.keyboard.type('@b');
       await ann.page.getByRole('option', { name: /ben/ }).waitFor();
       await field.fill('');
+
       // Beside an open thread the room is narrow, and the toolbar of a long message must stay clickable.
       const longMessage = ann.page.locator('.conversation:not(.thread) .message', { hasText: 'so long' });
       await longMessage.hover();
@@ -97,6 +106,8 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await dora.page.getByRole('option', { name: '#general' }).waitFor();
       await dora.page.keyboard.press('Enter');
       await dora.openConversation('dora');
+
+      // The sidebar marks the draft only while another conversation is open.
       const entry = dora.page.getByRole('link', { name: 'general , Draft' });
       await entry.click();
       await entry.waitFor({ state: 'detached' });
@@ -110,6 +121,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
         viewport: { width: 1000, height: 420 },
       });
       await emil.createAccount();
+
       const others = await cluster.connect('n1');
       await others.ask('1|gus');
       // `talk` starts a group conversation. Nine of them make the sidebar longer than the window.
@@ -118,9 +130,11 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       const entries = emil.page.locator('nav a.entry');
       await until('all conversations are listed', async () => (await entries.count()) > 9);
       await entries.last().click();
+
       await others.ask('1|hal');
       await others.ask('3|emil|Good morning');
       await emil.page.getByRole('link', { name: /^hal/ }).waitFor();
+
       await emil.page.reload();
       await emil.page.locator('a.entry[aria-current]').waitFor();
       await until('the open conversation is in view', () =>
@@ -129,6 +143,8 @@ describe.skipIf(chromium === null || !IS_DEEP)(
           return top > 0 && bottom <= innerHeight + 1;
         }),
       );
+
+      // Hal's conversation has a count, but there is no separate section for unread ones.
       await emil.page.getByRole('link', { name: /^hal/ }).locator('.count').waitFor();
       expect(await emil.page.locator('nav h2').allTextContents()).toEqual(['Rooms', 'People']);
       expect(emil.errors).toEqual([]);
@@ -139,12 +155,14 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await cleo.createAccount();
       await cleo.openConversation('#general');
       await cleo.send('The stove is in the cellar.');
+
       await cleo.page.getByRole('button', { name: 'Find messages by person' }).click();
       const form = cleo.page.getByRole('dialog');
       await form.getByLabel('With these words').fill('stove');
       await form.getByLabel('Written by').fill('Cleo');
       await form.locator('select').selectOption({ label: '#general' });
       await form.getByRole('button', { name: 'Search' }).click();
+
       const results = cleo.page.getByRole('region', { name: 'Search results' });
       await results.getByText('in the cellar').waitFor();
       expect(await results.locator('.found').count()).toBe(1);

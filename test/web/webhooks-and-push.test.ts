@@ -2,6 +2,9 @@
  * Browser tests of webhooks and Web Push. `PushService` is a fake push service that collects the
  * notifications in `notices`, and a `Phone` holds the keys that decrypt them.
  *
+ * A `Person` is a user with the chat page open in a browser. Its `errors` are the page's uncaught exceptions
+ * and console errors.
+ *
  * Protocol: `1|NAME` creates an account and logs in, `3|TO|TEXT` sends a message.
  */
 
@@ -57,11 +60,13 @@ describe.skipIf(chromium === null)('webhooks and push notifications (skipped wit
     await ann.createAccount();
     const { page } = ann;
     await ann.openConversation('#general');
+
     await page.getByRole('button', { name: 'About this room' }).click();
     await page.getByRole('tab', { name: 'Webhooks' }).click();
     await page.getByLabel('Name of the program').fill('nightly build');
     await page.getByRole('button', { name: 'Create', exact: true }).click();
     const address = await page.getByLabel(/^The URL for nightly-build/).inputValue();
+
     const reply = await fetch(address, { method: 'POST', body: 'the build is red' });
     expect(await reply.text()).toBe('ok');
     const untilAuthor = (label: string) =>
@@ -71,6 +76,7 @@ describe.skipIf(chromium === null)('webhooks and push notifications (skipped wit
       );
     // The account's name, followed by the badge "bot".
     await untilAuthor('nightly-build-botbot');
+
     await page.getByRole('button', { name: 'Delete nightly-build' }).click();
     await page.getByRole('button', { name: 'Delete webhook' }).click();
     await page.getByText('None yet.').waitFor();
@@ -87,7 +93,9 @@ describe.skipIf(chromium === null)('webhooks and push notifications (skipped wit
     await adminRequest('/push/services', { services: service.name });
     const phone = new Phone();
     const context = await browser.newContext({ permissions: ['notifications'] });
-    // Fake the PushManager, because tests cannot reach a real push service.
+
+    // Fake the PushManager, because tests cannot reach a real push service. It keeps its state in
+    // localStorage: 'subscribed' has the server's key, and subscribing fails while 'push service' is 'gone'.
     await context.addInitScript(
       ({ endpoint, keys }) => {
         const manager = PushManager.prototype as unknown as Record<
@@ -117,6 +125,7 @@ describe.skipIf(chromium === null)('webhooks and push notifications (skipped wit
       },
       { endpoint: service.addressOf('phone'), keys: { p256dh: phone.key, auth: phone.auth } },
     );
+
     const bob = await Person.open(cluster, lastNode(), 'bob', context);
     await bob.createAccount();
     await bob.openSettings('Notifications');
@@ -124,6 +133,7 @@ describe.skipIf(chromium === null)('webhooks and push notifications (skipped wit
     await bob.page.getByRole('button', { name: 'Stop notifying me' }).waitFor();
     expect(bob.errors).toEqual([]);
 
+    /** Sets an item of localStorage, or removes it for null. Returns its previous value. */
     const swapStoredValue = (name: string, value: string | null): Promise<string | null> =>
       bob.page.evaluate(
         ([key, next]) => {
@@ -134,6 +144,7 @@ describe.skipIf(chromium === null)('webhooks and push notifications (skipped wit
         },
         [name, value] as const,
       );
+
     // The page subscribes again if the subscription is missing, or is for another server key.
     const serverKey = await swapStoredValue('subscribed', null);
     for (const staleKey of [null, `${serverKey?.slice(0, -1)}A`]) {
@@ -144,6 +155,7 @@ describe.skipIf(chromium === null)('webhooks and push notifications (skipped wit
         async () => (await bob.page.evaluate(() => localStorage.getItem('subscribed'))) === serverKey,
       );
     }
+
     // If that fails, the page shows a warning, and the user can subscribe by hand.
     await swapStoredValue('push service', 'gone');
     await swapStoredValue('subscribed', null);
@@ -170,6 +182,7 @@ describe.skipIf(chromium === null)('webhooks and push notifications (skipped wit
 
     const cleo = await cluster.connect(lastNode());
     await cleo.ask('1|cleo');
+    // Repeats the message until the reply shows that it went to Bob's mailbox.
     await until('bob is offline', async () =>
       /mailbox|delivered to/.test(await cleo.ask('3|bob|are you there?')),
     );
@@ -191,6 +204,8 @@ describe.skipIf(chromium === null)('webhooks and push notifications (skipped wit
       registrationId,
       data: JSON.stringify(payload),
     });
+
+    // Any document of this origin can list the notifications. The icon does that without opening the chat.
     await bob.page.goto(`${origin}/icon.svg`);
     const shown = await until('the browser shows the notification', () =>
       bob.page.evaluate(async () => {

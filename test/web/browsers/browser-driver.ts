@@ -33,8 +33,8 @@ const MAX_SHOWN = 2_000;
 export class BrowserUser {
   readonly driver: BrowserDriver;
 
-  constructor(hands: BrowserDriver) {
-    this.driver = hands;
+  constructor(driver: BrowserDriver) {
+    this.driver = driver;
   }
 
   /**
@@ -43,6 +43,8 @@ export class BrowserUser {
    */
   click(name: string): Promise<unknown> {
     return until(`${name} is pressed`, async () => {
+      // Finds the element, in the topmost dialog if one is open, and marks it with `data-hand` for the
+      // driver.
       const isThere = await this.driver.run((wanted) => {
         for (const old of document.querySelectorAll('[data-hand]')) old.removeAttribute('data-hand');
         const top = [...document.querySelectorAll('dialog[open]')].at(-1) ?? document;
@@ -54,6 +56,8 @@ export class BrowserUser {
         });
         if (found === undefined) return false;
         found.setAttribute('data-hand', '');
+
+        // A click that lands elsewhere is cancelled, and recorded as `data-missed`.
         const { dataset } = document.documentElement;
         delete dataset['missed'];
         addEventListener(
@@ -69,6 +73,7 @@ export class BrowserUser {
         return true;
       }, name);
       if (!isThere) return false;
+
       try {
         await this.driver.click('[data-hand]');
       } catch {
@@ -146,7 +151,7 @@ export class BrowserUser {
   }
 
   /** Chooses an item from the menu of the last message with this text. */
-  async chooseFromMessageMenu(text: string, tool: string): Promise<void> {
+  async chooseFromMessageMenu(text: string, item: string): Promise<void> {
     // Open the menu by keyboard, which works the same in all browsers. Retry until it is open.
     await until('the menu is open', async () => {
       const isOpen = await this.driver.run((wanted) => {
@@ -158,6 +163,6 @@ export class BrowserUser {
       if (!isOpen) await this.driver.press('Enter');
       return isOpen;
     });
-    await this.click(tool);
+    await this.click(item);
   }
 }

@@ -38,6 +38,7 @@ export async function startFirefox(file: string): Promise<BrowserDriver> {
       .map(([name, value]) => `user_pref(${JSON.stringify(name)}, ${JSON.stringify(value)});\n`)
       .join(''),
   );
+
   const browser = spawn(file, ['--headless', '--remote-debugging-port=0', '--profile', profile], {
     stdio: ['ignore', 'ignore', 'pipe'],
     env: {
@@ -53,6 +54,7 @@ export async function startFirefox(file: string): Promise<BrowserDriver> {
     await ended;
     rmSync(profile, { recursive: true, force: true, maxRetries: 5 });
   };
+
   try {
     const address = await within(
       'Firefox listens',
@@ -116,6 +118,7 @@ async function createDriver(remote: BidiConnection, end: () => Promise<void>): P
     const { contexts } = await remote.ask('browsingContext.getTree', {});
     return (contexts as readonly { readonly context: string }[])[0]?.context;
   });
+
   const call = async (code: string, argument: unknown): Promise<Readonly<Record<string, unknown>>> => {
     const { type, result, exceptionDetails } = await remote.ask('script.callFunction', {
       // Pass values as JSON text, to avoid BiDi's own serialization format.
@@ -127,6 +130,7 @@ async function createDriver(remote: BidiConnection, end: () => Promise<void>): P
     if (type === 'exception') throw new Error((exceptionDetails as { readonly text: string }).text);
     return result as Readonly<Record<string, unknown>>;
   };
+
   const element = async (selector: string): Promise<object> => {
     const { nodes } = await remote.ask('browsingContext.locateNodes', {
       context,
@@ -135,6 +139,7 @@ async function createDriver(remote: BidiConnection, end: () => Promise<void>): P
     });
     const [node] = nodes as readonly { readonly sharedId: string }[];
     if (node === undefined) throw new Error(`There is no ${selector}.`);
+
     return { sharedId: node.sharedId };
   };
   const type = async (text: string): Promise<void> => {

@@ -12,6 +12,7 @@ const FLAGS = [
   '--disable-sync',
   '--no-sandbox',
 ];
+
 /** The path of the installed browser, or null if there is none. */
 export const findChromium = (): string | null =>
   findProgram('chromium', 'chromium-browser', 'google-chrome', 'chrome');

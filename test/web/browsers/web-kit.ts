@@ -6,6 +6,7 @@ import { KEYS, keyActions } from './keys.ts';
 
 /** The JSON key of an element reference (W3C WebDriver, "Elements"). */
 const ELEMENT = 'element-6066-11e4-a52e-4f735466cecf';
+
 /** The paths of the programs that are needed to run WebKitGTK's MiniBrowser. */
 export interface WebKit {
   readonly driver: string;
@@ -25,6 +26,7 @@ export class WebKitBrowser {
   }
 
   static async start({ driver, browser, display }: WebKit, port: number): Promise<WebKitBrowser> {
+    // Xvfb picks a free display, and writes its number to file descriptor 3.
     const screen = spawn(display, ['-displayfd', '3', '-screen', '0', '1280x900x24', '-nolisten', 'tcp'], {
       stdio: ['ignore', 'ignore', 'ignore', 'pipe'],
     });
@@ -34,11 +36,13 @@ export class WebKitBrowser {
         createInterface(screen.stdio[3] as NodeJS.ReadableStream).once('line', resolve);
       }),
     );
+
     const service = spawn(driver, [`--port=${port}`], {
       stdio: 'ignore',
       env: { ...process.env, DISPLAY: `:${number}`, GDK_BACKEND: 'x11', LIBGL_ALWAYS_SOFTWARE: '1' },
     });
     const address = `http://127.0.0.1:${port}`;
+
     try {
       await until('WebKitWebDriver answers', async () => {
         try {
