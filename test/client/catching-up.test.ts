@@ -68,15 +68,20 @@ describe('catch-up of a bot', () => {
     const stateFile = join(folder, 'bot.json');
     await createRoomWithMember('bot', '#busy', { stateFile });
     const texts = await sendNumbered('#busy', 3_500);
+
+    // The bot returns, but takes no messages yet.
     const bot = createClient({ nodes: nodes(), as: 'device', stateFile });
     // A reply arrives after all lines sent before it, so these round trips let the node send all that it
     // will.
     for (let round = 0; round < 5; round += 1) await bot.rooms();
-    // The ID of the last line sent to the bot. Flow control keeps it well below the 3,500 missed lines.
+
+    // The ID of the last line sent to the bot. The bot allows 1,000 lines at a time, so the node has sent at
+    // most about two such windows of the 3,500 missed lines.
     const sentUpTo = Math.max(
       ...Array.from(chat.service.all, (connection) => (connection.wantsAllLines ? connection.feed!.upTo : 0)),
     );
     expect(sentUpTo).toBeLessThan(2_100);
+
     const received: string[] = [];
     // Saving the state after each message would take most of this test's time.
     for await (const { kind, text } of bot.messages({ acknowledge: 'by-hand' })) {
@@ -93,8 +98,12 @@ describe('catch-up of a bot', () => {
     const onChange = (change: Change) => void changes.push(change);
     const sender = createClient({ nodes: nodes(), as: 'device', onChange });
     await sender.createAccount('sender');
+
+    // The account misses one direct message, and then 1,100 lines in its room.
     const { id } = await sender.send('fresh', 'psst');
     await sendNumbered('#old', 1_100);
+
+    // A new device logs in. The sender's `received` change is the receipt.
     const received: string[] = [];
     const fresh = createClient({
       nodes: nodes(),
@@ -107,6 +116,8 @@ describe('catch-up of a bot', () => {
       changes.some((change) => change.kind === 'received' && change.upTo === id),
     );
     await Promise.all([fresh.close(), sender.close()]);
+
+    // The gap spans everything that was missed. Only the direct message is delivered, from the mailbox.
     expect(received).toEqual(['psst']);
     expect(changes).toContainEqual({ kind: 'gap', after: id - 1, upTo: id + 1_100 });
   });
@@ -118,11 +129,13 @@ describe('catch-up of the terminal chat', () => {
     const tom = terminal();
     await tom.logIn('tom');
     await tom.type('/to #loud', 'tom → #loud');
+
     // The node holds the lines back and then drops the connection, as it does with a suspended terminal.
     const connection = [...chat.service.all].at(-1)!;
     connection.lineCredit = 0;
     const texts = await sendNumbered('#loud', 1_700);
     chat.service.dropSlowReader(connection);
+
     await until('all is read', () => chatOf('tom', '#loud').unread === 0);
     expect(await tom.quit()).toBe(true);
     expect(tom.texts()).toEqual(texts);
@@ -134,11 +147,16 @@ describe('catch-up of the terminal chat', () => {
     const texts = await sendNumbered('#long', 110);
     const una = terminal();
     await una.logIn('una');
+
+    // Opening a room shows at most 100 unread lines, so the first ten of the 110 are not displayed.
     await una.type('/to #long', 'still unread');
     await ann.send('#long', 'one more');
     await una.shows('one more');
+
+    // After a round trip, the room is still unread. The server's count stops at 100.
     await una.type('/members', 'owner');
     expect(chatOf('una', '#long').unread).toBe(100);
+
     await una.type('/history', '<0>');
     await until('all is read', () => chatOf('una', '#long').unread === 0);
     await una.quit();
@@ -151,12 +169,16 @@ describe('catch-up of the terminal chat', () => {
     await phone.login('max');
     await phone.setNotify('#muted', 'none');
     await phone.close();
+
     const max = terminal();
     await max.logIn('max');
     await max.type('/chats', 'muted,');
+
+    // Once the later direct message is shown, the room's line has arrived too.
     await ann.send('#muted', 'hidden so far');
     await ann.send('max', 'direct');
     await max.shows('direct');
+
     await max.type('/to #muted', 'hidden so far');
     await max.quit();
     // The text appears exactly once.
@@ -166,6 +188,7 @@ describe('catch-up of the terminal chat', () => {
   it("leaves a message in the mailbox if writing it to a script's output fails", async () => {
     await createRoomWithMember('sam', '#script');
     await ann.send('sam', 'psst');
+
     const output = new Writable({
       write: (text, _, done) => done(String(text).includes('psst') ? new Error('EPIPE') : null),
     });
@@ -173,6 +196,7 @@ describe('catch-up of the terminal chat', () => {
     // Command 0 logs in.
     input.write('0|sam123\n');
     await pipedChat({ nodes: nodes() }, { input, output, errors: new PassThrough() });
+
     const account = chat.machine.credentialById('sam123')!.account;
     expect(chat.machine.conversations()!.unreceived(account)).toHaveLength(1);
   });

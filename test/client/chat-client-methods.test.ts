@@ -68,19 +68,26 @@ describe('ChatClient message methods', () => {
     const [ann, ben] = await roomWithTwoUsers('#tea', 'ann', 'ben');
     const incoming = ben!.messages();
     const next = async () => (await within('a line arrives', incoming.next())).value;
+
     const original = await ann!.send('#tea', 'tea?');
     const answer = await ben!.reply(await next(), 'yes\nplease');
     expect(await ben!.show(answer)).toMatchObject({ kind: 'text', about: original.id, text: 'yes\nplease' });
+
     await ann!.edit(original, 'green tea?');
     const edit = await next();
     expect(edit).toMatchObject({ kind: 'edit', about: original.id });
+
     // Replying to an edit replies to the edited message.
     const second = await ben!.reply(edit, 'even better');
     expect(await ann!.show(second.id)).toMatchObject({ about: original.id });
+
     await ben!.delete(answer.id);
     expect(await ann!.show(answer)).toMatchObject({ kind: 'deleted', text: '' });
+
+    // Ben cannot edit ann's message, and no message has the ID 1,000,000.
     expect(await codeOf(ben!.edit(original, 'no'))).toBe('DENIED');
     expect(await codeOf(ben!.show(1_000_000))).toBe('NOT_FOUND');
+
     const texts = async (options?: object) => (await ann!.thread(original, options)).map(({ text }) => text);
     // The first line and the lines after the original make up the whole thread.
     const whole = await texts();
@@ -96,6 +103,8 @@ describe('ChatClient message methods', () => {
     const changes: Change[] = [];
     const [cat, dan] = await roomWithTwoUsers('#vote', 'cat', 'dan');
     const poll = await cat!.send('#vote', 'pizza?');
+
+    // Eve watches for changes. She joins after the poll, so she can see only the later message.
     const eve = await newUser('eve', { onChange: (change) => changes.push(change) });
     await eve.joinRoom('#vote');
     const later = await cat!.send('#vote', 'now?');
@@ -109,6 +118,7 @@ describe('ChatClient message methods', () => {
     };
     await until('eve gets the change', () => changes.some(({ kind }) => kind === 'reactions'));
     expect(changes).toContainEqual(expectedChange);
+
     await dan!.react(poll, '👍');
     await cat!.react(poll.id, '👍');
     await cat!.react(poll, '🎉');
@@ -116,10 +126,13 @@ describe('ChatClient message methods', () => {
       { emoji: '👍', count: 2, by: expect.arrayContaining(['cat', 'dan']) },
       { emoji: '🎉', count: 1, by: ['cat'] },
     ]);
+
     await dan!.unreact(poll, '👍');
     await cat!.unreact(poll, '👍');
     await cat!.unreact(poll, '🎉');
     expect(await cat!.reactions(poll)).toEqual([]);
+
+    // A reaction must be an emoji.
     expect(await codeOf(cat!.react(poll, 'thumbs'))).toBe('INVALID_COMMAND');
   });
 
@@ -129,11 +142,13 @@ describe('ChatClient message methods', () => {
     const hal = await newUser('hal', { onChange: (change) => changes.push(change) });
     await hal.joinRoom('#rules');
     const rule = await fay!.send('#rules', 'be kind');
+
     expect(await codeOf(gus!.pin(rule))).toBe('DENIED');
     await fay!.pin(rule);
     expect(await gus!.pins('#rules')).toMatchObject([{ id: rule.id, text: 'be kind' }]);
     await until('hal gets the change', () => changes.some(({ kind }) => kind === 'pins'));
     expect(changes).toContainEqual({ kind: 'pins', conversation: '#rules', messages: [rule.id] });
+
     await fay!.unpin(rule);
     expect(await gus!.pins('#rules')).toEqual([]);
   });
@@ -144,9 +159,12 @@ describe('ChatClient notices', () => {
     const [ida, jon] = [await newUser('ida'), await newUser('jon', { notices: true })];
     for (const to of ['ida', 'jon']) await (await newUser(`to-${to}`)).notice(to, 'disk full');
     await jon.send('ida', 'hello');
-    const [first, second] = [ida.messages(), jon.messages()];
-    expect((await within('a text arrives', first.next())).value).toMatchObject({ kind: 'text' });
-    const { value: notice } = await within('a notice arrives', second.next());
+    const [toIda, toJon] = [ida.messages(), jon.messages()];
+
+    // Both were sent a notice, but the first thing that ida gets is the later text.
+    expect((await within('a text arrives', toIda.next())).value).toMatchObject({ kind: 'text' });
+
+    const { value: notice } = await within('a notice arrives', toJon.next());
     expect(notice).toMatchObject({ kind: 'notice', from: 'to-jon', text: 'disk full' });
     expect(await codeOf(jon.reply(notice, 'thanks'))).toBe('BAD_ARGUMENT');
   });
@@ -157,17 +175,22 @@ describe('ChatClient people methods', () => {
     const changes: Change[] = [];
     const kim = await newUser('kim', { onChange: (change) => changes.push(change) });
     const lea = await newUser('lea');
+
     await lea.setName('Léa Müller');
     await lea.setStatus('writing');
     await lea.setAway('lunch');
     const profile = { name: 'lea', displayName: 'Léa Müller', status: 'writing', away: 'lunch' };
     expect(await kim.people('müll')).toEqual([{ ...profile, isOnline: true, isBot: false }]);
+
     await lea.setAway('');
     expect(await kim.profile('lea')).toMatchObject({ ...profile, away: '' });
     expect(await lea.profile()).toMatchObject({ name: 'lea' });
+
+    // Unlike `people`, `profile` needs the whole name.
     expect(await codeOf(kim.profile('le'))).toBe('NOT_FOUND');
     // A display name may not be another account's name.
     expect(await codeOf(kim.setName('lea'))).toBe('TAKEN');
+
     await lea.close();
     await until('kim gets the change', () => changes.some(({ kind }) => kind === 'offline'));
     expect(changes).toEqual(
@@ -208,6 +231,8 @@ describe('ChatClient people methods', () => {
 it("changes a room's topic, name and entry rule, and its members' ranks", async () => {
   const [quinn, ray] = await roomWithTwoUsers('#den', 'quinn', 'ray');
   const sue = await newUser('sue');
+
+  // The topic contains the field separator and a backslash, which must arrive unchanged.
   await quinn!.setTopic('#den', 'a | b\\n');
   await quinn!.setRank('#den', 'ray', 'operator');
   expect(await sue.rooms()).toContainEqual(
@@ -217,17 +242,22 @@ it("changes a room's topic, name and entry rule, and its members' ranks", async 
     { name: 'quinn', role: 'owner', rank: 'owner' },
     { name: 'ray', role: 'member', rank: 'operator' },
   ]);
+
   await ray!.changeRoom('#den', { name: '#hall', entry: 'invited', past: 'shown' });
   const [hall] = (await ray!.rooms()).filter(({ name }) => name === '#hall');
   expect(hall).toMatchObject({ entry: 'invited', past: 'shown', rank: 'operator' });
+
   // Outsiders are the non-members who are invited or banned.
   await ray!.invite('#hall', 'sue');
   expect(await quinn!.outsiders('#hall')).toEqual([{ name: 'sue', is: 'invited', invitedBy: 'ray' }]);
+
   await sue.joinRoom('#hall');
   await ray!.remove('#hall', 'sue');
   await ray!.setRank('#hall', 'sue', 'banned');
   expect(await quinn!.outsiders('#hall')).toEqual([{ name: 'sue', is: 'banned' }]);
   expect(await codeOf(sue.joinRoom('#hall'))).not.toBe('done');
+
+  // Once ray is the owner, quinn can no longer change his rank.
   await quinn!.setRank('#hall', 'ray', 'owner');
   expect(await codeOf(quinn!.setRank('#hall', 'ray', 'member'))).toBe('DENIED');
 });
@@ -240,9 +270,12 @@ it('creates webhooks with random paths, which ordinary members cannot delete', a
   ];
   expect(first.path).toMatch(/^\/hooks\/[\w-]{32}$/);
   expect(second.path).not.toBe(first.path);
+
+  // Both had the same name, so the second replaced the first.
   expect(await uma!.hooks('#alerts')).toMatchObject([
     { name: 'build', bot: 'build-bot', by: 'tom', used: null },
   ]);
+
   expect(await codeOf(uma!.deleteHook('#alerts', 'build'))).toBe('DENIED');
   await tom!.deleteHook('#alerts', 'build');
   expect(await tom!.hooks('#alerts')).toEqual([]);
@@ -251,13 +284,16 @@ it('creates webhooks with random paths, which ordinary members cannot delete', a
 it('welcome() adds a new user to #general, but not a bot', async () => {
   const emptyServer = await serveChat();
   const [ann, robot] = [false, true].map((bot) => createClient({ nodes: [emptyServer.address], bot }));
+
   await ann!.createAccount('ann');
   expect(await ann!.rooms()).toEqual([]);
   await ann!.welcome();
   expect(await ann!.rooms()).toMatchObject([{ name: '#general', rank: 'owner' }]);
+
   await robot!.createAccount('robot');
   await robot!.welcome();
   expect(await robot!.rooms()).toMatchObject([{ name: '#general', rank: 'none' }]);
+
   await Promise.all([ann!.close(), robot!.close()]);
   await emptyServer.stop();
 });
@@ -272,9 +308,12 @@ it('works as a bot on version 3 of the chat rules, which rejects newer commands'
   });
   await client.createAccount('ann');
   await client.welcome();
+
+  // Version 3 has rooms, but no profiles.
   expect(await codeOf(client.setStatus('here'))).toBe('INVALID_COMMAND');
   expect(await client.createRoom('#lobby')).toBeUndefined();
   expect(await client.members('#lobby')).toMatchObject([{ rank: 'owner', displayName: '' }]);
+
   await client.close();
   await version3Server.stop();
 });

@@ -57,12 +57,15 @@ describe('ChatClient rooms', () => {
     await ann.createRoom('#tea');
     expect(await codeOf(ben.createRoom('#Tea'))).toBe('TAKEN');
     expect(await codeOf(ben.leaveRoom('#tea'))).toBe('DENIED');
+
+    // Joining a second time changes nothing.
     await ben.joinRoom('#tea');
     await ben.joinRoom('#tea');
     expect(await ann.members('#tea')).toEqual([
       { name: 'ann', displayName: '', role: 'owner', rank: 'owner', isSpeaker: false, isOnline: true },
       { name: 'ben', displayName: '', role: 'member', rank: 'member', isSpeaker: false, isOnline: true },
     ]);
+
     await ben.leaveRoom('#tea');
     expect(await ann.members('#tea')).toHaveLength(1);
     await expect(ben.members('#tea')).rejects.toMatchObject({ message: 'you are not in #tea' });
@@ -73,6 +76,7 @@ describe('ChatClient rooms', () => {
     await cat.createRoom('#den', { entry: 'invited' });
     await cat.createRoom('#hall', { past: 'shown' });
     await cat.command('topic|#hall|one | two');
+
     const defaults = { writes: 'all', topics: 'all', talk: null };
     const hall = { name: '#hall', entry: 'open', members: 1, past: 'shown', topic: 'one | two', ...defaults };
     expect(await cat.rooms()).toEqual(
@@ -91,6 +95,8 @@ describe('ChatClient rooms', () => {
         { ...hall, role: 'owner', rank: 'owner', mayWrite: true },
       ]),
     );
+
+    // Dan is in neither room.
     const seen = await dan.rooms();
     expect(seen).toContainEqual({ ...hall, role: 'none', rank: 'none', mayWrite: false });
     expect(seen.map(({ name }) => name)).not.toContain('#den');
@@ -101,10 +107,12 @@ describe('ChatClient rooms', () => {
     const [eve, fay] = [await newUser('eve'), await newUser('fay')];
     await eve.createRoom('#news');
     const lines = eve.messages();
+    /** Eve's next line, as [conversation, kind, from, about, text]. */
     const nextLine = async () => {
       const { value } = await within('a line comes', lines.next());
       return [value.conversation, value.kind, value.from, value.about, value.text];
     };
+
     await fay.joinRoom('#news');
     expect(await nextLine()).toEqual(['#news', 'joined', 'fay', 0, '']);
     const { id } = await fay.send('#news', 'helo');
@@ -140,7 +148,9 @@ describe('a device with a state file', () => {
     await first.createAccount('ned');
     await first.createRoom('#door');
     await first.close();
+
     await visitor.joinRoom('#door');
+
     const second = startDevice('ned');
     await second.login('ned');
     const { value } = await within('a line comes', second.messages().next());
@@ -156,6 +166,7 @@ describe('a device with a state file', () => {
     // one.
     await first.send('asker', 'answer');
     await first.close();
+
     const { value } = await within('a line comes', startDevice('oda').messages().next());
     expect(value).toMatchObject({ from: 'asker', text: 'question' });
   });
@@ -167,8 +178,11 @@ describe('ChatClient.history', () => {
     await gil.createRoom('#long');
     const sent = await Promise.all(Array.from({ length: 230 }, (_, n) => gil.send('#long', `line ${n}`)));
     const idOf = (n: number): number => sent[n]!.id;
+    /** The texts from number `from` up to, but not including, `to`. */
     const texts = (from: number, to: number) =>
       Array.from({ length: to - from }, (_, n) => `line ${from + n}`);
+
+    // The default limit is 20. Limits above 100 need several replies.
     expect(textsOf(await gil.history('#long'))).toEqual(texts(210, 230));
     expect(textsOf(await gil.history('#long', { limit: 215 }))).toEqual(texts(15, 230));
     expect(textsOf(await gil.history('#long', { before: idOf(5), limit: 3 }))).toEqual(texts(2, 5));
@@ -186,6 +200,7 @@ describe('ChatClient.history', () => {
     const { id, time } = await hal.send('#raw', text);
     const line = { id, conversation: '#raw', from: 'hal', time, kind: 'text', about: 0, text };
     expect(await hal.history('#raw', { limit: 1 })).toEqual([line]);
+
     const nonDevice = createClient({ nodes: [chat.address] });
     clients.push(nonDevice);
     await nonDevice.login('hal');
@@ -198,10 +213,14 @@ it('search finds words in all conversations or in one, and pages with "before"',
   await ida.createRoom('#food');
   for (const text of ['green tea', 'black coffee', 'Black Tea']) await ida.send('#food', text);
   await ida.send('jon', 'tea|time?');
+
+  // The newest result comes first.
   expect(textsOf(await ida.search('tea'))).toEqual(['tea|time?', 'Black Tea', 'green tea']);
   const [newest] = await ida.search('tea', { in: '#food', limit: 1 });
   expect(newest).toMatchObject({ conversation: '#food', text: 'Black Tea' });
   expect(textsOf(await ida.search('tea', { in: '#food', before: newest!.id }))).toEqual(['green tea']);
+
+  // Jon finds his direct message, but nothing in #food, which he has not joined.
   expect(textsOf(await jon.search('tea|time'))).toEqual(['tea|time?']);
   expect(await jon.search('coffee')).toEqual([]);
   expect(await codeOf(jon.search(' '))).toBe('INVALID_COMMAND');
@@ -211,6 +230,8 @@ it('search fetches several pages if the limit exceeds one reply', async () => {
   const kim = await newUser('kim');
   await kim.createRoom('#many');
   await Promise.all(Array.from({ length: 130 }, (_, n) => kim.send('#many', `word ${n}`)));
+
+  // The default limit is 50, and one reply holds at most 100 results, newest first.
   expect(await kim.search('word', { in: '#many' })).toHaveLength(50);
   const found = textsOf(await kim.search('word', { in: '#many', limit: 120 }));
   expect(found).toEqual(Array.from({ length: 120 }, (_, n) => `word ${129 - n}`));
@@ -222,6 +243,7 @@ it('chats reports unread counts until markRead is called', async () => {
   await max.send('lea', 'one');
   const { id, time } = await max.send('lea', 'two');
   expect(await lea.chats()).toMatchObject([{ name: 'max', last: id, time, unread: 2, readUpTo: 0 }]);
+
   const [, line] = await lea.history('max');
   await lea.markRead(line!);
   expect(await lea.chats()).toMatchObject([{ unread: 0, readUpTo: id }]);

@@ -87,6 +87,8 @@ describe('ChatClient accounts', () => {
     expect(await client.createAccount('Bea', 'a|b c')).toEqual({ name: 'Bea', id: 'Bea123' });
     expect(client.account).toBe('Bea123');
     expect(await client.login('ann123')).toEqual({ name: 'Ann', id: 'Ann123' });
+
+    // A wrong password gets the same code as an unknown account.
     expect(await codeOf(client.login('Bea', 'wrong'))).toBe('NOT_FOUND');
     expect(await codeOf(client.createAccount('ann'))).toBe('TAKEN');
   });
@@ -98,6 +100,7 @@ describe('ChatClient accounts', () => {
     expect((await client.listAccounts()).slice(-2)).toEqual(['Zoe.1', 'Zoe.2']);
     expect(await client.listAccounts('Zoe.*')).toEqual(['Zoe.1', 'Zoe.2']);
     expect(await client.listAccounts('Nobody')).toEqual([]);
+    // A pattern is a regular expression, and this one is invalid.
     expect(await codeOf(client.listAccounts('('))).toBe('INVALID_COMMAND');
   });
 
@@ -105,12 +108,15 @@ describe('ChatClient accounts', () => {
     const [ann, ben] = [await newPerson(), await newPerson()];
     await ann.client.send(ben.name, 'hello');
     expect(await codeOf(ben.client.deleteAccount())).toBe('NOT_EMPTY');
+
     await takeTexts(ben.client, 1);
     // Requesting the next message acknowledges the previous one.
     await takeTexts(ben.client, 1, { signal: AbortSignal.abort() });
     await ben.client.deleteAccount();
     expect(ben.client.account).toBeNull();
     expect(await ann.client.listAccounts(ben.name)).toEqual([]);
+
+    // The client is no longer logged in.
     expect(await codeOf(ben.client.deleteAccount())).toBe('DENIED');
   });
 
@@ -131,6 +137,8 @@ describe('ChatClient.send', () => {
     expect(sent).toMatchObject({ state: 'pushed' });
     const [message] = await takeMessages(ben.client, 1);
     expect(message).toEqual({ id: sent.id, time: sent.time, from: ann.name, text: 'one | two' });
+
+    // The first has an unknown recipient, and the second a sender that is not logged in.
     expect(await codeOf(ann.client.send('nobody', 'hello'))).toBe('NOT_FOUND');
     expect(await codeOf(connect().send(ben.name, 'hello'))).toBe('DENIED');
   });
@@ -152,17 +160,22 @@ describe('ChatClient.send', () => {
   });
 
   it('stops waiting when the signal is aborted or giveUpAfterMs has passed', async () => {
+    // No node listens on this port, so no request is ever answered.
     const [port] = await findFreePorts(1);
     const nodes = [`127.0.0.1:${port}`];
     const client = createClient({ nodes });
+
     const reason = new Error('enough');
     const controller = new AbortController();
     const sending = client.createAccount('late', '', { signal: controller.signal });
     controller.abort(reason);
     await expect(sending).rejects.toMatchObject({ code: 'NOT_DONE', cause: reason });
+
     const impatient = createClient({ nodes, giveUpAfterMs: 300 });
     await expect(impatient.send('ann', 'hello')).rejects.toThrow(`${nodes[0]}: connection refused`);
     await impatient.close(0);
+
+    // A signal that is already aborted rejects at once. Neither of the aborted requests stays queued.
     await expect(client.listAccounts('', { signal: controller.signal })).rejects.toMatchObject({
       cause: reason,
     });
@@ -182,10 +195,13 @@ describe('ChatClient.messages', () => {
   it('redelivers unfinished messages to the next client, but not acknowledged ones', async () => {
     const [ann, ben] = [await newPerson(), await newPerson()];
     for (const text of ['read', 'in work', 'waiting']) await ann.client.send(ben.name, text);
+
+    // Requesting the second message acknowledges the first. The second is never finished.
     const loop = ben.client.messages();
     await loop.next();
     await loop.next();
     await ben.client.close();
+
     const next = connect();
     await next.login(ben.id);
     expect(await takeTexts(next, 2)).toEqual(['in work', 'waiting']);
@@ -200,8 +216,9 @@ describe('ChatClient.messages', () => {
       ben.client.acknowledge(seen[0]!);
       ben.client.acknowledge(seen[2]!);
       await ben.client.close();
-      // Acknowledgements are cumulative, so the third one is recorded in the state file
-      // alone.
+
+      // An acknowledgement to the node covers all earlier messages, so that of '3' could not be sent while
+      // '2' was open. Only the state file has it, and the next client skips '3' because of that.
       const next = connect({ stateFile: join(folder, 'state.json') });
       await next.login(ben.id);
       await ann.client.send(ben.name, '4');
@@ -215,8 +232,10 @@ describe('ChatClient.messages', () => {
     const { client } = await newPerson();
     const controller = new AbortController();
     const [aborted, closed] = [takeTexts(client, 1, { signal: controller.signal }), takeTexts(client, 1)];
+
     controller.abort();
     expect(await within('the loop ends', aborted)).toEqual([]);
+
     await client.close();
     expect(await within('the loop ends', closed)).toEqual([]);
     expect(await takeTexts(client, 1)).toEqual([]);
@@ -225,10 +244,12 @@ describe('ChatClient.messages', () => {
   it('throws LOGGED_OUT if another client takes over the account, until the next login', async () => {
     const [ann, ben] = [await newPerson(), await newPerson()];
     const loop = codeOf(takeTexts(ben.client, 1));
+
     const other = connect();
     await other.login(ben.id);
     expect(await loop).toBe('LOGGED_OUT');
     expect(await codeOf(takeTexts(ben.client, 1))).toBe('LOGGED_OUT');
+
     await ben.client.login(ben.id);
     await ann.client.send(ben.name, 'back');
     expect(await takeTexts(ben.client, 1)).toEqual(['back']);
@@ -262,6 +283,7 @@ describe('ChatClient as a device', () => {
     await phone.login(name);
     expect((await laptop.command('create|#hall')).code).toBe('ok');
     expect(await laptop.send('#hall', 'back\\slash')).toMatchObject({ state: 'pushed' });
+
     const messages = phone.messages();
     const lines: unknown[] = [];
     for (let count = 0; count < 2; count += 1) {

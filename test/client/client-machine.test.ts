@@ -30,6 +30,7 @@ describe('ClientMachine protocol handling', () => {
       code: 'ok',
       text: 'message has been delivered',
     });
+    // The one line has the sent message's ID, time and delivery state.
     expect(lines).toHaveLength(1);
   });
 
@@ -82,12 +83,16 @@ describe('ClientMachine protocol handling', () => {
 
   it('stays a device although a lagging node first rejects devices', () => {
     const client = new DrivenClient(new FakeCluster(), { ...clientOptions(), as: 'device' });
+    /** Replies to the client's hello with this code, and returns what the client sends next. */
     const lineAfterHelloReply = (code: string): string => {
       client.wire!.toNode = '';
       client.wire!.connection.output = `!hello|${code}|\n`;
       client.deliverToClient();
       return client.wire!.toNode;
     };
+
+    // After `invalid`, the client tries a hello without `device`. A `conflict` then shows that the cluster
+    // already knows it as a device, so it says `device` again.
     expect(lineAfterHelloReply('invalid')).toMatch(/^hello\|[^|]+\|1\n$/);
     expect(lineAfterHelloReply('conflict')).toMatch(/^hello\|[^|]+\|1\|device\n$/);
     expect(client.machine.as).toBe('device');
@@ -98,9 +103,13 @@ describe('ClientMachine protocol handling', () => {
     client.command('2');
     const { attempt } = client.wire!;
     client.cut();
+
+    // `attempt` identifies the old connection.
     client.handle({ kind: 'bytes', attempt, bytes: new TextEncoder().encode('#2|ok|too late\n') });
     client.handle({ kind: 'disconnected', attempt, why: 'again' });
     expect(client.machine.unanswered).toBe(1);
+
+    // The reply that counts comes from the fake cluster, on the new connection.
     client.heal();
     expect(last(client.replies).text).toBe('Showing all accounts: mason');
   });
@@ -112,7 +121,9 @@ describe('ClientMachine failover', () => {
     client.command('3|zoe|one');
     client.command('3|zoe|two');
     client.cut();
+    // The client's ID is "client-0-" and zeros. Its floor is 2, the number of the first unanswered command.
     expect(client.wire?.toNode).toMatch(/^hello\|client-0-0+\|2\n$/);
+
     client.deliverToNode();
     client.deliverToClient();
     expect(client.wire?.toNode).toBe('#2|3|zoe|one\n#3|3|zoe|two\n');
@@ -124,9 +135,14 @@ describe('ClientMachine failover', () => {
     client.command('3|zoe|one');
     client.deliverToNode();
     client.deliverToClient();
+
+    // After two replies (to the login and to "one"), a hello with the floor 3 is due. Both commands wait for
+    // it.
     client.command('3|zoe|two');
     client.command('3|zoe|three');
     expect(client.wire?.toNode).toMatch(/^hello\|.*\|3\n$/);
+
+    // The hello of the broken connection arrives only after that of the new one.
     client.cut();
     client.deliverToNode();
     client.settleAbandoned('arrives');
@@ -149,15 +165,20 @@ describe('ClientMachine failover', () => {
     client.deliverToNode();
     client.deliverToClient();
     expect(client.wire?.toNode).toBe('queue|on\n');
+
     client.wire!.toNode = '';
     const { node } = client.wire!.connection;
     client.command('0|ann123|secret');
+
+    // The login waits for 48 s, but a notice with its position arrives every 4 s.
     for (let position = 12; position > 0; position -= 1) {
       client.tick(4_000);
       client.wire!.connection.output = `!place|${position}|8\n`;
       client.deliverToClient();
     }
     expect(client.wire?.connection.node).toBe(node);
+
+    // Without notices, the client leaves after its usual 6 s of silence.
     client.tick(6_000);
     expect(client.wire?.connection.node).not.toBe(node);
   });
@@ -196,12 +217,15 @@ describe('ClientMachine failover', () => {
     const client = loggedIn();
     for (const { id } of threeNodes) client.down.add(id);
     client.cut();
+
     const waits: number[] = [];
     for (let round = 0; round < 30; round += 1) {
       const wait = client.machine.wakeAtMs()! - client.nowMs;
       waits.push(wait);
       client.tick(wait);
     }
+
+    // The waits never shrink, and they grow to more than ten times the first.
     expect(waits.every((wait, index) => wait >= (waits[index - 1] ?? 0))).toBe(true);
     expect(waits[0]).toBeGreaterThan(0);
     expect(last(waits)).toBeGreaterThan(10 * waits[0]!);
@@ -211,6 +235,9 @@ describe('ClientMachine failover', () => {
     const client = loggedIn();
     const connects = (): number => client.statuses.filter((status) => status === 'connecting').length;
     const before = connects();
+
+    // The loop ends when the client waits instead of connecting again. Without backoff it would connect 50
+    // times.
     for (let round = 0; round < 50 && client.wire !== null; round += 1) {
       exchange(client);
       client.cut();
@@ -221,6 +248,8 @@ describe('ClientMachine failover', () => {
 
   it('stops when another client keeps taking over its identity', () => {
     const client = loggedIn({ maxReplaced: 2 });
+
+    // Each time that the client has connected, the node reports that another client replaced it.
     for (let round = 0; round < 20 && last(client.statuses) !== 'stopped'; round += 1) {
       if (client.wire === null) client.tick(10_000);
       exchange(client);
@@ -228,6 +257,7 @@ describe('ClientMachine failover', () => {
       client.wire.connection.output = '!replaced|\n';
       client.deliverToClient();
     }
+
     expect(last(client.statuses)).toBe('stopped');
     client.command('2');
     expect(last(client.events)).toMatchObject({ kind: 'refused', reason: 'closed' });
@@ -285,19 +315,25 @@ describe('ClientMachine retries', () => {
     const client = loggedIn({ stableMs: 3_000 });
     client.cluster.nextOutcomes.push(...Array.from({ length: 9 }, () => 'unavailable' as const));
     const visited = new Set([client.wire!.connection.node]);
+    /** Waits for the client's next attempt, and lets the node reply. */
     const retry = (): void => {
       client.tick(Math.max(0, client.machine.wakeAtMs()! - client.nowMs));
       exchange(client);
       visited.add(client.wire!.connection.node);
     };
+
     client.command('3|zoe|one');
     exchange(client);
     visited.add(client.wire!.connection.node);
     retry();
     expect(visited.size).toBe(3);
+
+    // All three nodes have refused, so the next retry goes to the same one.
     const { node } = client.wire!.connection;
     retry();
     expect(client.wire?.connection.node).toBe(node);
+
+    // After `stableMs`, the client moves on again.
     client.tick(3_000);
     exchange(client);
     expect(client.wire?.connection.node).not.toBe(node);
@@ -329,6 +365,8 @@ describe('ClientMachine retries', () => {
     const client = loggedIn();
     client.command('3|zoe|one', 50);
     client.cut();
+
+    // The second attempt is refused, but the first may have taken effect.
     exchangeHello(client);
     client.cluster.nextOutcomes.push('unavailable');
     exchange(client);

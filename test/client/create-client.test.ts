@@ -31,6 +31,8 @@ afterEach(async () => {
 });
 
 const nodes = () => servers.map(({ node }) => node);
+
+/** The server that the client connected to last, given the node IDs of all its connections. */
 const currentServer = (connected: readonly string[]): FakeServer =>
   servers.find(({ node }) => node.id === connected.at(-1))!;
 
@@ -46,15 +48,19 @@ describe('createCommandClient over real sockets', () => {
     await client.send('1|ann');
     cluster.give('ann123', 'kept');
     await client.send('3|zoe|before');
+
+    // The client's node stops while 50 commands are in flight.
     const inFlight = Array.from({ length: 50 }, (_, n) => client.send(`3|zoe|${n}`));
     const stopped = currentServer(connected);
     await stopped.stop();
     const replies = await Promise.all(inFlight);
     servers = servers.filter((server) => server !== stopped);
+
     expect(replies.every(({ code }) => code === 'ok')).toBe(true);
     expect(cluster.sends).toEqual(
       ['before', ...Array.from({ length: 50 }, (_, n) => String(n))].map((text) => `ann123: ${text}`),
     );
+    // The message that the client received before the failover is not shown again.
     expect(shown).toEqual(['kept']);
     expect(connected).toHaveLength(2);
     expect(await client.close()).toBe('all-answered');
@@ -71,6 +77,9 @@ describe('createCommandClient over real sockets', () => {
     cluster.nextOutcomes.push('mute');
     const client = createCommandClient({ nodes: nodes() });
     const reply = client.send('1|ann');
+
+    // `close` waits for 1 ms. The reply is `unknown` if the command was sent by then, and otherwise
+    // `unavailable`.
     expect(await client.close(1)).toBe('some-unanswered');
     expect(['unknown', 'unavailable']).toContain((await reply).code);
   });
@@ -86,6 +95,8 @@ describe('createCommandClient over real sockets', () => {
       expect(await first.close(1)).toBe('some-unanswered');
       // `kept` means that the command is saved for the next run.
       expect((await interrupted).code).toBe('kept');
+
+      // The second run resends the command. No caller waits for its reply, so that goes to `onLateReply`.
       const lateReplies: ClientReply[] = [];
       cluster.nextOutcomes.length = 0;
       const second = createCommandClient({

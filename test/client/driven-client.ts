@@ -27,6 +27,7 @@ interface Wire {
   toNode: string;
 }
 
+/** Options without randomness. The client's first ID is "client-0-…", and its next "client-1-…". */
 export const clientOptions = (limits: Partial<ClientLimits> = {}): ClientMachineOptions => {
   let ids = 0;
   return {
@@ -45,8 +46,10 @@ export class DrivenClient {
   readonly cluster: FakeCluster;
   readonly events: ClientEvent[] = [];
   readonly effects: ClientEffect[] = [];
+  /** The IDs of the nodes that refuse connections. */
   readonly down = new Set<string>();
   nowMs = 0;
+  /** The current connection, or null if there is none. */
   wire: Wire | null = null;
   /** Connections that the client has abandoned, with their undelivered output. */
   readonly abandoned: Wire[] = [];
@@ -188,10 +191,13 @@ export class DrivenClient {
     this.down.clear();
     this.cluster.nextOutcomes.length = 0;
     while (this.abandoned.length > 0) this.settleAbandoned('is lost');
+
     for (let turn = 0; turn < 3_000; turn += 1) {
       this.deliverToNode();
       this.deliverToClient();
       while (this.#unread.length > 0 || this.#beingRead !== null) this.advanceReading();
+
+      // With nothing left to deliver, either the client is done, or time jumps to its next timer.
       const quiet = this.wire?.toNode === '' && this.wire.connection.output === '';
       if (quiet && this.#machine.unanswered === 0 && this.wire?.connection.inFlight.length === 0) return;
       if (quiet || this.wire === null)

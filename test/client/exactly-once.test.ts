@@ -70,9 +70,15 @@ const refusals = fc.record({
   ),
 });
 
-/** Traffic has double weight, so that faults tend to hit data in flight. */
+/**
+ * Schedules of traffic, faults, and `more` kinds of steps. Traffic has double weight, so that faults tend to
+ * hit data in flight.
+ */
 const steps = (more: readonly fc.Arbitrary<Step>[]): fc.Arbitrary<readonly Step[]> =>
   fc.array(fc.oneof(...traffic, ...traffic, ...faults, ...more), { maxLength: 120, size: 'max' });
+
+/** A limit on the commands in flight that no schedule reaches. */
+const MANY_IN_FLIGHT = 256;
 
 interface Run {
   readonly cluster: FakeCluster;
@@ -96,6 +102,7 @@ function run(
   let login = 'ann123';
   let textCount = 0;
   client.command(`0|${login}`);
+
   for (const step of schedule) {
     switch (step.kind) {
       case 'send':
@@ -146,6 +153,7 @@ function run(
         step satisfies never;
     }
   }
+
   client.heal();
   // Logs in to each account once more, to receive the rest of its mailbox.
   for (const id of ['ann123', 'bob123']) {
@@ -155,6 +163,7 @@ function run(
   return { cluster, client, sent };
 }
 
+/** `given` has the texts of all `incoming` steps, and `shown` those that the client passed on to its user. */
 function expectEachMessageShownOnce({ client, cluster }: Run): void {
   expect(client.shown.toSorted()).toEqual(cluster.given.toSorted());
 }
@@ -163,7 +172,7 @@ describe('exactly-once delivery under node and network faults', () => {
   it('applies commands once and in order, and emits each reply and message once', () => {
     fc.assert(
       fc.property(steps([]), (schedule) => {
-        const outcome = run(schedule, 256);
+        const outcome = run(schedule, MANY_IN_FLIGHT);
         expect(outcome.cluster.sends).toEqual(outcome.sent);
         const requestIds = outcome.client.replies.map(({ ticket }) => ticket);
         expect(new Set(requestIds).size).toBe(requestIds.length);
@@ -177,7 +186,7 @@ describe('exactly-once delivery under node and network faults', () => {
   it('applies commands and shows messages once while the client switches accounts', () => {
     fc.assert(
       fc.property(steps([logins]), (schedule) => {
-        const outcome = run(schedule, 256);
+        const outcome = run(schedule, MANY_IN_FLIGHT);
         expect(outcome.cluster.sends).toEqual(outcome.sent);
         expectEachMessageShownOnce(outcome);
       }),
@@ -199,7 +208,8 @@ describe('exactly-once delivery under node and network faults', () => {
   it('applies commands once, for the right account, through refusals with many in flight', () => {
     fc.assert(
       fc.property(steps([refusals, logins]), (schedule) => {
-        const outcome = run(schedule, 256);
+        const outcome = run(schedule, MANY_IN_FLIGHT);
+        // A later command can overtake a refused one, so the order is not checked.
         expect(outcome.cluster.sends.toSorted()).toEqual(outcome.sent.toSorted());
         expectEachMessageShownOnce(outcome);
       }),
@@ -210,7 +220,7 @@ describe('exactly-once delivery under node and network faults', () => {
   it('loses and duplicates nothing across restarts from the saved state', () => {
     fc.assert(
       fc.property(steps([restarts, logins]), (schedule) => {
-        const outcome = run(schedule, 256);
+        const outcome = run(schedule, MANY_IN_FLIGHT);
         expect(outcome.cluster.sends).toEqual(outcome.sent);
         expectEachMessageShownOnce(outcome);
       }),
@@ -221,7 +231,7 @@ describe('exactly-once delivery under node and network faults', () => {
   it('delivers each message once if it is acknowledged only after being read', () => {
     fc.assert(
       fc.property(steps([readings, readings, readings, restarts, logins]), (schedule) => {
-        const { client, cluster, sent } = run(schedule, 256, 'when-read');
+        const { client, cluster, sent } = run(schedule, MANY_IN_FLIGHT, 'when-read');
         expect(cluster.sends).toEqual(sent);
         expect(client.read.toSorted()).toEqual(cluster.given.toSorted());
       }),

@@ -16,6 +16,7 @@ interface FakeClient {
 
 interface FakeAccount {
   mailbox: FakeMessage[];
+  /** The ID of the client that is logged in to this account. */
   session: string | null;
 }
 
@@ -29,8 +30,10 @@ export class FakeConnection {
   readonly node: string;
   /** Written by the node, not yet delivered to the client. */
   output = '';
+  /** Received from the client, but not yet a whole line. */
   input = '';
   clientId: string | null = null;
+  /** The messages that were pushed, but not yet acknowledged. */
   inFlight: { readonly account: string; readonly message: FakeMessage }[] = [];
   open = true;
 
@@ -101,6 +104,7 @@ export class FakeCluster {
     // Like a node from before devices existed.
     if (/^hello\|.*\|device$/.test(line)) return void (connection.output += '!hello|invalid|No devices\n');
     if (line.startsWith('credit|')) return;
+
     const [, digits, command = ''] = /^#(\d+)\|(.*)$/.exec(line) ?? [];
     if (digits === undefined)
       throw new Error(`A client sent a line that is neither hello nor numbered: ${line}`);
@@ -118,8 +122,11 @@ export class FakeCluster {
       client = { floor: 1, results: new Map(), login: null, connection: null };
       this.clients.set(clientId, client);
     }
+
     client.floor = Math.max(client.floor, floor);
     for (const number of client.results.keys()) if (number < client.floor) client.results.delete(number);
+
+    // The client moves to this connection. What was in flight on its last one is pushed again.
     const older = client.connection;
     connection.clientId = clientId;
     client.connection = connection;
@@ -136,19 +143,27 @@ export class FakeCluster {
     if (client === undefined) return ['expired|This client is not known any more'];
     if (client.connection !== connection) return ['replaced|This client has moved'];
     if (number < client.floor) return [`below-floor|below ${client.floor}`];
+
+    // A repeated command gets its stored reply, and does not run again.
     const before = client.results.get(number);
     if (before !== undefined) {
       return before.command === command ? before.reply.split('\n') : ['conflict|used for another command'];
     }
+
     const outcome = this.nextOutcomes.shift() ?? 'carry-out';
     if (outcome === 'mute') return null;
     if (outcome === 'unavailable' || outcome === 'busy') return [`${outcome}|nothing was done`];
     if (outcome === 'unknown, not done') return ['unknown|may still be carried out'];
+
     const reply = this.#carryOut(connection, client, command);
     client.results.set(number, { command, reply });
     return outcome === 'unknown, done' ? ['unknown|may still be carried out'] : reply.split('\n');
   }
 
+  /**
+   * Runs a command, and returns its reply. 0 logs in, 1 creates an account, 2 lists accounts, 3 sends a
+   * message, and 6 acknowledges the messages up to an ID.
+   */
   #carryOut(connection: FakeConnection, client: FakeClient, command: string): string {
     const [verb = '', first = '', ...rest] = command.split('|');
     switch (verb) {
@@ -196,6 +211,7 @@ export class FakeCluster {
     connection.inFlight = connection.inFlight.filter(({ message }) => message.id > id);
   }
 
+  /** Pushes the account's mailbox to its connection, if it has one. */
   #flush(id: string): void {
     const account = this.#account(id);
     const connection =
@@ -208,6 +224,7 @@ export class FakeCluster {
     account.mailbox = [];
   }
 
+  /** Puts the connection's unacknowledged messages back into their mailboxes. */
   #returnInFlight(connection: FakeConnection): void {
     const returned = connection.inFlight;
     connection.inFlight = [];

@@ -23,10 +23,13 @@ describe('Inbox', () => {
     inbox.add(message(1));
     inbox.add(message(2));
     await inbox.next();
+
+    // A caller is handling message 1, so only 2 is withdrawn, and only its second copy is queued.
     inbox.withdraw([1, 2]);
     inbox.add(message(1));
     inbox.add(message(2));
     expect((await inbox.next())?.id).toBe(2);
+
     inbox.markFinished(1);
     inbox.add(message(1));
     expect((await inbox.next())?.id).toBe(1);
@@ -37,9 +40,12 @@ describe('Inbox', () => {
     const waiting = inbox.next();
     inbox.interrupt(new Error('logged out'));
     await expect(waiting).rejects.toThrow('logged out');
+
+    // A queued message is still returned before the error.
     inbox.add(message(1));
     expect((await inbox.next())?.id).toBe(1);
     await expect(inbox.next()).rejects.toThrow('logged out');
+
     inbox.open();
     const next = inbox.next();
     inbox.add(message(2));

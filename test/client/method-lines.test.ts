@@ -10,7 +10,7 @@ import { readChange } from '../../src/client/notices.ts';
 import { peopleMethods } from '../../src/client/people.ts';
 import { roomMethods } from '../../src/client/room-methods.ts';
 
-/** A fake command sender that records each line and replies with success. */
+/** A fake command sender that records each line. Every reply succeeds, and has a room for `talk`. */
 function recordingSender() {
   const lines: string[] = [];
   const recordLine = async (line: string) => {
@@ -31,6 +31,7 @@ it('sends valid lines for room settings, group conversations, read marks and sta
   await client.star('#den');
   await client.unstar('#den');
   await client.setQuiet('2026-12-21T18:00Z');
+
   expect(lines).toEqual([
     'room|#den|writes|operators',
     'room|#den|topics|all',
@@ -55,6 +56,7 @@ it('sends valid lines for comments, Activity, display names and quiet hours', as
   await client.changeRoom('#den', { name: '#buro', displayName: 'Büro' });
   await client.setStatusEnd('2026-12-21T18:00Z');
   await client.setQuietHours('22:00-07:00 UTC');
+
   expect(lines).toEqual([
     'comment|17|yes',
     'mute|17|yes',

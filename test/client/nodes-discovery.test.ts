@@ -10,6 +10,8 @@ import { NodeRotation, parseNodesNotice } from '../../src/client/nodes.ts';
 import { loggedIn } from './logged-in-client.ts';
 
 const nodeAt = (port: number, id = `n${port}`) => ({ id, host: '127.0.0.1', port });
+
+/** A rotation of the nodes on the ports 1 and 2, which starts at the first. */
 const rotation = (): NodeRotation =>
   new NodeRotation([nodeAt(1), nodeAt(2)], { minMs: 10, maxMs: 100, random: () => 0 });
 
@@ -34,12 +36,16 @@ describe('node discovery', () => {
       nodes.advanceAfterFailure();
       return port;
     });
+
+    // Node 2 is missing from the new list, so it comes last.
     expect(tried).toEqual([1, 4, 2]);
   });
 
   it('treats a known address with a new ID as the same node', () => {
     const nodes = rotation();
     nodes.learn([nodeAt(1, 'oslo'), nodeAt(2, 'lima')]);
+
+    // There are still two nodes, so the second failure causes a delay, and leads back to the first.
     expect([
       nodes.current.id,
       nodes.advanceAfterFailure(),
@@ -72,8 +78,10 @@ describe('node discovery', () => {
     client.wire!.connection.output = notice;
     client.deliverToClient();
     client.handle({ kind: 'nodes', nodes });
+
     for (const node of ['n1', 'n2', 'n3']) client.down.add(node);
     client.handle({ kind: 'disconnected', attempt: client.wire!.attempt, why: 'it is gone' });
+
     const attemptedNodes = client.effects.flatMap((effect) =>
       effect.kind === 'connect' ? [effect.node.id] : [],
     );

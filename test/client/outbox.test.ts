@@ -20,9 +20,11 @@ describe('client outbox', () => {
     const client = new DrivenClient(new FakeCluster(), clientOptions({ maxWaiting: 2 }));
     for (const text of ['one', 'two', 'three']) client.command(`2|${text}`);
     expect(last(client.events)).toMatchObject({ kind: 'refused', ticket: 2, reason: 'outbox-full' });
+
     client.heal();
     client.command('2|four');
     client.heal();
+    // The replies are to "one", "two" and "four".
     expect(client.replies).toHaveLength(3);
   });
 
@@ -47,6 +49,8 @@ describe('client outbox', () => {
       client.command('2');
       exchange(client);
     }
+
+    // With a hello after every five replies, the floor is at most five behind the last of the 20 commands.
     expect(Math.max(...[...client.cluster.clients.values()].map(({ floor }) => floor))).toBeGreaterThan(15);
   });
 
@@ -74,6 +78,7 @@ describe('client outbox', () => {
   });
 });
 
+// A client's first ID is "client-0-…", and its next "client-1-…". `forget` makes the cluster drop an ID.
 describe('client whose identity has expired', () => {
   it('reports the commands in doubt, and sends the unsent ones under a new identity', () => {
     const client = loggedIn({ maxInFlight: 1 });
@@ -82,6 +87,7 @@ describe('client whose identity has expired', () => {
     client.cluster.forget('client-0-0000000000000000000000');
     client.cut();
     client.heal();
+
     expect(client.events).toContainEqual({
       kind: 'expired',
       uncertain: ['3|zoe|uncertain'],
@@ -118,6 +124,7 @@ describe('pushed messages', () => {
     expect(client.shown).toEqual(['one', 'two']);
     expect(client.wire?.toNode).toBe('');
     client.tick(100);
+    // The client's second command acknowledges (6) everything up to message 2.
     expect(client.wire?.toNode).toBe('#2|6|2\n');
   });
 
@@ -129,6 +136,8 @@ describe('pushed messages', () => {
     exchange(client);
     client.command('5|ann123');
     exchange(client);
+
+    // Command number 3 acknowledges message 1. A hello follows, and only then the deletion.
     const written = client.effects.flatMap((effect) => (effect.kind === 'write' ? [effect.text] : []));
     expect(written.slice(-3)).toEqual([
       '#3|6|1\n',

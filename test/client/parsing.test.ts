@@ -75,6 +75,7 @@ describe('parseNodeList', () => {
   it.each([[[]], [['x']], [['x:0']], [['x:99999']], [['a:b:1']]])(
     'rejects %j with a helpful message',
     (list) => {
+      // The error gives an example of an address, or the highest port.
       expect(() => parseNodeList(list)).toThrow(/127\.0\.0\.1:6666|65535/);
     },
   );

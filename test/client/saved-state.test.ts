@@ -64,6 +64,7 @@ describe('parseSavedState', () => {
   it('rejects inconsistent command numbers, invalid JSON and an invalid client ID', () => {
     const withDuplicateNumber = { ...state, unanswered: [state.unanswered[0], state.unanswered[0]] };
     expect(parseSavedState(JSON.stringify(withDuplicateNumber))).toBeUndefined();
+    // An unanswered command already has the number 4.
     expect(parseSavedState(JSON.stringify({ ...state, nextNumber: 4 }))).toBeUndefined();
     expect(parseSavedState('not json')).toBeUndefined();
     expect(parseSavedState(JSON.stringify({ ...state, clientId: 'short' }))).toBeUndefined();

@@ -31,14 +31,19 @@ describe('ShownMessages during a login', () => {
 
   it("does not acknowledge the old account's messages under the new login", () => {
     const tracker = switchingAccounts();
+
+    // The messages 4 and 6 arrive before w2 is logged out, so 2 and 5 are those of w1.
     tracker.recordPush(4, 0);
     tracker.recordPush(6, 0);
     tracker.loggedOut();
     tracker.recordPush(2, 0);
     tracker.recordPush(5, 0);
     expect(tracker.loginSettled({ kind: 'changed', login: 'w1' }, 0)).toBe('clear');
+
     const acknowledgement = tracker.acknowledgement();
     expect(acknowledgement).toEqual({ id: 5, covers: [2, 5] });
+
+    // Message 4 has a lower ID than 5, but is still remembered as shown.
     tracker.acknowledged({ id: 5, covers: [2, 5] }, 0);
     expect(tracker.recordPush(4, 0), 'it comes again at the next login of w2').toBe('shown-before');
   });
@@ -99,6 +104,8 @@ describe('ShownMessages with explicit read marks', () => {
   it('acknowledges up to the first unread message, and remembers all read ones', () => {
     const tracker = afterPushing([1, 2, 3]);
     expect([tracker.acknowledgement(), tracker.waitingSinceMs, tracker.remembered]).toEqual([null, null, []]);
+
+    // Message 1 is read at 5 ms, and its acknowledgement waits from then on. The unread 2 blocks that of 3.
     tracker.markRead(1, 5);
     tracker.markRead(3, 6);
     expect(tracker.waitingSinceMs).toBe(5);

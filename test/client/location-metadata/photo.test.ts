@@ -19,24 +19,29 @@ function exif(isLittleEndian: boolean): Buffer {
     isLittleEndian ? tiff.writeUInt16LE(value, offset) : tiff.writeUInt16BE(value, offset);
   const writeLong = (offset: number, value: number): unknown =>
     isLittleEndian ? tiff.writeUInt32LE(value, offset) : tiff.writeUInt32BE(value, offset);
+  /** An entry has 12 bytes. Its types are 2 for text, 4 for a 32-bit number, and 5 for a fraction. */
   const writeEntry = (offset: number, tag: number, type: number, count: number, value: number): void => {
     writeShort(offset, tag);
     writeShort(offset + 2, type);
     writeLong(offset + 4, count);
     writeLong(offset + 8, value);
   };
+
   // The header: byte order, magic number, and the offset of the first table.
   tiff.write(isLittleEndian ? 'II' : 'MM');
   writeShort(2, 42);
   writeLong(4, 8);
+
   // The first table has two entries.
   writeShort(8, 2);
   writeEntry(10, 0x010f, 2, 6, 90);
   writeEntry(22, 0x8825, 4, 1, 40);
+
   // The GPS table has one entry: the latitude, as three fractions at offset 60.
   writeShort(40, 1);
   writeEntry(42, 2, 5, 3, 60);
   [59, 1, 54, 1, 30, 1].forEach((value, index) => writeLong(60 + 4 * index, value));
+
   tiff.write('Nokia', 90);
   return tiff;
 }
@@ -54,10 +59,14 @@ describe('removePhotoLocation', () => {
       const photo = photoWith(exif(isLittleEndian));
       const length = photo.length;
       expect(removePhotoLocation(photo)).toBe(true);
+
+      // The GPS table and its values take the bytes 40 to 84 of the Exif block, which follows the prefix.
       const start = 'MM, II and other bytes'.length;
       expect(Buffer.from(photo.subarray(start + 40, start + 84)).every((byte) => byte === 0)).toBe(true);
       expect(Buffer.from(photo).toString('latin1')).toMatch(/Nokia.*pixels$/s);
       expect(photo).toHaveLength(length);
+
+      // A second pass finds nothing left to erase.
       expect(removePhotoLocation(photo)).toBe(false);
     },
   );
@@ -111,6 +120,7 @@ describe('removePhotoLocation', () => {
       field(101, 'Norway'),
       field(80, 'Ann'),
     ]);
+
     // The fields are inside a Photoshop resource (8BIM), whose name is padded to an even length.
     for (const name of ['', 'odd', 'even']) {
       const paddedName = Buffer.from([
@@ -128,6 +138,7 @@ describe('removePhotoLocation', () => {
   });
 
   it('erases compressed Exif and XMP chunks in a PNG, and keeps the checksums valid', () => {
+    /** A PNG chunk: the length, the type, the content, and a checksum of the last two. */
     const chunk = (type: string, content: string): Buffer => {
       const length = Buffer.alloc(4);
       length.writeUInt32BE(content.length);
@@ -136,6 +147,8 @@ describe('removePhotoLocation', () => {
       sum.writeUInt32BE(crc32(body));
       return Buffer.concat([length, body, sum]);
     };
+
+    // The PNG signature, a title, and two chunks in which "packed" stands for compressed metadata.
     const png = new Uint8Array(
       Buffer.concat([
         Buffer.from('89504e470d0a1a0a', 'hex'),
@@ -144,10 +157,12 @@ describe('removePhotoLocation', () => {
         chunk('iTXt', 'XML:com.adobe.xmp\0\u0001\0\0\0packed'),
       ]),
     );
+
     expect(removePhotoLocation(png)).toBe(true);
     expect(textOf(png)).toContain('My holiday');
     expect(textOf(png)).not.toMatch(/packed|zTXt|iTXt/);
     expect(removePhotoLocation(png)).toBe(false);
+
     // After the 8-byte signature, each chunk is a length, a type, the content and a checksum.
     const view = new DataView(png.buffer);
     for (let offset = 8; offset < png.length;) {

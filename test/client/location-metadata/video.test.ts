@@ -65,6 +65,9 @@ describe('withoutVideoLocation', () => {
       const starts = is64Bit
         ? box('co64', uint32s(0, chunkOffsets.length, ...chunkOffsets.flatMap((offset) => [0, offset])))
         : box('stco', uint32s(0, chunkOffsets.length, ...chunkOffsets));
+
+      // Each table starts with a version of 0. `stsc` has two rows of (first chunk, samples per chunk,
+      // format). In `stsz`, a common size of 0 means that the sizes are listed.
       const samples =
         box('stsc', uint32s(0, 2, 1, 2, 1, 2, 1, 1)) +
         box('stsz', uint32s(0, 0, sizes.length, ...sizes)) +
@@ -75,7 +78,11 @@ describe('withoutVideoLocation', () => {
     };
     /** Video frames interleaved with location samples. The data starts at offset 8, after the box header. */
     const interleavedData = box('mdat', 'PICTURE59.9N10.7EPICTURE60.0N');
+    /** The two words "PICTURE". A second sample of 0 bytes fills the first chunk. */
     const videoTrack = track('vide', [7, 0, 7], [8, 25]);
+    /** Three samples of five bytes: "59.9N" and "10.7E" from offset 15, and "60.0N" at 32. */
+    const locationTrack = (handler: string, is64Bit = false): string =>
+      track(handler, [5, 5, 5], [15, 32], is64Bit);
 
     it.each([false, true])('are erased while the video track stays (64-bit offsets: %s)', async (is64Bit) => {
       // The track types that can carry locations. A text track counts only if it mentions GPS.
@@ -83,35 +90,38 @@ describe('withoutVideoLocation', () => {
         const mediaData = handler === 'text' ? interleavedData.replaceAll('59.9N', 'GPS59') : interleavedData;
         const cleaned = await textOf(
           await withoutVideoLocation(
-            video(mediaData, box('moov', videoTrack + track(handler, [5, 5, 5], [15, 32], is64Bit))),
+            video(mediaData, box('moov', videoTrack + locationTrack(handler, is64Bit))),
           ),
         );
+
         expect(cleaned.slice(0, interleavedData.length)).toBe(
           interleavedData.replace('59.9N10.7E', '\0'.repeat(10)).replace('60.0N', '\0'.repeat(5)),
         );
+
+        // The location track has become padding of the same length.
         expect(cleaned.match(/trak|free/g)).toEqual(['trak', 'free']);
         expect(cleaned).toHaveLength(
-          Buffer.from(
-            mediaData + box('moov', videoTrack + track(handler, [5, 5, 5], [15, 32], is64Bit)),
-            'latin1',
-          ).length,
+          Buffer.from(mediaData + box('moov', videoTrack + locationTrack(handler, is64Bit)), 'latin1').length,
         );
       }
     });
 
     it('are erased if the metadata precedes the media data, but ordinary subtitles stay', async () => {
+      // With the metadata in front, the samples' offsets grow by its length.
       const metadata = (shift: number): string =>
         box('moov', videoTrack + track('meta', [5, 5, 5], [15 + shift, 32 + shift]));
       const cleaned = await textOf(
         await withoutVideoLocation(video(metadata(metadata(0).length), interleavedData)),
       );
       expect(cleaned.slice(metadata(0).length)).not.toMatch(/59|10|60/);
-      const subtitled = video(interleavedData, box('moov', videoTrack + track('text', [5, 5, 5], [15, 32])));
+
+      const subtitled = video(interleavedData, box('moov', videoTrack + locationTrack('text')));
       expect(await withoutVideoLocation(subtitled)).toBe(subtitled);
     });
 
     it('are erased from a track with more chunks than a function call can take as arguments', async () => {
       const chunks = 200_000;
+      // Each chunk has one sample of 10 bytes, and all start at offset 15, where "59.9N10.7E" is.
       const offsets = box('stco', uint32s(0, chunks) + uint32s(15).repeat(chunks));
       const samples = box('stsc', uint32s(0, 1, 1, 1, 1)) + box('stsz', uint32s(0, 10, chunks)) + offsets;
       const media = box('hdlr', `${uint32s(0, 0)}meta`) + box('minf', box('stbl', samples));
@@ -122,6 +132,8 @@ describe('withoutVideoLocation', () => {
     });
 
     it('cause no error if their tables point outside the file', async () => {
+      // A sample's size and a chunk's offset are too large. The replacement does the same to the first
+      // chunk's number of samples.
       const oversizedTrack = track('meta', [0xffffffff, 5], [4_000_000_000, 9, 1]).replace(
         uint32s(1, 2, 1),
         uint32s(1, 0xffffffff, 1),

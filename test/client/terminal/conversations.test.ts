@@ -23,15 +23,21 @@ const line = (id: number, conversation: string, from = 'bert'): ConversationLine
 describe('Conversations.prompt', () => {
   it('shows the user, the open conversation and the conversations with unread messages', () => {
     const conversations = new Conversations();
+
+    // The arguments are the user's name and the terminal's width.
     expect(conversations.prompt(null, 80)).toBe('> ');
     expect(conversations.prompt('anna', 80)).toBe('anna> ');
+
     conversations.currentName = '#lobby';
     expect(conversations.recordIncoming(line(1, '#Lobby'), 'anna')).toBe('here');
     for (const id of [2, 3]) conversations.recordIncoming(line(id, 'bert'), 'anna');
     conversations.recordIncoming(line(4, '#tea'), 'anna');
     conversations.recordIncoming(line(5, 'bert', 'anna'), 'anna');
     expect(conversations.prompt('anna', 80)).toBe('anna → #lobby (unread: bert, #tea)> ');
+
+    // A narrow terminal shows only the number of unread conversations.
     expect(conversations.prompt('anna', 40)).toBe('anna → #lobby (2)> ');
+
     conversations.clearUnread('Bert');
     conversations.clearUnread('#tea');
     expect(conversations.prompt('anna', 80)).toBe('anna → #lobby> ');
@@ -39,6 +45,8 @@ describe('Conversations.prompt', () => {
 });
 
 describe('Conversations with shown messages', () => {
+  // The user is "me". The open room #tea shows message 1 from ann, 2 from bert and 3 from the user, and then
+  // eve's join. Message 4 is in #den. All have the same time.
   const conversations = new Conversations();
   conversations.currentName = '#tea';
   for (const shown of [line(1, '#tea', 'ann'), line(2, '#tea'), line(3, '#tea', 'me'), line(4, '#den')])
@@ -49,10 +57,14 @@ describe('Conversations with shown messages', () => {
     const time = formatLocalTime(line(1, '#tea').time);
     const find = (word: string | null, by: 'anybody' | 'others' = 'others') =>
       conversations.find(word, by, 'Me');
+
+    // Without a word, it finds the last message of the others, or of anybody.
     expect([find(null), find(null, 'anybody'), find('Ann'), find('@bert:'), find('me'), find('4')]).toEqual([
       2, 3, 1, 2, 3, 4,
     ]);
     expect(find(time.split(' ').at(-1) ?? '')).toBe(3);
+
+    // A join is no message, and 7 was never shown.
     expect([find('eve'), find('7'), find('')]).toEqual([undefined, undefined, undefined]);
   });
 
@@ -110,5 +122,7 @@ it('forgets the text of messages that an operator purged from a room', () => {
   // A `clearing` line announces a purge, with the author and the range of message IDs.
   const text = 'removed what eve wrote from 1 to 3';
   conversations.recordShown({ ...line(4, '#tea', 'an operator'), kind: 'clearing', text });
+
+  // Message 2 is bert's, and 3 is in another room.
   expect([1, 2, 3].map((id) => conversations.textOf(id))).toEqual([undefined, 'hi', 'hi']);
 });

@@ -42,16 +42,20 @@ async function signedUp(name: string, paint?: Paint) {
 it('prompts for a name, creates the account, and logs in to it the next time', async () => {
   const first = openTerminal();
   await first.shows('Your name: ');
+  // This is no valid account name, so the client suggests one.
   await first.type('Zoë Weiß', 'Try Zoe.Weiss.');
   await first.type('zoe', 'zoe is a new account');
   await first.type('open sesame', 'zoe> ');
   await first.quit();
+
+  // After a wrong password, the client asks for the name again, and also accepts the account's ID.
   const second = openTerminal();
   await second.type('Zoe', 'Password for Zoe');
   await second.type('wrong', 'Wrong password');
   await second.type('zoe123', 'Password for zoe123');
   await second.type('open sesame', 'zoe> ');
   await second.quit();
+
   expect(first.screen() + second.screen()).not.toContain('sesame');
 });
 
@@ -71,11 +75,13 @@ it('renders display names, times and markup, and picks up a changed display name
   await ann.send('#den', 'a **new** line');
   await bob.shows('</> ann (Anna Müller): a <bold>new</> line');
   expect(bob.screen()).toMatch(/<dim>[\w ]*\d\d:\d\d<\/> ann \(Anna Müller\): a <bold>new/);
+
   await ann.setName('Anna Schmidt');
   // This round trip ensures that the notice of the name change has arrived.
   await bob.type('/people schmidt', 'Anna Schmidt');
   await ann.send('#den', 'hello @bob');
   await bob.shows('<bold><yellow>ann (Anna Schmidt)</></>: hello <bold>@bob</>');
+
   await bob.type('/search new', '</> #den ann (Anna Schmidt): a <bold>new</> line');
   await bob.quit();
 });
@@ -91,6 +97,8 @@ it('prints no confirmation for sent messages, and reports an offline recipient o
   await (await signedUp('eve')).quit();
   await until('eve is offline', async () => !(await ann.profile('eve')).isOnline);
   const dan = await signedUp('dan');
+
+  // Each \r is the Enter key. The reply to /list shows that the four messages were handled.
   await dan.type('/to ann one\rtwo\r/to eve three\rfour\r/list', 'Showing all accounts');
   await dan.quit();
   expect(dan.screen().match(/sent to \w+|(?:ann|eve) is offline/g)).toEqual(['eve is offline']);
@@ -98,16 +106,19 @@ it('prints no confirmation for sent messages, and reports an offline recipient o
 });
 
 it('marks mentions in threads as read in Activity when it shows them, live or from history', async () => {
+  /** The IDs of the entries that ida has read in Activity, as the server stores them. */
   const opened = (): readonly number[] =>
     chat.machine.conversations()!.activityMarks(chat.machine.credentialById('ida123')!.account).opened;
   await ann.createRoom('#threads');
   const terminal = await signedUp('ida');
   await terminal.type('/join #threads', '#threads> ');
+
   const post = await ann.send('#threads', 'lunch?');
   await ann.comment(post, 'for nobody');
   const live = await ann.comment(post, '@ida you too?');
   await until('the mention is read', () => opened().length > 0);
   await terminal.quit();
+
   const missed = await ann.comment(post, '@ida at noon');
   const later = openTerminal();
   await later.logIn('ida');
@@ -121,12 +132,16 @@ it("does not show a deleted account's message with the display name of its succe
   await ann.createRoom('#attic');
   const reader = await signedUp('reader');
   await reader.type('/join #attic', 'reader → #attic');
+
+  // Two accounts named carla post in turn (1 creates an account, 3 sends). The first then deletes itself (5),
+  // and the second sets a display name.
   for (const text of ['first holder', 'second holder']) {
     const carla = await LineClient.connect({ host: '127.0.0.1', port: chat.port });
     onTestFinished(() => carla.destroy());
     const last = text === 'first holder' ? '5|carla123' : 'profile|name|Somebody Else';
     for (const line of ['1|carla', 'join|#attic', `3|#attic|${text}`, last]) await carla.ask(line);
   }
+
   await reader.shows('second holder');
   await reader.type('/search first holder', 'carla~ (former user): first holder');
   await reader.quit();

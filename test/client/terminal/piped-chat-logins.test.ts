@@ -19,6 +19,7 @@ import { serveChat, type ServedChat } from '../../support/served-chat.ts';
 import { until } from '../../support/until.ts';
 import { LIMITS } from '../../transport/pipe/pipe-harness.ts';
 
+/** The indexes of four more runs than an account keeps clients. */
 const MORE_THAN_THE_LIMIT = Array.from({ length: LIMITS.clientsPerAccount + 4 }, (_, index) => index);
 
 let chat: ServedChat;
@@ -158,6 +159,7 @@ describe('a piped run', () => {
     const path = String.raw`C:\new\temp\\x`;
     const script = `/login windows\n/to #builds ${path}\n/raw 3|#builds|${path}\n3|reader|${path}\n`;
 
+    // The path goes to #builds twice, as plain text and with /raw, and once to reader as a protocol line.
     expect((await start(script).end()).printed).toContain(`sends a new message ${path} to reader`);
     expect(await postsOf('windows')).toEqual([path, path]);
   });

@@ -62,6 +62,7 @@ describe('formatConversationLine', () => {
     const shown = formatConversationLine(line({ about: 3 }), 'here', original);
     expect(shown).toContain('"\\u{1b}[2Jlong');
     expect(shown).toContain('…": yes');
+    // The quote is cut to 40 characters, from over 100.
     expect(shown.length).toBeLessThan(70);
   });
 });
@@ -70,9 +71,12 @@ describe('formatReplyFields', () => {
   it('formats display names, ranks, profiles and unread counts', () => {
     const members = reply('members|#den', 'ann|role=member;online=yes;rank=operator|Anna Müller');
     expect(formatReplyFields(members)).toBe('ann (Anna Müller), operator, online');
+
+    // A profile is `name|attributes|display name|status|away message`.
     expect(formatReplyFields(reply('people|an', 'ann|online=no;bot=yes||tea|lunch'))).toBe(
       'ann, bot, away: lunch, tea',
     );
+
     const muted = '#den|last=20;at=;unread=3;read=17;received=20;mentions=1;notify=none';
     expect(formatReplyFields(reply('chats', muted))).toContain('#den  3 unread, 1 for you, muted');
   });
@@ -83,9 +87,13 @@ describe('formatReplyFields', () => {
       reactionsTo: (id: number) => `  👍 ${id}`,
       numbers: 'shown',
     } as const;
+
+    // A line of history is `ID|conversation|from|time|kind|about|text`.
     const page = reply('history|#den', '17|#den|ann||text|0|hi');
     expect(formatReplyFields(page, context)).toBe('17   ann: hi  👍 17');
     expect(formatReplyFields(page)).toBe(' ann: hi');
+
+    // Each reaction has its emoji, its count, and some of the users.
     expect(formatReplyFields(reply('reactions|#den', '17|👍 7 ann,bob|🎉 1 eve'), context)).toBe(
       '17  👍 ann, bob and 5 more  🎉 eve',
     );

@@ -64,6 +64,9 @@ describe('formatting of replies and messages', () => {
   });
 
   it('shows the time, adds the date if it is not today, and omits an invalid time', () => {
+    /**
+     * Five past this hour, by default on 2 January 2026. The second argument of `formatMessageTime` is now.
+     */
     const localTime = (hour: number, day = 2, year = 2026) => new Date(year, 0, day, hour, 5);
     const sentAt = (when: Date) => ({ ...message, time: when.toISOString() });
     expect(formatMessageTime(sentAt(localTime(9)), localTime(23))).toBe('09:05');
@@ -158,6 +161,7 @@ function screenAfter(rows: readonly string[], cursorRow: number, written: string
   return [...screen, `cursor at ${row}`];
 }
 
+// The second argument of `insertAbove` is the cursor's row within the input line.
 describe('insertAbove (output while the user is typing)', () => {
   it('overwrites the input line, so that readline can redraw it below', () => {
     const screen = screenAfter(['earlier', '> half a li'], 1, insertAbove('mason: hi', 0));

@@ -58,6 +58,7 @@ function createChat(
 
 describe('TypedChat', () => {
   it('does not open a conversation with an unknown user', async () => {
+    // /to looks the user up with a pattern that matches the name or the ID, in any case.
     const { conversation, shown } = createChat({ '2|(?i)wyne(123)?': { code: 'not-found' } });
     expect(await conversation.enter('/to wyne')).toBe('not-sent');
     expect(conversation.currentConversation).toBeNull();
@@ -83,16 +84,20 @@ describe('TypedChat', () => {
     const outcomes: LineOutcome[] = [];
     for (const typed of ['hello', '/to wayne hello', 'hello', '5|kim123', '/quit'])
       outcomes.push(await conversation.enter(typed));
+
     expect(outcomes).toEqual(['not-sent', 'answered', 'answered', 'answered', 'quit']);
+    // The first command looked wayne up. What looks like a protocol line is sent as a text.
     expect(sent.slice(1)).toEqual(['3|wayne|hello', '3|wayne|hello', '3|wayne|5|kim123']);
     expect(shown[0]).toMatch(/^! No conversation is open/);
   });
 
   it('prompts for the password on /login, and never prints it', async () => {
     const unknown = { code: 'not-found', text: 'not recognized' };
+
     const withoutPassword = createChat({}, '');
     await withoutPassword.conversation.enter('/login open123');
     expect(withoutPassword.sent).toEqual(['0|open123']);
+
     const wrongPassword = createChat({ '0|wayne123|secret': unknown }, 'secret');
     expect(await wrongPassword.conversation.enter('/login wayne')).toBe('refused');
     expect(wrongPassword.sent).toEqual(['0|wayne123|secret']);
@@ -100,6 +105,7 @@ describe('TypedChat', () => {
       'Password for wayne (Enter: none): ',
       '! Wrong password, or there is no account wayne.',
     ]);
+
     const canceled = createChat({}, null);
     expect(await canceled.conversation.enter('/login wayne123')).toBe('not-sent');
     expect(canceled.sent).toEqual([]);
@@ -115,6 +121,9 @@ describe('TypedChat', () => {
       'person',
       'device',
     );
+
+    // The first /undo has no message yet. The second deletes "first", and the third follows a refused
+    // message.
     for (const typed of ['/undo', '/to wayne', 'first', '/edit 6 pm is better', '/undo', 'lost', '/undo'])
       await conversation.enter(typed);
     expect(sent.filter((line) => /^(edit|delete)/.test(line))).toEqual(['edit|7|6 pm is better', 'delete|7']);
@@ -142,6 +151,8 @@ describe('TypedChat', () => {
       'person',
       'device',
     );
+
+    // Opening #den shows ann's message 5, which /reply, /react and /pin then refer to.
     for (const typed of ['/to #den', '/reply see you', '/react +1', '/pin ann', '/undo'])
       await conversation.enter(typed);
     expect(sent).toEqual(expect.arrayContaining(['reply|5|see you', 'react|5|👍', 'delete|7']));
@@ -151,6 +162,8 @@ describe('TypedChat', () => {
       'This cluster does not know "pin" yet. Ask an operator to upgrade it.',
       '(deleted: "see you")',
     ]);
+
+    // Another user's reaction is quoted in the same way.
     const reactions = [{ emoji: '🎉', count: 1, by: ['bob'] }];
     conversation.onChange({ kind: 'reactions', conversation: '#den', message: 5, reactions });
     expect(shown.at(-1)).toBe('(bob 🎉 on "lunch?")');
@@ -175,6 +188,7 @@ describe('TypedChat', () => {
     await person.conversation.enter('/create ann');
     expect(person.sent).toEqual(['1|ann', 'welcome', 'rooms']);
     expect(person.shown.at(-1)).toBe('(you are in #general; type /to #general to start)');
+
     const script = createChat({ rooms }, '', 'script');
     await script.conversation.enter('/create ann');
     expect(script.sent).toEqual(['1|ann']);
@@ -211,10 +225,13 @@ describe('TypedChat', () => {
     const { conversation, sent, shown } = createChat();
     for (const typed of ['/delete ann123', '/list', '/delete ann123', '/delete ben123'])
       await conversation.enter(typed);
+
+    // Only /list was sent. It came between the two deletions of ann123, and ben123 was named only once.
     expect(sent).toEqual(['2']);
     expect(shown.at(-1)).toBe(
       '! This permanently deletes the account ben123. To confirm, repeat /delete ben123',
     );
+
     await conversation.enter('/delete ben123');
     expect(sent).toEqual(['2', '5|ben123']);
   });
