@@ -30,6 +30,8 @@ describe('BareChat', () => {
       for (const lines of chunks) chat.keep(lines, () => undefined);
       return chat.hash;
     };
+
+    // The same two lines arrive in one chunk, and then in one chunk each.
     const whole = hashOf(linesTo('ann', 'bob'));
     expect(hashOf(linesTo('ann'), linesTo('ann', 'bob').subarray(linesTo('ann').length))).toBe(whole);
     expect(hashOf(linesTo('ann', 'carol'))).not.toBe(whole);
@@ -38,6 +40,7 @@ describe('BareChat', () => {
   it('stores texts beyond the size of its first buffer (slab)', () => {
     const chat = new BareChat();
     const text = 'x'.repeat(1_000);
+    // These 600 KB do not fit into one slab.
     const lines = Buffer.from(`3|ann|${text}\n`.repeat(600), 'latin1');
     chat.keep(lines, () => undefined);
     expect(new Set(chat.mailbox('ann'))).toEqual(new Set([text]));

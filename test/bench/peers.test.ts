@@ -86,6 +86,7 @@ describe('the summary of the peers benchmark', () => {
     const peers = describePeers(['conclave', 'redis'], () => '7.0.15');
     const report = peersReport(samples, peers, { at: 'now', commit: 'c', machine: '2 cores', node: 'v20' });
 
+    // The row of Redis has the ratios of rate and latency, each as "median (lowest to highest)".
     expect(report).toMatch(/redis .* 2\.00 \(0\.50 to 3\.00\) \| +3\.00 \(1\.00 to 4\.00\)/);
     expect(report).toContain(`- redis 7.0.15: ${PEERS.redis.guarantee}`);
     expect(report).toContain('2 cores');

@@ -28,6 +28,8 @@ describe('SilenceMeter', () => {
       [101, 140],
       [102, 141],
     ]);
+
+    // The first message was sent before the fault at 100 ms, so the silence ends with the second, at 140 ms.
     expect(meter.firstAfterMs).toBe(40);
     expect(meter.longestMs).toBe(40);
     expect(meter.acknowledgedCount).toBe(3);
@@ -39,6 +41,8 @@ describe('SilenceMeter', () => {
       [102, 190],
       [150, 200],
     ]);
+
+    // The first acknowledgement comes at 103 ms, and the next only at 190 ms.
     expect(meter.firstAfterMs).toBe(3);
     expect(meter.longestMs).toBe(87);
   });

@@ -43,10 +43,14 @@ describe('load benchmark summary', () => {
       sample('relay', 3, 200),
       sample('leader', 3, 180),
     ]);
+
+    // The leader's shares in the three rounds are 0.8, 0.5 and 0.9, and 0.8 is their median.
     expect(rows).toMatchObject([
       { contender: 'relay', rate: 200, ofRelay: null, rounds: 3 },
       { contender: 'leader', rate: 180, lowestRate: 80, highestRate: 200, ofRelay: 0.8 },
     ]);
+
+    // The picture is an SVG that names both contenders.
     expect(loadPicture(rows)).toMatch(/^<svg [^]*relay[^]*leader[^]*<\/svg>\n$/);
   });
 
@@ -58,6 +62,7 @@ describe('load benchmark summary', () => {
 
 describe('parseLevels', () => {
   it('parses messages in flight with an optional number of connections', () => {
+    // The default is 16 connections, but never more than there are messages in flight.
     const levels = parseLevels('1,64,256/256');
     expect(levels).toEqual([
       { inFlight: 1, connections: 1 },

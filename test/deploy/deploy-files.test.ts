@@ -60,13 +60,16 @@ describe('deploy/conclave wrapper script', () => {
   it("uses the unit's executable and configuration, and exports the command and unit names", () => {
     const [, program = ''] = /^ExecStart=(.*) node %i$/m.exec(read('conclave@.service')) ?? [];
     expect(read('conclave')).toContain(`exec ${program} "$@"`);
+
+    // The unit's configuration file is the wrapper's default, as in `${CONCLAVE_CONFIG:-FILE}`.
     const [, file = ''] = /^Environment=CONCLAVE_CONFIG=(.*)$/m.exec(read('conclave@.service')) ?? [];
     expect(read('conclave')).toContain(`:-${file}}`);
-    /* Runs the wrapper with `echo` in place of the program, to see the variables that it exports. */ const script =
-      read('conclave').replace(
-        `exec ${program} "$@"`,
-        'echo "$CONCLAVE_CONFIG" "$CONCLAVE_COMMAND" "$CONCLAVE_UNIT" "$@"',
-      );
+
+    // Runs the wrapper with `echo` in place of the program, to see the variables that it exports.
+    const script = read('conclave').replace(
+      `exec ${program} "$@"`,
+      'echo "$CONCLAVE_CONFIG" "$CONCLAVE_COMMAND" "$CONCLAVE_UNIT" "$@"',
+    );
     const { stdout } = spawnSync('sh', ['-c', script, 'conclave', 'status'], { encoding: 'utf8', env: {} });
     expect(stdout).toBe(`${file} conclave conclave@ status\n`);
   });
@@ -96,8 +99,11 @@ describe('container files', () => {
   it('start each configured node with its own host name and volume', () => {
     const { services, volumes } = parse(read('compose.yaml'), { merge: true }) as Compose;
     const { nodes } = loadConfig(deployPath('cluster.config.json'));
+
+    // Besides the nodes, there is one service and one volume for the cluster's secret.
     expect(Object.keys(services)).toEqual(['secret', ...nodes.map(({ id }) => id)]);
     expect(Object.keys(volumes)).toEqual(['secret', ...nodes.map(({ id }) => id)]);
+
     for (const { id, peer, client, http, publicUrl = '' } of nodes) {
       // Container names don't resolve on the host, so the public URL needs a published port.
       const { port } = new URL(publicUrl);

@@ -5,7 +5,7 @@ import { OPERATOR_COMMANDS } from '../../src/chat/operator/index.ts';
 import { buildProgram } from '../../src/cli/commands.ts';
 import { code, list, prose, sentence } from './markdown.ts';
 
-/** An option that so many commands declare alike is described once, at the top. */
+/** An option that at least this many commands declare alike is described once, at the top. */
 const COMMON_FROM = 10;
 
 /** Commander's own `help` command and `--help` option are in neither `commands` nor `options`. */
@@ -38,7 +38,9 @@ const optionItem = (option: Option): string =>
     typeof option.presetArg === 'string' ? [`without a value: ${code(option.presetArg)}`] : [],
   );
 
+/** The paragraphs for one command: its heading, description, usage line, and arguments and options. */
 function section(command: Command, commonItems: readonly string[]): readonly string[] {
+  // A command directly below `conclave` gets a higher heading than its subcommands.
   const heading = `${command.parent?.parent === null ? '##' : '###'} ${fullName(command)}`;
   const options = visibleOptions(command);
   const common = options.filter((option) => commonItems.includes(optionItem(option)));

@@ -112,9 +112,12 @@ function keyItems(
 
 function configurationFile(): readonly string[] {
   const { properties = {}, required = [] } = clusterJsonSchema() as JsonSchema;
+
+  // A group is a key whose value is an object, or a list of objects. Each gets a section of its own.
   const membersOf = (schema: JsonSchema): JsonSchema => schema.items ?? schema;
   const keys = Object.entries(properties);
   const groups = keys.filter(([, schema]) => membersOf(schema).properties !== undefined);
+
   return [
     '## The configuration file',
     'Each machine has a `cluster.config.json`. Nodes reload it while they run, and a change applies immediately unless its description says otherwise. `log.level` stands for `"log": { "level": "info" }`. Editors can check the file against [its schema](../../cluster.schema.json).',

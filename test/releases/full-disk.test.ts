@@ -49,6 +49,7 @@ function takeSnapshot(disk: SimDisk): void {
   const { index, term, clusterTimeMs } = recovered.entries.at(-1)!;
   const members = recovered.entries.findLast(({ kind }) => kind === 'members')!.payload;
   const writer = snapshots.write({ index, term, clusterTimeMs, members });
+  // The snapshot's content does not matter, because no state machine loads it.
   writer.add([new Uint8Array(1_000)], () => writer.finish(() => undefined));
   disk.completeAll();
 }
@@ -64,11 +65,14 @@ describe('a 0.4.0 data folder whose log has filled the disk', () => {
     const disk = storedLog();
     takeSnapshot(disk);
     const before = segmentsOf(disk);
+
     disk.freeBytes = 0;
     disk.copiesOnWrite = copiesOnWrite;
+
     const alarms: string[] = [];
     const { recovered, doubt, store } = open(disk, alarms);
     disk.completeAll();
+
     expect(before.length - segmentsOf(disk).length).toBeGreaterThan(1);
     expect(alarms).toEqual([]);
     expect(doubt).toBeNull();

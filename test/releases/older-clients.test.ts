@@ -50,6 +50,8 @@ it.runIf(process.platform === 'linux')(
   async () => {
     const folder = temporaryFolder();
     const chat = await serveChat();
+
+    // The client of 0.1.0 reads from a pipe, and that of 0.3.0 runs in a terminal.
     const first = new Command(
       ['chat', '--nodes', chat.address],
       folder,
@@ -67,6 +69,8 @@ it.runIf(process.platform === 'linux')(
     await ann.createRoom('#den');
     // The prompt shows when the client has switched to the room.
     await third.typeAndExpect('/join #den', 'third → #den> ');
+
+    // Ann causes the newer events, in a direct conversation with `first` and in the room of `third`.
     for (const to of ['first', '#den']) {
       const original = await ann.send(to, 'lunch?');
       await ann.react(original, '👍');
@@ -78,11 +82,16 @@ it.runIf(process.platform === 'linux')(
     await ann.setName('Anna Müller');
     await ann.setRank('#den', 'third', 'operator');
     await ann.changeRoom('#den', { name: '#hall' });
+
+    // The old client can still write to the room under its previous name.
     await third.typeAndExpect('still here', 'sent to #den');
     for (const to of ['first', 'third']) await ann.send(to, 'the end');
     await Promise.all([first.untilPrinted(/the end\n/), third.untilShown('the end')]);
 
+    // After the line about its new account, 0.1.0 shows only plain messages.
     expect(first.stdout.split('\n').slice(1)).toEqual(['ann: lunch?', 'ann: helo', 'ann: the end', '']);
+
+    // The lines of a conversation are those that start with a time.
     const shown = third.lines.flatMap((line) => /^\d\d:\d\d (.*)$/.exec(line)?.[1] ?? []);
     expect(shown.filter((line) => !line.endsWith('joined'))).toEqual([
       'ann: lunch?',
@@ -93,6 +102,7 @@ it.runIf(process.platform === 'linux')(
       '#hall ann: renamed #den to #hall',
       'ann, to you: the end',
     ]);
+    // No raw notice (`!name|…`), reaction or missing value reaches the screen.
     expect(third.lines.join('\n')).not.toMatch(/!\w+\||👍|undefined/);
     await ann.close();
     await chat.stop();

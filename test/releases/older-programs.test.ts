@@ -25,11 +25,14 @@ function compileProgram(name: string): string {
   mkdirSync(join(folder, 'node_modules'));
   symlinkSync(ROOT, join(folder, 'node_modules/conclave'));
   symlinkSync(join(ROOT, 'node_modules/@types'), join(folder, 'node_modules/@types'));
+
+  // The project uses the tsconfig.json that the library's documentation recommends.
   const [, tsconfig = ''] =
     /```json\n([^`]*)```/.exec(readFileSync(join(ROOT, 'docs/reference/raft-library.md'), 'utf8')) ?? [];
   writeFileSync(join(folder, 'tsconfig.json'), tsconfig);
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
   copyFileSync(fileURLToPath(new URL(`programs/${name}.ts`, import.meta.url)), join(folder, `${name}.ts`));
+
   try {
     execFileSync(process.execPath, [join(ROOT, 'node_modules/typescript/bin/tsc')], { cwd: folder });
   } catch (error) {

@@ -25,7 +25,10 @@ import { countVersion7Items } from './version-7-items.ts';
 /** `npm test` opens only the oldest and the newest release. */
 const OPENED_RELEASES = RELEASES.filter((_, at) => IS_DEEP || at === 0 || at === RELEASES.length - 1);
 
-/** What the scenario has stored after its first round, which the snapshots hold, or after both. */
+/**
+ * Each release was recorded with a scenario of two rounds of commands, with a snapshot between them. These
+ * are the numbers of version 7's items after one round or after both.
+ */
 const version7ItemsAfter = (rounds: number): ReturnType<typeof countVersion7Items> => ({
   administrators: 1 + rounds,
   bansByAdministrators: rounds,
@@ -68,7 +71,9 @@ describe.each(OPENED_RELEASES)('data stored by release %s', (version) => {
   });
 
   it('reproduces the recorded state hashes, from a snapshot and from the full log', () => {
+    // n1 and n2 were stored with a snapshot, and n3 with only its log.
     expect(states.map(({ snapshotIndex }) => snapshotIndex > 0)).toEqual([true, true, false]);
+
     for (const { hashes, snapshotIndex, lastIndex } of states) {
       const recorded = contents.hashes.filter(([index]) => index >= snapshotIndex);
       expect(recorded.map(([index]) => [index, hashes.get(index)])).toEqual(recorded);
@@ -80,9 +85,13 @@ describe.each(OPENED_RELEASES)('data stored by release %s', (version) => {
   it('keeps accounts, passwords, mailboxes, replies and unacknowledged messages', async () => {
     // All three nodes have the same state, so one is enough.
     const chat = new OpenedChat(states[0]!.machine, ids);
+
+    // A wrong password (with a "?" appended) is still refused.
     const { name, password } = contents.accounts.find((account) => account.password !== null)!;
     const [refusal] = await chat.connect().ask(`0|${name}123|${password}?`);
     expect(refusal).toContain(`user with ID : ${name}123 is not recognized`);
+
+    // Checks the recorded accounts, mailboxes and replies over the protocol.
     await expectStoredData(contents, () => chat.connect());
   });
 
@@ -92,6 +101,7 @@ describe.each(OPENED_RELEASES)('data stored by release %s', (version) => {
       const inSnapshot = countVersion7Items(states[0]!.snapshot);
       expect(inSnapshot).toEqual(version7ItemsAfter(1));
       expect(inSnapshot.floodTrimmedTo).toBeGreaterThan(0);
+
       for (const { machine } of states) {
         const atEnd = countVersion7Items(piecesOf(machine));
         expect(atEnd).toEqual(version7ItemsAfter(2));
@@ -107,15 +117,19 @@ describe.each(OPENED_RELEASES)('data stored by release %s', (version) => {
   });
 
   it('lets a saved chat client resend its unanswered message', async () => {
+    // The client's saved state has a message to the user `to`, whose mailbox must end with `expectedLine`.
     const { state, to, owes: expectedLine } = contents.chat;
     const { clientId, unanswered, device } = parseSavedState(state)!;
     const chat = new OpenedChat(states[0]!.machine, ids);
     const connection = chat.connect();
+
+    // The client identifies itself with `hello`, and resends each command under its old number.
     for (const { number, line } of unanswered) {
       const hello = `#hello|hello|${clientId}|${number}${device === true ? '|device' : ''}`;
       expect(await connection.askTagged(hello)).toEqual(['#hello|ok|Hello']);
       expect((await connection.askTagged(`#${number}|${line}`)).at(-1)).toMatch(/^#\d+\|ok\|/);
     }
+
     expect((await chat.connect().ask(`4|${to}123`)).at(-1)).toBe(expectedLine);
   });
 });

@@ -22,6 +22,7 @@ const skipReason = IS_DEEP ? whyNoMachines() : 'it needs TEST_DEPTH=deep';
 if (IS_DEEP && skipReason !== null)
   process.stderr.write(`Skipping the test under a real systemd: ${skipReason}.\n`);
 
+/** The start of a command. Append `/current.deb` or `/next.deb`. */
 const INSTALL = 'apt-get install -y --allow-downgrades /srv/shared';
 const TLS = '/etc/conclave/tls';
 
@@ -48,6 +49,8 @@ async function build(shared: string): Promise<void> {
     DPKG_DEB_COMPRESSOR_TYPE: 'none',
     npm_config_prefer_offline: 'true',
   };
+
+  // In the script, `$0` is the shared folder. The later version is the current one with ".1" appended.
   const script = `npm run pack:deb
     mv conclave_*.deb "$0/current.deb"
     dpkg-deb --raw-extract "$0/current.deb" next
@@ -70,6 +73,7 @@ const SET_UP_SSH = `
   printf '[Service]\\nType=forking\\nExecStart=dropbear -s\\n[Install]\\nWantedBy=multi-user.target\\n' > /etc/systemd/system/logins.service
   systemctl enable --now logins`;
 
+/** A shell script that creates a self-signed certificate for this address. It starts with a line break. */
 const certificateFor = (address: string): string => `
   mkdir -p ${TLS}
   openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=chat -addext subjectAltName=IP:${address} -keyout ${TLS}/key.pem -out ${TLS}/cert.pem
@@ -116,9 +120,12 @@ async function whileChatting(action: () => Promise<unknown>): Promise<void> {
   const chatter = spare.start(
     `/usr/lib/conclave/node /srv/shared/chatter.mjs /usr/lib/conclave/dist/client/index.js chat${++chatCount} ${nodes.join(' ')}`,
   );
+
   await chatter.untilPrinted('sending');
   await action();
   await untilFaultTolerant();
+
+  // The chatter sends numbered messages until its input ends. Its last line reports which ones arrived.
   const report = (await chatter.succeed()).split('\n').at(-1) ?? '';
   const { sent, arrived } = JSON.parse(report) as { sent: number; arrived: readonly number[] };
   expect(arrived).toEqual(Array.from({ length: sent }, (_, number) => number));
@@ -168,12 +175,15 @@ describe.runIf(skipReason === null)(
     it('init --start creates nothing if a machine lacks the package or already has a secret', async () => {
       await Promise.all([m1, m2, spare].map(install));
       expect((await m1.attempt(init())).output).toContain(`Conclave is not installed on ${m3.address}`);
+
       await install(m3);
       await m3.run('touch /etc/conclave/cluster.secret.json');
       expect((await m1.attempt(init())).output).toContain(
         `cluster.secret.json already exists on ${m3.address}`,
       );
       await m3.run('rm /etc/conclave/cluster.secret.json');
+
+      // m1 has only the certificate's folder, and no configuration or secret.
       expect(await m1.run('ls /etc/conclave')).toBe('tls');
     });
 
@@ -205,11 +215,13 @@ describe.runIf(skipReason === null)(
         'the unit has failed',
         async () => (await unitProperty(m2, 'n2', 'ActiveState')) === 'failed',
       );
+      // Conclave exits with 2 if something must change first, so a retry would be useless.
       expect(await unitProperty(m2, 'n2', 'ExecMainStatus')).toBe('2');
       await untilLogged(m2, '-p err', 'conclave: /etc/conclave/cluster.secret.json');
       await m2.run('chown conclave /etc/conclave/cluster.secret.json');
     });
 
+    // The previous test has left n2 down. systemd's `InvocationID` changes with each start of a unit.
     it('conclave restart leaves a node running while another one is down', async () => {
       const before = await unitProperty(m1, 'n1', 'InvocationID');
       const { code, output } = await m1.attempt('conclave restart --wait 1');
@@ -221,6 +233,7 @@ describe.runIf(skipReason === null)(
     });
 
     it('systemctl start fails if a port is in use, and systemd retries until it is free', async () => {
+      // Another unit takes n2's port for clients with TLS.
       await m2.run(`systemd-run --unit=squatter --socket-property=ListenStream=${m2.address}:6696 true`);
       expect((await m2.attempt('systemctl start conclave@n2')).code).toBe(1);
       await m2.run('systemctl stop squatter.socket');
@@ -245,11 +258,13 @@ describe.runIf(skipReason === null)(
       const dropIn = '/etc/systemd/system/conclave@n3.service.d';
       const restart = 'systemctl daemon-reload; systemctl restart conclave@n3';
       const lastKeepAlive = (): Promise<string> => unitProperty(m3, 'n3', 'WatchdogTimestampMonotonic');
+
       await until('n3 is active', async () => (await unitProperty(m3, 'n3', 'ActiveState')) === 'active');
       const [invocation, first] = [await unitProperty(m3, 'n3', 'InvocationID'), await lastKeepAlive()];
       await until('a keep-alive arrives', async () => (await lastKeepAlive()) !== first);
       expect(await unitProperty(m3, 'n3', 'InvocationID')).toBe(invocation);
 
+      // Shortens the watchdog's timeout to 3 s, and freezes the node.
       await m3.run(
         `mkdir ${dropIn}; printf '[Service]\\nWatchdogSec=3\\n' > ${dropIn}/short.conf; ${restart}`,
       );
@@ -265,6 +280,7 @@ describe.runIf(skipReason === null)(
 
     it('upgrading three machines at once restarts one node at a time and loses no message', async () => {
       await untilFaultTolerant();
+      /** The number of leadership transfers so far. Each starts a new term without an election timeout. */
       const transfers = async (): Promise<number> => {
         const logs = await Promise.all(
           nodeMachines().map(([machine]) => machine.run('journalctl --sync; journalctl -o cat -t conclave')),
@@ -276,6 +292,7 @@ describe.runIf(skipReason === null)(
         Promise.all(nodeMachines().map(([machine]) => machine.run(`${INSTALL}/next.deb`))),
       );
 
+      // Each node's downtime as [stopped, started], in microseconds.
       const downtimes: (readonly [number, number])[] = [];
       for (const [machine, node] of nodeMachines()) {
         // The old process would run a deleted file.
@@ -286,8 +303,10 @@ describe.runIf(skipReason === null)(
           Number(await unitProperty(machine, node, `${name}TimestampMonotonic`));
         downtimes.push([await at('ActiveExit'), await at('ActiveEnter')]);
       }
+
       downtimes.sort(([a], [b]) => a - b);
       const overlaps = downtimes.filter(([from], index) => from < (downtimes[index - 1]?.[1] ?? 0));
+
       // The leader lets one node restart at a time by granting a permit, which ends with its term or after
       // `PERMIT_MS`. So downtimes may overlap if a busy machine caused an election or a very slow restart.
       const elections = (await statusOf(m1)).term - termBefore - ((await transfers()) - transfersBefore);
@@ -302,6 +321,7 @@ describe.runIf(skipReason === null)(
         async () => (await unitProperty(m2, 'n2', 'ActiveState')) === 'failed',
       );
       await m2.run(
+        // Runs the package's script as dpkg does after an upgrade from 0.5.3.
         'chown conclave /etc/conclave/cluster.secret.json; /var/lib/dpkg/info/conclave.postinst configure 0.5.3',
       );
       expect(await unitProperty(m2, 'n2', 'ActiveState')).toBe('active');
@@ -311,8 +331,10 @@ describe.runIf(skipReason === null)(
       const folderOf = async (): Promise<string | undefined> =>
         (await statusOf(m2)).members.find(({ id }) => id === 'n2')?.folderId;
       const before = await folderOf();
+
       await m2.run('apt-get remove -y conclave; test -d /var/lib/conclave/n2');
       expect(await unitProperty(m2, 'n2', 'MainPID')).toBe('0');
+
       await m2.run(`${INSTALL}/current.deb`);
       expect(await unitProperty(m2, 'n2', 'ActiveState')).toBe('active');
       expect(await folderOf()).toBe(before);
@@ -325,6 +347,7 @@ describe.runIf(skipReason === null)(
           'find /etc/conclave /var/lib/conclave /usr/lib/conclave /etc/systemd/system -path "*conclave*" 2> /dev/null || true',
         ),
       ).toBe('');
+
       await install(m2);
       await whileChatting(async () =>
         expect(await m2.run(`conclave join ${m1.address} --replace n2`)).toContain('n2 is a voter'),
@@ -343,11 +366,15 @@ describe.runIf(skipReason === null)(
         code: 2,
         output: expect.stringContaining(`is for ${m3.address}, not for this machine (${spare.address})`),
       });
+
+      // The certificate is now right, but the node cannot read its key.
       await spare.run(`${certificateFor(spare.address)}; chown root ${TLS}/key.pem`);
       expect(await spare.attempt(replaceN3())).toEqual({
         code: 2,
         output: expect.stringContaining('n4 did not start'),
       });
+
+      // Only the certificate's folder is left: no configuration, no data, and no enabled unit.
       expect(
         await spare.run('ls /etc/conclave; ls /var/lib/conclave; systemctl is-enabled conclave@n4 || true'),
       ).toBe('tls\ndisabled');
@@ -364,11 +391,13 @@ describe.runIf(skipReason === null)(
         'n1 lists the new members',
         async () => (await members()).join() === 'n1 voter,n2 voter,n4 voter',
       );
+
       const config = await spare.run('cat /etc/conclave/cluster.config.json');
       expect(config).toContain(`"clientTls": "${spare.address}:6696"`);
       expect(config).not.toContain(m3.address);
       for (const machine of [m1, m2])
         expect(await machine.run('cat /etc/conclave/cluster.config.json')).toBe(config);
+
       expect(await spare.run(replaceN3())).toContain('n4 is a voter');
     });
 
@@ -387,6 +416,8 @@ describe.runIf(skipReason === null)(
         gpgconf --kill gpg-agent
         rm /var/lib/apt/lists/*InRelease
         apt-get update; apt-get upgrade -y`);
+
+        // A version ends with that of the bundled Node.js. The final ".1" marks next.deb.
         expect(await m3.run("dpkg-query --show --showformat '${Version}' conclave")).toMatch(
           /\+node24\.\d+\.\d+\.1$/,
         );
