@@ -15,8 +15,7 @@ import { until, within } from '../support/until.ts';
 let cluster: RealCluster;
 
 beforeAll(async () => {
-  // A password check may take long on a busy machine.
-  cluster = await RealCluster.launch({ timings: { commandTimeoutMs: 60_000 } });
+  cluster = await RealCluster.launch();
   await cluster.untilNewestRules();
 });
 

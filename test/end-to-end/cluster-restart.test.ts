@@ -13,8 +13,7 @@ import { RealCluster } from '../support/real-cluster.ts';
 let cluster: RealCluster;
 
 beforeAll(async () => {
-  // A password check may take long on a busy machine.
-  cluster = await RealCluster.launch({ timings: { commandTimeoutMs: 60_000 } });
+  cluster = await RealCluster.launch();
 });
 
 afterAll(() => cluster?.remove());

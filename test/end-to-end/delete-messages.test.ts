@@ -13,7 +13,7 @@ import { until } from '../support/until.ts';
 let cluster: RealCluster;
 
 beforeAll(async () => {
-  cluster = await RealCluster.launch({ timings: { commandTimeoutMs: 60_000 } });
+  cluster = await RealCluster.launch();
   await cluster.untilNewestRules();
 });
 

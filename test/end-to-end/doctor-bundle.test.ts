@@ -45,8 +45,7 @@ async function writeBundle(variables: Readonly<Record<string, string>> = {}): Pr
 
 describe.runIf(IS_DEEP)('conclave doctor --bundle', () => {
   beforeAll(async () => {
-    // A password check may take long on a busy machine.
-    cluster = await RealCluster.launch({ secret, timings: { commandTimeoutMs: 60_000 } });
+    cluster = await RealCluster.launch({ secret });
     const ann = await cluster.connect('n1');
     expect(await ann.ask('1|PLANTEDann|PLANTED-password')).toContain('Success');
     await ann.ask('create|#PLANTED-room');

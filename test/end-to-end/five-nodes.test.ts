@@ -13,7 +13,7 @@ afterEach(async () => {
 
 describe.runIf(IS_DEEP)('a five-node cluster', () => {
   it('survives losing the leader and a follower at once, and converges when they return', async () => {
-    const cluster = await RealCluster.launch({ nodes: 5, timings: { commandTimeoutMs: 30_000 } });
+    const cluster = await RealCluster.launch({ nodes: 5 });
     clusterToRemove = cluster;
     const leader = await cluster.leader();
     const [follower = '', ...survivors] = cluster.others(leader);

@@ -134,7 +134,7 @@ it.each(
   '$name shows every message exactly once when its node dies mid-conversation',
   { skip: !IS_DEEP },
   async ({ name, prepare, shownOn }) => {
-    const cluster = await RealCluster.launch({ irc: true, timings: { commandTimeoutMs: 30_000 } });
+    const cluster = await RealCluster.launch({ irc: true });
     cleanups.push(() => cluster.remove());
     const [firstNode = '', other = ''] = cluster.ids;
 
@@ -229,7 +229,7 @@ async function roomForZoe(): Promise<{
   readonly untilLoggedIn: (nodeIndex: number) => Promise<unknown>;
   readonly killFirstNode: () => Promise<unknown>;
 }> {
-  const cluster = await RealCluster.launch({ irc: true, timings: { commandTimeoutMs: 30_000 } });
+  const cluster = await RealCluster.launch({ irc: true });
   cleanups.push(() => cluster.remove());
   const [firstNode = '', , other = ''] = cluster.ids;
   const zoeSetup = await cluster.connect(other);

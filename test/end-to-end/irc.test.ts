@@ -59,7 +59,7 @@ async function connect(
 }
 
 it('an IRC client that changes nodes gets each message once, and others see no quit or join', async () => {
-  const cluster = await RealCluster.launch({ irc: true, timings: { commandTimeoutMs: 30_000 } });
+  const cluster = await RealCluster.launch({ irc: true });
   clusterToRemove = cluster;
   const [first = '', second = '', third = ''] = cluster.ids;
   const owner = await cluster.connect(second);
@@ -102,7 +102,7 @@ it('an IRC client that changes nodes gets each message once, and others see no q
 });
 
 it('IRC clients see the reasons for KICK, PART and QUIT from other nodes', { skip: !IS_DEEP }, async () => {
-  const cluster = await RealCluster.launch({ irc: true, timings: { commandTimeoutMs: 30_000 } });
+  const cluster = await RealCluster.launch({ irc: true });
   clusterToRemove = cluster;
   const [first = '', second = '', third = ''] = cluster.ids;
   const owner = await connect(cluster, first, { nick: 'ann' });

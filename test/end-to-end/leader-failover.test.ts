@@ -17,7 +17,7 @@ afterEach(async () => {
 
 describe('a connection to a follower', () => {
   it('stays open when the leader is killed, and each command is applied once, in order', async () => {
-    const cluster = await RealCluster.launch({ timings: { commandTimeoutMs: 30_000 } });
+    const cluster = await RealCluster.launch();
     clusterToRemove = cluster;
     const leader = await cluster.leader();
     const [follower = '', other = ''] = cluster.others(leader);

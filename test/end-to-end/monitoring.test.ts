@@ -25,8 +25,7 @@ const tls = {
 let cluster: RealCluster;
 
 beforeAll(async () => {
-  // Hashing a password may take long on a busy machine.
-  cluster = await RealCluster.launch({ tls, timings: { commandTimeoutMs: 60_000 } });
+  cluster = await RealCluster.launch({ tls });
 });
 
 afterAll(async () => {

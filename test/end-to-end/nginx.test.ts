@@ -40,9 +40,7 @@ describe.runIf(IS_DEEP && hasNginx)("the manual's nginx example", () => {
   beforeAll(async () => {
     const folder = mkdtempSync(join(tmpdir(), 'conclave-nginx-'));
     cleanups.push(() => rmSync(folder, { recursive: true, force: true }));
-    // A password check may take long on a busy machine.
-    const timings = { commandTimeoutMs: 60_000 };
-    cluster = await RealCluster.launch({ nodes: 1, publicUrl: PUBLIC_URL, timings });
+    cluster = await RealCluster.launch({ nodes: 1, publicUrl: PUBLIC_URL });
     cleanups.push(() => cluster.remove());
     await cluster.untilNewestRules();
     [httpPort = 0, httpsPort = 0] = await cluster.ports.take(2);

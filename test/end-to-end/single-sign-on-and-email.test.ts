@@ -29,8 +29,7 @@ let mail: TestMailServer;
 
 beforeAll(async () => {
   if (!IS_DEEP) return;
-  // A password check may take long on a busy machine.
-  cluster = await RealCluster.prepare({ timings: { commandTimeoutMs: 60_000 } });
+  cluster = await RealCluster.prepare();
   process.env['NODE_EXTRA_CA_CERTS'] = CA_FILE;
   for (const id of cluster.ids) cluster.start(id);
   await cluster.untilReady();

@@ -94,7 +94,7 @@ async function postToHook(body: FormData | string): Promise<string> {
 }
 
 beforeAll(async () => {
-  cluster = await RealCluster.launch({ timings: { commandTimeoutMs: 60_000 } });
+  cluster = await RealCluster.launch();
   ann = await cluster.connect('n1');
   await ann.ask('1|ann');
   await until('the cluster supports rooms', async () => (await ann.ask('create|#ops')).includes('#ops'));

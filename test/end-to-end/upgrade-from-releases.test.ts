@@ -48,8 +48,7 @@ describe.runIf(IS_DEEP).each(RELEASES)('upgrade from release %s', (version) => {
   let plainSender: PlainSender;
 
   beforeAll(async () => {
-    // A password check may take long on a busy machine.
-    cluster = await RealCluster.prepare({ timings: { commandTimeoutMs: 60_000 } });
+    cluster = await RealCluster.prepare();
     unpackData(version, cluster.folder);
     const oldProgram = unpackProgram(version, join(cluster.folder, 'old'));
     const moved = contents.nodes.map(({ id, peer }) => [peer, cluster.node(id).peer]);

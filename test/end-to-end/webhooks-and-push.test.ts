@@ -32,7 +32,7 @@ beforeAll(async () => {
   // Makes the nodes trust the test push service's certificate.
   process.env['NODE_EXTRA_CA_CERTS'] = CA_FILE;
   service = await PushService.open();
-  cluster = await RealCluster.launch({ timings: { commandTimeoutMs: 60_000 } });
+  cluster = await RealCluster.launch();
   ann = await cluster.connect('n1');
   await ann.ask('1|ann');
   await until('the cluster supports rooms', async () => (await ann.ask('create|#ops')).includes('#ops'));

@@ -61,7 +61,7 @@ async function uploadUrl(hook: string): Promise<string> {
 const upload = (url: string): Promise<Response> => fetch(url, { method: 'POST', body: 'x' });
 
 beforeAll(async () => {
-  cluster = await RealCluster.launch({ nodes: 1, timings: { commandTimeoutMs: 60_000 } });
+  cluster = await RealCluster.launch({ nodes: 1 });
   // This waits until the cluster has upgraded its rules.
   await creatorOf('ann');
   await conclave('limits', 'fileMB=1', 'filesMB=10', 'filesOfSenderMB=1');

@@ -21,6 +21,9 @@ const PLAIN_PORTS = 3;
 const SEGMENT_BYTES = 1_048_576;
 const TLS_PORTS = 3;
 
+/** On a busy machine, a password check can take longer than a node's default of 5 s. */
+const COMMAND_TIMEOUT_MS = 60_000;
+
 export interface RealClusterOptions {
   /** The number of nodes. The default is three. */
   readonly nodes?: number;
@@ -66,7 +69,6 @@ export class RealCluster {
   static async prepare(options: RealClusterOptions = {}): Promise<RealCluster> {
     const {
       nodes: count = 3,
-      timings = {},
       limits = {},
       strangers,
       storage = {},
@@ -102,6 +104,7 @@ export class RealCluster {
         plainPeers: 'refused',
         operators: [],
       });
+    const timings = { commandTimeoutMs: COMMAND_TIMEOUT_MS, ...options.timings };
     const log = { segmentBytes: SEGMENT_BYTES, ...storage };
     writeFileSync(file, JSON.stringify({ nodes, timings, limits, strangers, storage: log, tls, secretFile }));
     return new RealCluster(folder, loadConfig(file), reserved);

@@ -53,8 +53,6 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
       RealCluster.launch({
         nodes: 1,
         secret: 'one-secret-for-all-nodes-and-operators',
-        // A password check may take long on a busy machine.
-        timings: { commandTimeoutMs: 60_000 },
       }),
       startChromium(chromium ?? ''),
     ]);
