@@ -5,6 +5,8 @@ export interface Address {
   readonly port: number;
 }
 
+const MAX_PORT = 65_535;
+
 /** The syntax of an address, for the schema. `parseAddress` also checks that the port is at most 65535. */
 export const ADDRESS_PATTERN = /^(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?):[0-9]{1,5}$/;
 
@@ -14,7 +16,7 @@ export function parseAddress(text: string): Address | undefined {
 
   const colon = text.lastIndexOf(':');
   const port = Number(text.slice(colon + 1));
-  if (port > 65_535) return undefined;
+  if (port > MAX_PORT) return undefined;
   return { host: text.slice(0, colon).replace(/^\[|\]$/g, ''), port };
 }
 
@@ -67,10 +69,8 @@ export function addressRule(input: unknown, example = 'such as "127.0.0.1:6666" 
   const { text, how } = correctedAddress(input);
   if (parseAddress(text) !== undefined && text !== input) return `${rule}: "${text}", ${how.join(' and ')}`;
 
-  // The pattern recognizes a port from 60000 on: five digits that begin with 6 to 9, or six digits and more.
-  return /.:\d*[6-9]\d{4,}$|.:\d{6,}$/.test(text)
-    ? `${rule} with a port of at most 65535`
-    : `${rule}, ${example}`;
+  const port = Number(/.:(\d+)$/.exec(text)?.[1] ?? 0);
+  return port > MAX_PORT ? `${rule} with a port of at most ${MAX_PORT}` : `${rule}, ${example}`;
 }
 
 /** Guesses the intended address, and lists the corrections. The result may still be invalid. */

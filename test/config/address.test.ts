@@ -25,6 +25,13 @@ describe('addressRule', () => {
     },
   );
 
+  it.each(['bad host:60000', 'bad host:65535', 'bad host:000080'])(
+    'does not blame the port of %s, which is in range',
+    (written) => {
+      expect(addressRule(written)).toBe('must be host:port, such as "127.0.0.1:6666" or "[::1]:6666"');
+    },
+  );
+
   it.each(['6666', 'nowhere', '', 'a b', '192.0.2.14', ':6666', 6666, undefined])(
     'shows an example for %j, which is not an address',
     (written) => {
