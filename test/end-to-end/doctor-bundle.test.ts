@@ -6,11 +6,13 @@
  * account's ID is its name plus 123. A password may follow the name or ID.
  */
 
-import { chmodSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parseRecordings } from '../../src/cli/replay/recordings.ts';
 import { formatAddress } from '../../src/config/address.ts';
+import { nodeDataDir } from '../../src/config/cluster-config.ts';
+import { nodeOf } from '../../src/raft/driver/node-core.ts';
 import { newSecret } from '../../src/secrets/cluster-keys.ts';
 import { Command } from '../support/command.ts';
 import { IS_DEEP } from '../support/test-depth.ts';
@@ -70,6 +72,18 @@ describe.runIf(IS_DEEP)('conclave doctor --bundle', () => {
     expect(text).toMatch(/== n2: log, from the running node ==\n[^=]*\d{4}-\S+Z info /);
     expect(text).toMatch(/== n3: settings ==[^=]*"electionTimeoutMs"[^=]*"historyDays"/);
     expect(await conclave('replay', '--from', 'conclave-bundle.txt')).toContain('replay.html');
+  });
+
+  it('omits the saved recording of a node that provides a current one', async () => {
+    const bundledRecordings = async () => parseRecordings(await writeBundle(), 'bundle');
+
+    // Give n1 a saved recording, as an earlier crash would have left it.
+    const saved = (await bundledRecordings()).find(({ server }) => nodeOf(server) === 'n1');
+    const file = join(nodeDataDir(cluster.config, cluster.node('n1').id), 'recording-1.json');
+    writeFileSync(file, JSON.stringify(saved));
+
+    const recordings = await bundledRecordings().finally(() => rmSync(file));
+    expect(recordings.map(({ server }) => nodeOf(server)).toSorted()).toEqual(['n1', 'n2', 'n3']);
   });
 
   it('people ban points out an operator key that is named like the banned account', async () => {

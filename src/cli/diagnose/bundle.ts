@@ -14,6 +14,7 @@ import { nodeDataDir, type ClusterConfig } from '../../config/cluster-config.ts'
 import { settingsOf } from '../../config/load-config.ts';
 import { RECENT_LINES, isAboutNode, savedLog } from '../../node/monitoring/recent-log.ts';
 import { THIS_RELEASE } from '../../node/release.ts';
+import { nodeOf } from '../../raft/driver/node-core.ts';
 import type { NodeAnswer } from '../api/query-node.ts';
 import { fetchJson } from './compare-settings.ts';
 import { diagnose, report, type Diagnosis, type DoctorOptions } from './doctor.ts';
@@ -203,7 +204,7 @@ async function collectRecordings(
   }));
 
   const saved = cluster.answers.flatMap(({ node }) => {
-    if (config === null || recordings.some(({ server }) => server === node)) return [];
+    if (config === null || recordings.some(({ server }) => nodeOf(server) === node)) return [];
     // A node saves at most three recordings, numbered from the oldest.
     const file = [3, 2, 1]
       .map((fileNumber) => join(nodeDataDir(config, node), `recording-${fileNumber}.json`))
