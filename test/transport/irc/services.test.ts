@@ -276,6 +276,33 @@ test('ChanServ manages the operators, topic, kicks and owner of a room', async (
   await ann.until(/ 482 ann5 #served /); // 482: not a room operator
 });
 
+test('ChanServ ACCESS lists the operators of a room, but no member with voice', () => {
+  const harness = chatWithAnn();
+  harness.connect().send('1|bob|secret', 'join|#tea', 'bye');
+  const ann = new SimulatedIrcClient(harness);
+  ann.send('PASS secret', 'NICK ann', 'USER ann 0 * :ann', 'MODE #tea +v bob');
+  settle(harness, ann);
+  expect(ann.received).toMatch(/ MODE #tea \+v bob\r\n/);
+
+  ann.send('CS ACCESS #tea', 'CS ACCESS #milk');
+  settle(harness, ann);
+  expect(ann.received).toMatch(/ NOTICE ann :Operators of #tea: ann\r\n/);
+  expect(ann.received).toMatch(/ NOTICE ann :You are not in #milk\r\n/);
+});
+
+test('ChanServ ACCESS reports that a group conversation has no operators', () => {
+  const harness = chatWithAnn();
+  for (const name of ['bob', 'zoe']) harness.connect().send(`1|${name}|secret`, 'bye');
+  const ann = new SimulatedIrcClient(harness);
+  ann.send('PASS secret', 'NICK ann', 'USER ann 0 * :ann', 'CS TALK bob zoe');
+  settle(harness, ann);
+  const room = / :You are in (\S+)/.exec(ann.received)?.[1];
+
+  ann.send(`CS ACCESS ${room}`);
+  settle(harness, ann);
+  expect(ann.received).toContain(` NOTICE ann :${room} has no operators\r\n`);
+});
+
 test('the services show in ISON and WHOIS, and NickServ answers STATUS, ACC and INFO', async () => {
   const ann = await register('ann6');
   ann.send('ISON NickServ nobody', 'WHOIS chanserv', 'NS STATUS ann6 nobody', 'NS ACC ann6', 'NS INFO');

@@ -332,9 +332,10 @@ const LIST_CHARACTERS = 400;
 
 function* listOperators({ session, say, words: [name = ''] }: ServiceCall): IrcJob {
   const members = yield* session.rooms.members(name);
-  // The list has everyone with a prefix, that is, operators (`@`) and members with voice (`+`).
-  const names = members.filter((member) => prefixOf(member) !== '').map((member) => member.name);
-  if (names.length === 0) say(`You are not in ${name}`);
+  const names = members.filter((member) => prefixOf(member) === '@').map((member) => member.name);
+
+  if (members.length === 0) say(`You are not in ${name}`);
+  else if (names.length === 0) say(`${name} has no operators`);
   for (const line of wrapWords(names, ' ', LIST_CHARACTERS)) say(`Operators of ${name}: ${line}`);
 }
 
