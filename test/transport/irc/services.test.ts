@@ -70,10 +70,12 @@ test('NickServ prompts a visitor for the password, and accepts every form of IDE
     client.send(login);
     settle(harness, client);
     expect(client.received, login).toMatch(/ NOTICE ann :You are logged in as ann\r\n/);
-    // The commands sent before the login now run. `MODE ann +i` may be answered in two ways: by the reply 221
-    // after the JOIN of ann's own room #tea, or by an echo before the queued JOIN of #milk.
-    expect(client.received).toMatch(/ JOIN #tea\r\n.* 221 ann \+i|MODE ann \+i\r\n.* JOIN #milk\r\n/s);
-    expect(client.received).toMatch(/ JOIN #milk\r\n/);
+    // The client joins the account's room #tea. Then the commands sent before the login run, in their order.
+    expect(client.received.match(/ (JOIN|MODE) [^\r]*/g), login).toEqual([
+      ' JOIN #tea',
+      ' MODE ann +i',
+      ' JOIN #milk',
+    ]);
     // The login does not repeat the welcome.
     expect(client.received.match(/ 001 /g)).toHaveLength(1);
   }
