@@ -2,6 +2,7 @@
 
 import { OPERATOR_COMMANDS } from '../../src/chat/operator/index.ts';
 import type { DeclaredOperatorCommand, Parameter } from '../../src/chat/operator/operator-command.ts';
+import { NEWEST } from '../../src/chat/version-table.ts';
 import { code, count, list, prose, sentence } from './markdown.ts';
 
 /** The commands whose routes are generated too. The others have their own, which http-api.md describes. */
@@ -46,8 +47,11 @@ function section(command: DeclaredOperatorCommand): readonly string[] {
   ];
 }
 
-export const operatorRoutesPage = (): readonly string[] => [
+/** @param newestRules the newest released version of the rules. A node has no routes for later commands. */
+export const operatorRoutesPage = (newestRules = NEWEST): readonly string[] => [
   '# Operator routes',
   'These routes of the [HTTP API](http-api.md) change users, rooms and integrations. Only [operators](http-api.md#access) may use them. A request body is a JSON object with the listed keys, and any other key is refused.',
-  ...withGeneratedRoute().flatMap(section),
+  ...withGeneratedRoute()
+    .filter(({ sinceVersion }) => sinceVersion <= newestRules)
+    .flatMap(section),
 ];

@@ -3,9 +3,11 @@
 import { readFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
 import { describe, expect, it } from 'vitest';
+import { VERSION_WITH } from '../../src/chat/version-table.ts';
 import { commandsPage } from './commands-page.ts';
 import { GENERATED_FILES } from './generated-files.ts';
 import { prose } from './markdown.ts';
+import { operatorRoutesPage } from './operator-routes-page.ts';
 import { settingItem } from './settings-page.ts';
 import { staleHint } from './stale-hint.ts';
 
@@ -35,6 +37,12 @@ describe('generated reference', () => {
       ].join('\n'),
     );
     expect(page).not.toContain('old');
+  });
+
+  it('lists an operator route only once its version of the rules is released', () => {
+    const heading = '## POST /login/required';
+    expect(operatorRoutesPage(VERSION_WITH.requiredSso - 1)).not.toContain(heading);
+    expect(operatorRoutesPage(VERSION_WITH.requiredSso)).toContain(heading);
   });
 
   it('refuses a setting without a description', () => {
