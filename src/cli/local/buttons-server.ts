@@ -126,7 +126,8 @@ function serveEvents(reply: FastifyReply, relay: (output: RelayOutput) => () => 
   raw.writeHead(200, reply.getHeaders() as Record<string, string>);
   raw.write(`retry: ${RETRY_MS}\n\n`);
   const stopRelay = relay({
-    write: (json) => raw.write(`data: ${json}\n\n`),
+    // Node 24 may never emit a response's `drain` after a string that is not ASCII, so this writes bytes.
+    write: (json) => raw.write(Buffer.from(`data: ${json}\n\n`)),
     onceReady: (callback) => raw.once('drain', callback),
   });
   raw.on('error', () => {});
