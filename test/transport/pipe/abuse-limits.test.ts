@@ -139,18 +139,24 @@ describe('PROXY protocol', () => {
   const network = { reach: 'network', framing: 'guess' } as const;
 
   it('accepts a text or binary header from a trusted proxy, byte by byte', () => {
-    const chat = chatBehindProxy();
     // Version 2 of the header: its signature, "TCP over IPv4" and length, then both addresses and ports.
     const binary = Buffer.concat([
       Buffer.from('0d0a0d0a000d0a515549540a2111000c', 'hex'),
       Buffer.from([192, 0, 2, 7, 192, 0, 2, 1, 0xc3, 0x50, 0x1a, 0x0a]),
     ]);
     for (const header of [Buffer.from(`PROXY TCP4 ${ADDRESS} 192.0.2.1 50000 6666\r\n`), binary]) {
+      const chat = chatBehindProxy();
+      chat.connect().send('1|ann|secret', 'bye');
       const person = chat.n1.connectRaw(network, '::ffff:10.0.0.5');
       expect(person.read()).toEqual([]);
       for (const byte of header) person.sendRaw(Uint8Array.of(byte));
       // An ordinary reply shows that the header was accepted.
       expect(person.send('4|nobody123').at(-1)).toBe('User not Found');
+
+      // Wrong passwords count against the address in the header.
+      for (let n = 0; n < 5; n += 1) expect(person.send('0|ann123|wrong')).toEqual([WRONG]);
+      expect(chat.n1.connect({}, ADDRESS).send('0|ann123|secret')).toEqual([throttled(1)]);
+      expect(chat.n1.connect({}, OTHER_ADDRESS).send('0|ann123|secret')).toEqual([LOGGED_IN]);
     }
   });
 

@@ -149,10 +149,10 @@ describe('private room', () => {
   // Each row has the owner's command and the user's commands that end the membership. Where the user leaves,
   // the owner's command only clears the topic.
   it.each([
-    ['was banned', 'rank|#den|bob|banned', []],
-    ['was removed', 'remove|#den|bob', []],
-    ['left', 'topic|#den|', ['leave|#den']],
-  ])('does not reveal its new name to a user who %s', (_, byOwner, byUser) => {
+    ['was banned', 'rank|#den|bob|banned', [], 'denied|[you are not in #den]'],
+    ['was removed', 'remove|#den|bob', [], 'denied|[you are not in #den]'],
+    ['left', 'topic|#den|', ['leave|#den'], 'not-found|[there is no room #den]'],
+  ])('does not reveal its new name to a user who %s', (_, byOwner, byUser, refusal) => {
     const chat = new PipeHarness();
     const [ann, bob] = [chat.createUser('ann'), chat.connect()];
     bob.send('hello|a-client-id-of-22-to-64_chars|1|device', '#1|1|bob');
@@ -163,8 +163,10 @@ describe('private room', () => {
 
     // bob writes a message and loses his membership. Then the room is renamed.
     const [, id = ''] = /id=(\d+)/.exec(sendAsBob('3|#den|mine')) ?? [];
+    expect(sendAsBob(`show|${id}`)).toContain('mine');
     byUser.forEach(sendAsBob);
     ann.send(byOwner, 'room|#den|name|#layoffs');
+    expect(ann.send('rooms')).toEqual([expect.stringMatching(/^\[#layoffs .*, 1 in it/), '[1 room]']);
 
     // Send every command and query, with the room's old name and the ID of the user's old message.
     // The requests are the examples from the help text, in which 17 is a message ID. Skip those that change
@@ -176,6 +178,12 @@ describe('private room', () => {
     const replies = [...lines, 'people|bob', 'search|mine'].map(sendAsBob).join('\n');
     expect(replies).toContain(`[you have no message ${id}]`);
     expect(replies).not.toContain('layoffs');
+
+    // The examples of these requests have placeholders that the parser rejects, so they need real values.
+    for (const line of [`react|${id}|👍`, `unreact|${id}|👍`])
+      expect(sendAsBob(line), line).toBe(`#${number}|not-found|[you have no message ${id}]`);
+    for (const line of ['rank|#den|ann|member', 'notify|#den|all', `hook|#den|ci|${'c'.repeat(32)}`])
+      expect(sendAsBob(line), line).toBe(`#${number}|${refusal}`);
 
     // A retry after a logout gets the stored result, which must not reveal the name either.
     sendAsBob(`edit|${id}|x`);

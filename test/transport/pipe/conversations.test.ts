@@ -154,9 +154,12 @@ describe('devices', () => {
     const laptop = connectDevice(chat, 'laptop', 'ann', chat.n2);
     const bob = chat.createUser('bob');
     bob.send('3|ann|hi');
-    laptop.send('#3|3|bob|hello');
-    phone.send('#3|create|#hall');
+    const toLaptop = laptop.send('#3|3|bob|hello');
+    const toPhone = phone.send('#3|create|#hall');
     const allLines = ['@1|bob|bob|AT|text|0|hi', '@2|bob|ann|AT|text|0|hello', '@3|#hall|ann|AT|joined|0|'];
+
+    expect(pushed(toLaptop)).toEqual(allLines.slice(0, 2));
+    expect(pushed(toPhone)).toEqual(allLines);
 
     // Each `send` has already returned the lines up to its own. So nothing more reaches the phone, and the
     // laptop gets only the line that the phone added afterwards.
@@ -229,6 +232,11 @@ describe('devices', () => {
     const bob = chat.createUser('bob');
     phone.send('#3|3|bob|a\\n\\tb \\\\n');
     expect(bob.read()).toEqual(['ann: a', 'ann: \\u{9}b \\n']);
-    expect(pushed(connectDevice(chat, 'laptop', 'bob').send('#3|history|ann'))).toEqual([]);
+
+    // A device gets the text escaped as it was sent.
+    expect(connectDevice(chat, 'laptop', 'bob').send('#3|history|ann')).toEqual([
+      '#3|+|1|ann|ann|2026-01-31T12:00:00.000Z|text|0|a\\n\\tb \\\\n',
+      '#3|ok|end',
+    ]);
   });
 });

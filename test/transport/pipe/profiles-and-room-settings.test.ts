@@ -80,9 +80,9 @@ describe('room changes', () => {
     const received = phone.read();
     expect(notices(received)).toContain('!changed|');
     // The room's line has the kind `room`, and the fields `@id|room|sender|time|kind|about|text`.
-    expect(received.at(-1) + received.join()).toMatch(
-      /@\d+\|#hall\|ann\|[^|]+\|room\|0\|renamed #den to #hall/,
-    );
+    expect(received.filter((line) => line.startsWith('@'))).toEqual([
+      expect.stringMatching(/^@\d+\|#hall\|ann\|[^|]+\|room\|0\|renamed #den to #hall$/),
+    ]);
 
     // A promotion is another change, and the device sees it in its list of rooms.
     ann.send('rank|#hall|cleo|operator');

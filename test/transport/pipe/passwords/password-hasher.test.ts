@@ -42,9 +42,15 @@ describe('PasswordHasher', () => {
   );
 
   it('checks with the parameters of the stored hash', async () => {
-    // The hash is made up, so nothing matches it. But its weaker parameters are not refused.
-    const weaker = '$scrypt$ln=4,r=1,p=1$c2FsdHNhbHRzYWx0c2FsdA$AAAA';
-    expect(await check(new PasswordHasher(), 'x', weaker)).toEqual({ kind: 'checked', matches: false });
+    // All three parameters differ from those of a new hash. `c2FsdHNhbHQ` is the salt in base64.
+    const key = scryptSync('secret', 'saltsalt', 32, { N: 2 ** 5, r: 2, p: 4 });
+    const stored = `$scrypt$ln=5,r=2,p=4$c2FsdHNhbHQ$${key.toString('base64').replaceAll('=', '')}`;
+    const hasher = new PasswordHasher();
+    expect(await check(hasher, 'secret', stored)).toEqual({ kind: 'checked', matches: true });
+
+    // The same key does not match under other parameters.
+    const altered = stored.replace('ln=5', 'ln=4');
+    expect(await check(hasher, 'secret', altered)).toEqual({ kind: 'checked', matches: false });
   });
 
   it('caches a correct password for 12 hours, and never a wrong one', async () => {

@@ -366,11 +366,14 @@ describe('login queue (queue|on)', () => {
     for (const person of connections.slice(2, 5)) person.drop();
     // The client with index 5 reconnects, which closes its old connection.
     chat.connect().send(`hello|${CLIENT_ID}-10-0-0-1-5|1`);
-    chat.advance(6_000);
 
-    // The last client has moved up from eighth place, and is served in the end.
+    // A closed connection keeps its job until the command timeout. The next notice of positions follows.
+    chat.advance(6_000);
+    chat.advance(2_000);
+
+    // The last client has moved up from eighth place to fourth, and is served in the end.
     expect(connections[5]!.isClosed).toBe(true);
-    expect(readPositions(connections[9]!).at(-1)).toBeLessThanOrEqual(7);
+    expect(readPositions(connections[9]!).at(-1)).toBe(4);
     for (let rounds = 0; rounds < 5; rounds += 1) finishChecks(chat);
     expect(connections[9]!.read().at(-1)).toBe(`#1|ok|${LOGGED_IN}`);
   });
