@@ -67,7 +67,7 @@ describe('command declarations', () => {
     },
   );
 
-  it.each([1, 2, 3, 4, 5, 6])(
+  it.each(Array.from({ length: NEWEST }, (_, index) => index + 1))(
     'the help of version %i aligns commands and descriptions in two columns',
     (version) => {
       const { before, text } = pipeHelpFor(version);

@@ -130,6 +130,9 @@ describe('import of a batch of lines', () => {
       { from: 'ann', text: 'look', kind: 'notice' },
     ]);
     expect(yes).toMatchObject({ about: (hello as { id: number }).id });
+    expect(views(chat).reactionsTo(BEN, (yes as { id: MessageId }).id)?.reactions).toEqual([
+      { emoji: '👍', count: 2, names: ['ben', 'ann'] },
+    ]);
     expect(withoutYielding(views(chat).pins(BEN, '#lobby'))).toMatchObject([{ text: 'hello' }]);
     expect(chat.machine.files()?.find(file.id)).toEqual(file);
     expectConsistent(chat);

@@ -96,9 +96,16 @@ describe('marking a message as unread', () => {
   });
 
   it('is cleared by leaving and rejoining the room', () => {
-    const [users, twoId] = denWithMessages();
-    users.type('bob', 'room|#den|shows|all');
-    users.typeAll('ann', 'room|#den|shows|all', `unread|${twoId}`, 'leave|#den', 'join|#den');
+    const [users] = denWithMessages();
+    users.type('ann', 'room|#den|shows|all');
+    users.type('bob', '3|#den|four');
+    const fourId = lastLineId(users, 'ann', '#den');
+    users.typeAll('ann', `read|#den|${fourId}`, `unread|${fourId}`);
+    expect(summaryOf(users, 'ann', '#den')).toMatchObject({ unread: 1, unreadFrom: fourId });
+
+    // The marked message was written after `shows|all`, so ann still sees it when she is back.
+    users.typeAll('ann', 'leave|#den', 'join|#den');
+    expect(users.history('ann', '#den').map(({ id }) => id)).toContain(fourId);
     expect(summaryOf(users, 'ann', '#den')).toMatchObject({ unread: 0, unreadFrom: 0 });
   });
 });

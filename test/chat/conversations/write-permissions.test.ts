@@ -61,8 +61,13 @@ describe('a room where only operators write', () => {
     for (const line of requests) expect(users.type('cleo', line), line).toBe(OPERATORS_WRITE);
     expect(sendFile(users, 'cleo')).toMatchObject({ kind: 'refused', why: 'operators-write' });
     for (const name of ['ann', 'bob']) {
-      for (const line of writeRequests(messageIdOf(users, `by ${name}`)))
-        expect(users.type(name, line), line).not.toBe(OPERATORS_WRITE);
+      const id = messageIdOf(users, `by ${name}`);
+      expect(writeRequests(id).map((line) => users.type(name, line))).toEqual([
+        '[sent to #news]',
+        '[answered in #news]',
+        '[notice sent to #news]',
+        `[you changed message ${id}]`,
+      ]);
       expect(sendFile(users, name)).toMatchObject({ action: 'said' });
     }
 
@@ -77,12 +82,16 @@ describe('a room where only operators write', () => {
     expect(users.type('cleo', '3|#news|hello')).toBe('[sent to #news]');
   });
 
-  it('still lets members delete their messages, react and leave', () => {
+  it.each([
+    ['operators', OPERATORS_WRITE],
+    ['nobody', NOBODY_WRITES],
+  ])('still lets members delete their messages, react and leave with writes|%s', (writers, refusal) => {
     const users = usersInNews();
     users.typeAll('cleo', '3|#news|oops');
     const id = messageIdOf(users, 'oops');
-    // Archiving is the strictest setting, in which not even room operators write.
-    users.type('ann', 'room|#news|writes|nobody');
+    users.type('ann', `room|#news|writes|${writers}`);
+    expect(users.type('cleo', '3|#news|hi')).toBe(refusal);
+
     expect(users.type('cleo', `react|${id}|👍`)).toBe(`[you reacted to message ${id}]`);
     expect(users.type('cleo', `delete|${id}`)).toBe(`[you deleted message ${id}]`);
     expect(users.type('cleo', 'leave|#news')).toBe('[you left #news]');

@@ -139,8 +139,10 @@ describe('a deleted account', () => {
 
     for (let tick = 0; tick < 3; tick += 1) chat.advance(100);
     expect(chat.cluster.machine.conversations()?.hasDepartures).toBe(false);
-    // ben was told that ann left #c.
-    expect(ben.read().join()).toContain('ann');
+
+    // The two rooms in which ann was alone are gone, and ben has inherited the third.
+    expect(ben.read()).toEqual(['[ann left #c]']);
+    expect(ben.send('rooms')).toEqual(['[#c open, 1 in it, yours]', '[1 room]']);
   });
 });
 

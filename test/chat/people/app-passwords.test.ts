@@ -180,10 +180,13 @@ describe('an app password', () => {
     ['the account is deleted', () => chat.do(ann, deleteAccount('ann123'))],
   ])('is revoked when %s', (_, action) => {
     const irssi = connectDevice('d1', appLogin('key of irssi'));
+    const { account } = chat.machine.credentialById('ann123')!;
+    expect([loggedInAs(irssi), appNames()]).toEqual(['ann', ['irssi']]);
+
     // Each action succeeds, but the kind of a successful result differs between them.
     expect(action()).toMatchObject({ kind: expect.stringMatching(/^(?:done|ordered|deleted)$/) as string });
     expect(loggedInAs(irssi)).toBe(null);
-    expect([...chat.machine.freeze().tables].length).toBeGreaterThan(0);
+    expect(chat.machine.conversations()?.apps(account)).toEqual([]);
     // The key no longer logs in. The result is `not-recognized` if the account is gone.
     expect(chat.do(chat.connect(), appLogin('key of irssi')).kind).toMatch(
       /^(?:check-again|not-recognized)$/,

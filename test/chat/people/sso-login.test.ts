@@ -210,7 +210,15 @@ describe('an SSO login', () => {
     const bot = chat.connect();
     chat.do(bot, { kind: 'log-in-app', id: 'ann123', key: 'k', after: 0 });
     expect(chat.do(bot, ssoLogin('c-thief'))).toMatchObject({ why: 'only-logs-in' });
-    chat.do(chat.connect(), checkedLogin(chat, 'ann123', true));
+
+    // ann's password still works, and the identity does not log in to her account.
+    expect(chat.do(chat.connect(), checkedLogin(chat, 'ann123', true))).toMatchObject({
+      kind: 'logged-in',
+      name: 'ann',
+    });
+    const thief = chat.connect();
+    chat.do(thief, ssoLogin('c-thief', { name: 'thief' }));
+    expect(loggedInAs(thief)).toBe('thief');
   });
 
   it('locks an account that had no password, and ends its other sessions', () => {

@@ -35,11 +35,14 @@ describe('CowMap', () => {
             map.delete(operation.key);
             model.delete(operation.key);
           } else frozen.push([map.freeze(), new Map(model)]);
+
+          if (operation.kind === 'freeze') continue;
+          expect(map.get(operation.key)).toBe(model.get(operation.key));
+          expect(map.has(operation.key)).toBe(model.has(operation.key));
         }
         frozen.push([map.freeze(), model]);
 
-        expect(map.size).toBe(model.size);
-        for (const [version, expected] of frozen) {
+        for (const [version, expected] of [[map, model] as const, ...frozen]) {
           expect(version.size).toBe(expected.size);
           for (const [key, value] of expected) expect(version.get(key)).toBe(value);
           expect([...version.values()]).toHaveLength(expected.size);
