@@ -84,6 +84,9 @@ describe('file routes', () => {
         },
       },
     });
+    // The probe below could not be stored on a disk that counts as full.
+    if (leaveFree > 0) return;
+
     // The store learns the cluster's members on its first tick.
     await until(
       'a file can be stored',
@@ -271,12 +274,10 @@ describe('file routes', () => {
   });
 
   it('rejects a new file with the code "full" if the disk is full', async () => {
-    await startServer();
-    await server.close();
-    await store.close();
-    // The second argument is the disk space to leave free.
-    const full = new FileFolder(join(folder, 'files'), Number.MAX_SAFE_INTEGER);
-    await expect(full.begin(ID)).rejects.toMatchObject({ code: 'full' });
-    await startServer();
+    // No disk has this much space to leave free.
+    await startServer(Number.MAX_SAFE_INTEGER);
+    const refused = await upload('a.gif', GIF);
+    expect([refused.status, await refused.json()]).toMatchObject([507, { code: 'full' }]);
+    expect(readdirSync(join(folder, 'files')).filter((name) => name.startsWith(ID))).toEqual([]);
   });
 });

@@ -8,7 +8,7 @@ import type { IrcContext } from '../../../src/transport/irc/irc-context.ts';
 import { applyIrcEvents, type IrcEvent } from '../../../src/transport/irc/irc-events.ts';
 import { OtherNodes } from '../../../src/transport/irc/other-nodes.ts';
 import { LocalClients } from '../../../src/transport/irc/local-clients.ts';
-import { ReadMarks } from '../../../src/transport/irc/read-marks.ts';
+import { ReadMarks, findReadMark } from '../../../src/transport/irc/read-marks.ts';
 import { GuestList } from '../../../src/transport/irc/guest-list.ts';
 
 const N2 = nodeId('n2');
@@ -99,15 +99,17 @@ test('broadcast calls back at once and sends nothing after close', () => {
 test('applyIrcEvents applies valid events, and ignores malformed or unknown ones', () => {
   const guestList = new GuestList();
   const context = {
+    chat: { credentialById: (id: string) => (id === 'ann123' ? { account: 1 } : null) },
     guestList,
     localClients: new LocalClients(),
-    marks: new ReadMarks(),
+    readMarks: new ReadMarks(),
     clock: { nowMs: () => 0, wallTimeMs: () => 1_000 },
   } as unknown as IrcContext;
   for (const body of ['', '{', 'null', '{"kind":"why"}', '[1,null,{"kind":"weather"},{"kind":"gone"}]'])
     applyIrcEvents(context, body);
 
-  // In order: an unknown kind, an overlong reason, a valid reason, and a guest who connects and quits.
+  // In order: an unknown kind, an overlong reason, a valid reason, a guest who connects and quits, and a
+  // read mark.
   applyIrcEvents(
     context,
     JSON.stringify([
@@ -116,6 +118,7 @@ test('applyIrcEvents applies valid events, and ignores malformed or unknown ones
       PART_REASON,
       { kind: 'guest', name: 'Dora', user: 'd', realName: 'Dora' },
       { kind: 'gone', name: 'Dora', user: 'd', realName: 'Dora', why: 'Quit: bye' },
+      { kind: 'read', account: 'ann', conversation: 'bob~2', timeMs: 900 },
     ]),
   );
 
@@ -126,6 +129,7 @@ test('applyIrcEvents applies valid events, and ignores malformed or unknown ones
   expect(guestList.pastGuests('dora')).toEqual([
     { kind: 'gone', name: 'Dora', user: 'd', realName: 'Dora', why: 'Quit: bye', atMs: 1_000 },
   ]);
+  expect(findReadMark(context, 'ann', 'bob~2')).toBe(900);
 
   // An empty reason clears the stored one.
   applyIrcEvents(context, JSON.stringify([{ ...PART_REASON, why: '' }]));

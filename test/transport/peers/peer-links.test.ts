@@ -17,6 +17,7 @@ import type { Address } from '../../../src/config/address.ts';
 import { encodeFrames, encodeOpening } from '../../../src/transport/peers/protocol.ts';
 import type { PeerLinksOptions } from '../../../src/transport/peers/peer-links.ts';
 import { ListenError } from '../../../src/transport/listen-error.ts';
+import { until } from '../../support/until.ts';
 import { greetingOf } from './greetings.ts';
 import { Endpoint, RawClient } from './link-harness.ts';
 
@@ -108,11 +109,21 @@ describe('PeerLinks between two nodes', () => {
 
   it('reports an unreachable peer once, not at every attempt', async () => {
     const n1 = endpoint('n1');
-    const at = await fakePeer((socket) => socket.destroy());
+    // The peer reads the greeting before it closes, so that every attempt fails for the same reason.
+    let attempts = 0;
+    const at = await fakePeer((socket) => {
+      attempts += 1;
+      socket.once('data', () => socket.end());
+    });
     await n1.open({ n2: CLOSED_PORT, n3: at });
-    await n1.until(() => n1.events.length >= 2);
-    const unreachable = n1.events.filter((event) => event.kind === 'unreachable').map((event) => event.peer);
-    expect(new Set(unreachable).size).toBe(unreachable.length);
+
+    // The fourth attempt begins only after three have failed.
+    await until('n1 has dialled n3 four times', () => attempts >= 4);
+    await n1.until(() => n1.events.some((event) => event.peer === 'n2'));
+    expect(n1.events.map(({ kind, peer }) => `${kind} ${peer}`).toSorted()).toEqual([
+      'unreachable n2',
+      'unreachable n3',
+    ]);
     expect(n1.calls).toEqual([]);
   });
 
@@ -358,15 +369,23 @@ describe('PeerLinks connection handling', () => {
     for (let sent = 0; sent < 40; sent += 1) n1.send('n2', frame);
     expect(n1.events.filter((event) => event.kind === 'queue-full')).toHaveLength(1);
 
-    // Wait for one whole frame: 1,000,000 bytes and 4 for the length.
+    // A small frame still fits into the queue. Once it has arrived, so has everything that was queued.
+    n1.send('n2', 'END');
+    let tail = '';
     const drained = new Promise<void>((resolve) => {
       paused?.on('data', (part) => {
         bytes += part.length;
-        if (bytes >= 1_000_004) resolve();
+        tail = (tail + part.toString('latin1')).slice(-3);
+        if (tail === 'END') resolve();
       });
     });
     paused?.resume();
     await drained;
-    expect(bytes).toBeLessThan(40 * 1_000_004);
+
+    // Each frame has 4 bytes for its length. Some whole frames have arrived, but not all 40.
+    const frames = (bytes - (4 + 'END'.length)) / (4 + frame.length);
+    expect(frames).toSatisfy(Number.isInteger);
+    expect(frames).toBeGreaterThanOrEqual(1);
+    expect(frames).toBeLessThan(40);
   });
 });
