@@ -91,11 +91,16 @@ describe('removePhotoLocation', () => {
     const photo = photoWith(
       Buffer.from(`<x:xmpmeta><rdf:Description tiff:Make="Nokia" ${attributes}/></x:xmpmeta>`),
     );
+    const original = textOf(photo);
     expect(removePhotoLocation(photo)).toBe(true);
     const remaining = textOf(photo);
     expect(remaining).toContain('<rdf:Description tiff:Make="Nokia" ');
     expect(remaining).not.toMatch(/59|10|20|Oslo|Norway|Majorstuen/);
-    expect(remaining).toHaveLength(textOf(photo).length);
+
+    // Nothing around the attributes has changed or moved.
+    const start = original.indexOf(attributes);
+    expect(remaining.slice(0, start)).toBe(original.slice(0, start));
+    expect(remaining.slice(start + attributes.length)).toBe(original.slice(start + attributes.length));
   });
 
   it('blanks nested XMP location elements, and keeps the other text', () => {

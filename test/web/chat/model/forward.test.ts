@@ -111,6 +111,7 @@ describe('forwarded message', () => {
   it('is split into several messages if the file names exceed the size of a command', () => {
     const names = Array.from({ length: 10 }, (_, index) => `${'好'.repeat(95)}${index}.pdf`);
     const texts = forwardFiles(names, 'a'.repeat(7_000), '好'.repeat(MAX_COMMENT));
+    expect(texts.length).toBeGreaterThan(1);
     expect(texts.flatMap(namesIn)).toEqual(names);
 
     // A forwarded text takes at most 7,900 bytes, which leaves room for the start of the command.
