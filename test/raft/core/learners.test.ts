@@ -54,11 +54,12 @@ describe('learners (dissertation §4.2.1)', () => {
     expect(effectsOf(server.receive(n3, heartbeatResponse(server, 1)), 'read-ready')).toEqual([]);
 
     // Only the learner responds for a whole election timeout, so the leader steps down.
-    for (let ticks = 0; ticks < ELECTION_TICKS; ticks += 1) {
-      server.tick();
-      server.receive(n3, heartbeatResponse(server));
-    }
+    const effects = Array.from({ length: ELECTION_TICKS }, () => [
+      ...server.tick(),
+      ...server.receive(n3, heartbeatResponse(server)),
+    ]).flat();
     expect(server.core.role).toBe('follower');
+    expect(effectsOf(effects, 'role-changed')).toMatchObject([{ leader: null, reason: 'quorum-lost' }]);
   });
 
   it('never campaign, even on TimeoutNow, but report a lost leader', () => {

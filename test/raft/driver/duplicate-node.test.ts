@@ -70,7 +70,7 @@ describe('a second process with the name of a member', () => {
 
   it('is admitted by the leader if the member is connected but silent for too long', () => {
     const { cluster, peer, connectDuplicate } = withDuplicate();
-    if (cluster.leader !== peer) return;
+    expect(cluster.leader?.id, 'the duplicate connects to the leader').toBe(peer.id);
 
     cluster.shouldDeliver = ({ from }) => from !== n3;
     cluster.runTicks(TEST_SETTINGS.silenceTicks - 1);

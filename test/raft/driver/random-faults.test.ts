@@ -7,7 +7,7 @@
  * last `lost` entries, and the node knows that some may be missing.
  */
 
-import { describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/raft/core/random.ts';
 import {
   addressesOf,
@@ -182,10 +182,20 @@ describe('a cluster with random process, network and disk faults', () => {
   const from = Number(process.env['LIVES_FROM'] ?? 1);
   const count = Number(process.env['LIVES'] ?? 12);
   const seeds = Array.from({ length: count }, (_, n) => from + n);
+
+  // Without acknowledged commands, nothing could be missing. An unlucky seed may have none, so the check is
+  // on the total, and asks for only one command per run.
+  const total = { runs: 0, acknowledged: 0 };
+  afterAll(() => {
+    expect(total.acknowledged, 'acknowledged commands').toBeGreaterThanOrEqual(total.runs);
+  });
+
   it.each(seeds)('applies every acknowledged command exactly once (seed %i)', (seed) => {
     const scenario = new RandomScenario(seed);
     for (let n = 0; n < STEPS; n += 1) scenario.step();
     expect(scenario.heal(), 'the cluster recovers').toBe(true);
+    total.runs += 1;
+    total.acknowledged += scenario.acknowledged.size;
 
     for (const target of scenario.members) {
       const texts = textsOf(target);

@@ -90,8 +90,11 @@ describe('Sessions', () => {
             sessions.advance(sent);
           }
 
-          // However many were applied, they are 1, 2, 3 and so on.
-          expect(applied).toEqual(applied.map((_, offset) => offset + 1));
+          // A batch counts unless it starts after a gap. All commands up to the last of those are applied.
+          let lastSeq = 0;
+          for (const [firstSeq, count] of sends)
+            if (firstSeq <= lastSeq + 1) lastSeq = Math.max(lastSeq, firstSeq + count - 1);
+          expect(applied).toEqual(Array.from({ length: lastSeq }, (_, offset) => offset + 1));
         },
       ),
     );

@@ -49,6 +49,23 @@ function laggingFollower(): { cluster: MemoryCluster; leader: TestNode; lagging:
   return { cluster, leader, lagging };
 }
 
+/** Starts the lagging follower, and loses the chunks from byte 200,000 on, so that its transfer stalls. */
+function stallTransfer(cluster: MemoryCluster, lagging: TestNode): void {
+  let hasLostChunk = false;
+  cluster.shouldDeliver = ({ bytes }) => {
+    const frame = decodeFrame(bytes);
+    const isLost = frame.kind === 'snapshot-chunk' && frame.chunk.offset >= 200_000;
+    hasLostChunk ||= isLost;
+    return !isLost;
+  };
+  cluster.start(lagging);
+  expect(cluster.runTicks(100, () => hasLostChunk)).toBe(true);
+
+  // The follower has begun the file, but has not completed it.
+  expect(lagging.snapshots.receptions).toBe(1);
+  expect(lagging.snapshots.newest).toBeNull();
+}
+
 /**
  * Restarts a slow node that has `entries` entries of 1,000 bytes and no snapshot. `taken` is the index of its
  * first snapshot.
@@ -330,17 +347,15 @@ describe('a follower that needs entries which the leader has dropped', () => {
 
   it('resumes the snapshot transfer after a reconnect', () => {
     const { cluster, leader, lagging } = laggingFollower();
-    cluster.start(lagging);
-    let chunks = 0;
-    const offsets = new Set<number>();
-    cluster.shouldDeliver = ({ bytes: frame }) => {
-      const decoded = decodeFrame(frame);
-      if (decoded.kind === 'snapshot-chunk') {
-        chunks += 1;
-        offsets.add(decoded.chunk.offset);
-      }
+    stallTransfer(cluster, lagging);
+
+    const offsets: number[] = [];
+    cluster.shouldDeliver = ({ bytes }) => {
+      const frame = decodeFrame(bytes);
+      if (frame.kind === 'snapshot-chunk') offsets.push(frame.chunk.offset);
       return true;
     };
+    cluster.reconnect(leader, lagging);
 
     // The connection breaks at every fifth step, and a tick passes at every twentieth.
     for (let n = 0; n < 2_000 && !cluster.isInSync; n += 1) {
@@ -350,18 +365,20 @@ describe('a follower that needs entries which the leader has dropped', () => {
     }
     expect(cluster.runTicks(100, () => cluster.isInSync)).toBe(true);
 
-    // The follower began the file only once.
+    // The follower began the file only once. The leader went on with the first lost chunk, the fifth.
     expect(lagging.snapshots.receptions).toBe(1);
-    expect(chunks, 'chunks sent, including resends').toBeGreaterThanOrEqual(offsets.size);
+    expect(Math.min(...offsets)).toBe(4 * settings.snapshots.chunkBytes);
     expect(lagging.machine.bodies).toHaveLength(200);
   });
 
   it('catches up after a crash during the snapshot transfer', () => {
     const { cluster, lagging } = laggingFollower();
-    cluster.start(lagging);
-    for (let n = 0; n < 12; n += 1) cluster.step();
+    stallTransfer(cluster, lagging);
+
+    cluster.shouldDeliver = () => true;
     cluster.restart(lagging);
     expect(cluster.runTicks(400, () => cluster.isInSync)).toBe(true);
+    expect(lagging.snapshots.receptions, 'the file is begun again').toBe(2);
     expect(lagging.machine.bodies).toHaveLength(200);
   });
 
