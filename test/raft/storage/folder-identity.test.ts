@@ -18,6 +18,10 @@ const FORMER_ID = 'e'.repeat(32);
 const writeRawIdentity = (disk: SimDisk, text: string): void =>
   disk.replaceFile('identity.json', new TextEncoder().encode(text));
 
+/** The text of an identity file with these fields and a valid checksum. */
+const withChecksum = (fields: object): string =>
+  JSON.stringify({ ...fields, check: crc32(JSON.stringify(fields)) });
+
 const IDENTITY: Identity = {
   nodeId: 'n1',
   folderId: FOLDER_ID,
@@ -74,8 +78,7 @@ describe('readIdentity and writeIdentity', () => {
 
   it('reject an unknown format version', () => {
     const disk = new SimDisk();
-    const fields = { ...IDENTITY, format: 3 };
-    writeRawIdentity(disk, JSON.stringify({ ...fields, check: crc32(JSON.stringify(fields)) }));
+    writeRawIdentity(disk, withChecksum({ ...IDENTITY, format: 3 }));
     expect(() => readIdentity(disk)).toThrow(LogFormatError);
     expect(() => readIdentity(disk)).toThrow(/has format version 3; this program reads version 2/);
   });
@@ -88,11 +91,27 @@ describe('readIdentity and writeIdentity', () => {
     '{"format":1}',
     '{"format":1,"nodeId":"n1","folderId":"short","clusterId":null}',
     `{"format":1,"nodeId":"n1","folderId":"${CLUSTER_ID}"}`,
-    JSON.stringify({ ...IDENTITY, format: 2, pastFolderIds: ['short'] }),
-    JSON.stringify({ ...IDENTITY, format: 2, doubt: { kind: 'tired' } }),
   ])('throw IdentityError for the malformed file %s', (text) => {
     const disk = new SimDisk();
     writeRawIdentity(disk, text);
     expect(() => readIdentity(disk)).toThrow(IdentityError);
+  });
+
+  it.each([
+    { nodeId: '' },
+    { folderId: 'short' },
+    { pastFolderIds: ['short'] },
+    { clusterId: 'short' },
+    { voters: [1] },
+    { doubt: { kind: 'tired' } },
+    { doubt: { ...IDENTITY.doubt, kind: 'tired' } },
+  ])('throw IdentityError for a valid checksum with the malformed field %j', (field) => {
+    const disk = new SimDisk();
+    writeRawIdentity(disk, withChecksum({ ...IDENTITY, format: 2 }));
+    expect(readIdentity(disk), 'without the malformed field').toEqual(IDENTITY);
+
+    writeRawIdentity(disk, withChecksum({ ...IDENTITY, format: 2, ...field }));
+    expect(() => readIdentity(disk)).toThrow(IdentityError);
+    expect(() => readIdentity(disk)).toThrow('it does not hold a node, a folder and a cluster');
   });
 });

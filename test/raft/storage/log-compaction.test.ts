@@ -94,7 +94,12 @@ describe('log compaction on disk', () => {
       kind === 'write' && file === SIXTH && bytes > 3000;
     while (!fixture.disk.pending.some(isFirstBatch)) fixture.disk.completeNext();
 
+    // Segment 6 has no durable batch yet, so no deletion is done or begun.
+    const pendingBefore = fixture.disk.pending.map(({ kind, file }) => `${kind} ${file}`);
     fixture.store.dropUpTo(logIndex(8));
+    expect(segmentNumbers(fixture).slice(0, 6)).toEqual([1, 2, 3, 4, 5, 6]);
+    expect(fixture.disk.pending.map(({ kind, file }) => `${kind} ${file}`)).toEqual(pendingBefore);
+
     fixture.disk.completeAll();
     expect(segmentNumbers(fixture)[0]).toBeGreaterThanOrEqual(4);
   });

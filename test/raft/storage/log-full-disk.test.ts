@@ -72,8 +72,15 @@ describe('roomBytes of the log', () => {
   it('shrinks by the size of pending writes', () => {
     const fixture = logWithVote();
     fixture.append(batchOf({ entries: [entryOf(1, 1)] }));
-    fixture.append(batchOf({ entries: [entryOf(2, 1, 'x'.repeat(5000))] }));
-    expect(fixture.store.roomBytes).toBeLessThan(SEGMENT_BYTES - 5000);
+    // While nothing is queued, there is no limit. The second batch waits for the first.
+    fixture.append(batchOf({ entries: [entryOf(2, 1)] }));
+    const before = fixture.store.roomBytes;
+    expect(before).toBeLessThan(SEGMENT_BYTES);
+
+    // The headers of the entry and its batch take less than 200 bytes.
+    fixture.append(batchOf({ entries: [entryOf(3, 1, 'x'.repeat(5000))] }));
+    expect(before - fixture.store.roomBytes).toBeGreaterThanOrEqual(5000);
+    expect(before - fixture.store.roomBytes).toBeLessThan(5200);
   });
 
   it('is 0 after a write has failed', () => {
