@@ -4,9 +4,10 @@
  * number, the line, and the index of the line that it replies to (-1 for none).
  */
 
-import { readdirSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { LineStore } from '../../src/import-export/survey.ts';
 import { line } from './export-fixtures.ts';
 
@@ -90,6 +91,20 @@ it('round-trips long texts, files, pins and reactions', () => {
 });
 
 it('has no visible temporary file, even while in use', () => {
-  store.add(0, line('a'), -1);
-  expect(readdirSync(tmpdir()).filter((name) => name.startsWith('conclave-import-'))).toEqual([]);
+  // Other processes use the shared temporary folder, so this store gets its own.
+  const folder = mkdtempSync(join(tmpdir(), 'conclave-line-store-'));
+  onTestFinished(() => {
+    vi.unstubAllEnvs();
+    rmSync(folder, { recursive: true });
+  });
+
+  // The store does use `TMPDIR`, because it fails if that folder is missing.
+  vi.stubEnv('TMPDIR', join(folder, 'missing'));
+  expect(() => new LineStore()).toThrow('ENOENT');
+
+  vi.stubEnv('TMPDIR', folder);
+  const ownStore = new LineStore();
+  onTestFinished(() => ownStore.close());
+  ownStore.add(0, line('a'), -1);
+  expect(readdirSync(folder)).toEqual([]);
 });

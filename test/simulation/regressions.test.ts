@@ -16,7 +16,7 @@ describe('stored regression cases', () => {
     expect(files.length).toBeGreaterThan(0);
     for (const file of files) {
       const { invariant, plan } = readRegression(join(REGRESSIONS, file));
-      expect(invariant).not.toBe('');
+      expect(invariant, file).toMatch(/\S/);
       expect(plan.seed).toBeGreaterThanOrEqual(0);
     }
   });
