@@ -106,8 +106,11 @@ describe('uploaded files after data loss', () => {
       await cluster.untilVoting(node);
       await untilNodeHasFiles(node, sent);
     }
-    // No node is still fetching files.
-    const status = await Command.run(['status', ...config], cluster.folder);
-    expect(status.stdout).not.toContain('fetches');
+
+    // A node counts its files shortly after it stores them, so status may need a moment to agree.
+    await until('status reports that no node lacks files', async () => {
+      const { stdout } = await Command.run(['status', ...config], cluster.folder);
+      return stdout.includes('can lose 1 more node') && !/still lacks|still catching up/.test(stdout);
+    });
   });
 });

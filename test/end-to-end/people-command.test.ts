@@ -78,7 +78,10 @@ describe('conclave people', () => {
     expect(await sendCommand(`0|ann123|${oneTimePassword}|my|own`, 'n3')).toBe(loggedInReply('ann'));
     expect(await sendCommand(`0|ann123|${oneTimePassword}|another`)).toContain('is not recognized');
     // A device can log in with the new password too.
-    await devices[0]?.client.send('0|ann123|my|own');
+    expect(await devices[0]?.client.send('0|ann123|my|own')).toMatchObject({
+      code: 'ok',
+      text: loggedInReply('ann'),
+    });
     for (const { client } of devices) await client.close();
   });
 

@@ -153,13 +153,17 @@ describe.runIf(IS_DEEP).each([
       'strangers.commandsPerSecond changed from 10000 to 1',
     );
 
-    // Behind the proxy, the client's address may create one account and send one wrong password. So lee is
-    // refused.
+    // Behind the proxy, the client's address may create one account. So lee is refused.
     const proxied = new RawClient(cluster.node('n1').client);
     proxied.write('PROXY TCP4 192.0.2.7 192.0.2.1 50000 6666\r\n1|kim|secret of kim\n');
     await proxied.untilReceived('Success');
-    proxied.write('1|lee|secret of lee\n0|kim123|wrong\n0|kim123|secret of kim\n');
+    proxied.write('1|lee|secret of lee\n');
     await proxied.untilReceived('Your address has created 1 accounts within an hour');
+
+    // By default, none of five wrong passwords is delayed. Now each one starts a delay, which doubles from a
+    // second. The first delay may be over before the next attempt, but the later ones outlast the gaps.
+    proxied.write('0|kim123|wrong\n'.repeat(5));
+    await proxied.untilReceived('too many wrong passwords for this account came from your address');
 
     // These commands would take minutes at one per second. They finish because the limits are reset.
     proxied.write('2|ann\n'.repeat(1_000));
@@ -167,8 +171,8 @@ describe.runIf(IS_DEEP).each([
       { strangers: { trustedProxies: ['127.0.0.0/8'] } },
       'strangers.commandsPerSecond changed from 1 to 10000',
     );
-    // The greeting, four replies from above, and 1,000 more.
-    await until('every command has a reply', async () => proxied.lines >= 1_005);
+    // The greeting, seven replies from above, and 1,000 more.
+    await until('every command has a reply', async () => proxied.lines >= 1_008);
 
     // Now the address may create lee.
     proxied.write('1|lee|secret of lee\n');

@@ -107,17 +107,16 @@ describe('chat clients with TLS', () => {
       );
       command.type('/list');
       try {
-        await until(
-          'the client prints the reason',
-          () => command.stderr.includes('it') && /certificate|TLS/.test(command.stderr),
-        );
+        await until('the client prints the reason', () => /(certificate|TLS).*\n/.test(command.stderr));
         return command.stderr;
       } finally {
         command.kill();
         await command.ended;
       }
     };
-    expect(await chat(portOf('n1', 'clientTls'))).toContain('NODE_EXTRA_CA_CERTS');
+    expect(await chat(portOf('n1', 'clientTls'))).toContain(
+      'its certificate was issued by an unknown authority; set NODE_EXTRA_CA_CERTS',
+    );
     expect(await chat(cluster.node('n1').client.port, trustTestCa)).toContain('does not use TLS');
   });
 
