@@ -91,8 +91,12 @@ export interface OpenedFolder {
  * 2. Data that is cut off or does not belong to the log is set aside, and the log is truncated.
  * 3. The doubt is removed from identity.json.
  *
- * After a crash, the next start repeats these steps with the same result (see `truncateLog`). Because the new
- * ID comes first, the other nodes never see a shortened log under the ID that they know.
+ * After a crash, the next start finishes the repair:
+ * - If the log is still broken or lost, it repeats all steps. Step 1 draws yet another ID, which is harmless,
+ *   because `pastFolderIds` keeps the earlier ones. Step 2 cuts at the same offset (see `truncateLog`).
+ * - If the log is sound by now, only step 3 remains.
+ *
+ * Because the new ID comes first, the other nodes never see a shortened log under the ID that they know.
  *
  * Special cases:
  * - If the folder belongs to another node, `identifyFolder` sets its files aside, and this node starts empty.
@@ -115,7 +119,8 @@ export function openFolder(options: FolderOptions): OpenedFolder {
   const result = checkFolder(options, identity, snapshots);
   const asideNumber = nextAsideNumber(disk.list());
 
-  // No acknowledged data is missing, so the folder keeps its ID.
+  // The log needs no repair, so the folder keeps its current ID. If a doubt is still recorded, step 1 was
+  // done before this start, and `openCheckedFolder` does step 3.
   if (result.kind === 'sound') {
     for (const { name } of snapshots.invalid) moveAside(disk, asideNumber, 'damaged', name);
     return openCheckedFolder(options, identity, snapshots, result.found);
@@ -296,6 +301,8 @@ function openCheckedFolder(
     isInDoubt: doubt !== null,
     // The term of the lost entries must not be used again.
     termAbove: term(doubt?.lostTerm ?? 0),
+    // Step 3 of the repair (see `openFolder`). A log in doubt always gets an initial write, and this runs
+    // once that is durable.
     done: () => {
       if (doubt !== null) identityFile.finishRepair(doubt);
     },
