@@ -69,9 +69,10 @@ export function webAddressAt(text: string, start: number, marks: readonly string
   if (hostEndsAt === authorityStart || (hasNoScheme && !/\..*\./.test(authority))) return null;
   if (!URL.canParse(`http://${authority}`)) return null;
 
-  // A quotation mark or bar before the URL ends its path, like an open mark.
+  // If one of `ENCLOSING` precedes the URL, the same character ends its path, like an open mark. `‘URL’`
+  // needs no closer, because `isClosingDelimiter` always checks for `’`.
   const charBefore = text.charAt(start - 1);
-  const closers = ENCLOSING.test(charBefore) ? [...marks, charBefore === '‘' ? '’' : charBefore] : marks;
+  const closers = ENCLOSING.test(charBefore) ? [...marks, charBefore] : marks;
   const hasPath = /[/?#]/.test(text.charAt(portEnd));
   const endInBrackets = hasPath ? pathEnd(text, portEnd, closers) : portEnd;
 
@@ -85,8 +86,10 @@ function hostEnd(text: string, start: number): number {
   const ipv6Length = matchLength(IPV6, text, start);
   if (ipv6Length > 0) return start + ipv6Length;
 
+  // `end` advances over the host. A label is a part between dots. `labelStart` is where the current one
+  // begins, and `asciiEnd` where its leading ASCII characters end. In `example.comを見て`, those two enclose
+  // `com`.
   let end = start;
-  /** The start of the last label, and the end of that label's ASCII prefix. */
   let labelStart = start;
   let asciiEnd = start;
   for (let char = charAt(text, end); ; char = charAt(text, end)) {
@@ -185,13 +188,20 @@ export function mailAddressAround(text: string, atSignIndex: number, from: numbe
     : { start, end };
 }
 
-/**
- * Groups of digits, some in brackets, as in `+49 (0)30 1234-56`. Only the first may have a `+`. The separator
- * is a space, a slash, dot or dash, or one of those three with spaces around it. A group in brackets needs
- * none. `\u00a0` and `\u202f` are no-break spaces, and `\u2010-\u2013` are dashes.
- */
-const PHONE_DIGITS =
-  /^(?:\(\+?\d{1,4}\)\d*|\+?\d+)(?:(?:[ \u00a0\u202f][/.\u2010-\u2013-]?[ \u00a0\u202f]?|[/.\u2010-\u2013-][ \u00a0\u202f]?)(?:\(\d{1,4}\)\d*|\d+)|\(\d{1,4}\)\d*)*/;
+/** A space in a phone number. `\u00a0` and `\u202f` are no-break spaces. */
+const PHONE_SPACE = /[ \u00a0\u202f]/.source;
+/** A slash, a dot or a dash. `\u2010-\u2013` are dashes. */
+const PHONE_MARK = /[/.\u2010-\u2013-]/.source;
+/** A space, a mark, or a mark with a space on one or both sides. Two spaces also match. */
+const PHONE_SEPARATOR = `(?:${PHONE_SPACE}${PHONE_MARK}?${PHONE_SPACE}?|${PHONE_MARK}${PHONE_SPACE}?)`;
+/** The first group of digits, which alone may have a `+`: `+49`, `030` or `(+49)`. */
+const FIRST_GROUP = /(?:\(\+?\d{1,4}\)\d*|\+?\d+)/.source;
+/** A later group that begins with brackets, such as `(0)30`. It needs no separator before it. */
+const BRACKET_GROUP = /\(\d{1,4}\)\d*/.source;
+/** Groups of digits, as in `+49 (0)30 1234-56`. */
+const PHONE_DIGITS = new RegExp(
+  `^${FIRST_GROUP}(?:${PHONE_SEPARATOR}(?:${BRACKET_GROUP}|\\d+)|${BRACKET_GROUP})*`,
+);
 const MAX_DIGITS = 15;
 /** The longest phone number in characters, including separators. */
 const MAX_PHONE_LENGTH = 40;
