@@ -27,11 +27,13 @@ const PAUSE_EXTENSION = {
 };
 
 /**
- * The error for an unknown part. It is a released text, so it omits `until` and `hours`, which came later.
+ * The usage error of every version from `doNotDisturb` on, including the current one. It is a released text,
+ * so it omits `until` and `hours`, which came later.
  */
 const UNKNOWN_PART_ERROR =
   'profile takes name, status, away, bot or quiet, as in profile|name|Anna Müller; profile|name| clears it';
-/** Status expiry and quiet hours. The version before them replies as it does to any unknown part. */
+
+/** Status expiry (`until`) and quiet hours. Versions before `quietHours` reject them as unknown parts. */
 const SCHEDULE_EXTENSION = { sinceVersion: VERSION_WITH.quietHours, ifUnsupported: UNKNOWN_PART_ERROR };
 
 /**
@@ -132,6 +134,8 @@ export const profile = defineCommand('profile', {
   parse(rest) {
     const [typed = '', ...others] = rest?.split('|') ?? [];
     const part = PARTS.find((it) => it === typed.trim().toLowerCase());
+    // `UNKNOWN_PART_ERROR` mentions `quiet`, so versions without pauses get the text of `PAUSE_EXTENSION`
+    // instead.
     if (part === undefined || others.length === 0) return fault(UNKNOWN_PART_ERROR, PAUSE_EXTENSION);
 
     return parseValue(part, normalText(others.join('|')));

@@ -47,8 +47,12 @@ export function unreadOf(
 }
 
 /**
- * Adds the account's undelivered messages in this conversation to `into`. Returns how many lines it scanned.
- * The state counts each sender's undelivered messages, so the scan stops once it has met that many.
+ * Adds the account's messages in this conversation that are in the recipient's mailbox to `into`. Returns how
+ * many lines it scanned.
+ *
+ * An undelivered message is "waiting". It is either in the mailbox, or in flight to one of the recipient's
+ * connections. The state counts each sender's waiting messages of both kinds, so the scan stops once it has
+ * met that many.
  */
 function collectUnreadSent(
   state: ChatState,
@@ -74,21 +78,20 @@ function collectUnreadSent(
     for (const id of ids) {
       scanBelowId = id;
       scanned += 1;
-      // The state has counted undelivered messages only since the message `countedFrom`, so `remaining`
-      // covers none before it. Stop there, because `remaining` never reaches 0 if counted messages have been
-      // removed since.
+      // `countedFrom` is the ID of the first message after the rules began to count waiting messages. Older
+      // ones are not part of `remaining`, so the scan ends here even if that has not reached 0.
       if (id < people.countedFrom) return scanned;
 
       if (!messages.isWaiting(id)) continue;
-      // The message is undelivered, but may be from either side. If it is in the recipient's mailbox, it is
-      // from `sender`. Otherwise it can be so only if the recipient has messages in flight (`outstanding`),
-      // and only then is it worth reading its header.
+      // The waiting message may be from either side. If it is in the recipient's mailbox, it is from
+      // `sender`. Otherwise, it is from `sender` only if it is in flight to the recipient. So its header is
+      // read only if the recipient has messages in flight (`outstanding`).
       const isInMailbox = recipient.mailbox.has(id);
       const isFromSender =
         isInMailbox || (recipient.outstanding !== 0 && messages.lineHead(id)?.sender === sender);
       if (!isFromSender) continue;
 
-      // A message in flight is in the count too, but only those in a mailbox are deleted.
+      // `remaining` counts both kinds of waiting messages, but only those in the mailbox are deleted.
       remaining -= 1;
       if (isInMailbox) into.push({ account: recipient.index, message: id });
     }

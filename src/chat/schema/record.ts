@@ -47,7 +47,11 @@ export const notInHash = <Value>(value: Value, field: Field<Value>): WithInitial
   hash: nothing,
 });
 
-/** The fields that `create` requires, which are those without an initial value. */
+/**
+ * The fields that `create` requires, which are those without an initial value. That value comes from `begin`,
+ * or from `unset`. A field that older data lacks has `unset`, its value in such data (see
+ * `addedWithDefault`).
+ */
 type RequiredFields<F> = ValuesOf<{
   [
     Name in keyof F as F[Name] extends { readonly begin: unknown } | { readonly unset: unknown }
@@ -121,13 +125,16 @@ export function record<F extends Fields>(
     write,
     create: compileConstructor(label, fields, 'create') as (given: RequiredFields<F>) => ValuesOf<F>,
     copy: compileConstructor(label, fields, 'copy') as (it: Readonly<ValuesOf<F>>) => ValuesOf<F>,
+    // The group's `hash` covers all fields. So `factOf` gets it as its only field, whose value is the whole
+    // record.
     fact: factOf(label, { fact, bytes }, { hash }) as (it: Readonly<ValuesOf<F>>) => Fact,
   };
 }
 
 /**
- * Compiles a function that hashes these values, in this order, into a fact. `bytes` is the fact's approximate
- * memory use, besides the characters of its texts.
+ * Compiles a function that takes one value for each of `fields`, and hashes them in this order into a fact. A
+ * field here is anything with a `hash` function, even a whole group. `bytes` is the fact's approximate memory
+ * use, besides the characters of its texts.
  */
 export function factOf<const F extends readonly Pick<Field<never>, 'hash'>[]>(
   label: string,

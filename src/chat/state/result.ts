@@ -103,11 +103,13 @@ export const chatResult = oneOf(
     'mailbox-full': { recipient: text, limit: whole },
     'not-logged-in': {},
     /**
-     * The contents of a mailbox. The messages are in flight to this connection, under sequence numbers up to
-     * `upTo`. The node submits `delivered` with that value once the socket has accepted the reply.
+     * The contents of a mailbox. How the messages come to count as delivered depends on who asked:
+     * - A plain connection: they are in flight to it, under sequence numbers up to `upTo`. The node submits
+     *   `delivered` with that value once the socket has accepted the reply.
+     * - A client, with a numbered command: `upTo` is 0. The client's record holds the messages for a retry,
+     *   until its floor has passed the command's number.
      *
-     * For a client's command, `upTo` is 0, and the client's record holds the messages until its floor has
-     * passed the command's number. They are stored separately from the result.
+     * A stored result omits `messages`, because the client's record has them.
      */
     collected: { id: text, messages: derived(() => NO_MAIL), upTo: whole },
     /** The mailbox is empty. */

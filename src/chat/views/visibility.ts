@@ -111,8 +111,14 @@ function visibilityOf(viewer: Viewer, message: MessageId, sender: AccountIndex):
 function lastEditOf({ state, edits, conversation }: Viewer, message: MessageId): MessageIdOrNone {
   const { metadataFrom } = state.conversations;
   const edit = state.messageMetadata.get(message)?.edit ?? NO_MESSAGE;
+  if (edit !== NO_MESSAGE) return edit;
+
+  // The metadata would have recorded an edit of this message, so there was none.
   const isCoveredByMetadata = metadataFrom !== NO_MESSAGE && message >= metadataFrom;
-  if (edit !== NO_MESSAGE || isCoveredByMetadata || edits === null) return edit;
+  if (isCoveredByMetadata) return NO_MESSAGE;
+
+  // A command that is being decided has no cache of old edits, so the message counts as unedited.
+  if (edits === null) return NO_MESSAGE;
 
   return edits.of(state, conversation.index, message);
 }
@@ -151,7 +157,10 @@ export const seesTextBy = (viewer: Viewer, id: MessageId, sender: AccountIndex):
 export function sees(viewer: Viewer, id: MessageId, { kind, sender, about }: LineHead): boolean {
   // A reply has an `about` too, but is a message of its own.
   if (about === NO_MESSAGE || isText(kind) || kind === 'deleted') return wasVisibleTo(viewer, id, sender);
-  // An edit line shows the message's current text, and is hidden if the message was removed.
+
+  // This is an `edit` or `deletion` line. Its `sender` is the author of the message in `about`, even if a
+  // room operator deleted that. An edit line shows the message's current text, and is hidden if the message
+  // was removed.
   return wasVisibleTo(viewer, about, sender) && (kind !== 'edit' || viewer.state.messages.has(about));
 }
 
