@@ -104,7 +104,10 @@ interface RoomProgress {
   readonly members: ReadonlyMap<number, string>;
   /** The room, if an earlier import has already opened it to its members. */
   readonly finishedRoom: KnownRoom | null;
-  /** The time of the conversation's last imported line. The next batch continues after it. */
+  /**
+   * The time of the conversation's last imported line. The next batch continues after it. In the state
+   * `skipped-for-posts`, it may instead be the time of the post that stopped the import.
+   */
   lastMs: number;
   /**
    * - `appendable`: lines can be appended.
@@ -269,9 +272,11 @@ export class ImportRun {
     // What an earlier import has left. `isComing` marks a room whose import was interrupted.
     const existing = roomsByOrigin.get(origin);
     const finishedRoom = existing?.isComing === false ? existing : null;
-    // There is a start time for appending late only if that is both needed and possible.
+    // "Late" lines are appended after posts that users made in the cluster. There is a start time for that
+    // only if it is both needed and possible.
     const isLate = lateAppendStartMs(existing, lines, facts.limits.historyLines) !== null;
 
+    // `RoomProgress` describes the states. `exposed` and `skipped-for-posts` are only set later.
     let state: RoomProgress['state'] = 'appendable';
     if (members.size === 0 && entry !== 'open') state = 'deserted';
     else if (existing !== undefined && !hasNoLocalPosts(existing) && !isLate) state = 'blocked-by-posts';
@@ -426,7 +431,8 @@ export class ImportRun {
     const isOverRoomLimit = progress.linesOverRoomLimit > 0;
     progress.linesOverRoomLimit -= 1;
 
-    // Check this first, because once a post has stopped the import, `lastMs` is the time of that post.
+    // Check this before `lastMs`. In this state, it may be the time of a user's post (see `#send`), and older
+    // lines would wrongly count as already imported.
     if (progress.state === 'skipped-for-posts') return true;
 
     if (atMs <= progress.lastMs) {
@@ -434,7 +440,8 @@ export class ImportRun {
       return true;
     }
 
-    // The line is new, but the room may not take it.
+    // The line is new, but the room may not take it. A `blocked-by-posts` room becomes `skipped-for-posts` at
+    // its first such line, so that the result lists only the rooms that missed lines.
     if (progress.state === 'exposed') return true;
     if (progress.state !== 'appendable') {
       progress.state = 'skipped-for-posts';
@@ -468,7 +475,7 @@ export class ImportRun {
         progress.lastMs = response.lastMs;
         const expectedLastMs = batch.lines.reduce((ms, { laterMs }) => ms + laterMs, batch.after);
         // If the conversation ends at another time than the batch, a user posted first, and the batch was not
-        // applied.
+        // applied. `lastMs` is then the time of that post, not of an imported line.
         if (response.lastMs !== expectedLastMs) progress.state = 'skipped-for-posts';
         return;
       }
@@ -495,9 +502,14 @@ export class ImportRun {
   #roomSetupOf(progress: RoomProgress): RoomSetup {
     const { planned, members, authors } = progress;
     const { source, entry } = planned;
-    const isListed = source.members.length > 0 || entry !== 'open';
-    const hasListedMembers = isListed && members.size > 0;
-    const accounts = new Set([...members.keys(), ...(hasListedMembers ? [] : authors)]);
+
+    // The export's list decides, unless it is the empty list of a room that anyone may join.
+    const isOpenToAll = entry === 'open';
+    const hasMemberList = source.members.length > 0 || !isOpenToAll;
+    const hasListedAccounts = hasMemberList && members.size > 0;
+    const accounts = new Set([...members.keys(), ...(hasListedAccounts ? [] : authors)]);
+
+    // `plan.admitted` has the export's IDs of all people whom the import may put into rooms.
     if (accounts.size === 0) {
       const [anyAccount = NO_ACCOUNT] = [...this.#plan.admitted].flatMap(
         (id) => this.#accountsByPersonId.get(id) ?? [],

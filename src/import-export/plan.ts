@@ -282,8 +282,9 @@ class NamesInUse<Known extends { readonly name: string; readonly origin: string 
     const key = accountName(candidates, () => false).toLowerCase();
     const firstSuffix = this.#nextSuffixes.get(key) ?? 2;
 
-    // Count the names that `accountName` tries, so that the next caller can begin with the suffix after them.
-    // The first try has no suffix. After `ann`, `ann2` and `ann3`, the next suffix is 2 + 3 - 1 = 4.
+    // `accountName` returns only a name, so the next suffix is found by counting its calls of `isTaken`. The
+    // first call is for the name without a suffix. The others use `firstSuffix`, `firstSuffix + 1`, and so
+    // on. After `ann`, `ann2` and `ann3`, the next caller begins with 2 + 3 - 1 = 4.
     let tries = 0;
     const isTaken = (it: string): boolean => {
       tries += 1;
@@ -315,10 +316,12 @@ function planPeople(
   const namesInUse = new NamesInUse(known, '', archive.origin);
   const confirmedNames = new Set(samePersonNames.map((name) => name.toLowerCase()));
 
-  // People who were imported before with another email address. They count as other people until the operator
-  // confirms them.
+  // People whose ID was imported before with another email address. They count as other people until the
+  // operator confirms them. To that end, they already have an entry in `archive.replacementIds`, which is
+  // derived from the new address.
   const mailChanges = archive.people.flatMap((source) => {
-    // Such a person has a replacement ID. Their own ID leads to an account, and the replacement does not.
+    // `originOf` uses the replacement ID if its first argument has one. Without one, both lookups agree. So
+    // only a person with a changed address, and no account for it yet, is found by the first alone.
     const underOwnId = namesInUse.findByOrigin(originOf({ origin: archive.origin }, source));
     const underReplacementId = namesInUse.findByOrigin(originOf(archive, source));
     if (underOwnId === undefined || underReplacementId !== undefined) return [];

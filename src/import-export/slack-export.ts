@@ -97,9 +97,12 @@ export async function openSlack(files: ArchiveFiles, root: string, maxBytes: num
   const days = daysOfRooms([...rooms.values()], daysByFolder(files, root), root, notes);
   const messages = new SlackMessages(files, root, maxBytes, people, notes);
 
-  // The origin identifies the workspace in later imports, but the export does not name its workspace. So the
-  // origin has the workspace ID that is inferred from the users, or else the ID of the first room. An earlier
-  // export may have led to another user's workspace or another room, so all of those are possible origins.
+  // The origin is the key by which a later import recognizes this workspace, but the export does not name its
+  // workspace. So `origin` has the workspace ID that is inferred from the users, or else the ID of the first
+  // room.
+  //
+  // For an earlier export, that guess may have been another user's workspace, or another room. So
+  // `couldHaveOrigin` accepts the ID of any user's workspace (`teamOf`), and of any room.
   const origins = new Set([...users.map(teamOf), ...rooms.keys()].map((id) => `slack ${id}`));
   const [firstRoom = ''] = rooms.keys();
 
@@ -156,7 +159,8 @@ async function readGridWorkspaces(
 /**
  * Converts the user records to people, by ID, and infers the ID of the exported workspace. The first record
  * of each user counts.
- * @param users all records. They begin with `topUsers`, those of the top folder's `users.json`.
+ * @param users all records: `topUsers`, then those of `org_users.json`, then those of each Grid workspace.
+ * @param topUsers the records of the top folder's `users.json`.
  */
 function classifyUsers(
   users: readonly Fields[],
@@ -167,8 +171,11 @@ function classifyUsers(
   // The export covers a whole organization if it has workspace folders, or lists its users only in
   // `org_users.json`.
   const isOrganization = gridWorkspaces.length > 0 || topUsers.length === 0;
-  const gridUsers = gridWorkspaces.map((it) => it.users);
-  const classifier = new UserClassifier(isOrganization ? users : topUsers, gridUsers, isOrganization);
+
+  // The classifier infers the exported workspace or organization from a typical one of `exportedUsers`.
+  const exportedUsers = isOrganization ? users : topUsers;
+  const usersPerGridWorkspace = gridWorkspaces.map((it) => it.users);
+  const classifier = new UserClassifier(exportedUsers, usersPerGridWorkspace, isOrganization);
 
   const people = new Map<string, ArchivePerson>();
   for (const [at, user] of users.entries()) {
@@ -181,6 +188,9 @@ function classifyUsers(
     const isInOtherWorkspace = !isOrganization && at >= topUsers.length && person.category === 'here';
     people.set(person.id, isInOtherWorkspace ? { ...person, category: 'external' } : person);
   }
+
+  // Slack calls a workspace a "team". `classifier.team` is its ID, while `Workspace.team` has the name and
+  // members of a Grid workspace.
   return { people, workspaceId: classifier.team };
 }
 

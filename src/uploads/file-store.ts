@@ -209,9 +209,9 @@ export class FileStore {
   }
 
   /**
-   * Whether the replicated state refuses the upload's ticket, because its file was sent or may have been.
-   * Unlike `#deleted`, this also covers files whose deletion this node missed. A ticket without a cluster
-   * time cannot be checked this way.
+   * Whether the upload's ticket is "spent": the replicated state refuses it, because its file was sent or may
+   * have been. `wasDeleted` knows only the deletions that this node saw, while this also covers those that it
+   * missed. A ticket without a cluster time cannot be checked this way.
    */
   #isSpent({ id, account, clusterMs }: Upload | IncomingUpload): boolean {
     if (clusterMs === undefined) return false;
@@ -221,10 +221,15 @@ export class FileStore {
   /** Refuses an upload ticket that was revoked, or whose file was sent, even if it was deleted since. */
   #assertUnused(incoming: IncomingUpload): void {
     const { id, issuedAtMs } = incoming;
+    // A message has the file now, or had it until a deletion that this node saw.
     if (this.#findReferenced(id) !== null || this.wasDeleted(id))
       throw new UploadError('sent-already', ALREADY_SENT);
+
     if (this.#uploaders.isRevoked(incoming)) throw new UploadError('revoked', UPLOAD_TICKET_REVOKED);
     if (this.#isSpent(incoming)) throw new UploadError('sent-already', UPLOAD_TICKET_SPENT);
+
+    // This node's list of deletions covers at most a day. If the ticket is older than the list, its file may
+    // have been sent and deleted, although `wasDeleted` is false.
     if (!this.#deleted.isCompleteSince(issuedAtMs))
       throw new UploadError('sent-already', UPLOAD_TICKET_TOO_OLD);
   }
@@ -268,9 +273,9 @@ export class FileStore {
       this.#assertUnused(incoming);
       if (outcome === 'safe') return upload;
 
-      // Remove the file, because it cannot be sent and must not count against the account's limit.
-      // `removeReferenced` deletes a file whether or not it has a message. An earlier upload with this ID
-      // stays.
+      // The copying failed. Remove the file, because it cannot be sent and must not count against the
+      // account's limit. No message refers to it, but despite its name, `removeReferenced` removes such files
+      // too. If an earlier upload had already stored a file under this ID (`wasHeld`), the file stays.
       if (!wasHeld) this.#keeper.removeReferenced(id);
       throw new UploadError('not-spread', 'the file could not be copied to a majority of the nodes');
     } catch (error) {
@@ -354,12 +359,13 @@ export class FileStore {
   async replicateUnsent(id: string, account: number): Promise<Upload | 'unavailable' | null> {
     const { folder } = this.#options;
 
-    // Get the file from another node if it is not here. If that fails, it does not exist only if a majority
-    // is known to lack it.
-    const isSearchComplete = this.#keeper.has(id) || (await this.#copier.fetchUnsent(id));
+    // Get the file from another node if it is not here.
+    const isAbsenceFinal = this.#keeper.has(id) || (await this.#copier.fetchUnsent(id));
     const upload = await folder.readMetadata(id);
     const held = upload === null ? null : await folder.statFile(id);
-    if (upload === null || held === null) return isSearchComplete ? null : 'unavailable';
+    // A missing file is final if this node had it and lost it, or if `fetchUnsent` found that a majority
+    // lacks it. Otherwise, a node that is unreachable now may still have it.
+    if (upload === null || held === null) return isAbsenceFinal ? null : 'unavailable';
 
     if (upload.account !== account || this.#isSpent(upload)) return null;
     if (Date.now() - held.modifiedAtMs > SENDABLE_FOR_MS || this.wasDeleted(id)) return null;
