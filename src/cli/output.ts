@@ -87,15 +87,14 @@ export const inFolder = (folder: string, command: string): string => `cd ${shell
  * terminal; empty for the default one.
  */
 export function configArgument(config: ClusterConfig, folder: string): string {
-  // Another terminal may lack this one's `CONCLAVE_CONFIG`. So the argument is omitted only if the file is
-  // the default both with this environment and with an empty one. The second check is needless with a wrapper
-  // script, which sets that variable in every terminal.
+  const isDefaultHere = configFilePath(undefined, folder) === config.file;
+
+  // Another terminal may lack this one's `CONCLAVE_CONFIG`, so the file must also be the default with an
+  // empty environment. A wrapper script makes that needless, because it sets the variable in every terminal.
   const hasWrapperScript = (process.env['CONCLAVE_COMMAND'] ?? '') !== '';
-  const defaults = [
-    configFilePath(undefined, folder),
-    ...(hasWrapperScript ? [] : [configFilePath(undefined, folder, {})]),
-  ];
-  return defaults.every((file) => file === config.file) ? '' : ` --config ${shellPath(config.file, folder)}`;
+  const isDefaultElsewhere = hasWrapperScript || configFilePath(undefined, folder, {}) === config.file;
+
+  return isDefaultHere && isDefaultElsewhere ? '' : ` --config ${shellPath(config.file, folder)}`;
 }
 
 /**
@@ -148,9 +147,11 @@ export function ownCommand(
  * `CONCLAVE_UNIT`.
  */
 export function systemdTemplate(up: readonly Pick<NodeStatus, 'node' | 'unit'>[] = []): string | null {
-  const [template = process.env['CONCLAVE_UNIT'] ?? ''] = up.flatMap(({ node, unit = '' }) =>
+  // Node n1 in the unit `conclave@n1.service` gives `conclave@`.
+  const reportedTemplates = up.flatMap(({ node, unit = '' }) =>
     unit.endsWith(`@${node}.service`) ? [unit.slice(0, -`${node}.service`.length)] : [],
   );
+  const template = reportedTemplates[0] ?? process.env['CONCLAVE_UNIT'] ?? '';
   return /^[A-Za-z0-9:_.-]+@$/.test(template) ? template : null;
 }
 

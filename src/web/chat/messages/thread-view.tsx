@@ -97,8 +97,8 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   const isPreview = mayPreview(state, conversation.name);
   const files = useFiles(draftKey, session, supports(state, 'fileReplies') && !isPreview, setProblem);
 
-  // Whether replies are sent as comments by default. A checkbox also sends one to the room.
-  const staysInThread = useHasComments(rootId, conversation.name, state);
+  // Whether replies stay in the thread by default. A checkbox also sends one to the room.
+  const staysInThread = useStaysInThread(rootId, conversation.name, state);
   const [alsoSendsToRoom, setAlsoSendsToRoom] = useState(false);
 
   const { actions, sheet } = useMessageSheets({
@@ -387,7 +387,12 @@ function usePanelFocus(purpose: ThreadPurpose): RefObject<HTMLElement | null> {
   return panel;
 }
 
-/** Returns the thread as the cluster sent it, with the conversation's later changes. */
+/**
+ * Returns the thread as the cluster sent it, with the conversation's later changes. It is built in steps:
+ * 1. `fetchedLines` is what the cluster sent, with later edits and deletions.
+ * 2. `lines` adds the replies that have arrived in the conversation since, and drops purged lines.
+ * 3. `page` is `lines` for rendering, where replies do not quote the thread's first message.
+ */
 function useThread({ rootId, conversation, state, session }: ThreadViewProps): Thread {
   const { fetchedLines, isLoaded } = useFetchedThread(rootId, conversation, state, session);
 
@@ -409,10 +414,11 @@ const withoutRootQuote = (line: ConversationLine, rootId: number): ConversationL
   line.about === rootId ? { ...line, about: 0 } : line;
 
 /**
- * Whether replies stay in this thread by default. The value is saved in `history.state`, so that a reply
- * written offline after a reload does not go to the room.
+ * Whether replies stay in this thread by default. Such replies are called "comments", so the model and the
+ * history entry name this value `hasComments`. It is saved in `history.state`, so that a reply written
+ * offline after a reload does not go to the room.
  */
-function useHasComments(rootId: number, name: string, state: ChatState): boolean {
+function useStaysInThread(rootId: number, name: string, state: ChatState): boolean {
   // The saved value counts only until the room is loaded.
   const stored = state.rooms.has(keyOf(name)) ? undefined : threadEntry().hasComments;
   const staysInThread = stored ?? hasComments(state, name);
@@ -431,6 +437,7 @@ function useFetchedThread(
   state: ChatState,
   session: ChatSession,
 ): { readonly fetchedLines: readonly ConversationLine[]; readonly isLoaded: boolean } {
+  // The lines as they were received. They miss later edits, which `fetchedLines` adds below.
   const [loaded, setLoaded] = useState(() => {
     const root = loadedLine(state, conversation.name, rootId);
     return root === undefined ? [] : [root];
@@ -442,8 +449,10 @@ function useFetchedThread(
   useAsyncEffect([rootId, session, isConnected, conversation.gaps], async (isCurrent) => {
     if (!isConnected) return;
 
+    // The lines that this run of the effect has received so far.
     const lines: ConversationLine[] = [];
-    // The lines are also put into `state.quoted`, where they receive later edits and deletions.
+    // `state.quoted` is the cache of the messages that replies quote, and the session applies edits and
+    // deletions to it. The thread's lines are put there to get those updates, even if nothing quotes them.
     const addLines = (page: readonly ConversationLine[]): void => {
       const tracked = page.map((line) => [line.id, line] as const);
       session.state.change((now) => ({ ...now, quoted: new Map([...now.quoted, ...tracked]) }));

@@ -117,9 +117,10 @@ export class ActivityLoader {
   }
 
   /**
-   * Handles a new line. An event, such as an edit or a deletion, may change entries. A message by the user
-   * may answer some, which then count as read. Another user's message may have a pushed entry, which now
-   * counts as a mention in its room.
+   * Handles a new line. Its three cases each recount the rooms' mentions with `withMentionCounts`:
+   * - An event, such as an edit or a deletion, may change entries. `#changeActivity` recounts.
+   * - A message by the user may answer entries, which then count as read. `#changeActivity` recounts.
+   * - Another user's message may belong to an entry that `onEntry` has just added without recounting.
    */
   onLine(line: ConversationLine): void {
     if (this.#state.value.activity === null || !isRoom(line.conversation)) return;
@@ -134,7 +135,8 @@ export class ActivityLoader {
   onEntry(text: string): void {
     const entry = readEntry(text);
     if (entry === undefined || this.#state.value.activity === null) return void this.load();
-    // The node pushes the message itself next. Only that changes the room's counts.
+    // This bypasses `#changeActivity`, so that mentions are not recounted yet. The node pushes the message
+    // itself next, and `onLine` recounts then.
     this.#state.change(({ activity, ...state }) => ({
       ...state,
       activity: activity && { ...activity, lines: mergeEntries([entry], activity.lines) },
@@ -269,13 +271,17 @@ const NO_ENTRIES: EntryPage = { lines: [], downTo: 0 };
 interface LoadedPage extends EntryPage {
   /** The page was requested below this message ID; 0 for the newest page. */
   readonly below: number;
-  /** The ID of the newest entry that was known when it was requested; 0 if none was. */
+  /**
+   * The ID of the newest entry that was known when the page was requested; 0 if none was. Known entries above
+   * it arrived during the request. Those up to it are the list that the page must connect to.
+   */
   readonly newestIdAtRequest: number;
 }
 
 /** Merges a page with the known entries. Within its own range of IDs, the page replaces them. */
 function withPage(known: EntryPage, page: LoadedPage): EntryPage {
-  // Keeps the entries above this page. For the newest page, those are the ones pushed during the request.
+  // Keeps the entries above this page. The newest page has no upper bound, so there this keeps the entries
+  // that were pushed during the request.
   const firstIdAbove = page.below === 0 ? page.newestIdAtRequest + 1 : page.below;
   const newer = known.lines.filter(({ id }) => id >= firstIdAbove);
 
