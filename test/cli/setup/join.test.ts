@@ -115,19 +115,24 @@ describe('the certificate of a joining machine', () => {
     expect(await plan({ tlsName: '127.0.0.1' }, withTls())).toMatchObject({ clientTls: '127.0.0.1:6696' });
   });
 
+  // Each row has the case, the options of a join that replaces n3, the configuration, and part of the error.
+  // The certificate is for localhost and 127.0.0.1, and the configuration lists n3 at 198.51.100.3.
   it.each([
+    // At a new address, any name in the certificate that leads to this machine would do.
     [
       'covers no address of the machine',
       { address: '198.51.100.4' },
       withTls(),
       'is for localhost and 127.0.0.1, not for this machine (198.51.100.4)',
     ],
+    // The same search applies at n3's address, if its TLS port names no host.
     [
       'covers no address of a machine that listens on all addresses',
       { address: '198.51.100.3' },
       withTls(TLS, '0.0.0.0:6000'),
       'not for this machine',
     ],
+    // Otherwise, the certificate must cover the host that the configuration lists for n3.
     [
       'lacks the name of the old machine at the same address',
       { address: '198.51.100.3' },

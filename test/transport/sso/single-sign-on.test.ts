@@ -191,7 +191,7 @@ describe('SingleSignOn with an unusual provider', () => {
     expect(await sso.finish(query, cookie)).toContain('.');
   });
 
-  // Each row has the claims `preferred_username`, `email` and `name`, and the expected account name.
+  // Each row has the case, the provider's changed settings, and the changed claims of its ID token.
   it.each([
     ['a clock that is two minutes late', { skewS: -130 }, {}],
     ['a wrong issuer', {}, { iss: 'https://evil.example' }],
@@ -223,6 +223,7 @@ describe('SingleSignOn with an unusual provider', () => {
     expect(await loginAt({ only: 'hd=example.com' })).not.toBe(null);
   });
 
+  // Each row has the claims `preferred_username`, `email` and `name`, and the expected account name.
   it.each([
     ['admin', 'admin@example.com', 'Root', 'member'],
     ['ann@example.com', '', '', 'ann'],

@@ -62,14 +62,14 @@ it.each([':D', ':DD', ':DDD', ':P', ':-D', ':-P', ':-p', ':xD', ':XD', ':oO', ':
 );
 
 it.each([
-  [':ta', ['tada'], true],
-  [':dd', ['middle_finger'], false],
-  [':ddl', ['middle_finger'], false],
-  [':fing', ['middle_finger'], false],
-  ['@an', ['johanna', ''], false],
-  ['@an', ['x17', 'Mia Anders'], true],
-  ['meet @', ['ann', ''], false],
-  ['@5', ['x5', ''], false],
+  [':ta', ['tada'], true], // The name begins with the word.
+  [':dd', ['middle_finger'], false], // Letters inside a name are no prefix.
+  [':ddl', ['middle_finger'], false], // Nor are three of them.
+  [':fing', ['middle_finger'], false], // Only people's names are split into words.
+  ['@an', ['johanna', ''], false], // A person's name also needs a prefix.
+  ['@an', ['x17', 'Mia Anders'], true], // Any word of a display name counts.
+  ['meet @', ['ann', ''], false], // An empty word matches nothing.
+  ['@5', ['x5', ''], false], // A digit does not begin a new word.
 ])('isPrefixMatch of %s against the names %j is %s', (typed, names, isMatch) => {
   const partialWord = partialWordAt(typed, typed.length);
   expect(partialWord !== null && isPrefixMatch(partialWord, names)).toBe(isMatch);
@@ -146,15 +146,15 @@ const TEAM = Object.entries({
 }).map(([name, displayName]) => ({ ...readPerson(''), name, displayName }));
 
 it.each([
-  ['@Ben ', ['@ben.okafor']],
-  ['@Ben Oka', ['@ben.okafor']],
-  ['@ben ', []],
-  ['@Ben is here', []],
-  ['@An', ['@anna']],
-  ['@ete', ['@dieter']],
-  ['@al', ['@alice', '@all']],
-  ['@all', ['@all']],
-  ['@Ro', ['@alice']],
+  ['@Ben ', ['@ben.okafor']], // The start of a display name, which differs in case from the account `ben`.
+  ['@Ben Oka', ['@ben.okafor']], // A display name is matched beyond its space.
+  ['@ben ', []], // An exact account name and a space are a finished mention.
+  ['@Ben is here', []], // No name continues like this.
+  ['@An', ['@anna']], // Non-members are listed too.
+  ['@ete', ['@dieter']], // Without a prefix match, letters inside a name count.
+  ['@al', ['@alice', '@all']], // People come before @all.
+  ['@all', ['@all']], // No person matches.
+  ['@Ro', ['@alice']], // @all is not found by its description, which contains "room".
 ])('the list for %j is %j, where Anna and Alice are not members', (typed, expected) => {
   const state: ChatState = {
     ...emptyState,
