@@ -74,7 +74,7 @@ describe.runIf(IS_DEEP)('conclave doctor --bundle', () => {
     expect(await conclave('replay', '--from', 'conclave-bundle.txt')).toContain('replay.html');
   });
 
-  it('omits the saved recording of a node that provides a current one', async () => {
+  it('includes the recording that a node saved at a crash, although the node runs again', async () => {
     const bundledRecordings = async () => parseRecordings(await writeBundle(), 'bundle');
 
     // Give n1 a saved recording, as an earlier crash would have left it.
@@ -83,7 +83,7 @@ describe.runIf(IS_DEEP)('conclave doctor --bundle', () => {
     writeFileSync(file, JSON.stringify(saved));
 
     const recordings = await bundledRecordings().finally(() => rmSync(file));
-    expect(recordings.map(({ server }) => nodeOf(server)).toSorted()).toEqual(['n1', 'n2', 'n3']);
+    expect(recordings.map(({ server }) => nodeOf(server)).toSorted()).toEqual(['n1', 'n1', 'n2', 'n3']);
   });
 
   it('people ban points out an operator key that is named like the banned account', async () => {

@@ -14,7 +14,6 @@ import { nodeDataDir, type ClusterConfig } from '../../config/cluster-config.ts'
 import { settingsOf } from '../../config/load-config.ts';
 import { RECENT_LINES, isAboutNode, savedLog } from '../../node/monitoring/recent-log.ts';
 import { THIS_RELEASE } from '../../node/release.ts';
-import { nodeOf } from '../../raft/driver/node-core.ts';
 import type { NodeAnswer } from '../api/query-node.ts';
 import { fetchJson } from './compare-settings.ts';
 import { diagnose, report, type Diagnosis, type DoctorOptions } from './doctor.ts';
@@ -191,8 +190,8 @@ function logLine(line: string): string {
 }
 
 /**
- * Fetches the recordings of running nodes. For other nodes, reads the newest one that an invariant error left
- * in a local data folder.
+ * Fetches the recordings of running nodes. Adds the newest one that an invariant error left in each local
+ * data folder, even if that node runs again, because its current recording lacks the error.
  */
 async function collectRecordings(
   options: DoctorOptions,
@@ -204,7 +203,7 @@ async function collectRecordings(
   }));
 
   const saved = cluster.answers.flatMap(({ node }) => {
-    if (config === null || recordings.some(({ server }) => nodeOf(server) === node)) return [];
+    if (config === null) return [];
     // A node saves at most three recordings, numbered from the oldest.
     const file = [3, 2, 1]
       .map((fileNumber) => join(nodeDataDir(config, node), `recording-${fileNumber}.json`))
