@@ -200,7 +200,7 @@ export class FileKeeper {
    * Forgets the file, and removes it from this disk. Its message was deleted, it was evicted to free space,
    * or it is an upload that can never be sent.
    */
-  removeReferenced(id: string): void {
+  discard(id: string): void {
     this.#referenced.delete(id);
     this.#recent.delete(id);
     this.#forgetMissing(id);

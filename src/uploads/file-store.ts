@@ -274,9 +274,8 @@ export class FileStore {
       if (outcome === 'safe') return upload;
 
       // The copying failed. Remove the file, because it cannot be sent and must not count against the
-      // account's limit. No message refers to it, but despite its name, `removeReferenced` removes such files
-      // too. If an earlier upload had already stored a file under this ID (`wasHeld`), the file stays.
-      if (!wasHeld) this.#keeper.removeReferenced(id);
+      // account's limit. If an earlier upload had stored a file under this ID (`wasHeld`), that one stays.
+      if (!wasHeld) this.#keeper.discard(id);
       throw new UploadError('not-spread', 'the file could not be copied to a majority of the nodes');
     } catch (error) {
       await file.drop();
@@ -474,7 +473,7 @@ export class FileStore {
       // An import's uploads have no cluster time. It may still send them, in the name of any account.
       if (upload?.clusterMs === undefined || this.#findReferenced(id) !== null) continue;
       this.#unsent.forget(id);
-      this.#keeper.removeReferenced(id);
+      this.#keeper.discard(id);
     }
   }
 
@@ -505,7 +504,7 @@ export class FileStore {
       this.#inBackground(this.#deleted.add(this.#keeper.setReferenced(ids)));
     } else {
       this.#inBackground(this.#deleted.add(changes.removed));
-      for (const id of changes.removed) this.#keeper.removeReferenced(id);
+      for (const id of changes.removed) this.#keeper.discard(id);
       for (const id of changes.added) {
         this.#unsent.forget(id);
         this.#keeper.addReferenced(id, wasCaughtUp ? recentUntil(referenced.sentMs(id), Date.now()) : null);
@@ -615,7 +614,7 @@ export class FileStore {
     if (this.#findReferenced(id) === null) this.#unsent.add(id, account, bytes);
     this.#recordHeld(id, Date.now());
     // Its message was deleted during the write.
-    if (this.wasDeleted(id)) this.#keeper.removeReferenced(id);
+    if (this.wasDeleted(id)) this.#keeper.discard(id);
   }
 
   #recordHeld(id: string, sinceMs: number): void {

@@ -160,7 +160,7 @@ export class FileWorld {
     node.applied += 1;
     if (entry?.kind === 'sent')
       node.keeper.addReferenced(entry.id, node.applied > node.heardFrom ? entry.atMs + RECENT_MS : null);
-    else if (entry !== undefined) node.keeper.removeReferenced(entry.id);
+    else if (entry !== undefined) node.keeper.discard(entry.id);
   }
 
   // ---- users ----
