@@ -47,12 +47,6 @@ const LONG = /\/test\/(end-to-end|package|simulation|mutants|cli|releases|raft\/
 /** These run many tests in a row with a browser and a cluster. */
 const LONGEST = /\/test\/web\/(chat-page|every-browser|cluster\/cluster-page)\./;
 
-/**
- * Workers beyond one for each core, which use the time in which others wait for processes and browsers. Each
- * worker loads all modules again, so only the deep run, which waits much longer, gains from more than one.
- */
-const SPARE_WORKERS = IS_DEEP ? 3 : 1;
-
 /** Runs the chat's tests again, with nearly every message stored in a history file. */
 const HISTORY_FILE_PROJECT = {
   extends: true as const,
@@ -88,7 +82,8 @@ export default defineConfig({
     hookTimeout: 1_800_000,
     // A busy machine can miss the default of one second.
     expect: { poll: { timeout: 120_000 } },
-    maxWorkers: availableParallelism() + SPARE_WORKERS,
+    // Many tests mostly wait for other processes. More workers would each load all modules again.
+    maxWorkers: availableParallelism() + 1,
     // A worker's test files share its memory, and some of it is never freed. Simulations and properties
     // allocate many short-lived objects, so a larger young generation saves collections.
     execArgv: ['--max-old-space-size=6144', '--max-semi-space-size=64'],
