@@ -3,7 +3,38 @@ import { delimiter, join } from 'node:path';
 import { chromium, type Browser } from 'playwright-core';
 import type { WebKit } from './web-kit.ts';
 
+/**
+ * Even without a screen, Chromium renders parts of its own window, such as the address bar's popup, as web
+ * pages. It does so for each new context, which takes almost a third of the processor time of a test.
+ */
+const OWN_PAGES = [
+  'WebUIOmniboxPopup',
+  'WebUIOmniboxAimPopup',
+  'WebUIOmniboxFullPopup',
+  'InitialWebUI',
+  'PreloadTopChromeWebUI',
+  'SpareRendererForSitePerProcess',
+];
+
+/** Playwright disables these features. Chromium reads only the last such flag, so ours must repeat them. */
+const DISABLED_BY_PLAYWRIGHT = [
+  'AimEnabled',
+  'AvoidCorsURLLoaderRestartOnRedirect',
+  'AvoidUnnecessaryBeforeUnloadCheckSync',
+  'DestroyProfileOnBrowserClose',
+  'HttpsFirstBalancedModeAutoEnable',
+  'HttpsUpgrades',
+  'LensOverlay',
+  'MediaRouter',
+  'NetworkTimeServiceQuerying',
+  'OptimizationHints',
+  'PaintHolding',
+  'PreconnectToSearch',
+  'ThirdPartyStoragePartitioning',
+];
+
 const FLAGS = [
+  `--disable-features=${[...OWN_PAGES, ...DISABLED_BY_PLAYWRIGHT].join(',')}`,
   '--disable-gpu',
   '--disable-quic',
   '--no-first-run',
