@@ -6,6 +6,9 @@ import { Command } from './command.ts';
 import type { RealCluster } from './real-cluster.ts';
 import { until, within } from './until.ts';
 
+const INTERRUPTED_BY_ELECTION =
+  /the leader changed before|there is no leader at the moment|Only the leader can/;
+
 /** A node process that is not in the cluster's configuration, and joins with `--join`. */
 export class ExtraNode {
   readonly id: string;
@@ -14,6 +17,7 @@ export class ExtraNode {
   readonly peer: Address;
   readonly #cluster: RealCluster;
   #command: Command | null = null;
+  #args: readonly string[] = [];
 
   private constructor(cluster: RealCluster, id: string, ports: readonly number[]) {
     const [peer = 0, client = 0, http = 0] = ports;
@@ -40,6 +44,7 @@ export class ExtraNode {
   /** Starts the node with these extra arguments. A node that has joined before needs none. */
   start(...args: readonly string[]): void {
     const { folder, config } = this.#cluster;
+    this.#args = args;
     this.#command = new Command(
       ['node', this.id, '--config', config.file, '--data', join(folder, 'data'), ...args],
       folder,
@@ -54,13 +59,23 @@ export class ExtraNode {
   /** Waits until the node is ready, and reports itself as a member with this role. */
   async untilMember(role: 'voter' | 'learner'): Promise<void> {
     await until(`${this.id} is ready`, () => {
-      if (this.#command?.isOver === true) throw new Error(`${this.id} has ended:\n${this.#command.stderr}`);
+      if (this.#command?.isOver === true) this.#retryJoin(this.#command.stderr);
       return checkReady(this.http);
     });
     await until(`${this.id} is a ${role}`, async () => {
       const status = await this.status();
       return status?.members.some((member) => member.id === this.id && member.role === role);
     });
+  }
+
+  /**
+   * Starts the node again if an election interrupted its join, as its error advises. A busy machine can cause
+   * an election at any time.
+   * @throws if the node ended for another reason.
+   */
+  #retryJoin(stderr: string): void {
+    if (!INTERRUPTED_BY_ELECTION.test(stderr)) throw new Error(`${this.id} has ended:\n${stderr}`);
+    this.start(...this.#args);
   }
 
   async kill(signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
