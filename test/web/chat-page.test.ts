@@ -404,7 +404,8 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
       await jan.page.getByLabel('Current password').fill('my|own');
       await jan.page.getByLabel('New password').fill('newer');
       await jan.page.getByRole('button', { name: 'Change password' }).click();
-      await jan.page.getByText('Your password was changed.').waitFor();
+      const outcome = jan.page.locator('.passwords [role=status]').filter({ hasText: /./ });
+      expect(await outcome.innerText()).toContain('Your password was changed.');
 
       await adminRequest('/people/jan/ban', { reason: 'Too many jokes' });
       await jan.page.getByText('An operator has signed you out.').waitFor();
