@@ -210,7 +210,8 @@ describe.runIf(IS_DEEP)('conclave status after the configuration file changes', 
   });
 
   it('reports a required restart, and an invalid value', async () => {
-    await editFile({ timings: { tickMs: 20 } }, 'This takes effect at the next start');
+    const timings = { ...(originalConfig['timings'] as Settings), tickMs: 20 };
+    await editFile({ timings }, 'This takes effect at the next start');
     expect((await Command.run(['status'], cluster.folder)).stdout).toContain(
       `restart n1: timings.tickMs changed from 10 to 20. On the machine of n1: stop it, then ${BIN} node n1\n`,
     );
