@@ -188,20 +188,13 @@ export function mailAddressAround(text: string, atSignIndex: number, from: numbe
     : { start, end };
 }
 
-/** A space in a phone number. `\u00a0` and `\u202f` are no-break spaces. */
-const PHONE_SPACE = /[ \u00a0\u202f]/.source;
-/** A slash, a dot or a dash. `\u2010-\u2013` are dashes. */
-const PHONE_MARK = /[/.\u2010-\u2013-]/.source;
-/** A space, a mark, or a mark with a space on one or both sides. Two spaces also match. */
-const PHONE_SEPARATOR = `(?:${PHONE_SPACE}${PHONE_MARK}?${PHONE_SPACE}?|${PHONE_MARK}${PHONE_SPACE}?)`;
-/** The first group of digits, which alone may have a `+`: `+49`, `030` or `(+49)`. */
-const FIRST_GROUP = /(?:\(\+?\d{1,4}\)\d*|\+?\d+)/.source;
-/** A later group that begins with brackets, such as `(0)30`. It needs no separator before it. */
-const BRACKET_GROUP = /\(\d{1,4}\)\d*/.source;
-/** Groups of digits, as in `+49 (0)30 1234-56`. */
-const PHONE_DIGITS = new RegExp(
-  `^${FIRST_GROUP}(?:${PHONE_SEPARATOR}(?:${BRACKET_GROUP}|\\d+)|${BRACKET_GROUP})*`,
-);
+/**
+ * Groups of digits, as in `+49 (30) 123-456`. The first group may begin with `+`, and any group with up to
+ * four digits in brackets. A space, or a slash, dot or dash with optional spaces, separates two groups.
+ * A bracket needs no separator. This must stay a literal, so that the test of backtracking finds it.
+ */
+const PHONE_DIGITS =
+  /^(?:\(\+?\d{1,4}\)\d*|\+?\d+)(?:(?:[ \u00a0\u202f][/.\u2010-\u2013-]?[ \u00a0\u202f]?|[/.\u2010-\u2013-][ \u00a0\u202f]?)(?:\(\d{1,4}\)\d*|\d+)|\(\d{1,4}\)\d*)*/;
 const MAX_DIGITS = 15;
 /** The longest phone number in characters, including separators. */
 const MAX_PHONE_LENGTH = 40;
