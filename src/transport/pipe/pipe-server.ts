@@ -6,6 +6,7 @@
 
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import type { Duplex, Writable } from 'node:stream';
+import type { ConnectionMeter } from '../../base/meters.ts';
 import { formatAddress } from '../../config/address.ts';
 import { ListenError } from '../listen-error.ts';
 import { slotsFor } from './admission.ts';
@@ -98,6 +99,12 @@ export class PipeServer implements PipeOutput {
   constructor(options: PipeServerOptions) {
     this.#options = options;
     this.#hasher = new PasswordHasher(undefined, options.scrypt);
+  }
+
+  /** The sockets of all clients of the chat, whether they use TCP, TLS, a WebSocket or IRC. */
+  get meter(): ConnectionMeter {
+    const dropped = this.#service?.counts.refusedConnections ?? 0;
+    return { open: this.#sockets.size, limit: this.#maxSockets, dropped };
   }
 
   /** Connects the service. Call this once, before `listen`. */

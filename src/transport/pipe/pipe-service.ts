@@ -1,6 +1,7 @@
 import { NO_MESSAGE, type ConnectionNumber, type MessageId } from '../../chat/ids.ts';
 import { GREETING, SHUTDOWN_NOTICE, leaderNotice } from '../../chat/protocol/replies.ts';
 import type { ChatResult } from '../../chat/state/result.ts';
+import type { QueueMeter } from '../../base/meters.ts';
 import type { Incarnation, LogListener, NodeId, ReadId, SubmissionId } from '../../base/ordered-log.ts';
 import { ConnectionLimits } from './admission.ts';
 import { Answers } from './answers.ts';
@@ -88,6 +89,13 @@ export class PipeService implements LogListener<ChatResult> {
   /** The number of connections whose socket is still open. */
   get connections(): number {
     return this.#bySocket.size;
+  }
+
+  /** The input, requests and output that all connections hold. */
+  get meter(): QueueMeter {
+    let bytes = 0;
+    for (const connection of this.all) bytes += connection.heldBytes;
+    return { bytes, limitBytes: this.context.options.maxHeldBytes, dropped: this.counts.slowReaders };
   }
 
   /** Whether the problem has recently occurred often enough to warn an operator. */
@@ -455,6 +463,7 @@ export class PipeService implements LogListener<ChatResult> {
    * is exceeded.
    */
   dropSlowReader(connection: Connection): void {
+    this.counts.slowReaders += 1;
     this.context.output.destroy(connection.socket);
     this.closed(connection.socket);
   }
@@ -475,6 +484,8 @@ export class PipeService implements LogListener<ChatResult> {
 export class PipeCounts {
   connections = 0;
   refusedConnections = 0;
+  /** The connections that were closed, because they did not read their output. */
+  slowReaders = 0;
   wrongPasswords = 0;
   /** Counts commands by result kind. The kinds are fixed in the code, so clients cannot add any. */
   readonly results = new Map<string, number>();
