@@ -1,28 +1,36 @@
 /*
  * Web Push notifications ("notices"). `PushNotices` decides when to send them, and is the entry to `push/`.
  *
- * A pending notification is one of three kinds of item, which all count against one `PushBudget`:
+ * A pending notification is one of three kinds of item, which all count against one `FairQueue`:
  * 1. A `Batch` is a message with its "candidates", the accounts that may want a notification. It waits until
  *    it is due, and then its candidates are checked one by one.
- * 2. A `Delivery` is the notification for one browser of an account that wants it. It waits in the queue of
+ * 2. A `Delivery` is the notification for one browser of an account that wants it. It waits in the line of
  *    that browser's push service.
  * 3. A `Deferral` is a notification for a user who is "quiet", that is, has paused notifications. It becomes
  *    a batch again when the pause ends.
  *
- * An item's "source" is the sender and the conversation of its message. The sources take turns in each queue.
+ * An item's "source" is the sender and the conversation of its message. The sources take turns in each line.
  */
 
 import { BoundedCache } from '../base/caches.ts';
+import { FairQueue } from '../base/fair-queue.ts';
+import type { QueueMeter } from '../base/meters.ts';
 import { runView } from '../base/run-view.ts';
 import type { AccountIndex, MessageId } from '../chat/ids.ts';
 import type { ChatViews } from '../chat/views/chat-views.ts';
 import type { PushNotice } from '../chat/views/integration-views.ts';
 import type { PushSource } from '../chat/views/push-subscribers.ts';
 import type { ExternalCommand } from './pipe/submissions.ts';
-import { PushBudget } from './push/budget.ts';
 import { Deferrals } from './push/deferrals.ts';
-import { FairQueue } from './push/fair-queue.ts';
-import type { Batch, Deferral, Delivery, Pending } from './push/pending.ts';
+import { PushJobs } from './push/jobs.ts';
+import {
+  bytesOf,
+  queueSourceOf,
+  type Batch,
+  type Deferral,
+  type Delivery,
+  type Pending,
+} from './push/pending.ts';
 import type { PushSender } from './push/push-sender.ts';
 import { serviceOf } from './push/services.ts';
 import { newPushKey } from './push/vapid.ts';
@@ -41,8 +49,11 @@ interface PushNoticesParts {
   readonly nowMs: () => number;
   /** Milliseconds since 1970. */
   readonly wallTimeMs: () => number;
+  /** The bound for all pending notifications. Tests set a lower one. */
+  readonly limitBytes?: number;
 }
 
+const LIMIT_BYTES = 16 * 2 ** 20;
 /** The delay for online users, so that a message read on a computer causes no notification on the phone. */
 const ONLINE_DELAY_MS = 30_000;
 /** A notification is given up if it waits this long in a queue, or still fails this long after it was due. */
@@ -62,24 +73,40 @@ const MAX_QUEUED_DELIVERIES = 1_024;
 export class PushNotices {
   readonly #parts: PushNoticesParts;
   readonly #warnings: PushWarnings;
-  readonly #budget = new PushBudget();
+  /** Every pending item, whichever stage it is in. */
+  readonly #queue: FairQueue<Pending>;
   /** The messages that were scheduled recently, so that none is scheduled twice. Its sender owns an entry. */
   readonly #scheduled = new BoundedCache<MessageId, true>('notified messages', 2 ** 20, () => 120);
-  /** The items that are in no queue yet. `poll` moves each to its queue once it is due. */
+  /** The items that are in no line yet. `poll` moves each to its line once it is due. */
   readonly #waiting = new Set<Batch | Delivery>();
   readonly #deferrals = new Deferrals();
-  /** The batches that are due. A batch stays in the queue until its last candidate is checked. */
-  readonly #checks = new FairQueue<Batch>({
-    work: (batch) => this.#checkNext(batch),
-    isHeld: (source) => this.#queuedDeliveries(source) >= MAX_QUEUED_DELIVERIES,
-  });
-  /** Each push service has its own queue, so that one that hangs delays no other. */
-  readonly #deliveries = new Map<string, FairQueue<Delivery>>();
+  /** Checks the batches that are due. A batch stays in its line until its last candidate is checked. */
+  readonly #checks: PushJobs<Batch>;
+  /** Each push service has its own line and slots, so that one that hangs delays no other. */
+  readonly #deliveries = new Map<string, PushJobs<Delivery>>();
+  #givenUpCount = 0;
   #keySubmittedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(parts: PushNoticesParts) {
     this.#parts = parts;
     this.#warnings = new PushWarnings(parts.warn, parts.nowMs);
+    this.#queue = new FairQueue({
+      limitBytes: parts.limitBytes ?? LIMIT_BYTES,
+      drops: 'oldest',
+      onDropped: (item) => this.#onDropped(item),
+    });
+    this.#checks = new PushJobs({
+      queue: this.#queue,
+      line: 'checks',
+      work: (batch) => this.#checkNext(batch),
+      isHeld: (source) => this.#queuedDeliveries(source) >= MAX_QUEUED_DELIVERIES,
+    });
+  }
+
+  /** The pending notifications. Those that were given up after ten minutes count as dropped too. */
+  get meter(): QueueMeter {
+    const { meter } = this.#queue;
+    return { ...meter, dropped: meter.dropped + this.#givenUpCount };
   }
 
   /** Schedules the notifications for a message that this node received. */
@@ -110,7 +137,7 @@ export class PushNotices {
     this.#warnings.poll();
     const integrations = this.#parts.views.integrations();
     if (integrations?.isPushEnabled !== true) {
-      for (const item of this.#budget.items()) this.#remove(item);
+      for (const item of this.#queue.items()) this.#remove(item);
       return;
     }
 
@@ -124,13 +151,13 @@ export class PushNotices {
     for (const deferrals of this.#deferrals.ended((account) => this.#isQuiet(account)))
       this.#endPause(deferrals, nowMs);
 
-    // Move what is due to its queue. The time that it may wait there for its turn counts from now.
+    // Move what is due to its line. The time that it may wait there for its turn counts from now.
     for (const item of this.#waiting) {
       if (item.dueMs > nowMs) continue;
       this.#waiting.delete(item);
       item.dueMs = nowMs;
       if (item.kind === 'batch') this.#checks.add(item);
-      else this.#queueOf(item).add(item);
+      else this.#jobsOf(item).add(item);
     }
     this.#checks.resume();
   }
@@ -153,6 +180,7 @@ export class PushNotices {
     batch.checked += 1;
     const isOverdue = this.#giveUpIfOverdue(batch);
     if (isOverdue || batch.checked === accounts.length) this.#remove(batch);
+    else this.#checks.repeat(batch);
     if (isOverdue || account === undefined) return;
 
     // A batch has several messages only after a pause, newest first. The account is notified of at most one.
@@ -164,7 +192,7 @@ export class PushNotices {
       for (const { address } of this.#parts.views.integrations()?.subscriptions(account) ?? []) {
         const service = serviceOf(address);
         const delivery: Delivery = { kind: 'delivery', source, id, account, address, service, ...times };
-        if (this.#admit(delivery)) this.#queueOf(delivery).add(delivery);
+        if (this.#admit(delivery)) this.#jobsOf(delivery).add(delivery);
       }
       return;
     }
@@ -198,18 +226,19 @@ export class PushNotices {
 
     // The warning names only the origin, because the rest of the address is the browser's secret.
     const origin = URL.canParse(delivery.address) ? new URL(delivery.address).origin : 'its service';
-    this.#warnings.warn(
-      'given-up',
-      `it was given up, because ${origin} does not accept it within ten minutes`,
-    );
+    this.#giveUp(`it was given up, because ${origin} does not accept it within ten minutes`);
   }
 
   #giveUpIfOverdue({ source, dueMs }: Batch | Delivery): boolean {
     if (this.#parts.nowMs() - dueMs <= PATIENCE_MS) return false;
 
-    const why = `it was given up after ten minutes in the queue (sender: ${this.#senderName(source)})`;
-    this.#warnings.warn('given-up', why);
+    this.#giveUp(`it was given up after ten minutes in the queue (sender: ${this.#senderName(source)})`);
     return true;
+  }
+
+  #giveUp(why: string): void {
+    this.#givenUpCount += 1;
+    this.#warnings.warn('given-up', why);
   }
 
   /** Keeps a notification until its user's pause ends. That may displace another of the same conversation. */
@@ -227,43 +256,46 @@ export class PushNotices {
     this.#addBatch(newest.source, deferrals.map(({ id }) => id).toReversed(), [newest.account], nowMs);
   }
 
-  // ---- the queues and their budget ----
+  // ---- the queue ----
 
   #addWaiting(item: Batch | Delivery): void {
     if (this.#admit(item)) this.#waiting.add(item);
   }
 
-  /** Counts an item against the budget, and drops what no longer fits. Returns whether the item has space. */
+  /** Adds an item to the queue, which drops what no longer fits. Returns whether the item has space. */
   #admit(item: Pending): boolean {
-    const dropped = this.#budget.add(item);
-    if (dropped[0] === undefined) return true;
+    return this.#queue.add(item, queueSourceOf(item.source), bytesOf(item));
+  }
 
-    for (const victim of dropped) this.#remove(victim);
-    const sender = this.#senderName(dropped[0].source);
+  #onDropped(item: Pending): void {
+    this.#remove(item);
+    const sender = this.#senderName(item.source);
     this.#warnings.warn('dropped', `the queue is full, so the oldest ones of ${sender} were dropped`);
-    return !dropped.includes(item);
   }
 
-  /** Takes an item out of the budget, and out of the queue that it is in. */
+  /** Forgets an item, whichever stage it is in. */
   #remove(item: Pending): void {
-    this.#budget.delete(item);
-    if (item.kind === 'deferral') return this.#deferrals.delete(item);
-    if (this.#waiting.delete(item)) return;
-    if (item.kind === 'batch') this.#checks.delete(item);
-    else this.#queueOf(item).delete(item);
+    this.#queue.delete(item);
+    if (item.kind === 'deferral') this.#deferrals.delete(item);
+    else this.#waiting.delete(item);
   }
 
-  #queueOf({ service }: Delivery): FairQueue<Delivery> {
-    const queue =
+  #jobsOf({ service }: Delivery): PushJobs<Delivery> {
+    const jobs =
       this.#deliveries.get(service) ??
-      new FairQueue<Delivery>({ work: (it) => this.#deliver(it), onProgress: () => this.#checks.resume() });
-    this.#deliveries.set(service, queue);
-    return queue;
+      new PushJobs<Delivery>({
+        queue: this.#queue,
+        line: `deliveries to ${service}`,
+        work: (delivery) => this.#deliver(delivery),
+        onProgress: () => this.#checks.resume(),
+      });
+    this.#deliveries.set(service, jobs);
+    return jobs;
   }
 
   #queuedDeliveries(source: PushSource): number {
     let count = 0;
-    for (const queue of this.#deliveries.values()) count += queue.countOf(source);
+    for (const jobs of this.#deliveries.values()) count += jobs.countOf(source);
     return count;
   }
 

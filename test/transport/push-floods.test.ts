@@ -13,7 +13,6 @@
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
-import { allMeters, type Meter } from '../../src/base/caches.ts';
 import { messageId } from '../../src/chat/ids.ts';
 import { PushNotices, type SendOutcome } from '../../src/transport/push-notices.ts';
 import { TypingUsers } from '../chat/conversations/typing-users.ts';
@@ -35,27 +34,29 @@ class Flood {
   membersGet: SendOutcome | 'never' = 'never';
   nowMs = 0;
   peakBytes = 0;
-  readonly notices = new PushNotices({
-    views: this.chat.chat.machine,
-    sender: {
-      send: (_, { account, text }) => {
-        this.requests.push(`${account}: ${text}`);
-        const outcome = MEMBERS.includes(account) ? this.membersGet : ({ kind: 'sent' } as const);
-        return outcome === 'never' ? new Promise(() => undefined) : Promise.resolve(outcome);
-      },
-    },
-    submit: (body) => this.chat.asNode(body),
-    warn: (why) => this.warnings.push(why),
-    nowMs: () => this.nowMs,
-    wallTimeMs: () => WALL_MS + this.nowMs,
-  });
-  readonly meter: Meter | undefined = allMeters().findLast(({ name }) => name === 'push notifications');
+  readonly notices: PushNotices;
 
   /**
    * Sets up the chat, with the members of #big online or offline. Bob is offline, and Cleo is online. Their
    * browsers use the push service `service`, which by default is also that of the members.
    */
-  constructor(members: 'online' | 'offline', service = 'push.example') {
+  constructor(members: 'online' | 'offline', limitBytes?: number, service = 'push.example') {
+    this.notices = new PushNotices({
+      views: this.chat.chat.machine,
+      sender: {
+        send: (_, { account, text }) => {
+          this.requests.push(`${account}: ${text}`);
+          const outcome = MEMBERS.includes(account) ? this.membersGet : ({ kind: 'sent' } as const);
+          return outcome === 'never' ? new Promise(() => undefined) : Promise.resolve(outcome);
+        },
+      },
+      submit: (body) => this.chat.asNode(body),
+      warn: (why) => this.warnings.push(why),
+      nowMs: () => this.nowMs,
+      wallTimeMs: () => WALL_MS + this.nowMs,
+      ...(limitBytes !== undefined && { limitBytes }),
+    });
+
     const { chat } = this;
     chat.asOperator({ kind: 'push', push: 'on', contact: '' });
     chat.type('f0', 'create|#big');
@@ -70,11 +71,6 @@ class Flood {
     this.notices.poll();
   }
 
-  withSmallBound(): this {
-    if (this.meter !== undefined) this.meter.limitBytes = SMALL_BOUND;
-    return this;
-  }
-
   send(name: string, to: string, text: string): void {
     this.chat.type(name, `3|${to}|${text}`);
     this.onMessage();
@@ -83,7 +79,7 @@ class Flood {
   /** Tells `PushNotices` of the chat's newest message. */
   onMessage(): void {
     this.notices.onMessage(messageId(this.chat.views.last));
-    this.peakBytes = Math.max(this.peakBytes, this.meter?.bytes ?? Infinity);
+    this.peakBytes = Math.max(this.peakBytes, this.notices.meter.bytes);
   }
 
   /** Advances time, polls, and lets a fixed number of turns of the event loop pass. */
@@ -92,7 +88,7 @@ class Flood {
     this.notices.poll();
     for (let turn = 0; turn < turns; turn += 1) {
       await nextTurn();
-      this.peakBytes = Math.max(this.peakBytes, this.meter?.bytes ?? Infinity);
+      this.peakBytes = Math.max(this.peakBytes, this.notices.meter.bytes);
     }
   }
 
@@ -109,7 +105,7 @@ class Flood {
     expect(this.requests).toContain('bob: after');
     await this.advance(30_000);
     expect(this.requests).toContain('cleo: before');
-    expect(this.peakBytes).toBeLessThanOrEqual(this.meter!.limitBytes);
+    expect(this.peakBytes).toBeLessThanOrEqual(this.notices.meter.limitBytes);
   }
 }
 
@@ -127,21 +123,21 @@ describe('PushNotices during a flood', () => {
     ['succeed', { kind: 'sent' }],
     ['are retried', { kind: 'later', afterMs: 1_000 }],
   ])("notifies others while one sender's requests %s, and logs one warning", async (_, outcome) => {
-    const flood = new Flood('offline').withSmallBound();
+    const flood = new Flood('offline', SMALL_BOUND);
     flood.membersGet = outcome;
     await flood.expectOthersNotified(() => flood.send('f0', '#big', '@all'));
     expect(flood.warnings).toEqual([DROPPED_OF_F0]);
   });
 
   it('notifies others while many senders fill one room', async () => {
-    const flood = new Flood('offline').withSmallBound();
+    const flood = new Flood('offline', SMALL_BOUND);
     await flood.expectOthersNotified((count) =>
       flood.send(FLOODERS[count % FLOODERS.length]!, '#big', '@all'),
     );
   });
 
   it('notifies others while one sender writes in many conversations', async () => {
-    const flood = new Flood('offline').withSmallBound();
+    const flood = new Flood('offline', SMALL_BOUND);
     await flood.expectOthersNotified((count) => {
       for (const text of ['hello', 'again']) flood.send('f0', MEMBERS[count % MEMBERS.length]!, text);
     });
@@ -149,14 +145,16 @@ describe('PushNotices during a flood', () => {
   });
 
   it('notifies through another service while many senders fill a service that hangs', async () => {
-    const flood = new Flood('offline', 'other.example').withSmallBound();
+    // At this bound, each of the 40 flooders holds more than Ann with her two conversations.
+    const flood = new Flood('offline', 250_000, 'other.example');
     await flood.expectOthersNotified((count) =>
       flood.send(FLOODERS[count % FLOODERS.length]!, MEMBERS[count % FLOODERS.length]!, 'hi'),
     );
+    expect(flood.notices.meter.dropped).toBeGreaterThan(0);
   });
 
   it('counts webhooks against their creator', async () => {
-    const flood = new Flood('offline').withSmallBound();
+    const flood = new Flood('offline', SMALL_BOUND);
     const { chat } = flood;
     for (let hook = 0; hook < 5; hook += 1) chat.type('f0', `hook|#big|h${hook}|the-code-of-webhook-${hook}`);
     await flood.expectOthersNotified((count) => {
@@ -167,7 +165,7 @@ describe('PushNotices during a flood', () => {
   });
 
   it('keeps a deferred notification while a flood is deferred for others', async () => {
-    const flood = new Flood('online').withSmallBound();
+    const flood = new Flood('online', SMALL_BOUND);
 
     const until = new Date(WALL_MS + 3_600_000).toISOString();
     // Quiet time defers the notifications of all these users for an hour.
@@ -194,7 +192,7 @@ describe('PushNotices during a flood', () => {
     await flood.advance(100, 2_000);
     // Each of the 40 messages goes to both browsers of each member.
     expect(flood.requests).toHaveLength(40 * 2 * MEMBERS.length);
-    expect(flood.meter?.bytes).toBe(0);
+    expect(flood.notices.meter.bytes).toBe(0);
   });
 
   it('gives up a backlog after ten minutes, and logs how often', async () => {
@@ -205,7 +203,7 @@ describe('PushNotices during a flood', () => {
     // One turn of the event loop sends only a part, and the rest then waits for over ten minutes.
     await flood.advance(100, 1);
     await flood.advance(600_001, 50);
-    expect(flood.meter?.bytes).toBe(0);
+    expect(flood.notices.meter.bytes).toBe(0);
 
     // Repeated warnings are summed up in one line every ten minutes.
     await flood.advance(600_000);
@@ -220,6 +218,6 @@ describe('PushNotices during a flood', () => {
 
     flood.chat.asOperator({ kind: 'push', push: 'off', contact: '' });
     await flood.advance(100);
-    expect(flood.meter?.bytes).toBe(0);
+    expect(flood.notices.meter.bytes).toBe(0);
   });
 });

@@ -4,6 +4,7 @@
  * `Deferral` if it has paused notifications.
  */
 
+import type { Source } from '../../base/fair-queue.ts';
 import type { AccountIndex, MessageId } from '../../chat/ids.ts';
 import type { PushSource } from '../../chat/views/push-subscribers.ts';
 
@@ -49,7 +50,13 @@ export interface Deferral {
 
 export type Pending = Batch | Delivery | Deferral;
 
-/** The memory of an item with its source, and of its entries in the budget and in one queue. */
+/** In the queue, a sender is an owner, and a conversation is a group. */
+export const queueSourceOf = ({ sender, conversation }: PushSource): Source => ({
+  owner: String(sender),
+  group: String(conversation),
+});
+
+/** The memory of an item with its source, and of its entry in the queue. */
 const ITEM_BYTES = 360;
 /** A number in an array takes 8 bytes, and the array may have allocated half as much again. */
 const NUMBER_BYTES = 12;

@@ -1,11 +1,14 @@
 /*
  * The queue for hashing and checking passwords, which is slow by design. `PasswordJobs` runs a few jobs at a
- * time. `PasswordScheduler` picks the next one fairly, from one `RoundRobin` per class of connection. A
- * client that has sent the request `queue` is willing to wait, and is sent its position meanwhile.
+ * time, and the others wait in a `FairQueue`. A client that has sent the request `queue` is "patient": it is
+ * willing to wait, and is sent its position meanwhile.
  */
 
+import { FairQueue, SOURCE_BYTES } from '../../../base/fair-queue.ts';
+import type { QueueMeter } from '../../../base/meters.ts';
 import { queuePositionNotice } from '../../../chat/protocol/replies.ts';
 import type { CredentialView } from '../../../chat/views/chat-views.ts';
+import { slotsFor } from '../admission.ts';
 import type { Connection, PendingRequest } from '../connection.ts';
 import { passwordJobId, type PasswordAnswer, type PasswordJobId } from '../pipe-context.ts';
 import type { PipeService } from '../pipe-service.ts';
@@ -17,6 +20,8 @@ const POSITION_EVERY_MS = 2_000;
 /** The initial estimate of one hash's duration, and the weight of each measurement in the moving average. */
 const INITIAL_ESTIMATE_MS = 250;
 const MEASUREMENT_WEIGHT = 1 / 8;
+/** The memory of a waiting job and its suspended handler. The password counts with its request. */
+const JOB_BYTES = 2_000;
 
 /** A password to hash or check, with the request that needs the result. */
 export interface PasswordTask {
@@ -33,7 +38,8 @@ export class PasswordJobs {
   readonly #service: PipeService;
   /** All jobs, queued and running. */
   readonly #tasks = new Map<PasswordJobId, PasswordTask>();
-  readonly #scheduler = new PasswordScheduler();
+  /** The jobs that have not started. The owner of each is its client's address. */
+  readonly #queue: FairQueue<PasswordJobId>;
   /** Running jobs and their start times. */
   readonly #running = new Map<PasswordJobId, number>();
   #lastJobId = 0;
@@ -42,6 +48,18 @@ export class PasswordJobs {
 
   constructor(service: PipeService) {
     this.#service = service;
+    this.#queue = new FairQueue({
+      // Each connection has space for its one job. So jobs are dropped only after that limit was lowered.
+      get limitBytes() {
+        return slotsFor(service.context.options.maxConnections) * (JOB_BYTES + SOURCE_BYTES);
+      },
+      drops: 'oldest',
+      onDropped: (job) => this.#expire(job),
+    });
+  }
+
+  get meter(): QueueMeter {
+    return this.#queue.meter;
   }
 
   /** Queues a password to be hashed or checked. A connection has one job at a time. */
@@ -58,13 +76,29 @@ export class PasswordJobs {
       return;
     }
 
-    this.#scheduler.add(task.pending.connection, job);
+    this.#wait(job, task.pending.connection);
     this.#startNext();
 
     // The position of the connection's previous job no longer counts. A new job is reported as the last.
     task.pending.connection.sentQueuePosition = Infinity;
     if (!this.#running.has(job))
       this.#sendPosition(task.pending.connection, this.#tasks.size - this.#running.size);
+  }
+
+  #wait(job: PasswordJobId, connection: Connection): void {
+    this.#queue.add(job, { owner: connection.addressKey }, JOB_BYTES);
+
+    // The newest of an address's new connections goes first, because under overload the oldest would time out
+    // anyway.
+    const line = lineOf(connection);
+    this.#queue.enqueue(job, line, line === 'new' ? 'first' : 'last');
+  }
+
+  /** Lets the request of a dropped job time out at once, so that it is answered as `busy`. */
+  #expire(job: PasswordJobId): void {
+    const task = this.#tasks.get(job);
+    this.#tasks.delete(job);
+    if (task !== undefined) task.pending.dueAtMs = this.#service.context.clock.nowMs();
   }
 
   /** Periodically sends queue positions to the clients that asked for them. */
@@ -74,7 +108,7 @@ export class PasswordJobs {
     this.#positionsSentAtMs = nowMs;
 
     let position = 0;
-    for (const job of this.#scheduler.inOrder()) {
+    for (const job of this.#queue.inOrder()) {
       position += 1;
       const task = this.#tasks.get(job);
       if (task !== undefined) this.#sendPosition(task.pending.connection, position);
@@ -114,19 +148,13 @@ export class PasswordJobs {
 
   /** Cancels a queued job. A running job is finished anyway. */
   drop(job: PasswordJobId): void {
-    const task = this.#tasks.get(job);
-    if (task !== undefined && this.#scheduler.remove(task.pending.connection, job) === 'removed')
-      this.#tasks.delete(job);
+    if (this.#queue.delete(job)) this.#tasks.delete(job);
   }
 
-  /**
-   * Queues a waiting job again, because its connection may now belong to another class in
-   * `PasswordScheduler`.
-   */
+  /** Queues a waiting job again, because its connection may now belong in another line. */
   requeue(job: PasswordJobId): void {
     const task = this.#tasks.get(job);
-    if (task !== undefined && this.#scheduler.remove(task.pending.connection, job) === 'removed')
-      this.#scheduler.add(task.pending.connection, job);
+    if (task !== undefined && this.#queue.delete(job)) this.#wait(job, task.pending.connection);
   }
 
   /**
@@ -141,9 +169,11 @@ export class PasswordJobs {
 
   #startNext(): void {
     while (this.#running.size < this.#threads) {
-      const job = this.#scheduler.next();
+      const job = this.#queue.next();
       const task = job === undefined ? undefined : this.#tasks.get(job);
       if (job === undefined || task === undefined) return;
+
+      this.#queue.delete(job);
       this.#start(job, task);
     }
   }
@@ -157,118 +187,12 @@ export class PasswordJobs {
   }
 }
 
-/** A queue of password jobs that rotates among client addresses. Each connection has at most one job. */
-class RoundRobin {
-  /** The next address is first. Addresses without jobs are removed. */
-  readonly #byAddress = new Map<string, PasswordJobId[]>();
-  /** Which of an address's jobs runs first. */
-  readonly #order: 'oldest' | 'newest';
-
-  constructor(order: 'oldest' | 'newest') {
-    this.#order = order;
-  }
-
-  add(address: string, job: PasswordJobId): void {
-    const jobs = this.#byAddress.get(address);
-    if (jobs === undefined) this.#byAddress.set(address, [job]);
-    else jobs.push(job);
-  }
-
-  remove(address: string, job: PasswordJobId): 'removed' | 'not-here' {
-    const jobs = this.#byAddress.get(address);
-    const index = jobs?.indexOf(job) ?? -1;
-    if (jobs === undefined || index < 0) return 'not-here';
-    jobs.splice(index, 1);
-    if (jobs.length === 0) this.#byAddress.delete(address);
-    return 'removed';
-  }
-
-  /** Yields the queued jobs in the order in which they would run. */
-  *inOrder(): Generator<PasswordJobId> {
-    let waiting = [...this.#byAddress.values()];
-    for (let round = 0; waiting.length > 0; round += 1) {
-      for (const jobs of waiting) {
-        const job = this.#order === 'oldest' ? jobs[round] : jobs.at(-1 - round);
-        if (job !== undefined) yield job;
-      }
-      waiting = waiting.filter(({ length }) => length > round + 1);
-    }
-  }
-
-  next(): PasswordJobId | undefined {
-    const [first] = this.#byAddress;
-    if (first === undefined) return undefined;
-    const [address, jobs] = first;
-    const job = this.#order === 'oldest' ? jobs.shift() : jobs.pop();
-
-    // A map keeps the order of insertion, so this moves the address to the end.
-    this.#byAddress.delete(address);
-    if (jobs.length > 0) this.#byAddress.set(address, jobs);
-    return job;
-  }
-}
-
 /**
- * Decides which password job runs next. It rotates among four classes of connections:
- * - new ones
- * - new ones that sent `queue`, and so are willing to wait
- * - those whose last password was right
- * - those whose last password was wrong, or that have closed
- *
- * Within a class it rotates among addresses, and then among their connections. So attackers do not delay
- * other users, even at the same address.
+ * The line in which a connection's job waits. The lines take turns, and so do the addresses within a line. So
+ * attackers do not delay other users, even at the same address.
  */
-class PasswordScheduler {
-  /** The newest job runs first, because under overload the oldest would time out anyway. */
-  readonly #newcomers = new RoundRobin('newest');
-  /** These clients do not time out, so the oldest goes first. */
-  readonly #patient = new RoundRobin('oldest');
-  readonly #lastWasRight = new RoundRobin('oldest');
-  readonly #lastWasWrong = new RoundRobin('oldest');
-  /** The classes in rotation order. */
-  #classQueues = [this.#newcomers, this.#patient, this.#lastWasRight, this.#lastWasWrong];
-
-  add(connection: Connection, job: PasswordJobId): void {
-    this.#queueOf(connection).add(connection.addressKey, job);
-  }
-
-  /** Removes the job if it is still queued. */
-  remove({ addressKey }: Connection, job: PasswordJobId): 'removed' | 'not-here' {
-    const foundIn = this.#classQueues.find((queue) => queue.remove(addressKey, job) === 'removed');
-    return foundIn === undefined ? 'not-here' : 'removed';
-  }
-
-  /** Dequeues the next job. */
-  next(): PasswordJobId | undefined {
-    for (const queue of this.#classQueues) {
-      const job = queue.next();
-      if (job === undefined) continue;
-
-      // This class has had its turn, and goes to the end.
-      this.#classQueues = [...this.#classQueues.filter((other) => other !== queue), queue];
-      return job;
-    }
-    return undefined;
-  }
-
-  /** Yields the queued jobs in the order in which they would run. */
-  *inOrder(): Generator<PasswordJobId> {
-    let waiting = this.#classQueues.map((queue) => queue.inOrder());
-    while (waiting.length > 0) {
-      const unfinished: Generator<PasswordJobId>[] = [];
-      for (const queue of waiting) {
-        const job = queue.next();
-        if (job.done === true) continue;
-        yield job.value;
-        unfinished.push(queue);
-      }
-      waiting = unfinished;
-    }
-  }
-
-  #queueOf({ lastPassword, outbox, wantsQueuePosition }: Connection): RoundRobin {
-    if (lastPassword === 'wrong' || outbox.isAbandoned) return this.#lastWasWrong;
-    if (lastPassword === 'right') return this.#lastWasRight;
-    return wantsQueuePosition ? this.#patient : this.#newcomers;
-  }
+function lineOf({ lastPassword, outbox, wantsQueuePosition }: Connection) {
+  if (lastPassword === 'wrong' || outbox.isAbandoned) return 'last was wrong, or closed';
+  if (lastPassword === 'right') return 'last was right';
+  return wantsQueuePosition ? 'patient' : 'new';
 }

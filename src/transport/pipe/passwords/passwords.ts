@@ -10,6 +10,7 @@
  * retry must get. So this node skips some of its own refusals if there is one.
  */
 
+import type { QueueMeter } from '../../../base/meters.ts';
 import { NO_MESSAGE } from '../../../chat/ids.ts';
 import type { LoginProof } from '../../../chat/rules/logins.ts';
 import {
@@ -58,6 +59,11 @@ export class PasswordRequests {
     this.#service = service;
     this.#throttle = new LoginThrottle(service.context.options);
     this.#jobs = new PasswordJobs(service);
+  }
+
+  /** The passwords that wait to be hashed or checked. */
+  get meter(): QueueMeter {
+    return this.#jobs.meter;
   }
 
   /**
