@@ -5,6 +5,8 @@
  */
 
 import { randomUUID } from 'node:crypto';
+import { FairQueue } from '../../base/fair-queue.ts';
+import type { QueueMeter } from '../../base/meters.ts';
 import type { MailServer } from '../../chat/state/login-and-mail.ts';
 import type { AccountIndex } from '../../chat/ids.ts';
 import { idOfName } from '../../chat/text/account-ids.ts';
@@ -86,7 +88,10 @@ interface UnsubscribeTicket {
 
 /** Concurrent deliveries. Many servers accept only a few connections at once. */
 const MAX_CONCURRENT = 3;
-const MAX_UNSENT = 1_000;
+/** The bound for unsent emails. It fits about a thousand, even if each has another requester. */
+const MAX_UNSENT_BYTES = 5 * 2 ** 20;
+/** The memory of a queued email besides its texts, with its timer and its request for a password reset. */
+const EMAIL_OVERHEAD_BYTES = 2_000;
 /** The pauses before each retry. */
 const RETRY_AFTER_MS = [60_000, 600_000];
 /** A password link is valid for an hour. These pauses add up to 48 minutes, which leaves time to open it. */
@@ -102,10 +107,16 @@ export type Outcome = 'taken' | 'refused' | 'not-now';
 interface QueuedEmail {
   readonly email: Email;
   /** The pauses before the remaining retries. */
-  readonly retryAfterMs: readonly number[];
+  retryAfterMs: readonly number[];
+  /** Set while it pauses before a retry. */
+  retryTimer?: NodeJS.Timeout;
   /** Only for a password reset link. The ID of its request in `PendingResets`. */
   readonly reset?: string;
 }
+
+/** A character takes up to two bytes. */
+const bytesOf = ({ to, subject, text }: Email): number =>
+  EMAIL_OVERHEAD_BYTES + 2 * (to.length + subject.length + text.length);
 
 /**
  * The result of a request for an email. `off` means that email is not configured. `sent` is also returned if
@@ -123,17 +134,28 @@ export class AccountMail {
   readonly #parts: MailParts;
   readonly #emailLimits = new KeyedRateLimiter(EMAIL_BURST, EMAILS_PER_SECOND);
   readonly #resetLimits = new KeyedRateLimiter(RESET_BURST, RESETS_PER_SECOND);
-  /*
-   * An email is in `#waiting` until a connection is free, and counts in `#inFlight` during an attempt. Before
-   * a retry, only a timer holds it. `#unsent` counts the emails in all three states.
+  /**
+   * An unsent email waits for a connection, is in flight, or pauses before a retry. Its owner is whoever
+   * requested it. An owner with the most loses its newest email, so that it is told of the refusal.
    */
-  readonly #waiting: QueuedEmail[] = [];
+  readonly #unsent = new FairQueue<QueuedEmail>({
+    limitBytes: MAX_UNSENT_BYTES,
+    drops: 'newest',
+    onDropped: (queued) => {
+      this.#remove(queued);
+      this.#parts.warn('an email was dropped: too many others are waiting for the mail server', 'lost');
+    },
+  });
   #inFlight = 0;
-  #unsent = 0;
 
   constructor(parts: MailParts) {
     this.#parts = parts;
-    this.resets = new PendingResets(parts.peers, (request) => this.#sendPasswordLink(request));
+    this.resets = new PendingResets(parts.peers, (request) => this.#sendPasswordLink(request, 'other nodes'));
+  }
+
+  /** The emails that the mail server has not accepted yet. */
+  get meter(): QueueMeter {
+    return this.#unsent.meter;
   }
 
   /**
@@ -145,7 +167,8 @@ export class AccountMail {
     mail: string,
     languages?: string,
   ): Sent {
-    const keyOrRefusal = this.#checkAndCharge(mail, this.#emailLimits, `account ${account.index}`);
+    const requester = `account ${account.index}`;
+    const keyOrRefusal = this.#checkAndCharge(mail, this.#emailLimits, requester);
     if (typeof keyOrRefusal === 'string') return keyOrRefusal;
     const { key, site } = keyOrRefusal;
 
@@ -164,8 +187,7 @@ export class AccountMail {
       link: `${site}/mail/confirm?ticket=${ticket}`,
       site,
     });
-    this.send({ to: mail, subject: texts.addressSubject, text });
-    return 'sent';
+    return this.send({ to: mail, subject: texts.addressSubject, text }, requester);
   }
 
   /** Emails the link of an administrator's invitation. @param languages the browser's `accept-language`. */
@@ -176,7 +198,7 @@ export class AccountMail {
     const texts = mailTextsFor(languages);
     const link = `${keyOrRefusal.site}/#invitation=${code}`;
     const text = fillPlaceholders(texts.invitationText, { link });
-    return this.send({ to: mail, subject: texts.invitationSubject, text });
+    return this.send({ to: mail, subject: texts.invitationSubject, text }, 'invitations');
   }
 
   /**
@@ -195,21 +217,16 @@ export class AccountMail {
     const texts = mailTextsFor(languages);
 
     const usesSingleSignOn = owner !== null && owner.ban === null && owner.ssoIdentity !== '';
-    if (usesSingleSignOn && providerName !== undefined)
-      this.send({
-        to: owner.mail,
-        subject: texts.ssoSubject,
-        text: fillPlaceholders(texts.ssoText, {
-          name: preventAutolink(owner.name),
-          site,
-          company: providerName,
-        }),
-      });
+    if (usesSingleSignOn && providerName !== undefined) {
+      const values = { name: preventAutolink(owner.name), site, company: providerName };
+      const text = fillPlaceholders(texts.ssoText, values);
+      this.send({ to: owner.mail, subject: texts.ssoSubject, text }, addressKey);
+    }
 
     // The answer is `sent` in every case, so that it does not reveal whether an account has the address.
     if (owner === null || !mayHavePassword(owner)) return 'sent';
     const version = this.#credentialVersionOf(owner.account) ?? undefined;
-    this.#sendPasswordLink(this.resets.begin(mail, languages, version));
+    this.#sendPasswordLink(this.resets.begin(mail, languages, version), addressKey);
     return 'sent';
   }
 
@@ -217,12 +234,8 @@ export class AccountMail {
    * Queues the link for a request that this node received, or took over from another node. If this node
    * cannot build the link, or it is no longer needed, only this node forgets the request.
    */
-  #sendPasswordLink({
-    id,
-    mail,
-    languages,
-    credentialVersion: versionAtRequest = Infinity,
-  }: ResetRequest): void {
+  #sendPasswordLink(request: ResetRequest, requester: string): void {
+    const { id, mail, languages, credentialVersion: versionAtRequest = Infinity } = request;
     const key = this.#parts.key();
     const site = this.#parts.site();
     const owner = this.#parts.views.people()?.withMail(mail) ?? null;
@@ -244,7 +257,7 @@ export class AccountMail {
     const link = `${site}/#password=${owner.name}%7C${ticket}`;
     const text = fillPlaceholders(texts.passwordText, { name: preventAutolink(owner.name), link });
     const email = { to: owner.mail, subject: texts.passwordSubject, text };
-    if (!this.#queue({ email, retryAfterMs: PASSWORD_RETRY_AFTER_MS, reset: id })) this.resets.forget(id);
+    this.#queue({ email, retryAfterMs: PASSWORD_RETRY_AFTER_MS, reset: id }, requester);
   }
 
   /** Returns the account and address of a confirmation link; null if the link is invalid or expired. */
@@ -280,21 +293,18 @@ export class AccountMail {
     return (this.#verify(UNSUBSCRIBE_PURPOSE, ticket) as UnsubscribeTicket | null)?.account ?? null;
   }
 
-  /** Queues an email, and retries it after temporary failures. */
-  send(email: Email, retryAfterMs: readonly number[] = RETRY_AFTER_MS): Sent {
+  /** Queues an email, and retries it after temporary failures. It uses the requester's share of the queue. */
+  send(email: Email, requester = 'this node'): Sent {
     if (this.#parts.server() === null) return 'off';
-    return this.#queue({ email, retryAfterMs }) ? 'sent' : 'too-many';
+    return this.#queue({ email, retryAfterMs: RETRY_AFTER_MS }, requester) ? 'sent' : 'too-many';
   }
 
-  /** Queues an email. Returns false if the queue is full. */
-  #queue(queued: QueuedEmail): boolean {
-    if (this.#unsent >= MAX_UNSENT) {
-      this.#parts.warn(`an email was dropped: ${MAX_UNSENT} others are waiting for the mail server`, 'lost');
-      return false;
-    }
+  /** Queues an email. Returns false if it does not fit. */
+  #queue(request: QueuedEmail, requester: string): boolean {
+    const queued = { ...request, email: { id: randomUUID(), ...request.email } };
+    if (!this.#unsent.add(queued, { owner: requester }, bytesOf(queued.email))) return false;
 
-    this.#unsent += 1;
-    this.#enqueueAttempt({ ...queued, email: { id: randomUUID(), ...queued.email } });
+    this.#enqueueAttempt(queued);
     return true;
   }
 
@@ -321,33 +331,36 @@ export class AccountMail {
   }
 
   #enqueueAttempt(queued: QueuedEmail): void {
-    this.#waiting.push(queued);
+    this.#unsent.enqueue(queued);
     this.#sendNext();
   }
 
   #sendNext(): void {
     if (this.#inFlight >= MAX_CONCURRENT) return;
-    const next = this.#waiting.shift();
+    const next = this.#unsent.next();
     if (next === undefined) return;
 
     this.#inFlight += 1;
+    this.#unsent.setPinned(next, true);
     void this.#attempt(next).then((retryDelayMs) => {
       this.#inFlight -= 1;
+      this.#unsent.setPinned(next, false);
       if (retryDelayMs === null) this.#remove(next);
       else this.#scheduleRetry(next, retryDelayMs);
       this.#sendNext();
     });
   }
 
-  /** Ends an email that was sent or given up. */
-  #remove({ reset }: QueuedEmail): void {
-    this.#unsent -= 1;
-    if (reset !== undefined) this.resets.forget(reset);
+  /** Ends an email that was sent, given up or dropped. */
+  #remove(queued: QueuedEmail): void {
+    this.#unsent.delete(queued);
+    clearTimeout(queued.retryTimer);
+    if (queued.reset !== undefined) this.resets.forget(queued.reset);
   }
 
   #scheduleRetry(queued: QueuedEmail, delayMs: number): void {
-    const retry = { ...queued, retryAfterMs: queued.retryAfterMs.slice(1) };
-    setTimeout(() => this.#enqueueAttempt(retry), delayMs).unref();
+    queued.retryAfterMs = queued.retryAfterMs.slice(1);
+    queued.retryTimer = setTimeout(() => this.#enqueueAttempt(queued), delayMs).unref();
   }
 
   /** Makes one delivery attempt. @returns the delay before a retry; null if there will be none. */

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
+import type { QueueMeter } from '../../base/meters.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 
 /** The HTTP path on the peer port at which nodes exchange these messages. */
@@ -7,7 +8,9 @@ export const RESETS_PATH = '/password-resets';
 
 /** Each other node waits this much longer than the one before it, so that usually only one sends. */
 const TAKE_OVER_AFTER_MS = 120_000;
-const MAX_PENDING = 1_000;
+/** The bound for the requests of peers, and the memory of one with its timer. */
+const MAX_STANDBY_BYTES = 2 * 2 ** 20;
+const REQUEST_BYTES = 2_000;
 
 const RequestSchema = z.object({
   id: z.uuid(),
@@ -52,10 +55,17 @@ export class PendingResets {
    * them, so that it never arrives first.
    */
   readonly #announced = new Map<string, readonly Promise<unknown>[]>();
+  #droppedCount = 0;
 
   constructor(peers: ResetPeers | undefined, takeOver: (request: ResetRequest) => void) {
     this.#peers = peers;
     this.#takeOver = takeOver;
+  }
+
+  /** The requests of peers. This node's own are the announced ones, and count with their emails. */
+  get meter(): QueueMeter {
+    const bytes = (this.#pending.size - this.#announced.size) * REQUEST_BYTES;
+    return { bytes, limitBytes: MAX_STANDBY_BYTES, dropped: this.#droppedCount };
   }
 
   has(id: string): boolean {
@@ -93,8 +103,12 @@ export class PendingResets {
   receive(body: string): void {
     const message = parseMessage(body);
     if (message?.kind === 'finished') this.forget(message.id);
-    if (message?.kind !== 'requested' || this.has(message.request.id) || this.#pending.size >= MAX_PENDING)
+    if (message?.kind !== 'requested' || this.has(message.request.id)) return;
+
+    if (this.meter.bytes + REQUEST_BYTES > MAX_STANDBY_BYTES) {
+      this.#droppedCount += 1;
       return;
+    }
 
     const timer = setTimeout(() => this.#takeOver(message.request), message.afterMs).unref();
     this.#pending.set(message.request.id, timer);
