@@ -8,6 +8,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import type { Worker } from 'node:worker_threads';
 import type { Logger } from 'pino';
+import { BoundedCache } from '../base/caches.ts';
 import type { ChatViews } from '../chat/views/chat-views.ts';
 import type { AccountIndex } from '../chat/ids.ts';
 import { FileFolder } from '../uploads/file-folder.ts';
@@ -66,7 +67,12 @@ export class NodeFiles implements FileService, SurveySource {
   readonly #inventory: FileInventory;
   readonly #self: NodeId;
   readonly #logger: Logger;
-  readonly #warnedAtMs = new Map<string, number>();
+  /** By the text of a warning, which may contain a file's name. */
+  readonly #warnedAtMs = new BoundedCache<string, number>(
+    'warnings about files',
+    2 ** 18,
+    (_, sentence) => 200 + 2 * sentence.length,
+  );
   #context: NodeFilesContext | null = null;
 
   constructor({ self, folderPath, logger, credentials }: NodeFilesParts) {

@@ -1,12 +1,15 @@
 import { readFileSync } from 'node:fs';
 import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { QueueMeter } from '../base/meters.ts';
 import { writeAtomically, type FileFolder } from './file-folder.ts';
 import { KEEP_UNREFERENCED_MS } from './file-keeper.ts';
 import { isFileId, rethrowAsFolderError } from './upload.ts';
 
 /** The most deletions that are remembered. Beyond that, the oldest are dropped. */
 export const MAX_DELETED = 50_000;
+/** The memory of one deletion. */
+const ENTRY_BYTES = 200;
 
 /**
  * The IDs of the uploaded files that were deleted within the last day (`KEEP_UNREFERENCED_MS`). Without this
@@ -20,6 +23,8 @@ export class DeletedFiles {
   /** When this node saw each deletion, oldest first. */
   readonly #deletedAtMs = new Map<string, number>();
   #linesOnDisk = 0;
+  /** How many deletions were forgotten before they had expired. */
+  #droppedCount = 0;
 
   /** Reads the list at once, because uploads can arrive as soon as the node listens. */
   constructor(folder: FileFolder) {
@@ -31,6 +36,11 @@ export class DeletedFiles {
       this.#linesOnDisk += 1;
     }
     this.#prune();
+  }
+
+  get meter(): QueueMeter {
+    const bytes = this.#deletedAtMs.size * ENTRY_BYTES;
+    return { bytes, limitBytes: MAX_DELETED * ENTRY_BYTES, dropped: this.#droppedCount };
   }
 
   has(id: string): boolean {
@@ -81,6 +91,7 @@ export class DeletedFiles {
   #prune(): void {
     for (const id of this.#deletedAtMs.keys()) {
       if (this.#deletedAtMs.size <= MAX_DELETED && this.has(id)) return;
+      if (this.has(id)) this.#droppedCount += 1;
       this.#deletedAtMs.delete(id);
     }
   }

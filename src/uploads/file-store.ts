@@ -7,7 +7,8 @@
 import { createReadStream } from 'node:fs';
 import type { Readable } from 'node:stream';
 import { unlessStopped } from '../base/unless-stopped.ts';
-import { Arrival, FileWaiters, admitUpload, type Arrivals } from './arrivals.ts';
+import { WorkLimit } from '../base/work-limit.ts';
+import { Arrival, FileWaiters, MAX_ARRIVALS, admitUpload, type Arrivals } from './arrivals.ts';
 import { DeletedFiles } from './deleted-files.ts';
 import { TOO_MANY_UNSENT, UnsentUploads } from './unsent-uploads.ts';
 import { Uploaders } from './uploaders.ts';
@@ -50,6 +51,8 @@ const POLL_EVERY_MS = 2_000;
 const SCRUB_EVERY_MS = 24 * 3_600_000;
 /** The limit for all incoming files together. A higher rate would slow the chat. */
 const BYTES_PER_SECOND = 5_000_000;
+/** The calls of `replicateUnsent` in progress. Each may hold a connection to another node. */
+const CHECKS_IN_PROGRESS = { bytesEach: 128 * 1_024, max: 256, maxPerOwner: 64 };
 
 /**
  * Stores the files of one node. It receives uploads, replicates them, fetches missing files, and removes
@@ -72,6 +75,9 @@ export class FileStore {
   readonly #unsent = new UnsentUploads(this.#uploaders.ownerOf);
   readonly #throttle = new Throttle(BYTES_PER_SECOND);
   readonly #waiters = new FileWaiters();
+  readonly #checks = new WorkLimit(CHECKS_IN_PROGRESS);
+  /** How many uploads were refused or aborted, because too many were in progress. */
+  #droppedUploads = 0;
   /** The operations in progress, which `close` waits for. */
   readonly #operations = new Set<Promise<unknown>>();
   /** Whether the node had caught up with the log when `#readLogChanges` last ran. */
@@ -119,6 +125,16 @@ export class FileStore {
   /** The folder in which each file is stored under its ID. */
   get path(): string {
     return this.#options.folder.path;
+  }
+
+  get meters() {
+    const inProgress = { limit: MAX_ARRIVALS, dropped: this.#droppedUploads };
+    return {
+      inProgress,
+      unsent: this.#unsent.meter,
+      checks: this.#checks.meter,
+      deleted: this.#deleted.meter,
+    };
   }
 
   /** Counts the files that this node lacks, as of the last applied entry. */
@@ -182,9 +198,14 @@ export class FileStore {
     if (!this.#unsent.accepts(account, 0)) throw new UploadError('too-many', TOO_MANY_UNSENT);
     const owner = this.#uploaders.ownerOf(account);
     const busyError = new UploadError('too-many', TOO_MANY_UPLOADS);
-    const abortOther = (otherId: string, other: Arrival): void =>
+    const abortOther = (otherId: string, other: Arrival): void => {
+      this.#droppedUploads += 1;
       this.#abortUpload(otherId, other, busyError);
-    if (!admitUpload(this.#arrivals, owner, abortOther)) throw busyError;
+    };
+    if (!admitUpload(this.#arrivals, owner, abortOther)) {
+      this.#droppedUploads += 1;
+      throw busyError;
+    }
 
     const arrival = new Arrival(this.#options.folder.pathOf(id));
     this.#arrivals.set(id, { arrival, account: owner });
@@ -356,6 +377,11 @@ export class FileStore {
 
   /** Like `ensureReplicated`, but returns `unavailable` if a later attempt may succeed. */
   async replicateUnsent(id: string, account: number): Promise<Upload | 'unavailable' | null> {
+    const owner = String(this.#uploaders.ownerOf(account));
+    return this.#checks.run(owner, () => this.#replicateUnsent(id, account)) ?? 'unavailable';
+  }
+
+  async #replicateUnsent(id: string, account: number): Promise<Upload | 'unavailable' | null> {
     const { folder } = this.#options;
 
     // Get the file from another node if it is not here.

@@ -1,3 +1,5 @@
+import type { QueueMeter } from '../base/meters.ts';
+
 /**
  * Limits on one node for *unsent* uploads, which no chat message refers to yet. They are rare, because the
  * web client posts each file as soon as it is uploaded.
@@ -19,6 +21,11 @@ const RESERVE_BYTES = 2 ** 29;
  * account gets 16 MiB, and the hundredth still gets over 600 KiB.
  */
 const RESERVE_SHARE = 1 / 32;
+
+/** The memory of an upload's records, here and in `FileKeeper`, if it is its account's only one. */
+const RECORD_BYTES = 800;
+/** The limits on disk space also bound the number of records. */
+const MAX_RECORDS = (MAX_TOTAL_BYTES + RESERVE_BYTES) / MIN_BYTES_PER_FILE;
 
 /** The reason for a refusal by these limits. */
 export const TOO_MANY_UNSENT =
@@ -62,9 +69,16 @@ export class UnsentUploads {
    * total, because an operator can allow files so large that a single one would otherwise take all of it.
    */
   #cappedBytes = 0;
+  #refusedCount = 0;
 
   constructor(ownerOf: (account: number) => number = (account) => account) {
     this.#ownerOf = ownerOf;
+  }
+
+  /** The memory of the records, and the refusals of `accepts`. */
+  get meter(): QueueMeter {
+    const bytes = this.#uploads.size * RECORD_BYTES;
+    return { bytes, limitBytes: MAX_RECORDS * RECORD_BYTES, dropped: this.#refusedCount };
   }
 
   /** The accounts that have unsent uploads. */
@@ -135,7 +149,9 @@ export class UnsentUploads {
 
     const wantedBytes = ownOtherBytes + Math.max(bytes, MIN_BYTES_PER_FILE);
     const freeBytes = MAX_TOTAL_BYTES + RESERVE_BYTES - allOtherBytes;
-    return wantedBytes <= freeBytes * RESERVE_SHARE;
+    const fits = wantedBytes <= freeBytes * RESERVE_SHARE;
+    if (!fits) this.#refusedCount += 1;
+    return fits;
   }
 
   /**

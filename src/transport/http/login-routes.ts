@@ -57,7 +57,7 @@ export function addLoginRoutes(app: FastifyInstance, logins: SingleSignOn, addre
     attemptLimiter.consume(limitKey, nowMs);
 
     try {
-      const url = await step();
+      const url = await logins.runStep(limitKey, step);
       // A whole office may share one address, so only failed attempts count.
       attemptLimiter.refund(limitKey);
       return await reply.header('referrer-policy', 'no-referrer').redirect(url, 302);

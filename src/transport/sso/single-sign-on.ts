@@ -20,6 +20,8 @@ import {
   randomBytes,
   timingSafeEqual,
 } from 'node:crypto';
+import { WorkLimit } from '../../base/work-limit.ts';
+import type { QueueMeter } from '../../base/meters.ts';
 import type { Provider } from '../../chat/state/login-and-mail.ts';
 import { visibleText } from '../../chat/text/visible-text.ts';
 import {
@@ -61,6 +63,9 @@ const MAX_PROBLEMS = 3;
 const PROBLEM_TTL_MS = 86_400_000;
 const MAX_PROBLEM_CHARACTERS = 700;
 
+/** The steps that wait for the provider. Each may hold a connection to it. */
+const STEPS_IN_PROGRESS = { bytesEach: 128 * 1_024, max: 256, maxPerOwner: 32 };
+
 /** The path to which the provider sends the browser back. */
 const CALLBACK_PATH = '/login/done';
 
@@ -100,6 +105,7 @@ interface LoginTicket extends SsoUser {
 /** Runs the steps of a sign-in, and remembers the latest problems for `conclave doctor`. */
 export class SingleSignOn {
   readonly #parts: LoginParts;
+  readonly #steps = new WorkLimit(STEPS_IN_PROGRESS);
   #problems: readonly { readonly atMs: number; readonly text: string }[] = [];
 
   constructor(parts: LoginParts) {
@@ -108,6 +114,17 @@ export class SingleSignOn {
 
   get provider(): Provider | null {
     return this.#parts.provider();
+  }
+
+  get meter(): QueueMeter {
+    return this.#steps.meter;
+  }
+
+  /** Runs a step of a sign-in for a client's address. Throws a `ProviderError` if too many are waiting. */
+  async runStep<Result>(addressKey: string, step: () => Promise<Result>): Promise<Result> {
+    const result = this.#steps.run(addressKey, step);
+    if (result === null) throw new ProviderError('unreachable', 'too many sign-ins are waiting for it');
+    return result;
   }
 
   /**
