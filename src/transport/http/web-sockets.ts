@@ -10,6 +10,7 @@ import { Duplex } from 'node:stream';
 import { WebSocketServer, type WebSocket } from 'ws';
 import { StringDecoder } from 'node:string_decoder';
 import type { PipeServer } from '../pipe/pipe-server.ts';
+import { ControlFrames } from './control-frames.ts';
 import { senderOf, type ClientAddresses } from './http-gate.ts';
 import { WEB_SOCKET_ACCEPTED } from './http-limits.ts';
 import type { IrcServer } from '../irc/irc-server.ts';
@@ -17,6 +18,14 @@ import { languageFor } from '../mail/mail-texts.ts';
 
 /** The largest message, as each is held in memory as a whole. */
 const MAX_MESSAGE_BYTES = 64 * 1_024;
+/** The most frames, and the most reads from the socket, that one message may take. Each costs memory. */
+const MAX_FRAGMENTS = 128;
+const MAX_CHUNKS = 1_024;
+/**
+ * A paused stream stops its socket after one message. A tiny message keeps everything that was read with it
+ * in memory, so the usual buffer of many kilobytes could hold a gigabyte.
+ */
+const STREAM_OPTIONS = { allowHalfOpen: true, readableHighWaterMark: 1 };
 /** How often a ping is sent. Proxies close connections that are silent for long. */
 const PING_EVERY_MS = 20_000;
 
@@ -32,15 +41,20 @@ export type Refusal = readonly [status: number, message: string];
  * Accepts WebSockets on an HTTP server.
  * @param refusalFor returns null to accept a request.
  * @param handlers by path.
+ * @returns what answers the pings of all these sockets, for its meter.
  */
 export function openWebSockets(
   server: Server,
   refusalFor: (request: IncomingMessage) => Refusal | null,
   handlers: ReadonlyMap<string, SocketHandler>,
-): void {
+): ControlFrames {
+  const controlFrames = new ControlFrames();
   const sockets = new WebSocketServer({
     noServer: true,
     maxPayload: MAX_MESSAGE_BYTES,
+    maxFragments: MAX_FRAGMENTS,
+    maxBufferedChunks: MAX_CHUNKS,
+    autoPong: false,
     perMessageDeflate: false,
     clientTracking: false,
   });
@@ -57,6 +71,7 @@ export function openWebSockets(
     sockets.handleUpgrade(request, tcp, head, (socket) => {
       // Errors need no handling, because `close` follows.
       socket.on('error', () => {});
+      controlFrames.serve(socket);
       keepAlive(socket, tcp);
       handler(socket, tcp, request);
 
@@ -64,6 +79,7 @@ export function openWebSockets(
       if (socket.readyState === socket.OPEN) server.emit(WEB_SOCKET_ACCEPTED, tcp);
     });
   });
+  return controlFrames;
 }
 
 /**
@@ -187,7 +203,7 @@ class WebSocketStream extends Duplex {
   readonly #decoder = new StringDecoder('utf8');
 
   constructor(socket: WebSocket) {
-    super({ allowHalfOpen: true });
+    super(STREAM_OPTIONS);
     this.#socket = socket;
     socket.on('message', (data: Buffer) => {
       const endsWithNewline = data.at(-1) === NEWLINE[0];
@@ -242,7 +258,7 @@ class IrcWebSocket extends Duplex {
   readonly #socket: WebSocket;
 
   constructor(socket: WebSocket) {
-    super({ allowHalfOpen: true });
+    super(STREAM_OPTIONS);
     this.#socket = socket;
     socket.on('message', (data: Buffer) => {
       // While this stream's buffer is full, the socket is paused. `_read` resumes it.

@@ -1,0 +1,76 @@
+/*
+ * Bounds what a client's pings and pongs cost on a WebSocket. They bypass the backpressure of its service, so
+ * a client that sends pings and reads nothing would otherwise make the node buffer any number of pongs.
+ */
+
+import type { WebSocket } from 'ws';
+import type { QueueMeter } from '../../base/meters.ts';
+import { TokenBucket } from '../pipe/rate-limits.ts';
+
+/**
+ * The rate of pings and pongs above which a client is disconnected. It also bounds the padding between the
+ * fragments of a message, each of which keeps everything that was read with it in memory.
+ */
+const RATE_LIMIT = { atOnce: 128, perSecond: 10 };
+/** The memory of a pong that the socket has not accepted, and of the ping that waits behind it. */
+const PONG_BYTES = 1_024;
+
+/** Answers the pings of all WebSockets of a server. */
+export class ControlFrames {
+  #socketCount = 0;
+  #unsentCount = 0;
+  /** The pings that were not answered, and the sockets that were closed. */
+  #droppedCount = 0;
+
+  /** Each socket has space for one unsent pong. */
+  get meter(): QueueMeter {
+    return {
+      bytes: this.#unsentCount * PONG_BYTES,
+      limitBytes: this.#socketCount * PONG_BYTES,
+      dropped: this.#droppedCount,
+    };
+  }
+
+  /** Serves a socket until it closes. Its own `autoPong` must be off. */
+  serve(socket: WebSocket): void {
+    const bucket = new TokenBucket(RATE_LIMIT, performance.now());
+    let isTerminated = false;
+    const admits = (): boolean => {
+      if (!isTerminated && bucket.isEmpty(performance.now())) {
+        isTerminated = true;
+        this.#droppedCount += 1;
+        socket.terminate();
+      }
+      bucket.take();
+      return !isTerminated;
+    };
+
+    // While a pong is unsent, only the newest ping waits. That is allowed (RFC 6455, section 5.5.3).
+    let isSending = false;
+    let waitingPing: Buffer | null = null;
+    const setSending = (isNowSending: boolean): void => {
+      this.#unsentCount += Number(isNowSending) - Number(isSending);
+      isSending = isNowSending;
+    };
+    const sendNext = (): void => {
+      const ping = socket.readyState === socket.OPEN ? waitingPing : null;
+      waitingPing = null;
+      setSending(ping !== null);
+      if (ping !== null) socket.pong(ping, false, sendNext);
+    };
+
+    this.#socketCount += 1;
+    socket.on('pong', admits).on('ping', (ping) => {
+      if (!admits()) return;
+      if (waitingPing !== null) this.#droppedCount += 1;
+
+      // A copy does not keep the rest of its chunk in memory.
+      waitingPing = Buffer.from(ping);
+      if (!isSending) sendNext();
+    });
+    socket.once('close', () => {
+      this.#socketCount -= 1;
+      setSending(false);
+    });
+  }
+}
