@@ -6,6 +6,7 @@
 
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import type { WebSocket } from 'ws';
+import type { ConnectionMeter, QueueMeter } from '../../base/meters.ts';
 import { ClientAddresses } from './http-gate.ts';
 import { admits } from './admin/admin-guard.ts';
 import type { SocketHandler } from './web-sockets.ts';
@@ -42,6 +43,9 @@ export function addEventsRoute(
     if (request.headers.origin !== undefined && !reply.hasHeader('access-control-allow-origin'))
       return refuse(reply, 403, 'not-allowed', 'Only pages of the nodes of this cluster may read this.');
 
+    // The client may have gone while the request waited. No `close` would then end its subscription.
+    if (request.raw.socket.destroyed) return refuse(reply, 400, 'bad-request', 'The connection is closed.');
+
     const releaseSlot = takeSlot(stream, addresses.of(request.raw), () => reply.raw.destroy());
     if (releaseSlot === null)
       return refuse(reply, 503, 'too-many', `${MAX_READERS} others read this already.`);
@@ -61,9 +65,7 @@ function serve(reply: FastifyReply, stream: EventStream, onClose: () => void): v
   raw.writeHead(200, reply.getHeaders() as Record<string, string>);
   raw.write(`retry: ${RETRY_MS}\n\n`);
 
-  const reader = new StreamReader(raw);
-  const unsubscribe = stream.subscribe((json, priority) => reader.take(json, priority));
-
+  const unsubscribe = subscribe(stream, new StreamReader(raw));
   raw.on('error', () => {});
   raw.once('close', () => {
     unsubscribe();
@@ -81,7 +83,6 @@ const TRY_AGAIN_LATER = 1013;
 export class EventSockets {
   readonly #stream: EventStream;
   readonly #addresses: ClientAddresses;
-  readonly #sockets = new Set<WebSocket>();
 
   constructor(stream: EventStream, addresses = new ClientAddresses()) {
     this.#stream = stream;
@@ -89,22 +90,26 @@ export class EventSockets {
   }
 
   readonly open: SocketHandler = (socket, _tcp, request) => {
-    const releaseSlot = takeSlot(this.#stream, this.#addresses.of(request), () => socket.terminate());
+    const { sockets } = readersOf(this.#stream);
+    const disconnect = (): void => {
+      sockets.delete(socket);
+      socket.terminate();
+    };
+    const releaseSlot = takeSlot(this.#stream, this.#addresses.of(request), disconnect);
     if (releaseSlot === null) return socket.close(TRY_AGAIN_LATER);
 
     const output = {
       get writableLength() {
         return socket.bufferedAmount;
       },
-      write: (json: string) => socket.send(json),
-      destroy: () => socket.terminate(),
+      write: (json: Buffer) => socket.send(json, { binary: false }),
+      destroy: disconnect,
     };
-    const reader = new StreamReader(output, (json) => json);
-    const unsubscribe = this.#stream.subscribe((json, priority) => reader.take(json, priority));
+    sockets.add(socket);
+    const unsubscribe = subscribe(this.#stream, new StreamReader(output, (json) => json));
 
-    this.#sockets.add(socket);
     socket.once('close', () => {
-      this.#sockets.delete(socket);
+      sockets.delete(socket);
       unsubscribe();
       releaseSlot();
     });
@@ -112,7 +117,7 @@ export class EventSockets {
 
   /** Closes all sockets, which would otherwise keep the server from closing. */
   close(): void {
-    for (const socket of this.#sockets) socket.terminate();
+    for (const socket of readersOf(this.#stream).sockets) socket.terminate();
   }
 }
 
@@ -121,11 +126,53 @@ const MAX_READERS = 64;
 /** The reader slots that are reserved for the node's own machine. */
 const RESERVED_LOCAL_SLOTS = 8;
 
-/**
- * The reader slots of each stream. A slot's `owner` is the reader's address, and its `holder` is the function
- * that disconnects the reader.
- */
-const slotsByStream = new WeakMap<EventStream, FairSlots<() => void>>();
+/** The readers of one stream. */
+class Readers {
+  /** A slot's `owner` is the reader's address, and its `holder` disconnects the reader. */
+  readonly slots = new FairSlots<() => void>(MAX_READERS);
+  readonly subscribed = new Set<StreamReader>();
+  /** The readers that use a WebSocket. The others are connections of the HTTP server. */
+  readonly sockets = new Set<WebSocket>();
+  droppedReaders = 0;
+  droppedMessages = 0;
+}
+
+const readersByStream = new WeakMap<EventStream, Readers>();
+
+function readersOf(stream: EventStream): Readers {
+  const readers = readersByStream.get(stream) ?? new Readers();
+  readersByStream.set(stream, readers);
+  return readers;
+}
+
+/** Passes the stream's messages to a reader. Returns a function that ends that. */
+function subscribe(stream: EventStream, reader: StreamReader): () => void {
+  const readers = readersOf(stream);
+  readers.subscribed.add(reader);
+  const unsubscribe = stream.subscribe((json, priority) => {
+    if (!reader.take(json, priority)) readers.droppedMessages += 1;
+  });
+
+  return () => {
+    readers.subscribed.delete(reader);
+    unsubscribe();
+  };
+}
+
+/** The meters of a stream's output, and of its WebSockets. Without a stream, both are empty. */
+export function eventMetersOf(stream: EventStream | undefined): {
+  readonly eventStreams: QueueMeter;
+  readonly eventSockets: ConnectionMeter;
+} {
+  const readers = stream === undefined ? new Readers() : readersOf(stream);
+  const bytes = [...readers.subscribed].reduce((sum, { bufferedBytes }) => sum + bufferedBytes, 0);
+  const limitBytes = MAX_READERS * (MAX_BUFFERED_BYTES + FRAMING_BYTES);
+
+  return {
+    eventStreams: { bytes, limitBytes, dropped: readers.droppedMessages },
+    eventSockets: { open: readers.sockets.size, limit: MAX_READERS, dropped: readers.droppedReaders },
+  };
+}
 
 /**
  * Takes a reader slot. When all are in use, it evicts a reader from an address that has more of them.
@@ -133,11 +180,13 @@ const slotsByStream = new WeakMap<EventStream, FairSlots<() => void>>();
  * @returns a function that frees the slot; null if this address gets none.
  */
 export function takeSlot(stream: EventStream, address: string, disconnect: () => void): (() => void) | null {
-  const slots = slotsByStream.get(stream) ?? new FairSlots(MAX_READERS);
-  slotsByStream.set(stream, slots);
+  const readers = readersOf(stream);
+  const { slots } = readers;
   const owner = rateLimitKey(address);
 
   if (slots.isFull) {
+    // Either this reader is refused, or another is evicted.
+    readers.droppedReaders += 1;
     const evictable = slots.nextToEvict();
     const slotsHeld = slots.countOf(owner);
     if (evictable === undefined) return null;
@@ -160,7 +209,8 @@ export function takeSlot(stream: EventStream, address: string, disconnect: () =>
 /** The part of an HTTP response that a stream is written to. */
 interface StreamOutput {
   readonly writableLength: number;
-  write(text: string): unknown;
+  /** It gets bytes, because a stream would count a text in `writableLength` by its characters. */
+  write(bytes: Buffer): unknown;
   destroy(): void;
 }
 
@@ -169,6 +219,8 @@ interface StreamOutput {
  * when it reconnects.
  */
 const MAX_BUFFERED_BYTES = 256 * 1_024;
+/** What HTTP or WebSocket adds to the messages of a full buffer: the last one's header, and some pings. */
+const FRAMING_BYTES = 1_024;
 /** While more than this is buffered, a reader skips replaceable messages. */
 const SLOW_BYTES = 16 * 1_024;
 
@@ -176,6 +228,7 @@ const SLOW_BYTES = 16 * 1_024;
 export class StreamReader {
   readonly #output: StreamOutput;
   readonly #frame: (json: string) => string;
+  #isDisconnected = false;
 
   /** @param frame encodes a message. The default is a server-sent event. */
   constructor(output: StreamOutput, frame = (json: string): string => `data: ${json}\n\n`) {
@@ -183,11 +236,19 @@ export class StreamReader {
     this.#frame = frame;
   }
 
-  /** Writes a message, unless the reader is too slow for it. */
-  take(json: string, priority: 'needed' | 'replaceable'): void {
-    const bufferedBytes = this.#output.writableLength;
-    if (priority === 'replaceable' && bufferedBytes > SLOW_BYTES) return;
-    if (bufferedBytes > MAX_BUFFERED_BYTES) this.#output.destroy();
-    else this.#output.write(this.#frame(json));
+  get bufferedBytes(): number {
+    return this.#isDisconnected ? 0 : this.#output.writableLength;
+  }
+
+  /** Writes a message, unless the reader is too slow for it. Returns whether it did. */
+  take(json: string, priority: 'needed' | 'replaceable'): boolean {
+    const { bufferedBytes } = this;
+    if (this.#isDisconnected || (priority === 'replaceable' && bufferedBytes > SLOW_BYTES)) return false;
+
+    const bytes = Buffer.from(this.#frame(json));
+    this.#isDisconnected = bufferedBytes + bytes.length > MAX_BUFFERED_BYTES;
+    if (this.#isDisconnected) this.#output.destroy();
+    else this.#output.write(bytes);
+    return !this.#isDisconnected;
   }
 }

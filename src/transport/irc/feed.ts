@@ -117,6 +117,11 @@ export class Feed {
     this.receipts.release();
   }
 
+  /** The size of the lines that wait while the feed is paused. */
+  get bufferedCharacters(): number {
+    return this.#bufferedCharacters;
+  }
+
   /** Whether the feed is paused for an operation that must not be interleaved with other lines. */
   get isHeld(): boolean {
     return this.#holdCount > 0;

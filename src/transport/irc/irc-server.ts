@@ -9,6 +9,7 @@
 import { Socket, createServer, type AddressInfo, type Server } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { duplexPair, type Duplex } from 'node:stream';
+import type { QueueMeter } from '../../base/meters.ts';
 import { idOfName } from '../../chat/text/account-ids.ts';
 import { formatAddress, type Address } from '../../config/address.ts';
 import { ListenError } from '../listen-error.ts';
@@ -25,7 +26,7 @@ const TICK_EVERY_MS = 100;
 /** The most output bytes buffered for one client. Above that, its session is paused. */
 const MAX_OUTPUT_BYTES = 64 * 1_024;
 /**
- * The most bytes buffered for all clients, input included. Above that, the connection with the most is
+ * The most bytes buffered for all clients, input included. Above that, the connections with the most are
  * closed.
  */
 const MAX_TOTAL_BUFFERED_BYTES = 128 * 1_024 * 1_024;
@@ -83,6 +84,8 @@ export class IrcServer {
   #timer: NodeJS.Timeout | null = null;
   readonly #abandonedGuests: AbandonedGuests;
   readonly #guestCleanupTimer: NodeJS.Timeout;
+  /** How many clients were disconnected, because they stalled or buffered too much. */
+  #droppedCount = 0;
 
   constructor(parts: IrcServerParts) {
     this.#parts = parts;
@@ -97,6 +100,10 @@ export class IrcServer {
   /** The bytes of input and output buffered for all clients. */
   get heldBytes(): number {
     return Array.from(this.#connections, (each) => each.heldBytes).reduce((sum, bytes) => sum + bytes, 0);
+  }
+
+  get meter(): QueueMeter {
+    return { bytes: this.heldBytes, limitBytes: MAX_TOTAL_BUFFERED_BYTES, dropped: this.#droppedCount };
   }
 
   /** Listens, and returns the address with the actual port. @throws {ListenError} that names the address. */
@@ -192,7 +199,9 @@ export class IrcServer {
     const [toChat, serviceSide] = duplexPair();
     const listener = { reach: 'loopback', framing: 'lines', by: 'irc' } as const;
     // This connection has no real socket.
-    pipe.accept({ stream: serviceSide, tcp: new Socket(), listener, remoteAddress: 'this node' });
+    const tcp = new Socket();
+    serviceSide.once('close', () => tcp.destroy());
+    pipe.accept({ stream: serviceSide, tcp, listener, remoteAddress: 'this node' });
     toChat.on('error', () => undefined).resume();
 
     // Pipe command `5` deletes the account, which requires that it has no undelivered messages. So command
@@ -206,16 +215,28 @@ export class IrcServer {
     const nowMs = clock.nowMs();
     counts.recordOnline(chat.conversations()?.onlineCount ?? 0);
 
-    let heldBytes = 0;
-    let largest: IrcConnection | null = null;
-    for (const connection of this.#connections) {
-      connection.tick(nowMs);
-      heldBytes += connection.heldBytes;
-      if (largest === null || connection.heldBytes > largest.heldBytes) largest = connection;
-    }
+    for (const connection of this.#connections)
+      if (connection.tick(nowMs) === 'stalled') this.#drop(connection);
 
     // A limit per client is not enough, because thousands of clients may stop reading.
-    if (heldBytes > MAX_TOTAL_BUFFERED_BYTES) largest?.destroy();
+    let excessBytes = this.heldBytes - MAX_TOTAL_BUFFERED_BYTES;
+    if (excessBytes <= 0) return;
+
+    const sizes = Array.from(this.#connections, (connection) => ({
+      connection,
+      bytes: connection.heldBytes,
+    }));
+    for (const { connection, bytes } of sizes.sort((one, other) => other.bytes - one.bytes)) {
+      if (excessBytes <= 0) return;
+      excessBytes -= bytes;
+      this.#drop(connection);
+    }
+  }
+
+  #drop(connection: IrcConnection): void {
+    this.#droppedCount += 1;
+    connection.destroy();
+    this.#forget(connection);
   }
 
   /**
@@ -327,20 +348,23 @@ class IrcConnection implements SessionOutput {
     }
   }
 
-  tick(nowMs: number): void {
+  /** Runs the timers. Returns whether the client has read nothing for too long. */
+  tick(nowMs: number): 'stalled' | 'reading' {
     this.#safely(() => this.session.tick());
 
     // The client is reading if no output is pending, or less than at the last tick.
     const unsent = this.#stream.writableLength;
     if (unsent === 0 || unsent < this.#unsentBytes) this.#stalledSinceMs = nowMs;
     this.#unsentBytes = unsent;
-    if (nowMs - this.#stalledSinceMs > STALLED_AFTER_MS) this.destroy();
-    else this.#applyBackpressure();
+    if (nowMs - this.#stalledSinceMs > STALLED_AFTER_MS) return 'stalled';
+
+    this.#applyBackpressure();
+    return 'reading';
   }
 
   /** The bytes of input and output buffered for this client. */
   get heldBytes(): number {
-    return this.#stream.writableLength + this.session.heldBytes;
+    return this.#stream.readableLength + this.#stream.writableLength + this.session.heldBytes;
   }
 
   destroy(): void {
@@ -371,7 +395,9 @@ class IrcConnection implements SessionOutput {
         this.#stream.uncork();
       });
     }
-    this.#stream.write(text);
+
+    // A socket counts a text in `writableLength` by its characters, which is right only for ASCII.
+    this.#stream.write(Buffer.byteLength(text) === text.length ? text : Buffer.from(text));
   }
 
   readonly openChat: OpenChat = (listener) => {
@@ -405,7 +431,11 @@ class IrcConnection implements SessionOutput {
     this.#stream.end();
     // Read and discard further input. Closing a socket with unread bytes would lose the last lines.
     this.#stream.resume();
-    setTimeout(() => this.#stream.destroy(), LINGER_MS).unref();
+    if (this.#stream.destroyed) return;
+
+    // The timer ends with the socket, because it would keep the whole session in memory.
+    const linger = setTimeout(() => this.#stream.destroy(), LINGER_MS).unref();
+    this.#stream.once('close', () => clearTimeout(linger));
   }
 
   /** Applies backpressure to the client and the pipe service, and schedules pending work. */

@@ -1,3 +1,4 @@
+import type { QueueMeter } from '../../base/meters.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 import type { IrcEvent } from './irc-events.ts';
 
@@ -5,7 +6,10 @@ import type { IrcEvent } from './irc-events.ts';
 const WAIT_MS = 300;
 /** An unreachable node is skipped for this long, because it may be down. */
 const BACKOFF_MS = 10_000;
-const MAX_QUEUED_EVENTS = 500;
+/** The bound for the events that one node has not received. It fits about 500 usual ones. */
+const MAX_QUEUED_BYTES = 512 * 1_024;
+/** The memory of a queued event besides its text, with its callback and its timer. */
+const EVENT_OVERHEAD_BYTES = 800;
 const MAX_BATCH_SIZE = 100;
 
 export interface OtherNodesParts {
@@ -19,9 +23,16 @@ export class OtherNodes {
   readonly #parts: OtherNodesParts;
   readonly #queues = new Map<NodeId, NodeQueue>();
   #state: 'open' | 'closed' = 'open';
+  /** How often a reachable node missed an event, because its queue was full. */
+  #droppedCount = 0;
 
   constructor(parts: OtherNodesParts) {
     this.#parts = parts;
+  }
+
+  get meter(): QueueMeter {
+    const bytes = [...this.#queues.values()].reduce((sum, queue) => sum + queue.bytes, 0);
+    return { bytes, limitBytes: this.#queues.size * MAX_QUEUED_BYTES, dropped: this.#droppedCount };
   }
 
   /**
@@ -32,7 +43,12 @@ export class OtherNodes {
     const others = this.#state === 'open' ? this.#parts.others() : [];
     for (const id of this.#queues.keys()) if (!others.includes(id)) this.#queues.delete(id);
 
-    const queues = others.map((id) => this.#queueTo(id)).filter((queue) => queue.acceptsEvents);
+    // A character takes up to two bytes.
+    const json = JSON.stringify(ircEvent);
+    const bytes = EVENT_OVERHEAD_BYTES + 2 * json.length;
+    const reachable = others.map((id) => this.#queueTo(id)).filter((queue) => queue.isReachable);
+    const queues = reachable.filter((queue) => queue.bytes + bytes <= MAX_QUEUED_BYTES);
+    this.#droppedCount += reachable.length - queues.length;
     if (queues.length === 0) {
       callback();
       return;
@@ -52,7 +68,7 @@ export class OtherNodes {
       clearTimeout(timer);
       callback();
     };
-    for (const queue of queues) queue.add(ircEvent, onSent);
+    for (const queue of queues) queue.add({ json, bytes, onSent });
   }
 
   /** Stops broadcasting, so that later callers do not wait. */
@@ -69,7 +85,8 @@ export class OtherNodes {
 
 /** An event for one node, with the callback for when sending has finished. */
 interface QueuedEvent {
-  readonly ircEvent: IrcEvent;
+  readonly json: string;
+  readonly bytes: number;
   readonly onSent: () => void;
 }
 
@@ -78,6 +95,8 @@ interface QueuedEvent {
  * meanwhile.
  */
 class NodeQueue {
+  /** The size of the events that wait or are in flight. */
+  bytes = 0;
   readonly #to: NodeId;
   readonly #parts: OtherNodesParts;
   #queued: QueuedEvent[] = [];
@@ -89,12 +108,13 @@ class NodeQueue {
     this.#parts = parts;
   }
 
-  get acceptsEvents(): boolean {
-    return this.#parts.nowMs() >= this.#backoffUntilMs && this.#queued.length < MAX_QUEUED_EVENTS;
+  get isReachable(): boolean {
+    return this.#parts.nowMs() >= this.#backoffUntilMs;
   }
 
-  add(ircEvent: IrcEvent, onSent: () => void): void {
-    this.#queued.push({ ircEvent, onSent });
+  add(queued: QueuedEvent): void {
+    this.bytes += queued.bytes;
+    this.#queued.push(queued);
     if (!this.#isSending) void this.#drain();
   }
 
@@ -103,13 +123,17 @@ class NodeQueue {
     while (this.#queued.length > 0) {
       const items = this.#queued.splice(0, MAX_BATCH_SIZE);
       try {
-        await this.#parts.send(this.#to, JSON.stringify(items.map(({ ircEvent }) => ircEvent)));
+        await this.#parts.send(this.#to, `[${items.map(({ json }) => json).join(',')}]`);
       } catch {
         this.#backoffUntilMs = this.#parts.nowMs() + BACKOFF_MS;
         // Drop the rest of the queue too, and release its callers below.
         items.push(...this.#queued.splice(0));
       }
-      for (const { onSent } of items) onSent();
+
+      for (const { bytes, onSent } of items) {
+        this.bytes -= bytes;
+        onSent();
+      }
     }
     this.#isSending = false;
   }

@@ -201,9 +201,9 @@ export class IrcSession {
     return side === 'client' ? this.#reader.heldBytes > MAX_INPUT_BYTES : this.links.isBusy;
   }
 
-  /** The size of the buffered input. */
+  /** The size of the buffered input, from the client and from the chat. */
   get heldBytes(): number {
-    return this.#reader.heldBytes + this.links.bufferedCharacters;
+    return this.#reader.heldBytes + this.links.bufferedCharacters + this.feed.bufferedCharacters;
   }
 
   /** Whether accounts without a password may be created here. */

@@ -18,8 +18,8 @@ class Output {
     return this.waiting.reduce((sum, { length }) => sum + length, 0);
   }
 
-  write(text: string): boolean {
-    this.waiting.push(text);
+  write(bytes: Buffer): boolean {
+    this.waiting.push(bytes.toString());
     return false;
   }
 
