@@ -126,6 +126,8 @@ export class Answers {
 
   forget(connection: Connection): void {
     this.#paused.delete(connection);
+    if (this.#uncompiled.length > 0)
+      this.#uncompiled = this.#uncompiled.filter((search) => search.connection !== connection);
   }
 
   /**

@@ -11,6 +11,7 @@ import { formatAddress } from '../../config/address.ts';
 import { ListenError } from '../listen-error.ts';
 import { slotsFor } from './admission.ts';
 import { Arrivals } from './arrivals.ts';
+import { ClientSockets } from './client-sockets.ts';
 import { PasswordHasher } from './passwords/password-hasher.ts';
 import {
   socketId,
@@ -66,6 +67,8 @@ interface AcceptedConnection {
 interface ClientSocket {
   readonly pipeSocket: PipeSocket<Duplex>;
   readonly tcp: Socket;
+  /** Records that the connection has ended, although `tcp` may stay open. */
+  readonly leave: () => void;
 }
 
 /**
@@ -76,6 +79,9 @@ export class PipeServer implements PipeOutput {
   readonly #options: PipeServerOptions;
   readonly #hasher: PasswordHasher;
   readonly #sockets = new Map<SocketId, ClientSocket>();
+  readonly #tcpSockets = new ClientSockets();
+  /** How many lingering sockets were closed early, to make room. */
+  #evictedCount = 0;
   readonly #servers: Server[] = [];
   #service: PipeService | null = null;
   #lastSocketId = 0;
@@ -103,8 +109,8 @@ export class PipeServer implements PipeOutput {
 
   /** The sockets of all clients of the chat, whether they use TCP, TLS, a WebSocket or IRC. */
   get meter(): ConnectionMeter {
-    const dropped = this.#service?.counts.refusedConnections ?? 0;
-    return { open: this.#sockets.size, limit: this.#maxSockets, dropped };
+    const dropped = this.#evictedCount + (this.#service?.counts.refusedConnections ?? 0);
+    return { open: this.#tcpSockets.size, limit: this.#maxSockets, dropped };
   }
 
   /** Connects the service. Call this once, before `listen`. */
@@ -139,10 +145,34 @@ export class PipeServer implements PipeOutput {
 
   /** Serves a connection from any listener. All listeners share the same limits. */
   accept(connection: AcceptedConnection): void {
-    connection.tcp.setKeepAlive(true, KEEP_ALIVE_AFTER_MS);
-    if (this.#state === 'open' && this.#sockets.size < this.#maxSockets) return this.#opened(connection);
-    if (this.#state === 'open') this.#service?.countRefusal();
-    connection.stream.destroy();
+    const { stream, tcp } = connection;
+    tcp.setKeepAlive(true, KEEP_ALIVE_AFTER_MS);
+
+    // Close the TCP socket too, because an IRC client's would outlive its stream, and count nowhere.
+    if (!this.#tcpSockets.has(tcp) && !this.#makeRoom()) {
+      if (this.#state === 'open') this.#service?.countRefusal();
+      stream.destroy();
+      tcp.destroy();
+      return;
+    }
+
+    const leave = this.#tcpSockets.enter(tcp);
+    stream.once('close', leave);
+    if (this.#state === 'open') this.#opened(connection, leave);
+    else stream.destroy();
+  }
+
+  /**
+   * Returns whether another socket fits. The limit for an address does not apply to lingering sockets, so one
+   * address could fill the node with them. They therefore give way while the service has a free slot.
+   */
+  #makeRoom(): boolean {
+    if (this.#tcpSockets.size < this.#maxSockets) return true;
+
+    const hasFreeSlot = (this.#service?.connections ?? 0) < this.#options.maxConnections;
+    if (!hasFreeSlot || !this.#tcpSockets.closeLingering()) return false;
+    this.#evictedCount += 1;
+    return true;
   }
 
   /**
@@ -208,14 +238,18 @@ export class PipeServer implements PipeOutput {
   }
 
   end(id: SocketId): void {
-    const pipeSocket = this.#sockets.get(id)?.pipeSocket;
-    if (pipeSocket === undefined) return;
+    const client = this.#sockets.get(id);
+    if (client === undefined) return;
 
-    const { socket } = pipeSocket;
-    pipeSocket.end();
+    const { socket } = client.pipeSocket;
+    client.pipeSocket.end();
+    client.leave();
     // Reads and discards further input. Closing a socket with unread bytes would lose the last reply.
     socket.resume();
-    setTimeout(() => socket.destroy(), LINGER_MS).unref();
+
+    // The timer ends with the socket, which it would otherwise keep in memory.
+    const linger = setTimeout(() => socket.destroy(), LINGER_MS).unref();
+    socket.once('close', () => clearTimeout(linger));
   }
 
   destroy(id: SocketId): void {
@@ -256,12 +290,12 @@ export class PipeServer implements PipeOutput {
 
   // ---- socket events ----
 
-  #opened({ stream: socket, tcp, listener, remoteAddress }: AcceptedConnection): void {
+  #opened({ stream: socket, tcp, listener, remoteAddress }: AcceptedConnection, leave: () => void): void {
     this.#tickFast();
     this.#lastSocketId += 1;
     const id = socketId(this.#lastSocketId);
     const pipeSocket = new PipeSocket(socket, (bytes) => this.#service?.taken(id, bytes));
-    this.#sockets.set(id, { pipeSocket, tcp });
+    this.#sockets.set(id, { pipeSocket, tcp, leave });
 
     socket.on('data', (bytes: Buffer) => {
       this.#tickFast();

@@ -58,6 +58,8 @@ export class Submissions {
     const answer = this.#log.submit(commandView(command));
     if (answer.kind === 'accepted') this.#add(answer.id, submission);
     else this.#counts.result('not-done');
+
+    if (answer.kind === 'refused' && answer.reason === 'full') this.#counts.overflowedCommands += 1;
     return answer;
   }
 
