@@ -19,6 +19,7 @@ import { once } from 'node:events';
 import type { Readable } from 'node:stream';
 import { TLSSocket } from 'node:tls';
 import { z } from 'zod';
+import type { ConnectionMeter } from '../../base/meters.ts';
 import { unlessStopped } from '../../base/unless-stopped.ts';
 import {
   FileFolderError,
@@ -33,6 +34,7 @@ import type { FileStore } from '../../uploads/file-store.ts';
 import { parseAddress } from '../../config/address.ts';
 import { connectPsk, type Credentials } from '../../secrets/cluster-keys.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
+import { SocketSlots } from '../socket-slots.ts';
 
 /**
  * Carries the cluster ID, which the receiver checks. Web pages cannot send this header, because it requires a
@@ -65,6 +67,9 @@ const CONFIDENTIAL_TIMEOUT_MS = 20_000;
  */
 const PEER_IDLE_TIMEOUT_MS = 60_000;
 
+/** The limit for connections. Each other node has 64 uploads at most, and some fetches and messages. */
+const MAX_CONNECTIONS = 512;
+
 const FILE_PATH = /^\/([0-9a-f]{32})$/;
 
 /**
@@ -77,6 +82,7 @@ export class PeerFilesServer {
   readonly #clusterId: () => string | null;
   readonly #inventory: FileInventory | undefined;
   readonly #server: Server;
+  readonly #slots = new SocketSlots(MAX_CONNECTIONS);
   /** Handlers of one-way messages from peers, by path. They must not throw. */
   readonly messageHandlers = new Map<string, (body: string) => void>();
   /** Handlers of requests that must be encrypted, by path. Each resolves with the body of the response. */
@@ -92,7 +98,12 @@ export class PeerFilesServer {
     this.#server.setTimeout(PEER_IDLE_TIMEOUT_MS);
   }
 
+  get meter(): ConnectionMeter {
+    return this.#slots.meter;
+  }
+
   readonly serve = (socket: Socket): void => {
+    this.#slots.admit(socket);
     this.#server.emit('connection', socket);
   };
 

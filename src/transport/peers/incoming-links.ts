@@ -13,6 +13,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { createServer, type Server, type Socket } from 'node:net';
+import type { ConnectionMeter } from '../../base/meters.ts';
 import { formatAddress, type Address } from '../../config/address.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 import type { Greeting } from '../../raft/driver/peers.ts';
@@ -77,10 +78,23 @@ export class IncomingLinks {
   readonly #ungreeted = new Set<IncomingConnection>();
   readonly #peers = new Map<NodeId, AdmittedPeer>();
   #lastSequence = 0;
+  #evictedCount = 0;
 
   constructor(options: PeerLinksOptions, events: IncomingLinksEvents) {
     this.#options = options;
     this.#events = events;
+  }
+
+  /** The connections that are not identified yet. */
+  get handshakes(): ConnectionMeter {
+    const open = this.#ungreeted.size + this.#unauthenticated.size;
+    return { open, limit: MAX_UNGREETED, dropped: this.#evictedCount };
+  }
+
+  /** The connections of admitted peers. Each has a main one, and may have one for heartbeats. */
+  get admitted(): ConnectionMeter {
+    const withHeartbeats = [...this.#peers.values()].filter(({ connection }) => connection.hasHeartbeats);
+    return { open: this.#peers.size + withHeartbeats.length, limit: 2 * this.#peers.size, dropped: 0 };
   }
 
   /**
@@ -135,7 +149,7 @@ export class IncomingLinks {
   /** Authenticates a new connection, and then passes it to `#adopt`. */
   #accept(socket: Socket): void {
     const remote = `${socket.remoteAddress ?? 'unknown'}:${socket.remotePort ?? 0}`;
-    if (this.#ungreeted.size + this.#unauthenticated.size >= MAX_UNGREETED) this.#evictOldest();
+    if (this.handshakes.open >= MAX_UNGREETED) this.#evictOldest();
     this.#lastSequence += 1;
     const sequence = this.#lastSequence;
 
@@ -169,6 +183,7 @@ export class IncomingLinks {
   /** Closes the oldest unauthenticated connection or, if there is none, the oldest one without a greeting. */
   #evictOldest(): void {
     const why = 'too many unauthenticated connections';
+    this.#evictedCount += 1;
     const [unauthenticated] = this.#unauthenticated.keys();
     const [ungreeted] = this.#ungreeted;
     if (unauthenticated !== undefined) this.#drop(unauthenticated, why);
@@ -309,6 +324,10 @@ class IncomingConnection {
       .on('error', this.#onClose)
       .on('end', this.#onClose)
       .on('close', this.#onClose);
+  }
+
+  get hasHeartbeats(): boolean {
+    return this.#heartbeats !== undefined && this.#heartbeats.#state.kind !== 'over';
   }
 
   /** Closes the connection. `why` is null if there is nothing to report. */

@@ -107,15 +107,26 @@ export class OutgoingConnection {
     return credentialName(this.#credential);
   }
 
-  /** Sends frames in one write. Drops them if the connection is not open, or if its queue is full. */
-  send(frames: readonly Uint8Array[]): void {
-    if (this.#state !== 'open' || frames.length === 0) return;
+  /** The bytes that the socket has not accepted yet. */
+  get bufferedBytes(): number {
+    return this.#socket.writableLength;
+  }
 
-    const bufferedBytes = this.#socket.writableLength;
+  /**
+   * Sends frames in one write. Drops them if the connection is not open, or if its queue is full.
+   * @returns how many did not fit.
+   */
+  send(frames: readonly Uint8Array[]): number {
+    if (this.#state !== 'open' || frames.length === 0) return 0;
+
+    const { bufferedBytes } = this;
     const queued = bufferedBytes + wireBytes(frames);
     this.#heartbeats?.copy(frames, queued, this.#mayOvertake);
     // An empty queue accepts frames of any size.
-    if (bufferedBytes > 0 && queued > this.#options.maxQueueBytes) return this.#reportQueueFull();
+    if (bufferedBytes > 0 && queued > this.#options.maxQueueBytes) {
+      this.#reportQueueFull();
+      return frames.length;
+    }
 
     const pieces = wirePieces(frames);
     // Corking combines several pieces into one system call.
@@ -128,6 +139,7 @@ export class OutgoingConnection {
       const { unreadMs } = this.#timeouts;
       this.#setDeadline(unreadMs, `has not read from the connection for ${unreadMs} ms`);
     }
+    return 0;
   }
 
   readonly #mayOvertake = (frame: Uint8Array): boolean =>

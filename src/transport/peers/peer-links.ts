@@ -8,6 +8,7 @@
  */
 
 import type { Socket } from 'node:net';
+import type { ConnectionMeter, QueueMeter } from '../../base/meters.ts';
 import { parseAddress, type Address } from '../../config/address.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 import type {
@@ -43,6 +44,7 @@ export class PeerLinks implements PeerNetwork {
   /** The peers to dial when it opens. */
   #initialPeers: readonly PeerAddress[];
   #address: Address;
+  #droppedFrames = 0;
 
   constructor(options: PeerLinksOptions) {
     this.#options = options;
@@ -72,8 +74,21 @@ export class PeerLinks implements PeerNetwork {
     return this.#address;
   }
 
+  /** The meters of the frames that wait to be sent, and of the incoming connections. */
+  get meters(): { frames: QueueMeter; handshakes: ConnectionMeter; admitted: ConnectionMeter } {
+    const links = [...this.#members.values(), ...this.#unlisted.values()];
+    const bytes = links.reduce((sum, link) => sum + link.bufferedBytes, 0);
+
+    // An empty queue also accepts a frame that is larger than its bound.
+    const { maxQueueBytes, maxFrameBytes } = this.#options;
+    const limitBytes = links.length * Math.max(maxQueueBytes, maxFrameBytes);
+
+    const { handshakes, admitted } = this.#incoming;
+    return { frames: { bytes, limitBytes, dropped: this.#droppedFrames }, handshakes, admitted };
+  }
+
   send(to: NodeId, frames: readonly Uint8Array[]): void {
-    (this.#members.get(to) ?? this.#unlisted.get(to))?.send(frames);
+    this.#droppedFrames += (this.#members.get(to) ?? this.#unlisted.get(to))?.send(frames) ?? 0;
   }
 
   setPeers(peers: readonly PeerAddress[]): void {
@@ -278,8 +293,13 @@ class OutgoingLink {
     this.#state = this.#dial();
   }
 
-  send(frames: readonly Uint8Array[]): void {
-    if (this.#state.kind === 'dialled') this.#state.connection.send(frames);
+  /** Returns how many frames were dropped, because the queue is full. */
+  send(frames: readonly Uint8Array[]): number {
+    return this.#state.kind === 'dialled' ? this.#state.connection.send(frames) : 0;
+  }
+
+  get bufferedBytes(): number {
+    return this.#state.kind === 'dialled' ? this.#state.connection.bufferedBytes : 0;
   }
 
   /** The peer's known addresses, the likeliest first. */

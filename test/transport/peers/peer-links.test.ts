@@ -368,6 +368,8 @@ describe('PeerLinks connection handling', () => {
     // The peer does not read, and 40 MB exceed the socket's buffers and the queue of 2 MB.
     for (let sent = 0; sent < 40; sent += 1) n1.send('n2', frame);
     expect(n1.events.filter((event) => event.kind === 'queue-full')).toHaveLength(1);
+    const meter = n1.links!.meters.frames;
+    expect(meter.bytes).toSatisfy((queued: number) => queued >= frame.length && queued <= 2_000_000);
 
     // A small frame still fits into the queue. Once it has arrived, so has everything that was queued.
     n1.send('n2', 'END');
@@ -387,5 +389,6 @@ describe('PeerLinks connection handling', () => {
     expect(frames).toSatisfy(Number.isInteger);
     expect(frames).toBeGreaterThanOrEqual(1);
     expect(frames).toBeLessThan(40);
+    expect(meter.dropped).toBe(40 - frames);
   });
 });
