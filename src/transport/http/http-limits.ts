@@ -113,6 +113,10 @@ export const headBytes = ({ url = '', rawHeaders }: IncomingMessage): number =>
     REQUEST_OVERHEAD_BYTES + url.length,
   );
 
+/** The most that `headBytes` can be for a head of this length. Node keeps about 2,000 names and values. */
+export const maxHeadBytes = (length: number): number =>
+  REQUEST_OVERHEAD_BYTES + length + 2_100 * HEADER_OVERHEAD_BYTES;
+
 /** The most that Node holds of a body before a route reads it. */
 export const unreadBytes = ({ headers }: IncomingMessage): number =>
   headers['transfer-encoding'] === undefined

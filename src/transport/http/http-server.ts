@@ -7,6 +7,7 @@
 import { createServer, type Server, type Socket } from 'node:net';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import fastify from 'fastify';
+import type { ConnectionMeter, QueueMeter } from '../../base/meters.ts';
 import { formatAddress, isWildcardHost, type Address } from '../../config/address.ts';
 import type { FindOperator } from '../../secrets/cluster-keys.ts';
 import { MAX_ARRIVALS } from '../../uploads/arrivals.ts';
@@ -24,18 +25,14 @@ import {
 } from './admin/admin-guard.ts';
 import { addAdminRoutes } from './admin/admin-routes.ts';
 import type { AdminSource } from './admin/admin-source.ts';
-import {
-  CODE_ACCEPTED,
-  FairSlots,
-  TRANSFER_ENDED,
-  TRANSFER_STARTED,
-  WEB_SOCKET_ACCEPTED,
-  boundBodies,
-  limitHandlerTime,
-} from './http-limits.ts';
-import { boundPipelining } from './pipelining.ts';
-import { EventSockets, addEventsRoute, type EventStream } from './event-routes.ts';
+import { AbandonedRequests } from './abandoned-requests.ts';
+import { HttpSlots } from './connection-slots.ts';
+import type { ControlFrames } from './control-frames.ts';
+import { boundBodies, limitHandlerTime, maxHeadBytes } from './http-limits.ts';
+import { Backlogs, boundPipelining } from './pipelining.ts';
+import { EventSockets, addEventsRoute, eventMetersOf, type EventStream } from './event-routes.ts';
 import { addFileRoutes, type FileRouteSource } from './file-routes.ts';
+import { BodyLanes } from './waiting-bodies.ts';
 import type { HookSource } from './webhook-poster.ts';
 import { addHookRoutes, isHookRequest } from './webhooks.ts';
 import type { SingleSignOn } from '../sso/single-sign-on.ts';
@@ -46,7 +43,6 @@ import { addRestartRoutes } from './admin/restart-routes.ts';
 import type { IrcServer } from '../irc/irc-server.ts';
 import type { PipeServer } from '../pipe/pipe-server.ts';
 import { ircSocketHandler, openWebSockets, pipeSocketHandler, type SocketHandler } from './web-sockets.ts';
-import { rateLimitKey } from '../pipe/rate-limits.ts';
 import { addWebRoutes, createSiteLoader } from './web-routes.ts';
 
 export interface HttpServerOptions {
@@ -108,7 +104,20 @@ export interface HttpServer {
   readonly address: Address;
   /** Serves a connection that another listener accepted. */
   accept(socket: Socket): void;
+  meters(): HttpMeters;
   close(): Promise<void>;
+}
+
+/** What the server holds. `node/monitoring/node-meters.ts` describes each meter. */
+export interface HttpMeters {
+  readonly connections: ConnectionMeter;
+  readonly uploadingCount: number;
+  readonly eventSockets: ConnectionMeter;
+  readonly pipelining: QueueMeter;
+  readonly abandoned: QueueMeter;
+  readonly bodies: BodyLanes['meters'];
+  readonly eventStreams: QueueMeter;
+  readonly pongs: QueueMeter;
 }
 
 const REQUEST_TIMEOUT_MS = 10_000;
@@ -128,10 +137,21 @@ const HEALTH_PATHS = new Set(['/healthz', '/readyz']);
  */
 export async function startHttpServer(options: HttpServerOptions): Promise<HttpServer> {
   const { address, findOperator, listenHosts = [address.host] } = options;
-  const app = buildHttpApp(options);
+  const queues = createQueues(options, options.maxConnections);
+  const app = buildHttpApp(options, queues);
   const closePendingHandshakes = findOperator && enableKeyAuth(app.server, findOperator, REQUEST_TIMEOUT_MS);
-  boundConnections(app.server, options.maxConnections);
-  const eventSockets = addWebSockets(app.server, options, listenHosts);
+  const slots = new HttpSlots(app.server, options.maxConnections);
+  const { eventSockets, controlFrames } = addWebSockets(app.server, options, listenHosts);
+
+  const meters = (): HttpMeters => ({
+    connections: slots.meter,
+    uploadingCount: slots.uploadingCount,
+    pipelining: queues.backlogs.meter,
+    abandoned: queues.abandoned.meter,
+    bodies: queues.lanes.meters,
+    pongs: controlFrames.meter,
+    ...eventMetersOf(options.events),
+  });
 
   const accept = (socket: Socket): void => void app.server.emit('connection', socket);
   const listeners: Server[] = [];
@@ -149,7 +169,7 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
     const bound = app.server.address();
     const port = typeof bound === 'object' && bound !== null ? bound.port : address.port;
     for (const other of others) listeners.push(await openListener(app.server, other, port));
-    return { address: { host: address.host, port }, accept, close };
+    return { address: { host: address.host, port }, accept, meters, close };
   } catch (cause) {
     await close();
     throw new ListenError(formatAddress(address), cause);
@@ -158,13 +178,13 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
 
 /**
  * Serves `/pipe`, `/irc` and `/events` over WebSocket, as far as the options have these services.
- * @returns the sockets of `/events`, which the caller must close.
+ * The caller must close `eventSockets`.
  */
 function addWebSockets(
   server: FastifyInstance['server'],
   options: HttpServerOptions,
   listenHosts: readonly string[],
-): EventSockets | undefined {
+): { readonly eventSockets: EventSockets | undefined; readonly controlFrames: ControlFrames } {
   const { pipe, irc, events, proxies, extraHosts = [] } = options;
   const isLoopbackOnly = [...listenHosts, ...extraHosts].every(isLoopback);
   // Who can reach the server: only programs on this machine, or also others, directly or through a proxy.
@@ -178,8 +198,8 @@ function addWebSockets(
   if (eventSockets !== undefined) handlers.set('/events', eventSockets.open);
 
   const gate = createGate(options);
-  openWebSockets(server, (request) => gate.webSocketRefusal(request), handlers);
-  return eventSockets;
+  const controlFrames = openWebSockets(server, (request) => gate.webSocketRefusal(request), handlers);
+  return { eventSockets, controlFrames };
 }
 
 /** Listens on an additional address, and passes its connections to `server`. */
@@ -201,8 +221,28 @@ const routesByApp = new WeakMap<FastifyInstance, readonly Route[]>();
 
 type HttpAppOptions = Omit<HttpServerOptions, 'maxConnections'>;
 
+/** The places in which a request can wait. */
+interface RequestQueues {
+  readonly backlogs: Backlogs;
+  readonly abandoned: AbandonedRequests;
+  readonly lanes: BodyLanes;
+}
+
+function createQueues({ proxies }: HttpAppOptions, maxConnections: number): RequestQueues {
+  // This lookup serves every route, so it must not warn about proxies. The routes that need an address do.
+  const addresses = new ClientAddresses({
+    get httpProxies() {
+      return proxies?.httpProxies ?? [];
+    },
+  });
+
+  const maxConnected = maxConnections + MAX_ARRIVALS;
+  const abandoned = new AbandonedRequests(addresses, maxConnected, maxHeadBytes(MAX_HEADER_BYTES));
+  return { backlogs: new Backlogs(), abandoned, lanes: new BodyLanes() };
+}
+
 /** Builds the Fastify application without listening, so that tests can call `inject`. */
-export function buildHttpApp(options: HttpAppOptions): FastifyInstance {
+export function buildHttpApp(options: HttpAppOptions, queues = createQueues(options, 0)): FastifyInstance {
   const app = createFastify();
   const gate = createGate(options);
   const guard = createGuard(options);
@@ -211,8 +251,9 @@ export function buildHttpApp(options: HttpAppOptions): FastifyInstance {
 
   // Fastify runs hooks in the order in which they were added. The limits come first, so that they also cover
   // the requests that the checks refuse.
-  boundPipelining(app);
+  boundPipelining(app, queues.backlogs);
   boundBodies(app, REQUEST_TIMEOUT_MS);
+  queues.abandoned.watch(app);
   limitHandlerTime(app);
   addRequestChecks(app, options, gate, guard);
   addErrorHandlers(app);
@@ -220,7 +261,7 @@ export function buildHttpApp(options: HttpAppOptions): FastifyInstance {
   addMonitoringRoutes(app, options, guard);
   addAdminRoutes(app, options.admin);
   addRestartRoutes(app, options.source, options.admin);
-  addServiceRoutes(app, options, gate);
+  addServiceRoutes(app, options, gate, queues.lanes);
   addPageRoutes(app, options);
   return app;
 }
@@ -368,10 +409,15 @@ function addMonitoringRoutes(
 }
 
 /** Adds the routes of each optional service that the options have. */
-function addServiceRoutes(app: FastifyInstance, options: HttpAppOptions, gate: HttpGate): void {
+function addServiceRoutes(
+  app: FastifyInstance,
+  options: HttpAppOptions,
+  gate: HttpGate,
+  lanes: BodyLanes,
+): void {
   const { events, hooks, logins, mail, files, proxies } = options;
   if (events !== undefined) addEventsRoute(app, events, new ClientAddresses(proxies));
-  if (hooks !== undefined) addHookRoutes(app, hooks, new ClientAddresses(proxies));
+  if (hooks !== undefined) addHookRoutes(app, hooks, new ClientAddresses(proxies), lanes);
   if (logins !== undefined) addLoginRoutes(app, logins, new ClientAddresses(proxies));
   if (mail !== undefined) addMailRoutes(app, mail);
   if (files !== undefined)
@@ -389,64 +435,6 @@ function addPageRoutes(app: FastifyInstance, { admin, nodes = () => [] }: HttpAp
       providerName: people?.provider?.name ?? null,
       mail: (people?.mailServer ?? null) === null ? 'none' : 'sent',
     };
-  });
-}
-
-/**
- * Limits the number of connections. At the limit, a new connection closes the oldest one of the address that
- * has the most.
- */
-function boundConnections(server: Server, maxConnections: number): void {
-  // Each socket holds a slot on behalf of an owner, which is usually its address. A socket in `uploading` has
-  // given up its slot for now, but stays in `owners`, so that it can take one again.
-  const slots = new FairSlots<Socket>(maxConnections);
-  const owners = new WeakMap<Socket, string>();
-  const uploading = new Set<Socket>();
-  const addressOf = (socket: Socket): string => rateLimitKey(socket.remoteAddress ?? '');
-
-  const releaseSlot = (socket: Socket): void => slots.release(owners.get(socket) ?? '', socket);
-  const takeSlot = (socket: Socket, owner: string): void => {
-    if (socket.destroyed) return;
-
-    // The socket may already have a slot under another owner.
-    releaseSlot(socket);
-    const wasFull = slots.isFull;
-    owners.set(socket, owner);
-    slots.take(owner, socket);
-
-    // Free the evicted socket's slot now. Its `close` comes later, and the next connection must not evict the
-    // same one.
-    const evicted = wasFull ? slots.nextToEvict()?.holder : undefined;
-    if (evicted !== undefined) releaseSlot(evicted.destroy());
-  };
-
-  server.on('connection', (socket: Socket) => {
-    takeSlot(socket, addressOf(socket));
-    socket.once('close', () => releaseSlot(socket));
-  });
-
-  // A connection that has sent a webhook's code gets another owner than the rest of its address. So a flood
-  // of other connections from that address does not evict it.
-  server.on(CODE_ACCEPTED, (socket: Socket) => {
-    if (owners.has(socket)) takeSlot(socket, `${addressOf(socket)} with a code`);
-  });
-
-  // A connection gives up its slot during an upload, because uploads have their own limit, `MAX_ARRIVALS`. It
-  // is checked here too, because the file store stops counting an aborted upload before it has cleaned up.
-  server.on(TRANSFER_STARTED, (socket: Socket) => {
-    if (uploading.size >= MAX_ARRIVALS) return;
-    uploading.add(socket);
-    releaseSlot(socket);
-  });
-  server.on(TRANSFER_ENDED, (socket: Socket) => {
-    const owner = owners.get(socket);
-    if (uploading.delete(socket) && owner !== undefined) takeSlot(socket, owner);
-  });
-
-  // A WebSocket counts as a client of the chat instead. A refused one keeps its slot until it is closed.
-  server.on(WEB_SOCKET_ACCEPTED, (socket: Socket) => {
-    releaseSlot(socket);
-    owners.delete(socket);
   });
 }
 

@@ -7,11 +7,13 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { FastifyInstance } from 'fastify';
+import { FairQueue } from '../../base/fair-queue.ts';
+import type { QueueMeter } from '../../base/meters.ts';
 import { rateLimitKey } from '../pipe/rate-limits.ts';
-import { ByteBudget, type Claim } from './byte-budget.ts';
 import { headBytes, unreadBytes } from './http-limits.ts';
 
-const WAITING_BYTES = { perOwner: 8 * 2 ** 20, total: 16 * 2 ** 20 };
+const MAX_WAITING_BYTES = 16 * 2 ** 20;
+const MAX_WAITING_BYTES_PER_ADDRESS = MAX_WAITING_BYTES / 2;
 
 /** Node gives a response its socket when the responses before it have been sent. */
 const isWaiting = (response: ServerResponse): boolean => response.socket === null;
@@ -27,17 +29,24 @@ function dropBacklog(socket: Socket, current: ServerResponse | undefined): void 
   if (current !== undefined) Object.assign(current.removeAllListeners('finish'), { _onPendingData() {} });
 }
 
-/** The requests of one connection that wait behind its current one. */
-interface Backlog {
-  readonly claim: Claim;
-  bytes: number;
-}
-
-/** Counts the bytes of waiting requests. Over the bound, the connection with the most bytes is closed. */
-class Backlogs {
-  readonly #budget = new ByteBudget(WAITING_BYTES);
-  readonly #bySocket = new WeakMap<Socket, Backlog>();
+/**
+ * Counts the backlog of each connection: the requests that wait behind its current one. Over a bound,
+ * the address with the most bytes loses its largest backlog, and that connection is closed.
+ */
+export class Backlogs {
+  readonly #queue = new FairQueue<Socket>({
+    limitBytes: MAX_WAITING_BYTES,
+    ownerLimitBytes: MAX_WAITING_BYTES_PER_ADDRESS,
+    drops: 'largest',
+    onDropped: (socket) => socket.destroy(),
+  });
+  /** The size of the backlog of each connection that has ever had one. */
+  readonly #bytesBySocket = new WeakMap<Socket, number>();
   readonly #currentResponses = new WeakMap<Socket, ServerResponse>();
+
+  get meter(): QueueMeter {
+    return this.#queue.meter;
+  }
 
   /** Counts a request until its turn comes. Without a `response`, it counts until its connection closes. */
   track(request: IncomingMessage, response?: ServerResponse): void {
@@ -57,30 +66,24 @@ class Backlogs {
 
   #add(socket: Socket, bytes: number): void {
     if (socket.destroyed) return;
+    if (!this.#bytesBySocket.has(socket)) socket.once('close', () => this.#onClosed(socket));
 
-    const backlog = this.#bySocket.get(socket) ?? this.#begin(socket);
-    backlog.bytes += bytes;
-    backlog.claim.resize(backlog.bytes);
+    const backlogBytes = (this.#bytesBySocket.get(socket) ?? 0) + bytes;
+    this.#bytesBySocket.set(socket, backlogBytes);
+
+    if (backlogBytes === 0) this.#queue.delete(socket);
+    else if (this.#queue.has(socket)) this.#queue.resize(socket, backlogBytes);
+    else this.#queue.add(socket, { owner: rateLimitKey(socket.remoteAddress ?? '') }, backlogBytes);
   }
 
-  /** Creates the empty backlog of a connection, which lasts until the connection closes. */
-  #begin(socket: Socket): Backlog {
-    const claim = this.#budget.claim(rateLimitKey(socket.remoteAddress ?? ''), () => socket.destroy());
-    socket.once('close', () => {
-      claim.release();
-      dropBacklog(socket, this.#currentResponses.get(socket));
-    });
-
-    const backlog = { claim, bytes: 0 };
-    this.#bySocket.set(socket, backlog);
-    return backlog;
+  #onClosed(socket: Socket): void {
+    this.#queue.delete(socket);
+    dropBacklog(socket, this.#currentResponses.get(socket));
   }
 }
 
 /** Makes each request wait for those before it on its connection. Call this before other hooks are added. */
-export function boundPipelining(app: FastifyInstance): void {
-  const backlogs = new Backlogs();
-
+export function boundPipelining(app: FastifyInstance, backlogs: Backlogs): void {
   // Requests that Node refuses by itself wait too: those over the limit per connection, and those with an
   // unknown `Expect`.
   app.server

@@ -13,16 +13,19 @@
 
 import { setImmediate } from 'node:timers/promises';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
+import { FairQueue } from '../../base/fair-queue.ts';
+import type { QueueMeter } from '../../base/meters.ts';
 import { unlessStopped } from '../../base/unless-stopped.ts';
 import { Throttle } from '../../uploads/throttle.ts';
-import { ByteBudget, type ByteLimits, type Claim } from './byte-budget.ts';
 import { CODE_ACCEPTED, headBytes, unreadBytes } from './http-limits.ts';
 import { HookError } from './webhook-errors.ts';
 
 const MIB = 2 ** 20;
 
-/** `perOwner` and `total` bound the bytes that the lane's requests hold in memory. */
-interface LaneLimits extends ByteLimits {
+interface LaneLimits {
+  /** The bounds for the bytes that the lane's requests hold in memory. */
+  readonly perOwner: number;
+  readonly total: number;
   /** A body up to this size is parsed at once. */
   readonly unqueuedBytes: number;
   /** The limit for parsing. It also leaves most iterations of the event loop to other work. */
@@ -36,7 +39,7 @@ const WITHOUT_CODE = { perOwner: 4 * MIB, total: 16 * MIB, unqueuedBytes: 0, byt
 
 /** The limit for bodies that are parsed but not yet answered. As objects, JSON takes up to 20 times more. */
 const MAX_PARSED_BYTES = 2 * MIB;
-/** An owner's larger bodies have their own queue, so that its ordinary messages do not wait behind them. */
+/** Larger bodies wait in a line of their own, so that ordinary messages do not wait behind them. */
 const ORDINARY_BODY_BYTES = 16 * 1_024;
 /** The memory of a `Buffer` besides its bytes. A body may arrive one byte at a time. */
 const CHUNK_OVERHEAD_BYTES = 256;
@@ -44,87 +47,75 @@ const CHUNK_OVERHEAD_BYTES = 256;
 /** A promise chain that gives each queued body of all lanes its own iteration of the event loop. */
 let lastTurn = Promise.resolve();
 
-/** A body that has been read, and waits to be parsed. */
-interface Queued {
-  /** The key of its queue. */
-  readonly queue: string;
-  readonly bytes: number;
+/** A request, as its lane knows it. */
+interface LaneRequest {
+  /** The size of its body, once that is read. */
+  bodyBytes: number;
   /** Lets the route parse the body. */
   start(): void;
+  /** Refuses the request, because it has to make room for others. */
+  evict(): void;
 }
 
-/** The budget of one kind of request, and the queues that take turns at parsing. */
+/** The requests of one kind. Their owners share its memory, and take turns at parsing. */
 class Lane {
-  readonly budget: ByteBudget;
+  /** An owner loses its largest request, so a small one gets through a flood from the same address. */
+  readonly queue: FairQueue<LaneRequest>;
   readonly #unqueuedBytes: number;
   readonly #throttle: Throttle | null;
-  /** The bodies that wait to be parsed, by the key of their queue. The first queue is next. */
-  readonly #queues = new Map<string, Set<Queued>>();
-  /** The bodies that had their turn, and whose requests are not yet answered. */
-  readonly #parsed = new Set<Queued>();
+  /** The requests that had their turn, and are not yet answered. */
+  readonly #parsed = new Set<LaneRequest>();
   #parsedBytes = 0;
   #isRunning = false;
 
   constructor(limits: LaneLimits) {
-    this.budget = new ByteBudget(limits);
+    this.queue = new FairQueue({
+      limitBytes: limits.total,
+      ownerLimitBytes: limits.perOwner,
+      drops: 'largest',
+      onDropped: (request) => request.evict(),
+    });
     this.#unqueuedBytes = limits.unqueuedBytes;
     this.#throttle = limits.bytesPerSecond === undefined ? null : new Throttle(limits.bytesPerSecond);
   }
 
-  /** Starts a body in its turn. Call `remove` when it is evicted, or no longer in use. */
-  add(body: Queued): void {
-    if (body.bytes <= this.#unqueuedBytes) return body.start();
+  /** Starts a request in its turn. Call `endTurn` when it is evicted, or its parsed body is not in use. */
+  awaitTurn(request: LaneRequest): void {
+    if (request.bodyBytes <= this.#unqueuedBytes) return request.start();
 
-    const queue = this.#queues.get(body.queue) ?? new Set<Queued>();
-    this.#queues.set(body.queue, queue.add(body));
+    this.queue.enqueue(request, request.bodyBytes > ORDINARY_BODY_BYTES ? 'large' : 'ordinary');
     void this.#run();
   }
 
-  remove(body: Queued): void {
-    const queue = this.#queues.get(body.queue);
-    queue?.delete(body);
-    if (queue?.size === 0) this.#queues.delete(body.queue);
-
-    if (this.#parsed.delete(body)) this.#parsedBytes -= body.bytes;
+  endTurn(request: LaneRequest): void {
+    if (this.#parsed.delete(request)) this.#parsedBytes -= request.bodyBytes;
     void this.#run();
   }
 
-  /** Starts the queued bodies one by one, until none is left or too many are parsed. `remove` resumes it. */
+  /** Starts waiting bodies one by one, until none is left or too many are parsed. `endTurn` resumes it. */
   async #run(): Promise<void> {
     if (this.#isRunning) return;
     this.#isRunning = true;
 
-    while (this.#queues.size > 0 && this.#parsedBytes < MAX_PARSED_BYTES) {
+    while (this.queue.isAnyWaiting && this.#parsedBytes < MAX_PARSED_BYTES) {
       lastTurn = lastTurn.then(() => setImmediate());
       await lastTurn;
 
       // The waiting bodies may have been evicted meanwhile.
-      const body = this.#takeNext();
-      if (body === undefined) break;
+      const request = this.queue.next();
+      if (request === undefined) break;
 
-      this.#parsed.add(body);
-      this.#parsedBytes += body.bytes;
+      this.#parsed.add(request);
+      this.#parsedBytes += request.bodyBytes;
 
       // The throttle pauses longer after a body that took longer to parse. The route parses it in microtasks,
       // which all run before the next tick.
       const startMs = performance.now();
-      body.start();
+      request.start();
       await new Promise((resolve) => process.nextTick(resolve));
-      await this.#throttle?.pace(body.bytes, performance.now() - startMs);
+      await this.#throttle?.pace(request.bodyBytes, performance.now() - startMs);
     }
     this.#isRunning = false;
-  }
-
-  /** Takes the oldest body of the first queue, which then moves to the end. */
-  #takeNext(): Queued | undefined {
-    for (const queue of this.#queues.values())
-      for (const body of queue) {
-        queue.delete(body);
-        this.#queues.delete(body.queue);
-        if (queue.size > 0) this.#queues.set(body.queue, queue);
-        return body;
-      }
-    return undefined;
   }
 }
 
@@ -132,12 +123,11 @@ const tooManyWaiting = (): HookError =>
   new HookError('rate-limited', 'Nothing was done: too many requests are waiting at this node.');
 
 /**
- * The memory of one request, from its arrival to its response. The request holds a claim on its lane's
- * budget. A claim that grows beyond the budget evicts the largest claim of the largest owner, which may be
- * itself.
+ * The memory of one request, from its arrival to its response. It counts in its lane's queue. If it grows
+ * beyond a bound, it evicts the largest request of the largest owner, which may be itself.
  *
- * While a request waits for the cluster, evicting it would free nothing. Its claim is then "pinned": other
- * requests cannot evict it, and only its own growth can. A request goes through these phases:
+ * While a request waits for the cluster, evicting it would free nothing. It is then "pinned": other requests
+ * cannot evict it, and only its own growth can. A request goes through these phases:
  * 1. From the constructor on, its code is checked. It is pinned.
  * 2. During `read`, its body arrives and waits to be parsed. It is not pinned.
  * 3. After `read`, it is parsed and posted. It is pinned.
@@ -147,16 +137,12 @@ export class WaitingBody {
   /** Rejects with a `HookError` if the request has to make room for others. */
   readonly evicted: Promise<never>;
   readonly #lane: Lane;
-  readonly #owner: string;
-  readonly #claim: Claim;
+  readonly #request: LaneRequest;
   /**
-   * The bytes that the request is known to hold: its head, and what `add` has counted. This is the size of
-   * the claim, except in phase 1, when the claim also has an estimate for the unread body.
+   * The bytes that the request is known to hold: its head, and what `add` has counted. This is its size in
+   * the queue, except in phase 1, when that also has an estimate for the unread body.
    */
   #heldBytes: number;
-  /** The body's entry in the lane, from the end of its reading until the request leaves the lane. */
-  #queued: Queued | null = null;
-  #isEvicted = false;
 
   /**
    * @param unread what Node may buffer of the body. It counts until `read` counts the real bytes instead.
@@ -168,32 +154,34 @@ export class WaitingBody {
     this.evicted.catch(() => undefined);
 
     this.#lane = lane;
-    this.#owner = owner;
-    this.#claim = lane.budget.claim(owner, () => {
-      this.#isEvicted = true;
-      this.#leaveQueue();
-      reject(tooManyWaiting());
-    });
+    this.#request = {
+      bodyBytes: 0,
+      start: () => undefined,
+      evict: () => {
+        this.release();
+        reject(tooManyWaiting());
+      },
+    };
 
-    // Phase 1. If the request does not fit, `resize` evicts this very claim, and so runs the callback above.
+    // Phase 1.
     this.#heldBytes = headBytes(raw);
-    this.#claim.isPinned = true;
-    this.#claim.resize(this.#heldBytes + unread);
-    if (this.#isEvicted) throw tooManyWaiting();
+    if (!lane.queue.add(this.#request, { owner }, this.#heldBytes + unread)) throw tooManyWaiting();
+    lane.queue.setPinned(this.#request, true);
   }
 
   /** Reads chunks until they end or exceed `maxBytes`, and resolves when it is their turn to be parsed. */
   async read(source: AsyncIterable<Buffer>, maxBytes: number): Promise<Buffer> {
     // Phase 2. From here on, the chunks count instead of the estimate of what Node has buffered.
-    this.#claim.isPinned = false;
-    this.#claim.resize(this.#heldBytes);
+    const { queue } = this.#lane;
+    queue.setPinned(this.#request, false);
+    queue.resize(this.#request, this.#heldBytes);
 
     const chunks: Buffer[] = [];
     let bytes = 0;
     const iterator = source[Symbol.asyncIterator]();
     const unlessEvicted = unlessStopped(this.evicted);
     try {
-      while (bytes <= maxBytes && !this.#isEvicted) {
+      while (bytes <= maxBytes && queue.has(this.#request)) {
         const next = await unlessEvicted(iterator.next());
         if (next.done === true) break;
         chunks.push(next.value);
@@ -204,46 +192,43 @@ export class WaitingBody {
       // This is not awaited. After an eviction it would wait for the requested chunk, which may never come.
       iterator.return?.().catch(() => undefined);
     }
-    if (this.#isEvicted) throw tooManyWaiting();
+    if (!queue.has(this.#request)) throw tooManyWaiting();
 
     // Wait in the lane, which calls `start` when it is this body's turn.
-    const queue = `${bytes > ORDINARY_BODY_BYTES ? 'large' : 'ordinary'} ${this.#owner}`;
     await unlessEvicted(
       new Promise<void>((start) => {
-        this.#queued = { queue, bytes, start };
-        this.#lane.add(this.#queued);
+        this.#request.bodyBytes = bytes;
+        this.#request.start = start;
+        this.#lane.awaitTurn(this.#request);
       }),
     );
 
     // Phase 3.
-    this.#claim.isPinned = true;
+    queue.setPinned(this.#request, true);
     return Buffer.concat(chunks);
   }
 
-  /** Begins phase 4. Streaming may take long, so the body leaves the lane, where it would hold up others. */
+  /** Begins phase 4. Streaming may take long, so the body ends its turn, which would hold up others. */
   beginStreaming(): void {
-    this.#claim.isPinned = false;
-    this.#leaveQueue();
+    this.#lane.queue.setPinned(this.#request, false);
+    this.#lane.endTurn(this.#request);
   }
 
   /** Counts more bytes that the request keeps in memory. */
   add(bytes: number): void {
     this.#heldBytes += bytes;
-    this.#claim.resize(this.#heldBytes);
+    this.#lane.queue.resize(this.#request, this.#heldBytes);
   }
 
   release(): void {
-    this.#claim.release();
-    this.#leaveQueue();
-  }
-
-  #leaveQueue(): void {
-    if (this.#queued !== null) this.#lane.remove(this.#queued);
-    this.#queued = null;
+    this.#lane.queue.delete(this.#request);
+    this.#lane.endTurn(this.#request);
   }
 }
 
 const waitingBodies = new WeakMap<FastifyRequest, WaitingBody>();
+
+export const hasWaitingBody = (request: FastifyRequest): boolean => waitingBodies.has(request);
 
 export function waitingBodyOf(request: FastifyRequest): WaitingBody {
   const body = waitingBodies.get(request);
@@ -259,11 +244,24 @@ export interface BodyOwners {
   addressOf(request: FastifyRequest): string;
 }
 
+/** The three lanes of a server. */
+export class BodyLanes {
+  readonly withCode = new Lane(WITH_CODE);
+  readonly withUnknownCode = new Lane(WITHOUT_CODE);
+  readonly withoutCode = new Lane(WITHOUT_CODE);
+
+  get meters(): Readonly<Record<'withCode' | 'withUnknownCode' | 'withoutCode', QueueMeter>> {
+    return {
+      withCode: this.withCode.queue.meter,
+      withUnknownCode: this.withUnknownCode.queue.meter,
+      withoutCode: this.withoutCode.queue.meter,
+    };
+  }
+}
+
 /** Gives each request to these routes a `WaitingBody`. */
-export function boundWaitingBodies(routes: FastifyInstance, owners: BodyOwners): void {
-  const withCode = new Lane(WITH_CODE);
-  const withUnknownCode = new Lane(WITHOUT_CODE);
-  const withoutCode = new Lane(WITHOUT_CODE);
+export function boundWaitingBodies(routes: FastifyInstance, lanes: BodyLanes, owners: BodyOwners): void {
+  const { withCode, withUnknownCode, withoutCode } = lanes;
 
   routes.addHook('onRequest', async (request) => {
     const code = owners.codeOf(request);

@@ -10,7 +10,7 @@ import { admits } from './admin/admin-guard.ts';
 import type { ClientAddresses } from './http-gate.ts';
 import { addMattermostRoutes } from './mattermost-api.ts';
 import { addSlackRoute, threadOfTs, tokenInHead } from './slack-api.ts';
-import { boundWaitingBodies } from './waiting-bodies.ts';
+import { boundWaitingBodies, type BodyLanes } from './waiting-bodies.ts';
 import { badForm, readWithFiles } from './webhook-bodies.ts';
 import { channelsIn } from './webhook-channels.ts';
 import { HookError, onHookError } from './webhook-errors.ts';
@@ -36,7 +36,12 @@ const BODY_ERRORS: Readonly<Record<BodyFault, () => HookError>> = {
 export const isHookRequest = ({ routeOptions: { url = '' }, query }: FastifyRequest): boolean =>
   url === HOOK_PATH || url.startsWith('/api/') || (url === '/files' && 'ticket' in Object(query));
 
-export function addHookRoutes(app: FastifyInstance, source: HookSource, addresses: ClientAddresses): void {
+export function addHookRoutes(
+  app: FastifyInstance,
+  source: HookSource,
+  addresses: ClientAddresses,
+  lanes: BodyLanes,
+): void {
   const poster = new HookPoster(source, addresses);
   void app.register((hooks, _options, registered) => {
     // The routes read the body themselves, because scripts send malformed JSON and wrong content types.
@@ -45,7 +50,7 @@ export function addHookRoutes(app: FastifyInstance, source: HookSource, addresse
 
     // Bound the memory of the requests in progress. Each counts against the share of its owner, or without a
     // known code against that of its address.
-    boundWaitingBodies(hooks, {
+    boundWaitingBodies(hooks, lanes, {
       codeOf: (request) => (request.params as { readonly code?: string }).code ?? tokenInHead(request),
       ownerOf(code) {
         const hook = source.views()?.hook(hookKeyOf(code)) ?? null;
