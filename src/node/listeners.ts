@@ -20,6 +20,7 @@ import type { IrcServer } from '../transport/irc/irc-server.ts';
 import type { PipeServer } from '../transport/pipe/pipe-server.ts';
 import type { Alarms } from './monitoring/operator-log.ts';
 import type { SettingsFile } from './settings/settings-file.ts';
+import type { SocketSlots } from '../transport/socket-slots.ts';
 import { ListenError } from '../transport/listen-error.ts';
 import { SECURED_SOCKET_CHANNEL } from '../secrets/cluster-keys.ts';
 import { addressesOf } from '../transport/peers/outgoing-connection.ts';
@@ -65,6 +66,8 @@ interface TlsListenersParts {
   readonly pipe: PipeServer;
   readonly http: HttpServer;
   readonly irc: IrcServer;
+  /** The limit for concurrent handshakes, which all ports share. */
+  readonly handshakes: SocketSlots;
   readonly listenHosts: (address: Address) => Promise<readonly string[]>;
 }
 
@@ -79,7 +82,7 @@ const TLS_FILES = ['tls.certFile', 'tls.keyFile'];
 export async function openTlsListeners(
   parts: TlsListenersParts,
 ): Promise<readonly { close(): Promise<void> }[]> {
-  const { settings, self, pipe, http, irc, listenHosts } = parts;
+  const { settings, self, pipe, http, irc, handshakes, listenHosts } = parts;
   const { clientTls, https, ircTls } = self;
   const { tls = null } = settings.inForce;
   const hasTlsPort = (clientTls ?? https ?? ircTls) !== undefined;
@@ -92,7 +95,7 @@ export async function openTlsListeners(
   const open = async (address: Address, handlerFor: (reach: Reach) => OnConnection): Promise<void> => {
     const hosts = await listenHosts(address);
     const onConnection = handlerFor(hosts.every(isLoopback) ? 'loopback' : 'network');
-    listeners.push(await openTlsListener({ address, listenHosts: hosts, context, onConnection }));
+    listeners.push(await openTlsListener({ address, listenHosts: hosts, context, handshakes, onConnection }));
   };
 
   try {
@@ -160,8 +163,8 @@ function watchCertificate(
 
 /** The time for the TLS handshake. */
 const HANDSHAKE_TIMEOUT_MS = 10_000;
-/** The limit for concurrent handshakes. Beyond it, the oldest connection is closed. */
-const MAX_HANDSHAKES = 512;
+/** The limit for concurrent handshakes. Beyond it, the address with the most loses its oldest. */
+export const MAX_HANDSHAKES = 512;
 
 interface TlsListenerOptions {
   /** Port 0 picks a free port. */
@@ -169,6 +172,7 @@ interface TlsListenerOptions {
   readonly listenHosts: readonly string[];
   /** Called for each connection, as the certificate may have been renewed. */
   readonly context: () => SecureContext;
+  readonly handshakes: SocketSlots;
   /** Called after the handshake with the decrypted stream and the underlying TCP socket. */
   readonly onConnection: (socket: TLSSocket, tcp: Socket) => void;
 }
@@ -185,21 +189,17 @@ interface TlsListener {
 
 /** @throws {ListenError} if the address cannot be listened on. */
 async function openTlsListener(options: TlsListenerOptions): Promise<TlsListener> {
-  const { address, listenHosts, context, onConnection } = options;
-  const handshaking = new Set<Socket>();
+  const { address, listenHosts, context, handshakes, onConnection } = options;
   const servers: Server[] = [];
 
   const accept = (tcp: Socket): void => {
     const timer = setTimeout(() => tcp.destroy(), HANDSHAKE_TIMEOUT_MS);
     const endHandshake = (): void => {
       clearTimeout(timer);
-      handshaking.delete(tcp);
+      handshakes.release(tcp);
     };
 
-    // A set keeps the order of insertion, so its first element is the oldest handshake.
-    handshaking.add(tcp);
-    const [oldest] = handshaking;
-    if (handshaking.size > MAX_HANDSHAKES) oldest?.destroy();
+    handshakes.admit(tcp);
     tcp.on('error', () => undefined).once('close', endHandshake);
 
     const socket = new TLSSocket(tcp, { isServer: true, secureContext: context() });
@@ -207,7 +207,11 @@ async function openTlsListener(options: TlsListenerOptions): Promise<TlsListener
     channel(SECURED_SOCKET_CHANNEL).publish({ socket });
     // A failed handshake closes the connection.
     socket.on('error', () => tcp.destroy());
+    // The port allows half-open connections, but a client that has ended its side cannot finish a handshake.
+    const onEnd = (): void => void tcp.destroy();
+    socket.once('end', onEnd);
     socket.once('secure', () => {
+      socket.off('end', onEnd);
       endHandshake();
       onConnection(socket, tcp);
     });
@@ -215,7 +219,7 @@ async function openTlsListener(options: TlsListenerOptions): Promise<TlsListener
 
   const close = async (): Promise<void> => {
     for (const server of servers) server.close();
-    for (const tcp of handshaking) tcp.destroy();
+    handshakes.destroyAll();
   };
 
   // If the port is 0, the first host picks a free one, and the other hosts use the same.

@@ -12,6 +12,7 @@ import { performance } from 'node:perf_hooks';
 import { getHeapStatistics } from 'node:v8';
 import type { Logger } from 'pino';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { QueueMeter } from '../base/meters.ts';
 import type { OrderedLog } from '../base/ordered-log.ts';
 import { ChatMachine } from '../chat/chat-machine.ts';
 import { encodeGenesis } from '../chat/command-codec.ts';
@@ -107,7 +108,7 @@ export class Replication {
   readonly raftCounts = new RaftCounts(() => performance.now());
   readonly #clockLog: ClockLog;
   readonly #raftLog: RaftLogLines;
-  readonly #pushNotices: PushNotices;
+  readonly pushNotices: PushNotices;
   /** Single sign-on and email. */
   readonly ssoAndMail: SsoAndMail;
   readonly #parts: ReplicationParts;
@@ -174,7 +175,7 @@ export class Replication {
     this.clock = new CommonClock(self.id, ownClocks, () => this.machine.lastSentMs);
 
     // Services that reach users outside the chat.
-    this.#pushNotices = new PushNotices({
+    this.pushNotices = new PushNotices({
       views: this.machine,
       sender: new PushSender(),
       submit: (body) => this.#service.nodeCommands.submit(body, () => undefined),
@@ -286,13 +287,20 @@ export class Replication {
       accountMail: this.ssoAndMail.accountMail,
       mayPushTo,
       report: reportTo(logger),
-      onMessage: (id) => this.#pushNotices.onMessage(id),
+      onMessage: (id) => this.pushNotices.onMessage(id),
     });
   }
 
   /** The service for this node's clients. */
   get service(): PipeService {
     return this.#service;
+  }
+
+  /** The commands that wait for the leader. If their number is nearer its limit, that counts. */
+  get commandsMeter(): QueueMeter {
+    const limitBytes = this.#parts.settings.inForce.limits.uncommittedBytes;
+    const bytes = Math.ceil(this.node.pressure * limitBytes);
+    return { bytes, limitBytes, dropped: this.#service.counts.overflowedCommands };
   }
 
   /**
@@ -434,7 +442,7 @@ export class Replication {
     // At most ten times a second.
     if (nowMs - this.#fastPollAtMs < FAST_POLL_MS) return;
     this.#fastPollAtMs = nowMs;
-    if (!this.#isShuttingDown) this.#pushNotices.poll();
+    if (!this.#isShuttingDown) this.pushNotices.poll();
     if (!this.#isShuttingDown) this.#service.nodeCommands.poll();
     this.#parts.files.poll();
     this.#parts.shared.poll(settingsReplica(this), nowMs);

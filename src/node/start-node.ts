@@ -20,7 +20,7 @@ import { RESETS_PATH } from '../transport/mail/pending-resets.ts';
 import { PeerLinks } from '../transport/peers/peer-links.ts';
 import { PLAIN } from '../secrets/cluster-keys.ts';
 import { Alarms, PeerLog, logRecovered } from './monitoring/operator-log.ts';
-import { readMeters, type NodeMeters } from './monitoring/node-meters.ts';
+import type { NodeMeters } from './monitoring/node-meters.ts';
 import { BackupNotes } from './backups/backup-notes.ts';
 import { FolderKey, openNodeKeys, warnIfOpen, type NodeKeys } from './node-keys.ts';
 import { Halt, Replication } from './replication.ts';
@@ -189,7 +189,7 @@ async function openServices(initialConfig: ClusterConfig, startup: Startup): Pro
   return {
     addresses: { peer: links.address, client: clientAddress, ...servers.addresses },
     status: () => servers.source.status(),
-    meters: () => readMeters(parts),
+    meters: servers.meters,
     stop: () => (stopping ??= stopNode(parts)),
     failed: startup.halt.reason,
   };

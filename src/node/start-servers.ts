@@ -22,9 +22,11 @@ import { LocalClients } from '../transport/irc/local-clients.ts';
 import { OtherNodes } from '../transport/irc/other-nodes.ts';
 import { ReadMarks } from '../transport/irc/read-marks.ts';
 import { TopicSetters } from '../transport/irc/topic-setters.ts';
-import { openTlsListeners } from './listeners.ts';
+import { SocketSlots } from '../transport/socket-slots.ts';
+import { MAX_HANDSHAKES, openTlsListeners } from './listeners.ts';
 import { knownMembers, otherMembers } from './members.ts';
 import { NodeMetrics } from './monitoring/metrics.ts';
+import { readMeters, type NodeMeters } from './monitoring/node-meters.ts';
 import { statusSource } from './monitoring/node-status-source.ts';
 import { ownUnit } from './monitoring/process-and-disk.ts';
 import { adminSource, type NodeParts } from './route-sources.ts';
@@ -39,6 +41,7 @@ interface Servers {
   readonly source: StatusSource;
   /** The bound addresses, with the actual ports. */
   readonly addresses: { readonly http: Address; readonly irc?: Address };
+  readonly meters: () => NodeMeters;
 }
 
 /** Opens the ports for HTTP, IRC and TLS, and adds their servers to `resources`. */
@@ -52,7 +55,15 @@ export async function openServers(parts: AssembledNode): Promise<Servers> {
   let certificate: Certificate | undefined;
   const source = statusSourceOf(parts, irc, () => certificate);
 
-  const http = await openHttpServer(parts, source, irc, ircContext.counts);
+  // The HTTP server shows the meters, its own included. It is first asked for them once it listens.
+  const tlsHandshakes = new SocketSlots(MAX_HANDSHAKES);
+  let http: HttpServer | undefined;
+  const meters = (): NodeMeters => {
+    if (http === undefined) throw new Error('the HTTP server is still starting');
+    return readMeters(parts, { http, irc, ircPeers: ircContext.otherNodes, tlsHandshakes });
+  };
+
+  http = await openHttpServer(parts, source, irc, { irc: ircContext.counts, meters });
   resources.push(http, irc);
 
   let addresses: Servers['addresses'] = { http: http.address };
@@ -69,12 +80,13 @@ export async function openServers(parts: AssembledNode): Promise<Servers> {
     pipe: replication.pipe,
     http,
     irc,
+    handshakes: tlsHandshakes,
     listenHosts,
   });
   resources.push(...tlsResources);
   certificate = tlsResources.find((part) => part instanceof Certificate);
 
-  return { source, addresses };
+  return { source, addresses, meters };
 }
 
 /** Creates the IRC server without opening a port, and lets it receive the IRC events of other nodes. */
@@ -185,7 +197,7 @@ async function openHttpServer(
   parts: AssembledNode,
   source: StatusSource,
   irc: IrcServer,
-  ircCounts: IrcCounts,
+  forMetrics: { readonly irc: IrcCounts; readonly meters: () => NodeMeters },
 ): Promise<HttpServer> {
   const { self, ownConfig, recentLog, alarms, folder, folderKey, disk, backupNotes, files } = parts;
   const { config, keys, connectionLimits, listenHosts, nodesOfSite, replication } = parts;
@@ -214,7 +226,7 @@ async function openHttpServer(
     metrics: new NodeMetrics({
       raft: replication.raftCounts,
       pipe: service.counts,
-      irc: ircCounts,
+      ...forMetrics,
       passwordHashes: replication.scrypt.counts,
       status: () => source.status(),
       disk,

@@ -10,6 +10,7 @@ import type { BucketCounts, RaftCounts } from './counts.ts';
 import type { DiskStatus, NodeStatus } from '../../status/node-status.ts';
 import type { IrcCounts } from '../../transport/irc/irc-counts.ts';
 import { processUsage, type DiskWatch, type ProcessUsage } from './process-and-disk.ts';
+import type { NodeMeters } from './node-meters.ts';
 import { quorumOf } from '../../status/verdict.ts';
 import type { MetricsSource } from '../../transport/http/http-server.ts';
 
@@ -102,6 +103,7 @@ export interface MetricInputs {
   readonly disk: DiskStatus | null;
   readonly folderBytes: number | null;
   readonly process: ProcessUsage;
+  readonly meters: NodeMeters;
 }
 
 interface Description {
@@ -386,6 +388,58 @@ const LISTENERS: readonly Definition[] = [
   },
 ];
 
+const MIB = 2 ** 20;
+
+/** Reads one number of each meter. */
+const byName = <Meter>(meters: Readonly<Record<string, Meter>>, read: (meter: Meter) => number) =>
+  new Map(Object.entries(meters).map(([name, meter]) => [name, read(meter)]));
+
+const QUEUES: readonly Definition[] = [
+  {
+    kind: 'labelled-gauge',
+    name: 'conclave_queue_used_bytes',
+    help: 'Memory of what waits in each queue, rounded down to whole MiB.',
+    label: 'queue',
+    // Anybody can read this. An exact size would show whether a password reset has caused an email.
+    read: ({ meters }) => byName(meters.queues, ({ bytes }) => bytes - (bytes % MIB)),
+  },
+  {
+    kind: 'labelled-gauge',
+    name: 'conclave_queue_limit_bytes',
+    help: 'Bound of each queue.',
+    label: 'queue',
+    read: ({ meters }) => byName(meters.queues, ({ limitBytes }) => limitBytes),
+  },
+  {
+    kind: 'labelled-counter',
+    name: 'conclave_queue_dropped_total',
+    help: 'Items that each queue has evicted or refused.',
+    label: 'queue',
+    read: ({ meters }) => byName(meters.queues, ({ dropped }) => dropped),
+  },
+  {
+    kind: 'labelled-gauge',
+    name: 'conclave_connections_open',
+    help: 'Accepted connections, by the limit that they count against.',
+    label: 'limit',
+    read: ({ meters }) => byName(meters.connections, ({ open }) => open),
+  },
+  {
+    kind: 'labelled-gauge',
+    name: 'conclave_connections_max',
+    help: 'Value of each limit on connections.',
+    label: 'limit',
+    read: ({ meters }) => byName(meters.connections, ({ limit }) => limit),
+  },
+  {
+    kind: 'labelled-counter',
+    name: 'conclave_connections_dropped_total',
+    help: 'Connections that were evicted or refused at each limit.',
+    label: 'limit',
+    read: ({ meters }) => byName(meters.connections, ({ dropped }) => dropped),
+  },
+];
+
 const NODE: readonly Definition[] = [
   {
     kind: 'labelled-gauge',
@@ -451,6 +505,7 @@ export const METRICS: readonly Definition[] = [
   ...CHAT,
   ...FILES_AND_BACKUPS,
   ...LISTENERS,
+  ...QUEUES,
   ...NODE,
   ...PROCESS,
 ];
@@ -461,6 +516,7 @@ interface NodeMetricsParts {
   readonly pipe: PipeCounts;
   readonly irc: IrcCounts;
   readonly passwordHashes: ReadonlyMap<string, number>;
+  readonly meters: () => NodeMeters;
   readonly disk: Pick<DiskWatch, 'status' | 'folderBytes'>;
 }
 
@@ -474,7 +530,7 @@ export class NodeMetrics implements MetricsSource {
   }
 
   async scrape(): Promise<{ readonly type: string; readonly text: string }> {
-    const { status, raft, pipe, irc, passwordHashes, disk } = this.#parts;
+    const { status, raft, pipe, irc, passwordHashes, meters, disk } = this.#parts;
     const [process, folderBytes] = await Promise.all([processUsage(), disk.folderBytes()]);
     const inputs = {
       status: status(),
@@ -486,6 +542,7 @@ export class NodeMetrics implements MetricsSource {
       disk: disk.status,
       folderBytes,
       process,
+      meters: meters(),
     };
     return renderMetrics(METRICS, inputs);
   }
