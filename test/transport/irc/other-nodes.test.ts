@@ -57,10 +57,11 @@ test('broadcast keeps one request in flight per node, and batches later events',
   }
 
   const events = sent.flatMap(({ to, body }) => (to === N2 ? (JSON.parse(body) as IrcEvent[]) : []));
-  // The first event went out at once, 500 were queued, and the rest were dropped. A request carries up to 100
-  // events, so each of the 2 nodes gets 1 + 5 requests.
-  expect(events).toHaveLength(501);
-  expect(sent).toHaveLength(2 * 6);
+  // The first event went out at once, 576 more fitted the queue, and the rest were dropped. A request carries
+  // up to 100 events, so each of the 2 nodes gets 1 + 6 requests.
+  expect(events).toHaveLength(577);
+  expect(sent).toHaveLength(2 * 7);
+  expect(otherNodes.meter.dropped).toBe(2 * (2_000 - 577));
 });
 
 test('broadcast stops waiting for a silent node, and skips a failed node for a while', async () => {
