@@ -21,6 +21,7 @@ import { moderationAndImportBugs } from './moderation-and-imports.ts';
 import { clientBugs, pipeBugs } from './pipe-and-client.ts';
 import { preVoteBugs } from './pre-vote.ts';
 import { privacyBugs } from './privacy.ts';
+import { queueBugs } from './queues.ts';
 import { rankBugs } from './ranks.ts';
 import { readBugs } from './reads.ts';
 import { repairBugs } from './repair.ts';
@@ -63,6 +64,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...historyBugs,
   ...retentionBugs,
   ...cacheBugs,
+  ...queueBugs,
   ...rankBugs,
   ...moderationAndImportBugs,
   ...threadRoomAndProfileBugs,
