@@ -91,11 +91,17 @@ export type Notice =
   /** The position in the login queue, and the expected wait. */
   | { readonly kind: 'queue'; readonly position: number; readonly seconds: number }
   | { readonly kind: 'logged-out'; readonly reason: string }
+  /** Lines with IDs from `first` to `last` were removed, have lost their file, or were imported. */
+  | { readonly kind: 'reload'; readonly conversation: string; readonly first: number; readonly last: number }
+  /** Any notice may have been missed. */
+  | { readonly kind: 'reload-all' }
+  /** The account was deleted. Lines above the ID `upTo` are by a later holder of its name. */
+  | { readonly kind: 'deleted'; readonly name: string; readonly upTo: number }
   | { readonly kind: 'activity' | 'nodes' | 'replaced' | 'shutdown'; readonly text: string };
 
 /** Parses any notice; null for one that a newer node has added. */
 export function readNotice(name: string, text: string): Notice | null {
-  const [first = '', second = ''] = text.split('|', 2);
+  const [first = '', second = '', third = ''] = text.split('|', 3);
   switch (name) {
     case 'profile':
       return { kind: 'profile-fields', name: first, fields: second.split(',') };
@@ -103,6 +109,11 @@ export function readNotice(name: string, text: string): Notice | null {
       return { kind: 'queue', position: Number(first), seconds: Number(second) };
     case 'logged-out':
       return { kind: name, reason: text };
+    case 'reload':
+      if (first === '') return { kind: 'reload-all' };
+      return { kind: name, conversation: first, first: Number(second), last: Number(third) };
+    case 'deleted':
+      return { kind: name, name: first, upTo: Number(second) };
     case 'activity':
     case 'nodes':
     case 'replaced':

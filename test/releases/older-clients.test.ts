@@ -1,17 +1,19 @@
 /*
  * Runs the terminal clients of stored releases against the current server. `first` is the user of 0.1.0, and
- * `third` the user of 0.3.0.
+ * `third` the user of 0.3.0. `old` is the user of each release in turn.
  */
 
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { messageId } from '../../src/chat/ids.ts';
 import { createClient } from '../../src/client/index.ts';
 import { temporaryFolder } from '../raft/storage/temporary-folder.ts';
-import { Command } from '../support/command.ts';
+import { BIN, Command } from '../support/command.ts';
 import { serveChat } from '../support/served-chat.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
 import { until } from '../support/until.ts';
-import { unpackProgram } from './stored-release.ts';
+import { RELEASES, unpackProgram } from './stored-release.ts';
 
 /**
  * Runs an older release's terminal client in a pseudo-terminal, and captures its output without escape
@@ -104,6 +106,41 @@ it.runIf(process.platform === 'linux')(
     ]);
     // No raw notice (`!name|…`), reaction or missing value reaches the screen.
     expect(third.lines.join('\n')).not.toMatch(/!\w+\||👍|undefined/);
+    await ann.close();
+    await chat.stop();
+  },
+);
+
+it.runIf(IS_DEEP && process.platform === 'linux').each([...RELEASES, 'this release'])(
+  'the terminal client of %s ignores the notices about removed messages and deleted accounts',
+  async (release) => {
+    const program = release === 'this release' ? BIN : unpackProgram(release, temporaryFolder());
+    const chat = await serveChat();
+    const old = new OldTerminal(program, chat.address);
+    await old.typeAndExpect('/create old', 'Password for old');
+    await old.typeAndExpect('', 'old123');
+
+    // The newest device shows that the node has sent the notices.
+    const notices: string[] = [];
+    const ann = createClient({ nodes: [chat.address], as: 'device', onNotice: (name) => notices.push(name) });
+    await ann.createAccount('ann');
+    const { id } = await ann.send('old', 'soon gone');
+    await old.untilShown('soon gone');
+
+    const { nodeCommands } = chat.service;
+    const deletion = { beforeMs: Number.MAX_SAFE_INTEGER, messages: [messageId(id)], mail: [] };
+    nodeCommands.submit({ kind: 'delete-before', ...deletion }, () => undefined);
+    nodeCommands.operate(
+      'root',
+      { kind: 'add', name: 'temp', passwordHash: 'hash', forMs: 1 },
+      () => undefined,
+    );
+    nodeCommands.operate('root', { kind: 'delete', name: 'temp' }, () => undefined);
+    await until('the notices are sent', () => notices.includes('reload') && notices.includes('deleted'));
+
+    await ann.send('old', 'the end');
+    await old.untilShown('the end');
+    expect(old.lines.join('\n')).not.toMatch(/reload|temp|undefined/);
     await ann.close();
     await chat.stop();
   },

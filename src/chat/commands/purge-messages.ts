@@ -79,8 +79,8 @@ export const purgeMessages = defineInternalCommand('unsay', {
 
 /**
  * Removes one batch of the messages and events from before a time. A node selects them from its own replica,
- * so those that are gone or newer are skipped. As with expiry, no line reports it. `mail` has messages from
- * before conversations existed, which are only in a mailbox.
+ * so those that are gone or newer are skipped. As with expiry, no line reports it, and devices get a notice.
+ * `mail` has messages from before conversations existed, which are only in a mailbox.
  */
 export const deleteBefore = defineInternalCommand('delete-before', {
   code: 98,
@@ -116,7 +116,7 @@ function* linesBy(
 
 /** The changes for the messages that are in no mailbox. */
 const removeSent = ({ inFlight, received }: ByDelivery): readonly Change[] => [
-  ...inFlight.map((id): Change => ({ kind: 'rewrite', message: id, newKind: 'deleted', text: '' })),
+  { kind: 'eraseTexts', messages: inFlight },
   { kind: 'dropLines', messages: received },
 ];
 

@@ -20,6 +20,7 @@ import { COMMANDS } from '../commands/index.ts';
 import type { ConversationLimits } from '../state/conversation.ts';
 import type { ChatMarks, MessageReactions, PinnedMessages } from '../views/conversation-types.ts';
 import { reactionFields } from '../views/format-lines.ts';
+import type { StaleRange } from '../views/stale-range.ts';
 import { counted } from '../views/query.ts';
 import type { LoggedOutBecause } from '../state/records.ts';
 import { ACCOUNT_CREATED, LOGGED_IN, SENDS, inBrackets } from '../text/read-replies.ts';
@@ -397,6 +398,13 @@ export const reactionsNotice = (reactions: MessageReactions): string =>
 /** Reports a conversation's currently pinned messages to a device. */
 export const pinsNotice = ({ conversation, messages }: PinnedMessages): string =>
   `!pins|${conversation}|${messages.join(',')}\n`;
+/** Reports to a device that its copies of the lines in this range are stale, and should be fetched again. */
+export const reloadNotice = ({ conversation, first, last }: StaleRange): string =>
+  `!reload|${conversation}|${first}|${last}\n`;
+/** Reports to a device that it may have missed any notice, so that all its copies may be stale. */
+export const RELOAD_ALL_NOTICE = '!reload|\n';
+/** Reports to a device that an account was deleted. Lines above `lastLine` are by a later holder of the name. */
+export const deletedNotice = (name: string, lastLine: number): string => `!deleted|${name}|${lastLine}\n`;
 export const presenceNotice = (name: string, isOnline: boolean): string =>
   `!${isOnline ? 'online' : 'offline'}|${name}\n`;
 /** Reports to connections that watch `people` that a profile has changed, and should be fetched again. */

@@ -26,6 +26,7 @@ import { BoundedCache } from '../../base/caches.ts';
 import type { BytesInPlace } from '../bytes/byte-writer.ts';
 import { decodeLineHead } from './messages/message-codec.ts';
 import type { ChatState } from './chat-state.ts';
+import { markStale } from './stale-lines.ts';
 import { IdList } from './containers/message-lists.ts';
 
 /**
@@ -271,6 +272,7 @@ export function evictFiles(state: ChatState, { sender }: { sender: AccountIndex 
     const metadata = oldest === undefined ? undefined : messageMetadata.get(oldest);
     if (metadata === undefined) return;
     setMetadata(state, { metadata: { ...metadata, file: null } });
+    markStale(state, metadata.message, state.messages.lineHead(metadata.message));
   }
 }
 

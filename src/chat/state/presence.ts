@@ -19,6 +19,7 @@ import {
 import type { ChatState } from './chat-state.ts';
 import type { Account, Client, Connection } from './records.ts';
 import { memberOf } from './conversation.ts';
+import { addStaleLine, type StaleLine, type StaleLines } from './stale-lines.ts';
 
 /** The connection's client, unless that client has moved to another connection, or was evicted. */
 export function currentClient(
@@ -248,6 +249,10 @@ export interface ChangeSet {
   readonly reactions: ReadonlySet<MessageId>;
   /** Conversations whose pinned messages have changed. */
   readonly pins: ReadonlySet<ConversationIndex>;
+  /** Per conversation, the lines that have changed without a pushed line that says so. */
+  readonly staleLines: ReadonlyMap<ConversationIndex, StaleLines>;
+  /** The names of deleted accounts, each with the ID of the chat's last line at that time. */
+  readonly deletedAccounts: ReadonlyMap<string, number>;
   /** Accounts whose profile has changed, with the names of the changed fields. */
   readonly profiles: ReadonlyMap<AccountIndex, ReadonlySet<string>>;
   /** Accounts whose marks in Activity have changed. */
@@ -265,6 +270,8 @@ interface MutableChangeSet extends ChangeSet {
   readonly listChanged: Set<AccountIndex>;
   readonly reactions: Set<MessageId>;
   readonly pins: Set<ConversationIndex>;
+  readonly staleLines: Map<ConversationIndex, StaleLines>;
+  readonly deletedAccounts: Map<string, number>;
   readonly profiles: Map<AccountIndex, Set<string>>;
   readonly activityMarks: Set<AccountIndex>;
   history: boolean;
@@ -276,6 +283,8 @@ const emptyChangeSet = (): MutableChangeSet => ({
   listChanged: new Set(),
   reactions: new Set(),
   pins: new Set(),
+  staleLines: new Map(),
+  deletedAccounts: new Map(),
   profiles: new Map(),
   activityMarks: new Set(),
   history: false,
@@ -314,6 +323,18 @@ export class PendingChanges {
     for (const it of this.#pending.values()) it.pins.add(conversation);
   }
 
+  staleLines(index: ConversationIndex, pair: StaleLines['pair'], line: StaleLine): void {
+    for (const { staleLines } of this.#pending.values()) {
+      const stale = staleLines.get(index) ?? { index, pair, first: line.id, last: line.id, lines: [] };
+      staleLines.set(index, stale);
+      addStaleLine(stale, line);
+    }
+  }
+
+  deletedAccounts(name: string, lastLine: number): void {
+    for (const it of this.#pending.values()) it.deletedAccounts.set(name, lastLine);
+  }
+
   profile(account: AccountIndex, parts: readonly string[]): void {
     for (const { profiles } of this.#pending.values())
       profiles.set(account, new Set([...(profiles.get(account) ?? []), ...parts]));
@@ -338,11 +359,11 @@ export class PendingChanges {
       return { ...emptyChangeSet(), everything: true };
     }
 
-    const { presence, marks, listChanged, reactions, pins, profiles, activityMarks, history } = collected;
-    const isEmpty = [presence, marks, listChanged, reactions, pins, profiles, activityMarks].every(
-      ({ size }) => size === 0,
+    // Each field is a flag, a set or a map.
+    const isEmpty = Object.values(collected).every((it: boolean | { readonly size: number }) =>
+      typeof it === 'boolean' ? !it : it.size === 0,
     );
-    if (isEmpty && !history) return null;
+    if (isEmpty) return null;
 
     this.#pending.set(node, emptyChangeSet());
     return collected;

@@ -8,6 +8,7 @@ import { activityMarksOf, type ActivityMarks } from '../state/activity-marks-and
 import { unreceivedBy, type ChangeSet } from '../state/presence.ts';
 import type { Refusal } from '../state/result.ts';
 import { needsTrimming } from '../state/retention.ts';
+import type { StaleLines } from '../state/stale-lines.ts';
 import {
   activityOf,
   activityMatchOf,
@@ -27,6 +28,7 @@ import {
   type PeopleQuery,
 } from './people-views.ts';
 import { firstSince, marksOf, pageOf, summaryOf } from './history-views.ts';
+import { staleRangeFor, type StaleRange } from './stale-range.ts';
 import { threadOf, type Thread, type ThreadQuery } from './thread-views.ts';
 import { searchPage, type SearchPage, type SearchQuery } from './search-views.ts';
 import {
@@ -125,6 +127,11 @@ export class ConversationViews {
   /** Returns what may have changed since this node's last call, except for new lines. */
   takeChanges(node: NodeId): ChangeSet | null {
     return this.#state.pendingChanges.take(node);
+  }
+
+  /** The range of those lines from `takeChanges` that the account could see. Null if there are none. */
+  staleRange(account: AccountIndex, stale: StaleLines): StaleRange | null {
+    return staleRangeFor(this.#reader(account), stale);
   }
 
   /**

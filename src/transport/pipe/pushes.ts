@@ -17,10 +17,12 @@ import { NO_MESSAGE, type AccountIndex, type ConversationIndex, type MessageId }
 import {
   CHANGED_NOTICE,
   FORGOTTEN_NOTICE,
+  RELOAD_ALL_NOTICE,
   REPLACED_NOTICE,
   activityMarksNotice,
   clientLoggedOutNotice,
   clientPushLine,
+  deletedNotice,
   historyNotice,
   loggedOutNotice,
   marksNotices,
@@ -31,6 +33,7 @@ import {
   profileNotice,
   pushLine,
   reactionsNotice,
+  reloadNotice,
   statusNotices,
   type Reply,
 } from '../../chat/protocol/replies.ts';
@@ -429,6 +432,11 @@ export class ChangeNotices {
   *#noticesOf(connection: Connection, changes: ChangeSet): Generator<string> {
     const views = this.#service.context.views.conversations();
     if (views === null) return;
+
+    // These come first, because the other notices may be about a new account with the same name.
+    if (connection.isDevice && connection.feed !== null)
+      for (const [name, lastLine] of changes.deletedAccounts) yield deletedNotice(name, lastLine);
+
     if (connection.watchesPeople && this.#isLoggedIn(connection))
       yield* this.#presenceFor(connection, changes, views);
     if (connection.isDevice && connection.feed !== null)
@@ -489,6 +497,12 @@ function* noticesFor(account: AccountIndex, changes: ChangeSet, views: Conversat
   if (changes.history || changes.everything) yield statusNotices(account, views);
   else if (changes.activityMarks.has(account)) yield activityMarksNotice(views.activityMarks(account));
   if (changes.everything || changes.listChanged.has(account)) yield CHANGED_NOTICE;
+
+  if (changes.everything) yield RELOAD_ALL_NOTICE;
+  for (const stale of changes.staleLines.values()) {
+    const range = views.staleRange(account, stale);
+    yield range === null ? '' : reloadNotice(range);
+  }
 
   // Loading read marks may pause. An empty notice then counts as one of the batch, so that the turn can end.
   const withNewMarks: Iterable<ConversationIndex> = changes.marks.get(account) ?? [];

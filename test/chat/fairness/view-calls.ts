@@ -79,6 +79,8 @@ const CONVERSATION_VIEWS = {
   storedEmoji: ({ views, account, id }) => views.storedEmoji(account, id, '👍'),
   reactionsTo: ({ views, account, id }) => views.reactionsTo(account, id),
   pinnedIn: ({ views, account, index }) => views.pinnedIn(account, index),
+  staleRange: ({ views, account, index, id }) =>
+    views.staleRange(account, { index, pair: null, first: id, last: views.last, lines: null }),
   accountName: ({ views, other }) => views.accountName(other),
   privateProfile: ({ views, account }) => views.privateProfile(account),
   isOnline: ({ views, other }) => views.isOnline(other),

@@ -39,6 +39,7 @@ const DIRECTIONS = ['before', 'after'] as const;
 const CONVERSATION_CALLS: Calls<ConversationViews> = {
   isViewOf: { exempt: 'It compares two states.' },
   takeChanges: { exempt: 'A call would take the changes from the node. Devices receive what it returns.' },
+  staleRange: { exempt: 'Its argument comes from `takeChanges`. Devices receive what it returns.' },
   read: { exempt: 'It returns the result of other methods.' },
   rules: 'getter',
   limits: 'getter',

@@ -87,6 +87,7 @@ export function deleteAccount(
   state.accounts.remove(index);
   state.accountByNameKey.delete(nameKey(current.name));
   state.nameList.clear(index - 1);
+  state.pendingChanges.deletedAccounts(current.name, state.lastMessage);
 
   // Blocks and direct conversations are not in `state.tables`, so they need steps of their own.
   setBlocks(state, { account: index, blocks: [] });

@@ -60,7 +60,7 @@ import {
   setRoom,
   preserveReadAccess,
 } from './conversations.ts';
-import { dropLines, rewrite } from './lines.ts';
+import { dropLines, eraseTexts, rewrite } from './lines.ts';
 import { importLines, appendLateLines, revokeMembership, removeImported } from './imported.ts';
 import {
   setLimits,
@@ -144,6 +144,7 @@ const CHANGES = {
   setRoom,
   preserveReadAccess,
   dropLines,
+  eraseTexts,
   rewrite,
   importLines,
   appendLateLines,

@@ -41,6 +41,7 @@ import {
 import { FLAG, type LineKind } from '../messages/message-codec.ts';
 import { markDevicesDirty } from '../presence.ts';
 import { unpin } from '../retention.ts';
+import { markStale } from '../stale-lines.ts';
 
 /** The `answersMs` of a line that has no parent. */
 const NOT_A_REPLY = 0;
@@ -123,6 +124,8 @@ export function importLines(
     hash.add(messages.appendLine(head, from, wallTimeMs, textInPlace(text), 'received'));
     countAsHistory(state, conversation, sender, id);
     lines.add(conversation, id, wallTimeMs);
+    // The line is never pushed, so a device that has loaded this conversation lacks it.
+    markStale(state, id, head);
 
     idsByTime.set(wallTimeMs, id);
     importMetadata(state, id, line);

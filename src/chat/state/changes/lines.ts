@@ -13,6 +13,7 @@ import { Hour, countAsHistory, uncountAsHistory } from '../conversation-tables.t
 import { conversationFact, dropNotificationLevel, otherSide, type Conversation } from '../conversation.ts';
 import { textInPlace, type TextInPlace } from '../../bytes/byte-writer.ts';
 import { dropMetadata, dropPin, pinsOf } from '../message-metadata.ts';
+import { markStale } from '../stale-lines.ts';
 import { isProtected, linesPinnedWith, protectedLines } from '../pinned-lines.ts';
 import {
   NO_MESSAGE,
@@ -153,6 +154,14 @@ export function rewrite(
   rewrites.set(line.conversation, (rewrites.get(line.conversation) ?? 0) + 1);
 }
 
+/** Erases the texts of messages whose lines cannot be removed yet. No line reports that. */
+export function eraseTexts(state: ChatState, { messages }: { messages: readonly MessageId[] }): void {
+  for (const message of messages) {
+    rewrite(state, { message, newKind: 'deleted', text: '' });
+    markStale(state, message, state.messages.lineHead(message));
+  }
+}
+
 /** Removes lines that are not waiting, and leaves no deletion marker. */
 export function dropLines(state: ChatState, { messages }: { messages: readonly MessageId[] }): void {
   for (const id of messages) dropLine(state, id);
@@ -192,6 +201,8 @@ export function dropLine(state: ChatState, id: MessageId): void {
 
 /** Removes one line. A conversation is removed with its last line, except for a room that has members. */
 function removeLine(state: ChatState, id: MessageId, line: LineHead | undefined): void {
+  markStale(state, id, line);
+
   const index = line?.conversation;
   if (line !== undefined && !state.messages.isWaiting(id))
     uncountAsHistory(state, line.conversation, line.sender, id);
