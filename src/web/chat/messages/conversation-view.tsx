@@ -51,6 +51,7 @@ import { threadRootOf } from '../session/related-lines.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
 import { Problem } from '../ui/elements.tsx';
 import { ConversationHeader, ConversationIntro, type DetailsTab } from './conversation-header.tsx';
+import { useDetailsOfLines } from './line-details.ts';
 import { useMessageSheets } from './message-sheets.tsx';
 import { MessageActionsContext, type MessageActions } from './message-actions.ts';
 import { RepliesContext } from './message.tsx';
@@ -294,21 +295,6 @@ function useLinkedLine({ name, route, session }: View, showsMessages: boolean, t
   });
 
   return redirect?.from === route ? redirect.to : route;
-}
-
-/** Loads what the shown lines need: their reactions, quotes and authors, and the rooms that they name. */
-function useDetailsOfLines(view: View): void {
-  const { name, conversation, state, session } = view;
-  const { pages } = conversation.excerpt ?? conversation;
-
-  useEffect(() => {
-    session.annotations.load(name);
-
-    const lines = pages.flatMap((page) => page.lines);
-    const authors = lines.map(({ from }) => from);
-    void session.people.ensure(isOtherPerson(view) ? [name, ...authors] : authors);
-    if (state.isLoaded) void session.lists.findRenamedRooms(lines.map(({ text }) => text));
-  }, [session, name, pages, state.rules, state.isLoaded]);
 }
 
 /** Returns this conversation's messages that the cluster refused, with what the user can do about them. */

@@ -6,8 +6,7 @@
 
 import type { JSX, RefObject } from 'preact';
 import { useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { partsOf } from '../../../chat/text/whole-message.ts';
-import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
+import type { ConversationLine } from '../../../client/server-line.ts';
 import { useComposerTarget, useTargetProps } from '../composer/composer-target.ts';
 import { Composer } from '../composer/composer.tsx';
 import { useFiles } from '../files/file-field.tsx';
@@ -20,22 +19,18 @@ import {
   isRoom,
   isText,
   keyOf,
-  loadedLine,
   type Conversation,
 } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
-import type { Page } from '../model/history.ts';
-import { mayPreview, readRequest } from '../model/membership.ts';
+import { mayPreview } from '../model/membership.ts';
 import { conversationName } from '../model/names.ts';
 import { sharesQuote, continuesGroup } from '../model/rows.ts';
-import { currentThreadLines, threadDraftKey } from '../model/threads.ts';
+import { threadDraftKey } from '../model/threads.ts';
 import { MuteThread } from '../navigation/activity.tsx';
 import { ReadOnlyNotice } from '../navigation/join-room.tsx';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts, RecentEmoji } from '../session/drafts.ts';
-import { loadMessage } from '../session/related-lines.ts';
 import { hasUserFocus } from '../session/tab.ts';
-import { useAsyncEffect } from '../ui/async-effect.ts';
 import { hasKeyboard, IconButton, Problem } from '../ui/elements.tsx';
 import { NamesContext } from '../ui/names-context.ts';
 import { MessageActionsContext, type MessageActions } from './message-actions.ts';
@@ -46,6 +41,7 @@ import { threadEntry, type ThreadPurpose } from './open-thread.ts';
 import { moveAmongMessages, openRowMenu, onLongPress } from './row-events.ts';
 import { highlight } from './scroll-position.ts';
 import { StickyDay } from './sticky-day.tsx';
+import { useThread, type Thread } from './thread-lines.ts';
 import { RefusedMessages, type Refusals, WaitingMessage } from './unsent-messages.tsx';
 import { useVisibleRows } from './visible-rows.ts';
 
@@ -69,23 +65,12 @@ const NO_REPLIES = new Map();
 /** A `Watch` that does nothing. A thread is always rendered in full, because few threads are long. */
 const watchNothing = () => (): void => undefined;
 
-/** The loaded part of a thread. */
-interface Thread {
-  /** The first message and the replies, oldest first. */
-  readonly lines: readonly ConversationLine[];
-  /** The same lines as a page to render. */
-  readonly page: Page;
-  /** The IDs of the lines. The first message is among them even if it is missing. */
-  readonly ids: ReadonlySet<number>;
-  readonly isLoaded: boolean;
-}
-
 /** The thread panel beside the conversation. It shows a message, all its replies, and a composer. */
 export function ThreadView(props: ThreadViewProps): JSX.Element {
   const { rootId, purpose, conversation, state, session, drafts, recentEmoji } = props;
   const { shown, me } = useContext(NamesContext);
   const thread = useThread(props);
-  const { lines, page, isLoaded } = thread;
+  const { lines } = thread;
   const [problem, setProblem] = useState('');
   const showOutcome = (outcome: Outcome): void => setProblem(outcome.kind === 'done' ? '' : outcome.why);
 
@@ -111,12 +96,6 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
     onThread: null,
     onOutcome: showOutcome,
   });
-
-  useEffect(() => {
-    // The reactions of a page are requested only once, so this waits until the whole thread is loaded.
-    if (isLoaded) session.annotations.loadPages(conversation.name, [page]);
-    void session.people.ensure(lines.map(({ from }) => from));
-  }, [session, page, isLoaded]);
 
   const scroller = useRef<HTMLDivElement>(null);
   const onScroll = useReadInActivity(props, thread, scroller);
@@ -388,32 +367,6 @@ function usePanelFocus(purpose: ThreadPurpose): RefObject<HTMLElement | null> {
 }
 
 /**
- * Returns the thread as the cluster sent it, with the conversation's later changes. It is built in steps:
- * 1. `fetchedLines` is what the cluster sent, with later edits and deletions.
- * 2. `lines` adds the replies that have arrived in the conversation since, and drops purged lines.
- * 3. `page` is `lines` for rendering, where replies do not quote the thread's first message.
- */
-function useThread({ rootId, conversation, state, session }: ThreadViewProps): Thread {
-  const { fetchedLines, isLoaded } = useFetchedThread(rootId, conversation, state, session);
-
-  const { pages, excerpt } = conversation;
-  const lines = useMemo(
-    () => currentThreadLines(fetchedLines, [...(excerpt?.pages ?? []), ...pages]),
-    [fetchedLines, pages, excerpt],
-  );
-  const page = useMemo(
-    // The negative key keeps this page apart from the room's own pages, whose keys are message IDs.
-    (): Page => ({ key: -rootId, lines: lines.map((line) => withoutRootQuote(line, rootId)) }),
-    [lines],
-  );
-  return { lines, page, ids: new Set([rootId, ...lines.map(({ id }) => id)]), isLoaded };
-}
-
-/** Removes the quote from a direct reply to the thread's first message. */
-const withoutRootQuote = (line: ConversationLine, rootId: number): ConversationLine =>
-  line.about === rootId ? { ...line, about: 0 } : line;
-
-/**
  * Whether replies stay in this thread by default. Such replies are called "comments", so the model and the
  * history entry name this value `hasComments`. It is saved in `history.state`, so that a reply written
  * offline after a reload does not go to the room.
@@ -428,65 +381,4 @@ function useStaysInThread(rootId: number, name: string, state: ChatState): boole
       history.replaceState({ thread: rootId, hasComments: staysInThread }, '');
   }, [staysInThread]);
   return staysInThread;
-}
-
-/** Loads a thread from the cluster, page by page. Until then, returns its first message if that is loaded. */
-function useFetchedThread(
-  rootId: number,
-  conversation: Conversation,
-  state: ChatState,
-  session: ChatSession,
-): { readonly fetchedLines: readonly ConversationLine[]; readonly isLoaded: boolean } {
-  // The lines as they were received. They miss later edits, which `fetchedLines` adds below.
-  const [loaded, setLoaded] = useState(() => {
-    const root = loadedLine(state, conversation.name, rootId);
-    return root === undefined ? [] : [root];
-  });
-  const [isLoaded, setIsLoaded] = useState(false);
-  const isConnected = state.connection.kind === 'connected';
-
-  // Reloads after a reconnection or a gap, because lines may have been missed.
-  useAsyncEffect([rootId, session, isConnected, conversation.gaps], async (isCurrent) => {
-    if (!isConnected) return;
-
-    // The lines that this run of the effect has received so far.
-    const lines: ConversationLine[] = [];
-    // `state.quoted` is the cache of the messages that replies quote, and the session applies edits and
-    // deletions to it. The thread's lines are put there to get those updates, even if nothing quotes them.
-    const addLines = (page: readonly ConversationLine[]): void => {
-      const tracked = page.map((line) => [line.id, line] as const);
-      session.state.change((now) => ({ ...now, quoted: new Map([...now.quoted, ...tracked]) }));
-      lines.push(...page);
-      setLoaded([...lines]);
-    };
-
-    // `cursor` is empty for the first page, `|ID` for later ones, and undefined after the last.
-    let cursor: string | undefined = '';
-    while (cursor !== undefined) {
-      const reply = await session.request(
-        readRequest(session.state.value, conversation.name, `thread|${rootId}${cursor}`),
-      );
-      if (reply.code !== 'ok' || !isCurrent()) return;
-      addLines(reply.lines.flatMap((fields) => parseConversationLine(fields) ?? []));
-      cursor = /^more(\|\d+)/.exec(reply.text)?.[1];
-    }
-
-    // The other files of the first message are not replies, so the cluster does not list them.
-    const parts = lines[0] === undefined ? [] : partsOf(await loadMessage(session, lines[0]));
-    if (!isCurrent()) return;
-    addLines(parts.filter(({ id }) => id !== rootId));
-    setIsLoaded(true);
-  });
-
-  // Prefers the copies in `state.quoted`, which receive edits and deletions even if the room has not loaded
-  // these lines. Null there means that the user can no longer see the line.
-  const fetchedLines = useMemo(
-    () =>
-      loaded.flatMap((line) => {
-        if (!state.quoted.has(line.id)) return [line];
-        return state.quoted.get(line.id) ?? [];
-      }),
-    [loaded, state.quoted],
-  );
-  return { fetchedLines, isLoaded };
 }

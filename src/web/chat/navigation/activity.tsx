@@ -7,29 +7,21 @@
  */
 
 import { Fragment, type ComponentChildren, type JSX } from 'preact';
-import { useEffect, useMemo, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { mentions } from '../../../chat/text/mentions.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { Button } from '../../shared/controls.tsx';
 import { useEmojiCodes } from '../composer/emoji.tsx';
 import { formatTime, dayName, isSameDay } from '../i18n/dates.ts';
 import { say, sayWith, formatList } from '../i18n/say.ts';
-import {
-  groupsOf,
-  type Group,
-  entriesOf,
-  unreadEntries,
-  newActivity,
-  type Entry,
-} from '../model/activity.ts';
+import { type Group, entriesOf, unreadEntries, newActivity, type Entry } from '../model/activity.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { ACTIVITY_ADDRESS, keyOf, lineAddress, conversationAddress } from '../model/conversation.ts';
 import { plainTextWithNames } from '../model/mentions.ts';
 import { shownName, conversationName } from '../model/names.ts';
-import type { EntryPage } from '../session/activity-loader.ts';
-import type { ChatSession, ChatProps } from '../session/chat-session.ts';
-import { useAsyncEffect } from '../ui/async-effect.ts';
+import type { ChatProps } from '../session/chat-session.ts';
 import { Avatar, Icon, IconButton } from '../ui/elements.tsx';
+import { quoteOf, useActivityRows } from './activity-rows.ts';
 
 interface ActivityEntryProps {
   readonly state: ChatState;
@@ -78,13 +70,8 @@ const MAX_NAMED = 3;
 export function ActivityView({ state, session }: ChatProps): JSX.Element {
   const { activity } = state;
   const [view, setView] = useState<'activity' | 'threads'>('activity');
-  const threads = useThreads(state, session, view === 'threads');
-  const hasThreads = threads.lines.length > 0;
-  const showsThreads = view === 'threads' && hasThreads;
-  const groups = useGroups({ state, session }, threads, showsThreads);
-
-  const downTo = showsThreads ? threads.downTo : (activity?.downTo ?? 0);
-  const loadOlder = (): void => void (showsThreads ? threads.loadOlder() : session.activity.loadOlder());
+  const { groups, threadLines, showsThreads, loadOlder } = useActivityRows({ state, session }, view);
+  const hasThreads = threadLines.length > 0;
 
   return (
     <section class="conversation" aria-label={say('activity')}>
@@ -115,47 +102,11 @@ export function ActivityView({ state, session }: ChatProps): JSX.Element {
         )}
         {activity === null && <p class="soft hint">{say('loading')}</p>}
         {activity !== null && groups.length === 0 && <p class="soft hint">{say('activityEmpty')}</p>}
-        <ActivityRows groups={groups} threadLines={threads.lines} state={state} session={session} />
-        {downTo > 0 && <Button onClick={loadOlder}>{say('activityOlder')}</Button>}
+        <ActivityRows groups={groups} threadLines={threadLines} state={state} session={session} />
+        {loadOlder !== null && <Button onClick={loadOlder}>{say('activityOlder')}</Button>}
       </div>
     </section>
   );
-}
-
-/**
- * Returns the ID of the message that a row quotes, which is the first of a thread, or the one that a mention
- * replies to.
- */
-const quotedIdOf = ({ kind, newest }: Group): number => (kind === 'replies' ? newest.thread : newest.about);
-
-/** Returns the entries to show, grouped into rows, and loads their authors and quotes. */
-function useGroups(
-  { state, session }: ChatProps,
-  threads: EntryPage,
-  showsThreads: boolean,
-): readonly Group[] {
-  const { activity } = state;
-  const me = state.account?.name ?? '';
-  const groups = useMemo(() => {
-    // A thread's first message (`id === thread`) is quoted, and is not one of the row's replies.
-    const lines = showsThreads ? threads.lines.filter(({ id, thread }) => id !== thread) : entriesOf(state);
-    // Sorts by time, because an import assigns IDs room by room.
-    const sorted = lines.toSorted((a, b) => Date.parse(b.time) - Date.parse(a.time) || b.id - a.id);
-    return groupsOf(sorted, showsThreads ? null : me);
-  }, [showsThreads, threads.lines, activity?.lines, activity?.muted, me]);
-
-  useEffect(() => {
-    void session.people.ensure(groups.flatMap(({ lines }) => lines.map(({ from }) => from)));
-
-    // The list of threads comes with their first messages.
-    if (showsThreads) return;
-    for (const group of groups) {
-      const { conversation } = group.newest;
-      void session.annotations.loadQuote({ kind: 'text', about: quotedIdOf(group), conversation });
-    }
-  }, [session, groups, state.rules]);
-
-  return groups;
 }
 
 interface ActivityRowsProps extends ChatProps {
@@ -167,10 +118,6 @@ interface ActivityRowsProps extends ChatProps {
 /** The rows, with the date above the first row of each day. */
 function ActivityRows({ groups, threadLines, state, session }: ActivityRowsProps): JSX.Element {
   const unread = unreadEntries(state);
-  const quoteOf = (group: Group): ConversationLine | undefined => {
-    const id = quotedIdOf(group);
-    return state.quoted.get(id) ?? threadLines.find((line) => line.id === id);
-  };
 
   return (
     <ol>
@@ -184,7 +131,7 @@ function ActivityRows({ groups, threadLines, state, session }: ActivityRowsProps
             <li>
               <ActivityRow
                 group={group}
-                quote={quoteOf(group)}
+                quote={quoteOf(group, state, threadLines)}
                 unread={unread}
                 state={state}
                 session={session}
@@ -196,33 +143,6 @@ function ActivityRows({ groups, threadLines, state, session }: ActivityRowsProps
       })}
     </ol>
   );
-}
-
-/**
- * The user's threads. While they are shown, the newest are loaded again whenever Activity gets a new entry.
- * They are also loaded while none is known, because the button for them appears only if there are any.
- */
-function useThreads(
-  { activity, connection }: ChatState,
-  session: ChatSession,
-  isShown: boolean,
-): EntryPage & { readonly loadOlder: () => Promise<void> } {
-  const [threadPage, setThreadPage] = useState<EntryPage>({ lines: [], downTo: 0 });
-  const shouldLoad = isShown || threadPage.lines.length === 0;
-  useAsyncEffect([session, isShown, connection.kind, activity?.lines[0]?.id], async (isCurrent) => {
-    const found = shouldLoad ? await session.activity.threads() : null;
-    if (isCurrent() && found !== null) setThreadPage(found);
-  });
-
-  const loadOlder = async (): Promise<void> => {
-    const older = await session.activity.threads(threadPage.downTo);
-    // The older lines are dropped if the list was loaded again in the meantime.
-    if (older !== null)
-      setThreadPage((now) =>
-        now === threadPage ? { ...older, lines: [...now.lines, ...older.lines] } : now,
-      );
-  };
-  return { ...threadPage, loadOlder };
 }
 
 interface ActivityRowProps extends ChatProps {

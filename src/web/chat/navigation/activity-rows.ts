@@ -1,0 +1,108 @@
+/*
+ * Loads what the view of Activity shows, which is the user's mentions and thread replies, or else their
+ * threads. An entry is a message (a line). Its `thread` is the ID of its thread's first message, and its
+ * `about` that of the message it replies to; both are 0 if it is no reply. `downTo` is above 0 while older
+ * entries may exist.
+ */
+
+import { useEffect, useMemo, useState } from 'preact/hooks';
+import type { ConversationLine } from '../../../client/server-line.ts';
+import { entriesOf, groupsOf, type Entry, type Group } from '../model/activity.ts';
+import type { ChatState } from '../model/chat-state.ts';
+import type { EntryPage } from '../session/activity-loader.ts';
+import type { ChatProps, ChatSession } from '../session/chat-session.ts';
+import { useAsyncEffect } from '../ui/async-effect.ts';
+
+export interface ActivityRows {
+  readonly groups: readonly Group[];
+  /** The lines of the user's threads. */
+  readonly threadLines: readonly Entry[];
+  /** Whether the rows are threads. They are not if the user has none. */
+  readonly showsThreads: boolean;
+  /** Loads more rows. Null if there are none. */
+  readonly loadOlder: (() => void) | null;
+}
+
+/** Returns the rows of the list that the user has chosen. */
+export function useActivityRows({ state, session }: ChatProps, view: 'activity' | 'threads'): ActivityRows {
+  const threads = useThreads(state, session, view === 'threads');
+  const showsThreads = view === 'threads' && threads.lines.length > 0;
+  const groups = useGroups({ state, session }, threads, showsThreads);
+
+  const downTo = showsThreads ? threads.downTo : (state.activity?.downTo ?? 0);
+  const loadOlder = (): void => void (showsThreads ? threads.loadOlder() : session.activity.loadOlder());
+  return { groups, threadLines: threads.lines, showsThreads, loadOlder: downTo > 0 ? loadOlder : null };
+}
+
+/** Returns the message that a row quotes, if it is loaded and the user can see it. */
+export function quoteOf(
+  group: Group,
+  { quoted }: ChatState,
+  threadLines: readonly Entry[],
+): ConversationLine | undefined {
+  const id = quotedIdOf(group);
+  return quoted.get(id) ?? threadLines.find((line) => line.id === id);
+}
+
+/**
+ * Returns the ID of the message that a row quotes, which is the first of a thread, or the one that a mention
+ * replies to.
+ */
+const quotedIdOf = ({ kind, newest }: Group): number => (kind === 'replies' ? newest.thread : newest.about);
+
+/** Returns the entries to show, grouped into rows, and loads their authors and quotes. */
+function useGroups(
+  { state, session }: ChatProps,
+  threads: EntryPage,
+  showsThreads: boolean,
+): readonly Group[] {
+  const { activity } = state;
+  const me = state.account?.name ?? '';
+  const groups = useMemo(() => {
+    // A thread's first message (`id === thread`) is quoted, and is not one of the row's replies.
+    const lines = showsThreads ? threads.lines.filter(({ id, thread }) => id !== thread) : entriesOf(state);
+    // Sorts by time, because an import assigns IDs room by room.
+    const sorted = lines.toSorted((a, b) => Date.parse(b.time) - Date.parse(a.time) || b.id - a.id);
+    return groupsOf(sorted, showsThreads ? null : me);
+  }, [showsThreads, threads.lines, activity?.lines, activity?.muted, me]);
+
+  useEffect(() => {
+    void session.people.ensure(groups.flatMap(({ lines }) => lines.map(({ from }) => from)));
+
+    // The list of threads comes with their first messages.
+    if (showsThreads) return;
+    for (const group of groups) {
+      const { conversation } = group.newest;
+      void session.annotations.loadQuote({ kind: 'text', about: quotedIdOf(group), conversation });
+    }
+  }, [session, groups, state.rules]);
+
+  return groups;
+}
+
+/**
+ * The user's threads. While they are shown, the newest are loaded again whenever Activity gets a new entry.
+ * They are also loaded while none is known, because the button for them appears only if there are any.
+ */
+function useThreads(
+  { activity, connection }: ChatState,
+  session: ChatSession,
+  isShown: boolean,
+): EntryPage & { readonly loadOlder: () => Promise<void> } {
+  const [threadPage, setThreadPage] = useState<EntryPage>({ lines: [], downTo: 0 });
+  const shouldLoad = isShown || threadPage.lines.length === 0;
+  useAsyncEffect([session, isShown, connection.kind, activity?.lines[0]?.id], async (isCurrent) => {
+    const found = shouldLoad ? await session.activity.threads() : null;
+    if (isCurrent() && found !== null) setThreadPage(found);
+  });
+
+  const loadOlder = async (): Promise<void> => {
+    const older = await session.activity.threads(threadPage.downTo);
+    // The older lines are dropped if the list was loaded again in the meantime.
+    if (older !== null)
+      setThreadPage((now) =>
+        now === threadPage ? { ...older, lines: [...now.lines, ...older.lines] } : now,
+      );
+  };
+  return { ...threadPage, loadOlder };
+}
