@@ -90,29 +90,48 @@ export const NOT_REACHED = 'the connection ended';
 /** Counts the connections that have been opened. */
 export const connectionCount = new Store(0);
 
+/** Matches the last line of a numbered reply, such as `#7|ok|end`. */
+const REPLY_END = /(?:^|\n)#\d+\|[a-z][^\n]*\n/;
+
 /** Implements the client library's `Connection` for the pipe protocol over a WebSocket. */
 class WebSocketConnection implements Connection {
   readonly #socket: WebSocket;
+  readonly #encoder = new TextEncoder();
   #listener: ConnectionListener | null;
+  /** What has arrived behind a reply, and has not been passed on yet. */
+  #behindReply = '';
 
   /** @param node the URL of the node's web pages, such as `http://127.0.0.1:8001`. */
   constructor(node: string, listener: ConnectionListener) {
     this.#listener = listener;
     this.#socket = openSocket(`${node.replace(/^http/, 'ws')}/pipe`);
 
-    const encoder = new TextEncoder();
     this.#socket.addEventListener('open', () => {
       this.#listener?.opened();
       connectionCount.change((times) => times + 1);
     });
-    this.#socket.addEventListener('message', ({ data }: MessageEvent<string>) =>
-      this.#listener?.received(encoder.encode(data)),
-    );
+    this.#socket.addEventListener('message', ({ data }: MessageEvent<string>) => this.#passOn(data));
     this.#socket.addEventListener('close', () => {
+      this.#passOn('');
       const previousListener = this.#listener;
       this.#listener = null;
       previousListener?.ended(NOT_REACHED);
     });
+  }
+
+  /**
+   * Passes received text on, up to the end of a reply. The rest follows in a later task. A reply is handled
+   * when its promise resolves, and a pushed line at once. So an edit behind a reply with history would
+   * otherwise be applied first, and then be overwritten by the reply's older text.
+   */
+  #passOn(data: string): void {
+    const text = this.#behindReply + data;
+    const reply = REPLY_END.exec(text);
+    const end = reply === null ? text.length : reply.index + reply[0].length;
+
+    this.#behindReply = text.slice(end);
+    if (this.#behindReply !== '') setTimeout(() => this.#passOn(''), 0);
+    if (end > 0) this.#listener?.received(this.#encoder.encode(text.slice(0, end)));
   }
 
   write(text: string): void {
