@@ -213,7 +213,7 @@ function parsePositive(digits: string): number | undefined {
 }
 
 /** Adds `file` to a message whose text refers to an attached file. */
-function withFile<Message extends PushedMessage>(message: Message): Message {
+export function withFile<Message extends PushedMessage>(message: Message): Message {
   const found = parseFileText(message.text);
   return found === null ? message : { ...message, file: { ...found.file, caption: found.caption } };
 }

@@ -201,7 +201,7 @@ export function visibleLine(viewer: Viewer, id: MessageId): Line | null {
       if (isHidden(blocks, sender, id)) return lineAs('deletion', '');
       const currentText =
         visibilityOf(viewer, about, sender) === 'whole' ? state.messages.line(about)?.text : '';
-      return lineAs('edit', currentText ?? '');
+      return lineAs('edit', withFileStatus(state, currentText ?? ''));
     }
     default:
       return lineAs(line.kind, line.text);

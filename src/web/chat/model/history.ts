@@ -9,7 +9,7 @@
  */
 
 import { formerAuthor, formerNameIn } from '../../../chat/text/former-author.ts';
-import { clearingIn, isCleared, type ConversationLine } from '../../../client/server-line.ts';
+import { clearingIn, isCleared, withFile, type ConversationLine } from '../../../client/server-line.ts';
 import { isCountable, isText, keyOf, linesOf, marksAllRead, type Conversation } from './conversation.ts';
 
 /**
@@ -243,16 +243,13 @@ export function applyChange(pages: readonly Page[], change: ConversationLine): r
   const page = pages[index];
   if (page === undefined) return pages;
 
-  const edited = (line: ConversationLine): ConversationLine => ({
-    ...line,
+  // The old text's file goes with it. An edit keeps a file by keeping its address.
+  const changed = ({ file: _oldFile, ...line }: ConversationLine): ConversationLine => {
+    if (kind === 'deletion') return { ...line, kind: 'deleted', text };
     // An edited notice keeps its kind.
-    kind: line.kind === 'notice' ? line.kind : 'edited',
-    text,
-  });
-  const lines = page.lines.map((line) => {
-    if (line.id !== about) return line;
-    return kind === 'edit' ? edited(line) : { ...line, kind: 'deleted', text };
-  });
+    return withFile({ ...line, kind: line.kind === 'notice' ? line.kind : 'edited', text });
+  };
+  const lines = page.lines.map((line) => (line.id === about ? changed(line) : line));
   return pages.with(index, { ...page, lines });
 }
 
