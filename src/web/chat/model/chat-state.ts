@@ -191,6 +191,23 @@ export function withNewLine(
   });
 }
 
+/**
+ * Shows a message or an edit of the user that the cluster has confirmed, but not pushed yet. Earlier lines may
+ * still be on their way, so `last` and the counts are left to the pushed line.
+ */
+export function withConfirmedLine(state: ChatState, line: ConversationLine): ChatState {
+  const name = state.renamed.get(keyOf(line.conversation)) ?? line.conversation;
+  // The user may have left the room since.
+  if (isRoom(name) && !state.conversations.has(keyOf(name))) return state;
+
+  const quoted = withQuotesChanged(state.quoted, line);
+  return withConversation({ ...state, quoted }, name, (conversation) => ({
+    ...withLine(conversation, { ...line, conversation: name }),
+    last: conversation.last,
+    time: conversation.time,
+  }));
+}
+
 const isAccountDeletion = (line: ConversationLine): boolean =>
   line.kind === 'left' && line.isAuthorGone === true;
 
@@ -212,14 +229,16 @@ function unreadAfter(
   { isMine, where }: { readonly isMine: boolean; readonly where: 'seen' | 'elsewhere' },
 ): number {
   const { last, readUpTo, unread } = conversation;
+  // The list of conversations can overtake pushed lines. Its count then covers them.
+  if (line.id <= last) return unread;
+
   // Writing in a conversation usually marks all of it as read.
   if (isMine) return marksAllRead(conversation, line, line.from) ? 0 : unread;
-  if (isCountable(line))
-    return unread + (line.id > Math.max(last, readUpTo) && where === 'elsewhere' ? 1 : 0);
+  if (isCountable(line)) return unread + (line.id > readUpTo && where === 'elsewhere' ? 1 : 0);
 
-  // Only a new deletion of an unread message lowers the count. A reply that appears only in its thread
+  // Only a deletion of an unread message lowers the count. A reply that appears only in its thread
   // (`isComment`) and a message's further file (`isContinued`) were never counted.
-  if (line.kind !== 'deletion' || line.id <= last || line.about <= readUpTo) return unread;
+  if (line.kind !== 'deletion' || line.about <= readUpTo) return unread;
   const deleted = linesOf(conversation).findLast(({ id }) => id === line.about);
   return deleted?.isComment === true || deleted?.isContinued === true ? unread : Math.max(0, unread - 1);
 }

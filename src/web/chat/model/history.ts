@@ -14,16 +14,20 @@ import { isCountable, isText, keyOf, linesOf, marksAllRead, type Conversation } 
 
 /**
  * Adds a new line to a conversation. An edit, a deletion or a purge also changes the earlier lines in the
- * pages, the excerpt and the pins (`applyChange`). A duplicate changes nothing.
+ * pages, the excerpt and the pins (`applyChange`). A line that is there already is replaced.
  */
 export function withLine(conversation: Conversation, line: ConversationLine): Conversation {
   const newer = line.id > conversation.last ? { last: line.id, time: line.time } : {};
-  const { excerpt } = conversation;
+  const { excerpt, older } = conversation;
   const excerptPages = excerpt === null ? [] : applyChange(excerpt.pages, line);
+
+  // A line from before the loaded ones would leave a hole behind it. It is loaded with its neighbours.
+  const pages = applyChange(conversation.pages, line);
+  const isBeforeLoaded = older === 'more' && line.id < (firstId(pages) ?? 0);
   return {
     ...conversation,
     ...newer,
-    pages: insert(applyChange(conversation.pages, line), line),
+    pages: isBeforeLoaded ? pages : insert(pages, line),
     pins: applyChange([{ key: 0, lines: conversation.pins }], line).flatMap(({ lines }) => lines),
     // A purge may have removed the whole excerpt.
     excerpt: excerpt === null || excerptPages.length === 0 ? null : { ...excerpt, pages: excerptPages },
@@ -36,11 +40,16 @@ export function withOlderLines(
   lines: readonly ConversationLine[],
   older: 'more' | 'nothing',
 ): Conversation {
-  const firstLoaded = firstId(conversation.pages) ?? Infinity;
+  // Before the first load, the pages have only pushed lines. After a gap, those have holes between them, so
+  // the ones below the loaded lines are dropped.
+  const isFirstLoad = conversation.older === 'unknown' && older === 'more';
+  const known = isFirstLoad ? pagesAfter(conversation.pages, (lines[0]?.id ?? 0) - 1) : conversation.pages;
+
+  const firstLoaded = firstId(known) ?? Infinity;
   const before = lines.filter(({ id }) => id < firstLoaded);
-  // The remaining lines overlap the loaded ones, which may have arrived during the request.
-  const pages = lines.filter(({ id }) => id >= firstLoaded).reduce(insert, conversation.pages);
-  return { ...conversation, pages: concatPages(paginate(before), pages), older };
+  // The remaining lines overlap the known ones, which may have arrived during the request.
+  const missing = lines.filter(({ id }) => id >= firstLoaded && !hasLine(known, id));
+  return { ...conversation, pages: concatPages(paginate(before), missing.reduce(insert, known)), older };
 }
 
 /**
@@ -198,21 +207,26 @@ const KINDS_WITH_ROW: ReadonlySet<string> = new Set([
   'clearing',
 ]);
 
-/** Adds a line to the newest ones. */
-function insert(pages: readonly Page[], line: ConversationLine): readonly Page[] {
-  if (!hasRow(line)) return pages;
-  const lastPageIndex = pages.length - 1;
-  const page = pages[lastPageIndex];
-  const newest = page?.lines.at(-1)?.id ?? 0;
-  if (page === undefined || (line.id > newest && maySplit(page.lines.length, line)))
-    return [...pages, { key: line.id, lines: [line] }];
-  if (line.id > newest) return pages.with(lastPageIndex, { ...page, lines: [...page.lines, line] });
+export const hasLine = (pages: readonly Page[], id: number): boolean =>
+  pages.some(({ lines }) => lines.some((line) => line.id === id));
 
-  // A later line has arrived first. Inserts this one among the newest lines, unless it is there already.
-  const first = page.lines[0]?.id ?? 0;
-  if (line.id < first || page.lines.some(({ id }) => id === line.id)) return pages;
-  const lines = [...page.lines, line].sort((a, b) => a.id - b.id);
-  return pages.with(lastPageIndex, { ...page, lines });
+/** Adds a line to the newest ones, or replaces the one with its ID. */
+export function insert(pages: readonly Page[], line: ConversationLine): readonly Page[] {
+  if (!hasRow(line)) return pages;
+  const lastPage = pages.at(-1);
+  const isNewest = line.id > (lastId(pages) ?? 0);
+  if (lastPage === undefined || (isNewest && maySplit(lastPage.lines.length, line)))
+    return [...pages, { key: line.id, lines: [line] }];
+  if (isNewest) return pages.with(-1, { ...lastPage, lines: [...lastPage.lines, line] });
+
+  // A later line has arrived first, so this one goes into the last page that begins before it.
+  const index = Math.max(
+    0,
+    pages.findLastIndex(({ lines }) => (lines[0]?.id ?? 0) <= line.id),
+  );
+  const page = pages[index] ?? lastPage;
+  const lines = [...page.lines.filter(({ id }) => id !== line.id), line].sort((a, b) => a.id - b.id);
+  return pages.with(index, { ...page, lines });
 }
 
 /**

@@ -21,6 +21,7 @@ import {
 import { supports, withSupportFor } from '../model/features.ts';
 import {
   firstId,
+  hasLine,
   hasRow,
   lastId,
   unreadIn,
@@ -29,7 +30,6 @@ import {
   extendExcerptForward,
   extendExcerptBack,
   type Excerpt,
-  type Page,
   type HistoryRange,
 } from '../model/history.ts';
 import { readRequest } from '../model/membership.ts';
@@ -418,9 +418,6 @@ export class HistoryLoader {
     this.#state.change((state) => withConversation(state, name, change));
   }
 }
-
-const hasLine = (pages: readonly Page[], id: number): boolean =>
-  pages.some(({ lines }) => lines.some((line) => line.id === id));
 
 /**
  * Pages of 100 profiles to load at the start. Other people are loaded when they are searched for, or write
