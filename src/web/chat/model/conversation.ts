@@ -126,12 +126,15 @@ export const hasComments = (state: ChatState, name: string): boolean =>
   supports(state, 'comments') && !isDirectOrGroup(state, name);
 
 /**
- * Whether a line marks everything before it as read, which a message by the user does. There are two
- * exceptions: a reply, whose author may have seen only the thread, and any message while the user has marked
- * the conversation as unread.
+ * Whether a line marks everything before it as read, which a message by the user does, even once it is
+ * deleted. There are two exceptions: a reply, whose author may have seen only the thread, and any message
+ * while the user has marked the conversation as unread.
  */
 export const marksAllRead = ({ unreadFrom }: Conversation, line: ConversationLine, me: string): boolean =>
-  unreadFrom === 0 && isText(line) && line.about === 0 && keyOf(line.from) === keyOf(me);
+  unreadFrom === 0 &&
+  (isText(line) || line.kind === 'deleted') &&
+  line.about === 0 &&
+  keyOf(line.from) === keyOf(me);
 
 export const linesOf = ({ pages }: Conversation): readonly ConversationLine[] =>
   pages.flatMap(({ lines }) => lines);
