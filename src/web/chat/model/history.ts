@@ -24,7 +24,7 @@ export function withLine(conversation: Conversation, line: ConversationLine): Co
   // A line from before the loaded ones would leave a hole behind it. It is loaded with its neighbours.
   const pages = applyChange(conversation.pages, line);
   const isBeforeLoaded = older === 'more' && line.id < (firstId(pages) ?? 0);
-  return {
+  const changed = {
     ...conversation,
     ...newer,
     pages: isBeforeLoaded ? pages : insert(pages, line),
@@ -32,6 +32,7 @@ export function withLine(conversation: Conversation, line: ConversationLine): Co
     // A purge may have removed the whole excerpt.
     excerpt: excerpt === null || excerptPages.length === 0 ? null : { ...excerpt, pages: excerptPages },
   };
+  return line.kind === 'deletion' || line.kind === 'deleted' ? withDeletions(changed, [line]) : changed;
 }
 
 /** Prepends older lines to the newest range. `older` is `more` if still older lines exist. */
@@ -49,7 +50,8 @@ export function withOlderLines(
   const before = lines.filter(({ id }) => id < firstLoaded);
   // The remaining lines overlap the known ones, which may have arrived during the request.
   const missing = lines.filter(({ id }) => id >= firstLoaded && !hasLine(known, id));
-  return { ...conversation, pages: concatPages(paginate(before), missing.reduce(insert, known)), older };
+  const pages = concatPages(paginate(before), missing.reduce(insert, known));
+  return withDeletions({ ...conversation, pages, older }, lines);
 }
 
 /**
@@ -114,7 +116,8 @@ export function withExcerpt(
 ): Conversation {
   const pages = paginate(before.lines);
   if (pages.length === 0) return conversation;
-  return extendExcerptForward({ ...conversation, excerpt: { pages, older: before.beyond } }, after);
+  const withBefore = { ...conversation, excerpt: { pages, older: before.beyond } };
+  return extendExcerptForward(withDeletions(withBefore, before.lines), after);
 }
 
 /** Prepends older lines to the excerpt. */
@@ -123,7 +126,7 @@ export function extendExcerptBack(conversation: Conversation, { lines, beyond }:
   if (excerpt === null) return conversation;
   const first = firstId(excerpt.pages) ?? 0;
   const pages = concatPages(paginate(lines.filter(({ id }) => id < first)), excerpt.pages);
-  return { ...conversation, excerpt: { pages, older: beyond } };
+  return withDeletions({ ...conversation, excerpt: { pages, older: beyond } }, lines);
 }
 
 /** Appends newer lines to the excerpt, and merges it with the newest lines once it reaches them. */
@@ -140,10 +143,10 @@ export function extendExcerptForward(
   const pages = concatPages(excerpt.pages, paginate(between));
 
   const reachesNewest = beyond === 'nothing' || (lines.at(-1)?.id ?? last) >= firstNewest;
-  if (!reachesNewest) return { ...conversation, excerpt: { ...excerpt, pages } };
+  if (!reachesNewest) return withDeletions({ ...conversation, excerpt: { ...excerpt, pages } }, lines);
 
   const allPages = concatPages(pages, pagesAfter(conversation.pages, last));
-  return { ...conversation, pages: allPages, older: excerpt.older, excerpt: null };
+  return withDeletions({ ...conversation, pages: allPages, older: excerpt.older, excerpt: null }, lines);
 }
 
 /**
@@ -282,18 +285,55 @@ export function withFormerAuthor(pages: readonly Page[], proof: ConversationLine
   return pages.map((page) => ({ ...page, lines: page.lines.map(marked) }));
 }
 
-/**
- * Splits a range of history into pages, from the end, so that only the oldest page is short. A deleted line
- * gets the text of its deletion, which names the operator who deleted it, if any.
- */
-function paginate(history: readonly ConversationLine[]): readonly Page[] {
-  const deletedBy = new Map(
-    history.flatMap(({ kind, about, text }) => (kind === 'deletion' ? [[about, text]] : [])),
-  );
-  const lines = history
-    .filter(hasRow)
-    .map((line) => (line.kind === 'deleted' ? { ...line, text: deletedBy.get(line.id) ?? '' } : line));
+/** Whether a line reports that a room operator, whose name is its text, has deleted a message. */
+export const isDeletionByOperator = ({ kind, text }: ConversationLine): boolean =>
+  kind === 'deletion' && text !== '';
 
+/**
+ * Records the deletions by room operators among these lines, and gives each loaded `deleted` line the name of
+ * its operator as its text. A message and its deletion can be many pages apart.
+ */
+function withDeletions(conversation: Conversation, lines: readonly ConversationLine[]): Conversation {
+  const found = lines.filter(isDeletionByOperator).map(({ about, text }) => [about, text] as const);
+  const deletedBy =
+    found.length === 0 ? conversation.deletedBy : new Map([...conversation.deletedBy, ...found]);
+  if (deletedBy.size === 0) return conversation;
+
+  const named = (line: ConversationLine): ConversationLine => {
+    const text = line.kind === 'deleted' ? deletedBy.get(line.id) : undefined;
+    return text === undefined || text === line.text ? line : { ...line, text };
+  };
+  return withEachLoadedLine({ ...conversation, deletedBy }, named);
+}
+
+/** Changes each line of the pages and of the excerpt. A page without a changed line keeps its identity. */
+export function withEachLoadedLine(
+  conversation: Conversation,
+  change: (line: ConversationLine) => ConversationLine,
+): Conversation {
+  const changed = (pages: readonly Page[]): readonly Page[] =>
+    mapChanged(pages, (page) => {
+      const lines = mapChanged(page.lines, change);
+      return lines === page.lines ? page : { ...page, lines };
+    });
+
+  const { pages, excerpt } = conversation;
+  return {
+    ...conversation,
+    pages: changed(pages),
+    excerpt: excerpt && { ...excerpt, pages: changed(excerpt.pages) },
+  };
+}
+
+/** Like `map`, but returns the same list if no item has changed. */
+export function mapChanged<Item>(items: readonly Item[], change: (item: Item) => Item): readonly Item[] {
+  const changed = items.map(change);
+  return changed.every((item, at) => item === items[at]) ? items : changed;
+}
+
+/** Splits a range of history into pages, from the end, so that only the oldest page is short. */
+function paginate(history: readonly ConversationLine[]): readonly Page[] {
+  const lines = history.filter(hasRow);
   const pages: Page[] = [];
   let end = lines.length;
   for (let start = end - 1; start >= 0; start -= 1) {

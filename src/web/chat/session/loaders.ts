@@ -23,6 +23,7 @@ import {
   firstId,
   hasLine,
   hasRow,
+  isDeletionByOperator,
   lastId,
   unreadIn,
   withExcerpt,
@@ -395,7 +396,11 @@ export class HistoryLoader {
     const beyond = reply.code === 'ok' && reply.text === 'more' ? 'more' : 'nothing';
     const furthest = direction === 'before' ? lines[0] : lines.at(-1);
     if (beyond === 'nothing' || furthest === undefined || lines.some(hasRow)) return { lines, beyond };
-    return this.#fetchRange(name, direction, furthest.id, count);
+
+    // Of the skipped lines, the page needs those that say who has deleted a message.
+    const next = await this.#fetchRange(name, direction, furthest.id, count);
+    const kept = lines.filter(isDeletionByOperator);
+    return next && { ...next, lines: [...kept, ...next.lines].sort((a, b) => a.id - b.id) };
   }
 
   /**
