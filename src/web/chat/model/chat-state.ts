@@ -31,6 +31,7 @@ import {
   type Conversation,
 } from './conversation.ts';
 import { notifiedCount, applyChange, unreadIn, withFormerAuthor, withGap, withLine } from './history.ts';
+import { withLinesMoved } from './line-copies.ts';
 import type { Outgoing, Refused } from './outgoing.ts';
 
 /** A room, with its previous address if the page has seen the rename or looked that address up. */
@@ -180,8 +181,8 @@ export function withNewLine(
   // The line may change the room, and an edit or a deletion also changes search results and quotes.
   const next = withRoomChange(isAccountDeletion(line) ? withGoneAuthor(state, line) : state, line);
   const found =
-    state.found && applyChange([{ key: 0, lines: state.found }], line).flatMap(({ lines }) => lines);
-  const quoted = withQuotesChanged(state.quoted, line);
+    next.found && applyChange([{ key: 0, lines: next.found }], line).flatMap(({ lines }) => lines);
+  const quoted = withQuotesChanged(next.quoted, line);
 
   const isMention = isForMe(state, line);
   return withConversation({ ...next, pushedEarly, found, quoted }, line.conversation, (conversation) => {
@@ -392,34 +393,52 @@ export function withBlocked(state: ChatState, blocked: ChatState['blocked']): Ch
   return { ...state, blocked, conversations: new Map(conversations), found };
 }
 
-/** Renames a room, and keeps everything that is loaded for it. */
+/**
+ * Renames a room, and keeps everything that is loaded for it. Lines and lists use a room's current name, so
+ * the page may know the new name already. It then has nothing to move, and `from` may be another room by now.
+ */
 function withRename(state: ChatState, from: string, to: string): ChatState {
+  const [fromKey, toKey] = [keyOf(from), keyOf(to)];
+  const conversation = state.conversations.get(fromKey);
+  const room = state.rooms.get(fromKey);
+  if (fromKey !== toKey && state.conversations.has(toKey)) return withRedirect(state, from, to);
+
   const conversations = new Map(state.conversations);
   const rooms = new Map(state.rooms);
-  const conversation = conversations.get(keyOf(from));
-  const room = rooms.get(keyOf(from));
-  if (conversation === undefined && room === undefined) return state;
-
-  conversations.delete(keyOf(from));
-  rooms.delete(keyOf(from));
-  if (conversation !== undefined) conversations.set(keyOf(to), { ...conversation, name: to });
+  conversations.delete(fromKey);
+  rooms.delete(fromKey);
+  if (conversation !== undefined) conversations.set(toKey, { ...conversation, name: to });
   if (room !== undefined)
-    rooms.set(keyOf(to), {
-      ...room,
-      name: to,
-      displayName: '',
-      ...(keyOf(from) !== keyOf(to) && { formerName: from }),
-    });
+    rooms.set(toKey, { ...room, name: to, displayName: '', ...(fromKey !== toKey && { formerName: from }) });
 
-  const refused = state.refused.map((message) =>
-    keyOf(message.to) === keyOf(from) ? { ...message, to } : message,
+  return withLinesMoved(withRedirect({ ...state, conversations, rooms }, from, to), from, to);
+}
+
+/** Makes a room's old names lead to its new one, for the address, drafts and unsent messages. */
+function withRedirect(state: ChatState, from: string, to: string): ChatState {
+  const isMoved = (name: string): boolean => keyOf(name) === keyOf(from);
+  const renamed = new Map(Array.from(state.renamed, ([old, name]) => [old, isMoved(name) ? to : name]));
+  renamed.set(keyOf(from), to);
+  // The room may have had this name before. A redirect away from it would lead in a circle.
+  renamed.delete(keyOf(to));
+
+  const refused = state.refused.map((message) => (isMoved(message.to) ? { ...message, to } : message));
+  return { ...state, renamed, refused };
+}
+
+/** Applies the cluster's list of rooms. A name that a room has now no longer leads to another. */
+export function withRooms(state: ChatState, list: readonly Room[]): ChatState {
+  const rooms = new Map(
+    list.map((room): [string, KnownRoom] => {
+      const key = keyOf(room.name);
+      return [key, { ...room, formerName: state.rooms.get(key)?.formerName }];
+    }),
   );
+  const redirects = [...state.renamed].filter(([old]) => !rooms.has(old));
   return {
     ...state,
-    conversations,
     rooms,
-    refused,
-    renamed: new Map(state.renamed).set(keyOf(from), to),
+    renamed: redirects.length < state.renamed.size ? new Map(redirects) : state.renamed,
   };
 }
 
@@ -427,7 +446,8 @@ function withRename(state: ChatState, from: string, to: string): ChatState {
 function withRoomChange(state: ChatState, line: ConversationLine): ChatState {
   const { conversation, kind, from, text } = line;
   const event = kind === 'room' ? roomEventIn(text) : null;
-  if (event?.kind === 'renamed') return withRename(state, event.from, event.to);
+  // The room may have been renamed again since. The line has its current name.
+  if (event?.kind === 'renamed') return withRename(state, event.from, conversation);
 
   const room = state.rooms.get(keyOf(conversation));
   if (room === undefined) return state;

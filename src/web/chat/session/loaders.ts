@@ -10,7 +10,7 @@ import type { ClientReply } from '../../../client/client-types.ts';
 import { readPerson, type Person } from '../../../client/people.ts';
 import { fieldReader, readChat, readRoom } from '../../../client/rooms.ts';
 import { parseConversationLine } from '../../../client/server-line.ts';
-import { withBlocked, withChats, withConversation, type ChatState } from '../model/chat-state.ts';
+import { withBlocked, withChats, withConversation, withRooms, type ChatState } from '../model/chat-state.ts';
 import {
   isDirectOrGroup,
   keyOf,
@@ -113,11 +113,7 @@ export class ListLoader {
     // Rooms come first. Without them, a conversation would show neither its display name nor the composer.
     const rooms = await this.#request('rooms');
     if (rooms.code === 'ok') {
-      const before = this.#state.value.rooms;
-      const known = rooms.lines
-        .map(readRoom)
-        .map((room) => ({ ...room, formerName: before.get(keyOf(room.name))?.formerName }));
-      this.#set({ rooms: new Map(known.map((room) => [keyOf(room.name), room])) });
+      this.#state.change((state) => withRooms(state, rooms.lines.map(readRoom)));
       this.#lookedUp.clear();
     }
 
