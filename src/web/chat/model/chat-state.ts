@@ -251,17 +251,22 @@ function unreadAfter(
  */
 export function withChats(state: ChatState, chats: readonly Chat[], stateAtRequest: ChatState): ChatState {
   const me = state.account?.name ?? '';
+  const hasNewLine = (key: string): boolean =>
+    (state.conversations.get(key)?.last ?? 0) > (stateAtRequest.conversations.get(key)?.last ?? 0);
+
   const conversations = new Map(
-    chats.map((chat): [string, Conversation] => [
-      keyOf(chat.name),
-      { ...withChat(state.conversations.get(keyOf(chat.name)), chat, me), isPreview: undefined },
-    ]),
+    chats.map((chat): [string, Conversation] => {
+      const key = keyOf(chat.name);
+      const local = state.conversations.get(key) ?? newConversation(chat.name);
+      // Without a new line, the summary is current even if its `last` is lower, because lines can be removed.
+      const known = hasNewLine(key) ? local : { ...local, last: Math.min(local.last, chat.last) };
+      return [key, { ...withChat(known, chat, me), isPreview: undefined }];
+    }),
   );
 
-  for (const [key, conversation] of state.conversations) {
-    const isNewer = conversation.last > (stateAtRequest.conversations.get(key)?.last ?? 0);
-    if (!conversations.has(key) && (isNewer || conversation.isPreview)) conversations.set(key, conversation);
-  }
+  for (const [key, conversation] of state.conversations)
+    if (!conversations.has(key) && (hasNewLine(key) || conversation.isPreview))
+      conversations.set(key, conversation);
   for (const { to } of [...state.outgoing, ...state.refused])
     if (!conversations.has(keyOf(to))) conversations.set(keyOf(to), newConversation(to));
 
@@ -273,7 +278,7 @@ export function withChats(state: ChatState, chats: readonly Chat[], stateAtReque
  * since the request take precedence. `unreadIn` counts the unread messages among the loaded lines, and
  * returns null if some of them are not loaded.
  */
-function withChat(local: Conversation = newConversation(''), summary: Chat, me: string): Conversation {
+function withChat(local: Conversation, summary: Chat, me: string): Conversation {
   // The user has marked the message `unreadFrom` as unread, so the read mark moves back to just before it.
   if (summary.unreadFrom > 0) {
     const { last, time } = local.last > summary.last ? local : summary;
