@@ -230,6 +230,9 @@ export function setBlocks(
   if (blocks.length === 0) conversations.blocks.delete(account);
   else conversations.blocks.set(account, { account, blocks });
 
+  // A block hides reactions, and the account's other devices list whom it blocks.
+  state.pendingChanges.listChanged(account);
+
   // Called only for its side effect: the first lookup in a list of blocks sorts and caches that list. This is
   // done here, because a query could not yield during the sort.
   isBlocked(state, account, account);
