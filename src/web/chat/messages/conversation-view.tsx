@@ -61,6 +61,7 @@ import { Pinned } from './pinned.tsx';
 import { useReadPosition, type ReadPosition } from './read-position.ts';
 import { ThreadView } from './thread-view.tsx';
 import type { Refusals } from './unsent-messages.tsx';
+import { useWholeTexts } from './whole-texts.ts';
 
 interface ConversationViewProps {
   readonly name: string;
@@ -330,7 +331,8 @@ interface PinsProps {
 function Pins({ view: { name, conversation, state, session }, onOutcome }: PinsProps): JSX.Element {
   const mayUnpin = isDirectOrGroup(state, name) || isRoomOperator(state.rooms.get(keyOf(name)));
   const unpin = ({ id }: ConversationLine): void => void session.command(`unpin|${id}`).then(onOutcome);
-  return <Pinned pins={conversation.pins} onUnpin={mayUnpin ? unpin : null} />;
+  const pins = useWholeTexts(conversation.pins, { state, session });
+  return <Pinned pins={pins} onUnpin={mayUnpin ? unpin : null} />;
 }
 
 interface HistoryProps {

@@ -3,7 +3,6 @@
 import { createContext } from 'preact';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import type { ChatState } from '../model/chat-state.ts';
-import type { WholeLine } from '../model/rows.ts';
 
 /** What the user can do with a message. */
 export interface MessageActions {
@@ -19,7 +18,6 @@ export interface MessageActions {
   readonly onThread: (id: number) => void;
   readonly onReact: (line: ConversationLine, emoji: string) => void;
   readonly onPickEmoji: (line: ConversationLine, anchor: Element) => void;
-  readonly loadMessage: (line: ConversationLine) => Promise<WholeLine>;
 }
 
 const noop = (): void => undefined;
@@ -33,5 +31,4 @@ export const MessageActionsContext = createContext<MessageActions>({
   onThread: noop,
   onReact: noop,
   onPickEmoji: noop,
-  loadMessage: (line) => Promise.resolve(line),
 });

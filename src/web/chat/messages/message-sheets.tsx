@@ -16,7 +16,7 @@ import { isRoomOperator, mayPreview } from '../model/membership.ts';
 import { loadedMessage, type WholeLine } from '../model/rows.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { RecentEmoji } from '../session/drafts.ts';
-import { deleteMessage, loadMessage, threadRootOf } from '../session/related-lines.ts';
+import { deleteMessage, threadRootOf } from '../session/related-lines.ts';
 import { AuthorCard } from './author.tsx';
 import { ForwardDialog } from './forward.tsx';
 import type { MessageActions } from './message-actions.ts';
@@ -65,7 +65,6 @@ export function useMessageSheets(props: MessageSheetsProps): {
     (): MessageActions => ({
       mayReact,
       people: state.people,
-      loadMessage: (line) => loadMessage(session, line),
       onAuthor: (line, anchor) => setOpen({ kind: 'author', line, anchor }),
       onMenu: (line, anchor) => setOpen({ kind: 'menu', line, anchor }),
       onPickEmoji: (line, anchor) => setOpen({ kind: 'emoji', line, anchor }),

@@ -8,9 +8,7 @@ import { lineAddress } from '../model/conversation.ts';
 import { plainTextWithNames } from '../model/mentions.ts';
 import { Icon, Dialog } from '../ui/elements.tsx';
 import { NamesContext } from '../ui/names-context.ts';
-import { MessageActionsContext } from './message-actions.ts';
 import { Text } from './text.tsx';
-import { useWholeTexts } from './whole-texts.ts';
 
 interface PinnedProps {
   readonly pins: readonly ConversationLine[];
@@ -19,8 +17,7 @@ interface PinnedProps {
 }
 
 /** The bar above the conversation that shows the last pinned message. A click opens the list of all pins. */
-export function Pinned({ pins: pinnedLines, onUnpin }: PinnedProps): JSX.Element | null {
-  const pins = useWholeTexts(pinnedLines, useContext(MessageActionsContext).loadMessage);
+export function Pinned({ pins, onUnpin }: PinnedProps): JSX.Element | null {
   const [isOpen, setIsOpen] = useState(false);
   const { shown } = useContext(NamesContext);
 

@@ -7,11 +7,11 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { partsOf } from '../../../chat/text/whole-message.ts';
 import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
-import type { ChatState } from '../model/chat-state.ts';
-import { loadedLine, type Conversation } from '../model/conversation.ts';
+import { withQuoted, type ChatState } from '../model/chat-state.ts';
+import { lineInHistory, type Conversation } from '../model/conversation.ts';
 import type { Page } from '../model/history.ts';
 import { readRequest } from '../model/membership.ts';
-import { currentThreadLines } from '../model/threads.ts';
+import { currentThreadLines, lastOrphanReply } from '../model/threads.ts';
 import type { ChatProps, ChatSession } from '../session/chat-session.ts';
 import { loadMessage } from '../session/related-lines.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
@@ -57,7 +57,7 @@ export function useThread({ rootId, conversation, state, session }: ThreadProps)
     // The reactions of a page are requested only once, so this waits until the whole thread is loaded.
     if (isLoaded) session.annotations.loadPages(conversation.name, [page]);
     void session.people.ensure(lines.map(({ from }) => from));
-  }, [session, page, isLoaded]);
+  }, [session, page, isLoaded, state.reloads]);
 
   return { lines, page, ids: new Set([rootId, ...lines.map(({ id }) => id)]), isLoaded };
 }
@@ -73,27 +73,18 @@ function useFetchedThread(
   state: ChatState,
   session: ChatSession,
 ): { readonly fetchedLines: readonly ConversationLine[]; readonly isLoaded: boolean } {
-  // The lines as they were received. They miss later edits, which `fetchedLines` adds below.
-  const [loaded, setLoaded] = useState(() => {
-    const root = loadedLine(state, conversation.name, rootId);
-    return root === undefined ? [] : [root];
-  });
+  const [ids, setIds] = useState<readonly number[]>([rootId]);
   const [isLoaded, setIsLoaded] = useState(false);
-  const isConnected = state.connection.kind === 'connected';
 
-  // Reloads after a reconnection or a gap, because lines may have been missed.
-  useAsyncEffect([rootId, session, isConnected, conversation.gaps], async (isCurrent) => {
-    if (!isConnected) return;
-
-    // The lines that this run of the effect has received so far.
-    const lines: ConversationLine[] = [];
+  // Reloads after a gap or with the quotes, because lines may have been missed or removed.
+  const orphanId = useMemo(() => lastOrphanReply(conversation, rootId), [conversation.pages, rootId]);
+  useAsyncEffect([rootId, session, conversation.gaps, state.reloads, orphanId], async (isCurrent) => {
     // `state.quoted` is the cache of the messages that replies quote, and the session applies edits and
     // deletions to it. The thread's lines are put there to get those updates, even if nothing quotes them.
+    const lines: ConversationLine[] = [];
     const addLines = (page: readonly ConversationLine[]): void => {
-      const tracked = page.map((line) => [line.id, line] as const);
-      session.state.change((now) => ({ ...now, quoted: new Map([...now.quoted, ...tracked]) }));
+      session.state.change((now) => withQuoted(now, page));
       lines.push(...page);
-      setLoaded([...lines]);
     };
 
     // `cursor` is empty for the first page, `|ID` for later ones, and undefined after the last.
@@ -102,27 +93,29 @@ function useFetchedThread(
       const reply = await session.request(
         readRequest(session.state.value, conversation.name, `thread|${rootId}${cursor}`),
       );
-      if (reply.code !== 'ok' || !isCurrent()) return;
+      // Without its first message, the cluster does not find the thread, which then has no lines.
+      if (!isCurrent() || (reply.code !== 'ok' && reply.code !== 'not-found')) return;
       addLines(reply.lines.flatMap((fields) => parseConversationLine(fields) ?? []));
+      if (!isLoaded) setIds(lines.map(({ id }) => id));
       cursor = /^more(\|\d+)/.exec(reply.text)?.[1];
     }
 
     // The other files of the first message are not replies, so the cluster does not list them.
     const parts = lines[0] === undefined ? [] : partsOf(await loadMessage(session, lines[0]));
     if (!isCurrent()) return;
-    addLines(parts.filter(({ id }) => id !== rootId));
+    setIds([...lines, ...parts].map(({ id }) => id));
     setIsLoaded(true);
   });
 
-  // Prefers the copies in `state.quoted`, which receive edits and deletions even if the room has not loaded
-  // these lines. Null there means that the user can no longer see the line.
-  const fetchedLines = useMemo(
-    () =>
-      loaded.flatMap((line) => {
-        if (!state.quoted.has(line.id)) return [line];
-        return state.quoted.get(line.id) ?? [];
-      }),
-    [loaded, state.quoted],
-  );
+  // A line that was dropped from the quotes keeps its last version here until the thread is loaded again. Null
+  // means that the user can no longer see the line.
+  const [lastVersions] = useState(() => new Map<number, ConversationLine | null>());
+  const fetchedLines = useMemo(() => {
+    for (const id of ids) {
+      const line = state.quoted.has(id) ? state.quoted.get(id) : lineInHistory(state, conversation.name, id);
+      if (line !== undefined) lastVersions.set(id, line);
+    }
+    return ids.flatMap((id) => lastVersions.get(id) ?? []);
+  }, [ids, state.quoted]);
   return { fetchedLines, isLoaded };
 }

@@ -1,7 +1,8 @@
-import { useState } from 'preact/hooks';
 import { wholeText } from '../../../chat/text/whole-message.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
-import type { WholeLine } from '../model/rows.ts';
+import { loadedMessage } from '../model/rows.ts';
+import type { ChatProps } from '../session/chat-session.ts';
+import { loadMessage } from '../session/related-lines.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
 
 /**
@@ -10,19 +11,11 @@ import { useAsyncEffect } from '../ui/async-effect.ts';
  */
 export function useWholeTexts(
   lines: readonly ConversationLine[],
-  load: (line: ConversationLine) => Promise<WholeLine>,
+  { state, session }: ChatProps,
 ): readonly ConversationLine[] {
-  // The texts are stored by the line's ID and own text, so that an edited message is loaded again.
-  const [texts, setTexts] = useState<ReadonlyMap<string, string>>(new Map());
-  const versionOf = ({ id, text }: ConversationLine): string => `${id}|${text}`;
-
-  useAsyncEffect([lines.map(versionOf).join()], async (isCurrent) => {
-    for (const line of lines.filter((one) => !texts.has(versionOf(one)))) {
-      const message = await load(line);
-      if (!isCurrent()) return;
-      setTexts((known) => new Map(known).set(versionOf(line), wholeText(message)));
-    }
+  useAsyncEffect([lines.map(({ id }) => id).join(), state.reloads], async (isCurrent) => {
+    for (const line of lines) if (isCurrent()) await loadMessage(session, line);
   });
 
-  return lines.map((line) => ({ ...line, text: texts.get(versionOf(line)) ?? line.text }));
+  return lines.map((line) => ({ ...line, text: wholeText(loadedMessage(state, line)) }));
 }

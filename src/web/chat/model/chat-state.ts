@@ -81,6 +81,11 @@ export interface ChatState {
   readonly people: ReadonlyMap<string, Person>;
   /** Messages that replies quote, by ID, with their current text; null if the account cannot see one. */
   readonly quoted: ReadonlyMap<number, ConversationLine | null>;
+  /**
+   * Counts how often quotes or reactions were dropped because they may be stale. The views then load again
+   * what they show.
+   */
+  readonly reloads: number;
   /** The new names of rooms that were renamed while the page was open, by `keyOf` the old names. */
   readonly renamed: ReadonlyMap<string, string>;
   /**
@@ -138,6 +143,7 @@ export const emptyState: ChatState = {
   blocked: new Map(),
   people: new Map(),
   quoted: new Map(),
+  reloads: 0,
   renamed: new Map(),
   rules: 0,
   quietUntil: '',
@@ -558,6 +564,12 @@ export function withReactions(
   }
   return { ...conversation, reactions };
 }
+
+/** Adds lines to the quoted messages, where they get later edits and deletions. */
+export const withQuoted = (state: ChatState, lines: readonly ConversationLine[]): ChatState => ({
+  ...state,
+  quoted: new Map([...state.quoted, ...lines.map((line) => [line.id, line] as const)]),
+});
 
 /** Returns the IDs of the messages that these lines reply to, and that are not in `quoted` yet. */
 export function unknownQuotes(

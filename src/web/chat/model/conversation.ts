@@ -142,13 +142,17 @@ export const marksAllRead = ({ unreadFrom }: Conversation, line: ConversationLin
 export const linesOf = ({ pages }: Conversation): readonly ConversationLine[] =>
   pages.flatMap(({ lines }) => lines);
 
-/** Returns the current version of a message from the loaded history, or else from the quoted messages. */
-export function loadedLine(state: ChatState, name: string, id: number): ConversationLine | undefined {
+/** Returns a line from a conversation's pages or its excerpt. */
+export function lineInHistory(state: ChatState, name: string, id: number): ConversationLine | undefined {
   const { pages = [], excerpt } = state.conversations.get(keyOf(name)) ?? {};
   // The pages are in the order of their IDs, so only the last one that begins at or before `id` can have it.
   const page = [...(excerpt?.pages ?? []), ...pages].findLast(({ lines }) => (lines[0]?.id ?? 0) <= id);
-  return page?.lines.find((line) => line.id === id) ?? state.quoted.get(id) ?? undefined;
+  return page?.lines.find((line) => line.id === id);
 }
+
+/** Returns the current version of a message from the loaded history, or else from the quoted messages. */
+export const loadedLine = (state: ChatState, name: string, id: number): ConversationLine | undefined =>
+  lineInHistory(state, name, id) ?? state.quoted.get(id) ?? undefined;
 
 /**
  * Whether a direct conversation is fully loaded, and has lines but no message, such as only invitations. It

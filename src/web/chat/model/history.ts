@@ -293,7 +293,7 @@ export const isDeletionByOperator = ({ kind, text }: ConversationLine): boolean 
  * Records the deletions by room operators among these lines, and gives each loaded `deleted` line the name of
  * its operator as its text. A message and its deletion can be many pages apart.
  */
-function withDeletions(conversation: Conversation, lines: readonly ConversationLine[]): Conversation {
+export function withDeletions(conversation: Conversation, lines: readonly ConversationLine[]): Conversation {
   const found = lines.filter(isDeletionByOperator).map(({ about, text }) => [about, text] as const);
   const deletedBy =
     found.length === 0 ? conversation.deletedBy : new Map([...conversation.deletedBy, ...found]);

@@ -36,6 +36,18 @@ export function currentThreadLines(
   return [...lines.values()].sort((a, b) => a.id - b.id);
 }
 
+/**
+ * Returns the ID of the last loaded reply that may be in this thread through a message that is not loaded, or
+ * is hidden from the user; 0 if there is none. Only the cluster can tell whether it is.
+ */
+export function lastOrphanReply({ pages }: Pick<Conversation, 'pages'>, rootId: number): number {
+  const lines = pages.flatMap((page) => page.lines);
+  const loadedIds = new Set(lines.map(({ id }) => id));
+  return (
+    lines.findLast((line) => isReply(line) && line.about > rootId && !loadedIds.has(line.about))?.id ?? 0
+  );
+}
+
 /** A thread whose first message has expired, was purged, or is hidden from the user. */
 export interface RootlessThread {
   /** The ID of the missing message. */

@@ -11,6 +11,7 @@ import { entriesOf, groupsOf, type Entry, type Group } from '../model/activity.t
 import type { ChatState } from '../model/chat-state.ts';
 import type { EntryPage } from '../session/activity-loader.ts';
 import type { ChatProps, ChatSession } from '../session/chat-session.ts';
+import { useStore } from '../session/store.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
 
 export interface ActivityRows {
@@ -25,7 +26,7 @@ export interface ActivityRows {
 
 /** Returns the rows of the list that the user has chosen. */
 export function useActivityRows({ state, session }: ChatProps, view: 'activity' | 'threads'): ActivityRows {
-  const threads = useThreads(state, session, view === 'threads');
+  const threads = useThreads(session);
   const showsThreads = view === 'threads' && threads.lines.length > 0;
   const groups = useGroups({ state, session }, threads, showsThreads);
 
@@ -75,34 +76,24 @@ function useGroups(
       const { conversation } = group.newest;
       void session.annotations.loadQuote({ kind: 'text', about: quotedIdOf(group), conversation });
     }
-  }, [session, groups, state.rules]);
+  }, [session, groups, state.reloads, state.rules]);
 
   return groups;
 }
 
 /**
- * The user's threads. While they are shown, the newest are loaded again whenever Activity gets a new entry.
- * They are also loaded while none is known, because the button for them appears only if there are any.
+ * The user's threads, which are loaded again after each change that may affect them. That happens also while
+ * they are not shown, because the button for them appears only if there are any.
  */
-function useThreads(
-  { activity, connection }: ChatState,
-  session: ChatSession,
-  isShown: boolean,
-): EntryPage & { readonly loadOlder: () => Promise<void> } {
-  const [threadPage, setThreadPage] = useState<EntryPage>({ lines: [], downTo: 0 });
-  const shouldLoad = isShown || threadPage.lines.length === 0;
-  useAsyncEffect([session, isShown, connection.kind, activity?.lines[0]?.id], async (isCurrent) => {
-    const found = shouldLoad ? await session.activity.threads() : null;
-    if (isCurrent() && found !== null) setThreadPage(found);
-  });
+function useThreads(session: ChatSession): EntryPage & { readonly loadOlder: () => void } {
+  const [threads, setThreads] = useState<EntryPage>({ lines: [], downTo: 0 });
+  /** The user has asked for the threads down to below this message ID. */
+  const [below, setBelow] = useState(Infinity);
+  const changes = useStore(session.activity.threadChanges);
 
-  const loadOlder = async (): Promise<void> => {
-    const older = await session.activity.threads(threadPage.downTo);
-    // The older lines are dropped if the list was loaded again in the meantime.
-    if (older !== null)
-      setThreadPage((now) =>
-        now === threadPage ? { ...older, lines: [...now.lines, ...older.lines] } : now,
-      );
-  };
-  return { ...threadPage, loadOlder };
+  useAsyncEffect([session, below, changes], async (isCurrent) => {
+    const found = await session.activity.threads(below);
+    if (isCurrent() && found !== null) setThreads(found);
+  });
+  return { ...threads, loadOlder: () => setBelow(threads.downTo) };
 }

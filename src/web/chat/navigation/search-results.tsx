@@ -16,7 +16,6 @@ import { lineAddress } from '../model/conversation.ts';
 import { plainTextWithNames } from '../model/mentions.ts';
 import { shownName, conversationName } from '../model/names.ts';
 import type { ChatSession } from '../session/chat-session.ts';
-import { loadMessage } from '../session/related-lines.ts';
 import { useDebouncedEffect } from '../ui/async-effect.ts';
 import { IconButton } from '../ui/elements.tsx';
 import { conversationsMatching, DEBOUNCE_MS, PersonEntry } from './directory.tsx';
@@ -46,7 +45,7 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
 
   // The messages that were found; null until the first results arrive.
   const lines = state.found?.filter(({ kind }) => kind !== 'deleted') ?? null;
-  const messages = useWholeTexts(lines ?? [], (line) => loadMessage(session, line));
+  const messages = useWholeTexts(lines ?? [], { state, session });
   const textOf = useEmojiCodes(messages);
 
   useDebouncedEffect([query, session], DEBOUNCE_MS, async (isCurrent) => {

@@ -23,13 +23,17 @@ import type { ChatState } from '../model/chat-state.ts';
 import { isRoom, isText, keyOf } from '../model/conversation.ts';
 import { MAX_MARKS, MarkStorage, isMarksKey, type Marks } from './activity-marks.ts';
 import { browserStorage } from './device-storage.ts';
-import type { Store } from './store.ts';
+import { QueuedTask, paced } from './scheduling.ts';
+import { Store } from './store.ts';
 
 /** Whether the page is connected and has loaded the rooms' unread counts. */
 const isReady = ({ connection, isLoaded }: ChatState): boolean => connection.kind === 'connected' && isLoaded;
 
 /** Older entries are loaded unasked, to count the unread ones, until there are this many. */
 const MAX_PRELOADED = 1_000;
+
+/** While the user's threads are shown, they are loaded at most once in this time. */
+const THREADS_PAUSE_MS = 1_000;
 
 /** A page of entries or threads. */
 export interface EntryPage {
@@ -55,10 +59,12 @@ export class ActivityLoader {
    */
   #nodePushesEntries = true;
   #isSignedOut = false;
-  /** The latest request of `load` that has started. It may have finished. */
-  #runningLoad: Promise<void> = Promise.resolve();
-  /** The request that starts after `#runningLoad`; null if none is waiting. */
-  #queuedLoad: Promise<void> | null = null;
+  readonly #loading = new QueuedTask(() => this.#reload());
+  /** The next load continues until it has covered this message ID. */
+  #staleFrom = Infinity;
+  /** Counts the changes that may affect the list of the user's threads. */
+  readonly threadChanges = new Store(0);
+  readonly markThreadsStale = paced(THREADS_PAUSE_MS, () => this.threadChanges.change((count) => count + 1));
 
   constructor(
     state: Store<ChatState>,
@@ -86,34 +92,36 @@ export class ActivityLoader {
 
   /** Resolves when the pending calls of `load` have finished. */
   get isLoaded(): Promise<void> {
-    return this.#queuedLoad ?? this.#runningLoad;
+    return this.#loading.done;
   }
 
   /**
-   * Loads the newest entries. A call during a request queues one more request, so that its result is not
-   * stale.
+   * Loads the newest entries. Calls during a load share one further load.
+   * @param from also loads the known entries again from this message ID on.
    */
-  load(): Promise<void> {
-    this.#queuedLoad ??= this.#runningLoad.then(() => {
-      this.#queuedLoad = null;
-      this.#runningLoad = this.#loadPage(0);
-      return this.#runningLoad;
-    });
-    return this.#queuedLoad;
+  load(from = Infinity): Promise<void> {
+    this.#staleFrom = Math.min(this.#staleFrom, from);
+    return this.#loading.run();
   }
 
   /** Loads the next page of older entries. */
-  loadOlder(): Promise<void> {
-    return this.#loadPage(this.#state.value.activity?.downTo ?? 0);
+  async loadOlder(): Promise<void> {
+    const downTo = await this.#loadPage(this.#state.value.activity?.downTo ?? 0);
+    if (downTo !== null && shouldPreloadOlder(this.#state.value)) await this.loadOlder();
   }
 
   /**
-   * Loads a page of the user's threads below a message ID, or the newest page; null if the node does not list
-   * threads.
+   * Loads the user's threads, newest first, in as many pages as it takes to get below a message ID. Null if the
+   * node does not list threads.
    */
-  async threads(below = 0): Promise<EntryPage | null> {
-    const page = await this.#fetchPage('threads', below, readEntry);
-    return typeof page === 'string' ? null : page;
+  async threads(below = Infinity): Promise<EntryPage | null> {
+    let threads: EntryPage = { lines: [], downTo: 0 };
+    do {
+      const page = await this.#fetchPage('threads', threads.downTo, readEntry);
+      if (typeof page === 'string') return null;
+      threads = { lines: [...threads.lines, ...page.lines], downTo: page.downTo };
+    } while (threads.downTo > 0 && threads.downTo >= below);
+    return threads;
   }
 
   /**
@@ -128,7 +136,13 @@ export class ActivityLoader {
     else if (keyOf(line.from) === keyOf(this.#account))
       this.#changeActivity((activity) => withOwnMessage(activity, line));
     else if (this.#nodePushesEntries) this.#state.change(withMentionCounts);
-    if (mayAffectActivity(this.#state.value, line, this.#nodePushesEntries)) void this.load();
+
+    if (line.about > 0) this.markThreadsStale();
+    if (!mayAffectActivity(this.#state.value, line, this.#nodePushesEntries)) return;
+
+    // An edit concerns its own message. Another line can only settle entries that are unread.
+    const oldestUnread = unreadEntries(this.#state.value).at(-1)?.id;
+    void this.load(line.kind === 'edit' ? line.about : oldestUnread);
   }
 
   /** Handles an `!activity` notice. Its text is a new entry, or empty if the list must be reloaded. */
@@ -170,7 +184,7 @@ export class ActivityLoader {
       muted: [...muted.filter((id) => id !== thread), ...(isMuted ? [thread] : [])].slice(-MAX_MARKS),
     }));
     // The thread's replies may be missing from the entries that were loaded while it was muted.
-    if (!isMuted) void this.load();
+    if (!isMuted) void this.load(thread);
   }
 
   /** Removes the marks from the browser's storage at sign-out. */
@@ -186,11 +200,22 @@ export class ActivityLoader {
     }));
   }
 
+  /** Loads the newest page, and then the known ones down to `#staleFrom`. */
+  async #reload(): Promise<void> {
+    const from = this.#staleFrom;
+    this.#staleFrom = Infinity;
+
+    let downTo = await this.#loadPage(0);
+    while (downTo !== null && downTo > Math.max(from, this.#state.value.activity?.downTo ?? 0))
+      downTo = await this.#loadPage(downTo);
+    if (downTo !== null && shouldPreloadOlder(this.#state.value)) await this.loadOlder();
+  }
+
   /**
    * Loads the page of entries below a message ID, or the newest page if `below` is 0, and merges it with the
-   * known entries.
+   * known entries. Returns the ID below which the next page begins, or null if the request has failed.
    */
-  async #loadPage(below: number): Promise<void> {
+  async #loadPage(below: number): Promise<number | null> {
     const stateAtRequest = this.#state.value;
 
     // A refused request gives its code instead of a page. `invalid` means that the node lacks the command.
@@ -204,7 +229,7 @@ export class ActivityLoader {
 
     // Stops if the request was refused, as by a cluster without Activity, or if the account has changed
     // meanwhile.
-    if (typeof page === 'string' || this.#state.value.account?.id !== stateAtRequest.account?.id) return;
+    if (typeof page === 'string' || this.#state.value.account?.id !== stateAtRequest.account?.id) return null;
 
     const isFirstLoad = this.#state.value.activity === null;
     const loaded: LoadedPage = {
@@ -220,7 +245,7 @@ export class ActivityLoader {
 
     // Moves the marks that the browser has stored to the cluster.
     if (isFirstLoad) this.#updateMarks(noChange);
-    if (shouldPreloadOlder(this.#state.value)) await this.loadOlder();
+    return page.downTo;
   }
 
   /**
@@ -245,7 +270,7 @@ export class ActivityLoader {
       done: mergeReadEntries(activity.done, done),
       muted,
     }));
-    if (wasMuted.some((id) => !muted.includes(id))) void this.load();
+    for (const thread of wasMuted) if (!muted.includes(thread)) void this.load(thread);
   }
 
   /** Changes the marks in the state, and saves them. */

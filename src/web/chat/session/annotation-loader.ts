@@ -8,10 +8,11 @@ import type { ClientReply } from '../../../client/client-types.ts';
 import { readReactions } from '../../../client/messages.ts';
 import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
 import { unknownQuotes, withReactions, withConversation, type ChatState } from '../model/chat-state.ts';
-import { keyOf, linesOf } from '../model/conversation.ts';
+import { keyOf, lineInHistory } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import { firstId, lastId, type Page } from '../model/history.ts';
 import { readRequest } from '../model/membership.ts';
+import { isWithin } from '../model/reloading.ts';
 import type { Store } from './store.ts';
 
 /**
@@ -22,10 +23,10 @@ export class AnnotationLoader {
   readonly #state: Store<ChatState>;
   readonly #request: (line: string) => Promise<ClientReply>;
   /**
-   * What was requested since the last `reload`, so that it is requested only once. `#lobby pins` stands for a
-   * conversation's pins, and `#lobby 17` for the reactions of its page with the key 17.
+   * What was requested since the last `reload`, by conversation, so that it is requested only once. A number
+   * stands for the reactions of the page with that key.
    */
-  #requestedKeys = new Set<string>();
+  readonly #requested = new Map<string, Set<number | 'pins'>>();
   /** The IDs of the quoted messages that are being loaded. */
   readonly #loadingQuotes = new Set<number>();
   #openConversation: string | null = null;
@@ -41,21 +42,54 @@ export class AnnotationLoader {
     const conversation = this.#state.value.conversations.get(keyOf(name));
     if (conversation === undefined || !this.#isSupported) return;
     // After a jump, an excerpt of older history is shown instead of the newest pages.
-    const { pages } = conversation.excerpt ?? conversation;
+    const { pages, older } = conversation.excerpt ?? conversation;
     void this.#loadPinsOnce(name);
-    this.loadPages(name, pages);
+    // The first load of history still adds lines to the pages, and each page is requested only once.
+    if (older !== 'unknown') this.loadPages(name, pages);
   }
 
   /** Loads the reactions and quoted messages of these pages. */
   loadPages(name: string, pages: readonly Page[]): void {
     void this.#loadReactions(name, pages);
-    void this.#loadQuotes(pages);
+    void this.#loadQuotes(name, pages);
   }
 
-  /** Reloads the annotations of the open conversation, because changes may have been missed. */
-  reload(): void {
-    this.#requestedKeys = new Set();
-    if (this.#openConversation !== null) this.load(this.#openConversation);
+  /** The name of the conversation that is open, or was last. */
+  get openConversation(): string | null {
+    return this.#openConversation;
+  }
+
+  /**
+   * Reloads the pins and reactions of one conversation, or of all, because changes may have been missed. One
+   * that is not open gets them when it is opened.
+   */
+  reload(name?: string): void {
+    if (name === undefined) this.#requested.clear();
+    else this.#requested.delete(keyOf(name));
+
+    const open = this.#openConversation;
+    if (open === null || keyOf(name ?? open) !== keyOf(open)) return;
+    this.load(open);
+    this.#state.change((state) => ({ ...state, reloads: state.reloads + 1 }));
+  }
+
+  /**
+   * Reloads the stale quotes of the open conversation's lines, which stay on the screen meanwhile. Other stale
+   * quotes are dropped.
+   */
+  async reloadQuotes(isStale: (id: number, quote: ConversationLine | null) => boolean): Promise<void> {
+    const { quoted, conversations, reloads } = this.#state.value;
+    const stale = new Set([...quoted].flatMap(([id, quote]) => (isStale(id, quote) ? id : [])));
+    if (stale.size === 0) return;
+
+    const name = this.#openConversation ?? '';
+    const open = conversations.get(keyOf(name));
+    const { pages = [] } = open?.excerpt ?? open ?? {};
+    const shown = new Set(pages.flatMap(({ lines }) => lines.map(({ about }) => about)));
+
+    const kept = new Map([...quoted].filter(([id]) => !stale.has(id) || shown.has(id)));
+    this.#state.change((state) => ({ ...state, quoted: kept, reloads: reloads + 1 }));
+    for (const id of stale) if (shown.has(id)) await this.#loadQuote(name, id);
   }
 
   /**
@@ -67,11 +101,8 @@ export class AnnotationLoader {
     about,
     conversation,
   }: Pick<ConversationLine, 'kind' | 'about' | 'conversation'>): Promise<void> {
-    const { quoted, conversations } = this.#state.value;
-    if (kind !== 'text' || about === 0 || !this.#isSupported || quoted.has(about)) return;
-    // A message that is already loaded is used at once, so that the layout does not shift.
-    const target = conversations.get(keyOf(conversation));
-    await this.#loadQuote(about, (target && linesOf(target).findLast(({ id }) => id === about)) ?? null);
+    if (kind !== 'text' || about === 0 || !this.#isSupported || this.#state.value.quoted.has(about)) return;
+    await this.#loadQuote(conversation, about);
   }
 
   async loadPins(name: string): Promise<void> {
@@ -98,11 +129,11 @@ export class AnnotationLoader {
   }
 
   async #loadPinsOnce(name: string): Promise<void> {
-    if (this.#markRequested(`${keyOf(name)} pins`)) await this.loadPins(name);
+    if (this.#markRequested(name, 'pins')) await this.loadPins(name);
   }
 
   async #loadReactions(name: string, pages: readonly Page[]): Promise<void> {
-    const newPages = pages.filter(({ key }) => this.#markRequested(`${keyOf(name)} ${key}`));
+    const newPages = pages.filter(({ key }) => this.#markRequested(name, key));
     let from = firstId(newPages);
     const to = lastId(newPages) ?? 0;
 
@@ -117,34 +148,40 @@ export class AnnotationLoader {
         const [id = ''] = fields.split('|', 1);
         return [Number(id), readReactions(fields.slice(id.length + 1))] as const;
       });
-      this.#state.change((state) =>
-        withConversation(state, name, (conversation) => withReactions(conversation, found)),
-      );
+      const next: string | undefined = /^more\|(\d+)/.exec(reply.text)?.[1];
+      const answered = { first: from, last: next === undefined ? to : Number(next) - 1 };
 
-      const next = /^more\|(\d+)/.exec(reply.text)?.[1];
+      // The reply leaves out the messages without reactions, which may have had some.
+      this.#state.change((state) =>
+        withConversation(state, name, (conversation) => {
+          const before = [...conversation.reactions.keys()].filter((id) => isWithin(id, answered));
+          return withReactions(conversation, [...before.map((id) => [id, []] as const), ...found]);
+        }),
+      );
       from = next === undefined ? undefined : Number(next);
     }
   }
 
-  async #loadQuotes(pages: readonly Page[]): Promise<void> {
+  async #loadQuotes(name: string, pages: readonly Page[]): Promise<void> {
     const lines = pages.flatMap((page) => page.lines);
-    const known = new Map(lines.map((line) => [line.id, line]));
     for (const id of unknownQuotes(this.#state.value.quoted, lines))
-      await this.#loadQuote(id, known.get(id) ?? null);
+      if (!this.#state.value.quoted.has(id)) await this.#loadQuote(name, id);
   }
 
-  async #loadQuote(id: number, known: ConversationLine | null): Promise<void> {
+  async #loadQuote(name: string, id: number): Promise<void> {
     if (this.#loadingQuotes.has(id)) return;
     this.#loadingQuotes.add(id);
-    const line = known ?? (await this.find(id));
+    // A message that is already loaded is used at once, so that the layout does not shift.
+    const line = lineInHistory(this.#state.value, name, id) ?? (await this.find(id));
     this.#loadingQuotes.delete(id);
     this.#state.change((state) => ({ ...state, quoted: new Map(state.quoted).set(id, line) }));
   }
 
-  /** Records a request key, and returns whether it was new. */
-  #markRequested(key: string): boolean {
-    const isNew = !this.#requestedKeys.has(key);
-    this.#requestedKeys.add(key);
+  /** Records a request, and returns whether it was new. */
+  #markRequested(name: string, what: number | 'pins'): boolean {
+    const requested = this.#requested.get(keyOf(name)) ?? new Set();
+    const isNew = !requested.has(what);
+    this.#requested.set(keyOf(name), requested.add(what));
     return isNew;
   }
 }

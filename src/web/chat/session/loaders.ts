@@ -27,6 +27,7 @@ import {
   lastId,
   unreadIn,
   withExcerpt,
+  withGap,
   withOlderLines,
   extendExcerptForward,
   extendExcerptBack,
@@ -36,11 +37,19 @@ import {
 import { readRequest } from '../model/membership.ts';
 import { resolverFor } from '../model/names.ts';
 import { hasUnreadBefore, lastReadId, othersMessagesAfter } from '../model/reading.ts';
+import { ALL_IDS, firstLoadedIn, withReloaded, type IdRange } from '../model/reloading.ts';
+import { QueuedTask } from './scheduling.ts';
 import type { Store } from './store.ts';
 
 /** Maximum number of direct and group conversations whose last lines are preloaded for the list. */
 const MAX_PREVIEWS = 12;
 const PREVIEW_LINES = 5;
+
+/** The conversations whose last messages are loaded for the sidebar. */
+export const previewedConversations = (state: ChatState): readonly Conversation[] =>
+  listedConversations(state)
+    .filter(({ name }) => isDirectOrGroup(state, name))
+    .slice(0, MAX_PREVIEWS);
 
 /**
  * Matches a word that can be a room's address, which is its restricted name, such as `#lobby`. It skips
@@ -59,11 +68,9 @@ export class ListLoader {
   readonly #request: (line: string) => Promise<ClientReply>;
   readonly #history: HistoryLoader;
   readonly #people: ProfileLoader;
-  /** The latest load that has started, and the one that starts after it; null if none is waiting. */
-  #loading: Promise<void> = Promise.resolve();
-  #queuedLoad: Promise<void> | null = null;
-  /** Whether `#loadPreviews` is running. */
-  #previews: 'idle' | 'loading' = 'idle';
+  readonly #allLists = new QueuedTask(() => this.#loadAll());
+  readonly #chats = new QueuedTask(() => this.#loadChats());
+  readonly #previews = new QueuedTask(() => this.#loadPreviews());
   /** The addresses that `findRenamedRooms` has looked up since the list of rooms was loaded. */
   readonly #lookedUp = new Set<string>();
 
@@ -81,13 +88,28 @@ export class ListLoader {
 
   /** Resolves when conversations, rooms and online people are loaded. */
   load(): Promise<void> {
-    // A call during a request queues one more request, so that its result is not stale.
-    this.#queuedLoad ??= this.#loading.then(() => {
-      this.#queuedLoad = null;
-      this.#loading = this.#loadAll();
-      return this.#loading;
-    });
-    return this.#queuedLoad;
+    return this.#allLists.run();
+  }
+
+  /** Loads only the list of conversations, which has their unread counts. */
+  async loadChats(): Promise<void> {
+    await this.#chats.run();
+    this.loadPreviews();
+  }
+
+  /** Loads the settings and the number of members of one room. */
+  async loadRoom(name: string): Promise<void> {
+    const [room] = (await this.#request(`rooms|${name}`)).lines.map(readRoom);
+    const known = room && this.#state.value.rooms.get(keyOf(room.name));
+    if (room === undefined || known === undefined) return;
+
+    const current = { ...room, formerName: known.formerName };
+    this.#set({ rooms: new Map(this.#state.value.rooms).set(keyOf(room.name), current) });
+  }
+
+  /** Loads the last messages that the sidebar shows, where they are missing. */
+  loadPreviews(): void {
+    void this.#previews.run();
   }
 
   /**
@@ -117,10 +139,7 @@ export class ListLoader {
       this.#lookedUp.clear();
     }
 
-    const stateAtRequest = this.#state.value;
-    const chats = await this.#request('chats');
-    if (chats.code === 'ok')
-      this.#state.change((state) => withChats(state, chats.lines.map(readChat), stateAtRequest));
+    await this.#chats.run();
 
     // `who|on` subscribes to changes of presence and profiles. It comes first, so that no change during the
     // loading is missed.
@@ -138,7 +157,14 @@ export class ListLoader {
       this.#state.change((state) => withSupportFor(state, 'loginSettings'));
 
     await this.loadOwnAccount();
-    void this.#loadPreviews();
+    this.loadPreviews();
+  }
+
+  async #loadChats(): Promise<void> {
+    const stateAtRequest = this.#state.value;
+    const chats = await this.#request('chats');
+    if (chats.code === 'ok')
+      this.#state.change((state) => withChats(state, chats.lines.map(readChat), stateAtRequest));
   }
 
   /**
@@ -169,19 +195,15 @@ export class ListLoader {
    * names. `older` is `unknown` while nothing of a conversation has been loaded.
    */
   async #loadPreviews(): Promise<void> {
-    if (this.#previews === 'loading') return;
-    this.#previews = 'loading';
     const tried = new Set<string>();
     const next = (): string | undefined =>
-      listedConversations(this.#state.value)
-        .filter(({ name }) => isDirectOrGroup(this.#state.value, name))
-        .slice(0, MAX_PREVIEWS)
-        .find(({ name, last, older }) => older === 'unknown' && last > 0 && !tried.has(keyOf(name)))?.name;
+      previewedConversations(this.#state.value).find(
+        ({ name, last, older }) => older === 'unknown' && last > 0 && !tried.has(keyOf(name)),
+      )?.name;
     for (let name = next(); name !== undefined; name = next()) {
       tried.add(keyOf(name));
       await this.#history.loadOlder(name, PREVIEW_LINES);
     }
-    this.#previews = 'idle';
   }
 
   #set(change: Partial<ChatState>): void {
@@ -210,6 +232,8 @@ export class HistoryLoader {
   readonly #loading = new Map<string, Promise<void>>();
   /** The line that the user last jumped to, by conversation. */
   readonly #jumpTargets = new Map<string, number>();
+  /** Counts the calls of `reload`. */
+  #reloads = 0;
 
   constructor(state: Store<ChatState>, request: (line: string) => Promise<ClientReply>) {
     this.#state = state;
@@ -306,6 +330,7 @@ export class HistoryLoader {
     if (hasLine(pages, id)) return this.showNewest(name);
 
     this.#jumpTargets.set(keyOf(name), id);
+    const [lastAtStart, reloadsAtStart] = [this.#conversation(name).last, this.#reloads];
     const load = async (): Promise<readonly [HistoryRange, HistoryRange] | null> => {
       // Asking for the lines before `id + 1` includes the line itself.
       const before = await this.#fetchRange(name, 'before', id + 1, CONTEXT_LINES);
@@ -322,6 +347,42 @@ export class HistoryLoader {
         ? withExcerpt(conversation, before, after)
         : conversation,
     );
+
+    // The first reply has waited for the second, and so has missed any change that came between them.
+    const mayHaveChanged = this.#conversation(name).last !== lastAtStart || this.#reloads !== reloadsAtStart;
+    if (mayHaveChanged) await this.#readAgain(name, { ...ALL_IDS, last: id });
+  }
+
+  /** Loads the lines in a range again, as far as they are loaded, and replaces them where they are. */
+  reload(name: string, range: IdRange): Promise<void> {
+    this.#reloads += 1;
+    return this.#readAgain(name, range);
+  }
+
+  async #readAgain(name: string, range: IdRange): Promise<void> {
+    let rest = range;
+    for (let requests = 0; ; requests += 1) {
+      const conversation = this.#conversation(name);
+      const first = firstLoadedIn(conversation, rest);
+      if (first === null) return;
+
+      // A request returns more than a page. So after this many, the range has far more lines than are loaded,
+      // as after an import, and starting afresh is cheaper.
+      const pageCount = conversation.pages.length + (conversation.excerpt?.pages.length ?? 0);
+      if (requests > pageCount + MAX_REQUESTS) return this.#change(name, withGap);
+
+      let last = Infinity;
+      const outcome = await this.#loadAndApply(
+        name,
+        () => this.#fetchRange(name, 'after', Math.max(0, first - 1), MAX_LINES),
+        (now, { lines, beyond }) => {
+          if (beyond === 'more') last = lines.at(-1)?.id ?? last;
+          return withReloaded(now, { first, last }, lines);
+        },
+      );
+      if (outcome !== 'done') return;
+      rest = { ...range, first: last + 1 };
+    }
   }
 
   /** Closes the excerpt, so that the newest lines are shown again. */

@@ -5,7 +5,7 @@
 
 import { messageAround, partsOf } from '../../../chat/text/whole-message.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
-import type { ChatState } from '../model/chat-state.ts';
+import { withQuoted, type ChatState } from '../model/chat-state.ts';
 import { loadedLine } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import type { WholeLine } from '../model/rows.ts';
@@ -36,7 +36,10 @@ export async function threadRootOf(
   return root;
 }
 
-/** Loads the message that a line belongs to, with all its files. */
+/**
+ * Loads the message that a line belongs to, with all its files. The other lines are kept among the quotes, so
+ * `loadedMessage` has their current versions from then on.
+ */
 export async function loadMessage(
   { state, annotations }: ChatSession,
   line: ConversationLine,
@@ -59,6 +62,7 @@ export async function loadMessage(
     if (id === undefined) return message;
     const found = loadedLine(state.value, line.conversation, id) ?? (await annotations.find(id));
     lines.set(id, found ?? undefined);
+    if (found !== null) state.change((now) => withQuoted(now, [found]));
   }
 }
 

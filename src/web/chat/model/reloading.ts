@@ -1,0 +1,86 @@
+/*
+ * Replaces a range of a conversation's loaded lines (messages and events) with what the cluster has now. The
+ * pages stay where they are, so the user keeps their place on the screen.
+ */
+
+import type { ConversationLine } from '../../../client/server-line.ts';
+import type { Conversation } from './conversation.ts';
+import { firstId, hasRow, insert, lastId, withDeletions, withGap, type Page } from './history.ts';
+
+/** A range of line IDs. Both ends are included. */
+export interface IdRange {
+  readonly first: number;
+  readonly last: number;
+}
+
+export const ALL_IDS: IdRange = { first: 0, last: Infinity };
+
+export const isWithin = (id: number, { first, last }: IdRange): boolean => id >= first && id <= last;
+
+/** The IDs that are in both ranges. If there are none, `first` is above `last`. */
+const overlap = (one: IdRange, other: IdRange): IdRange => ({
+  first: Math.max(one.first, other.first),
+  last: Math.min(one.last, other.last),
+});
+
+/** The range in which `pages` has every line. */
+const newestRange = ({ pages, older }: Conversation): IdRange => ({
+  first: older === 'nothing' ? 0 : (firstId(pages) ?? Infinity),
+  last: Infinity,
+});
+
+/** The range in which the excerpt has every line. */
+const excerptRange = ({ excerpt }: Conversation): IdRange => ({
+  first: excerpt?.older === 'nothing' ? 0 : (firstId(excerpt?.pages ?? []) ?? Infinity),
+  last: lastId(excerpt?.pages ?? []) ?? 0,
+});
+
+/** The lowest ID of the range at which the conversation has loaded its lines; null if there is none. */
+export function firstLoadedIn(conversation: Conversation, range: IdRange): number | null {
+  const overlaps = [excerptRange(conversation), newestRange(conversation)].map((it) => overlap(it, range));
+  const lowest = Math.min(...overlaps.flatMap(({ first, last }) => (first <= last ? first : [])));
+  return lowest === Infinity ? null : lowest;
+}
+
+/** Replaces the loaded lines in a range with `lines`, which are all that the cluster has there. */
+export function withReloaded(
+  conversation: Conversation,
+  range: IdRange,
+  lines: readonly ConversationLine[],
+): Conversation {
+  const { older, excerpt } = conversation;
+  const pages = replaceRange(conversation.pages, overlap(range, newestRange(conversation)), lines);
+  const excerptPages = replaceRange(excerpt?.pages ?? [], overlap(range, excerptRange(conversation)), lines);
+
+  // Without a line to continue from, the newest ones are loaded as at first.
+  if (pages.length === 0 && older === 'more') return withGap(conversation);
+
+  const newExcerpt =
+    excerpt === null || excerptPages.length === 0 ? null : { ...excerpt, pages: excerptPages };
+  return withDeletions({ ...conversation, pages, excerpt: newExcerpt }, lines);
+}
+
+function replaceRange(
+  pages: readonly Page[],
+  range: IdRange,
+  history: readonly ConversationLine[],
+): readonly Page[] {
+  const current = new Map(
+    history.flatMap((line) => (hasRow(line) && isWithin(line.id, range) ? [[line.id, line] as const] : [])),
+  );
+
+  // Take out the lines that are gone. An unchanged page keeps its identity, and so is not rendered again.
+  const kept = pages.flatMap((page) => {
+    const lines = page.lines.filter(({ id }) => !isWithin(id, range) || current.has(id));
+    if (lines.length === page.lines.length) return page;
+    return lines.length === 0 ? [] : { ...page, lines };
+  });
+
+  // Put in those that are new or have changed.
+  const known = new Map(kept.flatMap(({ lines }) => lines.map((line) => [line.id, line] as const)));
+  return [...current.values()].filter((line) => !isSame(known.get(line.id), line)).reduce(insert, kept);
+}
+
+/** The other fields follow from these, or never change. */
+const isSame = (known: ConversationLine | undefined, { kind, text, from, conversation }: ConversationLine) =>
+  known?.kind === kind && known.text === text && known.from === from && known.conversation === conversation;
