@@ -33,3 +33,14 @@ export const withLinesMoved = (state: ChatState, from: string, to: string): Chat
   withEachCopy(state, (line) =>
     keyOf(line.conversation) === keyOf(from) ? { ...line, conversation: to } : line,
   );
+
+/**
+ * Marks the lines of a deleted account, so that they do not pass to the next user with its name.
+ * @param upTo the ID of the chat's last line when the account was deleted.
+ */
+export const withAuthorDeleted = (state: ChatState, name: string, upTo: number): ChatState =>
+  withEachCopy(state, (line) =>
+    line.id <= upTo && keyOf(line.from) === keyOf(name)
+      ? { ...line, from: formerAuthor(line.from, line.conversation), isAuthorGone: true }
+      : line,
+  );

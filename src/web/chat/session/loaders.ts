@@ -542,6 +542,15 @@ export class ProfileLoader {
     this.#requested.clear();
   }
 
+  /** Drops the profile of a deleted account. */
+  forget(name: string): void {
+    this.#requested.delete(keyOf(name));
+    this.#state.change((state) => ({
+      ...state,
+      people: new Map([...state.people].filter(([key]) => key !== keyOf(name))),
+    }));
+  }
+
   /** Searches for people with these words in one of their names. */
   async find(words: string): Promise<readonly Person[]> {
     const reply = await this.#request(`people|${words.replaceAll(/[|@]/g, '')}`);
