@@ -13,6 +13,8 @@ import { isMemberOf, mayPreview } from '../model/membership.ts';
 import type { ChatSession } from './chat-session.ts';
 
 const POLL_MS = 10_000;
+/** No line reports a removal, a reaction or a pin, so all is loaded again at every so many polls. */
+const POLLS_PER_RELOAD = 6;
 /** The most lines that a node returns. After more new lines than this, the room is loaded again. */
 const MAX_LINES = 100;
 /** The codes of replies that end a preview. An older node replies `invalid`. */
@@ -27,6 +29,8 @@ export class Preview {
    * poll, after a poll that could not get all new lines, and after the preview has ended.
    */
   #polledUpTo: number | null = null;
+  /** The number of polls since the preview began, or was last loaded afresh. */
+  #polls = 0;
   /** Incremented by `end`, to detect replies that arrive after it. */
   #generation = 0;
 
@@ -69,6 +73,10 @@ export class Preview {
         isPreview: isMemberOf(room) ? conversation.isPreview : true,
       })),
     );
+
+    // The first poll counts too, because the page may still have quotes from an earlier visit.
+    this.#polls = hasAllNewLines ? this.#polls + 1 : 0;
+    if (this.#polls % POLLS_PER_RELOAD === 0) this.#session.refresher.markConversation(this.#name);
     return true;
   }
 
