@@ -265,8 +265,10 @@ export function withChats(state: ChatState, chats: readonly Chat[], stateAtReque
       const key = keyOf(chat.name);
       const local = state.conversations.get(key) ?? newConversation(chat.name);
       // Without a new line, the summary is current even if its `last` is lower, because lines can be removed.
-      const known = hasNewLine(key) ? local : { ...local, last: Math.min(local.last, chat.last) };
-      return [key, { ...withChat(known, chat, me), isPreview: undefined }];
+      const last = hasNewLine(key) ? local.last : Math.min(local.last, chat.last);
+      const readUpTo = local.hasUncertainMark ? chat.readUpTo : local.readUpTo;
+      const merged = withChat({ ...local, last, readUpTo }, chat, me);
+      return [key, { ...merged, isPreview: undefined, hasUncertainMark: undefined }];
     }),
   );
 
@@ -458,7 +460,15 @@ function withRoomChange(state: ChatState, line: ConversationLine): ChatState {
   const { conversation, kind, from, text } = line;
   const event = kind === 'room' ? roomEventIn(text) : null;
   // The room may have been renamed again since. The line has its current name.
-  if (event?.kind === 'renamed') return withRename(state, event.from, conversation);
+  if (event?.kind === 'renamed') {
+    const renamed = withRename(state, event.from, conversation);
+    return [event.from, conversation]
+      .filter((name) => renamed.conversations.has(keyOf(name)))
+      .reduce(
+        (now, name) => withConversation(now, name, (it) => ({ ...it, hasUncertainMark: true })),
+        renamed,
+      );
+  }
 
   const room = state.rooms.get(keyOf(conversation));
   if (room === undefined) return state;

@@ -66,6 +66,11 @@ export interface Conversation {
    * read mark or unread count.
    */
   readonly isPreview?: true | undefined;
+  /**
+   * Set from a room's rename until the next list of conversations. Notices can use the new names before the
+   * page knows them, so the read mark may be that of another room.
+   */
+  readonly hasUncertainMark?: true | undefined;
 }
 
 /** The cluster counts unread messages up to this number. */
