@@ -59,6 +59,8 @@ export class ActivityLoader {
    */
   #nodePushesEntries = true;
   #isSignedOut = false;
+  /** The marks of the last `!activity-marks` notice; null before the first. */
+  #reportedMarks: Marks | null = null;
   readonly #loading = new QueuedTask(() => this.#reload());
   /** The next load continues until it has covered this message ID. */
   #staleFrom = Infinity;
@@ -73,7 +75,7 @@ export class ActivityLoader {
   ) {
     this.#state = state;
     this.#request = request;
-    this.#markStorage = new MarkStorage(storage, request);
+    this.#markStorage = new MarkStorage(storage, (line) => this.#sendMark(line));
 
     // Reloads the entries whenever the page becomes ready.
     let lastState = state.value;
@@ -163,7 +165,8 @@ export class ActivityLoader {
    */
   onMarks({ readUpTo, opened, muted }: Extract<Change, { kind: 'activity-marks' }>): void {
     const isFirstNotice = !this.#markStorage.isShared;
-    this.#markStorage.onNotice({ done: { upTo: readUpTo, also: opened }, muted });
+    this.#reportedMarks = { done: { upTo: readUpTo, also: opened }, muted };
+    this.#markStorage.onNotice(this.#reportedMarks);
     this.#mergeStoredMarks();
     if (isFirstNotice) this.#updateMarks(noChange);
   }
@@ -259,6 +262,14 @@ export class ActivityLoader {
     const downTo = Number(/^more\|(\d+)/.exec(text)?.[1] ?? 0);
     if (lines.length === 0 && downTo > 0) return this.#fetchPage(query, downTo, parseEntry);
     return { lines: lines.flatMap((fields) => parseEntry(fields) ?? []), downTo };
+  }
+
+  /** Sends a changed mark, which the page shows already. If the cluster refuses it, the change is undone. */
+  async #sendMark(line: string): Promise<void> {
+    const { code } = await this.#request(line);
+    if (code === 'ok' || this.#reportedMarks === null) return;
+    this.#markStorage.onNotice(this.#reportedMarks);
+    this.#mergeStoredMarks();
   }
 
   /** Merges the marks that another tab or device has changed. */
