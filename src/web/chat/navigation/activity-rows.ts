@@ -7,8 +7,7 @@
 
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { ConversationLine } from '../../../client/server-line.ts';
-import { entriesOf, groupsOf, type Entry, type Group } from '../model/activity.ts';
-import type { ChatState } from '../model/chat-state.ts';
+import { entriesOf, groupsOf, type Group } from '../model/activity.ts';
 import type { EntryPage } from '../session/activity-loader.ts';
 import type { ChatProps, ChatSession } from '../session/chat-session.ts';
 import { useStore } from '../session/store.ts';
@@ -16,8 +15,9 @@ import { useAsyncEffect } from '../ui/async-effect.ts';
 
 export interface ActivityRows {
   readonly groups: readonly Group[];
-  /** The lines of the user's threads. */
-  readonly threadLines: readonly Entry[];
+  /** Returns the message that a row quotes, if it is loaded and the user can see it. */
+  readonly quoteOf: (group: Group) => ConversationLine | undefined;
+  readonly hasThreads: boolean;
   /** Whether the rows are threads. They are not if the user has none. */
   readonly showsThreads: boolean;
   /** Loads more rows. Null if there are none. */
@@ -27,22 +27,19 @@ export interface ActivityRows {
 /** Returns the rows of the list that the user has chosen. */
 export function useActivityRows({ state, session }: ChatProps, view: 'activity' | 'threads'): ActivityRows {
   const threads = useThreads(session);
-  const showsThreads = view === 'threads' && threads.lines.length > 0;
+  const hasThreads = threads.lines.length > 0;
+  const showsThreads = view === 'threads' && hasThreads;
   const groups = useGroups({ state, session }, threads, showsThreads);
+
+  // The list of threads comes with their first messages.
+  const quoteOf = (group: Group): ConversationLine | undefined => {
+    const id = quotedIdOf(group);
+    return showsThreads ? threads.lines.find((line) => line.id === id) : (state.quoted.get(id) ?? undefined);
+  };
 
   const downTo = showsThreads ? threads.downTo : (state.activity?.downTo ?? 0);
   const loadOlder = (): void => void (showsThreads ? threads.loadOlder() : session.activity.loadOlder());
-  return { groups, threadLines: threads.lines, showsThreads, loadOlder: downTo > 0 ? loadOlder : null };
-}
-
-/** Returns the message that a row quotes, if it is loaded and the user can see it. */
-export function quoteOf(
-  group: Group,
-  { quoted }: ChatState,
-  threadLines: readonly Entry[],
-): ConversationLine | undefined {
-  const id = quotedIdOf(group);
-  return quoted.get(id) ?? threadLines.find((line) => line.id === id);
+  return { groups, quoteOf, hasThreads, showsThreads, loadOlder: downTo > 0 ? loadOlder : null };
 }
 
 /**
@@ -70,7 +67,6 @@ function useGroups(
   useEffect(() => {
     void session.people.ensure(groups.flatMap(({ lines }) => lines.map(({ from }) => from)));
 
-    // The list of threads comes with their first messages.
     if (showsThreads) return;
     for (const group of groups) {
       const { conversation } = group.newest;

@@ -21,7 +21,7 @@ import { plainTextWithNames } from '../model/mentions.ts';
 import { shownName, conversationName } from '../model/names.ts';
 import type { ChatProps } from '../session/chat-session.ts';
 import { Avatar, Icon, IconButton } from '../ui/elements.tsx';
-import { quoteOf, useActivityRows } from './activity-rows.ts';
+import { useActivityRows } from './activity-rows.ts';
 
 interface ActivityEntryProps {
   readonly state: ChatState;
@@ -70,8 +70,7 @@ const MAX_NAMED = 3;
 export function ActivityView({ state, session }: ChatProps): JSX.Element {
   const { activity } = state;
   const [view, setView] = useState<'activity' | 'threads'>('activity');
-  const { groups, threadLines, showsThreads, loadOlder } = useActivityRows({ state, session }, view);
-  const hasThreads = threadLines.length > 0;
+  const { groups, quoteOf, hasThreads, showsThreads, loadOlder } = useActivityRows({ state, session }, view);
 
   return (
     <section class="conversation" aria-label={say('activity')}>
@@ -102,7 +101,7 @@ export function ActivityView({ state, session }: ChatProps): JSX.Element {
         )}
         {activity === null && <p class="soft hint">{say('loading')}</p>}
         {activity !== null && groups.length === 0 && <p class="soft hint">{say('activityEmpty')}</p>}
-        <ActivityRows groups={groups} threadLines={threadLines} state={state} session={session} />
+        <ActivityRows groups={groups} quoteOf={quoteOf} state={state} session={session} />
         {loadOlder !== null && <Button onClick={loadOlder}>{say('activityOlder')}</Button>}
       </div>
     </section>
@@ -111,12 +110,11 @@ export function ActivityView({ state, session }: ChatProps): JSX.Element {
 
 interface ActivityRowsProps extends ChatProps {
   readonly groups: readonly Group[];
-  /** The lines of the user's threads, among which a quoted message may be found. */
-  readonly threadLines: readonly Entry[];
+  readonly quoteOf: (group: Group) => ConversationLine | undefined;
 }
 
 /** The rows, with the date above the first row of each day. */
-function ActivityRows({ groups, threadLines, state, session }: ActivityRowsProps): JSX.Element {
+function ActivityRows({ groups, quoteOf, state, session }: ActivityRowsProps): JSX.Element {
   const unread = unreadEntries(state);
 
   return (
@@ -131,7 +129,7 @@ function ActivityRows({ groups, threadLines, state, session }: ActivityRowsProps
             <li>
               <ActivityRow
                 group={group}
-                quote={quoteOf(group, state, threadLines)}
+                quote={quoteOf(group)}
                 unread={unread}
                 state={state}
                 session={session}
