@@ -57,8 +57,8 @@ export interface Conversation {
   readonly excerpt: Excerpt | null;
   /** The reactions to loaded messages, by message ID. */
   readonly reactions: ReadonlyMap<number, readonly Reaction[]>;
-  /** The room operators who have deleted messages of others, by message ID, as far as that was loaded. */
-  readonly deletedBy: ReadonlyMap<number, string>;
+  /** The loaded lines that report a deletion by a room operator, by the ID of the deleted message. */
+  readonly deletions: ReadonlyMap<number, ConversationLine>;
   /** The pinned messages with their current text, in the order of pinning. */
   readonly pins: readonly ConversationLine[];
   /**
@@ -92,7 +92,7 @@ export const newConversation = (name: string): Conversation => ({
   gaps: 0,
   excerpt: null,
   reactions: new Map(),
-  deletedBy: new Map(),
+  deletions: new Map(),
   pins: [],
 });
 

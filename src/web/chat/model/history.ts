@@ -92,6 +92,7 @@ export const withGap = (conversation: Conversation): Conversation => ({
   pages: [],
   older: 'unknown',
   gaps: conversation.gaps + 1,
+  deletions: new Map(),
   excerpt: null,
 });
 
@@ -292,18 +293,24 @@ export const isDeletionByOperator = ({ kind, text }: ConversationLine): boolean 
 /**
  * Records the deletions by room operators among these lines, and gives each loaded `deleted` line the name of
  * its operator as its text. A message and its deletion can be many pages apart.
+ * @param isReplaced selects the known deletions that are gone unless they are among the lines.
  */
-export function withDeletions(conversation: Conversation, lines: readonly ConversationLine[]): Conversation {
-  const found = lines.filter(isDeletionByOperator).map(({ about, text }) => [about, text] as const);
-  const deletedBy =
-    found.length === 0 ? conversation.deletedBy : new Map([...conversation.deletedBy, ...found]);
-  if (deletedBy.size === 0) return conversation;
+export function withDeletions(
+  conversation: Conversation,
+  lines: readonly ConversationLine[],
+  isReplaced: (deletion: ConversationLine) => boolean = () => false,
+): Conversation {
+  const known = [...conversation.deletions.values()];
+  const found = lines.filter(isDeletionByOperator);
+  if (known.length + found.length === 0) return conversation;
 
+  const current = [...known.filter((line) => !isReplaced(line)), ...found];
+  const deletions = new Map(current.map((line) => [line.about, line]));
   const named = (line: ConversationLine): ConversationLine => {
-    const text = line.kind === 'deleted' ? deletedBy.get(line.id) : undefined;
-    return text === undefined || text === line.text ? line : { ...line, text };
+    const text = deletions.get(line.id)?.text ?? '';
+    return line.kind === 'deleted' && text !== line.text ? { ...line, text } : line;
   };
-  return withEachLoadedLine({ ...conversation, deletedBy }, named);
+  return withEachLoadedLine({ ...conversation, deletions }, named);
 }
 
 /** Changes each line of the pages and of the excerpt. A page without a changed line keeps its identity. */

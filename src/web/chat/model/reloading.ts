@@ -57,7 +57,9 @@ export function withReloaded(
 
   const newExcerpt =
     excerpt === null || excerptPages.length === 0 ? null : { ...excerpt, pages: excerptPages };
-  return withDeletions({ ...conversation, pages, excerpt: newExcerpt }, lines);
+  return withDeletions({ ...conversation, pages, excerpt: newExcerpt }, lines, ({ id }) =>
+    isWithin(id, range),
+  );
 }
 
 function replaceRange(

@@ -134,7 +134,8 @@ export class Refresher {
     }
 
     if (now.conversations === before.conversations) return;
-    const isOwn = (it: Conversation | undefined): boolean => it !== undefined && it.isPreview !== true;
+    // A room that the user has left stays as an empty conversation while it has a refused message.
+    const isOwn = (it: Conversation | undefined): boolean => it !== undefined && !it.isPreview && it.last > 0;
     for (const key of new Set([...before.conversations.keys(), ...now.conversations.keys()])) {
       const [wasOwn, isOwnNow] = [before, now].map(({ conversations }) => isOwn(conversations.get(key)));
       // A new direct conversation has no earlier lines.
