@@ -251,6 +251,8 @@ export interface ChangeSet {
   readonly pins: ReadonlySet<ConversationIndex>;
   /** Per conversation, the lines that have changed without a pushed line that says so. */
   readonly staleLines: ReadonlyMap<ConversationIndex, StaleLines>;
+  /** Per room, the accounts that have caused an event there, such as a join. A block hides these lines too. */
+  readonly roomEvents: ReadonlyMap<ConversationIndex, ReadonlySet<AccountIndex>>;
   /** The names of deleted accounts, each with the ID of the chat's last line at that time. */
   readonly deletedAccounts: ReadonlyMap<string, number>;
   /** Accounts whose profile has changed, with the names of the changed fields. */
@@ -271,6 +273,7 @@ interface MutableChangeSet extends ChangeSet {
   readonly reactions: Set<MessageId>;
   readonly pins: Set<ConversationIndex>;
   readonly staleLines: Map<ConversationIndex, StaleLines>;
+  readonly roomEvents: Map<ConversationIndex, Set<AccountIndex>>;
   readonly deletedAccounts: Map<string, number>;
   readonly profiles: Map<AccountIndex, Set<string>>;
   readonly activityMarks: Set<AccountIndex>;
@@ -284,6 +287,7 @@ const emptyChangeSet = (): MutableChangeSet => ({
   reactions: new Set(),
   pins: new Set(),
   staleLines: new Map(),
+  roomEvents: new Map(),
   deletedAccounts: new Map(),
   profiles: new Map(),
   activityMarks: new Set(),
@@ -329,6 +333,11 @@ export class PendingChanges {
       staleLines.set(index, stale);
       addStaleLine(stale, line);
     }
+  }
+
+  roomEvents(room: ConversationIndex, sender: AccountIndex): void {
+    for (const { roomEvents } of this.#pending.values())
+      roomEvents.set(room, (roomEvents.get(room) ?? new Set()).add(sender));
   }
 
   deletedAccounts(name: string, lastLine: number): void {

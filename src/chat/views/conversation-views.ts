@@ -1,6 +1,6 @@
 import type { Pausing } from '../../base/cold-store.ts';
 import type { AccountIndex, ConversationIndex, MessageId, NodeId } from '../ids.ts';
-import { blocksOf, marksIn, type ConversationLimits } from '../state/conversation.ts';
+import { blocksOf, isBlocked, marksIn, type ConversationLimits } from '../state/conversation.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { findConversation, isRoomVisible } from '../state/conversation-tables.ts';
 import type { AppPassword } from '../state/people.ts';
@@ -132,6 +132,13 @@ export class ConversationViews {
   /** The range of those lines from `takeChanges` that the account could see. Null if there are none. */
   staleRange(account: AccountIndex, stale: StaleLines): StaleRange | null {
     return staleRangeFor(this.#reader(account), stale);
+  }
+
+  /** Whether the account is in this room, and blocks one of these accounts, so that it misses their events. */
+  missesEvents(account: AccountIndex, room: ConversationIndex, senders: ReadonlySet<AccountIndex>): boolean {
+    if (blocksOf(this.#state, account).length === 0 || this.#reader(account).accessTo(room) === null)
+      return false;
+    return [...senders].some((sender) => isBlocked(this.#state, account, sender));
   }
 
   /**

@@ -496,7 +496,14 @@ function* noticesFor(account: AccountIndex, changes: ChangeSet, views: Conversat
   if (changes.history) yield historyNotice(views.limits);
   if (changes.history || changes.everything) yield statusNotices(account, views);
   else if (changes.activityMarks.has(account)) yield activityMarksNotice(views.activityMarks(account));
-  if (changes.everything || changes.listChanged.has(account)) yield CHANGED_NOTICE;
+
+  let hasListChanged = changes.everything || changes.listChanged.has(account);
+  for (const [room, senders] of changes.roomEvents) {
+    hasListChanged ||= views.missesEvents(account, room, senders);
+    // An empty notice counts as one of the batch, so that the turn can end.
+    yield '';
+  }
+  if (hasListChanged) yield CHANGED_NOTICE;
 
   if (changes.everything) yield RELOAD_ALL_NOTICE;
   for (const stale of changes.staleLines.values()) {

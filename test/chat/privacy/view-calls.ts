@@ -40,6 +40,8 @@ const CONVERSATION_CALLS: Calls<ConversationViews> = {
   isViewOf: { exempt: 'It compares two states.' },
   takeChanges: { exempt: 'A call would take the changes from the node. Devices receive what it returns.' },
   staleRange: { exempt: 'Its argument comes from `takeChanges`. Devices receive what it returns.' },
+  missesEvents: (views, { account, other, indexes }) =>
+    indexes.map((index) => views.missesEvents(account, index, new Set([other]))),
   read: { exempt: 'It returns the result of other methods.' },
   rules: 'getter',
   limits: 'getter',

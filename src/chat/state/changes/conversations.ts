@@ -261,6 +261,9 @@ export function addRoom(state: ChatState, { room: newRoom }: { room: NewRoom }):
   hash.add(conversationFact(room));
 }
 
+/** The kinds of lines that come with a change of what `rooms` lists. */
+const ROOM_EVENTS: ReadonlySet<NewLine['kind']> = new Set(['joined', 'left', 'topic', 'owner', 'room']);
+
 /** Adds a line for all members. */
 export function addRoomLine(
   state: ChatState,
@@ -268,6 +271,10 @@ export function addRoomLine(
 ): void {
   addLine(state, room, line);
   state.roomsWithNewLines.add(room);
+
+  // Members who block the sender do not get the line, so they need a notice instead. Blocks are rare.
+  if (state.conversations.blocks.size > 0 && ROOM_EVENTS.has(line.kind))
+    state.pendingChanges.roomEvents(room, line.sender);
 }
 
 /** The sender name shown on lines from operators of the cluster. */
