@@ -30,7 +30,7 @@ import {
   marksAllRead,
   type Conversation,
 } from './conversation.ts';
-import { notifiedCount, applyChange, unreadIn, withFormerAuthor, withGap, withLine } from './history.ts';
+import { notifiedCount, applyChange, unreadIn, withGap, withLine } from './history.ts';
 import { withLinesMoved } from './line-copies.ts';
 import type { Outgoing, Refused } from './outgoing.ts';
 
@@ -185,7 +185,7 @@ export function withNewLine(
   const pushedEarly = isUnconfirmed ? new Set([...state.pushedEarly, line.id]) : state.pushedEarly;
 
   // The line may change the room, and an edit or a deletion also changes search results and quotes.
-  const next = withRoomChange(isAccountDeletion(line) ? withGoneAuthor(state, line) : state, line);
+  const next = withRoomChange(state, line);
   const found =
     next.found && applyChange([{ key: 0, lines: next.found }], line).flatMap(({ lines }) => lines);
   const quoted = withQuotesChanged(next.quoted, line);
@@ -217,14 +217,6 @@ export function withConfirmedLine(state: ChatState, line: ConversationLine): Cha
 
 const isAccountDeletion = (line: ConversationLine): boolean =>
   line.kind === 'left' && line.isAuthorGone === true;
-
-/** Marks the loaded lines of an author whose account was deleted, in all conversations. */
-function withGoneAuthor(state: ChatState, line: ConversationLine): ChatState {
-  const conversations = new Map(state.conversations);
-  for (const [key, it] of conversations)
-    conversations.set(key, { ...it, pages: withFormerAuthor(it.pages, line) });
-  return { ...state, conversations };
-}
 
 /**
  * Returns a conversation's unread count after a new line. A message from another user counts until it is read

@@ -273,14 +273,14 @@ export function applyChange(pages: readonly Page[], change: ConversationLine): r
 
 /**
  * Marks the lines of a deleted account that were loaded while it still existed. `proof` is a line whose
- * author is written as `ann~`, which means that the account was deleted. Earlier lines by `ann` then get such
- * a name too. If the author of `proof` still has an account, nothing changes.
+ * author is written as `ann~`, which means that the account was deleted. Earlier lines by `ann` in that room
+ * then get such a name too. If the author of `proof` still has an account, nothing changes.
  */
-export function withFormerAuthor(pages: readonly Page[], proof: ConversationLine): readonly Page[] {
+function withFormerAuthor(pages: readonly Page[], proof: ConversationLine): readonly Page[] {
   const name = formerNameIn(proof.from);
   if (name === null) return pages;
   const marked = (line: ConversationLine): ConversationLine =>
-    line.id < proof.id && keyOf(line.from) === keyOf(name)
+    line.id < proof.id && line.conversation === proof.conversation && keyOf(line.from) === keyOf(name)
       ? { ...line, from: formerAuthor(line.from, line.conversation), isAuthorGone: true }
       : line;
   return pages.map((page) => ({ ...page, lines: page.lines.map(marked) }));

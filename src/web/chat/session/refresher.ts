@@ -100,6 +100,10 @@ export class Refresher {
     const clearing = clearingIn(line);
     if (clearing !== null) this.#markLines(name, clearing, 'known');
 
+    // A deleted account leaves its rooms in steps, so a new account with its name may have written first.
+    if (kind === 'left' && line.isAuthorGone === true)
+      this.#markLines(name, { first: 0, last: line.id }, 'known');
+
     // An edit can show a message that an edit during a block has hidden.
     const target = kind === 'edit' ? lineInHistory(state, name, about) : undefined;
     const mayUnhide = kind === 'edit' && (target === undefined || !isText(target));
