@@ -542,6 +542,11 @@ export class ProfileLoader {
     this.#requested.clear();
   }
 
+  /** Lets `ensure` look a name up again, because an account has it now. */
+  noteExists(name: string): void {
+    if (!this.#state.value.people.has(keyOf(name))) this.#requested.delete(keyOf(name));
+  }
+
   /** Drops the profile of a deleted account. */
   forget(name: string): void {
     this.#requested.delete(keyOf(name));
