@@ -403,7 +403,9 @@ export const reloadNotice = ({ conversation, first, last }: StaleRange): string 
   `!reload|${conversation}|${first}|${last}\n`;
 /** Reports to a device that it may have missed any notice, so that all its copies may be stale. */
 export const RELOAD_ALL_NOTICE = '!reload|\n';
-/** Reports to a device that an account was deleted. Lines above `lastLine` are by a later holder of the name. */
+/**
+ * Reports to a device that an account was deleted. Lines above `lastLine` are by a later holder of the name.
+ */
 export const deletedNotice = (name: string, lastLine: number): string => `!deleted|${name}|${lastLine}\n`;
 export const presenceNotice = (name: string, isOnline: boolean): string =>
   `!${isOnline ? 'online' : 'offline'}|${name}\n`;

@@ -251,7 +251,9 @@ export interface ChangeSet {
   readonly pins: ReadonlySet<ConversationIndex>;
   /** Per conversation, the lines that have changed without a pushed line that says so. */
   readonly staleLines: ReadonlyMap<ConversationIndex, StaleLines>;
-  /** Per room, the accounts that have caused an event there, such as a join. A block hides these lines too. */
+  /**
+   * Per room, the accounts that have caused an event there, such as a join. A block hides these lines too.
+   */
   readonly roomEvents: ReadonlyMap<ConversationIndex, ReadonlySet<AccountIndex>>;
   /** The names of deleted accounts, each with the ID of the chat's last line at that time. */
   readonly deletedAccounts: ReadonlyMap<string, number>;

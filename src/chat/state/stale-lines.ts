@@ -45,7 +45,7 @@ export function markStale(state: ChatState, id: MessageId, head: LineHead | unde
   if (conversation === undefined || (conversation.kind === 'room' && conversation.members === 0)) return;
 
   const isChange = (head.kind === 'edit' || head.kind === 'deletion') && head.about !== NO_MESSAGE;
-  const line = { id, subject: isChange ? (head.about as MessageId) : id, sender: head.sender };
+  const line = { id, subject: isChange ? head.about : id, sender: head.sender };
   state.pendingChanges.staleLines(
     head.conversation,
     conversation.kind === 'pair' ? conversation : null,

@@ -134,7 +134,9 @@ export class ConversationViews {
     return staleRangeFor(this.#reader(account), stale);
   }
 
-  /** Whether the account is in this room, and blocks one of these accounts, so that it misses their events. */
+  /**
+   * Whether the account is in this room, and blocks one of these accounts, so that it misses their events.
+   */
   missesEvents(account: AccountIndex, room: ConversationIndex, senders: ReadonlySet<AccountIndex>): boolean {
     if (blocksOf(this.#state, account).length === 0 || this.#reader(account).accessTo(room) === null)
       return false;

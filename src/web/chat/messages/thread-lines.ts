@@ -107,8 +107,8 @@ function useFetchedThread(
     setIsLoaded(true);
   });
 
-  // A line that was dropped from the quotes keeps its last version here until the thread is loaded again. Null
-  // means that the user can no longer see the line.
+  // A line that was dropped from the quotes keeps its last version here until the thread is loaded again.
+  // Null means that the user can no longer see the line.
   const [lastVersions] = useState(() => new Map<number, ConversationLine | null>());
   const fetchedLines = useMemo(() => {
     for (const id of ids) {

@@ -199,8 +199,8 @@ export function withNewLine(
 }
 
 /**
- * Shows a message or an edit of the user that the cluster has confirmed, but not pushed yet. Earlier lines may
- * still be on their way, so `last` and the counts are left to the pushed line.
+ * Shows a message or an edit of the user that the cluster has confirmed, but not pushed yet. Earlier lines
+ * may still be on their way, so `last` and the counts are left to the pushed line.
  */
 export function withConfirmedLine(state: ChatState, line: ConversationLine): ChatState {
   const name = state.renamed.get(keyOf(line.conversation)) ?? line.conversation;

@@ -221,7 +221,7 @@ export function insert(pages: readonly Page[], line: ConversationLine): readonly
   const isNewest = line.id > (lastId(pages) ?? 0);
   if (lastPage === undefined || (isNewest && maySplit(lastPage.lines.length, line)))
     return [...pages, { key: line.id, lines: [line] }];
-  if (isNewest) return pages.with(-1, { ...lastPage, lines: [...lastPage.lines, line] });
+  if (isNewest) return pages.with(pages.length - 1, { ...lastPage, lines: [...lastPage.lines, line] });
 
   // A later line has arrived first, so this one goes into the last page that begins before it.
   const index = Math.max(

@@ -1,6 +1,6 @@
 /*
- * The page has a line (a message or an event) in up to six places: a conversation's pages, its excerpt and its
- * pins, the quotes, the search results, and Activity. These functions change all copies together.
+ * The page has a line (a message or an event) in up to six places: a conversation's pages, its excerpt and
+ * its pins, the quotes, the search results, and Activity. These functions change all copies together.
  */
 
 import { formerAuthor } from '../../../chat/text/former-author.ts';
@@ -9,7 +9,9 @@ import type { ChatState } from './chat-state.ts';
 import { keyOf } from './conversation.ts';
 import { mapChanged, withEachLoadedLine } from './history.ts';
 
-/** Returns a changed copy of a line, or the line itself. It keeps the further fields of an entry of Activity. */
+/**
+ * Returns a changed copy of a line, or the line itself. It keeps the further fields of an entry of Activity.
+ */
 type LineChange = <Line extends ConversationLine>(line: Line) => Line;
 
 function withEachCopy(state: ChatState, change: LineChange): ChatState {

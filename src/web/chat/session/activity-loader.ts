@@ -113,8 +113,8 @@ export class ActivityLoader {
   }
 
   /**
-   * Loads the user's threads, newest first, in as many pages as it takes to get below a message ID. Null if the
-   * node does not list threads.
+   * Loads the user's threads, newest first, in as many pages as it takes to get below a message ID. Null if
+   * the node does not list threads.
    */
   async threads(below = Infinity): Promise<EntryPage | null> {
     let threads: EntryPage = { lines: [], downTo: 0 };

@@ -74,8 +74,8 @@ export class AnnotationLoader {
   }
 
   /**
-   * Reloads the stale quotes of the open conversation's lines, which stay on the screen meanwhile. Other stale
-   * quotes are dropped.
+   * Reloads the stale quotes of the open conversation's lines, which stay on the screen meanwhile. Other
+   * stale quotes are dropped.
    */
   async reloadQuotes(isStale: (id: number, quote: ConversationLine | null) => boolean): Promise<void> {
     const { quoted, conversations, reloads } = this.#state.value;

@@ -91,7 +91,9 @@ export class Refresher {
     this.#markLines(name, range, range.last > last ? 'may-be-new' : 'known');
   }
 
-  /** Handles a pushed line whose effect the page cannot work out itself. Call it before the line is applied. */
+  /**
+   * Handles a pushed line whose effect the page cannot work out itself. Call it before the line is applied.
+   */
   onLine(line: ConversationLine): void {
     const { kind, conversation: name, about } = line;
     const state = this.#parts.state.value;
