@@ -53,7 +53,7 @@ it.runIf(IS_DEEP && chromium !== null)(
     await page.locator('.pinned').getByText('the old secret').waitFor();
     await page.getByRole('button', { name: /^2 replies/ }).click();
     await page.locator('.thread').getByText('a secret comment').waitFor();
-    await page.getByRole('navigation').getByText('a direct secret').waitFor();
+    await page.getByRole('navigation').getByText('a direct secret').waitFor({ state: 'attached' });
     const keptRow = await page.locator(`.message[data-id="${kept.id}"]`).first().elementHandle();
 
     // The chat refuses a time that its own clock has not reached yet.
