@@ -46,7 +46,9 @@ export function withOlderLines(
   const isFirstLoad = conversation.older === 'unknown' && older === 'more';
   const known = isFirstLoad ? pagesAfter(conversation.pages, (lines[0]?.id ?? 0) - 1) : conversation.pages;
 
-  const firstLoaded = firstId(known) ?? Infinity;
+  // A page's key is the ID of the line that it began with. If that line was dropped and comes back, it
+  // belongs into that page again, because a new one would get the same key.
+  const firstLoaded = Math.min(firstId(known) ?? Infinity, known[0]?.key ?? Infinity);
   const before = lines.filter(({ id }) => id < firstLoaded);
   // The remaining lines overlap the known ones, which may have arrived during the request.
   const missing = lines.filter(({ id }) => id >= firstLoaded && !hasLine(known, id));
