@@ -160,7 +160,8 @@ async function startNode(host: string, unitTemplate: string, options: JoinOption
   );
   replaceFile(file, text);
   undo.push(() => replaceFile(file, oldText));
-  if (!systemctl('enable', '--now', unit)) throw new CliError(`${node.id} did not start. ${failureOf(unit)}`);
+  if (!(await systemctl('enable', '--now', unit)))
+    throw new CliError(`${node.id} did not start. ${failureOf(unit)}`);
   return { file, node, clusterId };
 }
 

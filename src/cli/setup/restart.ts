@@ -75,7 +75,7 @@ export async function restartCommand(
     await sleep(POLL_EVERY_MS);
   }
 
-  const hasStarted = systemctl('restart', unit);
+  const hasStarted = await systemctl('restart', unit);
   // Return the permit, whether or not the node has started.
   await cluster.sendToLeader(await cluster.queryNodes(), {
     method: 'DELETE',

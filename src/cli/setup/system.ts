@@ -1,6 +1,6 @@
 /* Wrappers around systemd, ssh and routing, for `init --start`, `join` and `restart`. */
 
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
@@ -17,9 +17,13 @@ export function requireUnit(command: string, alternative: string): string {
 }
 
 /** Prints and runs `systemctl`. Its errors go to the terminal. @returns whether it succeeded. */
-export function systemctl(...args: readonly string[]): boolean {
+export function systemctl(...args: readonly string[]): Promise<boolean> {
   printLines(`systemctl ${args.join(' ')}`);
-  return spawnSync('systemctl', args, { stdio: 'inherit' }).status === 0;
+  return new Promise((resolve) => {
+    spawn('systemctl', args, { stdio: 'inherit' })
+      .once('error', () => resolve(false))
+      .once('close', (code) => resolve(code === 0));
+  });
 }
 
 export const isActive = (unit: string): boolean => spawnSync('systemctl', ['is-active', unit]).status === 0;
