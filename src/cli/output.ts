@@ -13,6 +13,7 @@ import type { TextStyle } from '../client/terminal/styled-text.ts';
 import type { ClusterConfig } from '../config/cluster-config.ts';
 import { PROGRAM_FOLDER, isWithin } from '../config/folders.ts';
 import { configFilePath } from '../config/load-config.ts';
+import { diskErrorCode, systemCode } from '../disk/disk.ts';
 import type { SavedChat } from '../node/backups/saved-chat.ts';
 import type { NodeStatus } from '../status/node-status.ts';
 
@@ -38,7 +39,8 @@ export interface Explanation {
 
 /**
  * Returns the message and exit code for an error. An error that has a `code`, and does not come from a system
- * call, is expected, and only its message is shown. Any other error is a bug, and is shown with its stack.
+ * call, is expected, and only its message is shown. A disk that is full or fails can strike any command, and
+ * gets a message too. Any other error is a bug, and is shown with its stack.
  */
 export function explainError(error: unknown): Explanation {
   if (
@@ -58,8 +60,21 @@ export function explainError(error: unknown): Explanation {
       sentence: 'the current folder has been deleted. Change to another one.',
       exitCode: EXIT.unusable,
     };
+
+  const diskProblem = error instanceof Error ? describeDiskProblem(error) : null;
+  if (diskProblem !== null) return { sentence: diskProblem, exitCode: EXIT.failed };
+
   const trace = error instanceof Error ? (error.stack ?? error.message) : String(error);
   return { sentence: `unexpected error: ${trace}`, exitCode: EXIT.failed };
+}
+
+/** Explains a system error that a full, failing or read-only disk causes. Null for any other error. */
+function describeDiskProblem(error: Error): string | null {
+  if (diskErrorCode(error) === 'no-space')
+    return `the disk is full (${error.message}). Free up space, and run the command again.`;
+  if (['EIO', 'EROFS'].includes(systemCode(error)))
+    return `the disk has failed (${error.message}). Check it with dmesg, and run the command again.`;
+  return null;
 }
 
 function isSystemError(error: Error): boolean {
