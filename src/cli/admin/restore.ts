@@ -1,12 +1,13 @@
 /*
  * Two ways to create a new cluster from existing data. `conclave restore` starts from a backup.
  * `conclave recover` starts from a surviving node's data folder, after a majority has lost its data.
- * Both load the chat's state machine (`chat.machine`), rename the old data folders, and write the state into
- * the folder of one node, the bootstrap node. The other nodes start empty and copy it from there.
+ * Both load the chat's state machine (`chat.machine`), and write it with its files into a draft of one node's
+ * folder. That node is the bootstrap node. Only then do they rename the old data folders, and put the draft in
+ * place. The other nodes start empty and copy the chat from there.
  */
 
 import { dirname, resolve } from 'node:path';
-import { existsSync, renameSync } from 'node:fs';
+import { existsSync, renameSync, rmSync } from 'node:fs';
 import { nodeDataDir, type ClusterConfig } from '../../config/cluster-config.ts';
 import {
   endOfFolder,
@@ -15,6 +16,7 @@ import {
   readNodeFolder,
   type FolderChat,
   type FolderEnd,
+  type SavedChat,
 } from '../../node/backups/saved-chat.ts';
 import { backupFilesFolder, checkBackupFiles, checkFiles } from '../../node/backups/backup-files.ts';
 import { restoreFiles } from '../../node/backups/restore-files.ts';
@@ -88,10 +90,9 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
   const externalServices = chat.machine.integrations();
   const suspension = externalServices === null ? null : suspendedWarning(externalServices.undecided);
 
-  for (const { path } of localFolders) renameToOld(path);
-  await createClusterFrom(chat, config, bootstrapNode);
-  const savedFilesFolder = backupFilesFolder(resolve(file));
-  const files = await restoreFiles(checked, savedFilesFolder, nodeDataDir(config, bootstrapNode), 'copied');
+  const draft = await createDraft(chat, config, bootstrapNode);
+  const files = await restoreFiles(checked, backupFilesFolder(resolve(file)), draft, 'copied');
+  publishDraft(nodeDataDir(config, bootstrapNode), localFolders);
 
   printLines(
     `A new cluster is ready to start. It has ${summary}.`,
@@ -227,6 +228,7 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
   const configuredAnswers = await queryLeaderlessNodes(config.nodes, options.config);
   const localFolders = localNodeFolders(config);
   assertUnused(localFolders);
+  refuseHalfPublished(config);
   const foldersWithData = await readLogEnds(localFolders);
   const { node, path } = chooseFolder(foldersWithData, id, config);
 
@@ -259,18 +261,16 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
     return EXIT.failed;
   }
 
-  const renamed = localFolders.map((old) => ({ path: old.path, newPath: renameToOld(old.path) }));
-  await createClusterFrom(chat, config, node);
-
-  // Link the uploaded files from the renamed folder into the new one, which gets the old one's owner.
-  const old = renamed.find((entry) => entry.path === path)?.newPath ?? path;
-  const checked = await checkFiles(chat, filesFolder(old));
-  const files = await restoreFiles(checked, filesFolder(old), path, 'linked');
-  if (old !== path) adoptTree(path, old);
+  // Link the uploaded files from the old folder into the new one, which gets the old one's owner.
+  const draft = await createDraft(chat, config, node);
+  const checked = await checkFiles(chat, filesFolder(path));
+  const files = await restoreFiles(checked, filesFolder(path), draft, 'linked');
+  adoptTree(draft, path);
+  const oldPaths = publishDraft(path, localFolders);
 
   printLines(
     '',
-    `A new cluster is ready to start with the data of ${node}. The old data is in ${renamed.map(({ newPath }) => shellPath(newPath, folder)).join(', ')}.`,
+    `A new cluster is ready to start with the data of ${node}. The old data is in ${oldPaths.map((old) => shellPath(old, folder)).join(', ')}.`,
     ...describeRestoredFiles(files),
     nextSteps(config, node),
   );
@@ -448,14 +448,56 @@ function assertUnused(folders: readonly NodeFolder[]): void {
   }
 }
 
-/** Durably renames a folder to `PATH.old-N`, and returns the new path. Nothing is deleted. */
-function renameToOld(path: string): string {
-  for (let number = 1; ; number += 1) {
-    const renamed = `${path}.old-${number}`;
-    if (existsSync(renamed)) continue;
-    renameSync(path, renamed);
-    syncFolder(dirname(path));
+/** Where the data folder at `path` is built. No node starts from there, so a failure leaves no half chat. */
+const draftOf = (path: string): string => `${path}.restoring`;
+
+/** Writes the new cluster's state into a draft of the node's folder, and returns the draft's path. */
+async function createDraft(chat: SavedChat, config: ClusterConfig, node: NodeId): Promise<string> {
+  const draft = draftOf(nodeDataDir(config, node));
+  rmSync(draft, { recursive: true, force: true });
+  await createClusterFrom(chat, config, node, draft);
+  return draft;
+}
+
+/**
+ * Durably renames each old folder to `PATH.old-N`, and the draft to `path`. Nothing is deleted.
+ * @returns the new paths of the old folders.
+ */
+function publishDraft(path: string, oldFolders: readonly NodeFolder[]): readonly string[] {
+  // The folder at `path` goes last. After an interruption, `recover` would otherwise choose an older one.
+  const paths = oldFolders.map((old) => old.path);
+  const inOrder = [...paths.filter((old) => old !== path), ...paths.filter((old) => old === path)];
+
+  const oldPaths = inOrder.map((old) => {
+    const renamed = oldPathOf(old, countOldFolders(old) + 1);
+    renameSync(old, renamed);
     return renamed;
+  });
+  renameSync(draftOf(path), path);
+  syncFolder(dirname(path));
+  return oldPaths.toSorted();
+}
+
+const oldPathOf = (path: string, number: number): string => `${path}.old-${number}`;
+
+/** Counts the folders `PATH.old-1`, `PATH.old-2` and so on, up to the first gap. */
+function countOldFolders(path: string): number {
+  let count = 0;
+  while (existsSync(oldPathOf(path, count + 1))) count += 1;
+  return count;
+}
+
+/** @throws {CliError} if an earlier command has ended between the last two renames of `publishDraft`. */
+function refuseHalfPublished(config: ClusterConfig): void {
+  for (const { id } of config.nodes) {
+    const path = nodeDataDir(config, id);
+    const isHalfPublished = !existsSync(path) && existsSync(draftOf(path)) && countOldFolders(path) > 0;
+    if (!isHalfPublished) continue;
+
+    const [from, to] = [oldPathOf(path, countOldFolders(path)), path].map((it) => shellPath(it, process.cwd()));
+    throw new CliError(
+      `an earlier command was interrupted after it had renamed the data folder of ${id}. Rename it back, and run this command again: mv ${from} ${to}`,
+    );
   }
 }
 

@@ -122,7 +122,7 @@ export async function readBackup(file: string): Promise<SavedChat> {
 
 /**
  * Bootstraps a cluster of the configured nodes from a saved chat. It writes the data folder of
- * `bootstrapNode`, which must be empty.
+ * `bootstrapNode` to `path`, which must be empty.
  *
  * The old cluster may have kept running after the chat was saved, so two precautions are taken:
  * - The sessions of clients are expired. Otherwise a client could resend a command that had already run
@@ -134,11 +134,11 @@ export async function createClusterFrom(
   { machine, applier, atMs }: SavedChat,
   config: ClusterConfig,
   bootstrapNode: NodeId,
+  path: string = nodeDataDir(config, bootstrapNode),
 ): Promise<void> {
   machine.expireClients();
   machine.skipMessageNumbers(maxMessagesSince(atMs, Date.now()));
 
-  const path = nodeDataDir(config, bootstrapNode);
   await bootstrapFromState(applier, {
     path,
     firstNode: bootstrapNode,
