@@ -6,7 +6,7 @@
  * 4. `updateRemoteConfig` adds it to the configuration files of the other machines.
  */
 
-import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isWildcardHost, parseAddress } from '../../config/address.ts';
@@ -14,7 +14,7 @@ import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../../config/c
 import { MAX_NODES } from '../../config/cluster-size.ts';
 import { ConfigError, readText } from '../../config/config-error.ts';
 import { configFilePath, loadConfig, resolveConfig } from '../../config/load-config.ts';
-import { adoptPath, makeFolder, replaceFile } from '../../disk/durable-files.ts';
+import { makeFolder, replaceFile } from '../../disk/durable-files.ts';
 import { requireRoomFor, requireSafeRemoval } from '../admin/membership-checks.ts';
 import {
   admissionSummary,
@@ -71,7 +71,7 @@ export async function joinCommand(hostArgument: string, options: JoinOptions): P
   const undo: RollbackSteps = [];
   const { file, node, clusterId } = await startNode(host, unitTemplate, options, undo).catch(
     (error: unknown) => {
-      for (const step of undo.toReversed()) step();
+      rollBack(undo);
       throw error;
     },
   );
@@ -112,6 +112,17 @@ export async function joinCommand(hostArgument: string, options: JoinOptions): P
     'If you use a proxy, update its list of nodes.',
   );
   return EXIT.ok;
+}
+
+/** Runs all steps, even if one fails. A full disk, for example, allows deleting but not rewriting a file. */
+function rollBack(undo: RollbackSteps): void {
+  for (const step of undo.toReversed()) {
+    try {
+      step();
+    } catch (error) {
+      printError(`warning: a change to this machine could not be undone (${(error as Error).message}).`);
+    }
+  }
 }
 
 /** Copies the cluster's files, checks this machine, adds it to its own configuration, and starts its node. */
@@ -228,10 +239,12 @@ function copyIfMissing(host: string, file: string, mode: number, undo: RollbackS
     throw new CliError(
       `cannot copy ${file} from ${host} with ssh. Copy the configuration and the secret to this machine yourself, then run this again.`,
     );
+
+  // The file appears whole or not at all, because the next attempt would take half a copy for the real one.
   makeFolder(dirname(file));
-  writeFileSync(file, text, { flag: 'wx', mode });
-  adoptPath(file);
-  undo.push(() => rmSync(file));
+  undo.push(() => rmSync(file, { force: true }));
+  replaceFile(file, text);
+  chmodSync(file, mode);
 }
 
 /**
