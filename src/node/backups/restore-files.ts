@@ -45,6 +45,7 @@ export async function restoreFiles(
   }
 
   syncFolder(targetFolder);
+  syncFolder(nodeFolder);
   // Give the copies the owner of the node's folder.
   if (method === 'copied') adoptTree(targetFolder, nodeFolder);
   return { ...checked, intact, notCopied, problem };
