@@ -90,6 +90,8 @@ export class BackupDraft {
     const path = this.#draftPathOf(file.id);
     if (!(await this.#reuse(file, path))) {
       if ((await download(path)) === 'lost') {
+        // A node may have sent a damaged copy.
+        rmSync(path, { force: true });
         this.lost.push(file);
         return;
       }
