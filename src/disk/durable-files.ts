@@ -121,7 +121,10 @@ function makeOneFolder(folder: string): void {
   } catch (cause) {
     // Another process created it first.
     if (systemCode(cause) === 'EEXIST' && isFolder(folder)) return;
-    const reason = `cannot create the folder ${folder} (${systemCode(cause)}). Choose another location for the data`;
+
+    const isFull = diskErrorCode(cause) === 'no-space';
+    const advice = isFull ? 'The disk is full. Free up space' : 'Choose another location for the data';
+    const reason = `cannot create the folder ${folder} (${systemCode(cause)}). ${advice}`;
     throw new DiskError(diskErrorCode(cause), folder, reason, { cause });
   }
 }
