@@ -156,7 +156,8 @@ export function noNodeReason(answers: readonly NodeAnswer[]): string {
   const reasons = answers.flatMap((answer) =>
     answer.kind === 'down' ? [`${answer.node}: ${answer.why}`] : [],
   );
-  return reasons.length === answers.length
-    ? `no node responds (${reasons.join('; ')})`
-    : 'the running nodes do not belong to a cluster yet';
+  if (reasons.length === answers.length) return `no node responds (${reasons.join('; ')})`;
+
+  const others = reasons.length === 0 ? '' : `, and the others do not respond (${reasons.join('; ')})`;
+  return `the running nodes do not belong to a cluster yet${others}`;
 }
