@@ -39,6 +39,7 @@ const POLL_EVERY_MS = 500;
  */
 const STAGGER_MS = 10_000;
 const NOT_ITS_TURN = 'The nodes before it go first.';
+const TRANSFERRED = 'It has transferred leadership.';
 
 /**
  * `conclave restart [ID]`: restarts a node of this machine without interrupting the chat. @returns 1 if it
@@ -72,7 +73,10 @@ export async function restartCommand(
     }
     if (obstacle !== lastPrinted) printLines(`Waiting to restart ${id}. ${obstacle}`);
     lastPrinted = obstacle;
-    await sleep(POLL_EVERY_MS);
+
+    // After a transfer, ask for the permit at once. If the new leader waits for a restart too, it would
+    // otherwise take the permit first, and hand the leadership back.
+    if (obstacle !== TRANSFERRED) await sleep(POLL_EVERY_MS);
   }
 
   const hasStarted = await systemctl('restart', unit);
@@ -156,7 +160,7 @@ export async function tryGetRestartPermit(
 
   // This node leads. It hands over first, and a later attempt asks the new leader for a permit.
   const transfer = await cluster.sendToLeader(after, { method: 'POST', path: '/transfer' });
-  return transfer.code === 'done' ? 'It has transferred leadership.' : transfer.message;
+  return transfer.code === 'done' ? TRANSFERRED : transfer.message;
 }
 
 /** Returns why the chat would stop without this node, or null if it would not. */
