@@ -8,7 +8,7 @@ import { LAST_COPY, filesText } from '../../status/file-copies.ts';
 import { findLeader } from '../../status/verdict.ts';
 import { foreignNodeError, isForeign, runningNodes, withinCluster } from '../api/one-cluster.ts';
 import type { ClusterAnswers } from '../api/query-cluster.ts';
-import { judgeCluster } from '../diagnose/cluster-health.ts';
+import { groupByMessage, judgeCluster } from '../diagnose/cluster-health.ts';
 import { formatSize, printLines } from '../output.ts';
 import { warningAboutLastCopy } from './membership-checks.ts';
 
@@ -115,9 +115,15 @@ export async function untilAdmitted(
     if (stage === null) return { kind: 'done', cluster };
 
     const why = progress.report(stage);
-    if (why !== null) return { kind: 'stuck', why };
+    if (why !== null) return { kind: 'stuck', why: withAlarms(why, cluster) };
     await sleep(POLL_EVERY_MS);
   }
+}
+
+/** Appends the nodes' own warnings. A stage does not know its cause if that is, say, the leader's full disk. */
+function withAlarms(why: string, cluster: ClusterAnswers): string {
+  const alarms = groupByMessage(runningNodes(cluster), (status) => status.alarms);
+  return [why, ...alarms.map((alarm) => alarm.replace(/\.$/, ''))].join('. ');
 }
 
 /** Describes what the admission is waiting for. Returns null once it is complete. */
