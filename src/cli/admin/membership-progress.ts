@@ -8,7 +8,7 @@ import { LAST_COPY, filesText } from '../../status/file-copies.ts';
 import { findLeader } from '../../status/verdict.ts';
 import { foreignNodeError, isForeign, runningNodes, withinCluster } from '../api/one-cluster.ts';
 import type { ClusterAnswers } from '../api/query-cluster.ts';
-import { groupByMessage, judgeCluster } from '../diagnose/cluster-health.ts';
+import { groupByMessage, judgeCluster, uploadSpaceWarnings } from '../diagnose/cluster-health.ts';
 import { formatSize, printLines } from '../output.ts';
 import { warningAboutLastCopy } from './membership-checks.ts';
 
@@ -122,7 +122,10 @@ export async function untilAdmitted(
 
 /** Appends the nodes' own warnings. A stage does not know its cause if that is, say, the leader's full disk. */
 function withAlarms(why: string, cluster: ClusterAnswers): string {
-  const alarms = groupByMessage(runningNodes(cluster), (status) => status.alarms);
+  const alarms = groupByMessage(runningNodes(cluster), (status) => [
+    ...status.alarms,
+    ...uploadSpaceWarnings(status),
+  ]);
   return [why, ...alarms.map((alarm) => alarm.replace(/\.$/, ''))].join('. ');
 }
 

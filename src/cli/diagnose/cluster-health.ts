@@ -237,7 +237,8 @@ function collectWarnings(up: readonly NodeStatus[]): readonly string[] {
  */
 const isNotAboutSplit = (alarm: string): boolean => !alarm.includes('belongs to another cluster');
 
-const uploadSpaceWarnings = ({ disk, diskFull }: NodeStatus): readonly string[] =>
+/** Warns about a disk that is nearly or just full, but has not failed a write of the log. */
+export const uploadSpaceWarnings = ({ disk, diskFull }: NodeStatus): readonly string[] =>
   !disk || diskFull || disk.freeBytes >= LOG_RESERVE_BYTES
     ? []
     : [
