@@ -1,0 +1,18 @@
+/*
+ * Turns this process into the host of several machines. Import it before the product, whose libraries may
+ * keep references to the functions that it replaces.
+ */
+
+import { syncBuiltinESMExports } from 'node:module';
+import { installClock } from './clock.ts';
+import { installDisks } from './disks.ts';
+import { captureOutput } from './hosted-process.ts';
+import { installNetwork } from './network.ts';
+import { installPrograms } from './programs.ts';
+
+captureOutput();
+installClock();
+installDisks();
+installNetwork();
+installPrograms();
+syncBuiltinESMExports();

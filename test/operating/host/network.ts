@@ -1,0 +1,114 @@
+/*
+ * Gives each machine its own name and loopback address, and each socket an owner. The sockets are real.
+ *
+ * The machine `m3.localhost` has the address 127.0.1.3. A process can listen only there, so commands see the
+ * other machines as remote, and all machines can use the same ports.
+ */
+
+import dns from 'node:dns';
+import http from 'node:http';
+import { Server, Socket, isIP, type ListenOptions } from 'node:net';
+import os from 'node:os';
+import { currentProcess, runAs, type HostedProcess } from './hosted-process.ts';
+
+/** The name of the machine with this number, from 1 to 254. */
+export const hostName = (number: number): string => `m${number}.localhost`;
+
+/** Resolves a machine's name. No other name is ever looked up. */
+export function addressOf(host: string): string {
+  if (isIP(host) !== 0) return host;
+
+  const number = /^m(\d+)\.localhost$/.exec(host)?.[1];
+  if (number === undefined) throw new Error(`${host} is not a machine of this test`);
+  return `127.0.1.${number}`;
+}
+
+/** Replaces the lookup of names, and makes listening, connecting and requesting known to their process. */
+export function installNetwork(): void {
+  const realHostname = os.hostname();
+  os.hostname = () => currentProcess()?.host ?? realHostname;
+
+  installLookups();
+  installServers();
+  installClients();
+}
+
+function installLookups(): void {
+  type Options = { readonly all?: boolean } | undefined;
+  type Found = (error: null, address: unknown, family?: number) => void;
+
+  const lookUp = async (host: string, options: Options) => {
+    const found = { address: addressOf(host), family: 4 };
+    return options?.all === true ? [found] : found;
+  };
+
+  // Every connection of a command begins with this lookup, so this is where it can be delayed.
+  const lookUpAfterDelay = async (host: string, options: Options, found: Found): Promise<void> => {
+    await currentProcess()?.delay;
+    const result = await lookUp(host, options);
+    if (Array.isArray(result)) found(null, result);
+    else found(null, result.address, result.family);
+  };
+
+  Object.assign(dns.promises, { lookup: lookUp });
+  Object.assign(dns, {
+    lookup: (host: string, ...rest: readonly unknown[]) =>
+      void lookUpAfterDelay(host, rest.at(-2) as Options, rest.at(-1) as Found),
+  });
+}
+
+function installServers(): void {
+  const listen = Reflect.get(Server.prototype, 'listen') as (...args: readonly unknown[]) => Server;
+
+  Server.prototype.listen = function (this: Server, ...args: readonly unknown[]): Server {
+    const owner = currentProcess();
+    if (owner === undefined) return listen.apply(this, [...args]);
+    if (owner.hasEnded) return this;
+
+    // The address is either an object, or a port and a host.
+    const [first, second] = args;
+    const options = (typeof first === 'object' ? first : { port: first, host: second }) as ListenOptions;
+    const callbacks = args.filter((argument) => typeof argument === 'function');
+
+    const host = addressOf(options.host ?? '0.0.0.0');
+    if (host !== addressOf(owner.host)) {
+      const error = Object.assign(new Error(`listen EADDRNOTAVAIL: ${host}`), { code: 'EADDRNOTAVAIL' });
+      process.nextTick(() => this.emit('error', error));
+      return this;
+    }
+
+    // The second handler covers a process that ends while the port is being opened.
+    const close = (): void => void this.close();
+    this.once('close', owner.atEnd(close));
+    this.prependOnceListener('listening', () => owner.hasEnded && close());
+    this.prependListener('connection', (socket: Socket) => adopt(socket, owner));
+    return listen.call(this, { ...options, host }, ...callbacks);
+  };
+}
+
+function installClients(): void {
+  const connect = Reflect.get(Socket.prototype, 'connect') as (...args: readonly unknown[]) => Socket;
+  Socket.prototype.connect = function (this: Socket, ...args: readonly unknown[]): Socket {
+    const owner = currentProcess();
+    connect.apply(this, [...args]);
+    if (owner !== undefined) adopt(this, owner);
+    return this;
+  };
+
+  // Fetching a status changes nothing, and commands do it so often that it would crowd out the other steps.
+  const request = http.request as (...args: readonly unknown[]) => http.ClientRequest;
+  http.request = (...args: readonly unknown[]) => {
+    const path = (args[1] as http.RequestOptions | undefined)?.path;
+    if (path !== '/status') currentProcess()?.step('request');
+    return request(...args);
+  };
+}
+
+/** Makes a socket's handlers run as its owner, and closes the socket when the owner ends. */
+function adopt(socket: Socket, owner: HostedProcess): void {
+  const emit = socket.emit.bind(socket) as (...args: readonly unknown[]) => boolean;
+  socket.emit = (...args: readonly unknown[]) => runAs(owner, () => emit(...args));
+
+  const forget = owner.atEnd(() => socket.destroy());
+  socket.once('close', forget);
+}

@@ -1,0 +1,231 @@
+/*
+ * What a run does, and the generator of its rounds. A run is a series of rounds on one chat. In each round, a
+ * user posts, troubles begin, the user posts again, and the operator runs a command until it succeeds.
+ *
+ * A number that picks a machine or a post is taken modulo the number of candidates, so every plan is valid.
+ */
+
+import fc from 'fast-check';
+
+/** What a user does. */
+export type Traffic =
+  | { readonly kind: 'message' }
+  | { readonly kind: 'file'; readonly bytes: number }
+  | { readonly kind: 'deletion'; readonly post: number };
+
+export const DAMAGES = ['changed', 'cut-off', 'emptied', 'extended', 'removed'] as const;
+export type Damage = (typeof DAMAGES)[number];
+
+/** A damage to one part of a backup. `file` picks the uploaded file, if that is the part. */
+export interface BackupDamage {
+  readonly part: 'snapshot' | 'file' | 'folder' | 'note';
+  readonly file: number;
+  readonly damage: Damage;
+}
+
+/**
+ * A condition that begins before the command. The operator ends it after the command has failed.
+ * - `node-down`: a node is killed, and stays down.
+ * - `node-behind`: a node is killed, misses some posts, and starts again just before the command.
+ * - `low-disk`, `full-disk`, `slow-disk`: see `host/disks.ts`.
+ * - `damaged-copies`: some or all nodes' copies of a file are damaged. This is never undone.
+ * - `unreadable-copy`: a node cannot read its copy of a file, and the others have lost theirs.
+ * - `last-copy-down`: the only node that has a file is down.
+ * - `running-snapshot`: all nodes are writing a snapshot, which lacks the latest message.
+ * - `foreign-node`: at a member's address runs a node that has founded its own cluster.
+ * - `no-ssh`: no machine can log in to another.
+ * - `mistyped-folder`: a node's configuration names another data folder than the one in use.
+ */
+export type TroubleKind =
+  | 'node-down'
+  | 'node-behind'
+  | 'low-disk'
+  | 'full-disk'
+  | 'slow-disk'
+  | 'damaged-copies'
+  | 'unreadable-copy'
+  | 'last-copy-down'
+  | 'running-snapshot'
+  | 'foreign-node'
+  | 'no-ssh'
+  | 'mistyped-folder';
+
+export interface Trouble {
+  readonly kind: TroubleKind;
+  /** Picks the machine. Null means the one that the command is about, such as the node to replace. */
+  readonly machine: number | null;
+  readonly file: number;
+  readonly damage: Damage;
+  /** How many copies of the file are spared. */
+  readonly spared: number;
+}
+
+/**
+ * What happens in the middle of a command.
+ * - `disk-fills`: the disk that the command writes to is full from this write on.
+ * - `no-room`: only this write finds no room, as when a large file does not fit but small ones do.
+ * - `disk-error`: this change on the disk fails.
+ * - `command-killed`: the command gets SIGKILL.
+ * - `node-killed`: a node gets SIGKILL, and systemd restarts it.
+ * - `traffic`: a user acts before the command goes on.
+ */
+export type InterruptionKind =
+  'disk-fills' | 'no-room' | 'disk-error' | 'command-killed' | 'node-killed' | 'traffic';
+
+/** Each interruption has an attempt of its own, and strikes `gap` steps later than the one before. */
+export interface Interruption {
+  readonly kind: InterruptionKind;
+  readonly gap: number;
+  readonly machine: number;
+  readonly traffic: Traffic;
+}
+
+/** Two names, so that backups replace older ones, and share files with their neighbor. */
+const backupName = fc.constantFrom('mon', 'tue');
+const pick = fc.nat(11);
+const damage = fc.constantFrom(...DAMAGES);
+
+const backupDamage: fc.Arbitrary<BackupDamage> = fc.record({
+  part: fc.constantFrom('file', 'file', 'file', 'snapshot', 'snapshot', 'folder', 'note'),
+  file: pick,
+  damage,
+});
+
+const listOf = <Item>(item: fc.Arbitrary<Item>, minLength: number, maxLength: number) =>
+  fc.array(item, { minLength, maxLength, size: 'max' });
+
+/** What the operator chooses for each command. The file of its procedure explains the fields. */
+const CHOICES = {
+  backup: fc.record({ name: backupName, asks: fc.boolean(), damages: listOf(backupDamage, 0, 3) }),
+  'backup --verify': fc.record({ name: backupName, damages: listOf(backupDamage, 8, 16) }),
+  restore: fc.record({ name: backupName, namesNode: fc.boolean(), damages: listOf(backupDamage, 0, 2) }),
+  recover: fc.record({ namesNode: fc.boolean() }),
+  join: fc.record({
+    purpose: fc.constantFrom('replace', 'replace', 'add', 'reinstall'),
+    hasFiles: fc.boolean(),
+    namesNode: fc.boolean(),
+    mistake: fc.constantFrom('none', 'own-cluster', 'old-folder'),
+  }),
+  'members replace': fc.record({ startsLate: fc.boolean(), mistake: fc.constantFrom('none', 'own-cluster') }),
+  'members remove': fc.record({ asks: fc.boolean() }),
+  restart: fc.record({ isEverywhere: fc.boolean() }),
+  snapshot: fc.constant<object>({}),
+} as const;
+
+export type CommandName = keyof typeof CHOICES;
+export type Choices<Name extends CommandName> =
+  (typeof CHOICES)[Name] extends fc.Arbitrary<infer Value> ? Value : never;
+
+/** What can happen to a command. */
+interface Hazards {
+  readonly troubles: readonly TroubleKind[];
+  readonly interruptions: readonly InterruptionKind[];
+  /** The most interruptions in a round, and the most steps between two. Together they span the command. */
+  readonly maxInterruptions: number;
+  readonly maxGap: number;
+}
+
+const ON_DISK = ['disk-fills', 'no-room', 'disk-error', 'command-killed'] as const;
+const ON_NETWORK = ['command-killed', 'node-killed', 'traffic'] as const;
+const ON_BOTH = [...new Set([...ON_DISK, ...ON_NETWORK])];
+const OF_NODES = ['node-down', 'node-behind', 'full-disk', 'running-snapshot', 'foreign-node'] as const;
+const OF_FILES = ['low-disk', 'slow-disk', 'damaged-copies', 'unreadable-copy', 'last-copy-down'] as const;
+
+export const HAZARDS: Readonly<Record<CommandName, Hazards>> = {
+  backup: { troubles: [...OF_NODES, ...OF_FILES], interruptions: ON_BOTH, maxInterruptions: 8, maxGap: 6 },
+  // The troubles strike the backup that is made first.
+  'backup --verify': {
+    troubles: [...OF_NODES, ...OF_FILES],
+    interruptions: [],
+    maxInterruptions: 0,
+    maxGap: 0,
+  },
+  restore: { troubles: ['damaged-copies'], interruptions: ON_DISK, maxInterruptions: 12, maxGap: 9 },
+  recover: {
+    troubles: ['node-down', 'low-disk', 'damaged-copies', 'running-snapshot'],
+    interruptions: ON_DISK,
+    maxInterruptions: 12,
+    maxGap: 7,
+  },
+  join: {
+    troubles: [...OF_NODES, ...OF_FILES, 'no-ssh'],
+    interruptions: ON_BOTH,
+    maxInterruptions: 6,
+    maxGap: 6,
+  },
+  'members replace': {
+    troubles: [...OF_NODES, ...OF_FILES],
+    interruptions: ON_NETWORK,
+    maxInterruptions: 2,
+    maxGap: 2,
+  },
+  'members remove': {
+    troubles: [...OF_NODES, ...OF_FILES],
+    interruptions: ON_NETWORK,
+    maxInterruptions: 1,
+    maxGap: 1,
+  },
+  restart: {
+    troubles: [...OF_NODES, 'mistyped-folder'],
+    interruptions: ON_NETWORK,
+    maxInterruptions: 2,
+    maxGap: 2,
+  },
+  snapshot: {
+    troubles: ['running-snapshot'],
+    interruptions: ['node-killed', 'traffic'],
+    maxInterruptions: 1,
+    maxGap: 2,
+  },
+};
+
+export const COMMAND_NAMES = Object.keys(CHOICES) as readonly CommandName[];
+
+export interface Round<Name extends CommandName = CommandName> {
+  readonly command: Name;
+  readonly choices: Choices<Name>;
+  /** Picks the machine that the command is about. */
+  readonly machine: number;
+  readonly traffic: readonly Traffic[];
+  readonly troubles: readonly Trouble[];
+  /** What users do once the troubles have begun. */
+  readonly laterTraffic: readonly Traffic[];
+  readonly interruptions: readonly Interruption[];
+}
+
+export interface Plan {
+  readonly nodes: 1 | 3;
+  readonly rounds: readonly Round[];
+}
+
+/** More than a stream reads at once, so that such a file is written in several steps. */
+const LARGE_FILE_BYTES = 100_000;
+
+const traffic: fc.Arbitrary<Traffic> = fc.oneof(
+  fc.constant({ kind: 'message' as const }),
+  fc.record({ kind: fc.constant('file' as const), bytes: fc.constantFrom(2, 700, 3_000, LARGE_FILE_BYTES) }),
+  fc.record({ kind: fc.constant('deletion' as const), post: pick }),
+);
+
+export function roundOf(command: CommandName): fc.Arbitrary<Round> {
+  const { troubles, interruptions, maxInterruptions, maxGap } = HAZARDS[command];
+  const trouble = fc.record({
+    kind: fc.constantFrom(...troubles),
+    machine: fc.option(pick, { freq: 2 }),
+    file: pick,
+    damage,
+    spared: fc.nat(2),
+  });
+  const interruption = () =>
+    fc.record({ kind: fc.constantFrom(...interruptions), gap: fc.nat(maxGap), machine: pick, traffic });
+
+  return fc.record({
+    command: fc.constant(command),
+    choices: CHOICES[command] as fc.Arbitrary<Choices<CommandName>>,
+    machine: pick,
+    traffic: listOf(traffic, 0, 2),
+    troubles: listOf(trouble, 0, 2),
+    laterTraffic: listOf(traffic, 0, 2),
+    interruptions: maxInterruptions === 0 ? fc.constant([]) : listOf(interruption(), 0, maxInterruptions),
+  });
+}

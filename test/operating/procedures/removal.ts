@@ -1,0 +1,68 @@
+/* Checks the promises of "Files during a removal" in docs/guides/operations.md, by looking at the disks. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { LAST_COPY } from '../../../src/status/file-copies.ts';
+import { check, contentOf, majorityOf } from '../claims.ts';
+import type { UploadedFile } from '../ledger.ts';
+import type { Machine } from '../machine.ts';
+import type { Attempt } from '../operator.ts';
+import type { World } from '../world.ts';
+
+/** The removal of one member, over all attempts of its command. */
+export class Removal {
+  readonly #world: World;
+  readonly #old: Machine;
+  readonly #remaining: readonly Machine[];
+  /** The files that a running node had before the command. A majority must get these. */
+  readonly #reachable: readonly UploadedFile[];
+  /** Whether the old node has been down. The cluster then cannot wait for the files that only it has. */
+  #wasDown: boolean;
+  #isWarned = false;
+  #isChecked = false;
+
+  constructor(world: World, old: Machine, remaining: readonly Machine[]) {
+    const { site, ledger } = world;
+    this.#world = world;
+    this.#old = old;
+    this.#remaining = remaining;
+    this.#reachable = ledger.files.filter((file) => site.holdersOf(file, site.running).length > 0);
+    this.#wasDown = site.statusOf(old) === null;
+  }
+
+  /** Checks the copies as soon as the member is gone, whether or not the command has seen that. */
+  checkAttempt({ code, stdout }: Attempt): void {
+    const { site, ledger } = this.#world;
+    this.#isWarned ||= stdout.includes(LAST_COPY);
+    this.#wasDown ||= site.statusOf(this.#old) === null;
+
+    const members = site.newestStatus?.members;
+    if (this.#isChecked || members === undefined || members.some(({ id }) => id === this.#old.id)) return;
+    this.#isChecked = true;
+
+    for (const file of ledger.files) {
+      const copies = this.#copiesOf(file);
+      const needed = this.#reachable.includes(file) ? majorityOf(this.#remaining.length) : 1;
+      if (copies >= needed) continue;
+
+      const sentence = `${this.#old.id} was removed with ${copies} of ${needed} copies of ${file.name}`;
+      check(this.#wasDown && copies === 0, sentence);
+      check(this.#isWarned || code !== 0, `${sentence}, and without a warning`);
+      this.#world.reached.add('a removal warns about a last copy');
+    }
+  }
+
+  /** The leader compares only names and sizes, so a damaged copy of the right size counts. */
+  #copiesOf({ id, content }: UploadedFile): number {
+    return this.#remaining.filter((member) => contentOf(member.copyOf(id))?.length === content.length).length;
+  }
+
+  /** Destroys the old machine. */
+  async finish(): Promise<void> {
+    const { site, ledger } = this.#world;
+    this.#old.kill();
+    await sleep(1);
+
+    this.#old.wipe();
+    for (const file of ledger.files) file.isLost = site.holdersOf(file, this.#remaining).length === 0;
+  }
+}
