@@ -120,7 +120,7 @@ export async function untilAdmitted(
   }
 }
 
-/** Appends the nodes' own warnings. A stage does not know its cause if that is, say, the leader's full disk. */
+/** Appends the nodes' own warnings, which may name a cause that the stage lacks, such as a full disk. */
 function withAlarms(why: string, cluster: ClusterAnswers): string {
   const alarms = groupByMessage(runningNodes(cluster), (status) => [
     ...status.alarms,

@@ -2,8 +2,8 @@
  * Two ways to create a new cluster from existing data. `conclave restore` starts from a backup.
  * `conclave recover` starts from a surviving node's data folder, after a majority has lost its data.
  * Both load the chat's state machine (`chat.machine`), and write it with its files into a draft of one node's
- * folder. That node is the bootstrap node. Only then do they rename the old data folders, and put the draft in
- * place. The other nodes start empty and copy the chat from there.
+ * folder. That node is the bootstrap node. Only then do they rename the old data folders, and put the draft
+ * in place. The other nodes start empty and copy the chat from there.
  */
 
 import { dirname, resolve } from 'node:path';
@@ -494,7 +494,9 @@ function refuseHalfPublished(config: ClusterConfig): void {
     const isHalfPublished = !existsSync(path) && existsSync(draftOf(path)) && countOldFolders(path) > 0;
     if (!isHalfPublished) continue;
 
-    const [from, to] = [oldPathOf(path, countOldFolders(path)), path].map((it) => shellPath(it, process.cwd()));
+    const [from, to] = [oldPathOf(path, countOldFolders(path)), path].map((it) =>
+      shellPath(it, process.cwd()),
+    );
     throw new CliError(
       `an earlier command was interrupted after it had renamed the data folder of ${id}. Rename it back, and run this command again: mv ${from} ${to}`,
     );
