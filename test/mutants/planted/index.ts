@@ -18,6 +18,7 @@ import { loginBugs } from './logins.ts';
 import { membershipBugs } from './membership.ts';
 import { messageMetadataBugs } from './message-metadata.ts';
 import { moderationAndImportBugs } from './moderation-and-imports.ts';
+import { operatingBugs } from './operating.ts';
 import { clientBugs, pipeBugs } from './pipe-and-client.ts';
 import { preVoteBugs } from './pre-vote.ts';
 import { privacyBugs } from './privacy.ts';
@@ -70,6 +71,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...threadRoomAndProfileBugs,
   ...webhookAndPushBugs,
   ...uploadBugs,
+  ...operatingBugs,
   ...accountBugs,
   ...loginBugs,
   ...administratorBugs,
