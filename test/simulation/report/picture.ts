@@ -3,6 +3,7 @@ import { decodeFrame } from '../../../src/raft/driver/frames.ts';
 import type { Entry } from '../../../src/raft/core/entry.ts';
 import { nodeIds } from '../faults/draw-plan.ts';
 import type { Plan } from '../faults/plan.ts';
+import { ALL_FORMATS } from '../world/releases.ts';
 import type { RecordedEvent } from './event-log.ts';
 import { TraceState } from './trace-state.ts';
 import { formatFrame, formatEvent, isWorthReporting } from './format-event.ts';
@@ -10,6 +11,7 @@ import { formatFrame, formatEvent, isWorthReporting } from './format-event.ts';
 /** What the page draws, as plain data. Times in milliseconds. */
 export interface Picture {
   readonly title: string;
+  /** The initial nodes and the spares. Other fields name a node by its position here. */
   readonly nodes: readonly NodeId[];
   readonly endMs: number;
   /** Periods in which a node's term, role and state did not change. */
@@ -56,7 +58,7 @@ interface LogState {
 
 /** Builds the diagram data from a run's events. */
 export function pictureOf(plan: Plan, recorded: readonly RecordedEvent[], verdict: string): Picture {
-  const nodes = nodeIds(plan.nodes);
+  const nodes = nodeIds(plan.nodes + plan.spares);
   const state = new TraceState(nodes);
   const columnOf = (node: NodeId): number => nodes.indexOf(node);
   const stretches: Stretch[] = [];
@@ -130,7 +132,7 @@ export function pictureOf(plan: Plan, recorded: readonly RecordedEvent[], verdic
         break;
       case 'frame-sent': {
         const { id, from, to, bytes } = happening;
-        const frame = decodeFrame(bytes);
+        const frame = decodeFrame(bytes, ALL_FORMATS);
         const kind = frame.kind === 'raft' ? frame.message.kind : frame.kind;
         arrows.set(id, {
           from: columnOf(from),
