@@ -16,7 +16,10 @@ describe('two nodes that join a simulated three-node cluster', () => {
   it.each(SEEDS)('are promoted to voters one at a time when both are ready at once, seed %i', (seed) => {
     const joinFault = { id: 1, atMs: 300, kind: 'newcomers', forMs: 60, fate: 'together' } as const;
     const counts = runAndCheck(planWithFaults(seed, 'within', [joinFault], 2));
-    expect(counts['promoted']).toBeGreaterThan(0);
+
+    // Both disks were held back until the same moment, and one leader promoted both nodes. An invariant
+    // fails the run if it did so in one entry.
+    expect(counts).toMatchObject({ heldNewcomers: 2, terms: 1, voters: 5 });
   });
 
   it.each(SEEDS)(
@@ -24,7 +27,11 @@ describe('two nodes that join a simulated three-node cluster', () => {
     (seed) => {
       const joinFault = { id: 1, atMs: 300, kind: 'newcomers', forMs: 150, fate: 'unheard' } as const;
       const counts = runAndCheck(planWithFaults(seed, 'within', [joinFault], 2));
-      expect(counts['promoted']).toBeGreaterThan(0);
+
+      // The promotion never arrived, so the node voted while its own log still called it a learner.
+      expect(counts).toMatchObject({ unheardPromotions: 1, voters: 5 });
+      expect(counts['votesOfLearners']).toBeGreaterThan(0);
+      expect(counts['terms']).toBeGreaterThan(1);
     },
   );
 });

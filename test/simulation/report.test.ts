@@ -15,10 +15,13 @@ import type { Plan } from './faults/plan.ts';
 import { failureReport } from './report/failure-report.ts';
 import { htmlTrace } from './report/html-trace.ts';
 import { ndjsonTrace } from './report/ndjson-trace.ts';
+import { pictureOf } from './report/picture.ts';
 import { readRegression, saveRegression, type Regression } from './report/regression.ts';
 import { shrink } from './report/shrink.ts';
 import type { RecordedEvent } from './report/event-log.ts';
 import { run, type Outcome } from './run.ts';
+import { planWithFaults } from './scenario-helpers.ts';
+import { REAL_SETTINGS } from './world/real-settings.ts';
 
 const FAILURE = { invariant: 'Election Safety', what: 'two leaders', stack: '' };
 /** How many of its last events the report of a failed run shows. */
@@ -40,6 +43,20 @@ describe('trace export of a simulated run', () => {
     expect(page.includes('"stretches":[{'), 'the diagram data is embedded').toBe(true);
     // No `src` or `href` starts with `http://`, `https://` or `//`.
     expect(/(src|href)="(https?:)?\/\//.test(page), 'it loads nothing').toBe(false);
+  });
+
+  it('pictureOf draws a spare node that joins, and commands in the format of the next release', () => {
+    const addition = { id: 1, atMs: 50, kind: 'members', change: 'add', luck: 0 } as const;
+    const upgrade = { id: 2, atMs: 0, kind: 'roll', everyMs: 1 } as const;
+    const grown = { ...planWithFaults(1, 'within', [addition, upgrade], 1), forMs: 200 };
+    const events: RecordedEvent[] = [];
+    expect(run(grown, (event) => events.push(event)).counts).toMatchObject({ rulesVersion: 2, voters: 4 });
+
+    const { nodes, messages, logs } = pictureOf(grown, events, 'all held');
+
+    expect(nodes).toEqual(['n1', 'n2', 'n3', 'n4']);
+    expect(new Set(messages.map(({ from }) => from))).toEqual(new Set([0, 1, 2, 3]));
+    expect(new Set(logs.map(({ node }) => node))).toEqual(new Set([0, 1, 2, 3]));
   });
 
   it('ndjsonTrace writes one JSON object per event, with the node, its role and its log length', () => {
@@ -143,8 +160,10 @@ describe('handling of a failed simulated run', () => {
 
       const { plan: read } = readRegression(path);
 
-      // The missing setting is drawn from the seed again, so it has the same value as in `plan`.
-      expect(read).toEqual({ ...plan, thinkMs: 3, weather: { ...plan.weather, loss: 0.42 } });
+      // The missing setting gets the value of a real node.
+      const { windowCommands } = REAL_SETTINGS.raft.submitter;
+      const raft = { ...plan.settings.raft, submitter: { ...submitter, windowCommands } };
+      expect(read).toEqual({ ...plan, thinkMs: 3, weather, settings: { ...plan.settings, raft } });
     } finally {
       rmSync(folder, { recursive: true });
     }

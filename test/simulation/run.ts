@@ -56,6 +56,7 @@ export function run(plan: Plan, listener: Listener | null = null): Outcome {
       rulesVersion: checker.reference.behaviour,
       terms: checker.history.leaderOfTerm.size,
       lost: world.hosts.filter(({ health }) => health.lost !== null || health.isForeign).length,
+      voters: world.operator.voterIds.length,
       ...checker.census.counts,
       ...(plan.outside === true ? checker.reference.importAndEmail.counts : {}),
       ...checker.reference.accountRecords.counts,
@@ -66,7 +67,8 @@ export function run(plan: Plan, listener: Listener | null = null): Outcome {
 function simulate(world: World): void {
   // Start the nodes. In a calm birth, clients and faults wait until the cluster is bootstrapped.
   const hasRooms = world.plan.devices !== undefined;
-  if (hasRooms && world.dice.of('rooms').chance(START_UPGRADED_SHARE)) world.operator.beginWithNext();
+  const startsUpgraded = hasRooms && world.dice.of('rooms').chance(START_UPGRADED_SHARE);
+  if (startsUpgraded || world.plan.raisesLate === true) world.operator.beginWithNext();
   for (const host of world.hosts) if (host.isInUse) host.start();
   if (world.plan.birth === 'calm')
     expectEventually(world, 'A Cluster Is Born', () =>

@@ -13,13 +13,13 @@ const endMsOf = (fault: Fault): number =>
   fault.atMs + ('downMs' in fault ? fault.downMs : 'forMs' in fault ? fault.forMs : 0);
 
 /**
- * A plan for three nodes with a reliable network, frequent snapshots, and only the given faults.
+ * A plan for three nodes with a reliable network, frequent snapshots, no gate, and only the given faults.
  * `budget`: whether a minority of the disks (`within`) or more (`over`) may be destroyed.
  * `spares`: the number of extra machines that may join.
  */
 export function planWithFaults(seed: number, budget: Budget, faults: readonly Fault[], spares = 0): Plan {
   const drawn = drawPlan(seed, { nodes: 3, steps: null, budget });
-  const { raft } = drawn.settings;
+  const { gate: _, raft, ...settings } = drawn.settings;
   const snapshots = { ...raft.snapshots, everyLogBytes: 1_500, trailingBytes: 0, chunkBytes: 300 };
   return {
     ...drawn,
@@ -27,7 +27,7 @@ export function planWithFaults(seed: number, budget: Budget, faults: readonly Fa
     spares,
     forMs: Math.max(...faults.map(endMsOf)) + AFTERWARDS_MS,
     weather: { ...CALM, clockRates: [1, 1, 1, 1] },
-    settings: { ...drawn.settings, raft: { ...raft, snapshots, maxUncommittedBytes: 65_536 } },
+    settings: { ...settings, raft: { ...raft, snapshots, maxUncommittedBytes: 65_536 } },
     faults,
   };
 }

@@ -22,7 +22,7 @@ import { nodeId } from '../../src/base/ordered-log.ts';
 import { IS_DEEP } from '../support/test-depth.ts';
 import { planWithFaults, runAndCheck } from './scenario-helpers.ts';
 import { drawPlan } from './faults/draw-plan.ts';
-import type { Fault } from './faults/plan.ts';
+import type { Fault, Plan } from './faults/plan.ts';
 
 const [n1, n2, n3] = [nodeId('n1'), nodeId('n2'), nodeId('n3')];
 
@@ -54,6 +54,9 @@ const damage = (
   how,
   downMs,
 });
+
+/** Gives the clients so little time between their commands that every disk is usually writing. */
+const busy = (plan: Plan): Plan => ({ ...plan, thinkMs: 8 });
 
 const SEEDS = [1];
 
@@ -90,29 +93,35 @@ describe('simulated three-node cluster', () => {
 
       const counts = runAndCheck(planWithFaults(seed, 'within', [slowDisk, truncation, crash]));
 
-      // Only n2 lost durable data, so no other node may need to be readmitted.
-      expect(counts['readmitted']).toBeLessThanOrEqual(1);
+      // n2 found its loss and was readmitted. No other node lost durable data.
+      expect(counts).toMatchObject({ doubts: 1, readmitted: 1, voters: 3 });
     },
   );
 
   it('finds no log suspect after all nodes lose power in the middle of a batch', () => {
     for (let index = 0; index < (IS_DEEP ? 3 : 1); index += 1) {
       const cut = powerCutOnAllNodes(300 + 10 * index, 'power');
-      expect(runAndCheck(planWithFaults(index + 1, 'within', [cut]))).toMatchObject({ doubts: 0 });
+      const counts = runAndCheck(busy(planWithFaults(index + 1, 'within', [cut])));
+      expect(counts).toMatchObject({ crashesInMidBatch: 3, doubts: 0 });
     }
   });
 
   it('stays safe when all disks lose a batch that they had confirmed', () => {
-    for (let index = 0; index < (IS_DEEP ? 4 : 1); index += 1) {
+    const doubts = Array.from({ length: IS_DEEP ? 4 : 1 }, (_, index) => {
       const cut = powerCutOnAllNodes(300 + 10 * index, 'power-and-batch');
-      runAndCheck(planWithFaults(index + 1, 'over', [cut]));
-    }
+      const counts = runAndCheck(busy(planWithFaults(index + 1, 'over', [cut])));
+      expect(counts['crashesInMidBatch']).toBe(3);
+      return counts['doubts'] ?? 0;
+    });
+
+    // A batch can survive by chance. In some run, a node must have found that it had lost one.
+    expect(Math.max(...doubts)).toBeGreaterThan(0);
   });
 
   it.each(SEEDS)('readmits no node when two of the three data folders are wiped, seed %i', (seed) => {
     const emptied = [damage(1, 500, n1, 'wipe'), damage(2, 505, n3, 'wipe')];
     const counts = runAndCheck(planWithFaults(seed, 'over', emptied));
-    expect(counts['readmitted']).toBe(0);
+    expect(counts).toMatchObject({ outages: 1, readmitted: 0 });
   });
 
   it.runIf(IS_DEEP).each(SEEDS)(
@@ -130,10 +139,14 @@ describe('simulated three-node cluster', () => {
       });
 
       let leaders = 0;
+      let closedLinks = 0;
       const counts = runAndCheck(planWithFaults(seed, 'within', resets), ({ happening }) => {
+        if (happening.kind === 'link' && happening.now === 'the connection was reset') closedLinks += 1;
         if (happening.kind === 'role' && happening.role === 'leader') leaders += 1;
       });
 
+      // Each reset found both directions open again, and closed them.
+      expect(closedLinks).toBe(2 * resets.length);
       // Only the first election took place, and no node mistook a reset for the leader's death.
       expect(leaders).toBe(1);
       expect(counts['hints']).toBe(0);
@@ -144,6 +157,7 @@ describe('simulated three-node cluster', () => {
     const crash: Fault = { id: 1, atMs: 700, kind: 'leader', suffers: 'crash', forMs: 500 };
     const counts = runAndCheck(planWithFaults(seed, 'within', [crash]));
     expect(counts['hints']).toBeGreaterThan(0);
+    expect(counts['terms']).toBeGreaterThan(1);
   });
 
   it.runIf(IS_DEEP).each(SEEDS)('promotes an added node to voter and removes the leader, seed %i', (seed) => {
@@ -153,10 +167,14 @@ describe('simulated three-node cluster', () => {
     ] as const;
     const spareNodes = 1;
 
-    const counts = runAndCheck(planWithFaults(seed, 'within', changes, spareNodes));
+    let removedLeaders = 0;
+    const counts = runAndCheck(planWithFaults(seed, 'within', changes, spareNodes), ({ happening }) => {
+      if (happening.kind === 'role' && happening.reason === 'removed') removedLeaders += 1;
+    });
 
-    expect(counts['promoted']).toBeGreaterThan(0);
-    expect(counts['removed']).toBeGreaterThan(0);
+    // Three voters are left only if the new node has become one.
+    expect(removedLeaders).toBe(1);
+    expect(counts['voters']).toBe(3);
   });
 
   it.runIf(IS_DEEP)(
@@ -169,7 +187,7 @@ describe('simulated three-node cluster', () => {
         nodes.filter((one) => one !== successor).map((one) => [successor, one] as const),
       );
 
-      const termCounts = pairs.map(([successor, damaged]) => {
+      const runs = pairs.map(([successor, damaged]) => {
         const crash: Fault = {
           id: 4,
           atMs: 610,
@@ -195,11 +213,14 @@ describe('simulated three-node cluster', () => {
         const { raft } = plan.settings;
         const snapshots = { ...raft.snapshots, everyLogBytes: 1 << 20 };
         const settings = { ...plan.settings, raft: { ...raft, snapshots } };
-        return runAndCheck({ ...plan, settings })['terms'] ?? 0;
+        return runAndCheck({ ...plan, settings });
       });
 
-      // `terms` counts the terms that had a leader. At least one run must really have elected a successor.
-      expect(Math.max(...termCounts)).toBeGreaterThan(1);
+      // `terms` counts the terms that had a leader. In some run, a successor must really have been elected,
+      // and the old leader must have lost its removal.
+      const isComplete = ({ terms = 0, truncatedMemberships = 0 }: Record<string, number>): boolean =>
+        terms > 1 && truncatedMemberships > 0;
+      expect(runs.filter(isComplete).length).toBeGreaterThan(0);
     },
   );
 
@@ -215,10 +236,11 @@ describe('simulated three-node cluster', () => {
     const backlog: Fault = { id: 1, atMs: 300, kind: 'backlog', node: 'leader', stalls, forMs: 500 };
 
     let leaders = 0;
-    runAndCheck(planWithFaults(1, 'within', [backlog]), ({ happening }) => {
+    const counts = runAndCheck(planWithFaults(1, 'within', [backlog]), ({ happening }) => {
       if (happening.kind === 'role' && happening.role === 'leader') leaders += 1;
     });
 
+    expect(counts['overtakingFrames']).toBeGreaterThan(0);
     expect(leaders).toBe(elections);
   });
 
@@ -229,6 +251,7 @@ describe('simulated three-node cluster', () => {
 
     // Each of the three nodes reports that the version was raised.
     expect(counts['raised']).toBeGreaterThanOrEqual(3);
+    expect(counts['rulesVersion']).toBe(2);
   });
 
   it.each(SEEDS)(
@@ -247,13 +270,15 @@ describe('simulated five-node cluster', () => {
     // The theme sets up five nodes. Its random faults are replaced by a single `shrink`, in which the
     // operator removes all members but one, and then adds those four again.
     const drawn = drawPlan(seed, { nodes: null, steps: null, budget: 'within', theme: 'shrunk to one' });
-    const counts = runAndCheck({
-      ...drawn,
-      forMs: 1_200,
-      faults: [{ id: 1, atMs: 200, kind: 'shrink', luck: seed }],
+    const { gate: _, ...settings } = drawn.settings;
+    const faults = [{ id: 1, atMs: 200, kind: 'shrink', luck: seed }] as const;
+
+    let wasAlone = false;
+    const counts = runAndCheck({ ...drawn, settings, forMs: 1_200, faults }, ({ happening }) => {
+      wasAlone ||= happening.kind === 'operator' && happening.what === 'has one member left';
     });
 
-    expect(counts['removed']).toBeGreaterThanOrEqual(4);
-    expect(counts['promoted']).toBeGreaterThanOrEqual(4);
+    expect(wasAlone).toBe(true);
+    expect(counts['voters']).toBe(5);
   });
 });

@@ -6,8 +6,10 @@ import type { NodeHost } from './world/node-host.ts';
 import { MS, TICK_MS } from './world/settings.ts';
 import type { World } from './world/world.ts';
 
-/** The number of ticks within which each liveness condition must hold once the faults have ended. */
-export const LIVENESS_TICKS = 1_000;
+/** The least number of ticks within which each liveness condition must hold once the faults have ended. */
+const LIVENESS_TICKS = 1_000;
+/** A postponed snapshot may wait for two periods of 500 ms and a delay of 5 s. This adds a margin. */
+const POSTPONED_TICKS = 8_000 / TICK_MS;
 
 /**
  * Checks the cluster after all faults have ended. With a majority of intact disks it must recover by itself.
@@ -82,11 +84,15 @@ export function expectEventually(world: World, name: string, holds: () => boolea
     world.runUntil(() => false, 1);
   }
   if (!holds())
-    throw new BrokenInvariant(name, `not within ${LIVENESS_TICKS} ticks\n${describeCluster(world)}`);
+    throw new BrokenInvariant(name, `not within ${livenessTicks(world)} ticks\n${describeCluster(world)}`);
 }
 
-const livenessTimeoutMs = ({ plan }: World): number =>
-  (LIVENESS_TICKS * TICK_MS) / Math.min(1, ...plan.weather.clockRates);
+/** A real node waits much longer than a simulated one before it gives up on a snapshot transfer. */
+const livenessTicks = ({ plan, settings }: World): number =>
+  Math.max(plan.spreadsDraws ? POSTPONED_TICKS : LIVENESS_TICKS, 2 * settings.raft.snapshots.stallTicks);
+
+const livenessTimeoutMs = (world: World): number =>
+  (livenessTicks(world) * TICK_MS) / Math.min(1, ...world.plan.weather.clockRates);
 
 /** The members of the last committed membership, or the initial nodes if there is none. */
 function membersOf(world: World): readonly Pick<ClusterMember, 'id' | 'role' | 'promote' | 'replaces'>[] {
@@ -183,6 +189,11 @@ function checkRecovery(world: World): void {
       throw new BrokenInvariant('The State Hash Is Maintained', `that of ${id} is not the hash of its state`);
   }
 
+  // Every command, read and request has had its answer, and no work is left in the background.
+  expectEventually(world, 'Liveness: The Drivers Finish Their Work', () =>
+    membersThatRun(world).every(({ process }) => (process?.checks.unfinished() ?? null) === null),
+  );
+
   // Let the last pushes arrive. Then each `certain` client must have all the messages for its account.
   world.runUntil(() => false, 300);
   for (const { who, account } of certain) world.shownOracle.settle(who, account);
@@ -194,6 +205,7 @@ function checkRecovery(world: World): void {
  */
 function checkOutage(world: World): void {
   const { committed } = world.checker.history;
+  world.checker.census.counts.outages += 1;
   world.runUntil(() => false, livenessTimeoutMs(world));
   const leader = world.hosts.find(({ process }) => process?.node.core?.role === 'leader');
   if (leader !== undefined)
@@ -243,5 +255,9 @@ function describeCluster(world: World): string {
     return `${id}: ${role} of term ${term}, follows ${leader}, commit ${commitIndex}, applied ${appliedIndex}, last ${lastIndex}, ${standing}${damage === 'no' ? '' : ` (${damage})`}, members ${members.map((member) => member.id + (member.role === 'voter' ? '' : '?')).join(' ')}${membershipCommitted ? '' : ' (uncommitted)'}, incarnation ${incarnation}${waitingFor === null ? '' : `, waits for ${waitingFor}`}`;
   });
   const clients = world.clients.map(({ who, unanswered }) => `${who}: ${unanswered} unanswered`);
-  return [...nodes, ...clients].join('\n');
+  const unfinished = membersThatRun(world).flatMap(({ id, process }) => {
+    const what = process?.checks.unfinished() ?? null;
+    return what === null ? [] : [`${id} has ${what}`];
+  });
+  return [...nodes, ...unfinished, ...clients].join('\n');
 }

@@ -44,8 +44,12 @@ Faults:
              goes back in time; folders emptied, or replaced by those of another
              node or cluster
   history    files that fill up, fail, or return wrong bytes; logs purged
-  clients    slow, disconnected, or restarted with what they had saved
+  clients    slow, disconnected, or restarted with what they had saved; bursts of
+             commands that overflow a node's queues, or are slow to apply
+  leaders    refusing proposals during a transfer that fails; elected again
+             after their entries were truncated
   operators  nodes added, removed, replaced, or returned with their old folder;
+             non-voters added, damaged or promoted; a gate that objects;
              five voters shrunk to one and grown again; rolling upgrades and
              downgrades
 

@@ -1,7 +1,8 @@
 import { nodeId, type NodeId } from '../../../src/base/ordered-log.ts';
 import { ABILITIES } from '../world/abilities.ts';
 import { Dice, type Stream } from '../world/dice.ts';
-import { drawSettings } from '../world/settings.ts';
+import { drawSettings, NEVER } from '../world/settings.ts';
+import { REAL_SETTINGS } from '../world/real-settings.ts';
 import { DAMAGES, downMs, KINDS, type Kind } from './kinds.ts';
 import type { Budget, Fault, Plan, Weather } from './plan.ts';
 import { themeNamed, THEMES, type Theme } from './themes.ts';
@@ -47,7 +48,7 @@ export function drawPlan(seed: number, options: PlanOptions): Plan {
 
 function withinThePaper(plan: Plan): Plan {
   const { raft } = plan.settings;
-  const snapshots = { ...raft.snapshots, everyLogBytes: NEVER };
+  const snapshots = { ...raft.snapshots, everyLogBytes: NEVER, everyApplyMs: NEVER };
   return {
     ...plan,
     budget: 'within',
@@ -67,6 +68,7 @@ function isInThePaper(fault: Fault): boolean {
 
 const BEYOND_THE_PAPER: ReadonlySet<Fault['kind']> = new Set([
   'damage',
+  'damage-non-voter',
   'misread',
   'unreadable-entry',
   'goes-back',
@@ -109,6 +111,7 @@ function drawWhole(seed: number, options: PlanOptions): Plan {
     wildClients: shape.between(0, 2),
     people: shape.between(1, 6),
     ...(budget === 'within' && { operatorKnowsDisks: true }),
+    ...(dice.of('names folders').chance(0.5) && { namesFolders: true }),
     thinkMs: shape.pick([8, 25, 80]),
     weather: { ...drawWeather(dice.of('weather'), nodes), slowTurns: drawSlowTurns(dice.of('slow turns')) },
     settings: drawSettings(dice),
@@ -131,7 +134,9 @@ function drawTheme(dice: Dice): Theme | null {
   return dice.of('theme').chance(THEMED_SHARE) ? dice.of('theme', 'which').pick(THEMES_OF_SEVERAL) : null;
 }
 
-function withTheme(plan: Plan, theme: Theme, dice: Dice): Plan {
+function withTheme(drawn: Plan, theme: Theme, dice: Dice): Plan {
+  const settings = theme.hasRealSettings ? { ...drawn.settings, ...REAL_SETTINGS } : drawn.settings;
+  const plan = { ...drawn, settings, ...theme.plan };
   const { raft } = plan.settings;
   const stream = dice.of('theme', theme.name);
   const snapshots = { ...raft.snapshots, ...theme.snapshots(stream) };
@@ -152,6 +157,7 @@ function withTheme(plan: Plan, theme: Theme, dice: Dice): Plan {
       ...plan.settings,
       segmentBytes: theme.segmentBytes ?? plan.settings.segmentBytes,
       raft: { ...raft, ...theme.raft, snapshots },
+      ...(theme.gate && { gate: theme.gate }),
       ...(theme.historyFiles && { historyFiles: true }),
       // History is trimmed when it uses half of the limit.
       ...(theme.devices === undefined
@@ -212,7 +218,7 @@ function drawFaults(
       1 + stream.below(Math.max(1, Math.round((FAULT_RATE_FACTOR * kind.perSecond * forMs) / 1_000)));
     for (let n = 0; n < count; n += 1) {
       const id = faults.length + 1;
-      const atMs = stream.below(forMs);
+      const atMs = kind.atMs ?? stream.below(forMs);
       faults.push({ id, atMs, ...kind.draw(stream, ids) });
     }
   }
@@ -241,7 +247,5 @@ const inOrder = (faults: readonly Fault[]): readonly Fault[] =>
 
 /** Multiplies all fault rates. An election takes about 50 ms here, so a simulated second is long. */
 const FAULT_RATE_FACTOR = 2.5;
-/** A log size in bytes that no run reaches. */
-const NEVER = 1_000_000_000;
 /** Far above all other fault IDs, because an ID selects the fault's random stream. */
 const MAJORITY_DAMAGE_FIRST_ID = 100_000;

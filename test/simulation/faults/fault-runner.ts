@@ -1,13 +1,13 @@
 import type { NodeId } from '../../../src/base/ordered-log.ts';
 import { handOver } from '../world/hand-over.ts';
 import type { NodeHost } from '../world/node-host.ts';
-import { requestSnapshot } from '../world/request-snapshot.ts';
 import { MS } from '../world/settings.ts';
 import type { World } from '../world/world.ts';
 import { withCompatibleDamage, isAlone, mayDestroy, mayLoseBatch } from './budget.ts';
 import { deposeAndReinstate } from './comeback.ts';
 import { damage } from './damage.ts';
 import { scheduleDiskRollback } from './disk-rollback.ts';
+import { failTransfer, truncateAndReelect } from './interrupted-leaders.ts';
 import { isolateSuccessiveLeaders } from './successive-leaders.ts';
 import { misread } from './misread.ts';
 import { addSpareNodes } from './newcomers.ts';
@@ -86,7 +86,7 @@ export class FaultRunner {
         addSpareNodes(this.#world, fault);
         return;
       case 'take-snapshot':
-        this.#host(fault.node).act(requestSnapshot);
+        requestSnapshot(this.#host(fault.node));
         return;
       case 'release':
         this.#world.operator.install(this.#host(fault.node), fault.to, fault.downMs);
@@ -104,7 +104,7 @@ export class FaultRunner {
         return;
       }
       case 'cut':
-        this.#cut(fault.from, fault.to, fault.credentials, fault.forMs);
+        this.#cut(fault.from, fault.to, fault.directions, fault.forMs);
         return;
       case 'flap':
         this.#flap(fault);
@@ -151,8 +151,16 @@ export class FaultRunner {
         this.#fill([fault.node], fault.forMs);
         return;
       case 'damage':
-        if (mayDestroy(this.#world, this.#host(fault.node)))
-          damage(this.#world, this.#host(fault.node), withCompatibleDamage(this.#world, fault));
+        this.#damage(fault);
+        return;
+      case 'damage-non-voter': {
+        const { nonVoters } = this.#world.operator;
+        const host = nonVoters[fault.luck % nonVoters.length];
+        if (host !== undefined) this.#damage({ ...fault, kind: 'damage', node: host.id });
+        return;
+      }
+      case 'load':
+        this.#world.directLoad.begin(fault, this.#world.dice.of('load', fault.id));
         return;
       case 'misread':
         this.#misread(fault);
@@ -169,7 +177,9 @@ export class FaultRunner {
       case 'purge-log': {
         const host = this.#host(fault.node);
         const drop = (dropLogUpTo: number): void =>
-          host.later(fault.afterMs * MS, (process) => requestSnapshot(process, dropLogUpTo));
+          host.later(fault.afterMs * MS, (process) =>
+            process.administer({ kind: 'take-snapshot', dropLogUpTo }),
+          );
         host.act(({ store }) => store.endSegment?.(drop));
         return;
       }
@@ -203,6 +213,11 @@ export class FaultRunner {
       default:
         fault satisfies never;
     }
+  }
+
+  #damage(fault: Extract<Fault, { kind: 'damage' }>): void {
+    const host = this.#host(fault.node);
+    if (mayDestroy(this.#world, host)) damage(this.#world, host, withCompatibleDamage(this.#world, fault));
   }
 
   #arm(fault: Extract<Fault, { kind: 'crash' }>): void {
@@ -329,6 +344,12 @@ export class FaultRunner {
       case 'comeback':
         deposeAndReinstate(this.#world, leader, forMs);
         return;
+      case 'returns':
+        truncateAndReelect(this.#world, leader, { forMs, id });
+        return;
+      case 'failed-transfer':
+        failTransfer(this.#world, leader, { forMs, id });
+        return;
       case 'half-heard': {
         const stream = this.#world.dice.of('half-heard', id);
         const hears = stream.pick(others);
@@ -356,7 +377,7 @@ export class FaultRunner {
     };
     const wait = (leftMs: number): void => {
       if (leftMs > 0 && !others.some(hasBegun)) return this.#later(1, () => wait(leftMs - 1));
-      for (const host of others) host.act(requestSnapshot);
+      for (const host of others) requestSnapshot(host);
       this.#later(SNAPSHOT_MS, () => mesh.isolate(leader.id, -1));
     };
 
@@ -398,6 +419,9 @@ export class FaultRunner {
     return node === 'leader' ? this.#world.operator.leader : this.#host(node);
   }
 }
+
+const requestSnapshot = (host: NodeHost): void =>
+  host.act((process) => process.administer({ kind: 'take-snapshot' }));
 
 /** The time allowed for writing a snapshot. */
 const SNAPSHOT_MS = 25;

@@ -56,10 +56,12 @@ export type Drawn = Fault extends infer F ? (F extends Fault ? Omit<F, 'id' | 'a
 
 /** A kind of fault, and how to generate a random one. */
 export interface Kind {
-  readonly name: Fault['kind'] | 'crash-any' | 'crash-all-any' | 'absence';
+  readonly name: Fault['kind'] | 'crash-any' | 'crash-all-any' | 'absence' | 'interruption' | 'non-voters';
   /** The share of runs in which it occurs. `perSecond` bounds its rate in those runs. */
   readonly inRuns: number;
   readonly perSecond: number;
+  /** When it begins. Absent: at a random time. */
+  readonly atMs?: number;
   /** The feature that the product needs for this fault to make sense. */
   readonly needs?: keyof Abilities;
   readonly draw: (stream: Stream, ids: readonly NodeId[]) => Drawn;
@@ -222,7 +224,7 @@ export const KINDS: readonly Kind[] = [
         kind: 'cut',
         from,
         to: ids.filter((id) => !from.includes(id)),
-        credentials: s.chance(0.5) ? 'one' : 'both',
+        directions: s.chance(0.5) ? 'one' : 'both',
         forMs: forMs(s),
       };
     },
@@ -366,6 +368,42 @@ export const KINDS: readonly Kind[] = [
       ...s.pick(FOLDER_STALLS),
       forMs: forMs(s),
     }),
+  },
+  {
+    name: 'load',
+    inRuns: 0.25,
+    perSecond: 2,
+    draw: (s, ids) => ({
+      kind: 'load',
+      node: s.chance(0.3) ? 'leader' : s.pick(ids),
+      everyMs: s.between(5, 30),
+      // Single commands that are slow to apply, or so many at once that small queues overflow.
+      ...s.pick([
+        { commands: 1, bytes: 20, applyMs: 3, forMs: s.between(100, 400) },
+        { commands: 4, bytes: 20, applyMs: 3, forMs: s.between(1, 60) },
+        { commands: 12, bytes: s.pick([20, 200, 1_000]), applyMs: 0, forMs: s.between(1, 30) },
+      ]),
+    }),
+  },
+  {
+    name: 'interruption',
+    inRuns: 0.15,
+    perSecond: 2,
+    draw: (s) => ({ kind: 'leader', suffers: s.pick(['returns', 'failed-transfer']), forMs: forMs(s) }),
+  },
+  {
+    name: 'non-voters',
+    inRuns: 0.2,
+    perSecond: 2,
+    needs: 'membership',
+    draw: (s) =>
+      s.chance(0.6)
+        ? {
+            kind: 'members',
+            change: s.pick(['add-non-voter', 'add-non-voter', 'promote', 'remove-non-voter']),
+            luck: s.below(1_000),
+          }
+        : { kind: 'damage-non-voter', luck: s.below(1_000), how: s.pick(DAMAGES), downMs: downMs(s) },
   },
 ];
 

@@ -41,6 +41,7 @@ function makeReadyTogether(world: World, newcomers: readonly NodeHost[], forMs: 
   watch(world, (from, to, frame) => {
     if (!late.has(to) || typeof memberIn(frame, to)?.folderId !== 'string') return 'continue';
     late.delete(to);
+    world.checker.census.counts.heldNewcomers += 1;
     if (untilUs === null) {
       untilUs = world.nowUs + forMs * MS;
       world.at(untilUs, () => {
@@ -61,6 +62,7 @@ function leaderDiesPromoting(world: World, { id, forMs }: Extract<Fault, { kind:
   watch(world, (from, to, frame) => {
     const votesByItsLog = world.host(to).process?.node.core?.isVoter !== false;
     if (votesByItsLog || memberIn(frame, to)?.role !== 'voter') return 'continue';
+    world.checker.census.counts.unheardPromotions += 1;
     mesh.cut(from, to, 1);
     world.in(HEARD_AFTER_MS * MS, () =>
       world.host(from).kill('crashed', { of: 'process', keep: 100 }, 2 * forMs, id),

@@ -1,5 +1,6 @@
 import type { Misread } from '../../support/memory-file.ts';
 import type { NodeId } from '../../../src/base/ordered-log.ts';
+import type { Load } from '../clients/direct-load.ts';
 import type { Access, StalledFile } from '../world/file-stalls.ts';
 import type { WorldSettings } from '../world/settings.ts';
 
@@ -84,10 +85,19 @@ export type Damage =
 
 /**
  * `again`: adds a removed node with its old folder. `remove-once`: the removal is not retried if the leader
- * loses it.
+ * loses it. `promote`: makes a non-voter a voter.
  */
 export type MembersChange =
-  'add' | 'remove' | 'remove-once' | 'remove-leader' | 'replace' | 'replace-leader' | 'again';
+  | 'add'
+  | 'remove'
+  | 'remove-once'
+  | 'remove-leader'
+  | 'replace'
+  | 'replace-leader'
+  | 'again'
+  | 'add-non-voter'
+  | 'promote'
+  | 'remove-non-voter';
 
 /**
  * How many disks may be destroyed at a time. A disk counts until its node has recovered.
@@ -120,6 +130,8 @@ export type Fault = Timed &
          * `in-turn`: it is isolated until its successor has reached one follower. Then the successor is
          * isolated, and so on.
          * `comeback`: while its log reads stall, it is isolated, replaced, and made the leader again.
+         * `returns`: its uncommitted entries are truncated, and it leads again before anything is committed.
+         * `failed-transfer`: it refuses proposals while it hands over to a node that cannot hear it.
          * `half-heard`: briefly only one follower receives its messages, and then its process dies.
          * `succession`: it is isolated. Its successor dies right after the election, and it returns (Figure
          * 8).
@@ -134,6 +146,8 @@ export type Fault = Timed &
           | 'overtaken'
           | 'in-turn'
           | 'comeback'
+          | 'returns'
+          | 'failed-transfer'
           | 'half-heard'
           | 'transfer';
         readonly forMs: number;
@@ -153,7 +167,7 @@ export type Fault = Timed &
         readonly from: readonly NodeId[];
         readonly to: readonly NodeId[];
         /** The directions that are cut: only from `from` to `to`, or both. */
-        readonly credentials: 'one' | 'both';
+        readonly directions: 'one' | 'both';
         readonly forMs: number;
       }
     /** The connection between two nodes is alternately cut and restored, for `everyMs` each. */
@@ -213,6 +227,15 @@ export type Fault = Timed &
         readonly how: Damage;
         readonly downMs: number;
       }
+    /** The same for a non-voter, if there is one. `luck` chooses it. */
+    | {
+        readonly kind: 'damage-non-voter';
+        readonly luck: number;
+        readonly how: Damage;
+        readonly downMs: number;
+      }
+    /** Commands go straight to a node's ordered log. */
+    | ({ readonly kind: 'load' } & Load)
     /**
      * The power fails during startup, in the `call`-th disk call that changes something. If startup makes
      * fewer calls, it fails during the first write afterwards. Counts as a `power-and-batch` crash.
@@ -338,6 +361,15 @@ export interface Plan {
    * needed.
    */
   readonly operatorKnowsDisks?: true;
+  /** Whether the operator names the data folder of a node that is to be added. */
+  readonly namesFolders?: true;
+  /**
+   * Whether the nodes start on the next release, but only a leader that is about to be interrupted is asked to
+   * raise the version.
+   */
+  readonly raisesLate?: true;
+  /** Whether each node draws its random numbers from its own part of their range (`draw-range.ts`). */
+  readonly spreadsDraws?: true;
   /**
    * How long faults and clients run, in simulated time. Then all faults end, and the cluster must recover.
    */

@@ -30,7 +30,7 @@ export const shrunk = kind('shrink', 0.1, (s) => ({ kind: 'shrink', luck: s.belo
 export const deaf = kind('cut', 3, (s, ids) => {
   const node = s.pick(ids);
   const others = ids.filter((id) => id !== node);
-  return { kind: 'cut', from: others, to: [node], credentials: 'one', forMs: s.between(20, 250) };
+  return { kind: 'cut', from: others, to: [node], directions: 'one', forMs: s.between(20, 250) };
 });
 
 export const gone = kind('absence', 2, (s, ids) => ({

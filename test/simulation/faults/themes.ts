@@ -1,6 +1,8 @@
 import type { SnapshotSettings } from '../../../src/raft/driver/snapshots.ts';
 import type { RaftSettings } from '../../../src/raft/driver/cluster-node.ts';
 import type { Stream } from '../world/dice.ts';
+import type { GateSettings } from '../world/gate.ts';
+import { DRIVER_THEMES } from './driver-themes.ts';
 import { KINDS, type Kind } from './kinds.ts';
 import type { Plan, Weather } from './plan.ts';
 import {
@@ -62,10 +64,17 @@ export interface Theme {
   readonly segmentBytes?: number;
   /** Overrides of the Raft settings. */
   readonly raft?: Partial<RaftSettings>;
+  /** Whether the nodes have the settings of real ones, and not the small ones that runs usually have. */
+  readonly hasRealSettings?: true;
+  readonly gate?: GateSettings;
+  /** Overrides of the plan. */
+  readonly plan?: Partial<
+    Pick<Plan, 'forMs' | 'certainClients' | 'wildClients' | 'raisesLate' | 'spreadsDraws'>
+  >;
   /** Choices for the mean time between the commands of one client. */
   readonly thinkMs: readonly number[];
   /** A fixed cluster size. */
-  readonly nodes?: 1 | 5;
+  readonly nodes?: 1 | 3 | 5;
   /** The number of terminal users. They never retry, so a wrong reply cannot be masked. */
   readonly people?: number;
   /** Choices for the number of device clients. The cluster is upgraded to rooms, history and devices. */
@@ -459,6 +468,7 @@ export const THEMES: readonly Theme[] = [
     retention: true,
     inRuns: 0.01,
   },
+  ...DRIVER_THEMES,
 ];
 
 /** Throws an error that lists the themes if the name is unknown. */

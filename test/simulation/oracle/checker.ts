@@ -13,6 +13,7 @@ import type { NodeHost } from '../world/node-host.ts';
 import type { NodeProcess } from '../world/node-process.ts';
 import { NEXT_RELEASE } from '../world/releases.ts';
 import type { World } from '../world/world.ts';
+import { LogSessions } from './driver/log-sessions.ts';
 import { RareEventCounter } from './rare-event-counter.ts';
 import { ReferenceLog, type Executed } from './reference-log.ts';
 import { sameResult } from './same-result.ts';
@@ -32,6 +33,12 @@ export class Checker {
   readonly history: History;
   readonly reference: ReferenceLog;
   readonly census = new RareEventCounter();
+  // What the checks of the drivers (`driver/`) share between nodes and processes.
+  readonly sessions: LogSessions;
+  /** What became of each direct command, by its serial number. */
+  readonly directCommandFates = new Map<number, string>();
+  /** When each node last began a snapshot that a heavy load had postponed. */
+  readonly postponedSnapshotStartsUs = new Map<NodeId, number>();
   readonly #world: World;
   /** How many of the model's executed items each process has applied. */
   readonly #applied = new Map<NodeHost, number>();
@@ -48,6 +55,7 @@ export class Checker {
       if (entry.kind === 'version') this.#assertReadByAll(entry);
       this.reference.take(entry);
     });
+    this.sessions = new LogSessions(this.history, limits.submitter);
   }
 
   /** How many of the model's executed items this node has applied. */

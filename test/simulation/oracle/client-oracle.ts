@@ -37,6 +37,7 @@ const IN_DOUBT: ReadonlySet<string> = new Set(['unknown', 'expired', 'replaced',
  */
 export class ClientOracle {
   readonly #reference: ReferenceLog;
+  readonly #maxPatternLength: number;
   #known = 0;
   readonly #denied: { readonly who: string; readonly text: string; readonly kind: 'send' | 'create' }[] = [];
   readonly #acknowledged = new Map<string, string>();
@@ -44,7 +45,8 @@ export class ClientOracle {
   readonly #roomNames = new Set<string>();
   readonly counts = { replies: 0, reads: 0, inDoubt: 0, notDone: 0, shown: 0 };
 
-  constructor(reference: ReferenceLog) {
+  constructor(reference: ReferenceLog, maxPatternLength: number) {
+    this.#maxPatternLength = maxPatternLength;
     this.#reference = reference;
   }
 
@@ -123,6 +125,11 @@ export class ClientOracle {
     const pattern = invocation.line === '2' ? '' : invocation.line.slice(2);
     const { names } = this.#reference;
     const reply = lines.join('\n');
+    if (pattern.length > this.#maxPatternLength) {
+      if (!reply.includes('the pattern is longer than')) this.#fail(invocation, `was told "${reply}"`);
+      return;
+    }
+
     for (let index = names.length - 1; index >= 0; index -= 1) {
       const version = names[index]!;
       if (listReply(version.names, pattern) === reply) return;

@@ -1,10 +1,10 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { drawPlan } from '../faults/draw-plan.ts';
+import { defaultLimits } from '../../../src/client/client-types.ts';
 import type { Plan } from '../faults/plan.ts';
 import { CALM } from '../world/peer-mesh.ts';
-import type { WorldSettings } from '../world/settings.ts';
+import { REAL_SETTINGS } from '../world/real-settings.ts';
 import type { Outcome } from '../run.ts';
 
 export const REGRESSIONS = join(dirname(fileURLToPath(import.meta.url)), '..', 'regressions');
@@ -40,52 +40,28 @@ export function readRegression(path: string): Regression {
 }
 
 /**
- * Fills in what an older file lacks. Newer kinds of faults stay off, and newer settings are drawn from the
- * seed.
+ * Fills in what a file lacks because the simulator has grown since it was saved. Nothing is drawn from the
+ * seed, because those draws change with the simulator. Newer faults and optional settings stay off, and any
+ * other new setting has the value of a real node.
  */
 function completed(saved: Plan): Plan {
-  const { seed, nodes, steps } = saved;
-  // The options `outside` and `departures` are not taken from the seed, so only the file turns them on.
-  const {
-    outside: _,
-    departures: _departures,
-    ...drawn
-  } = drawPlan(seed, {
-    nodes: nodes === 1 || nodes === 3 ? nodes : 5,
-    steps,
-    budget: 'within',
-  });
+  const { settings } = saved;
+  const { raft, pipe } = REAL_SETTINGS;
+  const { everyApplyMs: _ms, heavyLoadShare: _share, ...snapshots } = raft.snapshots;
   return {
-    ...drawn,
     ...saved,
-    spares: partOf(saved, 'spares') ?? 0,
     weather: { ...CALM, ...saved.weather },
-    settings: completedSettings(saved.settings, drawn.settings),
-  };
-}
-
-function completedSettings(saved: WorldSettings, drawn: WorldSettings): WorldSettings {
-  return {
-    ...drawn,
-    ...saved,
-    raft: {
-      ...drawn.raft,
-      ...saved.raft,
-      submitter: { ...drawn.raft.submitter, ...saved.raft.submitter },
-      // A plan saved before snapshots existed runs without them.
-      snapshots: { ...drawn.raft.snapshots, everyLogBytes: NEVER, ...partOf(saved.raft, 'snapshots') },
+    settings: {
+      ...REAL_SETTINGS,
+      ...settings,
+      raft: {
+        ...raft,
+        ...settings.raft,
+        submitter: { ...raft.submitter, ...settings.raft.submitter },
+        snapshots: { ...snapshots, ...settings.raft.snapshots },
+      },
+      pipe: { ...pipe, ...settings.pipe },
+      client: { ...defaultLimits, ...settings.client },
     },
-    pipe: { ...drawn.pipe, ...saved.pipe },
-    client: { ...drawn.client, ...saved.client },
-    chat: { ...drawn.chat, ...saved.chat },
   };
 }
-
-/** Reads a field that the type requires but an older file may lack. */
-const partOf = <Settings, Part extends keyof Settings>(
-  saved: Settings,
-  part: Part,
-): Settings[Part] | undefined => saved[part];
-
-/** A log size in bytes that no run reaches. */
-const NEVER = 1_000_000_000;

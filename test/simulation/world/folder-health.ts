@@ -12,6 +12,7 @@ import {
   contentsOf,
   type Contents,
 } from '../oracle/damaged-folder-checks.ts';
+import { isNonVoter } from '../oracle/driver/membership-entries.ts';
 import type { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 import type { NodeProcess } from './node-process.ts';
 import type { World } from './world.ts';
@@ -152,15 +153,15 @@ export class FolderHealth {
   }
 
   /**
-   * Marks the node as recovered once it is a voting member with its current folder, and all committed entries
-   * are on its disk.
+   * Marks the node as recovered once it is a member with its current folder, votes unless it is a non-voter,
+   * and has all committed entries on its disk.
    */
   stepped({ folder }: NodeProcess, core: Raft): void {
     if (this.damage === 'no' || this.isForeign) return;
     const { history } = this.#world.checker;
     const self = history.memberships.at(-1)?.members.find(({ id }) => id === this.#id);
     const { length } = history.committed;
-    const isBack = core.standing === 'voting' && self?.folderId === folder.folderId;
+    const isBack = self?.folderId === folder.folderId && (core.standing === 'voting' || isNonVoter(self));
     if (!isBack || core.commitIndex < length || core.durableIndex < length) return;
     this.damage = 'no';
     this.keepsPart = false;

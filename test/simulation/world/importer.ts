@@ -239,7 +239,10 @@ export class Importer {
     return imported.filter(({ lastMs, broughtMs }) => lastMs === broughtMs);
   }
 
-  /** Asserts that each line was imported once, in order. The oldest may have been trimmed. */
+  /**
+   * Asserts that each line was imported once, in order. A line may be missing only if the reference model
+   * lacks it too, because it was trimmed, deleted or refused.
+   */
   #assertWhole(): void {
     const whole = this.#submitter.host?.process?.machine.exportViews();
     if (whole === undefined) return;
@@ -251,7 +254,20 @@ export class Importer {
       const all = Array.from({ length: LINES }, (_, line) => textOf(room, line));
       if (imported.join() !== all.filter((text) => imported.includes(text)).join())
         throw new BrokenInvariant('An Import Comes Once', `${origin} has the lines ${imported.join(', ')}`);
+
+      const missing = this.#linesInModel(origin).filter(
+        (text) => all.includes(text) && !texts.includes(text),
+      );
+      if (missing.length > 0)
+        throw new BrokenInvariant('An Import Ends Whole', `${origin} lacks the lines ${missing.join(', ')}`);
+      this.#world.checker.census.counts.importedLines += imported.length;
     }
+  }
+
+  #linesInModel(origin: string): readonly string[] {
+    const { conversations } = this.#world.model;
+    const imported = conversations?.all.find((it) => it.origin === origin && it.status === 'living');
+    return imported === undefined ? [] : (conversations?.linesOf(imported).map(({ text }) => text) ?? []);
   }
 }
 

@@ -3,8 +3,11 @@ import type { Input } from '../../../src/raft/core/input.ts';
 import type { Raft } from '../../../src/raft/core/raft.ts';
 import type { RaftEvent } from '../../../src/raft/driver/node-status.ts';
 import type { PasswordAnswer, PasswordJobId } from '../../../src/transport/pipe/pipe-context.ts';
+import { applyMsOf } from '../clients/direct-load.ts';
 import type { Loss, Moment } from '../faults/plan.ts';
 import { BrokenInvariant } from '../invariants/invariant.ts';
+import { Watched } from '../oracle/driver/driver-check.ts';
+import { DriverChecks } from '../oracle/driver/driver-checks.ts';
 import { SimDisk, SimPowerCut, type KeepSector } from '../../../src/raft/testing/sim-disk.ts';
 import { ArmedCrashes, type ArmedCrash } from './armed-crashes.ts';
 import { addressesOf } from './addresses.ts';
@@ -16,11 +19,12 @@ import { FIRST_RELEASE } from './releases.ts';
 import { UNWATCHED } from './unwatched.ts';
 import { lose } from './losses.ts';
 import { MS, PIPE_TICK_MS } from './settings.ts';
-import { captureCoreStart } from '../../../src/raft/checker/observed-state.ts';
+import { captureCoreStart, observedStateOf } from '../../../src/raft/checker/observed-state.ts';
 import { tapCore } from './core-tap.ts';
 import type { Stream } from './dice.ts';
 import { HistoryDisk } from './history-disk.ts';
-import { HostClock } from './host-clock.ts';
+import { drawRangeOf, randomWithin, type DrawRange } from './draw-range.ts';
+import { HostClock, WHOLE_TURN_MS } from './host-clock.ts';
 import { LogReads } from './log-reads.ts';
 import { StartOptions } from './start-options.ts';
 import { TimedDisk } from './timed-disk.ts';
@@ -42,6 +46,8 @@ export class NodeHost {
   readonly stalls: FileStalls;
   readonly logReads = new LogReads((afterUs, act) => this.later(afterUs, act));
   readonly health: FolderHealth;
+  readonly clock: HostClock;
+  readonly drawRange: DrawRange;
   process: NodeProcess | null = null;
   /** A running machine without a process refuses connections. One without power does not respond. */
   refusesConnections = false;
@@ -59,7 +65,6 @@ export class NodeHost {
   readonly #turnDelay: Stream;
   readonly #laterDelay: Stream;
   readonly #passwordDelay: Stream;
-  readonly #clock: HostClock;
   readonly #options: StartOptions;
   /** Events that wait for the end of a pause. */
   readonly #held: (() => void)[] = [];
@@ -80,7 +85,8 @@ export class NodeHost {
     this.#world = world;
     this.id = id;
     this.index = index;
-    this.#clock = new HostClock(world, id, index, clockRate);
+    this.clock = new HostClock(world, id, index, clockRate);
+    this.drawRange = drawRangeOf(world.plan, index);
     this.isSpare = origin === 'spare';
     this.#options = new StartOptions(world, id, origin);
     this.isInUse = origin === 'initial';
@@ -128,6 +134,7 @@ export class NodeHost {
     world.mesh.nodeStarting(this, configured);
     const cut = this.#cutAtStart;
     if (cut !== null) this.disk.sim.cutPowerAt(cut.call, cut.keep);
+    const chance = world.dice.of('process', this.id, this.#startCount);
 
     try {
       this.process = new NodeProcess({
@@ -139,17 +146,19 @@ export class NodeHost {
         history: this.history,
         logReads: this.logReads,
         settings: world.settings,
-        chance: world.dice.of('process', this.id, this.#startCount),
+        chance,
+        random: randomWithin(this.drawRange, chance),
         network: world.mesh.endOf(this),
         output: world.sockets.outputOf(this),
         eventsOf: (folder) => {
           this.health.opened(folder);
           return this.health.isForeign ? UNWATCHED : this.#events();
         },
+        checksOf: (process) => new DriverChecks(new Watched(world, this, process)),
         diskFailed: this.#diskFailed,
         schedule: () => this.#planTurn(),
         scheduleLater: () => this.#planLaterTurn(),
-        nowMs: () => this.#clock.read(),
+        nowMs: () => this.clock.read(),
         wallTimeMs: () => 1_800_000_000_000 + Math.floor(world.nowUs / MS),
       });
     } catch (error) {
@@ -185,6 +194,8 @@ export class NodeHost {
     if (this.process !== null) {
       const stream = this.#world.dice.of('keep', fault);
       const survives = (): boolean => stream.below(100) < loss.keep;
+      const { history, census } = this.#world.checker;
+      if (history.record(this.id).issuedAtTick.length > 0) census.counts.crashesInMidBatch += 1;
       if (loss.of === 'power-and-batch') this.health.mayBeSuspect();
       lose(this.disk.sim, loss, survives);
     }
@@ -340,7 +351,7 @@ export class NodeHost {
   }
 
   /** Starts observing the core, which exists from startup or from the cluster's bootstrap on. */
-  #tap({ node: { core } }: NodeProcess): void {
+  #tap({ node: { core }, checks }: NodeProcess): void {
     const world = this.#world;
     if (this.health.isForeign || core === null || core === this.#tapped) return;
     this.#tapped = core;
@@ -350,16 +361,19 @@ export class NodeHost {
       if (input.kind === 'snapshot-received') this.triggerCrash('snapshot-received');
       census.onInput(input, core);
       history.onInput(node, input);
+      checks.onInput(input, core);
     };
-    if (!world.eventLog.hasListener) return tapCore(core, onInput, null);
-    world.eventLog.notifyListener(world.nowUs, {
-      kind: 'core-made',
-      node,
-      start: captureCoreStart(core, 'new'),
+
+    // Copying the core's state is costly, and only traces need it.
+    const { eventLog } = world;
+    if (eventLog.hasListener)
+      eventLog.notifyListener(world.nowUs, { kind: 'core-made', node, start: captureCoreStart(core, 'new') });
+    tapCore(core, onInput, (input, effects) => {
+      census.onEffects(effects, core);
+      if (!eventLog.hasListener) return;
+      const step = { input, effects, after: observedStateOf(core) };
+      eventLog.notifyListener(world.nowUs, { kind: 'core-step', node, step });
     });
-    tapCore(core, onInput, (step) =>
-      world.eventLog.notifyListener(world.nowUs, { kind: 'core-step', node, step }),
-    );
   }
 
   #halt(): void {
@@ -368,8 +382,9 @@ export class NodeHost {
     this.kill(why, { of: 'process', keep: 50 }, downMs, this.#startCount);
   }
 
-  #advanceLeaving({ node, service }: NodeProcess, downMs: number): void {
+  #advanceLeaving({ node, service, checks }: NodeProcess, downMs: number): void {
     if (!service.isIdle) return;
+    checks.stop.onStop();
     node.stop();
     if (node.stopped) this.kill('left', { of: 'process', keep: 100 }, downMs, this.#startCount);
   }
@@ -412,9 +427,10 @@ export class NodeHost {
     const events = checker.eventsOf(this);
     return {
       ...events,
-      commandApplied: (...applied) => {
-        events.commandApplied(...applied);
-        if (this.turnsEveryMs > 0) this.#clock.work();
+      commandApplied: (command, result, hash) => {
+        events.commandApplied(command, result, hash);
+        const applyMs = this.turnsEveryMs > 0 ? WHOLE_TURN_MS : applyMsOf(command);
+        if (applyMs > 0) this.clock.work(applyMs);
       },
       raft: (event: RaftEvent) => {
         checker.history.onDriverEvent(this.id, event);
@@ -446,9 +462,10 @@ export class NodeHost {
     if (this.#turnPlanned) return;
     this.#turnPlanned = true;
     const delayUs = this.#turnDelay.between(5, 60);
-    this.later(Math.max(delayUs, this.turnsEveryMs * MS), ({ node, service }) => {
+    this.later(Math.max(delayUs, this.turnsEveryMs * MS), ({ node, service, checks }) => {
       this.#turnPlanned = false;
       node.turn();
+      if (node.core !== null && node.core === this.#tapped) checks.afterTurn(node.core);
       service.flush();
       if (service.work() === 'more') this.wake();
     });
@@ -468,7 +485,7 @@ export class NodeHost {
   #planTick({ node: { nextTickMs } }: NodeProcess): void {
     if (nextTickMs === null || nextTickMs === this.#nextTickMs) return;
     this.#nextTickMs = nextTickMs;
-    this.later(this.#clock.usUntil(nextTickMs), (process) => {
+    this.later(this.clock.usUntil(nextTickMs), (process) => {
       // Another tick time has been scheduled since.
       if (this.#nextTickMs !== nextTickMs) return;
       this.#nextTickMs = null;
@@ -485,7 +502,7 @@ export class NodeHost {
   }
 
   #planPipeTick(): void {
-    this.later((PIPE_TICK_MS * MS) / this.#clock.rate, ({ service }) => {
+    this.later((PIPE_TICK_MS * MS) / this.clock.rate, ({ service }) => {
       this.#planPipeTick();
       service.tick();
       this.history.poll(this.#world.nowUs / MS);

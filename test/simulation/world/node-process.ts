@@ -1,8 +1,10 @@
 import { encodeGenesis } from '../../../src/chat/command-codec.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import type { LogListener, NodeId, OrderedLog } from '../../../src/base/ordered-log.ts';
+import type { Random } from '../../../src/raft/core/random.ts';
 import { ClusterNode } from '../../../src/raft/driver/cluster-node.ts';
 import { decodeMembers, type MemberAddresses } from '../../../src/raft/driver/members-payload.ts';
+import type { AdminDone, AdminRequest } from '../../../src/raft/driver/membership-policy.ts';
 import type { RaftEvent } from '../../../src/raft/driver/node-status.ts';
 import type { PeerNetwork } from '../../../src/raft/driver/peers.ts';
 import type { ReplicaStore } from '../../../src/raft/driver/make-replica.ts';
@@ -11,14 +13,11 @@ import type { Disk } from '../../../src/disk/disk.ts';
 import type { DiskLogStore, LogBatch, RecoveredLog } from '../../../src/raft/storage/stores.ts';
 import { openFolder, type OpenedFolder } from '../../../src/raft/storage/open-folder.ts';
 import type { PipeService } from '../../../src/transport/pipe/pipe-service.ts';
-import {
-  DEFAULT_PIPE_OPTIONS,
-  type PipeContext,
-  type PipeOutput,
-} from '../../../src/transport/pipe/pipe-context.ts';
+import type { PipeContext, PipeOutput } from '../../../src/transport/pipe/pipe-context.ts';
 import { clientKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
 import type { ChatViews } from '../../../src/chat/views/chat-views.ts';
 import { PICTURE, accountOfLink } from '../clients/workload.ts';
+import type { DriverChecks } from '../oracle/driver/driver-checks.ts';
 import type { Stream } from './dice.ts';
 import type { HistoryDisk } from './history-disk.ts';
 import type { LogReads } from './log-reads.ts';
@@ -38,11 +37,14 @@ export interface ProcessParts {
   readonly history: HistoryDisk;
   readonly logReads: LogReads;
   readonly settings: WorldSettings;
+  /** `chance` gives the node's IDs, and `random` its timeouts and delays. */
   readonly chance: Stream;
+  readonly random: Random;
   readonly network: PeerNetwork;
   readonly output: PipeOutput;
   /** Chooses the observer by the folder's contents, because a foreign folder is not checked. */
   readonly eventsOf: (folder: OpenedFolder) => ProcessEvents;
+  readonly checksOf: (process: NodeProcess) => DriverChecks;
   readonly diskFailed: () => void;
   readonly schedule: () => void;
   readonly scheduleLater: () => void;
@@ -65,12 +67,13 @@ export class NodeProcess {
   readonly folder: OpenedFolder;
   /** The incarnations that this process has had. */
   readonly incarnations: number[] = [];
+  readonly checks: DriverChecks;
   #service: PipeService | null = null;
 
   /** Throws what the product throws when it refuses to start. */
   constructor(parts: ProcessParts) {
     const { id, nodes, joining, release, disk, settings, chance, network, nowMs } = parts;
-    const { schedule, scheduleLater, diskFailed } = parts;
+    const { schedule, scheduleLater, diskFailed, random } = parts;
     const randomBytes = (count: number): Uint8Array => chance.bytes(count);
     const folder = openFolder({
       disk,
@@ -80,7 +83,7 @@ export class NodeProcess {
       configured: nodes.map((node) => node.id),
       onAlarm: () => undefined,
       onFailure: diskFailed,
-      keptCommands: 'of-short-log',
+      keptCommands: settings.keptCommands,
     });
 
     const { folderId, forgotCluster, store } = folder;
@@ -88,6 +91,8 @@ export class NodeProcess {
     events.recovered(withAllCommands(folder, disk), folderId);
     this.folder = folder;
     this.store = store;
+    const checks = parts.checksOf(this);
+    this.checks = checks;
 
     const cold =
       settings.historyFiles === true
@@ -96,25 +101,36 @@ export class NodeProcess {
             () => this.node.isSnapshotOpen,
           )
         : null;
-    this.machine = new RecordingMachine(events, release.rules, cold);
+    const commandApplied: MachineEvents['commandApplied'] = (command, result, hash) => {
+      events.commandApplied(command, result, hash);
+      checks.submissions.onCommandApplied(command);
+    };
+    this.machine = new RecordingMachine({ ...events, commandApplied }, release.rules, cold);
 
     this.node = new ClusterNode<ChatResult>(
       {
         ...folder,
         clusterId: clusterOf(folder),
         self: { id, folderId, nodes, joining, forgotCluster },
-        store: watched(store, events, parts.logReads),
+        store: watched(store, events, parts.logReads, checks),
+        snapshots: checks.snapshotFiles.wrapStore(folder.snapshots),
+        ...(checks.gate !== null && { membershipGate: checks.gate }),
+        rememberVoters: (voters) => {
+          checks.upkeep.onVotersRecorded(voters);
+          return folder.rememberVoters(voters);
+        },
         machine: this.machine,
         genesis: encodeGenesis(settings.chat),
         network,
         observer: (event) => {
           if (event.kind === 'incarnation-began') this.incarnations.push(event.incarnation);
           events.raft(event);
+          checks.onEvent(event);
         },
         settings: settings.raft,
         tickMs: TICK_MS,
         program: release.program,
-        random: chance,
+        random,
         randomBytes,
         schedule,
         scheduleLater,
@@ -129,24 +145,36 @@ export class NodeProcess {
     return this.#service;
   }
 
+  /** The node's ordered log. Commands and reads must go through this, and not to `node`, to be checked. */
+  get log(): OrderedLog {
+    return this.checks.submissions.wrapLog(this.node);
+  }
+
+  /** Makes an operator's request, and checks its answer. */
+  administer(request: AdminRequest, done: AdminDone = () => undefined): void {
+    this.node.administer(request, this.checks.requests.watch(request, done));
+  }
+
   #listener(
     log: OrderedLog,
     { id, nodes, settings, output, nowMs, wallTimeMs }: ProcessParts,
     events: ProcessEvents,
   ): LogListener<ChatResult> {
+    const { submissions, notices } = this.checks;
     const clock = { nowMs, wallTimeMs };
     const context = {
       node: id,
-      log,
+      log: submissions.wrapLog(log),
       views: this.machine,
-      options: { ...DEFAULT_PIPE_OPTIONS, ...settings.pipe },
+      options: settings.pipe,
       output,
       clock,
       nodes,
       ...fakeExternalServices(this.machine),
     };
-    this.#service = new WatchedService(context, events);
-    return this.#service;
+    const service = new WatchedService(context, events);
+    this.#service = service;
+    return { ...submissions.wrapListener(service), ...notices.wrapListener(service) };
   }
 }
 
@@ -203,8 +231,14 @@ function clusterOf(folder: OpenedFolder): string | null {
 }
 
 /** Wraps the store to report each batch when it is issued and when it is durable. */
-function watched(store: DiskLogStore, events: ProcessEvents, reads: LogReads): ReplicaStore {
+function watched(
+  store: DiskLogStore,
+  events: ProcessEvents,
+  reads: LogReads,
+  checks: DriverChecks,
+): ReplicaStore {
   return {
+    ...checks.upkeep.wrapStore(store),
     append: (batch, done) => {
       events.issued(batch);
       store.append(batch, () => {
@@ -212,8 +246,6 @@ function watched(store: DiskLogStore, events: ProcessEvents, reads: LogReads): R
         done();
       });
     },
-    dropUpTo: (index) => store.dropUpTo(index),
-    markEnd: () => store.markEnd(),
     readEntries: (wanted, done) => reads.read(wanted, done, () => store.readEntries?.(wanted, done)),
     get roomBytes() {
       return store.roomBytes;

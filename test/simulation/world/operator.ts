@@ -1,10 +1,12 @@
 import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
 import type { NodeId } from '../../../src/base/ordered-log.ts';
-import type { AdminAnswer, AdminRequest } from '../../../src/raft/driver/membership-policy.ts';
+import type { AdminDone, AdminRequest, NewMember } from '../../../src/raft/driver/membership-policy.ts';
 import { othersHaveIntactMajority } from '../faults/budget.ts';
 import { empty } from '../faults/damage.ts';
 import type { Fault } from '../faults/plan.ts';
+import { isNonVoter } from '../oracle/driver/membership-entries.ts';
 import { addressesOf } from './addresses.ts';
+import type { Stream } from './dice.ts';
 import type { NodeHost } from './node-host.ts';
 import { FIRST_RELEASE, RELEASE_WITH_ROOMS } from './releases.ts';
 import { MS } from './settings.ts';
@@ -71,7 +73,7 @@ export class Operator {
   }
 
   changeMembers({ change, luck }: Pick<Extract<Fault, { kind: 'members' }>, 'change' | 'luck'>): void {
-    const voters = this.#members.filter(({ role }) => role === 'voter').map(({ id }) => id);
+    const voters = this.voterIds;
     const leader = this.leader?.id;
     const choose = <T>(list: readonly T[]): T | undefined => list[luck % Math.max(1, list.length)];
     const leaves = change.endsWith('leader') ? leader : choose(voters);
@@ -83,6 +85,17 @@ export class Operator {
       case 'again':
         this.#add(choose(this.#removed), null);
         return;
+      case 'add-non-voter':
+        this.#add(choose([...this.#unusedSpares, ...this.#removed]), null, { voter: false });
+        return;
+      case 'promote':
+        this.#add(choose(this.nonVoters), null);
+        return;
+      case 'remove-non-voter': {
+        const nonVoter = choose(this.nonVoters);
+        if (nonVoter !== undefined) this.#requestWithRetries({ kind: 'remove-member', id: nonVoter.id });
+        return;
+      }
       case 'replace':
       case 'replace-leader':
         if (leaves !== undefined && this.#mayLeave(leaves)) this.#add(choose(this.#unusedSpares), leaves);
@@ -102,6 +115,20 @@ export class Operator {
   }
 
   /**
+   * Makes one request of this leader, which is about to be interrupted, and does not repeat it. The request
+   * raises the version, or adds a non-voter, which leaves the majority as it is.
+   */
+  askOnce(leader: NodeHost, stream: Stream): void {
+    if (!this.#isActive) return;
+    if (this.#world.plan.raisesLate === true && !this.#isRaised && stream.chance(0.5))
+      return this.#ask(leader, { kind: 'raise-version' });
+
+    const [spare] = this.#world.hosts.filter(({ id, isSpare }) => isSpare && !this.#hasBeenMember(id));
+    if (spare !== undefined)
+      this.#ask(leader, { kind: 'add-member', member: this.#start(spare), voter: false });
+  }
+
+  /**
    * Removes members one by one, including the leader, until one is left. Then adds the initial nodes again.
    */
   shrink(luck: number): void {
@@ -118,8 +145,7 @@ export class Operator {
       return;
     }
     const id = members[luck % members.length];
-    if (id !== undefined)
-      this.leader?.act(({ node }) => node.administer({ kind: 'remove-member', id }, () => undefined));
+    if (id !== undefined) this.leader?.act((process) => process.administer({ kind: 'remove-member', id }));
     this.#world.in(RETRY_EVERY_MS * MS, () => this.shrink(luck));
   }
 
@@ -167,11 +193,15 @@ export class Operator {
     this.#requestWithRetries({ kind: 'raise-version' }, hosts.length * everyMs + RETRY_FOR_MS);
   }
 
-  /** Starts all nodes on the next release, and raises the version right after the bootstrap. */
+  /**
+   * Starts all nodes on the next release. Raises the version right after the bootstrap, unless the plan
+   * `raisesLate`.
+   */
   beginWithNext(): void {
+    const { hosts, nextRelease, plan } = this.#world;
     this.#isRaiseRequested = true;
-    for (const host of this.#world.hosts) host.release = this.#world.nextRelease;
-    this.#requestWithRetries({ kind: 'raise-version' }, this.#world.plan.forMs);
+    for (const host of hosts) host.release = nextRelease;
+    if (plan.raisesLate !== true) this.#requestWithRetries({ kind: 'raise-version' }, plan.forMs);
   }
 
   /** In some runs, lowers the history limit at a random time and raises it at another. */
@@ -201,7 +231,7 @@ export class Operator {
       ({ isInUse, release }) => isInUse && release !== this.#world.nextRelease,
     );
     if (behind !== undefined) this.install(behind, 'next', 5);
-    else this.leader?.act(({ node }) => node.administer({ kind: 'raise-version' }, () => undefined));
+    else this.leader?.act((process) => process.administer({ kind: 'raise-version' }));
     return false;
   }
 
@@ -261,6 +291,14 @@ export class Operator {
     return this.#members.map(({ id }) => id);
   }
 
+  get voterIds(): readonly NodeId[] {
+    return this.#members.filter(({ role }) => role === 'voter').map(({ id }) => id);
+  }
+
+  get nonVoters(): readonly NodeHost[] {
+    return this.#members.filter(isNonVoter).map(({ id }) => this.#world.host(id));
+  }
+
   get #members() {
     return this.#world.checker.history.memberships.at(-1)?.members ?? [];
   }
@@ -282,15 +320,23 @@ export class Operator {
   }
 
   /** Starts the node and asks the leader to add it. If `old` is given, the node replaces that member. */
-  #add(host: NodeHost | undefined, old: NodeId | null): void {
+  #add(host: NodeHost | undefined, old: NodeId | null, options: { readonly voter?: false } = {}): void {
     if (host === undefined) return;
+    const member = this.#start(host);
+    this.#requestWithRetries(
+      old === null ? { kind: 'add-member', member, ...options } : { kind: 'replace-member', old, member },
+    );
+  }
+
+  /** Puts a machine into service, and returns what the leader is told about it. */
+  #start(host: NodeHost): NewMember {
     if (this.#isRaiseRequested) host.release = this.#world.nextRelease;
     host.isInUse = true;
     host.start();
-    const member = { ...addressesOf(host.id), folderId: null };
-    this.#requestWithRetries(
-      old === null ? { kind: 'add-member', member } : { kind: 'replace-member', old, member },
-    );
+
+    // The operator may name the node's folder. Otherwise the leader learns it when the node connects.
+    const folderId = this.#world.plan.namesFolders === true ? host.process?.folder.folderId : null;
+    return { ...addressesOf(host.id), folderId: folderId ?? null };
   }
 
   get leader(): NodeHost | undefined {
@@ -314,22 +360,28 @@ export class Operator {
       return;
 
     let answered = false;
-    const onAnswer = (answer: AdminAnswer): void => {
-      const what =
-        answer.kind === 'done' ? answer.what : answer.kind === 'refused' ? answer.why : answer.kind;
-      this.#log(`is told: ${what}`);
+    const onAnswer: AdminDone = (answer) => {
       // A leader on the current release knows no later version, and reports success.
       answered = answer.kind === 'done' && (request.kind !== 'raise-version' || this.#isRaised);
     };
 
     const leader = this.leader;
-    if (leader !== undefined) {
-      this.#log(`asks ${leader.id}: ${JSON.stringify(request)}`);
-      leader.act(({ node }) => node.administer(request, onAnswer));
-    }
+    if (leader !== undefined) this.#ask(leader, request, onAnswer);
     this.#world.in(RETRY_EVERY_MS * MS, () => {
       if (!answered) this.#requestWithRetries(request, leftMs - RETRY_EVERY_MS);
     });
+  }
+
+  #ask(host: NodeHost, request: AdminRequest, onAnswer?: AdminDone): void {
+    this.#log(`asks ${host.id}: ${JSON.stringify(request)}`);
+    host.act((process) =>
+      process.administer(request, (answer) => {
+        const what =
+          answer.kind === 'done' ? answer.what : answer.kind === 'refused' ? answer.why : answer.kind;
+        this.#log(`is told: ${what}`);
+        onAnswer?.(answer);
+      }),
+    );
   }
 
   #log(what: string): void {

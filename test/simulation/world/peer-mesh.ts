@@ -46,8 +46,8 @@ export class PeerMesh {
   /** The peers that each node's current process wants to reach. */
   readonly #wanted = new Map<NodeId, ReadonlySet<NodeId>>();
   #frames = 0;
-  /** Snapshot progress frames in flight, decoded for the invariants. */
-  readonly #progress = new WeakMap<Uint8Array, Frame>();
+  /** Snapshot progress and refusals in flight, decoded for the checks at their arrival. */
+  readonly #decoded = new WeakMap<Uint8Array, Frame>();
 
   constructor(world: World) {
     this.#world = world;
@@ -68,6 +68,11 @@ export class PeerMesh {
   /** The reasons for which nodes currently refuse connections. */
   get refusals(): readonly string[] {
     return [...this.#links.values()].flatMap(({ refusal }) => refusal ?? []);
+  }
+
+  /** Whether frames can be sent. They may still be lost. */
+  isOpen(from: NodeId, to: NodeId): boolean {
+    return this.#link(from, to)?.state === 'open';
   }
 
   calm(): void {
@@ -334,8 +339,10 @@ export class PeerMesh {
 
     // The frame waits behind a long one, is lost, is delayed past later ones, or arrives in order.
     const { nowUs } = this.#world;
-    if (nowUs < link.overtakesUntilUs && mayOvertake(bytes))
+    if (nowUs < link.overtakesUntilUs && mayOvertake(bytes)) {
+      this.#world.checker.census.counts.overtakingFrames += 1;
       this.#world.in(travelUs, () => this.#arrive(link, id, bytes, epoch, folders));
+    }
     if (nowUs < link.blockedUntilUs)
       this.#world.at(link.blockedUntilUs, () => this.#arrive(link, id, bytes, epoch, folders));
     else if (isLost < loss) this.#world.record({ kind: 'frame-lost', id, from: host.id, to, why: 'lost' });
@@ -389,10 +396,11 @@ export class PeerMesh {
       });
       return;
     }
-    host.act(({ node }) => {
+    host.act(({ node, checks }) => {
       this.#world.record({ kind: 'frame-arrived', id, from, to, bytes });
-      const progress = this.#progress.get(bytes);
-      if (progress !== undefined && !host.health.isForeign) this.#onProgressFrame(to, from, progress);
+      const frame = this.#decoded.get(bytes);
+      if (frame?.kind === 'refusal') checks.resends.onRefusal();
+      else if (frame !== undefined && !host.health.isForeign) this.#onProgressFrame(to, from, frame);
       node.received(from, [bytes]);
     });
   }
@@ -411,6 +419,7 @@ export class PeerMesh {
   #inspect(host: NodeHost, to: NodeId, bytes: Uint8Array): 'rare' | 'common' {
     const frame = decodeFrame(bytes, ALL_FORMATS);
     for (const observer of this.observers) observer(host.id, to, frame);
+    host.process?.checks.onFrameSent(to, frame);
     if (frame.kind === 'raft' && !host.health.isForeign) {
       const { message } = frame;
       this.#world.checker.history.sent(host.id, to, message);
@@ -426,9 +435,10 @@ export class PeerMesh {
       if (offset + part.length === file.bytes) return 'rare';
     }
     if (frame.kind === 'snapshot-progress') {
-      this.#progress.set(bytes, frame);
+      this.#decoded.set(bytes, frame);
       host.triggerCrash('snapshot-arrives');
     }
+    if (frame.kind === 'refusal') this.#decoded.set(bytes, frame);
     if (frame.kind !== 'raft') return 'common';
     switch (frame.message.kind) {
       case 'pre-vote':

@@ -200,10 +200,13 @@ export class Sockets {
     host.act((process) => {
       if (socket.serverEnd !== 'open') return;
       const number = (this.#numbers.get(process) ?? 0) + 1;
-      this.#numbers.set(process, number);
       socket.process = process;
       socket.number = number;
       process.service.opened(socket.id, { reach: 'loopback', framing }, `10.0.0.${socket.client}`);
+
+      // The node numbers only the connections that it admits, and has closed any other by now.
+      if (socket.serverEnd === 'open') this.#numbers.set(process, number);
+      else socket.process = null;
     });
     this.#toClient(socket, () => {
       if (socket.clientEnd === 'open') socket.events.connected();

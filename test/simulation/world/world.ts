@@ -1,3 +1,4 @@
+import { DirectLoad } from '../clients/direct-load.ts';
 import { HelloClient } from '../clients/hello-client.ts';
 import { TerminalUser } from '../clients/terminal-user.ts';
 import { Texts } from '../clients/workload.ts';
@@ -49,6 +50,7 @@ export class World {
   readonly operator: Operator;
   readonly importer: Importer;
   readonly faults: FaultRunner;
+  readonly directLoad = new DirectLoad(this);
   readonly texts = new Texts();
   nowUs = 0;
   events = 0;
@@ -68,7 +70,7 @@ export class World {
     const withRooms = plan.version6ForMs === undefined ? RELEASE_WITH_ROOMS : RELEASE_WITH_VERSION_6;
     this.nextRelease = devices > 0 ? withRooms : NEXT_RELEASE;
     this.checker = new Checker(this);
-    this.clientOracle = new ClientOracle(this.checker.reference);
+    this.clientOracle = new ClientOracle(this.checker.reference, plan.settings.pipe.maxPatternLength);
     this.shownOracle = new ShownOracle(this.checker.reference);
     this.deviceOracle = new DeviceOracle(this.checker.reference);
 

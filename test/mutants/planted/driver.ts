@@ -1,0 +1,98 @@
+/* Bugs in the Raft driver that the simulator's short runs must catch. */
+
+import { plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
+
+const heldBy = 'test/simulation/driver.test.ts';
+
+export const driverBugs: readonly Mutant[] = [
+  {
+    name: 'driver-request-answered-too-early',
+    origin: shippedBy('Conclave', '0.7.0'),
+    breaks: 'Any finished snapshot completes all requests, so a backup lacks acknowledged commands.',
+    file: 'src/raft/driver/snapshots.ts',
+    find: 'this.#completeRequests(meta.index, `took',
+    replace: 'this.#completeRequests(Infinity, `took',
+    heldBy,
+  },
+  {
+    name: 'driver-postponed-without-delay',
+    origin: shippedBy('Conclave', '0.7.0'),
+    breaks: 'The end of a heavy load starts the postponed snapshots of all nodes at once.',
+    file: 'src/raft/driver/snapshots.ts',
+    find: 'return this.#drawJitter() * Math.max(SPREAD_MS, SPREAD_SNAPSHOTS * this.#lastTookMs);',
+    replace: 'return 0;',
+    heldBy,
+  },
+  {
+    name: 'driver-refused-proposal-remembered',
+    origin: plantedByUs,
+    breaks: 'A leader counts refused commands as appended, and drops them when they are sent again.',
+    file: 'src/raft/driver/leader-duties.ts',
+    find: 'this.#intake?.rollBack();',
+    replace: '',
+    heldBy,
+  },
+  {
+    name: 'driver-scan-outlives-leadership',
+    origin: plantedByUs,
+    breaks: 'A leader that is elected again counts its truncated commands as appended.',
+    file: 'src/raft/driver/leader-duties.ts',
+    find: '    this.#logEndScan = null;\n',
+    replace: '',
+    heldBy,
+  },
+  {
+    name: 'driver-non-voter-promoted-after-wipe',
+    origin: plantedByUs,
+    breaks: 'A non-voter that comes back with a new folder becomes a voter.',
+    file: 'src/raft/driver/membership-policy.ts',
+    find: "promote: demoted.promote || demoted.role === 'voter',",
+    replace: 'promote: true,',
+    heldBy,
+  },
+  {
+    name: 'driver-retry-never-due',
+    origin: plantedByUs,
+    breaks: 'After one failed snapshot, a node takes no more.',
+    file: 'src/raft/driver/snapshots.ts',
+    find: 'Math.max(0, this.#ticksUntilRetry - 1)',
+    replace: 'Math.max(1, this.#ticksUntilRetry - 1)',
+    heldBy,
+  },
+  {
+    name: 'driver-postponed-forever',
+    origin: plantedByUs,
+    breaks: 'After a heavy load, snapshots stay postponed.',
+    file: 'src/raft/driver/snapshots.ts',
+    find: 'endedMs >= this.#postponedUntilMs) this.#postponedUntilMs = null;',
+    replace: 'endedMs < 0) this.#postponedUntilMs = null;',
+    heldBy,
+  },
+  {
+    name: 'driver-silence-outlives-leadership',
+    origin: plantedByUs,
+    breaks: 'A new leader ends the incarnations of the nodes that it did not hear as a follower.',
+    file: 'src/raft/driver/leader-duties.ts',
+    find: 'this.#failureDetector.restart();',
+    replace: '',
+    heldBy,
+  },
+  {
+    name: 'driver-deposed-leader-never-answers',
+    origin: plantedByUs,
+    breaks: 'An operator waits forever for a membership change whose leader was deposed.',
+    file: 'src/raft/driver/leader-duties.ts',
+    find: 'this.#policy?.end(this.#parts.core.leader);',
+    replace: '',
+    heldBy,
+  },
+  {
+    name: 'driver-gate-not-passed-on',
+    origin: plantedByUs,
+    breaks: "Leaders change the membership without asking the application's gate.",
+    file: 'src/raft/driver/leader-duties.ts',
+    find: 'this.#parts.settings.electionTicks, this.#parts.membershipGate)',
+    replace: 'this.#parts.settings.electionTicks)',
+    heldBy,
+  },
+];

@@ -1,0 +1,67 @@
+/*
+ * Short simulated runs that put the Raft driver into its rare situations. `oracle/driver/` has the checks, which
+ * apply to every run of the simulator, and `faults/driver-themes.ts` has the themes.
+ *
+ * A run proves little unless its situations occur. So each theme gets further runs until all of its counters
+ * (`oracle/rare-event-counter.ts`) are above zero, and fails if one stays there. `SIMULATION_SEED=7` picks
+ * other runs.
+ */
+
+import process from 'node:process';
+import { describe, expect, it } from 'vitest';
+import { IS_DEEP } from '../support/test-depth.ts';
+import { drawPlan } from './faults/draw-plan.ts';
+import { DRIVER_THEMES } from './faults/driver-themes.ts';
+import type { RareEventCounter } from './oracle/rare-event-counter.ts';
+import { runAndCheck } from './scenario-helpers.ts';
+
+type Situation = keyof RareEventCounter['counts'];
+
+/** If this many runs miss a situation, the theme no longer produces it. */
+const MAX_RUNS = 60;
+const SEED = Number(process.env['SIMULATION_SEED'] ?? 0);
+const MIN_RUNS = IS_DEEP ? 15 : 1;
+
+const SITUATIONS_OF_THEME: Readonly<Record<string, readonly Situation[]>> = {
+  'returning leaders': ['returnsAfterTruncation', 'returnsBeforeCommit', 'requestsInDoubt'],
+  'refused proposals': ['refusedProposals', 'refusedChanges', 'refusal not-leader'],
+  'full queues': ['fullQueues', 'withdrawnCommands', 'lostCommands', 'refusal gap', 'cleanStops'],
+  'non-voters': ['nonVotersWithNewFolders', 'nonVotersPromoted'],
+  'gated members': ['refusedAdditions', 'refusedRemovals', 'postponedRemovals', 'removed'],
+  'requested snapshots': [
+    'requestsDuringSnapshots',
+    'requestsInMidEntry',
+    'snapshots by retry',
+    'snapshots by size',
+    'snapshots by time',
+  ],
+  'full disks': ['short', 'refusal no-room', 'refusal too-much-uncommitted', 'silentNodes', 'voidedCommands'],
+  'logs on disk': ['snapshots by repair'],
+  'heavy load': ['postponed by size', 'postponed by time'],
+  'real settings': ['snapshots by request', 'refusedProposals'],
+};
+
+describe('Raft driver in a simulated cluster', () => {
+  it('has situations to reach in each of its themes', () => {
+    expect(Object.keys(SITUATIONS_OF_THEME)).toEqual(DRIVER_THEMES.map(({ name }) => name));
+  });
+
+  it.each(Object.entries(SITUATIONS_OF_THEME))(
+    'holds all invariants in the theme %s',
+    (theme, situations) => {
+      // The settings of a run depend only on its seed, so each theme gets its own seeds.
+      const position = DRIVER_THEMES.findIndex(({ name }) => name === theme);
+      const firstSeed = (SEED * DRIVER_THEMES.length + position) * MAX_RUNS;
+
+      let missing = situations;
+      for (let runs = 0; runs < MIN_RUNS || (missing.length > 0 && runs < MAX_RUNS); runs += 1) {
+        const counts = runAndCheck(
+          drawPlan(firstSeed + runs, { nodes: null, steps: null, budget: 'within', theme }),
+        );
+        missing = missing.filter((situation) => counts[situation] === 0);
+      }
+
+      expect(missing, `never reached in ${MAX_RUNS} runs`).toEqual([]);
+    },
+  );
+});
