@@ -6,6 +6,7 @@ import { cacheBugs } from './caches.ts';
 import { chatBugs } from './chat.ts';
 import { commitBugs } from './commit.ts';
 import { conversationBugs } from './conversations.ts';
+import { driverBugs } from './driver.ts';
 import { durabilityBugs } from './durability.ts';
 import { electionBugs } from './election.ts';
 import { fairnessBugs } from './fairness.ts';
@@ -59,6 +60,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...versionBugs,
   ...resourceLimitBugs,
   ...leaderSuspicionBugs,
+  ...driverBugs,
   ...chatBugs,
   ...conversationBugs,
   ...messageMetadataBugs,
