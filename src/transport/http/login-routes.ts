@@ -144,8 +144,12 @@ const CONFIRMS_PER_SECOND = 1 / 60;
 
 /** A route with an email link's ticket in its query. */
 interface TicketInQuery {
-  readonly Querystring: { readonly ticket?: string };
+  readonly Querystring: { readonly ticket?: string | readonly string[] };
 }
+
+/** A repeated parameter arrives as a list, and is no valid ticket. */
+const ticketIn = ({ query }: FastifyRequest<TicketInQuery>): string =>
+  typeof query.ticket === 'string' ? query.ticket : '';
 
 /**
  * Adds `/mail/confirm?ticket=…` and `/mail/end?ticket=…`, the targets of links in emails. `GET` only asks for
@@ -187,7 +191,7 @@ class MailLinks {
     reply: FastifyReply,
   ): FastifyReply {
     const pages = pagesFor(request);
-    const action = this.#source.resolveLink(purpose, request.query.ticket ?? '', pages.words);
+    const action = this.#source.resolveLink(purpose, ticketIn(request), pages.words);
     return action === null
       ? pages.sendUnknownLink(reply)
       : pages.send(reply, 200, action.confirmText, action);
@@ -199,7 +203,7 @@ class MailLinks {
     request: FastifyRequest<TicketInQuery>,
     reply: FastifyReply,
   ): Promise<FastifyReply> {
-    const { ticket = '' } = request.query;
+    const ticket = ticketIn(request);
     const pages = pagesFor(request);
     const action = this.#source.resolveLink(purpose, ticket, pages.words);
     if (action === null) return pages.sendUnknownLink(reply);
