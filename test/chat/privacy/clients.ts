@@ -1,17 +1,18 @@
-/* The open connections of one user: a device, a plain connection as with `nc`, and an IRC client. */
+/* The open connections of one user: numbered clients, a plain connection as with `nc`, and an IRC client. */
 
 import type { IrcContext } from '../../../src/transport/irc/irc-context.ts';
 import { CAPABILITIES } from '../../../src/transport/irc/ircv3.ts';
-import { clientKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
 import { SimulatedIrcClient } from '../../transport/irc/simulated-irc-client.ts';
 import type { PipeHarness, SimulatedConnection } from '../../transport/pipe/pipe-harness.ts';
-import { PASSWORD, type Client } from './run.ts';
+import { NumberedClient } from './numbered-client.ts';
+import { OBSERVER, OWNER, PASSWORD, type Client, type NumberedKind } from './run.ts';
 
 /** Receives what a client was sent. */
 export type Recorder = (channel: string, lines: readonly string[]) => void;
 
 interface ClientsParts {
-  readonly name: string;
+  /** An account's name, or `OWNER`. */
+  readonly user: string;
   readonly harness: PipeHarness;
   /** What all IRC sessions of the node share, such as caches. */
   readonly irc: Partial<IrcContext>;
@@ -21,26 +22,34 @@ interface ClientsParts {
 }
 
 export class Clients {
+  /** The password with which new connections log in. */
+  password = PASSWORD;
   readonly #parts: ClientsParts;
+  /** The name of the account. */
+  readonly #name: string;
   #plain: SimulatedConnection | null = null;
-  /** `number` is the device's next request number, and `received` the ID of its newest line. */
-  #device: { readonly connection: SimulatedConnection; number: number; received: number } | null = null;
+  readonly #numbered = new Map<NumberedKind, NumberedClient>();
   /** `read` counts the characters that `collect` has already recorded. */
   #irc: { readonly client: SimulatedIrcClient; read: number } | null = null;
 
   constructor(parts: ClientsParts) {
     this.#parts = parts;
+    this.#name = parts.user === OWNER ? OBSERVER : parts.user;
+  }
+
+  get isOnIrc(): boolean {
+    return this.#irc?.client.session.state === 'open';
   }
 
   /** The protocol line that logs this user in. */
   get #login(): string {
-    return `0|${this.#parts.name}123|${PASSWORD}`;
+    return `0|${this.#name}123|${this.password}`;
   }
 
   /** Opens a connection, and closes the previous one of that kind. */
   connect(client: Client): void {
     if (client === 'plain') this.#connectPlain();
-    else if (client === 'device') this.#connectDevice();
+    else if (client === 'device' || client === 'program') this.#connectNumbered(client);
     else this.#connectIrc(client);
     this.#parts.settle();
   }
@@ -52,27 +61,13 @@ export class Clients {
     this.#plain.sendRaw(`${this.#login}\nwho|on\n`);
   }
 
-  #connectDevice(): void {
-    const { harness, name, settle } = this.#parts;
-    // Acknowledge (command 6) what the previous connection has received.
-    if (this.#device !== null) {
-      this.#sendFromDevice(`6|${Math.max(1, this.#device.received)}`);
-      this.#device.connection.drop();
-    }
+  #connectNumbered(kind: NumberedKind): void {
+    const { harness, user, settle } = this.#parts;
+    const client = this.#numbered.get(kind) ?? new NumberedClient(kind, user, harness, settle);
+    this.#numbered.set(kind, client);
 
-    // The same client ID resumes the device, with the request number that the chat expects next.
-    const clientId = `the-device-of-${name}`.padEnd(24, '-');
-    const number = harness.cluster.machine.client(clientKeyOf(clientId))?.next ?? 1;
-    this.#device = { connection: harness.connect(), number, received: 0 };
-    this.#device.connection.sendRaw(`#h|hello|${clientId}|${number}|device\n#f|flags|on\n`);
-    settle();
-    for (const line of [this.#login, 'who|on', 'activity|watch']) this.#sendFromDevice(line);
-  }
-
-  #sendFromDevice(line: string): void {
-    if (this.#device === null) return;
-    this.#device.connection.sendRaw(`#${this.#device.number++}|${line}\n`);
-    this.#parts.settle();
+    client.connect();
+    for (const line of [this.#login, 'who|on', 'activity|watch']) client.send(line);
   }
 
   #connectIrc(kind: Client): void {
@@ -83,14 +78,20 @@ export class Clients {
       (it) => !it.includes('implicit') && (kind === 'IRCv3 with history' || it !== 'draft/chathistory'),
     );
     if (kind !== 'old IRC') client.send(`CAP REQ :${capabilities.join(' ')}`);
-    this.#irc = { client: client.logIn(this.#parts.name), read: 0 };
+
+    // Log in with SASL.
+    const name = this.#name;
+    const credentials = Buffer.from(`\0${name}\0${this.password}`).toString('base64');
+    client.send('CAP REQ sasl', `NICK ${name}`, `USER ${name} 0 * ${name}`, 'AUTHENTICATE PLAIN');
+    client.send(`AUTHENTICATE ${credentials}`, 'CAP END');
+    this.#irc = { client, read: 0 };
   }
 
   disconnect(): void {
     this.#plain?.drop();
-    this.#device?.connection.drop();
+    for (const client of this.#numbered.values()) client.disconnect();
     this.#irc?.client.disconnect();
-    this.#plain = this.#device = this.#irc = null;
+    this.#plain = this.#irc = null;
   }
 
   /** Sends a line on the plain connection, after a new login if necessary. Returns the reply. */
@@ -100,6 +101,17 @@ export class Clients {
     this.#plain!.sendRaw(`${line}\n`);
     this.#parts.settle();
     return this.#plain!.read();
+  }
+
+  /** Sends a line if that connection is open, whether or not it is logged in. `collect` records the reply. */
+  send(client: NumberedKind | 'plain', line: string): void {
+    if (client !== 'plain') this.#numbered.get(client)?.send(line);
+    else if (this.#plain?.isClosed === false) this.#plain.sendRaw(`${line}\n`);
+    this.#parts.settle();
+  }
+
+  repeat(client: NumberedKind): void {
+    this.#numbered.get(client)?.repeat();
   }
 
   sendIrc(line: string): void {
@@ -121,16 +133,14 @@ export class Clients {
     const { record } = this.#parts;
     record('plain connection', this.#plain?.read() ?? []);
 
-    if (this.#device !== null) {
-      const lines = this.#device.connection.read();
+    for (const [name, client] of this.#numbered) {
+      const lines = client.read();
       // The order between pushed lines and other notices depends on timing, so each kind is a channel.
       for (const kind of new Set(lines.map(kindOf).toSorted()))
         record(
-          `device ${kind}`,
+          `${name} ${kind}`,
           lines.filter((line) => kindOf(line) === kind),
         );
-      const last = lines.findLast((line) => kindOf(line) === 'line');
-      if (last !== undefined) this.#device.received = Number.parseInt(last.slice(1), 10);
     }
 
     if (this.#irc !== null) {

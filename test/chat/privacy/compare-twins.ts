@@ -1,5 +1,5 @@
 import { HiddenContent, type Varied } from './hidden-content.ts';
-import { formatStep, type Run } from './run.ts';
+import { formatStep, type Run, type Step } from './run.ts';
 import { CHAT_LIMITS, Twin, type Observation } from './twin.ts';
 
 export interface Comparison {
@@ -16,11 +16,12 @@ export async function compareTwins(run: Run): Promise<Comparison> {
   const varied: Varied[] = [];
   const twin = hidden.twinOf(run, (it) => varied.push(it));
   const others = await new Twin(twin).play(twin.steps);
-  return { leak: firstDifference(run, observations, others), observations, varied };
+  return { leak: firstDifference(run.steps, observations, others), observations, varied };
 }
 
-function firstDifference(
-  run: Run,
+/** Describes the first output that differs, or returns null. `steps` are those of the first twin. */
+export function firstDifference(
+  steps: readonly Step[],
   first: readonly Observation[],
   second: readonly Observation[],
 ): string | null {
@@ -37,7 +38,7 @@ function firstDifference(
       [...one, ''].findIndex((it, index) => it !== other[index]),
     );
     return [
-      `Hidden content changes "${channel}" in step ${step}, ${formatStep(run.steps[step]!)}`,
+      `The twins differ on "${channel}" in step ${step}, ${formatStep(steps[step]!)}`,
       ...(request === '' ? [] : [`request:     ${request}`]),
       `first twin:  ${one[line] ?? '(nothing)'}`,
       `second twin: ${other[line] ?? '(nothing)'}`,

@@ -94,5 +94,5 @@ function variedText(text: string, variation: Variation): string {
   }
 }
 
-/** Swaps the two emoji of `AllCommands`, so that reactions keep their outcomes. */
-export const otherEmoji = (emoji: string): string => (emoji === '👍' ? '🎉' : '👍');
+/** Replaces each emoji of `AllCommands` with an unused one, so that reactions keep their outcomes. */
+export const otherEmoji = (emoji: string): string => (emoji === '👍' ? '😀' : '😎');

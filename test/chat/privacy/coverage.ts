@@ -15,6 +15,7 @@ export class Coverage {
       reached.add(role).add(storage).add(`${role}, ${storage}`).add(`hidden ${command}`);
     for (const { channel, lines } of observations) {
       reached.add(channel);
+      if (channel === 'view hasDepartures' && lines[0] === 'true') reached.add('unfinished departure');
       if (channel === 'IRC' && lines.some((line) => line.includes(' PRIVMSG '))) reached.add('IRC message');
       const [, query] = /^(\S+) \((?:program|direct|late)\)$/.exec(channel) ?? [];
       if (query === undefined) continue;

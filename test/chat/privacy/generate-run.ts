@@ -4,89 +4,49 @@
  * most of them name a room or a message that their sender may use.
  */
 
-import { LOGGED_COMMANDS, QUERIES, type CommandBody } from '../../../src/chat/commands/index.ts';
-import { messageId, type AccountIndex } from '../../../src/chat/ids.ts';
-import type { Room } from '../../../src/chat/state/conversation.ts';
+import { LOGGED_COMMANDS, type CommandBody } from '../../../src/chat/commands/index.ts';
+import { messageId, type AccountIndex, type MessageId } from '../../../src/chat/ids.ts';
+import { DEFAULT_CONVERSATION_LIMITS, type Room } from '../../../src/chat/state/conversation.ts';
 import { botOf } from '../../../src/chat/state/settings-and-hooks.ts';
 import { ADMINISTRATION_LISTS } from '../../../src/chat/views/administration.ts';
 import { NEXT } from '../../support/next-rules.ts';
 import { AllCommands } from '../all-commands.ts';
-import { AllQueries, PREVIEW_KINDS, type QueryKind, type QueryPools } from '../all-queries.ts';
+import { AllQueries, PREVIEW_KINDS, type QueryPools } from '../all-queries.ts';
 import { Chat } from '../harness.ts';
 import { WORDS, drawFile, drawText, mapPieces, withFile } from './content.ts';
 import { Dice } from './dice.ts';
 import { drawIrcLine } from './irc-lines.ts';
 import { parsed } from './queries.ts';
-import { ANONYMOUS, IRC_CLIENTS, NODE, OBSERVER, OTHERS, PASSWORD_HASH, START_MS, STEP_MS } from './run.ts';
+import {
+  ANONYMOUS,
+  IRC_CLIENTS,
+  NODE,
+  OBSERVER,
+  OTHERS,
+  PASSWORD_HASH,
+  PUSH_KEY,
+  START_MS,
+  STEP_MS,
+} from './run.ts';
 import type { QueryStep, Run, Step } from './run.ts';
 import { Twin } from './twin.ts';
+import {
+  BURSTS,
+  OWN_COMMANDS,
+  QUERY_STYLES,
+  QUERY_WEIGHTS,
+  WRITES,
+  WRITES_BEFORE_VERSION_4,
+} from './weights.ts';
 
 type Kind = CommandBody['kind'];
-type Weights<Key extends string> = Readonly<Partial<Record<Key, number>>>;
 
 const ROOMS = ['#hall', '#den', '#nook'] as const;
-/** A valid private key for Web Push. */
-const PUSH_KEY = Buffer.alloc(32, 7).toString('base64url');
 /** The webhook that serves several rooms. */
 const WEBHOOK = { name: 'feed', key: 'k5' };
 const EPISODES = 12;
-
-const WRITES: Weights<Kind> = {
-  send: 5,
-  reply: 6,
-  comment: 2,
-  edit: 7,
-  topic: 3,
-  notice: 1,
-  erase: 1,
-  file: 2,
-  files: 1,
-  answer: 1,
-  react: 3,
-  pin: 3,
-};
-const WRITES_BEFORE_VERSION_4: Weights<Kind> = { send: 4, edit: 6, topic: 1, erase: 1 };
-const BURSTS: Weights<Kind> = { send: 6, reply: 3, comment: 2, edit: 3, topic: 1, file: 1 };
-/** The observer's commands that filter what it is sent, or that name a message which may be hidden. */
-const OWN_COMMANDS: Weights<Kind> = {
-  send: 3,
-  reply: 5,
-  comment: 1,
-  edit: 1,
-  erase: 1,
-  react: 1,
-  pin: 1,
-  collect: 1,
-  unread: 3,
-  read: 1,
-  mute: 1,
-  notify: 1,
-  'activity-read': 1,
-};
-/** Queries that filter by content are frequent, and those about accounts are rare. A new one gets 4. */
-const QUERY_WEIGHTS: Weights<QueryKind> = {
-  ...Object.fromEntries(QUERIES.filter(({ kind }) => kind !== 'preview').map(({ kind }) => [kind, 4])),
-  search: 36,
-  activity: 15,
-  history: 9,
-  thread: 9,
-  show: 6,
-  threads: 6,
-  pins: 6,
-  reactions: 6,
-  list: 1,
-  administration: 1,
-  apps: 1,
-  members: 1,
-  outsiders: 1,
-  hooks: 1,
-  upload: 1,
-  blocked: 1,
-  who: 1,
-  people: 1,
-  'push-key': 1,
-};
-const QUERY_STYLES: Weights<QueryStep['as']> = { direct: 12, late: 12, program: 4, person: 3, anonymous: 1 };
+/** One command removes a deleted account from a fifth of the rooms that it may join. */
+const ONE_ROOM_A_STEP = { ...DEFAULT_CONVERSATION_LIMITS, roomsOfAccount: 5 };
 
 /** The choices that a test makes itself, so that few runs cover them all. */
 export interface Scenario {
@@ -100,16 +60,22 @@ export interface Scenario {
   readonly hasPreviews?: boolean;
   /** If set, the observer is an administrator, and often acts as one. */
   readonly isAdministrator?: boolean;
+  /**
+   * If set, deleted accounts leave their rooms one at a time, while new ones have their names. The observer
+   * guesses hidden texts, and others react to what it can no longer read.
+   */
+  readonly hasSlowDeletions?: boolean;
 }
 
 export function generateRun(
-  { storage, past, hasPreviews = false, isAdministrator = false }: Scenario,
+  { storage, past, hasPreviews = false, isAdministrator = false, hasSlowDeletions = false }: Scenario,
   seed: number,
 ): Run {
   const dice = new Dice(seed);
   const settings = {
     storage,
     hasPreviews,
+    hasSlowDeletions,
     slabBytes: dice.pick(400, 2_000, 4_000, 4_000),
     firstRules: past === 'older rules' ? 3 : NEXT,
     variation: dice.pick('blank', 'blank', 'blank', 'loud'),
@@ -125,6 +91,7 @@ class Script {
   readonly #queries: AllQueries;
   readonly #hasPreviews: boolean;
   readonly #isAdministrator: boolean;
+  readonly #hasSlowDeletions: boolean;
   readonly #steps: Step[] = [];
   /** The sender and the kind of the command that is being drawn. */
   #sender: string = NODE;
@@ -140,6 +107,7 @@ class Script {
     this.#dice = dice;
     this.#isAdministrator = isAdministrator;
     this.#hasPreviews = settings.hasPreviews === true;
+    this.#hasSlowDeletions = settings.hasSlowDeletions === true;
     this.#chat = new Twin({ ...settings, storage: 'memory' });
     const chat = new Chat().withMachine(this.#chat.machine);
     this.#commands = new AllCommands(chat, dice, new Set(), {
@@ -157,6 +125,7 @@ class Script {
     this.#command(NODE, { kind: 'clock', wallTimeMs: START_MS });
     for (const name of [...OTHERS, OBSERVER]) this.#createAccount(name);
     for (const room of ROOMS) this.#createRoom(room);
+    if (this.#hasSlowDeletions) this.#command(NODE, { kind: 'configure', limits: ONE_ROOM_A_STEP });
 
     const earlier = past !== 'none or its own' || dice.oneIn(3) ? 3 + dice.below(3) : 0;
     for (let count = 0; count < earlier; count += 1) this.#episode();
@@ -324,8 +293,13 @@ class Script {
     this.#connect();
   }
 
+  /** A mention makes a client send commands, and each command continues the unfinished deletions. */
+  get #mayOthersConnect(): boolean {
+    return !this.#hasSlowDeletions;
+  }
+
   #connect(): void {
-    const by = this.#dice.oneIn(5) ? this.#other() : OBSERVER;
+    const by = this.#mayOthersConnect && this.#dice.oneIn(5) ? this.#other() : OBSERVER;
     for (const client of ['device', 'plain', this.#dice.pick(...IRC_CLIENTS)] as const)
       if (!this.#dice.oneIn(3)) this.#add({ kind: 'connect', by, client });
   }
@@ -349,6 +323,8 @@ class Script {
     if (this.#isAdministrator && this.#isObserved) this.#administer();
     for (let left = 6 + dice.below(8); left > 0; left -= 1) this.#write();
     if (dice.oneIn(3)) this.#post();
+    if (this.#hasSlowDeletions) this.#reactAndGuess();
+    if (this.#hasSlowDeletions && dice.oneIn(3)) this.#replaceUser();
     for (let left = dice.below(4); left > 0; left -= 1) this.#anyCommand();
 
     if (dice.oneIn(12)) this.#add({ kind: 'snapshot' });
@@ -479,6 +455,52 @@ class Script {
     }
   }
 
+  /** The author edits messages, and others react. The observer repeats texts, hidden ones too. */
+  #reactAndGuess(): void {
+    // The reactions are those of other users, because a block hides the author's own.
+    const { author } = this.#focus;
+    const react = (message: MessageId): void => {
+      for (const name of OTHERS.filter((it) => it !== author))
+        this.#command(name, { kind: 'react', message, emoji: '🎉' }, true);
+    };
+
+    // An observer who is a member blocks the author of a new message, so that an edit hides it.
+    if (this.#focusRoom !== undefined && this.#isIn(this.#focusRoom, OBSERVER)) {
+      this.#command(OBSERVER, { kind: 'unblock', name: author });
+      const message = messageId(this.#chat.lastId + 1);
+      this.#commandOfKind(author, 'send');
+      this.#command(OBSERVER, { kind: 'block', name: author });
+      this.#command(author, { kind: 'edit', message, text: drawText(this.#dice) });
+      react(message);
+    }
+
+    for (let left = 2; left > 0; left -= 1) {
+      const edit = this.#draw(author, 'edit');
+      if (this.#dice.oneIn(2)) this.#command(author, edit);
+      if ('message' in edit) react(edit.message);
+    }
+
+    const commands = this.#steps.filter((step) => step.kind === 'command');
+    for (const kind of ['topic', 'send'])
+      for (const { body } of commands.filter((it) => it.body.kind === kind).slice(-2))
+        this.#command(OBSERVER, body);
+  }
+
+  /** Deletes a user, whose name a new account takes before the old one has left all its rooms. */
+  #replaceUser(): void {
+    const name = this.#other();
+    this.#command(NODE, { kind: 'depart' });
+    this.#operate({ kind: 'delete', name });
+    this.#createAccount(name);
+
+    // It joins the rooms that have another user to invite it.
+    for (const it of this.#rooms) {
+      const inviter = OTHERS.find((other) => this.#isIn(it, other));
+      if (inviter !== undefined) this.#command(inviter, { kind: 'invite', room: it.name, name });
+      this.#command(name, { kind: 'join', room: it.name });
+    }
+  }
+
   /** Lets the observer deactivate the owner of the room, read every list, and take further actions. */
   #administer(): void {
     const room = this.#focusRoom;
@@ -512,7 +534,7 @@ class Script {
 
   /** Another user often sends the same request first, which fills the node's caches with their results. */
   #request(step: Extract<Step, { readonly kind: 'query' | 'views' | 'irc' }>): void {
-    if (this.#dice.oneIn(step.kind === 'irc' ? 2 : 7))
+    if (step.kind === 'irc' ? this.#mayOthersConnect && this.#dice.oneIn(2) : this.#dice.oneIn(7))
       this.#add({ ...step, by: step.kind === 'irc' ? OTHERS[0] : this.#other() });
     this.#add(step);
   }
@@ -577,7 +599,7 @@ class Script {
   }
 }
 
-/** Whether the command would end the observation, because the observer could not log in again. */
+/** Whether the observer could not log in again. The property in `omissions` covers such commands. */
 function locksOutObserver(body: CommandBody): boolean {
   if (body.kind === 'delete') return body.id === `${OBSERVER}123`;
   if (body.kind === 'administer') return body.action.kind === 'ban' && body.action.name === OBSERVER;

@@ -11,7 +11,7 @@ import type { ChatResult } from '../../../src/chat/state/result.ts';
 import type { MessageId } from '../../../src/chat/ids.ts';
 import { ReferenceChat } from '../../simulation/oracle/reference-chat.ts';
 import type { RefLine, ReferenceConversations } from '../../simulation/oracle/reference-conversations.ts';
-import { knowsOf, readableBy, roomsFor } from '../../simulation/oracle/reference-reading.ts';
+import { knowsOf, readableBy, roomsFor, wasBlocked } from '../../simulation/oracle/reference-reading.ts';
 import { mapPieces, otherEmoji, variedContent } from './content.ts';
 import { OBSERVER, type Run, type Step } from './run.ts';
 
@@ -32,10 +32,15 @@ type Role = (typeof ROLES)[number];
 /** Content that differs between twins: the kind of its command, and why it was hidden. */
 export interface Varied {
   readonly command: CommandBody['kind'];
-  readonly role: Role;
+  /** `former reader`: it is a reaction to a message that the observer could read earlier. */
+  readonly role: Role | 'former reader';
 }
 
 const labelOf = (step: number, piece: number): string => `<${step}.${piece}>`;
+
+/** Adding and removing one user's emoji have the same label, so that both vary alike. */
+const reactionLabel = (by: string, { message, emoji }: Reaction): string => `<${by} ${message} ${emoji}>`;
+type Reaction = Extract<CommandBody, { readonly emoji: string }>;
 
 /** The part of a result that cannot depend on content. */
 export const outcomeOf = (result: ChatResult): string =>
@@ -57,6 +62,8 @@ export class HiddenContent {
   readonly #known = new Set<string>();
   /** The lines that the observer was allowed to see at some time. */
   readonly #seenLines = new Set<number>();
+  /** By message, the labels of the reactions that the observer has not been allowed to see so far. */
+  readonly #unseenReactions = new Map<number, readonly string[]>();
   /** The versions of lines that need no further check. The model replaces a line to edit it. */
   readonly #checked = new WeakSet<RefLine>();
   /** For each label in a line, the observer's roles while it was hidden. */
@@ -122,6 +129,13 @@ export class HiddenContent {
       return { ...piece, text };
     });
 
+    if ('emoji' in body && step !== null) {
+      const label = reactionLabel(step.by, body);
+      if (isOwn) this.#known.add(label);
+      else
+        this.#unseenReactions.set(body.message, [...(this.#unseenReactions.get(body.message) ?? []), label]);
+    }
+
     const firstNew = this.#conversations.nextLine;
     const expected = this.#model.apply(node, { ...command, body }, atMs, result);
     if (outcomeOf(expected) !== outcomeOf(result))
@@ -160,6 +174,7 @@ export class HiddenContent {
       this.#seenLines.add(id);
       this.#known.add(text);
     }
+    this.#noteVisibleReactions(account);
     for (const undo of undoJoins) undo();
 
     for (const line of unchecked) {
@@ -167,6 +182,19 @@ export class HiddenContent {
       if (!this.#known.has(line.text)) this.#roles.set(line.text, roles.add(this.#roleFor(account, line)));
     }
     for (const { topic } of roomsFor(state, conversations, account)) this.#known.add(topic);
+  }
+
+  /** Reactions are visible while the text of their message is. An edit during a block hides that text. */
+  #noteVisibleReactions(account: number): void {
+    const conversations = this.#conversations;
+    for (const [id, labels] of this.#unseenReactions) {
+      const line = conversations.lines.get(id);
+      if (line === undefined || !knowsOf(conversations, account, line)) continue;
+      if (wasBlocked(conversations, account, line, conversations.lastEdits.get(id) ?? id)) continue;
+
+      for (const label of labels) this.#known.add(label);
+      this.#unseenReactions.delete(id);
+    }
   }
 
   /** Makes the account a member of the rooms that it may preview. Returns the functions that undo that. */
@@ -205,9 +233,13 @@ export class HiddenContent {
     const vary = (step: Step, at: number): Step => {
       isObserved ||= step.kind === 'observe';
       if (step.kind !== 'command' || (isObserved && step.by === OBSERVER)) return step;
-      // A reaction is hidden if its message is.
-      if ('emoji' in step.body && !this.#seenLines.has(step.body.message))
+
+      if ('emoji' in step.body && !this.#known.has(reactionLabel(step.by, step.body))) {
+        if (this.#seenLines.has(step.body.message))
+          report({ role: 'former reader', command: step.body.kind });
         return { ...step, body: { ...step.body, emoji: otherEmoji(step.body.emoji) } };
+      }
+
       const body = mapPieces(step.body, (piece, number) => {
         const label = labelOf(at, number);
         if (this.#known.has(label)) return piece;

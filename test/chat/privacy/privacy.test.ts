@@ -42,6 +42,9 @@ const PREVIEW_SCENARIOS: typeof SCENARIOS = [
 const ADMINISTRATOR_SCENARIOS: typeof SCENARIOS = [
   { storage: 'memory', past: 'none or its own', isAdministrator: true, count: 2 },
 ];
+const SLOW_DELETION_SCENARIOS: typeof SCENARIOS = [
+  { storage: 'memory', past: 'predecessor', hasSlowDeletions: true, count: 1 },
+];
 const STORAGES = ['memory', 'history file'];
 
 /** What must occur in some run, or equal twins would prove little. */
@@ -72,6 +75,7 @@ const REQUIRED_IN_DEEP_RUN = [
   'hidden bring',
   'cursor of reactions',
   'device !gap',
+  'device !reload',
 ];
 
 /** Plays the runs of these scenarios, and returns what they have covered. */
@@ -117,6 +121,11 @@ describe('privacy', () => {
     const coverage = await expectTwinsToAgree(ADMINISTRATOR_SCENARIOS);
     const required = ['results of administration', 'hidden send', 'hidden topic'];
     expectCovered(coverage, required);
+  });
+
+  it('hidden content has no effect while deletions are unfinished, even on a user who guesses it', async () => {
+    const coverage = await expectTwinsToAgree(SLOW_DELETION_SCENARIOS);
+    expectCovered(coverage, ['unfinished departure', 'successor of a name', 'former reader']);
   });
 
   it('every method of the views is compared between twins, or has an exemption', () => {

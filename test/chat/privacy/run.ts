@@ -11,15 +11,31 @@ export const STEP_MS = 1_000;
 /** The password of every account that has one, and its hash in `PipeHarness`. */
 export const PASSWORD = 'secret';
 export const PASSWORD_HASH = `hash of ${PASSWORD}`;
+/** A valid private key for Web Push. */
+export const PUSH_KEY = Buffer.alloc(32, 7).toString('base64url');
 
 /** The senders of commands that come from no account. */
 export const NODE = '(node)';
 export const ANONYMOUS = '(anonymous)';
+/** The rightful user of the observer's account, whose clients are not observed. */
+export const OWNER = '(owner)';
+/** The user who creates the rooms with which a `gap` uses up the indexes of conversations. */
+export const PADDER = 'pat';
 
 /** IRC clients without capabilities, with all but `chathistory`, and with all. They get different lines. */
 export const IRC_CLIENTS = ['old IRC', 'old IRC', 'IRCv3', 'IRCv3 with history'] as const;
+/** The clients that send `hello`, and number their commands. */
+export type NumberedKind = 'device' | 'program';
 /** The connections that stay open and receive pushed lines. */
-export type Client = 'device' | 'plain' | (typeof IRC_CLIENTS)[number];
+export type Client = NumberedKind | 'plain' | (typeof IRC_CLIENTS)[number];
+
+/** A request of the holder of a webhook's code. The body is sent as JSON. */
+export interface HttpRequest {
+  readonly method: string;
+  readonly url: string;
+  readonly code: string;
+  readonly body: object | null;
+}
 
 /** The arguments with which every method of the views is called. */
 export interface ViewArguments {
@@ -59,14 +75,41 @@ export interface QueryStep {
   readonly budgetSeed: number;
 }
 
+/** Stands in for a step that the second twin omits, and has only the effects that anybody can observe. */
+export interface GapStep {
+  readonly kind: 'gap';
+  /** The sender, who is online afterwards. `NODE` if the step had a connection of its own. */
+  readonly by: string;
+  /** The ID of the newest line after the step. */
+  readonly lastId: number;
+  readonly newConversations: number;
+  readonly isInBurst: boolean;
+}
+
 export type Step =
   | CommandStep
   | QueryStep
-  /** From here on, everything that the account with the name `OBSERVER` receives is recorded. */
-  | { readonly kind: 'observe' }
+  | GapStep
+  /**
+   * From here on, everything that the account with the name `OBSERVER` receives is recorded. Its clients log
+   * in with `password`, or by default with `PASSWORD`.
+   */
+  | { readonly kind: 'observe'; readonly password?: string }
+  /** The previous steps have ended the observer's access. From here on, its clients try this password. */
+  | { readonly kind: 'locked-out'; readonly password: string }
   | { readonly kind: 'connect'; readonly by: string; readonly client: Client }
   | { readonly kind: 'disconnect'; readonly by: string }
   | { readonly kind: 'irc'; readonly by: string; readonly line: string }
+  /** Sends a line of the protocol on an open connection. */
+  | {
+      readonly kind: 'line';
+      readonly by: string;
+      readonly client: NumberedKind | 'plain';
+      readonly line: string;
+    }
+  /** The client repeats its numbered commands on a new connection. */
+  | { readonly kind: 'repeat'; readonly by: string; readonly client: NumberedKind }
+  | ({ readonly kind: 'http' } & HttpRequest)
   | ({ readonly kind: 'views'; readonly by: string } & ViewArguments)
   /** The node sends the push notifications that are due, or an email, or builds the user's export. */
   | { readonly kind: 'notifications' | 'email' | 'export' }
@@ -87,6 +130,11 @@ export interface Run {
    * non-members, so that no other output may depend on it.
    */
   readonly hasPreviews?: boolean;
+  /**
+   * If set, the node is not the leader, and so never continues a deletion by itself. The lines of a deleted
+   * room and the memberships of a deleted account then remain for some steps.
+   */
+  readonly hasSlowDeletions?: boolean;
   readonly steps: readonly Step[];
 }
 

@@ -3,8 +3,6 @@
  * Users connect to the harness's first node. Commands without a connection enter the log through its second.
  */
 
-import { getActiveResourcesInfo } from 'node:process';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Pause } from '../../../src/base/cold-store.ts';
 import type { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { decodeCommand, encodeCommand } from '../../../src/chat/command-codec.ts';
@@ -14,25 +12,26 @@ import { commandWordOf } from '../../../src/chat/schema/line.ts';
 import { budgets } from '../../../src/chat/state/budgets.ts';
 import type { ConnectionRef } from '../../../src/chat/state/records.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
-import { exportPage } from '../../../src/transport/http/admin/person-export.ts';
 import { GuestList } from '../../../src/transport/irc/guest-list.ts';
+import { isSameName } from '../../../src/transport/irc/irc-context.ts';
 import { LocalClients } from '../../../src/transport/irc/local-clients.ts';
 import { ReadMarks } from '../../../src/transport/irc/read-marks.ts';
 import { TopicSetters } from '../../../src/transport/irc/topic-setters.ts';
-import { MissedMail } from '../../../src/transport/mail/missed-mail.ts';
 import type { FileService } from '../../../src/transport/pipe/files.ts';
-import { PushNotices } from '../../../src/transport/push-notices.ts';
+import { UNKNOWN_FILE_INFO } from '../../../src/uploads/upload.ts';
 import { SmallHistory } from '../../support/history-in-file.ts';
 import { NEXT, NEXT_RULES } from '../../support/next-rules.ts';
 import { withTicket } from '../../support/with-ticket.ts';
 import { plainly } from '../../support/plain-command.ts';
 import { LIMITS, PipeHarness } from '../../transport/pipe/pipe-harness.ts';
 import { Clients, type Recorder } from './clients.ts';
+import { CodeHolder } from './code-holder.ts';
 import { BLANK_LETTER } from './content.ts';
 import { outcomeOf, type HiddenContent } from './hidden-content.ts';
+import { OfflineOutput } from './offline-output.ts';
 import { answerTo, nextPage, parsed, queryKindOf } from './queries.ts';
-import { ANONYMOUS, NODE, OBSERVER, START_MS, STEP_MS } from './run.ts';
-import type { CommandStep, QueryStep, Run, Step } from './run.ts';
+import { ANONYMOUS, NODE, OBSERVER, PADDER, PASSWORD, START_MS, STEP_MS } from './run.ts';
+import type { CommandStep, GapStep, QueryStep, Run, Step } from './run.ts';
 import { restoreBudgets, shrinkBudgets } from './small-budgets.ts';
 import { callViews } from './view-calls.ts';
 
@@ -45,13 +44,22 @@ export interface Observation {
   readonly lines: readonly string[];
 }
 
+/** A command that the chat has applied. `sender` is null if its connection had no login. */
+export interface Applied {
+  readonly sender: AccountIndex | null;
+  readonly body: CommandBody;
+  readonly result: ChatResult;
+}
+
 export const CHAT_LIMITS = { ...LIMITS, clientsPerAccount: 16 };
 const PIPE_OPTIONS = { commandsPerSecond: 1e6, commandBurst: 1e6, maxLinesBehind: 30 };
 const FILES: FileService = {
   site: 'https://chat.example',
   makeKey: () => 'key',
   issueUploadTicket: (account, bytes, done) => done({ ticket: `${account}-${bytes}` }),
-  ensureReplicated: (_id, _account, done) => done(null),
+  // Every upload exists, so that a command with a file reaches the checks of its room.
+  ensureReplicated: (id, account, done) =>
+    done({ ...UNKNOWN_FILE_INFO, id, account, name: 'note.bin', bytes: 10, checksum: '', clusterMs: 1 }),
 };
 /** The most pages of one query that are requested. */
 const MAX_PAGES = 6;
@@ -59,22 +67,25 @@ const MAX_PAGES = 6;
 const TICK_MS = 200;
 /** Pinned lines can keep history above its limit indefinitely. */
 const MAX_TRIMS = 64;
-const MINUTE_MS = 60_000;
 
 export class Twin {
   readonly observations: Observation[] = [];
   readonly machine: ChatMachine;
+  /** The commands that the chat has applied during the last step. */
+  applied: Applied[] = [];
   readonly #harness: PipeHarness;
   readonly #disk: SmallHistory;
   readonly #model: HiddenContent | null;
   readonly #clients = new Map<string, Clients>();
   readonly #irc;
-  readonly #notices: PushNotices;
-  readonly #notifications: string[] = [];
+  readonly #hasSlowDeletions: boolean;
   readonly #slowQueries: { readonly line: string; readonly steps: Generator<Pause, readonly string[]> }[] =
     [];
   /** Null until the step `observe`. */
   #observer: AccountIndex | null = null;
+  #offline: OfflineOutput | null = null;
+  /** Null until it is needed, because building an HTTP server takes as long as many steps. */
+  #holder: CodeHolder | null = null;
   /** The position of the current step in the run. */
   #at = -1;
   /** Whether steps have run whose output the node has not sent yet. */
@@ -86,11 +97,11 @@ export class Twin {
   /** The result of the current command step. */
   #result: ChatResult = { kind: 'noted' };
   #connections = 0;
-  /** The clock of the push notifications. */
-  #noticesMs = 0;
 
   /** @param model is shown every command that the chat applies. */
-  constructor({ storage, slabBytes, firstRules }: Omit<Run, 'steps'>, model: HiddenContent | null = null) {
+  constructor(settings: Omit<Run, 'steps'>, model: HiddenContent | null = null) {
+    const { storage, slabBytes, firstRules, hasSlowDeletions = false } = settings;
+    this.#hasSlowDeletions = hasSlowDeletions;
     this.#model = model;
     this.#disk = new SmallHistory({ slabBytes, pageBytes: 256, cachedPages: 64 });
     const read = this.#disk.raw.read.bind(this.#disk.raw);
@@ -105,6 +116,7 @@ export class Twin {
     this.#harness = new PipeHarness(PIPE_OPTIONS, CHAT_LIMITS, rules, undefined, [], { files: FILES }, cold);
     rules.push(...NEXT_RULES.slice(firstRules));
     this.machine = this.#harness.cluster.machine;
+    if (hasSlowDeletions) this.#harness.n1.log.elect(this.#harness.n2.log.node);
 
     const clock = Object.assign(this.#harness.n1.service.context.clock, {
       wallTimeMs: () => this.wallTimeMs,
@@ -116,7 +128,6 @@ export class Twin {
       readMarks: new ReadMarks(),
       localClients: new LocalClients(),
     };
-    this.#notices = this.#newPushNotices();
     this.#watchCommands();
   }
 
@@ -128,12 +139,27 @@ export class Twin {
     return this.machine.conversations()!.last;
   }
 
+  get holder(): CodeHolder {
+    return (this.#holder ??= new CodeHolder(this.#harness, () => this.#settle()));
+  }
+
+  isOnIrc(name: string): boolean {
+    return this.#clients.get(name)?.isOnIrc === true;
+  }
+
+  /** Must be called at the end if a step has used HTTP. */
+  async close(): Promise<void> {
+    await this.#holder?.close();
+  }
+
+  /** Takes further steps, and returns all observations so far. */
   async play(steps: readonly Step[]): Promise<readonly Observation[]> {
     try {
       for (const step of steps) {
         this.take(step);
-        if (step.kind === 'notifications') await this.#sendNotifications();
+        if (step.kind === 'notifications') await this.#offline?.sendNotifications();
         else if (step.kind === 'email') await this.#sendEmail();
+        else if (step.kind === 'http') this.#record('HTTP', await this.holder.send(step));
       }
       return this.observations;
     } finally {
@@ -144,13 +170,14 @@ export class Twin {
   /** Takes a step, except for the asynchronous parts in `play`. */
   take(step: Step): void {
     this.#at += 1;
+    this.applied = [];
     this.#harness.cluster.timeMs += STEP_MS;
     this.#harness.nowMs += TICK_MS;
 
     if (step.kind !== 'query' && step.kind !== 'command') this.#finishSlowQueries();
-    if (step.kind !== 'command' || this.#isObserved(step.by)) this.#endTurn();
+    const isDirect = (step.kind === 'command' || step.kind === 'gap') && !this.#isObserved(step.by);
+    if (!isDirect) this.#endTurn();
 
-    const mayConnect = 'by' in step && (step.by !== OBSERVER || this.#observer !== null);
     switch (step.kind) {
       case 'command':
         this.#command(step);
@@ -163,20 +190,31 @@ export class Twin {
         this.#callViews(step);
         return;
       case 'observe':
-        this.#observer = this.#accountOf(OBSERVER);
-        if (this.#observer !== null) this.#model?.observe(this.#observer);
+        this.#observe(step.password ?? PASSWORD);
+        break;
+      case 'locked-out':
+        this.#clientsOf(OBSERVER).password = step.password;
+        break;
+      case 'gap':
+        this.#fillGap(step);
+        break;
+      case 'line':
+        this.#clientsOf(step.by).send(step.client, step.line);
+        break;
+      case 'repeat':
+        this.#clientsOf(step.by).repeat(step.client);
         break;
       case 'connect':
-        if (mayConnect) this.#clientsOf(step.by).connect(step.client);
+        this.#clientsOf(step.by).connect(step.client);
         break;
       case 'irc':
-        if (mayConnect) this.#clientsOf(step.by).sendIrc(step.line);
+        this.#clientsOf(step.by).sendIrc(step.line);
         break;
       case 'disconnect':
         this.#disconnect(step.by);
         break;
       case 'export':
-        this.#export();
+        this.#offline?.export();
         break;
       case 'idle':
         this.#disk.idle(this.machine);
@@ -197,13 +235,38 @@ export class Twin {
         break;
       case 'notifications':
       case 'email':
+      case 'http':
         break;
       default:
         step satisfies never;
     }
 
     this.#isTurnOpen = true;
-    if (step.kind !== 'command' || !step.isInBurst) this.#endTurn();
+    if (!('isInBurst' in step && step.isInBurst)) this.#endTurn();
+  }
+
+  #observe(password: string): void {
+    const observer = this.#accountOf(OBSERVER);
+    this.#observer = observer;
+    if (observer === null) return;
+
+    this.#model?.observe(observer);
+    if (password !== PASSWORD) this.#clientsOf(OBSERVER).password = password;
+    this.#offline = new OfflineOutput({
+      machine: this.machine,
+      disk: this.#disk,
+      observer,
+      wallTimeMs: () => this.wallTimeMs,
+      finishReads: () => this.#finishReads(),
+      record: (channel, lines) => this.#record(channel, lines),
+    });
+  }
+
+  /** An email goes only to a user who is offline. */
+  async #sendEmail(): Promise<void> {
+    if (this.#offline === null) return;
+    this.#disconnect(OBSERVER);
+    await this.#offline.sendEmail();
   }
 
   /** Lets the node send what the last steps have caused. */
@@ -232,9 +295,15 @@ export class Twin {
 
   #clientsOf(name: string): Clients {
     const record: Recorder = (channel, lines) => {
-      if (name === OBSERVER) this.#record(channel, lines);
+      if (this.#isObserved(name)) this.#record(channel, lines);
     };
-    const parts = { name, harness: this.#harness, irc: this.#irc, settle: () => this.#settle(), record };
+    const parts = {
+      user: name,
+      harness: this.#harness,
+      irc: this.#irc,
+      settle: () => this.#settle(),
+      record,
+    };
     const clients = this.#clients.get(name) ?? new Clients(parts);
     this.#clients.set(name, clients);
     return clients;
@@ -267,18 +336,18 @@ export class Twin {
       const { node, bytes, start, end, clusterTimeMs } = committed;
       const firstNew = this.lastId + 1;
       const command = plainly(decodeCommand(bytes, start, end))!;
-      const sender = this.machine.connection(node, command.connection)?.account?.name;
+      const sender = this.machine.connection(node, command.connection)?.account;
       const result = apply(committed);
+      this.applied.push({ sender: sender?.index ?? null, body: command.body, result });
 
       // Another user's IRC session may submit a command of the same kind meanwhile, such as a read mark.
       const pending = this.#pending;
-      const step =
-        command.body.kind === pending?.body.kind && (sender ?? pending.by) === pending.by ? pending : null;
+      const isFromSender = pending !== null && isSameName(sender?.name ?? pending.by, pending.by);
+      const step = isFromSender && command.body.kind === pending.body.kind ? pending : null;
       this.#model?.applied(node, command, clusterTimeMs, result, step && { at: this.#at, by: step.by });
       if (step !== null) [this.#pending, this.#result] = [null, result];
 
-      if (this.#observer !== null)
-        for (let id = firstNew; id <= this.lastId; id += 1) this.#notices.onMessage(messageId(id));
+      for (let id = firstNew; id <= this.lastId; id += 1) this.#offline?.onMessage(messageId(id));
       return result;
     };
   }
@@ -306,7 +375,19 @@ export class Twin {
     if (this.#isObserved(by) && at !== null) this.#record('result', [JSON.stringify(this.#result, listed)]);
     // Nobody receives this. It checks that the two runs are twins.
     this.#record('outcome', [outcomeOf(this.#result)]);
-    this.#finishRetention();
+    if (!this.#hasSlowDeletions) this.#finishRetention();
+  }
+
+  /** Logs the sender in, advances the chat's time, and uses up indexes and IDs, as the omitted step did. */
+  #fillGap({ by, lastId, newConversations }: GapStep): void {
+    this.#connectionFor(by);
+    this.#submit(this.#connectionFor(NODE), { kind: 'clock', wallTimeMs: this.wallTimeMs });
+
+    for (let left = newConversations; left > 0; left -= 1) {
+      const room = `#gap-${this.#at}-${left}`;
+      this.#submit(this.#connectionFor(PADDER), { kind: 'found', room, entry: 'invited', shows: 'joining' });
+    }
+    if (lastId > this.lastId) this.machine.skipMessageNumbers(lastId - this.lastId);
   }
 
   /**
@@ -407,80 +488,6 @@ export class Twin {
     const finish = <Result>(view: Generator<Pause, Result>): Result => this.#disk.finish(view);
     for (const [method, result] of callViews(this.machine, account, step, finish))
       if (this.#isObserved(step.by)) this.#record(`view ${method}`, [JSON.stringify(result ?? null, listed)]);
-  }
-
-  // ---- output without a connection ----
-
-  #export(): void {
-    const people = this.machine.people()!;
-    const person = this.#observer === null ? null : people.at(this.#observer);
-    if (person === null) return;
-    for (let after: number | null = 0; after !== null;) {
-      const view = exportPage(person, this.machine.conversations()!, people.webhooksBy(person.name), after);
-      const { records, next }: { records: readonly object[]; next: number | null } = this.#disk.finish(view);
-      this.#record('export', [...records.map((it) => JSON.stringify(it)), `next ${next}`]);
-      after = next;
-    }
-  }
-
-  #newPushNotices(): PushNotices {
-    return new PushNotices({
-      views: this.machine,
-      sender: {
-        send: async ({ account, address }, notice) => {
-          if (account === this.#observer) this.#notifications.push(`${address} ${JSON.stringify(notice)}`);
-          return { kind: 'sent' };
-        },
-      },
-      submit: () => undefined,
-      warn: () => undefined,
-      nowMs: () => this.#noticesMs,
-      wallTimeMs: () => this.wallTimeMs,
-    });
-  }
-
-  async #sendNotifications(): Promise<void> {
-    this.#noticesMs += MINUTE_MS;
-    this.#notices.poll();
-    await this.#drain();
-    // They are sent concurrently, so their order is timing.
-    this.#record('push notification', this.#notifications.splice(0).toSorted());
-  }
-
-  /** Sends the email that is due after an absence. It is not recorded in the log, so that more can follow. */
-  async #sendEmail(): Promise<void> {
-    if (this.#observer === null) return;
-    this.#disconnect(OBSERVER);
-    const address = this.machine.people()!.at(this.#observer)?.mail;
-
-    let nowMs = 0;
-    const missed = new MissedMail({
-      views: this.machine,
-      recordMailed: () => undefined,
-      send: async ({ to, subject, text }) => {
-        if (to === address) this.#record('email', [subject, ...text.split('\n')]);
-        return 'taken';
-      },
-      unsubscribeUrlOf: () => 'https://chat.example/unsubscribe',
-      site: () => 'https://chat.example',
-      nowMs: () => nowMs,
-      wallTimeMs: () => this.wallTimeMs,
-    });
-    // Poll at 0, 40 and 80 minutes of absence.
-    for (; nowMs <= 80 * MINUTE_MS; nowMs += 40 * MINUTE_MS) {
-      // One poll does a bounded part of a scan, and no new scan begins at the same time.
-      for (let polls = 0; polls < 200; polls += 1) {
-        missed.poll();
-        this.#disk.raw.settle();
-      }
-      await this.#drain();
-    }
-  }
-
-  /** Waits until asynchronous jobs have nothing left to do. */
-  async #drain(): Promise<void> {
-    do await nextTurn();
-    while (this.#finishReads() || getActiveResourcesInfo().includes('Immediate'));
   }
 }
 

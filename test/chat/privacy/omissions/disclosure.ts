@@ -1,0 +1,128 @@
+/*
+ * What an observer may learn of one conversation. This file is SECURITY.md as a function: whatever it does
+ * not return must have no effect on the observer.
+ */
+
+import type { AccountIndex } from '../../../../src/chat/ids.ts';
+import { lookKeys } from '../../../../src/chat/text/look-alikes.ts';
+import { isMember, type Outline } from './conversations.ts';
+
+/** A conversation as one twin has it. */
+export interface Version {
+  readonly outline: Outline;
+  /** How many steps have happened in it. Two versions with the same count are equal in every respect. */
+  readonly stepCount: number;
+  /** How many of those were posts of webhooks. */
+  readonly postCount: number;
+}
+
+export type Viewer =
+  | { readonly kind: 'user'; readonly account: AccountIndex; readonly isAdministrator: boolean }
+  /** A user who has lost access to `account`. It may know what anybody knows who signs up. */
+  | { readonly kind: 'locked-out'; readonly account: AccountIndex }
+  /** The holder of a webhook's code. `bot` is null while the code is not valid. */
+  | { readonly kind: 'holder'; readonly bot: AccountIndex | null };
+
+/** What the viewer asks for in a step. */
+export interface Inquiry {
+  readonly isPreview: boolean;
+  readonly isAdministration: boolean;
+  /** The names that it tries to give to a room. */
+  readonly claimedNames: readonly string[];
+}
+
+/** The texts of a conversation that a viewer may read. Each includes the ones before it. */
+export const LEVELS = ['nothing', 'name', 'topic', 'messages'] as const;
+export type Level = (typeof LEVELS)[number];
+
+export interface Disclosure {
+  readonly level: Level;
+  /** All that the viewer may learn. It is only compared. */
+  readonly facts: readonly unknown[];
+}
+
+const NOTHING: Disclosure = { level: 'nothing', facts: [] };
+
+/**
+ * @param inquiry null if the viewer sends nothing in this step, and only receives what is pushed to it.
+ * @param isActive whether an account exists, and is not banned.
+ */
+export function disclose(
+  version: Version,
+  viewer: Viewer,
+  inquiry: Inquiry | null,
+  isActive: (account: AccountIndex) => boolean,
+): Disclosure {
+  const { outline, stepCount } = version;
+  const withoutTexts: Disclosure = { level: 'nothing', facts: [stepCount] };
+
+  // A code can never read. It can find out which of its own rooms and of their messages exist.
+  if (viewer.kind === 'holder')
+    return inquiry !== null && isMember(outline, viewer.bot) ? withoutTexts : NOTHING;
+
+  // A member receives everything. After a logout, a repeated read of the mailbox still shows whether a
+  // direct message has been edited or deleted.
+  if (isMember(outline, viewer.account)) {
+    if (viewer.kind === 'user') return { level: 'messages', facts: [stepCount] };
+    if (outline.settings === null) return withoutTexts;
+  }
+
+  // A user is notified of an invitation, a removal and a ban. Anything else needs a request.
+  const account = viewer.kind === 'user' ? viewer.account : null;
+  const status = account === null ? undefined : outline.statuses[account];
+  const parts: Disclosure[] =
+    status === undefined ? [] : [{ level: status.kind === 'invited' ? 'name' : 'nothing', facts: [status] }];
+  if (inquiry !== null) parts.push(toNonMember(version, account, inquiry), ofTakenNames(outline, inquiry));
+  if (inquiry?.isAdministration === true && viewer.kind === 'user' && viewer.isAdministrator)
+    parts.push(toAdministrator(version, isActive));
+
+  return {
+    level: LEVELS.findLast((level) => parts.some((it) => it.level === level)) ?? 'nothing',
+    facts: parts.flatMap(({ facts }) => facts),
+  };
+}
+
+function toNonMember(
+  { outline, stepCount }: Version,
+  account: AccountIndex | null,
+  { isPreview }: Inquiry,
+): Disclosure {
+  const { names, settings, statuses, members, participants } = outline;
+  if (settings === null) return NOTHING;
+  const status = account === null ? undefined : statuses[account]?.kind;
+
+  // A preview shows what joining would show.
+  const mayJoin = settings.entry === 'open' && status !== 'barred' && status !== 'banned';
+  if (isPreview && mayJoin && settings.shows === 'all') return { level: 'messages', facts: [stepCount] };
+
+  if (settings.entry === 'open' || status === 'invited')
+    return { level: 'topic', facts: [names, settings, members.length] };
+
+  // A user who was removed or banned, or has left a group, gets another refusal than for a missing room.
+  const knowsOfRoom = status !== undefined || participants.some((it) => it === account);
+  return knowsOfRoom ? { level: 'nothing', facts: names.map((it) => it.toLowerCase()) } : NOTHING;
+}
+
+/** Trying to take a name shows whether a room has it, or one that looks alike. */
+function ofTakenNames({ names }: Outline, { claimedNames }: Inquiry): Disclosure {
+  const claimedKeys = claimedNames.flatMap(lookKeys);
+  if (claimedKeys.length === 0) return NOTHING;
+
+  const taken = names.filter((name) => lookKeys(name).some((key) => claimedKeys.includes(key)));
+  return { level: 'nothing', facts: taken.map((it) => it.toLowerCase()) };
+}
+
+/** The lists show the rooms that have a webhook, and the members of those without an active owner. */
+function toAdministrator(
+  { outline, postCount }: Version,
+  isActive: (account: AccountIndex) => boolean,
+): Disclosure {
+  const { names, settings, members, bots, participants } = outline;
+  if (settings === null || participants.length > 0) return NOTHING;
+
+  const facts = [
+    ...(bots.length > 0 ? [names, bots, postCount] : []),
+    ...(isActive(settings.owner) ? [] : [names, settings.owner, members]),
+  ];
+  return { level: facts.length > 0 ? 'name' : 'nothing', facts };
+}

@@ -1,0 +1,188 @@
+/*
+ * What an observer may not know of has no effect on what it receives. Each generated plan is played twice.
+ * The second twin omits the steps in hidden conversations, and all that are refused. So the twins differ in
+ * the names, members, number and activity of hidden rooms. docs/testing.md describes the parts.
+ * `PRIVACY_SEED` and `PRIVACY_ROUNDS` select other runs.
+ */
+
+import process from 'node:process';
+import * as fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { QUERIES } from '../../../../src/chat/commands/index.ts';
+import { VERSION_WITH } from '../../../../src/chat/version-table.ts';
+import { NEXT } from '../../../support/next-rules.ts';
+import { IS_DEEP } from '../../../support/test-depth.ts';
+import { Twin } from '../twin.ts';
+import { comparePlan } from './compare-plan.ts';
+import { situationsIn } from './coverage.ts';
+import { LOCKOUTS } from './lockouts.ts';
+import { MOVES } from './moves.ts';
+import { plans, type Plan, type Scenario, type User } from './plan.ts';
+import { SLACK_METHODS } from './probes.ts';
+import { TYPED_KINDS } from './protocol-lines.ts';
+
+const SEED = Number(process.env['PRIVACY_SEED'] ?? 1);
+/** In each pass, every test runs its scenarios once. */
+const PASSES = Number(process.env['PRIVACY_ROUNDS'] ?? (IS_DEEP ? 12 : 1));
+/** If this many further passes miss a situation, the generator no longer produces it. */
+const MAX_EXTRA_PASSES = 10;
+
+const USER: User = { kind: 'user', credential: 'password', client: 'device', isAdministrator: false };
+const ADMINISTRATOR: User = { ...USER, isAdministrator: true };
+/** The last version whose private rooms the nodes must hide, because its rules do not. */
+const OLD_RULES = VERSION_WITH.hiddenRooms - 1;
+const EVERY_MOVE = Object.keys(MOVES);
+const PARTS = 3;
+/** The moves that change an administrator's lists. */
+const ADMINISTERED = ['a webhook in several rooms', 'an owner is deactivated', 'operator commands'];
+const EMPTY = { rules: NEXT, hasPredecessor: false, moves: [], sweep: null, lockout: null } as const;
+
+/**
+ * Divides all moves among a few plans, differently in each pass. In one long plan, the observer would come to
+ * know most rooms in the end, and the second twin could omit little.
+ */
+function movesInParts(pass: number): readonly (readonly string[])[] {
+  const shuffled = fc.shuffledSubarray(EVERY_MOVE, { minLength: EVERY_MOVE.length });
+  const [moves = []] = fc.sample(shuffled, { seed: SEED + pass, numRuns: 1 });
+  return Array.from({ length: PARTS }, (_, part) => moves.filter((_, at) => at % PARTS === part));
+}
+
+/** The scenarios of each lockout, one for each credential that it ends. */
+const LOCKOUT_SCENARIOS = Object.entries(LOCKOUTS).flatMap(([lockout, { against }]) =>
+  against.map((credential): Scenario => ({
+    ...EMPTY,
+    observer: credential === 'code' ? { kind: 'holder' } : { ...USER, credential },
+    lockout,
+  })),
+);
+
+/** Runs the scenarios of each pass, and adds passes until they have reached the `required` situations. */
+async function expectTwinsToAgree(
+  scenariosOf: (pass: number) => readonly Scenario[],
+  required: readonly string[],
+): Promise<void> {
+  const reached = new Set<string>();
+  const twinsAgree = async (plan: Plan): Promise<void> => {
+    const comparison = await comparePlan(plan);
+    if (comparison.leak !== null) throw new Error(comparison.leak);
+    for (const situation of situationsIn(comparison)) reached.add(situation);
+  };
+
+  const missing = (): readonly string[] => required.filter((it) => !reached.has(it));
+  for (let pass = 0; pass < PASSES || (missing().length > 0 && pass < PASSES + MAX_EXTRA_PASSES); pass += 1)
+    for (const [at, scenario] of scenariosOf(pass).entries())
+      await fc.assert(fc.asyncProperty(plans(scenario), twinsAgree), {
+        seed: SEED * 1_000_000 + pass * 100 + at,
+        numRuns: 1,
+        includeErrorInReport: true,
+        // `npm run mutants` needs only the verdict.
+        endOnFailure: process.env['TEST_SHRINKING'] === 'off',
+      });
+  expect(missing(), 'no run covers these').toEqual([]);
+}
+
+describe('privacy of what is hidden entirely', () => {
+  it('a user receives the same without hidden rooms, refused commands and those of outsiders', async () => {
+    await expectTwinsToAgree(
+      (pass) => [
+        ...movesInParts(pass).map((moves, at) => ({
+          ...EMPTY,
+          observer: USER,
+          moves,
+          hasPredecessor: at === 0,
+        })),
+        { ...EMPTY, observer: USER, sweep: 'hidden room' },
+        {
+          ...EMPTY,
+          observer: { ...USER, client: pass % 2 === 0 ? 'device' : 'program' },
+          sweep: 'former room',
+        },
+      ],
+      [
+        // Each kind of request must aim at a room that differs. `found` rightly makes the twins share it.
+        ...[...TYPED_KINDS.filter((it) => it !== 'found'), ...QUERIES.map(({ kind }) => kind), 'on IRC'].map(
+          (kind) => `request ${kind}`,
+        ),
+        ...['found', 'join', 'leave', 'topic', 'send', 'IRC'].map((kind) => `hidden ${kind}`),
+        'refused IRC',
+        'other text',
+        'unfinished deletion',
+        'setter of a topic',
+        'device !reload',
+        'device !deleted',
+        ...(IS_DEEP ? ['hidden room', 'hidden talk', 'other spelling', 'name that is taken'] : []),
+        ...(IS_DEEP
+          ? ['reason of a deletion', 'reason of a departure', 'push notification', 'email', 'export']
+          : []),
+      ],
+    );
+  });
+
+  it('a user receives the same without hidden rooms under the rules that do not hide them', async () => {
+    const scenario = { ...EMPTY, observer: USER, rules: OLD_RULES, lockout: 'a logout by an operator' };
+    await expectTwinsToAgree(
+      (pass) => [{ ...scenario, sweep: pass % 2 === 0 ? 'hidden room' : 'former room' }],
+      ['request join', 'request send', 'request history'],
+    );
+  });
+
+  it('an administrator learns nothing of hidden rooms and credentials beyond what its lists show', async () => {
+    const withApp = { ...ADMINISTRATOR, credential: 'app password' } as const;
+    await expectTwinsToAgree(
+      (pass) => [
+        {
+          ...EMPTY,
+          observer: ADMINISTRATOR,
+          moves: pass % 2 === 0 ? ADMINISTERED : movesInParts(pass)[0]!,
+          sweep: 'hidden room',
+        },
+        { ...EMPTY, observer: withApp, moves: ADMINISTERED.slice(0, 2) },
+      ],
+      [
+        'list of invitations',
+        'list of webhooks',
+        'list of rooms',
+        'list of audit',
+        'request administer',
+        'other secret',
+      ],
+    );
+  });
+
+  it('a user who has lost access receives no later text, even by repeating numbered commands', async () => {
+    const scenarios = LOCKOUT_SCENARIOS.filter(({ observer }) => observer.kind === 'user');
+    await expectTwinsToAgree(
+      // The passes take turns at the two halves.
+      (pass) => scenarios.filter((_, at) => at % 2 !== pass % 2),
+      ['mail in a repeat after a lockout', 'other text', 'hidden send'],
+    );
+  });
+
+  it("the holder of a webhook's code reads no text, and learns nothing of other rooms", async () => {
+    const scenarios = LOCKOUT_SCENARIOS.filter(({ observer }) => observer.kind === 'holder');
+    await expectTwinsToAgree(
+      // In each pass, another one of them has moves before its lockout.
+      (pass) =>
+        scenarios.map((it, at) => (at === pass % scenarios.length ? { ...it, moves: EVERY_MOVE } : it)),
+      [
+        'post',
+        'reply in a thread',
+        'unknown room',
+        'unknown message',
+        'hidden send',
+        'other text',
+        'other spelling',
+        ...(IS_DEEP
+          ? ['post with a file', 'archived room', ...SLACK_METHODS.map((it) => `POST /api/${it}`)]
+          : []),
+      ],
+    );
+  });
+
+  it("the holder of a webhook's code tries every method of Slack's API that a node supports", async () => {
+    const twin = new Twin({ storage: 'memory', slabBytes: 400, firstRules: NEXT, variation: 'blank' });
+    const [, refusal] = await twin.holder.send({ method: 'GET', url: '/api/unknown', code: '', body: null });
+    await twin.close();
+    expect(refusal).toContain(`Use ${SLACK_METHODS.join(', ')}.`);
+  });
+});

@@ -1,0 +1,170 @@
+/* The observer's requests. They are of every kind, and aim at the conversation in focus. */
+
+import { botOf } from '../../../../src/chat/state/settings-and-hooks.ts';
+import { ADMINISTRATION_LISTS } from '../../../../src/chat/views/administration.ts';
+import type { Route } from '../../../../src/transport/http/admin/admin-guard.ts';
+import { PREVIEW_KINDS } from '../../all-queries.ts';
+import { uploadId } from '../code-holder.ts';
+import { OBSERVER, type Step } from '../run.ts';
+import { inquiryOf } from './inquiries.ts';
+import type { User } from './plan.ts';
+import { TYPED_KINDS, drawAnyIrcLine, everyIrcLine, pipeLineOf } from './protocol-lines.ts';
+import type { Stage, Steps } from './stage.ts';
+
+/** The webhook whose code the holder knows. */
+export const HOLDER_WEBHOOK = { name: 'feed', code: 'the-code-that-the-observer-holds' };
+export const HOLDER_BOT = botOf(HOLDER_WEBHOOK.name);
+
+/** The methods of Slack's API that a node supports. The test compares them with the node's own list. */
+export const SLACK_METHODS = [
+  'auth.test',
+  'chat.postMessage',
+  'files.getUploadURLExternal',
+  'files.completeUploadExternal',
+];
+
+/** Sends a line on the numbered client, or on the plain connection. A program has no plain one beside it. */
+export function typed({ dice }: Stage, user: User, line: string): Step {
+  if (user.client === 'program' || dice.oneIn(2))
+    return { kind: 'line', by: OBSERVER, client: user.client, line };
+  return { kind: 'line', by: OBSERVER, client: 'plain', line: dice.oneIn(3) ? line : `#q|${line}` };
+}
+
+/** Opens the observer's connections, except its numbered client. */
+export function* connectOthers({ dice }: Stage, user: User): Steps {
+  if (user.client === 'device') yield { kind: 'connect', by: OBSERVER, client: 'plain' };
+  yield {
+    kind: 'connect',
+    by: OBSERVER,
+    client: dice.pick('old IRC', 'IRCv3', 'IRCv3', 'IRCv3 with history', 'IRCv3 with history'),
+  };
+}
+
+export function* connectAll(stage: Stage, user: User): Steps {
+  yield { kind: 'connect', by: OBSERVER, client: user.client };
+  yield* connectOthers(stage, user);
+}
+
+/** Sends commands, queries and IRC lines as a user. */
+export function* probeAsUser(stage: Stage, user: User, count: number): Steps {
+  const { dice, queries, pools } = stage;
+  const command = (kind = dice.pick(...TYPED_KINDS)): string => pipeLineOf(stage, stage.draw(OBSERVER, kind));
+  const lines = {
+    command,
+    query: () => queries.next(),
+    preview: () => `preview|${queries.next(dice.pick(...PREVIEW_KINDS))}`,
+    administration: () => {
+      const list = dice.pick(...ADMINISTRATION_LISTS);
+      return list === 'members' ? `administration|members|${pools.room()}` : `administration|${list}`;
+    },
+    administer: () => command('administer'),
+  };
+
+  const roleWeight = user.isAdministrator ? 8 : 1;
+  const weights = {
+    irc: 10,
+    command: 10,
+    query: 8,
+    preview: 2,
+    administration: roleWeight,
+    administer: roleWeight,
+  };
+  for (let left = count; left > 0; left -= 1) {
+    const kind = dice.weighted(weights);
+    const step: Step =
+      kind === 'irc'
+        ? { kind, by: OBSERVER, line: drawAnyIrcLine(stage, OBSERVER) }
+        : typed(stage, user, lines[kind]());
+    if (!claimsName(step) || dice.oneIn(4)) yield step;
+  }
+}
+
+/**
+ * Whether the step tries to give a name to a room. That rightly shows whether a room has the name, so the
+ * second twin then needs that room, and all earlier requests about it prove less.
+ */
+const claimsName = (step: Step): boolean => (inquiryOf(step, [])?.claimedNames.length ?? 0) > 0;
+
+/** Sends one request of every kind about the room in focus, except those that claim a name. */
+export function* sendEveryRequest(stage: Stage, user: User): Steps {
+  const { address, queries } = stage;
+  const lines = [
+    ...[...queries.kinds, ...queries.kinds].map((kind) => queries.next(kind)),
+    ...ADMINISTRATION_LISTS.map((list) => `administration|${list}${list === 'members' ? `|${address}` : ''}`),
+    `admin|unhook|${address}|disk`,
+    `admin|owner|${address}|${stage.member()}`,
+    `room|${address}|entry|open`,
+    `join|${address.toUpperCase()}\u200d`,
+    ...TYPED_KINDS.map((kind) => pipeLineOf(stage, stage.draw(OBSERVER, kind))),
+  ];
+  const steps = [
+    ...lines.map((line) => typed(stage, user, line)),
+    ...everyIrcLine(stage, OBSERVER).map((line): Step => ({ kind: 'irc', by: OBSERVER, line })),
+  ];
+  yield* steps.filter((step) => !claimsName(step));
+}
+
+/** Sends every query about one of the observer's own rooms, on which hidden ones must have no effect. */
+export function* queryOwnRoom(stage: Stage, user: User): Steps {
+  stage.focusOnRoom((room) => stage.isIn(OBSERVER, room));
+  for (const kind of stage.queries.kinds) yield typed(stage, user, stage.queries.next(kind));
+}
+
+/** Tries to take the name of the room in focus, and names that look like it. */
+export function* claimName(stage: Stage, user: User): Steps {
+  const { address, conversations } = stage;
+  const ownRoom = '#mine';
+  if (conversations.withName(ownRoom) === undefined) yield typed(stage, user, `create|${ownRoom}|invited`);
+
+  for (const name of [address.replace('o', '0'), address.toUpperCase()]) {
+    for (const line of [`create|${name}`, `room|${ownRoom}|name|${name}`, `room|${ownRoom}|display|${name}`])
+      yield typed(stage, user, line);
+    yield { kind: 'irc', by: OBSERVER, line: `JOIN ${name}` };
+  }
+}
+
+/** Sends HTTP requests with the code. Each has the arguments of all routes, so a new route needs no entry. */
+export function* probeAsHolder(stage: Stage, routes: readonly Route[], count: number): Steps {
+  const { dice } = stage;
+  const { code } = HOLDER_WEBHOOK;
+  for (let left = count; left > 0; left -= 1) {
+    const posting = routes.filter(({ method, url }) => method === 'POST' && !url.endsWith('*'));
+    const { method, url } = dice.among(dice.oneIn(6) ? routes : posting)!;
+
+    const { body, postId } = drawArguments(stage);
+    const path = url
+      .replace(':code', code)
+      .replace(':method', dice.pick(...SLACK_METHODS, 'chat.postMessage', 'conversations.history'))
+      .replace('*', `posts/${postId}`);
+    yield { kind: 'http', method, url: `${path}?filename=a.bin`, code, body: method === 'GET' ? null : body };
+  }
+}
+
+/** Names a room, a message and a file, each in the forms of both APIs. The guesses are mostly right. */
+function drawArguments(stage: Stage): { readonly body: object; readonly postId: string } {
+  const { dice, pools, focus, conversations } = stage;
+  const roomId = `C${String(focus?.index ?? 0).padStart(10, '0')}`;
+  const channel = dice.pick(pools.room(), pools.room().slice(1), roomId, '');
+
+  const id = pools.message();
+  const parent = conversations.withMessage(id)?.messages.find((it) => it.id === id);
+  const postId = `p${String(id).padStart(25, '0')}`;
+  const ts = `${Math.floor((parent?.wallTimeMs ?? 0) / 1_000)}.${String(id).padStart(6, '0')}`;
+
+  // The file is one of the holder's first uploads, or one that a user has sent.
+  const sent = dice.among([...(stage.twin.machine.files()?.all() ?? [])]);
+  const file = sent === undefined || dice.oneIn(2) ? uploadId(1 + dice.below(3)) : sent.id;
+
+  const text = stage.text();
+  const body = {
+    channel,
+    channel_id: channel,
+    text,
+    message: text,
+    length: 10,
+    files: [{ id: file }],
+    ...(dice.oneIn(4) && { file_ids: [file] }),
+    ...(!dice.oneIn(3) && { thread_ts: ts, root_id: postId }),
+  };
+  return { body, postId };
+}
