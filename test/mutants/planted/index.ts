@@ -21,6 +21,7 @@ import { messageMetadataBugs } from './message-metadata.ts';
 import { moderationAndImportBugs } from './moderation-and-imports.ts';
 import { operatingBugs } from './operating.ts';
 import { clientBugs, pipeBugs } from './pipe-and-client.ts';
+import { observerBugs } from './observers.ts';
 import { preVoteBugs } from './pre-vote.ts';
 import { privacyBugs } from './privacy.ts';
 import { queueBugs } from './queues.ts';
@@ -82,5 +83,6 @@ export const MUTANTS: readonly Mutant[] = [
   ...clientBugs,
   ...ircBugs,
   ...privacyBugs,
+  ...observerBugs,
   ...fairnessBugs,
 ];
