@@ -224,6 +224,8 @@ export class MembershipPolicy {
     for (let [first] = this.#queue; first !== undefined; [first] = this.#queue) {
       const change = gatedChangeFor(first.request, members, this.#gate);
       if (change.kind === 'change') {
+        // The node may have caught up as an earlier member, which says nothing about its log now.
+        if (first.request.kind !== 'remove-member') this.#catchUp.forget(first.request.member.id);
         this.#proposed = first;
         return change.members;
       }

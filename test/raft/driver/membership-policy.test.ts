@@ -185,6 +185,21 @@ describe('MembershipPolicy', () => {
     expect(rolesIn(policy.tick(policyInput(promoted!)))).toEqual(['n1 voter', 'n2 voter', 'n4 voter']);
   });
 
+  it('lets a member that is removed and added again catch up anew before it votes', () => {
+    const policy = new MembershipPolicy(ELECTION_TICKS);
+    const withN4 = membersOf(...threeVoters.members, { ...learner, replaces: null });
+    expect(rolesIn(policy.tick(policyInput(withN4)))).toContain('n4 voter');
+    policy.appended();
+
+    // The same leader has since removed n4. The request to add it again names its new, empty folder.
+    policy.request({ kind: 'add-member', member: { ...addressesOf(n4), folderId: 'new' } }, () => undefined);
+    const addedAgain = policy.tick(policyInput(threeVoters))!;
+    policy.appended();
+
+    expect(policy.tick(policyInput(addedAgain, { matchIndexes: new Map([[n4, 0]]) }))).toBeNull();
+    expect(rolesIn(policy.tick(policyInput(addedAgain)))).toContain('n4 voter');
+  });
+
   it('promotes only one learner at a time', () => {
     const policy = new MembershipPolicy(ELECTION_TICKS);
     const another: ClusterMember = { ...voter(nodeId('n5')), role: 'learner', promote: true };
