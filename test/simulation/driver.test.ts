@@ -24,8 +24,8 @@ const MIN_RUNS = IS_DEEP ? 15 : 1;
 
 const SITUATIONS_OF_THEME: Readonly<Record<string, readonly Situation[]>> = {
   'returning leaders': ['returnsAfterTruncation', 'returnsBeforeCommit', 'requestsInDoubt'],
-  'refused proposals': ['refusedProposals', 'refusedChanges', 'refusal not-leader'],
-  'full queues': ['fullQueues', 'withdrawnCommands', 'lostCommands', 'refusal gap', 'cleanStops'],
+  'refused proposals': ['refusedProposals', 'refusedChanges', 'refusal not-leader', 'withdrawnCommands'],
+  'full queues': ['fullQueues', 'lostCommands', 'refusal gap', 'cleanStops'],
   'non-voters': ['nonVotersWithNewFolders', 'nonVotersPromoted'],
   'gated members': ['refusedAdditions', 'refusedRemovals', 'postponedRemovals', 'removed'],
   'requested snapshots': [
@@ -35,9 +35,9 @@ const SITUATIONS_OF_THEME: Readonly<Record<string, readonly Situation[]>> = {
     'snapshots by size',
     'snapshots by time',
   ],
-  'full disks': ['short', 'refusal no-room', 'refusal too-much-uncommitted', 'silentNodes', 'voidedCommands'],
+  'full disks': ['short', 'refusal too-much-uncommitted', 'silentNodes', 'voidedCommands'],
   'logs on disk': ['snapshots by repair'],
-  'heavy load': ['postponed by size', 'postponed by time'],
+  'heavy load': ['postponedSnapshots'],
   'real settings': ['snapshots by request', 'refusedProposals'],
 };
 

@@ -60,7 +60,7 @@ const brieflyFull = kind('full-disk', 3, (s, ids) => ({
 /** Entries of several commands, which take long enough to apply to make a snapshot due. */
 const slowCommands = once(50, {
   kind: 'load',
-  node: 'leader',
+  node: nodeId('n3'),
   commands: 4,
   bytes: 20,
   applyMs: 3,
@@ -71,11 +71,24 @@ const slowCommands = once(50, {
 /** A node applies one command in each turn, so that requests arrive between the commands of an entry. */
 const rareTurns = once(50, { kind: 'short-turns', node: nodeId('n3'), everyMs: 6, forMs: 400 });
 
-const fullForLong = kind('full-disk', 2, (s, ids) => ({
-  kind: 'full-disk',
-  node: s.pick(ids),
-  forMs: s.between(300, 600),
-}));
+/** The leader changes while `rareTurns` keeps reads waiting. */
+const newLeader = once(300, { kind: 'leader', suffers: 'transfer', forMs: 0 });
+
+/** n2 becomes the leader, whichever node was elected. Its disk then fills up, and stays full. */
+const fullLeader: readonly Kind[] = [
+  once(120, { kind: 'transfer', node: nodeId('n1'), to: nodeId('n2') }),
+  once(120, { kind: 'transfer', node: nodeId('n3'), to: nodeId('n2') }),
+  once(0, { kind: 'full-disk', node: nodeId('n2'), forMs: SHORT.plan.forMs }),
+];
+
+/** A burst of commands reaches each of these limits. */
+const SMALL_QUEUES = {
+  waitingCommands: 8,
+  waitingBytes: 1_000,
+  windowCommands: 8,
+  batchCommands: 4,
+  batchBytes: 600,
+};
 
 /** The node has a command in flight at most times. */
 const steadyLoad = (node: string, everyMs: number): Kind =>
@@ -112,11 +125,10 @@ const heavyLoad = once(100, {
 });
 
 /**
- * `heavyLoad` exceeds each of these thresholds even if the jitter raises it by a half. It does not reach the
- * higher one that applies under a heavy load, so all nodes still owe their snapshots when it ends.
+ * `heavyLoad` exceeds both thresholds even if the jitter raises them by a half. It does not reach the higher
+ * ones that apply under a heavy load, so all nodes still owe their snapshots when it ends.
  */
-const POSTPONED_BY_SIZE = { everyLogBytes: 80_000, everyApplyMs: NEVER };
-const POSTPONED_BY_TIME = { everyLogBytes: NEVER, everyApplyMs: 120 };
+const POSTPONING = { ...REAL_SETTINGS.raft.snapshots, everyLogBytes: 80_000, everyApplyMs: 120 };
 
 export const DRIVER_THEMES: readonly Theme[] = [
   {
@@ -149,15 +161,7 @@ export const DRIVER_THEMES: readonly Theme[] = [
     ],
     weather: { loss: 0.05 },
     snapshots: (stream) => ({ everyLogBytes: stream.pick([400, 1_500]), trailingBytes: 0 }),
-    raft: {
-      submitter: {
-        waitingCommands: 8,
-        waitingBytes: 2_048,
-        windowCommands: 8,
-        batchCommands: 4,
-        batchBytes: 600,
-      },
-    },
+    raft: { submitter: SMALL_QUEUES },
   },
   {
     name: 'non-voters',
@@ -182,7 +186,7 @@ export const DRIVER_THEMES: readonly Theme[] = [
   {
     name: 'requested snapshots',
     ...SHORT,
-    kinds: [more('take-snapshot', 30), slowCommands, rareTurns, slow, brieflyFull],
+    kinds: [more('take-snapshot', 30), slowCommands, rareTurns, newLeader, slow, brieflyFull],
     snapshots: (stream) => ({
       everyLogBytes: stream.pick([1_500, 6_000]),
       everyApplyMs: 20,
@@ -195,11 +199,18 @@ export const DRIVER_THEMES: readonly Theme[] = [
   {
     name: 'full disks',
     ...SHORT,
-    kinds: [fullForLong, steadyLoad('n2', 8), handedOver],
+    kinds: [...fullLeader, steadyLoad('n2', 8), steadyLoad('n1', 12)],
     snapshots: () => ({ everyLogBytes: NEVER }),
     // The load soon fills a segment of this size. The windows are small, so that its reserve suffices.
     segmentBytes: 8_192,
-    raft: { maxUncommittedBytes: 300, maxAppendBytes: 300, maxInflightBytes: 600, silenceTicks: 40 },
+    raft: {
+      maxUncommittedBytes: 300,
+      maxAppendBytes: 300,
+      maxInflightBytes: 600,
+      silenceTicks: 40,
+      // One command fills the window, so the node stalls if a voided one still counts.
+      submitter: { ...SMALL_QUEUES, waitingBytes: 250 },
+    },
   },
   {
     name: 'logs on disk',
@@ -213,10 +224,7 @@ export const DRIVER_THEMES: readonly Theme[] = [
     name: 'heavy load',
     ...SHORT,
     kinds: [heavyLoad],
-    snapshots: (stream) => {
-      const { heavyLoadShare = 0, jitter } = REAL_SETTINGS.raft.snapshots;
-      return { ...stream.pick([POSTPONED_BY_SIZE, POSTPONED_BY_TIME]), heavyLoadShare, jitter };
-    },
+    snapshots: () => ({ ...POSTPONING, stallTicks: 100, trailingBytes: 0 }),
     // The nodes wait for seconds, which costs fewer events with rare heartbeats.
     raft: { heartbeatTicks: 10, electionTicks: 30, silenceTicks: 300 },
     thinkMs: [300],

@@ -95,8 +95,7 @@ export class RareEventCounter {
     'snapshots by size': 0,
     'snapshots by time': 0,
     /** Those of them that a heavy load had postponed. */
-    'postponed by size': 0,
-    'postponed by time': 0,
+    postponedSnapshots: 0,
   };
 
   /** The index of the membership that was in force before the current step. */

@@ -14,6 +14,8 @@ import { FILES_NOT_COPIED, TOO_MANY_MEMBERS } from '../../world/gate.ts';
 import type { DriverCheck, Watched } from './driver-check.ts';
 
 const TRUE_ANSWER = 'An Operator Gets One True Answer';
+/** A request may still be among the node's queued inputs while a few snapshots fail. */
+const MAX_FAILED_SNAPSHOTS = 10;
 
 /** A request without an answer. */
 export interface OpenRequest<Request extends AdminRequest = AdminRequest> {
@@ -22,6 +24,8 @@ export interface OpenRequest<Request extends AdminRequest = AdminRequest> {
   readonly appliedIndex: number;
   /** The membership entry that was appended for it, if any. */
   entry: LogPosition | null;
+  /** How many of the node's snapshots have failed since the request. */
+  failedSnapshots: number;
 }
 
 const changesMembers = (open: OpenRequest): open is OpenRequest<MembershipRequest> =>
@@ -49,7 +53,12 @@ export class AdminRequests implements DriverCheck {
   watch(request: AdminRequest, done: AdminDone): AdminDone {
     const { process, appliedIndex, counts } = this.#watched;
     const { isMidEntry, isSnapshotOpen } = process.node;
-    const open: OpenRequest = { request, appliedIndex: appliedIndex + (isMidEntry ? 1 : 0), entry: null };
+    const open: OpenRequest = {
+      request,
+      appliedIndex: appliedIndex + (isMidEntry ? 1 : 0),
+      entry: null,
+      failedSnapshots: 0,
+    };
     this.#open.add(open);
 
     if (request.kind === 'take-snapshot' && isMidEntry) counts.requestsInMidEntry += 1;
@@ -64,6 +73,18 @@ export class AdminRequests implements DriverCheck {
         );
       done(answer);
     };
+  }
+
+  /** A request whose snapshot fails is refused. Otherwise it would try a full disk again and again. */
+  onSnapshotFailed(): void {
+    for (const open of this.#open) {
+      open.failedSnapshots += 1;
+      if (open.request.kind === 'take-snapshot' && open.failedSnapshots > MAX_FAILED_SNAPSHOTS)
+        this.#watched.fail(
+          TRUE_ANSWER,
+          `has not refused a request after ${open.failedSnapshots} failed snapshots`,
+        );
+    }
   }
 
   unfinished(): string | null {

@@ -133,7 +133,7 @@ export class SnapshotSchedule implements DriverCheck, WriteListener {
 
     const { nowMs } = this.#watched.host.clock;
     const hasWaited = nowMs - (this.#postponedSinceMs ?? nowMs) >= LOAD_PERIOD_MS;
-    if (hasWaited && (reason === 'size' || reason === 'time')) this.#onPostponedBegan(reason);
+    if (hasWaited && (reason === 'size' || reason === 'time')) this.#onPostponedBegan();
 
     this.#failedAtTick = null;
     this.#restartCounting();
@@ -141,6 +141,7 @@ export class SnapshotSchedule implements DriverCheck, WriteListener {
 
   onWriteFailed(): void {
     this.#failedAtTick = this.#watched.ticks;
+    this.#sources.requests.onSnapshotFailed();
   }
 
   #restartCounting(): void {
@@ -203,9 +204,9 @@ export class SnapshotSchedule implements DriverCheck, WriteListener {
   }
 
   /** Nodes may draw the same delay by chance, so their starts are compared only if the plan rules that out. */
-  #onPostponedBegan(reason: 'size' | 'time'): void {
+  #onPostponedBegan(): void {
     const { world, host, counts } = this.#watched;
-    counts[`postponed by ${reason}`] += 1;
+    counts.postponedSnapshots += 1;
     if (world.plan.spreadsDraws !== true) return;
 
     const starts = world.checker.postponedSnapshotStartsUs;
