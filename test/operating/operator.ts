@@ -1,6 +1,6 @@
 /*
  * The operator of one round, who runs a command until it succeeds. There are three stages:
- * 1. One attempt for each of the round's interruptions. They strike at later and later steps.
+ * 1. One attempt for each of the round's interruptions. Most strike at later and later steps.
  * 2. An attempt without an interruption, while the round's troubles last.
  * 3. If that has failed, an attempt after all troubles have ended. It must succeed.
  *
@@ -41,7 +41,7 @@ const STEPS_OF: Readonly<Record<InterruptionKind, readonly Step[]>> = {
   'disk-fills': ['write'],
   'no-room': ['write'],
   'disk-error': ['write', 'change'],
-  'command-killed': ['write', 'change', 'request', 'program', 'pause'],
+  'command-killed': ['write', 'change', 'request', 'program', 'pause', 'output'],
   'node-killed': ['request', 'program', 'pause'],
   traffic: ['request', 'pause'],
 };
@@ -73,6 +73,8 @@ export class Operator {
   readonly subject: Machine;
   /** Whether an interruption has killed a node in this round. */
   hasKilledNode = false;
+  /** Whether `conclave backup` has run in this round. */
+  hasBackedUp = false;
   #wasInterrupted = false;
   readonly #round: Round;
   readonly #troubles: ActiveTrouble[] = [];
@@ -88,6 +90,11 @@ export class Operator {
   /** Whether anything has gone wrong in this round. */
   get isDisturbed(): boolean {
     return this.#causes.length > 0 || this.#wasInterrupted;
+  }
+
+  /** Whether the round's troubles put the only copy of a file out of reach. */
+  get isLastCopyAtRisk(): boolean {
+    return this.#round.troubles.some(({ kind }) => kind === 'last-copy-down' || kind === 'unreadable-copy');
   }
 
   /** Begins the round's troubles, and lets the user act under them. */
@@ -134,8 +141,10 @@ export class Operator {
   async persist(task: Task, repair: () => Promise<unknown>): Promise<void> {
     let step = 0;
     for (const interruption of this.#round.interruptions) {
+      // Requests are few, and most come early. An interruption that needs one would miss them if it moved on.
       step += interruption.gap;
-      const { verdict, hasStruck } = await this.attempt(task, { ...interruption, gap: step });
+      const gap = STEPS_OF[interruption.kind].includes('write') ? step : interruption.gap;
+      const { verdict, hasStruck } = await this.attempt(task, { ...interruption, gap });
       if (verdict === 'done') return;
 
       // A command that has failed by itself would only do so again.
@@ -189,7 +198,9 @@ export class Operator {
     // The files that the command has left open are closed before the next timer fires.
     await sleep(2);
 
-    const { command } = this.#round;
+    // The round of any command may take a backup on the way.
+    this.hasBackedUp ||= task.args[0] === 'backup';
+    const command = task.args[0] === 'backup' ? 'backup' : this.#round.command;
     if (struckBy !== null) world.reached.add(`${command} meets ${struckBy}`);
     if (outcome.code !== null) world.reached.add(`${command} ${outcome.code === 0 ? 'succeeds' : 'fails'}`);
     return { verdict, hasStruck: strike !== undefined };

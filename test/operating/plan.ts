@@ -72,7 +72,7 @@ export interface Trouble {
 export type InterruptionKind =
   'disk-fills' | 'no-room' | 'disk-error' | 'command-killed' | 'node-killed' | 'traffic';
 
-/** Each interruption has an attempt of its own, and strikes `gap` steps later than the one before. */
+/** Each interruption has an attempt of its own. `gap` decides at which step it strikes; see `Operator`. */
 export interface Interruption {
   readonly kind: InterruptionKind;
   readonly gap: number;

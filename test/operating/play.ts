@@ -109,9 +109,9 @@ async function playRound<Name extends CommandName>(world: World, round: Round<Na
   await operator.endTroubles();
   world.reached.add(`${round.command} runs with ${size} ${size === 1 ? 'node' : 'nodes'}`);
 
-  const makesBackup = ['backup', 'backup --verify', 'restore'].includes(round.command);
+  if (operator.hasBackedUp) return;
   for (const [member, time] of backupTimes(world))
-    check(makesBackup || time === null || (times.get(member) ?? time) === time, 'a backup was recorded');
+    check(time === null || (times.get(member) ?? time) === time, 'a backup was recorded');
 }
 
 /** Checks that the cluster is the expected one, and that its newest member serves all that was promised. */

@@ -80,7 +80,7 @@ export const TROUBLES: Readonly<Record<TroubleKind, Begin>> = {
 
   async 'unreadable-copy'(world, trouble, targets) {
     const machine = memberFor(world, trouble, targets);
-    const file = leaveLastCopy(world, trouble, machine);
+    const file = await leaveLastCopy(world, trouble, machine);
     if (file === null) return null;
 
     const path = machine.copyOf(file.id);
@@ -91,7 +91,7 @@ export const TROUBLES: Readonly<Record<TroubleKind, Begin>> = {
 
   async 'last-copy-down'(world, trouble, targets) {
     const machine = memberFor(world, trouble, targets);
-    return leaveLastCopy(world, trouble, machine) && takeDown(world, machine);
+    return (await leaveLastCopy(world, trouble, machine)) && takeDown(world, machine);
   },
 
   async 'running-snapshot'(world) {
@@ -196,10 +196,14 @@ function damageCopies(
   world.acceptLosses();
 }
 
-/** Removes all copies of a file but the one on this machine. Returns the file; null if it has none. */
-function leaveLastCopy(world: World, trouble: Trouble, machine: Machine): UploadedFile | null {
+/** Removes all copies of a file but the one on this machine. Resolves with the file; null if it has none. */
+async function leaveLastCopy(world: World, trouble: Trouble, machine: Machine): Promise<UploadedFile | null> {
+  // The file is new if possible, so that no backup has it. The last nodes get their copies during the pause.
+  await world.user.act({ kind: 'file', bytes: 1_000 });
+  await sleep(100);
+
   const held = world.ledger.files.filter((file) => world.site.holdersOf(file).includes(machine));
-  const file = picked(held, trouble.file);
+  const file = held.at(-1);
   if (file === undefined) return null;
 
   damageCopies(world, file, { ...trouble, damage: 'removed' }, [machine]);

@@ -10,7 +10,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
  * Something that a process is about to do, and that others can notice. An interruption strikes at a step.
  * A `write` needs disk space, and a `change`, such as a rename or a sync, does not.
  */
-export type Step = 'write' | 'change' | 'request' | 'program' | 'pause';
+export type Step = 'write' | 'change' | 'request' | 'program' | 'pause' | 'output';
 
 /** The error codes that a step on the disk can be made to fail with. */
 export type DiskFault = 'ENOSPC' | 'EIO';
@@ -82,7 +82,8 @@ export function captureOutput(): void {
       const writer = currentProcess();
       if (writer === undefined) return write(text);
 
-      if (!writer.hasEnded) writer[name] += text;
+      writer.step('output');
+      writer[name] += text;
       return true;
     };
   }

@@ -41,6 +41,11 @@ export async function ensureBackup(operator: Operator, name: string): Promise<vo
     await operator.attempt(backupTask(operator, name, []));
 }
 
+/** Tries a backup before a node is removed, if the only copy of a file is out of reach. */
+export async function backUpIfAtRisk(operator: Operator): Promise<void> {
+  if (operator.isLastCopyAtRisk) await operator.attempt(backupTask(operator, 'mon', []));
+}
+
 /** The state before an attempt. */
 interface Before {
   readonly promises: Promises;

@@ -7,6 +7,7 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join as joinPath } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { loadConfig } from '../../../src/config/load-config.ts';
+import { TEMP_SUFFIX } from '../../../src/disk/durable-files.ts';
 import { check, checkNone, eventually, lostFrom, treeOf } from '../claims.ts';
 import { namesOf } from '../ledger.ts';
 import type { Machine } from '../machine.ts';
@@ -14,6 +15,7 @@ import type { Attempt, Operator, Task } from '../operator.ts';
 import type { Choices } from '../plan.ts';
 import { OTHER_CLUSTER } from '../troubles.ts';
 import type { Outcome, World } from '../world.ts';
+import { backUpIfAtRisk } from './backups.ts';
 import { Removal } from './removal.ts';
 
 /** A cluster of this size grows no further, because each node makes all later rounds more expensive. */
@@ -42,6 +44,7 @@ export async function join(operator: Operator, choices: Choices<'join'>): Promis
   if (choices.hasFiles) site.configure(newcomer);
 
   await operator.beginTroubles(newcomer);
+  if (old !== null) await backUpIfAtRisk(operator);
   const members = [...site.members.filter((member) => member !== old && member !== newcomer), newcomer];
   const removal = old && new Removal(world, old, members);
 
@@ -60,7 +63,9 @@ export async function join(operator: Operator, choices: Choices<'join'>): Promis
       const canUndo = attempt.code !== null && attempt.interruption !== 'disk-error' && !isWarned;
       if (canUndo && newcomer.starts === starts && !newcomer.isRunning) {
         const after = treeOf(newcomer.root);
-        checkNone([...lostFrom(files, after), ...lostFrom(after, files)], 'the command failed, but changed');
+        // It may have removed a temporary file of an earlier attempt.
+        const lost = lostFrom(files, after).filter((path) => !path.endsWith(TEMP_SUFFIX));
+        checkNone([...lost, ...lostFrom(after, files)], 'the command failed, but changed');
       }
       return 'not-done';
     };
@@ -193,6 +198,7 @@ export async function replace(operator: Operator, choices: Choices<'members repl
 
   site.configure(newcomer, [...site.members, newcomer]);
   await operator.beginTroubles(newcomer);
+  await backUpIfAtRisk(operator);
   const members = [...site.members.filter((member) => member !== old), newcomer];
   const removal = new Removal(world, old, members);
   await newcomer.start();
@@ -240,6 +246,7 @@ export async function remove(operator: Operator, { asks }: Choices<'members remo
   }
 
   await operator.beginTroubles();
+  await backUpIfAtRisk(operator);
   const members = site.members.filter((member) => member !== old);
   const removal = new Removal(world, old, members);
 
