@@ -134,7 +134,7 @@ export const TROUBLES: Readonly<Record<TroubleKind, Begin>> = {
   async 'no-ssh'(world, _trouble, { newcomer }) {
     world.note('(ssh fails)');
     newcomer!.canUseSsh = false;
-    return { cause: /ssh/, end: () => (newcomer!.canUseSsh = true) };
+    return { end: () => (newcomer!.canUseSsh = true) };
   },
 
   async 'mistyped-folder'(world, _trouble, { subject }) {

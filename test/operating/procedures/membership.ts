@@ -45,6 +45,13 @@ export async function join(operator: Operator, choices: Choices<'join'>): Promis
 
   await operator.beginTroubles(newcomer);
   if (old !== null) await backUpIfAtRisk(operator);
+
+  // Without ssh, the operator has to copy both files by hand.
+  if (!newcomer.canUseSsh && !choices.hasFiles) {
+    await operator.expectRefusal(newcomer, args, /with ssh/, newcomer.root);
+    site.configure(newcomer);
+  }
+
   const members = [...site.members.filter((member) => member !== old && member !== newcomer), newcomer];
   const removal = old && new Removal(world, old, members);
 
