@@ -293,13 +293,9 @@ class Script {
     this.#connect();
   }
 
-  /** A mention makes a client send commands, and each command continues the unfinished deletions. */
-  get #mayOthersConnect(): boolean {
-    return !this.#hasSlowDeletions;
-  }
-
   #connect(): void {
-    const by = this.#mayOthersConnect && this.#dice.oneIn(5) ? this.#other() : OBSERVER;
+    // A mention makes another user's client send commands, and each command continues the slow deletions.
+    const by = !this.#hasSlowDeletions && this.#dice.oneIn(5) ? this.#other() : OBSERVER;
     for (const client of ['device', 'plain', this.#dice.pick(...IRC_CLIENTS)] as const)
       if (!this.#dice.oneIn(3)) this.#add({ kind: 'connect', by, client });
   }
@@ -534,7 +530,7 @@ class Script {
 
   /** Another user often sends the same request first, which fills the node's caches with their results. */
   #request(step: Extract<Step, { readonly kind: 'query' | 'views' | 'irc' }>): void {
-    if (step.kind === 'irc' ? this.#mayOthersConnect && this.#dice.oneIn(2) : this.#dice.oneIn(7))
+    if (step.kind === 'irc' ? !this.#hasSlowDeletions && this.#dice.oneIn(2) : this.#dice.oneIn(7))
       this.#add({ ...step, by: step.kind === 'irc' ? OTHERS[0] : this.#other() });
     this.#add(step);
   }

@@ -1,5 +1,6 @@
 /* Turns commands into the lines that a user types, in the pipe protocol and on IRC. */
 
+import { plainText } from '../../../../src/chat/bytes/byte-writer.ts';
 import { COMMANDS, type CommandBody } from '../../../../src/chat/commands/index.ts';
 import { commandWordOf } from '../../../../src/chat/schema/line.ts';
 import { COMMANDS as IRC_COMMANDS } from '../../../../src/transport/irc/commands/index.ts';
@@ -55,11 +56,11 @@ export function ircLineOf(stage: Stage, body: CommandBody): string | null {
   const { address, text: reason } = stage;
   switch (body.kind) {
     case 'send':
-      return `PRIVMSG ${body.to} :${body.text}`;
+      return `PRIVMSG ${body.to} :${plainText(body.text)}`;
     case 'notice':
-      return `NOTICE ${body.to} :${body.text}`;
+      return `NOTICE ${body.to} :${plainText(body.text)}`;
     case 'reply':
-      return `@+draft/reply=${body.message} PRIVMSG ${address} :${body.text}`;
+      return `@+draft/reply=${body.message} PRIVMSG ${address} :${plainText(body.text)}`;
     case 'react':
       return `@+draft/react=${body.emoji};+draft/reply=${body.message} TAGMSG ${address}`;
     case 'erase':
