@@ -169,7 +169,7 @@ const rules: fc.Arbitrary<Rules> = fc.record(
 
 /** Owners and groups have the same names, which the queue must not confuse. */
 const source: fc.Arbitrary<Source> = fc.record(
-  { owner: fc.constantFrom(...'abcde'), group: fc.constantFrom(...'ab') },
+  { owner: fc.constantFrom('a', 'b', 'c', 'd', 'e'), group: fc.constantFrom('a', 'b') },
   { requiredKeys: ['owner'] },
 );
 

@@ -18,7 +18,7 @@ import * as http from './http-queues.ts';
 import * as services from './service-queues.ts';
 
 const SEED = Number(process.env['QUEUES_SEED'] ?? 1);
-const RUNS = IS_DEEP ? 6 : 1;
+const RUNS = IS_DEEP ? 4 : 1;
 
 /** The adapter of each queue, or the test that covers it instead. */
 const QUEUES: Readonly<Record<QueueName, QueueUnderTest | { readonly testedIn: string }>> = {

@@ -67,6 +67,8 @@ export const passwordJobs: QueueUnderTest = {
     const { service, output } = chat.n1;
     chat.connect().send('1|ann|the right password');
     chat.n1.passwords = 'by-hand';
+    const lowerLimit = (): void => void Object.assign(service.context.options, { maxConnections: 50 });
+    lowerLimit();
 
     const clients: SimulatedConnection[] = [];
     const reported = new WeakSet<object>();
@@ -80,7 +82,7 @@ export const passwordJobs: QueueUnderTest = {
       offer({ id, owner, bytes }) {
         Object.assign(service.context.options, MANY_CONNECTIONS);
         const client = chat.n1.connect({}, addressOf(owner));
-        Object.assign(service.context.options, { maxConnections: 50 });
+        lowerLimit();
 
         clients.push(client);
         client.sendRaw(`0|ann123|${`${id}`.padStart(bytes, '0')}\n`);

@@ -37,6 +37,7 @@ type PortName = (typeof PORT_NAMES)[number];
 interface Kind {
   readonly port: PortName;
   readonly usesTls?: true;
+  readonly writesToDisk?: true;
   readonly sends?: string | (() => string);
   /** What a client gets that is served. */
   readonly gets?: string;
@@ -76,6 +77,12 @@ const KINDS: Readonly<Record<Exclude<ConnectionLimitName, 'peers'>, Readonly<Rec
   http: {
     'HTTP clients': { port: 'http', sends: request('GET /healthz'), gets: 'alive' },
     'HTTPS clients': { port: 'https', usesTls: true, sends: request('GET /healthz'), gets: 'alive' },
+    'finished uploads': {
+      port: 'http',
+      sends: () => `${beginUpload()} more`,
+      gets: 'HTTP',
+      writesToDisk: true,
+    },
     'refused WebSockets': { port: 'http', sends: upgrade('/nothing'), gets: '404', isEndedSoon: true },
     'readers of /events': { port: 'http', sends: request('GET /events'), gets: 'about', isEndedSoon: true },
   },
@@ -101,7 +108,9 @@ const clients: Socket[] = [];
 
 function onAccepted(message: unknown): void {
   const { socket } = message as { socket: Socket };
-  if (Object.values(ports).includes(socket.localPort ?? 0)) accepted.push(socket);
+
+  // A socket that the node has refused at once no longer has a port.
+  if (socket.destroyed || Object.values(ports).includes(socket.localPort ?? 0)) accepted.push(socket);
 }
 
 beforeAll(async () => {
@@ -226,13 +235,16 @@ const [FLOODER, BYSTANDER] = [100, 200];
 async function flood({ limit: name, kind }: (typeof ALL_KINDS)[number]): Promise<void> {
   const meter = () => node.meters().connections[name]!;
   const { limit, dropped: droppedBefore } = meter();
-  const reachesLimit = limit < 100 ? IS_DEEP || !kind.usesTls : IS_DEEP && !kind.usesTls;
+  const isCheap = !kind.usesTls && !kind.writesToDisk;
+  const reachesLimit = limit < 100 ? IS_DEEP || isCheap : IS_DEEP && isCheap;
 
   for (let left = reachesLimit ? limit + EXCESS : EXCESS; left > 0; left -= BATCH)
     await openMany(kind, FLOODER, Math.min(left, BATCH));
 
+  if (!reachesLimit || kind.isEndedSoon) return;
+
   // On a busy machine, timeouts may have closed some connections meanwhile, so it may take more.
-  for (let more = 0; reachesLimit && !kind.isEndedSoon && meter().dropped === droppedBefore; more += 1) {
+  for (let more = 0; meter().dropped === droppedBefore; more += 1) {
     if (more === limit) throw new Error(`no drop was counted at the limit ${name}`);
     await openMany(kind, FLOODER, 1);
   }

@@ -51,6 +51,8 @@ export interface QueueUnderTest {
   readonly protectsBystander: 'always' | 'against one' | 'never';
   /** The most items of others that are served while one of the bystander waits, if owners take turns. */
   readonly maxAhead?: number;
+  /** The same while a single owner floods, if that is less. */
+  readonly maxAheadOfOne?: number;
   /** Set if the items of an owner must be served in their order. */
   readonly keepsOrder?: true;
   /** Set if closing a connection loses several items, and counts as one drop. */
@@ -135,6 +137,15 @@ class Run {
     }
   }
 
+  /** Takes the space that is left with ever smaller items, so that the bystander's does not simply fit. */
+  async topUp(): Promise<void> {
+    for (const size of [50, 12, 3, 0.01]) {
+      const { dropped } = this.queue.meter();
+      for (let count = 0; count < 4 && this.queue.meter().dropped === dropped; count += 1)
+        await this.offer(1, size);
+    }
+  }
+
   async checkBound(): Promise<QueueMeter> {
     await this.queue.sweep?.();
     const meter = this.queue.meter();
@@ -172,6 +183,7 @@ async function play(subject: QueueUnderTest, plan: Plan, run: Run): Promise<void
   const bystander = { kind: 'bystander' } as const;
   for (const step of [...plan.steps, bystander]) await run.take(step);
   await run.fill(plan);
+  if (subject.protectsBystander !== 'never') await run.topUp();
   await run.take(bystander);
   await run.take({ kind: 'flood', owner: 1, count: 5, size: 100 });
 
@@ -195,7 +207,8 @@ async function play(subject: QueueUnderTest, plan: Plan, run: Run): Promise<void
 }
 
 function checkFairness(subject: QueueUnderTest, { flooders }: Plan, run: Run): void {
-  const { protectsBystander, maxOwnerBytes = Infinity, maxAhead = Infinity } = subject;
+  const { protectsBystander, maxOwnerBytes = Infinity, maxAheadOfOne } = subject;
+  const maxAhead = (flooders === 1 ? maxAheadOfOne : undefined) ?? subject.maxAhead ?? Infinity;
   const { offered, served } = run;
 
   if (flooders === 1) expect(run.peakBytes, "one flooder's bytes").toBeLessThanOrEqual(maxOwnerBytes + MIB);

@@ -16,12 +16,13 @@ import { FileStore } from '../../src/uploads/file-store.ts';
 import { UnsentUploads } from '../../src/uploads/unsent-uploads.ts';
 import { BYSTANDER, Gate, MIB, settle, type Item, type QueueUnderTest } from './fill-queue.ts';
 
-/** Every third item of a flooder fails once, so that it pauses before a retry. */
+/** Some items of the flooders fail at once the first time, so that they pause before a retry. */
 class FirstFailures {
   readonly #toFail = new Set<number>();
 
-  add({ id, owner }: Item): void {
-    if (owner !== BYSTANDER && id % 3 === 0) this.#toFail.add(id);
+  /** Marks the item to fail if its number is a multiple of `every`. */
+  add({ id, owner }: Item, every: number): void {
+    if (owner !== BYSTANDER && id % every === 0) this.#toFail.add(id);
   }
 
   /** Whether this attempt fails. */
@@ -51,8 +52,8 @@ export const emails: QueueUnderTest = {
       warn: () => undefined,
       mailer: {
         async send(_server, { subject }) {
-          await server.wait();
           if (failures.fails(Number(subject))) throw new Error('try again later');
+          await server.wait();
           onServed(Number(subject));
         },
       },
@@ -61,16 +62,19 @@ export const emails: QueueUnderTest = {
     return {
       meter: () => mail.meter,
       offer(item) {
-        failures.add(item);
+        // The first flooder fills the queue with retries alone.
+        failures.add(item, item.owner === 1 ? 1 : 3);
         mail.send(
           { to: 'ann@example.com', subject: `${item.id}`, text: 'x'.repeat(item.bytes) },
           `${item.owner}`,
         );
+        return settle();
       },
       async relieve(count) {
         await server.release(count);
         if (count < Infinity) return;
         vi.advanceTimersByTime(RETRY_MS);
+        await settle();
         await server.release(count);
       },
     };
@@ -107,10 +111,10 @@ export const passwordResets: QueueUnderTest = {
 export const pushNotifications: QueueUnderTest = {
   maxLimitBytes: 16 * MIB,
   maxItemBytes: 100_000,
-  // The flooders' requests take all 32 slots only if they are four or more.
   capacity: 200,
   protectsBystander: 'always',
   maxAhead: 32 + 8 * 7,
+  maxAheadOfOne: 0,
   open(onServed) {
     const service = new Gate();
     const failures = new FirstFailures();
@@ -158,7 +162,7 @@ export const pushNotifications: QueueUnderTest = {
     return {
       meter: () => notices.meter,
       offer(item) {
-        failures.add(item);
+        failures.add(item, 3);
         items.set(item.id, { ...item, address: 'x'.repeat(item.bytes) });
         notices.onMessage(messageId(item.id));
         return poll();
@@ -166,8 +170,10 @@ export const pushNotifications: QueueUnderTest = {
       async relieve(count) {
         await service.release(count);
 
+        if (count < Infinity) return;
+
         // A request that fails at once frees its slot a turn later, when no other may be at the gate.
-        for (let round = 0; count === Infinity && round < 9 && notices.meter.bytes > 0; round += 1) {
+        for (let round = 0; round < 9 && notices.meter.bytes > 0; round += 1) {
           nowMs += RETRY_MS;
           await poll();
           await service.release(count);
