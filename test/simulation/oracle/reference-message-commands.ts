@@ -30,6 +30,11 @@ export function executeMessageCommand(
   body: Of<'reply' | 'comment' | 'notice' | 'file' | 'files' | 'pin' | 'unpin' | 'unread' | 'answer'>,
   machineResult: ChatResult,
 ): ChatResult {
+  // A node adds no upload ticket before version 7. If the upgrade overtakes its command, that is refused.
+  const sendsUploads = body.kind === 'file' || body.kind === 'files' || body.kind === 'answer';
+  const isRefusedUpload = machineResult.kind === 'refused' && machineResult.why === 'no-upload';
+  if (sendsUploads && body.ticket === undefined && isRefusedUpload) return machineResult;
+
   switch (body.kind) {
     // Pins matter here only because they keep a line from being trimmed. The real machine decides who may
     // pin.
