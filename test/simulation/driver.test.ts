@@ -1,6 +1,6 @@
 /*
- * Short simulated runs that put the Raft driver into its rare situations. `oracle/driver/` has the checks, which
- * apply to every run of the simulator, and `faults/driver-themes.ts` has the themes.
+ * Short simulated runs that put the Raft driver into its rare situations. `oracle/driver/` has the checks,
+ * which apply to every run of the simulator, and `faults/driver-themes.ts` has the themes.
  *
  * A run proves little unless its situations occur. So each theme gets further runs until all of its counters
  * (`oracle/rare-event-counter.ts`) are above zero, and fails if one stays there. `SIMULATION_SEED=7` picks

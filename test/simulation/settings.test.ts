@@ -1,7 +1,7 @@
 /*
- * The simulator must run the settings that real nodes have, and vary each of them. Otherwise the code behind an
- * option never meets a fault. The options are read from the settings of a real node, so a new one fails these
- * tests until `world/settings.ts` varies it.
+ * The simulator must run the settings that real nodes have, and vary each of them. Otherwise the code behind
+ * an option never meets a fault. The options are read from the settings of a real node, so a new one fails
+ * these tests until `world/settings.ts` varies it.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -29,8 +29,8 @@ const once = (atMs: number, fault: Drawn): Kind => ({ ...kind(fault.kind, 0, () 
 const more = (name: Kind['name'], perSecond: number): Kind => kind(name, perSecond, kindOf(name).draw);
 
 /**
- * Faults of one name share a random stream. So a theme has only one `leader` kind and one `members` kind, which
- * choose among their variants.
+ * Faults of one name share a random stream. So a theme has only one `leader` kind and one `members` kind,
+ * which choose among their variants.
  */
 const changes = (perSecond: number, choices: readonly MembersChange[]): Kind =>
   kind('members', perSecond, (s) => ({ kind: 'members', change: s.pick(choices), luck: s.below(1_000) }));
@@ -108,6 +108,15 @@ const deafAt = (atMs: number, node: string): Kind => {
   return once(atMs, { kind: 'cut', from: others, to: [nodeId(node)], directions: 'one', forMs: 120 });
 };
 
+/** n2 cannot send for so long that it loses its incarnation, with a command in flight. */
+const unheard = once(380, {
+  kind: 'cut',
+  from: [nodeId('n2')],
+  to: [nodeId('n1'), nodeId('n3')],
+  directions: 'one',
+  forMs: 320,
+});
+
 const shutdown = once(550, { kind: 'leave', node: nodeId('n1'), downMs: 20 });
 
 /**
@@ -167,7 +176,9 @@ export const DRIVER_THEMES: readonly Theme[] = [
     name: 'non-voters',
     ...SHORT,
     kinds: [
-      { ...once(50, { kind: 'members', change: 'add-non-voter', luck: 0 }), name: 'non-voters' },
+      once(50, { kind: 'members', change: 'add-non-voter', luck: 0 }),
+      once(200, { kind: 'damage-non-voter', luck: 0, how: 'wipe', downMs: 10 }),
+      once(500, { kind: 'members', change: 'promote', luck: 0 }),
       changes(3, ['add-non-voter', 'promote', 'remove-non-voter']),
       wipedNonVoter,
       handedOver,
@@ -208,17 +219,22 @@ export const DRIVER_THEMES: readonly Theme[] = [
       maxAppendBytes: 300,
       maxInflightBytes: 600,
       silenceTicks: 40,
-      // One command fills the window, so the node stalls if a voided one still counts.
-      submitter: { ...SMALL_QUEUES, waitingBytes: 250 },
+      submitter: SMALL_QUEUES,
     },
   },
   {
     name: 'logs on disk',
     ...SHORT,
-    kinds: [stalledReads, unreadableEntry, deaf, steadyLoad('n2', 12), handedOver],
+    kinds: [stalledReads, unreadableEntry, deaf, steadyLoad('n2', 12), unheard, handedOver],
     snapshots: () => ({ everyLogBytes: NEVER }),
-    // Entries leave memory at once, even before they are applied.
-    raft: { keptLogBytes: 0, waitingLogBytes: 0 },
+    raft: {
+      // Entries leave memory at once, even before they are applied.
+      keptLogBytes: 0,
+      waitingLogBytes: 0,
+      silenceTicks: 40,
+      // One command fills the window, so the node stalls if one that was voided still counts.
+      submitter: { ...SMALL_QUEUES, waitingBytes: 250 },
+    },
   },
   {
     name: 'heavy load',

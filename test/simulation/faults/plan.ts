@@ -364,8 +364,8 @@ export interface Plan {
   /** Whether the operator names the data folder of a node that is to be added. */
   readonly namesFolders?: true;
   /**
-   * Whether the nodes start on the next release, but only a leader that is about to be interrupted is asked to
-   * raise the version.
+   * Whether the nodes start on the next release, but only a leader that is about to be interrupted is asked
+   * to raise the version.
    */
   readonly raisesLate?: true;
   /** Whether each node draws its random numbers from its own part of their range (`draw-range.ts`). */

@@ -36,6 +36,10 @@ export class CommandSubmitter {
     return null;
   }
 
+  useNextHost(): void {
+    this.#hostIndex += 1;
+  }
+
   /**
    * Retries until the command is committed or `isAwaited` returns false. Earlier attempts may still take
    * effect later.
@@ -45,7 +49,7 @@ export class CommandSubmitter {
     const askNext = (): void => {
       if (isOver) return;
       isOver = true;
-      this.#hostIndex += 1;
+      this.useNextHost();
       this.#world.in(this.#stream.skewed(RETRY_AFTER_MS * MS), () => {
         if (isAwaited()) this.submit(body, done, isAwaited);
       });

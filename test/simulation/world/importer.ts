@@ -97,7 +97,7 @@ export class Importer {
    * in.
    */
   finish(done: () => void): void {
-    this.#run(this.#import(), () => {
+    const checkAndUndo = (): void => {
       this.#assertWhole();
       this.#run(this.#undo(), () => {
         const left = this.#undoableRooms(this.#facts());
@@ -108,7 +108,21 @@ export class Importer {
           );
         done();
       });
-    });
+    };
+    this.#whenCurrent(() => this.#run(this.#import(), () => this.#whenCurrent(checkAndUndo)));
+  }
+
+  /**
+   * Tries the nodes in turn until one has applied all that the reference model has. A removed node never
+   * does.
+   */
+  #whenCurrent(act: () => void): void {
+    const { checker } = this.#world;
+    const { host } = this.#submitter;
+    if (host !== null && checker.appliedBy(host) === checker.reference.ordinal) return act();
+
+    this.#submitter.useNextHost();
+    this.#world.in(MS, () => this.#whenCurrent(act));
   }
 
   #startCommand(what: 'import' | 'undo'): void {

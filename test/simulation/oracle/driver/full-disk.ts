@@ -1,6 +1,6 @@
 /*
- * Checks what a node does while its log lacks disk space. After an election timeout it reports that, and tells
- * its peers. A leader then hands over, if the other voters could do better.
+ * Checks what a node does while its log lacks disk space. After an election timeout it reports that, and
+ * tells its peers. A leader then hands over, if the other voters could do better.
  */
 
 import type { NodeId } from '../../../../src/base/ordered-log.ts';
@@ -11,7 +11,9 @@ import type { RaftEvent } from '../../../../src/raft/driver/node-status.ts';
 import type { DriverCheck, Watched } from './driver-check.ts';
 
 const REPORTED = 'A Full Disk Is Reported';
-/** A leader waits one timeout before it acts, and an earlier transfer may take another. The third is a margin. */
+/**
+ * A leader waits one timeout before it acts, and an earlier transfer may take another. The third is a margin.
+ */
 const HAND_OVER_TIMEOUTS = 3;
 /** With fewer voters, the others are no majority. */
 const MIN_VOTERS = 3;

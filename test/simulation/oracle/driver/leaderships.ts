@@ -1,6 +1,7 @@
 /*
  * Watches a process while it leads. It shows each appended entry to `LogSessions`, and checks its timestamp.
- * It also checks when the leader ends the incarnations of other nodes: not while they follow it, and soon after they have died or left.
+ * It also checks when the leader ends the incarnations of other nodes: not while they follow it, and soon
+ * after they have died or left.
  */
 
 import type { NodeId } from '../../../../src/base/ordered-log.ts';

@@ -1,7 +1,7 @@
 /*
- * Checks that leaders append only what will take effect: each node's next commands, and changes of its current
- * incarnation. Replicas skip any other entry, so a leader with a wrong idea of its log would otherwise go
- * unnoticed, until some command is never applied.
+ * Checks that leaders append only what will take effect: each node's next commands, and changes of its
+ * current incarnation. Replicas skip any other entry, so a leader with a wrong idea of its log would
+ * otherwise go unnoticed, until some command is never applied.
  *
  * A node's *session* is its incarnation and the number of its last command. One instance serves a whole run.
  */

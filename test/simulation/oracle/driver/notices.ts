@@ -28,8 +28,8 @@ export class Notices implements DriverCheck {
   #caughtUpIndex = 0;
   #role = 'follower';
   /**
-   * The notices continue from the membership at the start. A joining node has none, and they continue from the
-   * first one that it sees committed.
+   * The notices continue from the membership at the start. A joining node has none, and they continue from
+   * the first one that it sees committed.
    */
   #members: Set<NodeId> | null = null;
   #hasHadInput = false;

@@ -1,7 +1,7 @@
 /*
  * Checks that a follower asks a new leader at once, and keeps asking while it waits for commands or an
- * incarnation. Frames can be lost on an open connection. The final checks of a run would not notice a node that waits forever, because
- * the end of the faults renews all connections, which causes a resend.
+ * incarnation. Frames can be lost on an open connection. The final checks of a run would not notice a node
+ * that waits forever, because the end of the faults renews all connections, which causes a resend.
  */
 
 import type { NodeId } from '../../../../src/base/ordered-log.ts';

@@ -1,6 +1,6 @@
 /*
- * Checks when a node begins its snapshots, against the rules in docs/raft-internals.md. None may begin without
- * a reason, none may be overdue, and those that a heavy load has postponed must not begin together.
+ * Checks when a node begins its snapshots, against the rules in docs/raft-internals.md. None may begin
+ * without a reason, none may be overdue, and those that a heavy load has postponed must not begin together.
  *
  * The check does not know the node's random draws, nor exactly how the node measures its load. So it has a
  * lower and an upper bound for each threshold, and accepts any moment between them.
@@ -203,7 +203,9 @@ export class SnapshotSchedule implements DriverCheck, WriteListener {
     return settings.snapshots.jitter * host.drawRange[bound];
   }
 
-  /** Nodes may draw the same delay by chance, so their starts are compared only if the plan rules that out. */
+  /**
+   * Nodes may draw the same delay by chance, so their starts are compared only if the plan rules that out.
+   */
   #onPostponedBegan(): void {
     const { world, host, counts } = this.#watched;
     counts.postponedSnapshots += 1;

@@ -1,6 +1,7 @@
 /*
- * Checks the promises of `OrderedLog` about commands and reads. Each accepted command gets one outcome, in the
- * order of submission, and each read gets one answer in time. The queue of commands stays within its limits.
+ * Checks the promises of `OrderedLog` about commands and reads. Each accepted command gets one outcome, in
+ * the order of submission, and each read gets one answer in time. The queue of commands stays within its
+ * limits.
  */
 
 import type {
@@ -19,7 +20,9 @@ import type { DriverCheck, Watched } from './driver-check.ts';
 const ONE_OUTCOME = 'Each Command Has One Outcome, In Order';
 const ONE_ANSWER = 'Each Read Has One Answer, In Time';
 const BOUNDED = 'The Queue Of Commands Is Bounded';
-/** A read may wait this long for its index, which is generous, and then `silenceTicks` until that is applied. */
+/**
+ * A read may wait this long for its index, which is generous, and then `silenceTicks` until that is applied.
+ */
 const READ_INDEX_TIMEOUTS = 6;
 
 type OutcomeListener<Result> = Pick<
@@ -41,8 +44,8 @@ export class Submissions implements DriverCheck {
   #lastApplied: CommittedCommand | null = null;
   #hasInstalledInThisTurn = false;
   /**
-   * Whether this turn has reported voided or lost commands. The driver takes those from its queue all at once,
-   * so new ones fit before the last is reported.
+   * Whether this turn has reported voided or lost commands. The driver takes those from its queue all at
+   * once, so new ones fit before the last is reported.
    */
   #isReportingInBulk = false;
 
