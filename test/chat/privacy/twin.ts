@@ -375,7 +375,9 @@ export class Twin {
     if (this.#isObserved(by) && at !== null) this.#record('result', [JSON.stringify(this.#result, listed)]);
     // Nobody receives this. It checks that the two runs are twins.
     this.#record('outcome', [outcomeOf(this.#result)]);
-    if (!this.#hasSlowDeletions) this.#finishRetention();
+
+    // A lower limit removes lines that the observer can see, and the step in which they go must not vary.
+    if (!this.#hasSlowDeletions || body.kind === 'configure') this.#finishRetention();
   }
 
   /** Logs the sender in, advances the chat's time, and uses up indexes and IDs, as the omitted step did. */
