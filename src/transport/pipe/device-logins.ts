@@ -56,8 +56,8 @@ interface AppProof {
  */
 export class DeviceLogins {
   readonly #service: PipeService;
-  /** The devices that are reserved for logins in progress. */
-  readonly #reserved = new Map<PendingRequest, ClientKey>();
+  /** Each connection's latest login. Its device is reserved until that login is settled. */
+  readonly #reserved = new Map<Connection, { readonly pending: PendingRequest; readonly key: ClientKey }>();
   /**
    * The slots in order of preference. Each node prefers different ones, because two nodes may assign a slot
    * to the same user at the same time.
@@ -96,7 +96,7 @@ export class DeviceLogins {
     // Register the connection as the device. `floor` is the lowest command number that still needs a reply.
     const device =
       request.device === '' ? this.#pickSlot(account, id) : this.#findDevice(account, request.device);
-    this.#reserved.set(pending, device.key);
+    this.#reserved.set(connection, { pending, key: device.key });
     const hello = { kind: 'hello-device', client: device.key, floor: device.nextCommandNumber } as const;
     const helloResult = yield* runner.submitAndWait(pending, hello, null);
     if (helloResult.kind !== 'hello') return replyTo(request, helloResult as ShortResult);
@@ -120,6 +120,11 @@ export class DeviceLogins {
     return { ...reply, before: [details] };
   }
 
+  /** Frees the reservation of a connection that has ended, which would keep its whole session in memory. */
+  forget(connection: Connection): void {
+    this.#reserved.delete(connection);
+  }
+
   #loginCommand(id: string, proof: LoginProof | AppProof, receivedUpTo: MessageIdOrNone): CommandBody {
     if (proof.kind === 'app') return { kind: 'log-in-app', id, key: proof.key, after: receivedUpTo };
     // Only `attach` carries a position, and a cluster that is not upgraded may lack that command.
@@ -135,11 +140,12 @@ export class DeviceLogins {
   #pickSlot(account: AccountIndex, id: string): Device {
     const slots = this.#unnamedSlots.map((name) => this.#findDevice(account, name));
     const { views } = this.#service.context;
-    for (const pending of this.#reserved.keys()) if (pending.isSettled) this.#reserved.delete(pending);
+    for (const [connection, { pending }] of this.#reserved)
+      if (pending.isSettled) this.#reserved.delete(connection);
 
     // A user's clients may connect at the same moment, as after a node failure. They need different slots, or
     // one would disconnect the other.
-    const reservedKeys = new Set(this.#reserved.values());
+    const reservedKeys = new Set(Array.from(this.#reserved.values(), ({ key }) => key));
     const unreserved = slots.filter(({ key }) => !reservedKeys.has(key));
     const disconnected = unreserved.find(({ key }) => views.client(key)?.isConnected !== true);
     const lastUseOf = ({ key }: Device): number => views.client(key)?.lastUse ?? 0;

@@ -358,8 +358,10 @@ export class RequestRunner {
     if (connection.role.kind === 'plain') connection.readsRoomsFrom ??= last;
   }
 
-  /** Drops the pending password job of a connection that has ended. */
-  forget({ blockingRequest }: Connection): void {
+  /** Drops the pending password job and the reserved device of a connection that has ended. */
+  forget(connection: Connection): void {
+    this.#deviceLogins.forget(connection);
+    const { blockingRequest } = connection;
     if (blockingRequest?.progress.kind === 'hashing')
       this.#service.passwords.drop(blockingRequest.progress.job);
   }
