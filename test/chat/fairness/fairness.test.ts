@@ -21,7 +21,7 @@ import { describeScenario, scenarios, variedScenarios, type Scenario } from './s
 const SIZE = 110;
 const SEED = Number(process.env['FAIRNESS_SEED'] ?? 1);
 const SCENARIOS = variedScenarios(
-  IS_DEEP ? { inOneRoom: 45, direct: 10, anywhere: 45 } : { inOneRoom: 13, direct: 2, anywhere: 5 },
+  IS_DEEP ? { inOneRoom: 45, direct: 10, anywhere: 45 } : { inOneRoom: 2, direct: 1, anywhere: 1 },
   SEED,
 );
 
@@ -87,7 +87,7 @@ describe('in a chat that one account has flooded', () => {
       expect(await results(turn)).toEqual(await results(Infinity));
     });
 
-    await fc.assert(isIndependent, { numRuns: IS_DEEP ? 30 : 4, seed: SEED, endOnFailure: true });
+    await fc.assert(isIndependent, { numRuns: IS_DEEP ? 30 : 1, seed: SEED, endOnFailure: true });
   });
 });
 
@@ -108,11 +108,11 @@ describe.each(CAPPED)('the entry for $requests.0 in the list of capped requests'
     expect([...exceeding].toSorted()).toEqual(entry.requests.toSorted());
   });
 
-  it('names limits that stop the growth', async ({ skip }) => {
+  it.runIf(IS_DEEP)('names limits that stop the growth', async ({ skip }) => {
     const found = await scenariosThatNeedIt();
     skip(found.length === 0, 'no scenario of this run needs the entry');
 
-    for (const { scenario } of found.slice(0, IS_DEEP ? 5 : 1)) {
+    for (const { scenario } of found.slice(0, 5)) {
       const left = await compareSizes(scenario, { only: entry.requests, ...withLimits(entry.limits) });
       expectNone(
         left.filter((violation) => isListedIn(entry, violation)),

@@ -8,7 +8,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { build } from 'esbuild';
-import { Visitor, parseSync, type Span } from 'oxc-parser';
+import { countingSteps, instrument } from '../../support/instrument.ts';
 import type { Measurement, Trial } from './measure.ts';
 
 const SOURCE = join(import.meta.dirname, '../../../src');
@@ -25,42 +25,15 @@ const MAIN = `
 `;
 
 /** Inserts the calls to `step-meter.ts` into a module. */
-function withSteps(path: string, source: string): string {
-  const openers: [at: number, text: string][] = [];
-  const closers: typeof openers = [];
-  const wrap = ({ start, end }: Span, before: string, after: string): void => {
-    openers.push([start, before]);
-    // Outer nodes are visited first, and must be closed last.
-    closers.unshift([end, after]);
-  };
-  const inLoop = ({ body }: { readonly body: Span }): void => wrap(body, `{${STEP};`, '}');
-  const inFunction = ({ body }: { readonly body: (Span & { readonly type: string }) | null }): void => {
-    if (body?.type === 'BlockStatement') openers.push([body.start + 1, `${STEP};`]);
-    else if (body !== null) wrap(body, `(${STEP},`, ')');
-  };
-
-  new Visitor({
-    ForStatement: inLoop,
-    ForOfStatement: inLoop,
-    ForInStatement: inLoop,
-    WhileStatement: inLoop,
-    DoWhileStatement: inLoop,
-    FunctionDeclaration: inFunction,
-    FunctionExpression: inFunction,
-    ArrowFunctionExpression: inFunction,
-    SpreadElement: ({ argument }) => wrap(argument, '$copied(', ')'),
+const withSteps = (path: string, source: string): string =>
+  instrument(path, source, (insertions) => ({
+    ...countingSteps(insertions, { call: STEP, round: STEP }),
+    SpreadElement: ({ argument }) => insertions.wrap(argument, '$copied(', ')'),
     NewExpression({ callee, arguments: [first] }) {
-      if (callee.type === 'Identifier' && COLLECTIONS.has(callee.name) && first) wrap(first, '$copied(', ')');
+      if (callee.type === 'Identifier' && COLLECTIONS.has(callee.name) && first)
+        insertions.wrap(first, '$copied(', ')');
     },
-  }).visit(parseSync(path, source).program);
-
-  // Insert the texts in order of position. At the same position, closers come first.
-  let from = 0;
-  const parts = [...closers, ...openers]
-    .toSorted(([a], [b]) => a - b)
-    .map(([at, text]) => source.slice(from, (from = at)) + text);
-  return parts.join('') + source.slice(from);
-}
+  }));
 
 export class MeteredWorker {
   readonly #worker: Worker;

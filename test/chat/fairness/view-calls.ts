@@ -35,7 +35,7 @@ type Methods<Class> = {
 
 /**
  * `in a query`: its query is measured. `drains a generator`: it runs a measured generator without yielding,
- * for tests and for callers that limit the scan themselves.
+ * so only tests may call it (`draining-views.test.ts`).
  */
 type Entry = ((call: Call) => unknown) | 'in a query' | 'drains a generator' | 'reads no state';
 
@@ -143,4 +143,8 @@ export type ViewName = keyof typeof ENTRIES;
 
 export const VIEW_CALLS = Object.entries<Entry>(ENTRIES).flatMap(([name, call]) =>
   typeof call === 'function' ? [{ name: name as ViewName, call }] : [],
+);
+
+export const DRAINING_VIEWS = Object.entries<Entry>(ENTRIES).flatMap(([name, entry]) =>
+  entry === 'drains a generator' ? name : [],
 );
