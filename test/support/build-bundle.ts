@@ -4,8 +4,9 @@ import process from 'node:process';
 import { fileURLToPath } from 'node:url';
 
 const BUILD = fileURLToPath(new URL('../../bin/build.js', import.meta.url));
-/** The tests in these folders start no node, so they need no bundle. */
-const WITHOUT_NODES = /^(\.\/)?test\/(base|chat|client|node|raft|secrets|simulation|transport|uploads)\b/;
+/** The tests in these folders start no process of a node, so they need no bundle. */
+const WITHOUT_NODES =
+  /^(\.\/)?test\/(base|chat|client|floods|node|operating|raft|secrets|simulation|transport|uploads)\b/;
 
 /**
  * Vitest's global setup. Builds the bundle, which the processes that tests start load much faster than the

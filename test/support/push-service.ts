@@ -1,5 +1,5 @@
 import { createECDH, randomBytes, type ECDH } from 'node:crypto';
-import { once } from 'node:events';
+import { EventEmitter, once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
@@ -33,17 +33,24 @@ export type PushAnswering =
 /** A Web Push service on loopback that records every notification. */
 export class PushService {
   readonly notices: Notice[] = [];
-  /** The responses to the next notifications. When the list is empty, the status is 201. */
+  /** Emits the name of a browser when a notification for it arrives. */
+  readonly arrivals = new EventEmitter();
+  /** The responses to the next notifications. When the list is empty, `answerTo` decides. */
   readonly answers: PushAnswering[] = [];
+  answerTo: (browser: string) => PushAnswering = () => ({ status: 201 });
   readonly ca = file('authority.pem');
   readonly #server = createServer(
-    { cert: file('first.pem'), key: file('first.key.pem') },
+    // It never closes an idle connection, which a node might be about to reuse.
+    { cert: file('first.pem'), key: file('first.key.pem'), keepAliveTimeout: 0 },
     (request, reply) => {
       const pieces: Buffer[] = [];
       request.on('data', (piece: Buffer) => pieces.push(piece));
       request.on('end', () => {
         this.notices.push({ headers: request.headers, body: Buffer.concat(pieces) });
-        const answer = this.answers.shift() ?? { status: 201 };
+        const browser = request.url?.slice(1) ?? '';
+        this.arrivals.emit(browser);
+
+        const answer = this.answers.shift() ?? this.answerTo(browser);
         if (answer === 'reset') request.socket.destroy();
         else if (answer !== 'silence') reply.writeHead(answer.status, answer.headers).end();
       });

@@ -1,0 +1,103 @@
+/*
+ * No flood makes a node hold more than its bounds, answer with an internal error, or fail other users.
+ * docs/testing.md describes the method.
+ *
+ * - `flood.ts` says what a flood is, `entries/` writes its requests, and `plan.ts` generates the floods.
+ * - `play.ts` sends one at size N and at 10 N, and `bounds.ts` has what must hold.
+ * - `node/` runs the real node in a thread, with a clock that the test controls.
+ */
+
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { RawClient } from '../support/raw-client.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
+import { LOOPBACK } from './clients.ts';
+import { GROUPS } from './entries/index.ts';
+import { WEB_SOCKET_PATHS, handshake } from './entries/web-sockets.ts';
+import { describeFlood } from './flood.ts';
+import { buildNode } from './node/build.ts';
+import { planFloods } from './plan.ts';
+import { Series } from './series.ts';
+import { Stage } from './stage.ts';
+import { CONTENT_KINDS, WebhookShares, hookFloods } from './webhook-shares.ts';
+
+const SEED = Number(process.env['FLOOD_SEED'] ?? 1);
+const FLOODS = planFloods(Number(process.env['FLOOD_COUNT'] ?? (IS_DEEP ? 110 : 0)), SEED);
+
+let folder: string;
+let program: string;
+
+beforeAll(async () => {
+  folder = mkdtempSync(join(tmpdir(), 'conclave-floods-'));
+  program = await buildNode(folder);
+});
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+describe(`floods with the seed ${SEED}`, () => {
+  let series: Series;
+  let played = 0;
+  beforeAll(() => void (series = new Series(program)));
+  afterAll(() => series.close());
+
+  it('have an entry for every HTTP route', async () => {
+    const { routes } = await series.stage();
+    const entries = GROUPS.flatMap((group) => group.entries(routes)).map(({ name }) => name.split(',')[0]);
+
+    // Fastify answers HEAD with the handler for GET.
+    const names = routes.map(({ method, url }) => `${method === 'HEAD' ? 'GET' : method} ${url}`);
+    expect(names.length).toBeGreaterThan(0);
+    expect(names.filter((name) => !entries.includes(name))).toEqual([]);
+  });
+
+  it('have an entry for every path of a WebSocket', async () => {
+    const { ports } = await series.stage();
+    const client = new RawClient({ host: LOOPBACK, port: ports.http });
+    client.write(handshake('/missing'));
+
+    // The refusal lists the paths.
+    const refusal = await client.untilReceived(/only at .*\.$/).finally(() => client.destroy());
+    expect(refusal.slice(refusal.indexOf('only at')).match(/\/\w+/g)).toEqual(WEB_SOCKET_PATHS);
+  });
+
+  it.each(FLOODS.map((flood) => [describeFlood(flood), flood] as const))(
+    'leave the node bounded, and serving others: %s',
+    async (_title, flood) => {
+      await series.play(flood);
+      played += 1;
+    },
+  );
+
+  it('have got through every route that needs a credential', ({ skip }) => {
+    skip(!IS_DEEP || played < FLOODS.length, 'it needs all floods of the deep run');
+
+    const guarded = GROUPS.flatMap((group) => group.entries([])).filter(
+      ({ name, needs }) => needs !== undefined && /^[A-Z]+ \//.test(name),
+    );
+    expect(guarded.map(({ name }) => name).filter((name) => !series.accepted.has(name))).toEqual([]);
+  });
+});
+
+describe("a flood through one member's webhooks", () => {
+  let stage: Stage;
+  let shares: WebhookShares;
+  beforeAll(async () => {
+    stage = await Stage.open(program);
+    shares = new WebhookShares(stage);
+    await shares.prepare();
+  });
+  afterAll(() => stage.close());
+
+  // It takes far fewer files than texts to exceed a share.
+  it.each(IS_DEEP ? CONTENT_KINDS : (['files'] as const))(
+    "displaces no other user's messages or files with %s",
+    async (content) => {
+      // Each run leaves its posts behind, so a failure cannot be shrunk.
+      const isHarmless = fc.asyncProperty(hookFloods(content), (flood) => shares.play(flood));
+      const numRuns = IS_DEEP ? 3 : 1;
+      await fc.assert(isHarmless, { numRuns, seed: SEED, endOnFailure: true, includeErrorInReport: true });
+    },
+  );
+});

@@ -1,0 +1,71 @@
+/* Stand-ins for the machine that the node runs on: its limit on open files, its disk, and its slow hash. */
+
+import crypto from 'node:crypto';
+import fs from 'node:fs';
+import { open } from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
+
+/** A node derives its limit for HTTP connections from this, and takes an eighth. */
+const OPEN_FILES = 512;
+/** About as long as a real hash takes. */
+const SCRYPT_MS = 200;
+
+/** The callbacks of the syncs that a stalled disk has not finished. Null while the disk works. */
+let stalledSyncs: (() => void)[] | null = null;
+
+export function setDisk(state: 'working' | 'stalled'): void {
+  const finished = state === 'working' ? (stalledSyncs ?? []) : [];
+  stalledSyncs = state === 'working' ? null : (stalledSyncs ?? []);
+  for (const finish of finished) finish();
+}
+
+/** No node crashes here, so a sync need not reach the real disk. */
+function sync(done: () => void): void {
+  if (stalledSyncs === null) setImmediate(done);
+  else stalledSyncs.push(done);
+}
+
+/** Replaces these parts of the machine for good, in this thread. */
+export async function installMachine(): Promise<void> {
+  const { readFileSync } = fs;
+  const syncFile = (_file: number, done: (error: null) => void): void => sync(() => done(null));
+  Object.assign(fs, {
+    readFileSync: (...args: Parameters<typeof readFileSync>) =>
+      args[0] === '/proc/self/limits' ? `Max open files ${OPEN_FILES}` : readFileSync(...args),
+    fsync: syncFile,
+    fdatasync: syncFile,
+  });
+
+  // Node does not export the class of file handles.
+  const handle = await open(import.meta.filename);
+  const syncHandle = (): Promise<void> => new Promise(sync);
+  Object.assign(Object.getPrototypeOf(handle), { sync: syncHandle, datasync: syncHandle });
+  await handle.close();
+
+  Object.assign(crypto, { scrypt: slowHash });
+  syncBuiltinESMExports();
+}
+
+/** Takes as long as scrypt on the node's clock, but no processor time. */
+function slowHash(
+  password: string,
+  salt: Buffer,
+  keyBytes: number,
+  _cost: object,
+  done: (error: null, key: Buffer) => void,
+): void {
+  setTimeout(() => done(null, crypto.pbkdf2Sync(password, salt, 1, keyBytes, 'sha256')), SCRYPT_MS);
+}
+
+/** How many files below this folder the process has open. 0 on a system without `/proc`. */
+export function openFilesIn(folder: string): number {
+  const descriptors = fs.existsSync('/proc/self/fd') ? fs.readdirSync('/proc/self/fd') : [];
+  return descriptors.filter((descriptor) => {
+    try {
+      return fs.readlinkSync(`/proc/self/fd/${descriptor}`).startsWith(folder);
+    } catch {
+      // It was closed after the listing.
+      return false;
+    }
+  }).length;
+}

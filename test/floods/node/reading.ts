@@ -1,0 +1,30 @@
+import type { Meter } from '../../../src/base/caches.ts';
+import type { NodeMeters } from '../../../src/node/monitoring/node-meters.ts';
+
+/** The header in which a flood's HTTP request names its entry point. */
+export const ENTRY_HEADER = 'x-entry';
+
+/** What a node holds at one moment, and what it has done since the last reading. */
+export interface Reading extends NodeMeters {
+  /** The heap without compiled code, and all buffers. In an estimated reading, it includes old garbage. */
+  readonly retainedBytes: number;
+  readonly acceptedSockets: number;
+  readonly outgoingSockets: number;
+  /** The open files in the node's folder. */
+  readonly openFiles: number;
+  /** The size of the chat's state, as `memoryMB` counts it. */
+  readonly stateBytes: number;
+  readonly caches: readonly Meter[];
+  /** All commands that the chat has applied. */
+  readonly applied: { readonly commands: number; readonly bytes: number };
+  /** The number of objects or entries, by their site in the source (`counters.ts`). Empty if estimated. */
+  readonly census: Readonly<Record<string, number>>;
+
+  /** The units of work in the longest turn (`turns.ts`). */
+  readonly longestTurn: number;
+  /** Describes each response with status 500, and each error in the log. */
+  readonly errors: readonly string[];
+  /** The entry points at which an HTTP request has succeeded. */
+  readonly accepted: readonly string[];
+  readonly logLines: number;
+}
