@@ -131,7 +131,7 @@ export const unemptiedQueues = ({ queues }: Pick<Reading, 'queues'>): string[] =
     LASTING_QUEUES.test(name) ? [] : atMost(0, bytes, `the bytes of ${name}`),
   );
 
-/** What holds once all clients have gone and all timeouts have passed. @param idle a reading without any load. */
+/** What holds after all clients and timeouts have ended. @param idle a reading without any load. */
 export function leaksAt(now: Reading, idle: Reading): string[] {
   const tables = Object.entries(now.census).filter(([site]) => !LASTING_SITES.some((it) => it.test(site)));
   return [

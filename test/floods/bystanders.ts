@@ -24,12 +24,18 @@ export const RETRY_AFTER_S = 20;
 export async function createBystanders(stage: Stage): Promise<void> {
   const { push, otherPush } = stage.services;
   await stage.chat(
-    ...['1|ann', `create|${ROOM}`, `hook|${ROOM}|alerts|${CODE}`],
+    '1|ann',
+    `create|${ROOM}`,
+    `hook|${ROOM}|alerts|${CODE}`,
     '1|fay',
-    ...['1|bob', `join|${ROOM}`],
-    ...['1|cat', stage.subscription(push, 'cat')],
-    ...['1|dan', stage.subscription(otherPush, 'dan')],
-    ...['1|eli', stage.subscription(otherPush, 'eli')],
+    '1|bob',
+    `join|${ROOM}`,
+    '1|cat',
+    stage.subscription(push, 'cat'),
+    '1|dan',
+    stage.subscription(otherPush, 'dan'),
+    '1|eli',
+    stage.subscription(otherPush, 'eli'),
   );
 }
 

@@ -63,7 +63,7 @@ export interface Group {
   readonly paces: readonly Pace[];
   readonly senders: readonly Senders[];
   readonly troubles: readonly Trouble[];
-  /** The choices that load the group most. Every run has a flood for each, and generates its other choices. */
+  /** The choices that load the group most. Every run has a flood for each, with the rest generated. */
   readonly hardest: readonly Partial<Pick<Flood, 'credential' | 'body' | 'pace' | 'senders' | 'trouble'>>[];
   /** @param routes the node's table of HTTP routes. */
   entries(routes: readonly Route[]): readonly Entry[];

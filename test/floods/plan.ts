@@ -73,7 +73,7 @@ function hardestOf(group: Group, seed: number): readonly Flood[] {
   });
 }
 
-/** Returns the hardest floods, and then `count` generated ones, which greedily add the most new situations. */
+/** Returns the hardest floods, then `count` generated ones that each add the most new situations. */
 export function planFloods(count: number, seed: number): readonly Flood[] {
   const hardest = GROUPS.flatMap((group) => hardestOf(group, seed));
   const reached = new Set(hardest.flatMap((flood) => [...situationsOf(flood).keys()]));

@@ -5,7 +5,7 @@
 
 import fc from 'fast-check';
 import { MAX_TEXT_BYTES } from '../../src/transport/http/webhook-text.ts';
-import { sendRequest, ticketIn, type HttpCall } from './clients.ts';
+import { ChatClient, sendRequest, ticketIn, type HttpCall } from './clients.ts';
 import { times } from './flood.ts';
 import { logInAs } from './population.ts';
 import { fileIdIn } from './secrets.ts';
@@ -65,8 +65,15 @@ export class WebhookShares {
   /** Stores the bystander's data. It is the oldest in the chat, and so the first to be displaced. */
   async prepare(): Promise<void> {
     const stage = this.#stage;
-    await stage.chat('1|ann', 'create|#ann|invited', '3|#ann|the oldest');
+    // The key for uploads is created only while a client is connected.
+    const client = new ChatClient(stage.ports.client);
+    await stage.node.during(
+      'ann has written',
+      client.run('1|ann', 'create|#ann|invited', '3|#ann|the oldest'),
+    );
     await this.#letLeaderWork();
+    client.close();
+
     const [, reply = ''] = await stage.chat(logInAs('ann'), 'upload|1');
     const upload = stage.request({ path: `/files?ticket=${ticketIn(reply)}&name=a.txt`, body: 'a' });
     const id = fileIdIn((await stage.node.during('the file is stored', upload)).text);

@@ -134,8 +134,15 @@ function encoded(document: object, random: Random): Body {
 }
 
 const ODD_TYPES = [
-  ...[JSON_TYPE, FIELDS_TYPE, FORM_TYPE, '', 'multipart/form-data', 'multipart/form-data; boundary=""'],
-  ...[`multipart/form-data; boundary=${'b'.repeat(300)}`, 'text/plain; charset=utf-16', 'a/b; charset=x'],
+  JSON_TYPE,
+  FIELDS_TYPE,
+  FORM_TYPE,
+  '',
+  'multipart/form-data',
+  'multipart/form-data; boundary=""',
+  `multipart/form-data; boundary=${'b'.repeat(300)}`,
+  'text/plain; charset=utf-16',
+  'a/b; charset=x',
 ];
 
 /** Breaks the syntax of a body. */

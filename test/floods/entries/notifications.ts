@@ -23,7 +23,7 @@ const andThen = (protocol: Protocol, line: string): Protocol => ({
 
 const IN_ROOM = andThen(PIPE, `join|${NOTIFIED_ROOM}`);
 
-/** Four senders in as many conversations may occupy a service, so only one connection sends direct messages. */
+/** Four senders in as many conversations may occupy a service, so only one sends direct messages. */
 const directMessage = ({ index }: Context): string => `3|${SUBSCRIBERS[index % SUBSCRIBERS.length]}|a`;
 
 const PUSH_ENTRIES: readonly Entry[] = [
@@ -62,7 +62,7 @@ const VISITOR: Protocol = { ...PIPE, logIn: () => [] };
 /** Each account may ask for this many emails at once. */
 const EMAILS_OF_ACCOUNT = 3;
 
-/** The lines with which `many` senders log in to one account of the crowd after another, and use up its share. */
+/** The lines with which `many` senders log in to each account of the crowd, and use up its share. */
 function asCrowd(context: Context, line: string): string {
   const { flood, connection, index } = context;
   if (flood.senders !== 'many' || index % (1 + EMAILS_OF_ACCOUNT) !== 0) return line;

@@ -29,8 +29,17 @@ export const BLOCKS = [
 
 export const ATTACHMENTS = [
   {
-    ...{ color: '#f00', pretext: 'a', title: 'b', title_link: LINK, text: `<${LINK}|c>`, footer: 'd' },
-    ...{ author_name: 'a', author_link: LINK, image_url: LINK, fallback: 'a', is_share: true },
+    color: '#f00',
+    pretext: 'a',
+    title: 'b',
+    title_link: LINK,
+    text: `<${LINK}|c>`,
+    footer: 'd',
+    author_name: 'a',
+    author_link: LINK,
+    image_url: LINK,
+    fallback: 'a',
+    is_share: true,
     fields: [{ title: 'a', value: 'b' }],
     actions: [button],
   },

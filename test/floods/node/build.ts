@@ -16,7 +16,7 @@ const SERVERS = /[/\\]src[/\\](base|node|transport|uploads)[/\\]/;
 /** These parse what clients send, so their steps count as well. The rest of the chat counts its own work. */
 const PARSERS = /[/\\](src[/\\]chat[/\\](text|protocol)|node_modules[/\\](@fastify[/\\]busboy|ws))[/\\]/;
 
-/** A loop over bytes is far faster than a call, which usually allocates, or calls code that is not counted. */
+/** A loop over bytes is far faster than a call, which usually allocates or runs uncounted code. */
 const STEPS = { call: '$counters.steps+=1', round: '$counters.steps+=1/16' };
 
 /** CommonJS dependencies load Node's modules with `require`, which an ES module lacks. */

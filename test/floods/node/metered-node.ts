@@ -64,7 +64,7 @@ export class MeteredNode {
     }
   }
 
-  /** Lets time pass in one jump, and waits until neither the node nor its clients have anything left to do. */
+  /** Lets time pass in one jump, and waits until the node and its clients are idle. */
   async pass(ms: number): Promise<void> {
     await this.call('pass', ms);
     for (let round = 0; round < MAX_ROUNDS; round++) if (!(await this.call('settle'))) return;

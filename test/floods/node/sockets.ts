@@ -61,7 +61,7 @@ export class Sockets {
     return this.#stalledPrefix !== null && remoteAddress.startsWith(this.#stalledPrefix);
   }
 
-  /** A stream has one write in progress. As with a full buffer, it ends late, or fails when the socket closes. */
+  /** A stream has one write in progress. As with a full buffer, it ends late, or fails on a close. */
   #limitSendBuffer(socket: Socket): void {
     let sentBytes = 0;
     for (const method of ['_write', '_writev'] as const) {
