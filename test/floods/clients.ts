@@ -23,6 +23,10 @@ export class ChatClient {
     });
   }
 
+  get received(): string {
+    return this.#received;
+  }
+
   /** Sends commands, and resolves with the last line of each reply. Rejects unless all succeed. */
   async run(...commands: readonly string[]): Promise<readonly string[]> {
     const from = this.#received.length;

@@ -199,8 +199,11 @@ export class WebhookShares {
     const stage = this.#stage;
     await this.#letLeaderWork();
 
-    const [, found = ''] = await stage.chat(logInAs('ann'), 'search|oldest');
-    if (!/\b1 found/.test(found)) throw new Error(`the bystander's message is gone: ${found}`);
+    const client = new ChatClient(stage.ports.client);
+    await stage.node.during('ann has read', client.run(logInAs('ann'), 'history|#ann'));
+    client.close();
+    if (!/^#t2\|.*the oldest/m.test(client.received)) throw new Error("the bystander's message is gone");
+
     await stage.node.during("the bystander's file is downloaded", stage.request({ path: this.#filePath }));
   }
 }
