@@ -10,6 +10,7 @@ import { driverBugs } from './driver.ts';
 import { durabilityBugs } from './durability.ts';
 import { electionBugs } from './election.ts';
 import { fairnessBugs } from './fairness.ts';
+import { floodBugs } from './floods.ts';
 import { historyBugs } from './history.ts';
 import { integrationBugs } from './integrations.ts';
 import { ircBugs } from './irc.ts';
@@ -85,4 +86,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...privacyBugs,
   ...observerBugs,
   ...fairnessBugs,
+  ...floodBugs,
 ];
