@@ -44,7 +44,6 @@ export const SLOW_FILES: readonly string[] = [
     'slash-commands',
     'webhooks-and-push',
   ].map((name) => `test/web/${name}.test.ts`),
-  // These repeat the chat's commands in chats that take long to build.
+  // This repeats the chat's commands in chats that take long to build.
   'test/chat/caches/real-heap.test.ts',
-  'test/chat/fairness/fairness.test.ts',
 ];
