@@ -3,6 +3,7 @@
  * check compares a reading with an earlier one, and returns a sentence for each violation.
  */
 
+import { MAX_ARRIVALS } from '../../src/uploads/arrivals.ts';
 import type { Flood } from './flood.ts';
 import type { Reading } from './node/reading.ts';
 
@@ -114,12 +115,14 @@ export function violationsAt(now: Reading, before: Reading, flood: Flood): strin
     MAX_TURN_UNITS + (hasTinyFrames ? FRAMES_UNITS * flood.group.size(flood, 1).connections : 0);
   const isManySignIns = flood.group.calls === 'sign-on' && flood.senders === 'many';
   const maxOutgoing = isManySignIns ? MAX_SIGN_IN_SOCKETS : MAX_OUTGOING_SOCKETS;
+  // An upload that waits for the disk keeps its file after its client has left.
+  const spareFiles = SPARE_FILES + (flood.trouble === 'a stalled disk' ? MAX_ARRIVALS : 0);
 
   return [
     ...now.errors.slice(0, 3),
     ...meterViolations(now),
     ...atMost(maxOutgoing, now.outgoingSockets, 'connections to outside services'),
-    ...atMost(before.openFiles + SPARE_FILES + now.acceptedSockets, now.openFiles, 'open files'),
+    ...atMost(before.openFiles + spareFiles + now.acceptedSockets, now.openFiles, 'open files'),
     ...atMost(maxTurn, now.longestTurn, 'units of work in one turn'),
     ...(isLogged ? [] : atMost(MAX_LOG_LINES, now.logLines, 'lines in the log')),
   ];
