@@ -41,6 +41,16 @@ class OldTerminal {
     await this.untilShown(answer);
   }
 
+  /** Creates an account without a password. Not every release asks for one. */
+  async createAccount(name: string): Promise<void> {
+    const id = `${name}123`;
+    this.#type(`/create ${name}`);
+    const isAsked = (): boolean => this.lines.some((line) => /password/i.test(line) && line.includes(name));
+    const isCreated = (): boolean => this.lines.some((line) => line.includes(id));
+    await until('the client responds', () => isAsked() || isCreated());
+    if (!isCreated()) await this.typeAndExpect('', id);
+  }
+
   untilShown(text: string): Promise<unknown> {
     return until(`${text} is shown`, () => this.lines.some((line) => line.includes(text)));
   }
@@ -117,8 +127,7 @@ it.runIf(IS_DEEP && process.platform === 'linux').each([...RELEASES, 'this relea
     const program = release === 'this release' ? BIN : unpackProgram(release, temporaryFolder());
     const chat = await serveChat();
     const old = new OldTerminal(program, chat.address);
-    await old.typeAndExpect('/create old', 'Password for old');
-    await old.typeAndExpect('', 'old123');
+    await old.createAccount('old');
 
     // The newest device shows that the node has sent the notices.
     const notices: string[] = [];
