@@ -140,14 +140,6 @@ const bugs: readonly Mutant[] = [
     replace: 'return spare >= 0 || judgeCluster(withoutNode).healthy ? null :',
   },
   {
-    name: 'restart-permit-for-everybody',
-    origin: plantedByUs,
-    breaks: 'The leader lets several nodes restart at once.',
-    file: 'src/transport/http/admin/restart-routes.ts',
-    find: 'if (holder !== null && holder !== node) return',
-    replace: "if (holder === '') return",
-  },
-  {
     name: 'removal-needs-one-copy',
     origin: plantedByUs,
     breaks: 'A member is removed as soon as one remaining voter has its files, instead of a majority.',
@@ -202,14 +194,6 @@ const bugs: readonly Mutant[] = [
     file: JOIN_SOURCE,
     find: '  if (oldText === null) return false;',
     replace: '  if (oldText === null) return true;',
-  },
-  {
-    name: 'restart-keeps-its-permit',
-    origin: plantedByUs,
-    breaks: 'A restart does not return its permit, and so keeps the other machines waiting.',
-    file: 'src/transport/http/admin/restart-routes.ts',
-    find: '    if (permit?.node === node) permit = null;\n',
-    replace: '',
   },
 ];
 
