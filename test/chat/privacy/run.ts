@@ -78,8 +78,8 @@ export interface QueryStep {
 /** Stands in for a step that the second twin omits, and has only the effects that anybody can observe. */
 export interface GapStep {
   readonly kind: 'gap';
-  /** The sender, who is online afterwards. `NODE` if the step had a connection of its own. */
-  readonly by: string;
+  /** The sender, who is online afterwards. Null for a line on IRC, which has a turn of its own. */
+  readonly by: string | null;
   /** The ID of the newest line after the step. */
   readonly lastId: number;
   readonly newConversations: number;

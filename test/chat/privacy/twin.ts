@@ -175,8 +175,8 @@ export class Twin {
     this.#harness.nowMs += TICK_MS;
 
     if (step.kind !== 'query' && step.kind !== 'command') this.#finishSlowQueries();
-    const isDirect = (step.kind === 'command' || step.kind === 'gap') && !this.#isObserved(step.by);
-    if (!isDirect) this.#endTurn();
+    const sender = step.kind === 'command' || step.kind === 'gap' ? step.by : null;
+    if (sender === null || this.#isObserved(sender)) this.#endTurn();
 
     switch (step.kind) {
       case 'command':
@@ -382,7 +382,7 @@ export class Twin {
 
   /** Logs the sender in, advances the chat's time, and uses up indexes and IDs, as the omitted step did. */
   #fillGap({ by, lastId, newConversations }: GapStep): void {
-    this.#connectionFor(by);
+    if (by !== null) this.#connectionFor(by);
     this.#submit(this.#connectionFor(NODE), { kind: 'clock', wallTimeMs: this.wallTimeMs });
 
     for (let left = newConversations; left > 0; left -= 1) {

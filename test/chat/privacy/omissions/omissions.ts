@@ -13,7 +13,7 @@
 
 import type { ChatMachine } from '../../../../src/chat/chat-machine.ts';
 import type { AccountIndex } from '../../../../src/chat/ids.ts';
-import { NODE, OBSERVER, type CommandStep, type GapStep, type Step } from '../run.ts';
+import { OBSERVER, type CommandStep, type GapStep, type Step } from '../run.ts';
 import type { Applied, Twin } from '../twin.ts';
 import { ABSENT, hasName, type Conversation, type Conversations, type Outline } from './conversations.ts';
 import { LEVELS, disclose, type Inquiry, type Level, type Viewer, type Version } from './disclosure.ts';
@@ -86,7 +86,7 @@ export class Omissions {
 
     const gap: GapStep = {
       kind: 'gap',
-      by: step.kind === 'command' ? step.by : NODE,
+      by: step.kind === 'command' ? step.by : null,
       lastId: this.#twin.lastId,
       newConversations: this.#tracks.size - knownCount,
       isInBurst: step.kind === 'command' && step.isInBurst,
