@@ -180,6 +180,7 @@ export class History {
   onInput(node: NodeId, input: Input): void {
     const record = this.record(node);
     if (input.kind === 'tick') record.ticked();
+    if (input.kind === 'persisted') record.writeSeqs.confirmed = input.ticket;
     // Requested by an operator or by a stalled leader itself, possibly in the turn in which the last transfer
     // timed out.
     if (input.kind === 'transfer') record.askedToHandOverAtTick = record.ticks;
@@ -197,6 +198,7 @@ export class History {
     for (const invariant of INVARIANTS) invariant.onDriverEvent?.(this, record, event);
     // Record it now, because another membership may be in force by the end of the turn.
     if (event.kind === 'commit' && record.core !== null) this.noteCommitted(node, record.core);
+    if (event.kind === 'persist') record.writeSeqs.requested = event.ticket;
     if (event.kind !== 'sent') return;
     record.answered(event.to, event.message);
     for (const invariant of INVARIANTS) invariant.onSendRequested?.(this, record, event.message, event.to);

@@ -75,6 +75,11 @@ export class NodeRecord {
   disk: DiskCondition = { room: 'enough', pace: 'usual' };
   /** When it was last seen waiting for its disk. */
   diskBusyUntilTick = 0;
+  /**
+   * The last write that its core has requested, and the last that it knows to be durable. The disk's answer
+   * may wait behind other inputs for many ticks.
+   */
+  readonly writeSeqs = { requested: 0, confirmed: 0 };
   /** The highest term among the received messages that it must not ignore. */
   heardTerm = 0;
   /** The candidates whose pre-vote requests are unanswered, and since when. */
@@ -126,6 +131,7 @@ export class NodeRecord {
   }
 
   ended(): void {
+    Object.assign(this.writeSeqs, { requested: 0, confirmed: 0 });
     this.unreadableFrom = Infinity;
     this.core = null;
     this.log.length = 0;
@@ -175,7 +181,8 @@ export class NodeRecord {
   /** The core processes a tick, which may have been queued behind other input. */
   ticked(): void {
     this.ticks += 1;
-    if (this.issuedAtTick.length > 0) this.diskBusyUntilTick = this.ticks;
+    const { requested, confirmed } = this.writeSeqs;
+    if (this.issuedAtTick.length > 0 || confirmed < requested) this.diskBusyUntilTick = this.ticks;
   }
 
   issued({ truncateFrom, reset }: LogBatch): void {
