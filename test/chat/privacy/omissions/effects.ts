@@ -48,6 +48,9 @@ export function isEffective({ body, result }: Applied): boolean {
 
 /** The conversations that a successful command names, directly or through one of their messages. */
 export function conversationsNamedBy({ body, result }: Applied, all: Conversations): readonly Conversation[] {
+  // A user's display name or status may look like the name of a room.
+  if (body.kind === 'profile') return [];
+
   const found: (Conversation | undefined)[] = [];
   const visit = (value: unknown, field: string): void => {
     if (typeof value === 'object' && value !== null)
