@@ -258,7 +258,8 @@ export function withChats(state: ChatState, chats: readonly Chat[], stateAtReque
       const local = state.conversations.get(key) ?? newConversation(chat.name);
       // Without a new line, the summary is current even if its `last` is lower, because lines can be removed.
       const last = hasNewLine(key) ? local.last : Math.min(local.last, chat.last);
-      const readUpTo = local.hasUncertainMark ? chat.readUpTo : local.readUpTo;
+      // A marking as unread replaces the read mark here, and the cluster's own may be lower.
+      const readUpTo = local.hasUncertainMark || local.unreadFrom > 0 ? chat.readUpTo : local.readUpTo;
       const merged = withChat({ ...local, last, readUpTo }, chat, me);
       return [key, { ...merged, isPreview: undefined, hasUncertainMark: undefined }];
     }),
