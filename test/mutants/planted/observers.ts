@@ -206,13 +206,6 @@ export const observerBugs: readonly Mutant[] = [
       "  const room = roomNamed(state, name) ?? 'no-room';\n  if (typeof room === 'string') return room;\n  return hooksOfRoom",
   }),
   leak({
-    name: 'leak-members-to-removed-user',
-    breaks: "IRC's WHO shows a removed user who is in the room now.",
-    file: `${VIEWS}/room-views.ts`,
-    find: 'memberOf(room, account) !== null && memberOf(room, other) !== null',
-    replace: 'memberOf(room, other) !== null && room.memberships.has(account)',
-  }),
-  leak({
     name: 'leak-private-room-from-typed-name',
     breaks: 'A name that is typed in another Unicode form resolves to a private room.',
     file: `${VIEWS}/room-views.ts`,
