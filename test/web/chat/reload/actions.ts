@@ -1,0 +1,196 @@
+/* What can happen in a run besides one command of another user: what the page's user does, and faults. */
+
+import { COMMANDS, type CommandBody } from '../../../../src/chat/commands/index.ts';
+import { hasText } from '../../../../src/chat/text/whole-message.ts';
+import { loadedLine } from '../../../../src/web/chat/model/conversation.ts';
+import { search } from '../../../../src/web/chat/navigation/search-dialog.tsx';
+import { threadRootOf } from '../../../../src/web/chat/session/related-lines.ts';
+import type { Dice } from '../../../chat/privacy/dice.ts';
+import { COMMON_WORD, type CommandDraw } from './commands.ts';
+import { loadedLines } from './shown.ts';
+import type { World } from './world.ts';
+
+const HOUR_MS = 3_600_000;
+/** More lines than the page loads at the end of a conversation and behind a linked line together. */
+const LINES_FOR_AN_EXCERPT = 160;
+
+/** An action gets its own dice. `mine` draws commands of the page's user. */
+type Action = (world: World, dice: Dice, mine: CommandDraw) => unknown;
+
+/** The commands that a signed-in user can type, and so the page can send. */
+const TYPED_COMMANDS = COMMANDS.filter(({ sender }) => sender === 'account');
+/** The page applies these to its state before the cluster reports them, so they are drawn more often. */
+const APPLIED_AT_ONCE = ['found', 'join', 'leave', 'room', 'notify', 'star', 'block', 'unblock', 'unread'];
+
+/** The protocol line of a command. Those with uploads or proofs come out invalid, and are refused. */
+function lineOf(syntax: string, { kind, ...fields }: CommandBody): string {
+  const words = Object.values(fields).flatMap((value) => {
+    if (typeof value === 'boolean') return value ? 'yes' : 'no';
+    return value === undefined ? [] : String(value as string | number);
+  });
+  // `create` has no word for the defaults, and takes a display name in another way.
+  const options = kind === 'found' ? words.filter((word) => /^#|^invited$|^all$/.test(word)) : words;
+  return [syntax.split('|')[0], ...options].join('|');
+}
+
+/** One of the open conversation's messages. */
+const messageOnScreen = ({ page }: World, dice: Dice) => dice.among(loadedLines(page).filter(hasText));
+
+export const ACTIONS = {
+  // ---- the page's user ----
+
+  'open a conversation': ({ page }, _, mine) =>
+    page.screen.go({ kind: 'conversation', name: mine.conversation(), thread: 0 }),
+
+  'open a room': ({ page }, dice) => {
+    const name = dice.among([...page.state.rooms.values()])?.name;
+    if (name !== undefined) page.screen.go({ kind: 'conversation', name, thread: 0 });
+  },
+
+  'open Activity': ({ page }, dice) => page.screen.go({ kind: dice.pick('activity', 'threads', 'list') }),
+
+  'open a thread': (world, dice) => {
+    const { page } = world;
+    const replies = loadedLines(page).filter(({ about }) => about > 0);
+    const line = dice.among(replies) ?? messageOnScreen(world, dice);
+    if (line === undefined) return;
+
+    const name = page.conversation;
+    void threadRootOf(page.session, line).then(({ id }) => {
+      if (name !== null && page.conversation === name)
+        page.screen.go({ kind: 'conversation', name, thread: id });
+    });
+  },
+
+  'follow a link': ({ page, cluster }, dice) => {
+    const name = page.conversation;
+    const id = 1 + dice.below(cluster.views.last + 1);
+    if (name !== null && page.screen.open !== null && loadedLine(page.state, name, id) === undefined)
+      void page.session.history.open(name, id);
+  },
+
+  /** Shows an excerpt, and compares it after some changes, because most other steps would close it. */
+  'jump far back': async (world, dice, mine) => {
+    const { cluster, browser } = world;
+    const name = mine.room();
+    const message = cluster.views.last;
+    for (let count = 0; count < LINES_FOR_AN_EXCERPT; count += 1)
+      cluster.apply(mine.sender, { kind: 'send', to: name, text: `${count}`, wallTimeMs: 0 });
+    cluster.endBatch();
+
+    await world.reconnect();
+    await browser.exchange();
+    await world.reload();
+    world.page.screen.go({ kind: 'conversation', name, thread: 0 });
+    await browser.exchange();
+    if (world.page.screen.open !== null) void world.page.session.history.open(name, message);
+
+    for (const kind of ['edit', 'erase', 'react', 'unsay', 'delete-before'] as const)
+      await world.take({ kind, seed: dice.below(2 ** 30) });
+    await world.compare();
+  },
+
+  scroll: ({ page }, dice) => {
+    const { history } = page.session;
+    const name = page.conversation;
+    if (name === null) page.screen.activity?.loadOlder?.();
+    else if (page.screen.open !== null)
+      void (dice.oneIn(2) ? history.loadOlder(name) : history.loadNewer(name));
+  },
+
+  write: (world, dice, mine) => {
+    const { page } = world;
+    const to = page.screen.open?.conversation.name;
+    if (to === undefined) return;
+
+    const message = { to, text: mine.text(), about: 0 };
+    const id = messageOnScreen(world, dice)?.id ?? 0;
+    const own = loadedLines(page).findLast((line) => hasText(line) && line.from === page.user);
+    page.session.history.showNewest(to);
+    page.session.send(
+      dice.pick(
+        message,
+        { ...message, about: id },
+        id > 0 && to.startsWith('#') ? { ...message, about: id, isComment: true } : message,
+        own === undefined ? message : { ...message, changes: own.id },
+      ),
+    );
+  },
+
+  'send a command': ({ page }, dice, mine) => {
+    const favourites = TYPED_COMMANDS.filter(({ kind }) => APPLIED_AT_ONCE.includes(kind));
+    const { kind, protocol } = dice.among(dice.oneIn(2) ? favourites : TYPED_COMMANDS)!;
+    void page.session.command(lineOf(protocol.syntax, mine.command(kind as CommandBody['kind'])));
+  },
+
+  'mark as read': ({ page }, dice, mine) => {
+    const { marks, activity } = page.session;
+    if (dice.oneIn(2)) marks.readAll(mine.conversation());
+    else if (dice.oneIn(2)) activity.readAll();
+    else activity.markRead(() => dice.oneIn(2));
+  },
+
+  'mute a thread': ({ page }, dice) => {
+    const { lines = [], muted = [] } = page.state.activity ?? {};
+    const thread = dice.among([...muted, ...lines.map((line) => line.thread)]) ?? 0;
+    if (thread > 0) page.session.activity.mute(thread, !muted.includes(thread));
+  },
+
+  search: ({ page }) => void search(page.session, COMMON_WORD),
+
+  'switch windows': ({ browser }) => void (browser.hasFocus = !browser.hasFocus),
+
+  reload: (world) => world.reload(),
+
+  // ---- other users and operators ----
+
+  'delete by date': (world, dice) => world.applyAll(world.draw(dice).purge('a time'), dice),
+
+  'purge an account': (world, dice) => world.applyAll(world.draw(dice).purge('an account'), dice),
+
+  'delete an account': (world, dice) => {
+    const name = world.draw(dice).name();
+    world.applyAll([{ kind: 'operate', operator: 'root', command: { kind: 'delete', name } }], dice);
+  },
+
+  'rename a room': (world, dice) => world.applySome('room', dice, ({ setting }) => setting === 'name'),
+
+  /** Writes more than a page of history, and sometimes more than a request returns or a badge counts. */
+  flood: (world, dice) => {
+    const { cluster, browser } = world;
+    const draw = world.draw(dice);
+    const to = draw.room();
+    for (let left = dice.pick(35, 50, 120); left > 0; left -= 1) {
+      cluster.apply(draw.sender, { kind: 'send', to, text: draw.text(), wallTimeMs: 0 });
+      // Each change of a profile is a batch with a notice, so a stalled connection's queue overflows.
+      cluster.apply(draw.sender, { kind: 'profile', part: 'status', words: `${left}` });
+      cluster.endBatch();
+      if (left % 40 === 0) browser.send();
+    }
+  },
+
+  'let history age': ({ cluster }, dice) => cluster.chat.advanceTime(dice.pick(1, 20, 50) * HOUR_MS),
+
+  // ---- faults ----
+
+  disconnect: ({ browser }) => browser.setNetwork('down'),
+
+  stall: ({ browser }) => browser.setNetwork('stalled'),
+
+  reconnect: (world) => world.reconnect(),
+
+  /** The page's node falls behind, and never sees the next commands. */
+  'load a snapshot': (world, dice) => {
+    for (let left = 1 + dice.below(6); left > 0; left -= 1) {
+      const kind = dice.pick('react', 'unreact', 'pin', 'unpin', 'delete-before', 'unsay', 'profile', 'file');
+      world.applySome(kind, dice);
+    }
+    world.cluster.loadSnapshot();
+  },
+
+  wait: ({ browser }, dice) => browser.pass(dice.pick(200, 1_500, 7_000)),
+
+  compare: (world) => world.compare(),
+} satisfies Record<string, Action>;
+
+export type ActionName = keyof typeof ACTIONS;

@@ -1,0 +1,185 @@
+/*
+ * Stands in for what the page's session needs of a browser, which is a clock, WebSockets, and the focus. No
+ * byte moves and no time passes unless the test says so.
+ */
+
+import { setImmediate as nextTask } from 'node:timers/promises';
+import { options as preactOptions } from 'preact';
+import { vi } from 'vitest';
+import type { Dice } from '../../../chat/privacy/dice.ts';
+import type { SimulatedConnection } from '../../../transport/pipe/pipe-harness.ts';
+import { START_MS, type Cluster } from './cluster.ts';
+
+const ORIGIN = 'http://localhost:8001';
+/** A page that still has traffic after this many round trips is in a loop. */
+const MAX_ROUND_TRIPS = 3_000;
+
+const doNothing = (): void => undefined;
+
+/** `stalled` connections stay open, but the page receives nothing. */
+export type Network = 'up' | 'stalled' | 'down';
+
+/** A page's WebSocket. */
+class Socket extends EventTarget {
+  /** The node's end; null until the socket has opened. */
+  connection: SimulatedConnection | null = null;
+  unsent = '';
+  isClosedByPage = false;
+
+  send(text: string): void {
+    this.unsent += text;
+  }
+
+  close(): void {
+    this.isClosedByPage = true;
+  }
+}
+
+/** Replaces the globals until `restore` is called. */
+export class Browser {
+  hasFocus = true;
+  /** The names of the notices that a page has received. */
+  readonly notices = new Set<string>();
+  readonly #cluster: Cluster;
+  readonly #sockets = new Set<Socket>();
+  readonly #frameScheduler = preactOptions.requestAnimationFrame;
+  #network: Network = 'up';
+
+  constructor(cluster: Cluster, dice: Dice) {
+    this.#cluster = cluster;
+    const sockets = this.#sockets;
+    const { host, protocol } = new URL(ORIGIN);
+    const globals = {
+      WebSocket: class extends Socket {
+        constructor() {
+          super();
+          sockets.add(this);
+        }
+      },
+      BroadcastChannel: class {
+        addEventListener = doNothing;
+        postMessage = doNothing;
+      },
+      document: {
+        visibilityState: 'visible',
+        hasFocus: () => this.hasFocus,
+        querySelector: () => null,
+        addEventListener: doNothing,
+      },
+      location: { origin: ORIGIN, href: ORIGIN, host, protocol },
+      navigator: {},
+      localStorage: undefined,
+      isSecureContext: false,
+      addEventListener: doNothing,
+      removeEventListener: doNothing,
+    };
+    for (const [name, value] of Object.entries(globals)) vi.stubGlobal(name, value);
+
+    vi.useFakeTimers({
+      now: START_MS,
+      toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'Date', 'performance'],
+    });
+    vi.spyOn(Math, 'random').mockImplementation(() => dice.below(1_000) / 1_000);
+    // `page.tsx` sets the same option.
+    preactOptions.requestAnimationFrame = queueMicrotask;
+  }
+
+  restore(): void {
+    vi.useRealTimers();
+    vi.unstubAllGlobals();
+    vi.restoreAllMocks();
+    Object.assign(preactOptions, { requestAnimationFrame: this.#frameScheduler });
+  }
+
+  /** Going down breaks all connections, and loses what they carry. */
+  setNetwork(network: Network): void {
+    this.#network = network;
+    for (const socket of this.#sockets) {
+      if (network === 'down') this.#end(socket);
+      else if (network === 'stalled') socket.connection?.stopReading();
+      else this.#cluster.pipe.stuck.clear();
+    }
+  }
+
+  /** Lets the pages finish what they do without the network. */
+  async runTasks(): Promise<void> {
+    do {
+      await nextTask();
+    } while (this.#runDueTimers());
+  }
+
+  /** Lets the node handle what the pages have sent. Returns whether there was anything. */
+  send(): boolean {
+    let hasSent = false;
+    for (const socket of this.#sockets) {
+      if (socket.isClosedByPage) this.#end(socket);
+      else if (socket.unsent !== '') socket.connection?.sendRaw(socket.unsent);
+      hasSent ||= socket.unsent !== '';
+      socket.unsent = '';
+    }
+    this.#cluster.pipe.settle();
+    return hasSent;
+  }
+
+  /** Gives each page all that the node has written, in one message. Returns whether there was anything. */
+  async receive(): Promise<boolean> {
+    let hasReceived = false;
+    for (const socket of [...this.#sockets]) hasReceived = this.#deliver(socket) || hasReceived;
+    await this.runTasks();
+    return hasReceived;
+  }
+
+  /** Carries bytes both ways until there are none. Returns whether there were any. */
+  async exchange(): Promise<boolean> {
+    for (let roundTrips = 0; roundTrips < MAX_ROUND_TRIPS; roundTrips += 1) {
+      const hasSent = this.send();
+      const hasReceived = await this.receive();
+      const hasUnsent = [...this.#sockets].some(({ unsent }) => unsent !== '');
+      if (!hasSent && !hasReceived && !hasUnsent) return roundTrips > 0;
+    }
+    throw new Error('The page never stops sending requests.');
+  }
+
+  /** Advances the clocks of the pages and of the node. */
+  async pass(ms: number): Promise<void> {
+    vi.advanceTimersByTime(ms);
+    this.#cluster.pipe.nowMs += ms;
+    await this.runTasks();
+  }
+
+  /** Returns whether any timer was due. */
+  #runDueTimers(): boolean {
+    const before = vi.getTimerCount();
+    vi.advanceTimersByTime(0);
+    return vi.getTimerCount() !== before;
+  }
+
+  #deliver(socket: Socket): boolean {
+    if (this.#network === 'stalled' || socket.isClosedByPage) return false;
+    if (this.#network === 'down') {
+      this.#end(socket);
+      return true;
+    }
+
+    if (socket.connection === null) {
+      socket.connection = this.#cluster.pipe.n1.connectRaw();
+      socket.dispatchEvent(new Event('open'));
+      return true;
+    }
+
+    const data = socket.connection.readRaw();
+    for (const [notice] of data.matchAll(/^![a-z-]+\|.?/gm)) this.notices.add(noticeName(notice));
+    if (data !== '') socket.dispatchEvent(Object.assign(new Event('message'), { data }));
+    if (socket.connection.isClosed) this.#end(socket);
+    return data !== '';
+  }
+
+  #end(socket: Socket): void {
+    this.#sockets.delete(socket);
+    socket.connection?.drop();
+    socket.dispatchEvent(new Event('close'));
+  }
+}
+
+/** Returns `!pins` for a notice with fields, and `!reload|` for one without. */
+const noticeName = (start: string): string => start.replace(/\|.$/, '');

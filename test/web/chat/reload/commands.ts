@@ -1,0 +1,168 @@
+/*
+ * Draws the commands of users and operators. `AllCommands` has a generator for each kind. This file aims them
+ * at what the page has loaded, and makes their fields as a real node does.
+ */
+
+import { withoutYielding } from '../../../../src/base/work.ts';
+import type { CommandBody } from '../../../../src/chat/commands/index.ts';
+import { parseFileText, textWithFile } from '../../../../src/chat/text/file-address.ts';
+import { hasText } from '../../../../src/chat/text/whole-message.ts';
+import type { WrittenQuery } from '../../../../src/chat/views/authored-lines.ts';
+import type { Line } from '../../../../src/chat/views/conversation-types.ts';
+import { deletionCommands, removalCommands } from '../../../../src/node/history/purge-messages.ts';
+import { AllCommands } from '../../../chat/all-commands.ts';
+import { mapPieces } from '../../../chat/privacy/content.ts';
+import type { Dice } from '../../../chat/privacy/dice.ts';
+import type { Cluster } from './cluster.ts';
+
+export const NAMES = ['ann', 'Bob', 'cleo', 'dan'] as const;
+const ROOMS = ['#hall', '#Den', '#nook'] as const;
+
+/** Every text has this word, so that a search finds it. */
+export const COMMON_WORD = 'cake';
+/** Begins each text that has the address of another message's file. */
+export const FORWARDED = 'forwarded';
+
+/** The pipe harness hashes a password by putting this before it. */
+export const HASH_PREFIX = 'hash of ';
+const PASSWORD = 'a rather long password';
+
+/** These kinds work only on the sender's own messages, unless the sender is a room operator. */
+const ON_OWN_MESSAGES: ReadonlySet<string> = new Set(['edit', 'erase']);
+/** Messages are mostly drawn from this many of a conversation's newest lines. */
+const RECENT_LINES = 12;
+
+/** What the page's user is doing. Most commands concern that user, and that conversation. */
+export interface Focus {
+  readonly user: string;
+  readonly conversation: string | null;
+}
+
+/** Draws one command of one sender. */
+export class CommandDraw {
+  readonly sender: string;
+  readonly #cluster: Cluster;
+  readonly #dice: Dice;
+  readonly #focus: Focus;
+  /** The message that was drawn last. */
+  #message: Line | undefined;
+
+  constructor(cluster: Cluster, dice: Dice, focus: Focus, sender: string = dice.pick(...NAMES)) {
+    this.sender = sender;
+    this.#cluster = cluster;
+    this.#dice = dice;
+    this.#focus = focus;
+  }
+
+  command(kind: CommandBody['kind']): CommandBody {
+    const pools = {
+      name: () => this.name(),
+      room: () => this.room(),
+      message: () => this.message(ON_OWN_MESSAGES.has(kind) && !this.#dice.oneIn(4) ? 'own' : 'any'),
+      text: () => this.text(),
+    };
+    const body = new AllCommands(this.#cluster.chat, this.#dice, new Set(), pools).make(kind);
+    return this.#realistic(body);
+  }
+
+  name(): string {
+    return this.#dice.oneIn(4) ? this.#focus.user : this.#dice.pick(...NAMES);
+  }
+
+  room(): string {
+    const { conversation } = this.#focus;
+    if (conversation?.startsWith('#') === true && this.#dice.oneIn(2)) return conversation;
+
+    const own = this.#conversations().filter((name) => name.startsWith('#'));
+    return (this.#dice.oneIn(3) ? undefined : this.#dice.among(own)) ?? this.#dice.pick(...ROOMS);
+  }
+
+  /** One of the sender's conversations, or a room or a person that may be none yet. */
+  conversation(): string {
+    const own = this.#dice.oneIn(4) ? undefined : this.#dice.among(this.#conversations());
+    return own ?? (this.#dice.oneIn(3) ? this.name() : this.room());
+  }
+
+  /** The ID of a message that the sender can see, if there is one. */
+  message(of: 'own' | 'any' = 'any'): number {
+    const dice = this.#dice;
+    const lines = this.#linesOf(dice.oneIn(3) ? this.conversation() : this.room());
+    const texts = lines.filter((line) => hasText(line) && (of === 'any' || line.from === this.sender));
+
+    this.#message = dice.among(dice.oneIn(4) ? texts : texts.slice(-RECENT_LINES));
+    return this.#message?.id ?? 1 + dice.below(this.#cluster.views.last + 1);
+  }
+
+  text(): string {
+    const mention = this.#dice.pick('', '', '', ` @${this.#focus.user}`, ` @${this.#focus.user}`, ' @all');
+    return `${COMMON_WORD} ${this.#dice.below(1_000)}${mention}`;
+  }
+
+  /** The commands with which a node deletes the messages of an account, or all from before a time. */
+  purge(of: 'an account' | 'a time'): readonly CommandBody[] {
+    const { chat, views } = this.#cluster;
+    const find = (query: WrittenQuery) => withoutYielding(chat.machine.people()!.writtenBy(query));
+    this.message();
+    const timeMs = this.#message?.wallTimeMs ?? 0;
+    if (of === 'a time') return [...deletionCommands(timeMs + 1, find({ beforeMs: timeMs + 1 }))];
+
+    const name = this.name();
+    const author = this.#cluster.accountOf(name);
+    const found = find({ name, room: this.#dice.pick('', this.room()), sinceMs: this.#dice.pick(0, timeMs) });
+    return author === undefined ? [] : [...removalCommands(author, found, { last: views.last })];
+  }
+
+  #conversations(): readonly string[] {
+    const account = this.#cluster.accountOf(this.sender);
+    if (account === undefined) return [];
+    const { views } = this.#cluster;
+    return views
+      .conversationsOf(account)
+      .flatMap((index) => views.pinnedIn(account, index)?.conversation ?? []);
+  }
+
+  #linesOf(conversation: string): readonly Line[] {
+    const account = this.#cluster.accountOf(this.sender);
+    if (account === undefined) return [];
+    const page = this.#cluster.views.page(account, conversation, {
+      direction: 'before',
+      from: Infinity,
+      max: 200,
+    });
+    return typeof page === 'string' ? [] : page.lines;
+  }
+
+  /** Replaces the fields that no node would submit as `AllCommands` draws them. */
+  #realistic(body: CommandBody): CommandBody {
+    // `ended` would add a line about a purge that has not happened. `purge` makes the real ones.
+    if (body.kind === 'unsay') return { ...body, ended: [] };
+
+    // The page's user must be able to type every password.
+    if ('passwordHash' in body && body.passwordHash !== null)
+      return { ...body, passwordHash: HASH_PREFIX + PASSWORD };
+    if (body.kind === 'operate' && 'passwordHash' in body.command)
+      return { ...body, command: { ...body.command, passwordHash: HASH_PREFIX + PASSWORD } };
+
+    // An edit keeps a message's file by keeping its address, and a forwarded message copies that address.
+    if (body.kind === 'edit' || (body.kind === 'send' && this.#dice.oneIn(8))) {
+      if (body.kind === 'send') this.message();
+      const { file, caption = '' } = parseFileText(this.#message?.text ?? '') ?? {};
+      if (file === undefined || this.#dice.oneIn(3)) return body;
+
+      const isCopy = body.kind === 'send' || caption.startsWith(FORWARDED);
+      const text = isCopy ? `${FORWARDED} ${this.text()}` : this.text();
+      return { ...body, text: textWithFile(text, { ...file, isGone: false }) };
+    }
+
+    // Each upload has an ID of its own, and the text of its message ends with its address.
+    return mapPieces(body, ({ text, file }) => {
+      if (file === null) return { text, file };
+      const id = this.#dice
+        .below(2 ** 30)
+        .toString(16)
+        .padStart(32, '0');
+      const address = { ...file, id, width: 64, height: 48, isGone: false };
+      return { text: textWithFile(this.#dice.pick('', text), address), file: { ...file, id } };
+    });
+  }
+}

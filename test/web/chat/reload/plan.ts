@@ -1,0 +1,131 @@
+/*
+ * Generates the steps of a run. A step is only a kind and a seed. Its details are drawn when it is played,
+ * from what the chat holds then, so a run stays valid when other steps are removed.
+ */
+
+import * as fc from 'fast-check';
+import { LOGGED_COMMANDS, type CommandBody } from '../../../../src/chat/commands/index.ts';
+import { Dice } from '../../../chat/privacy/dice.ts';
+import { ACTIONS, type ActionName } from './actions.ts';
+
+export type StepKind = CommandBody['kind'] | ActionName;
+
+export interface Step {
+  readonly kind: StepKind;
+  readonly seed: number;
+}
+
+export interface Plan {
+  /** Decides the start of the chat, and the sizes of the node's pages. */
+  readonly seed: number;
+  readonly steps: readonly Step[];
+}
+
+/** Every command that the log may hold, and every action. */
+export const STEP_KINDS: readonly StepKind[] = [
+  ...LOGGED_COMMANDS.map(({ kind }) => kind as CommandBody['kind']),
+  ...(Object.keys(ACTIONS) as ActionName[]),
+];
+
+/** How often a kind is drawn. One that is not listed has the weight 1. */
+const WEIGHTS: Readonly<Partial<Record<StepKind, number>>> = {
+  send: 14,
+  reply: 8,
+  comment: 8,
+  edit: 8,
+  erase: 7,
+  react: 8,
+  unreact: 4,
+  pin: 5,
+  unpin: 2,
+  file: 5,
+  files: 4,
+  join: 6,
+  leave: 3,
+  remove: 2,
+  rank: 2,
+  room: 3,
+  read: 3,
+  unread: 2,
+  block: 3,
+  unblock: 3,
+  profile: 2,
+  bring: 4,
+  operate: 6,
+  'open a conversation': 7,
+  'open a room': 3,
+  'open Activity': 3,
+  'open a thread': 5,
+  'follow a link': 3,
+  scroll: 2,
+  write: 8,
+  'send a command': 10,
+  'mark as read': 2,
+  'mute a thread': 2,
+  'switch windows': 4,
+  'delete by date': 2,
+  'purge an account': 2,
+  'rename a room': 2,
+  flood: 2,
+  disconnect: 5,
+  stall: 2,
+  reconnect: 8,
+  'load a snapshot': 2,
+  wait: 4,
+};
+
+const STEPS_BETWEEN_COMPARISONS = 30;
+const COMPARISONS = 4;
+/** A run makes one kind in eight this many times as frequent, so that rare kinds meet each other. */
+const FAVOURED = 6;
+
+function drawPlan(seed: number): Plan {
+  const dice = new Dice(seed);
+  const weights = Object.fromEntries(
+    STEP_KINDS.map((kind) => [
+      kind,
+      (WEIGHTS[kind] ?? 1) * (kind !== 'compare' && dice.oneIn(8) ? FAVOURED : 1),
+    ]),
+  ) as Record<StepKind, number>;
+
+  const steps = Array.from({ length: STEPS_BETWEEN_COMPARISONS * COMPARISONS - 1 }, (_, at) => ({
+    kind: (at + 1) % STEPS_BETWEEN_COMPARISONS === 0 ? 'compare' : dice.weighted(weights),
+    seed: dice.below(2 ** 30),
+  }));
+  return { seed, steps };
+}
+
+/** How far shrinking has got. It removes the `size` steps before `end`, and then tries earlier ones. */
+interface Progress {
+  readonly size: number;
+  readonly end: number;
+}
+
+function* smallerPlans(plan: Plan, { size, end }: Progress): Generator<fc.Value<Plan>> {
+  for (; size >= 1; size >>= 1, end = plan.steps.length) {
+    for (; end > 0; end -= size) {
+      const start = Math.max(0, end - size);
+      yield new fc.Value({ ...plan, steps: plan.steps.toSpliced(start, end - start) }, { size, end: start });
+    }
+  }
+}
+
+/** Generates plans, and shrinks them by removing ever smaller groups of steps. */
+class PlanArbitrary extends fc.Arbitrary<Plan> {
+  generate(random: fc.Random): fc.Value<Plan> {
+    return new fc.Value(drawPlan(random.nextInt(0, 2 ** 31 - 1)), undefined);
+  }
+
+  canShrinkWithoutContext(_value: unknown): _value is Plan {
+    return false;
+  }
+
+  shrink(plan: Plan, progress: unknown): fc.Stream<fc.Value<Plan>> {
+    const { length } = plan.steps;
+    return fc.stream(
+      smallerPlans(plan, (progress as Progress | undefined) ?? { size: Math.ceil(length / 2), end: length }),
+    );
+  }
+}
+
+export const plans: fc.Arbitrary<Plan> = new PlanArbitrary();

@@ -1,0 +1,84 @@
+/*
+ * An open page equals a reloaded page. After any commands of users and operators, and any disconnections, a
+ * page that has stayed open shows what a newly loaded one shows. docs/testing.md describes the test.
+ *
+ * `plan.ts` generates a run, `world.ts` plays it, and `compare.ts` compares the pages. The word "Exempt"
+ * marks each difference that is allowed, with its reason.
+ */
+
+import * as fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { IS_DEEP, randomRuns } from '../../../support/test-depth.ts';
+import { STEP_KINDS, plans } from './plan.ts';
+import { play } from './world.ts';
+
+const SEED = Number(process.env['PAGE_SEED'] ?? 1);
+const RUNS = Number(process.env['PAGE_RUNS'] ?? randomRuns(96));
+/** If this many further runs miss a situation, the generator no longer produces it. */
+const MAX_FURTHER_RUNS = 100;
+
+/** The notices that the page acts on. One that ends in `|` has no fields. */
+const NOTICES = [
+  ...['read', 'received', 'changed|', 'reactions', 'pins', 'activity', 'activity-marks', 'gap'],
+  ...['reload', 'reload|', 'deleted', 'profile', 'online', 'offline', 'logged-out'],
+].map((name) => `!${name}`);
+
+/** What the comparisons must have seen, as patterns for the texts of `shown.ts`. */
+const SHOWN: Readonly<Record<string, RegExp>> = {
+  'an edited message': / edited/,
+  'a file': /\[file \S+\]/,
+  'an evicted file': /\[file \S+ gone\]/,
+  'a message with several files': /\+continued/,
+  'a quote': /\[quotes \d/,
+  'a hidden quote': /\[quotes hidden/,
+  'a reaction': /\[reaction /,
+  'a pin': /^pin /,
+  'a reply in the open thread': /^thread .* about=[1-9]/,
+  'the name of a room operator who deleted a message': /deleted by/,
+  'a deleted author': /^\d+ \S+ \w+~ /,
+  'a purge': / clearing /,
+  'a rename': / renamed #/,
+  'an excerpt': /^an excerpt/,
+  'a preview': /^preview/,
+  'a badge for mentions': /^#.* alerts=[1-9].* notify=mentions/,
+  'a blocked user': /^blocked: \w/,
+  'a new entry of Activity': /^entry new/,
+  'a list of threads': /^a list of threads/,
+  'a search result': /^result /,
+};
+
+/** The few runs of `npm test` must reach these situations, and the deep run must reach all. */
+const COMMON: ReadonlySet<string> = new Set([
+  ...['delete by date', 'disconnect', '!reload', '!reactions', '!pins', '!activity', '!changed|'],
+  ...['an edited message', 'a file', 'a quote', 'a reaction', 'a pin', 'a new entry of Activity'],
+]);
+
+/** The situations that no run has reached yet. */
+function missing(reached: ReadonlySet<string>): readonly string[] {
+  const shown = [...reached].flatMap((text) =>
+    text.startsWith('shown: ') ? text.slice('shown: '.length) : [],
+  );
+  return [
+    ...[...STEP_KINDS, ...NOTICES].filter((situation) => !reached.has(situation)),
+    ...Object.keys(SHOWN).filter((situation) => !shown.some((text) => SHOWN[situation]!.test(text))),
+  ].filter((situation) => IS_DEEP || COMMON.has(situation));
+}
+
+it('an open page shows what a newly loaded one shows, after any commands and disconnections', async () => {
+  const reached = new Set<string>();
+  const property = fc.asyncProperty(plans, (plan) => play(plan, reached));
+
+  // Each run has its own seed, so that a failure can be repeated without the runs before it.
+  const lastSeed = SEED + RUNS - 1;
+  const needsMore = (seed: number): boolean =>
+    seed <= lastSeed + MAX_FURTHER_RUNS && missing(reached).length > 0;
+  for (let seed = SEED; seed <= lastSeed || needsMore(seed); seed += 1) {
+    const { failed, errorInstance } = await fc.check(property, { seed, numRuns: 1 });
+    if (failed) {
+      if (errorInstance instanceof Error) errorInstance.message += `\n\nTo repeat it: PAGE_SEED=${seed}`;
+      throw errorInstance;
+    }
+  }
+
+  expect(missing(reached), 'situations that no run has reached').toEqual([]);
+});

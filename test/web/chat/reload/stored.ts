@@ -1,0 +1,97 @@
+/*
+ * Writes down what the cluster has stored for an account, in the form of `shown.ts`. Two pages that load
+ * wrongly in the same way agree with each other, but not with this.
+ */
+
+import { withoutYielding } from '../../../../src/base/work.ts';
+import { messageId, type AccountIndex } from '../../../../src/chat/ids.ts';
+import type { Line } from '../../../../src/chat/views/conversation-types.ts';
+import { fieldsOf } from '../../../../src/chat/views/format-lines.ts';
+import { parseConversationLine, type ConversationLine } from '../../../../src/client/server-line.ts';
+import { withFileUrl } from '../../../../src/transport/pipe/files.ts';
+import type { Cluster } from './cluster.ts';
+import { lineText, rowText, type Details } from './shown.ts';
+
+export class Stored {
+  readonly #cluster: Cluster;
+  readonly #account: AccountIndex;
+
+  constructor(cluster: Cluster, user: string) {
+    this.#cluster = cluster;
+    this.#account = cluster.accountOf(user)!;
+  }
+
+  /** The number of unread messages in each conversation that has any. */
+  unread(): ReadonlyMap<string, number> {
+    const chats = this.#cluster.views.chats(this.#account);
+    return new Map(chats.flatMap(({ name, unread }) => (unread > 0 ? [[name, unread] as const] : [])));
+  }
+
+  /** Whether a name finds a room that has another name now. */
+  isFormerName(name: string): boolean {
+    const room = this.#cluster.views.room(this.#account, name);
+    return room !== null && room.name !== name;
+  }
+
+  /** All rows of one of the account's conversations. */
+  rows(conversation: string): readonly string[] {
+    const query = { direction: 'after', from: 0, max: 1e6 } as const;
+    const page = this.#cluster.views.page(this.#account, conversation, query);
+    const lines = typeof page === 'string' ? [] : page.lines;
+
+    const rows = lines.filter(({ kind }) => kind !== 'edit' && kind !== 'deletion');
+    return rows.map((line) => rowText(this.#parsed(line), this.#details));
+  }
+
+  /** The IDs of a conversation's pinned messages. */
+  pins(conversation: string): readonly number[] {
+    const pins = withoutYielding(this.#cluster.views.pins(this.#account, conversation));
+    return typeof pins === 'string' ? [] : pins.map(({ id }) => id);
+  }
+
+  /** The IDs of a thread's first message and its replies. */
+  thread(rootId: number): readonly number[] {
+    const ids: number[] = [];
+    let after = 0;
+    do {
+      const page = withoutYielding(
+        this.#cluster.views.thread(this.#account, { message: messageId(rootId), after }),
+      );
+      ids.push(...(page?.lines.map(({ id }) => id) ?? []));
+      after = page?.upTo ?? 0;
+    } while (after > 0);
+    return ids;
+  }
+
+  /** The lines of Activity or of the account's threads, newest first. */
+  activity(of: 'entries' | 'threads'): readonly string[] {
+    const lines: Line[] = [];
+    let below = Infinity;
+    do {
+      const page = withoutYielding(this.#cluster.views.activity(this.#account, { of, below }));
+      // A thread's first message is only quoted.
+      lines.push(...page.lines.filter(({ id, thread }) => id !== thread));
+      below = page.below;
+    } while (below > 0);
+    return lines.sort((a, b) => b.id - a.id).map((line) => lineText(this.#parsed(line)));
+  }
+
+  /** A line in one of the account's conversations; null if it is gone or hidden. */
+  line(id: number): ConversationLine | null {
+    const line = this.#cluster.views.line(this.#account, messageId(id));
+    return line && this.#parsed(line);
+  }
+
+  readonly #details: Details = {
+    quote: (id) => this.line(id),
+    reactions: (id) =>
+      this.#cluster.views
+        .reactionsTo(this.#account, messageId(id))
+        ?.reactions.map(({ emoji, count, names }) => ({ emoji, count, by: names })),
+  };
+
+  #parsed(line: Line): ConversationLine {
+    const { files } = this.#cluster.pipe.externalServices;
+    return parseConversationLine(fieldsOf(withFileUrl(line, files, 'program'), true))!;
+  }
+}

@@ -1,0 +1,208 @@
+/* Plays a plan: one page stays open, while its user and others use the chat, and the network fails. */
+
+import type { CommandBody } from '../../../../src/chat/commands/index.ts';
+import { budgets } from '../../../../src/chat/state/budgets.ts';
+import { Dice } from '../../../chat/privacy/dice.ts';
+import { restoreBudgets } from '../../../chat/privacy/small-budgets.ts';
+import { ACTIONS, type ActionName } from './actions.ts';
+import { Browser } from './browser.ts';
+import { Cluster } from './cluster.ts';
+import { CommandDraw, HASH_PREFIX, NAMES } from './commands.ts';
+import { Comparison, rest } from './compare.ts';
+import { Page } from './page.ts';
+import type { Plan, Step } from './plan.ts';
+
+/** A command that changes nothing is drawn again, up to this many times. */
+const MAX_DRAWS = 8;
+/** The kinds of the commands that fill the chat before the page is loaded. */
+const FIRST_COMMANDS = ['send', 'send', 'send', 'reply', 'comment', 'file', 'files', 'react', 'pin'] as const;
+const FIRST_COMMAND_COUNT = 30;
+/** The password that replaces a one-time password. */
+const NEW_PASSWORD = 'another long password';
+
+type BodyOf<Kind> = Extract<CommandBody, { readonly kind: Kind }>;
+
+/** Plays a plan, and adds what it has reached to `reached`. Throws if a comparison fails. */
+export async function play(plan: Plan, reached: Set<string>): Promise<void> {
+  const dice = new Dice(plan.seed);
+  const cluster = new Cluster();
+  const browser = new Browser(cluster, dice);
+  const log: string[] = [];
+
+  // In most runs, the node answers in small pages, so that the page has to continue its queries.
+  if (!dice.oneIn(3)) Object.assign(budgets, { foundLines: 5, threadLines: 3, reactionLines: 20 });
+  try {
+    const world = new World(cluster, browser, await Page.load(), { log, reached });
+    await world.begin(dice);
+    for (const step of plan.steps) await world.take(step);
+    await world.take({ kind: 'compare', seed: 0 });
+    for (const notice of browser.notices) reached.add(notice);
+  } catch (error) {
+    if (error instanceof Error) error.message += `\n\nThe run:\n${log.join('\n')}`;
+    throw error;
+  } finally {
+    browser.restore();
+    restoreBudgets();
+  }
+}
+
+export class World {
+  readonly cluster: Cluster;
+  readonly browser: Browser;
+  page: Page;
+  /** What has happened, for the report of a failure. */
+  readonly #log: string[];
+  readonly #reached: Set<string>;
+
+  constructor(
+    cluster: Cluster,
+    browser: Browser,
+    page: Page,
+    notes: { log: string[]; reached: Set<string> },
+  ) {
+    this.cluster = cluster;
+    this.browser = browser;
+    this.page = page;
+    this.#log = notes.log;
+    this.#reached = notes.reached;
+  }
+
+  /** Creates accounts, rooms and some history, and opens a room in the page. */
+  async begin(dice: Dice): Promise<void> {
+    for (const room of ['#hall', '#Den']) {
+      const shows = dice.pick('all', 'all', 'joining');
+      this.cluster.apply(dice.pick(...NAMES), { kind: 'found', room, entry: 'open', shows });
+      for (const name of NAMES) if (!dice.oneIn(6)) this.cluster.apply(name, { kind: 'join', room });
+    }
+    if (dice.oneIn(2)) this.applySome('limit-files', dice);
+    for (let count = 0; count < FIRST_COMMAND_COUNT; count += 1)
+      this.applySome(dice.pick(...FIRST_COMMANDS), dice);
+    this.cluster.endBatch();
+
+    await this.#signIn();
+    this.page.screen.go({ kind: 'conversation', name: '#hall', thread: 0 });
+    await this.browser.exchange();
+  }
+
+  async take({ kind, seed }: Step): Promise<void> {
+    const dice = new Dice(seed);
+    this.#reached.add(kind);
+
+    if (kind in ACTIONS) {
+      await ACTIONS[kind as ActionName](this, dice, this.draw(dice, this.page.user || NAMES[0]));
+      await this.browser.runTasks();
+      this.#log.push(`${kind}, as ${this.page.user} at ${JSON.stringify(this.page.screen.place.value)}`);
+    } else {
+      this.applySome(kind as CommandBody['kind'], dice);
+    }
+    await this.#proceed(dice);
+  }
+
+  draw(dice: Dice, sender?: string): CommandDraw {
+    const focus = { user: this.page.user || NAMES[0], conversation: this.page.conversation };
+    return new CommandDraw(this.cluster, dice, focus, sender);
+  }
+
+  /** Applies a command of this kind that has an effect, if one is found. */
+  applySome<Kind extends CommandBody['kind']>(
+    kind: Kind,
+    dice: Dice,
+    isWanted: (body: BodyOf<Kind>) => boolean = () => true,
+  ): void {
+    for (let draws = 0; draws < MAX_DRAWS; draws += 1) {
+      const draw = this.draw(dice);
+      const body = draw.command(kind);
+      if (isWanted(body as BodyOf<Kind>) && this.#apply(draw.sender, body)) return;
+    }
+  }
+
+  /** Applies an operator's commands, in batches of any size. */
+  applyAll(bodies: readonly CommandBody[], dice: Dice): void {
+    for (const body of bodies) {
+      this.#apply('', body);
+      if (dice.oneIn(2)) this.cluster.endBatch();
+    }
+  }
+
+  /** Ends a fault of the network, and waits until the page tries again. */
+  async reconnect(): Promise<void> {
+    this.browser.setNetwork('up');
+    if (this.page.state.connection.kind !== 'connected') await this.browser.pass(5_000);
+  }
+
+  async reload(): Promise<void> {
+    const { screen, storages } = this.page;
+    this.page.close();
+    this.page = await Page.load(storages);
+    this.page.screen.go(screen.place.value);
+  }
+
+  async compare(): Promise<void> {
+    const { cluster, browser } = this;
+    cluster.finishUpkeep();
+    await this.reconnect();
+    await rest(browser);
+    // A message that the page has now received may expire.
+    cluster.finishUpkeep();
+    await rest(browser);
+    if (this.page.user === '') return this.#signIn();
+
+    // Without the focus, looking at a conversation does not mark it as read.
+    const { hasFocus } = browser;
+    browser.hasFocus = false;
+    const comparison = await Comparison.begin(cluster, browser, this.page);
+    await comparison?.run();
+    for (const text of comparison?.compared ?? []) this.#reached.add(`shown: ${text}`);
+    browser.hasFocus = hasFocus;
+  }
+
+  #apply(sender: string, body: CommandBody): boolean {
+    const hasEffect = this.cluster.apply(sender, body);
+    if (!hasEffect) return false;
+
+    this.#reached.add(
+      `${body.kind === 'operate' ? `operate ${body.command.kind}` : body.kind} has an effect`,
+    );
+    this.#log.push(`  ${sender} (last ID now ${this.cluster.views.last}): ${JSON.stringify(body)}`);
+    return true;
+  }
+
+  /**
+   * Lets the node and the page do some of their work, or all of it, before the next step. So requests,
+   * replies and the commands of others overtake each other.
+   */
+  async #proceed(dice: Dice): Promise<void> {
+    const { cluster, browser } = this;
+    const pace = dice.weighted({ 'not at all': 2, partly: 4, fully: 3 });
+    if (pace === 'not at all') return;
+
+    cluster.endBatch();
+    if (pace === 'fully') await browser.exchange();
+    // An odd number of moves leaves replies on their way to the page.
+    const moves = pace === 'partly' ? dice.below(8) : 0;
+    for (let move = 0; move < moves; move += 1) {
+      if (move % 2 === 0) browser.send();
+      else await browser.receive();
+    }
+    this.#log.push(`    proceed ${pace === 'fully' ? pace : `by ${moves}`}`);
+  }
+
+  /** Signs in as the first user for whom that works. */
+  async #signIn(): Promise<void> {
+    for (const name of NAMES) {
+      const credential = this.cluster.chat.machine.credentialById(`${name}123`);
+      if (credential === undefined) continue;
+
+      const password = credential.passwordHash?.slice(HASH_PREFIX.length) ?? '';
+      void this.page.session.signIn(name, password).then(async ({ kind }) => {
+        if (kind === 'needs-own-password')
+          await this.page.session.signIn(name, `${password}|${NEW_PASSWORD}`);
+      });
+      await this.browser.exchange();
+      if (this.page.user === '') continue;
+
+      this.#log.push(`signed in as ${name}`);
+      return;
+    }
+  }
+}
