@@ -21,6 +21,7 @@ import { membershipBugs } from './membership.ts';
 import { messageMetadataBugs } from './message-metadata.ts';
 import { moderationAndImportBugs } from './moderation-and-imports.ts';
 import { operatingBugs } from './operating.ts';
+import { openPageBugs } from './open-page.ts';
 import { clientBugs, pipeBugs } from './pipe-and-client.ts';
 import { observerBugs } from './observers.ts';
 import { preVoteBugs } from './pre-vote.ts';
@@ -87,4 +88,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...observerBugs,
   ...fairnessBugs,
   ...floodBugs,
+  ...openPageBugs,
 ];
