@@ -19,13 +19,14 @@ const hasArguments = process.argv.slice(2).some((word) => word !== 'run' && !REP
 const leftOut = IS_DEEP || hasArguments ? [] : SLOW_FILES;
 
 /**
- * Test files that use mocks. A mock must be set before its module loads, so these files cannot share loaded
- * modules with others.
+ * Marks a test file that needs a process of its own. A mock must be set before its module loads, and V8's
+ * hidden classes depend on everything that a process has run.
  */
-const filesWithMocks = readdirSync(join(import.meta.dirname, 'test'), { recursive: true, encoding: 'utf8' })
+const NEEDS_OWN_PROCESS = /vi\.(mock|doMock)\(|--allow-natives-syntax/;
+const isolatedFiles = readdirSync(join(import.meta.dirname, 'test'), { recursive: true, encoding: 'utf8' })
   .filter((name) => name.endsWith('.test.ts'))
   .map((name) => `test/${name.replaceAll('\\', '/')}`)
-  .filter((path) => /vi\.(mock|doMock)\(/.test(readFileSync(join(import.meta.dirname, path), 'utf8')));
+  .filter((path) => NEEDS_OWN_PROCESS.test(readFileSync(join(import.meta.dirname, path), 'utf8')));
 
 /** These import JSX or load a module a second time, which only Vite's module runner can do. */
 const WEB_FILES = 'test/web/**/*.test.ts';
@@ -99,14 +100,14 @@ export default defineConfig({
           isolate: false,
           experimental: RUN_BY_NODE,
           include: ['test/**/*.test.ts'],
-          exclude: [...filesWithMocks, ...leftOut, WEB_FILES],
+          exclude: [...isolatedFiles, ...leftOut, WEB_FILES],
         },
       },
       {
         extends: true,
-        test: { name: 'web', isolate: false, include: [WEB_FILES], exclude: [...filesWithMocks, ...leftOut] },
+        test: { name: 'web', isolate: false, include: [WEB_FILES], exclude: [...isolatedFiles, ...leftOut] },
       },
-      { extends: true, test: { name: 'mocking', include: filesWithMocks } },
+      { extends: true, test: { name: 'isolated', include: isolatedFiles } },
       ...(IS_DEEP ? [HISTORY_FILE_PROJECT] : []),
     ],
     coverage: {
