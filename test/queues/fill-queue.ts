@@ -11,6 +11,7 @@ import fc from 'fast-check';
 import { expect, vi } from 'vitest';
 import type { QueueMeter } from '../../src/base/meters.ts';
 
+export const SEED = Number(process.env['QUEUES_SEED'] ?? 1);
 export const MIB = 2 ** 20;
 export const BYSTANDER = 0;
 const BYSTANDER_BYTES = 10;
@@ -59,6 +60,8 @@ export interface QueueUnderTest {
   readonly dropsInBulk?: true;
   /** Set if served items stay in the meter. */
   readonly isTable?: true;
+  /** Set if only a deep run fills the whole queue. `npm test` then fills one owner's share. */
+  readonly isCostlyToFill?: true;
   open(onServed: (id: number) => void): OpenQueue | Promise<OpenQueue>;
 }
 

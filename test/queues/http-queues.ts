@@ -122,10 +122,10 @@ const unfinishedBodies = (
   },
 });
 
-export const webhooksWithCode = unfinishedBodies('withCode', {
-  maxLimitBytes: 64 * MIB,
-  maxOwnerBytes: 20 * MIB,
-});
+export const webhooksWithCode: QueueUnderTest = {
+  ...unfinishedBodies('withCode', { maxLimitBytes: 64 * MIB, maxOwnerBytes: 20 * MIB }),
+  isCostlyToFill: true,
+};
 
 export const webhooksWithoutCode = unfinishedBodies('withoutCode', {
   maxLimitBytes: 16 * MIB,
@@ -193,6 +193,7 @@ export const pipelining: QueueUnderTest = {
   maxOwnerBytes: 8 * MIB,
   maxItemBytes: 40 * PADDING_BYTES,
   capacity: 22,
+  isCostlyToFill: true,
   protectsBystander: 'always',
   async open(onServed) {
     const cluster = new Gate();
@@ -228,11 +229,12 @@ export const pipelining: QueueUnderTest = {
 
 /** An item is a request that waits, and whose client leaves. It is served if it was not refused. */
 export const abandonedRequests: QueueUnderTest = {
-  // Beyond its 16 MiB, the bound has space for the largest request on each connection.
-  maxLimitBytes: 120 * MIB,
+  // Beyond its 16 MiB, the bound has space for two of the largest requests on each connection.
+  maxLimitBytes: 220 * MIB,
   maxOwnerBytes: 2 * MIB,
   maxItemBytes: PADDING_BYTES,
   capacity: 270,
+  isCostlyToFill: true,
   protectsBystander: 'always',
   async open(onServed) {
     const cluster = new Gate();

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 const BUILD = fileURLToPath(new URL('../../bin/build.js', import.meta.url));
 /** The tests in these folders start no process of a node, so they need no bundle. */
 const WITHOUT_NODES =
-  /^(\.\/)?test\/(base|chat|client|floods|node|operating|raft|secrets|simulation|transport|uploads)\b/;
+  /^(\.\/)?test\/(base|chat|client|floods|node|operating|queues|raft|secrets|simulation|transport|uploads)\b/;
 
 /**
  * Vitest's global setup. Builds the bundle, which the processes that tests start load much faster than the

@@ -11,33 +11,46 @@ import type { ClientAddresses } from './http-gate.ts';
 import { headBytes } from './http-limits.ts';
 import { hasWaitingBody } from './waiting-bodies.ts';
 
-/** The space for abandoned requests. Those that have a connection when it runs out may still be added. */
-const SPACE_BYTES = 16 * 2 ** 20;
+/** The space for the abandoned requests of one route. So a slow route does not block the others. */
+const ROUTE_SPACE_BYTES = 16 * 2 ** 20;
 /**
- * An owner is one address at one route. It may use this share of the free space. So a flood blocks only its
- * own address at the slow route, and leaves most of the space to the next owner.
+ * An address may use this share of a route's free space. So a flood blocks only its own address, and leaves
+ * most of the space to the next one.
  */
-const OWNER_SHARE = 1 / 8;
-/** The memory of a route that waits, besides its request. */
-const ROUTE_BYTES = 8_192;
+const ADDRESS_SHARE = 1 / 8;
+/** The memory of a handler that waits, besides its request. */
+const HANDLER_BYTES = 8_192;
+
+/** An abandoned request counts under two keys: its route, and its address at that route. */
+interface Charge {
+  readonly keys: readonly [route: string, address: string];
+  readonly bytes: number;
+}
 
 export class AbandonedRequests {
   readonly #addresses: ClientAddresses;
-  readonly #limitBytes: number;
-  /** The requests that are not answered yet. One that is abandoned has its owner and its size. */
-  readonly #unanswered = new WeakMap<FastifyRequest, { owner: string; bytes: number } | 'connected'>();
-  readonly #bytesByOwner = new Map<string, number>();
+  /** The most that is added without a refusal, when the clients of all connections leave at once. */
+  readonly #burstBytes: number;
+  /** The requests that are not answered yet. */
+  readonly #unanswered = new WeakMap<FastifyRequest, Charge | 'connected'>();
+  readonly #bytesByKey = new Map<string, number>();
   #bytes = 0;
   #refusedCount = 0;
 
   /** @param maxConnections and `maxHeadBytes` bound the requests that still have a connection. */
   constructor(addresses: ClientAddresses, maxConnections: number, maxHeadBytes: number) {
     this.#addresses = addresses;
-    this.#limitBytes = SPACE_BYTES + maxConnections * (maxHeadBytes + ROUTE_BYTES);
+    this.#burstBytes = maxConnections * (maxHeadBytes + HANDLER_BYTES);
   }
 
   get meter(): QueueMeter {
-    return { bytes: this.#bytes, limitBytes: this.#limitBytes, dropped: this.#refusedCount };
+    const limitBytes = this.#serverSpaceBytes + this.#burstBytes;
+    return { bytes: this.#bytes, limitBytes, dropped: this.#refusedCount };
+  }
+
+  /** The space for all routes together. One route alone cannot exceed it, not even with a burst. */
+  get #serverSpaceBytes(): number {
+    return ROUTE_SPACE_BYTES + this.#burstBytes;
   }
 
   /** Watches each request from just before its route until its response. */
@@ -45,6 +58,8 @@ export class AbandonedRequests {
     app.addHook('preHandler', (request, reply, done) => {
       // The requests of webhooks count in their lanes until they are answered.
       if (hasWaitingBody(request)) return done();
+      // This hook runs a second time if a route passes its request on with `callNotFound`.
+      if (this.#unanswered.has(request)) return done();
       if (!this.#hasSpaceFor(request)) return this.#refuse(reply);
 
       this.#unanswered.set(request, 'connected');
@@ -55,18 +70,20 @@ export class AbandonedRequests {
 
     // This hook runs even if the client has gone.
     app.addHook('onSend', (request, _reply, payload, done) => {
-      const counted = this.#unanswered.get(request);
+      const charge = this.#unanswered.get(request);
       this.#unanswered.delete(request);
-      if (typeof counted === 'object') this.#charge(counted.owner, -counted.bytes);
+      if (typeof charge === 'object') this.#count(charge, -1);
       done(null, payload);
     });
   }
 
   #hasSpaceFor(request: FastifyRequest): boolean {
     if (this.#bytes === 0) return true;
+    if (this.#bytes >= this.#serverSpaceBytes) return false;
 
-    const ownBytes = this.#bytesByOwner.get(this.#ownerOf(request)) ?? 0;
-    return ownBytes < (SPACE_BYTES - this.#bytes) * OWNER_SHARE;
+    const [route, address] = this.#keysOf(request);
+    const freeBytes = ROUTE_SPACE_BYTES - (this.#bytesByKey.get(route) ?? 0);
+    return (this.#bytesByKey.get(address) ?? 0) < freeBytes * ADDRESS_SHARE;
   }
 
   #refuse(reply: FastifyReply): void {
@@ -79,19 +96,21 @@ export class AbandonedRequests {
     // A route that writes its own response, as `/events` does, has `sent` it, and ends with its connection.
     if (this.#unanswered.get(request) !== 'connected' || reply.sent) return;
 
-    const counted = { owner: this.#ownerOf(request), bytes: headBytes(request.raw) + ROUTE_BYTES };
-    this.#unanswered.set(request, counted);
-    this.#charge(counted.owner, counted.bytes);
+    const charge = { keys: this.#keysOf(request), bytes: headBytes(request.raw) + HANDLER_BYTES };
+    this.#unanswered.set(request, charge);
+    this.#count(charge, 1);
   }
 
-  #ownerOf({ raw, routeOptions }: FastifyRequest): string {
-    return `${rateLimitKey(this.#addresses.of(raw))} ${routeOptions.url ?? ''}`;
+  #keysOf({ raw, routeOptions: { url: route = '' } }: FastifyRequest): Charge['keys'] {
+    return [route, `${rateLimitKey(this.#addresses.of(raw))} ${route}`];
   }
 
-  #charge(owner: string, bytes: number): void {
-    const ownBytes = (this.#bytesByOwner.get(owner) ?? 0) + bytes;
-    if (ownBytes === 0) this.#bytesByOwner.delete(owner);
-    else this.#bytesByOwner.set(owner, ownBytes);
-    this.#bytes += bytes;
+  #count({ keys, bytes }: Charge, sign: 1 | -1): void {
+    this.#bytes += sign * bytes;
+    for (const key of keys) {
+      const keyBytes = (this.#bytesByKey.get(key) ?? 0) + sign * bytes;
+      if (keyBytes === 0) this.#bytesByKey.delete(key);
+      else this.#bytesByKey.set(key, keyBytes);
+    }
   }
 }
