@@ -12,7 +12,6 @@ import { performance } from 'node:perf_hooks';
 import { getHeapStatistics } from 'node:v8';
 import type { Logger } from 'pino';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { QueueMeter } from '../base/meters.ts';
 import type { OrderedLog } from '../base/ordered-log.ts';
 import { ChatMachine } from '../chat/chat-machine.ts';
 import { encodeGenesis } from '../chat/command-codec.ts';
@@ -294,13 +293,6 @@ export class Replication {
   /** The service for this node's clients. */
   get service(): PipeService {
     return this.#service;
-  }
-
-  /** The commands that wait for the leader. If their number is nearer its limit, that counts. */
-  get commandsMeter(): QueueMeter {
-    const limitBytes = this.#parts.settings.inForce.limits.uncommittedBytes;
-    const bytes = Math.ceil(this.node.pressure * limitBytes);
-    return { bytes, limitBytes, dropped: this.#service.counts.overflowedCommands };
   }
 
   /**

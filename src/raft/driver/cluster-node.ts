@@ -16,6 +16,7 @@ import {
   type SubmissionId,
   type SubmitAnswer,
 } from '../../base/ordered-log.ts';
+import type { QueueMeter } from '../../base/meters.ts';
 import { CodecError } from '../codec/bytes.ts';
 import type { HardState } from '../core/effect.ts';
 import type { Entry } from '../core/entry.ts';
@@ -166,6 +167,11 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   /** How full the queue of this node's own commands is, from 0 to 1. At 1 the next command is refused. */
   get pressure(): number {
     return this.#submitter.pressure;
+  }
+
+  /** The memory of this node's own commands that are not applied yet. */
+  get commandsMeter(): QueueMeter {
+    return this.#submitter.meter;
   }
 
   leader(): NodeId | null {

@@ -17,6 +17,7 @@ import {
 import { FIRST_BATCH_FORMAT, type BatchFormat, type CommandBatch } from './command-batch.ts';
 import { allocateUncounted } from '../../base/memory.ts';
 import { Deque } from '../../base/deque.ts';
+import type { QueueMeter } from '../../base/meters.ts';
 
 export interface SubmitterLimits extends BatchLimits {
   /** The most commands that may wait for a sequence number. */
@@ -29,6 +30,9 @@ export interface SubmitterLimits extends BatchLimits {
   /** The most commands that may be numbered and not applied yet. */
   readonly windowCommands: number;
 }
+
+/** The memory of a queued command besides its bytes. */
+const COMMAND_OVERHEAD_BYTES = 100;
 
 /**
  * The ordered queue of this node's commands for the leader.
@@ -51,6 +55,10 @@ export class Submitter {
   readonly #window = new Deque<QueuedCommand>();
   #waitingBytes = 0;
   #windowBytes = 0;
+  /** The bytes that the withdrawn commands in `#waiting` still occupy in the pool. */
+  #withdrawnBytes = 0;
+  #largestCommandBytes = 0;
+  #refusedCount = 0;
   #nextId = 1;
   #incarnation: Incarnation | null = null;
   /** The sequence number of the last applied command, or 0. The window starts with the next one. */
@@ -78,6 +86,20 @@ export class Submitter {
     return Math.min(1, Math.max(this.#waiting.length / waitingCommands, this.#waitingBytes / waitingBytes));
   }
 
+  /** The memory of the waiting and the withdrawn commands, and of the window. */
+  get meter(): QueueMeter {
+    const { waitingBytes, waitingCommands, windowCommands } = this.#limits;
+    const commandBytes = this.#waitingBytes + this.#withdrawnBytes + this.#windowBytes;
+
+    // The limit in bytes applies to each of the three, and one command may exceed it.
+    const maxCommandBytes = 3 * (waitingBytes + this.#largestCommandBytes);
+    return {
+      bytes: commandBytes + this.pendingCount * COMMAND_OVERHEAD_BYTES,
+      limitBytes: maxCommandBytes + (waitingCommands + windowCommands) * COMMAND_OVERHEAD_BYTES,
+      dropped: this.#refusedCount,
+    };
+  }
+
   get appliedSeq(): number {
     return this.#appliedSeq;
   }
@@ -88,6 +110,7 @@ export class Submitter {
       this.#waiting.length >= this.#limits.waitingCommands ||
       this.#waitingBytes >= this.#limits.waitingBytes
     ) {
+      this.#refusedCount += 1;
       return { kind: 'refused', reason: 'full' };
     }
 
@@ -95,6 +118,7 @@ export class Submitter {
     this.#nextId += 1;
     this.#waiting.push(this.#pool.store(id, command));
     this.#waitingBytes += command.length;
+    if (command.length > this.#largestCommandBytes) this.#largestCommandBytes = command.length;
     return { kind: 'accepted', id };
   }
 
@@ -109,7 +133,10 @@ export class Submitter {
 
     queued.status = 'withdrawn';
     this.#waitingBytes -= bytesOf(queued);
+    this.#withdrawnBytes += bytesOf(queued);
+
     this.#dropWithdrawn();
+    if (this.#withdrawnBytes > this.#limits.waitingBytes) this.#compact();
     return 'withdrawn';
   }
 
@@ -133,6 +160,7 @@ export class Submitter {
     this.#waiting.clear();
     this.#waitingBytes = 0;
     this.#windowBytes = 0;
+    this.#withdrawnBytes = 0;
     this.#pacing.resendAfter(0);
     this.#incarnation = null;
     return voided;
@@ -261,8 +289,28 @@ export class Submitter {
   #dropWithdrawn(): void {
     for (let first = this.#waiting.at(0); first?.status === 'withdrawn'; first = this.#waiting.at(0)) {
       this.#waiting.shift();
+      this.#withdrawnBytes -= bytesOf(first);
       this.#pool.release(first);
     }
+  }
+
+  /**
+   * Frees the bytes of the withdrawn commands that stand behind a waiting one. They share their slabs with
+   * waiting commands, so those are copied to new ones.
+   */
+  #compact(): void {
+    for (const [position, queued] of this.#waiting.items().entries()) {
+      const { id, slab, from, to, status } = queued;
+      if (slab === NO_SLAB) continue;
+
+      const replacement =
+        status === 'queued'
+          ? this.#pool.store(id, slab.bytes.subarray(from + LENGTH_BYTES, to))
+          : { id, slab: NO_SLAB, from: 0, to: LENGTH_BYTES, status };
+      this.#waiting.set(position, replacement);
+      this.#pool.release(queued);
+    }
+    this.#withdrawnBytes = 0;
   }
 }
 
@@ -364,6 +412,9 @@ interface CommandSlab {
   /** The number of its commands that are not released yet. */
   commands: number;
 }
+
+/** The slab of the withdrawn commands whose bytes were freed. It is never used again. */
+const NO_SLAB: CommandSlab = { bytes: new Uint8Array(0), commands: 0 };
 
 /** A submitted command. It occupies `from` to `to` in `slab`, encoded as in a batch (u32 length, bytes). */
 interface QueuedCommand {

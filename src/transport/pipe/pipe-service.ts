@@ -486,8 +486,6 @@ export class PipeCounts {
   refusedConnections = 0;
   /** The connections that were closed, because they did not read their output. */
   slowReaders = 0;
-  /** The commands that the log refused, because too many were waiting. */
-  overflowedCommands = 0;
   wrongPasswords = 0;
   /** Counts commands by result kind. The kinds are fixed in the code, so clients cannot add any. */
   readonly results = new Map<string, number>();

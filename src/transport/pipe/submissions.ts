@@ -48,18 +48,23 @@ export class Submissions {
    */
   readonly #pending = new Deque<Submission | undefined>();
   #oldestId = 0;
+  /** The pending submissions that are older than a withdrawn one. They are no longer in `#pending`. */
+  readonly #stragglers = new Map<number, Submission>();
 
   constructor(log: OrderedLog, counts: PipeCounts) {
     this.#log = log;
     this.#counts = counts;
   }
 
+  /** The number of pending submissions, and of the gaps between them. */
+  get size(): number {
+    return this.#pending.length + this.#stragglers.size;
+  }
+
   submit(command: ChatCommand, submission: Submission): SubmitAnswer {
     const answer = this.#log.submit(commandView(command));
     if (answer.kind === 'accepted') this.#add(answer.id, submission);
     else this.#counts.result('not-done');
-
-    if (answer.kind === 'refused' && answer.reason === 'full') this.#counts.overflowedCommands += 1;
     return answer;
   }
 
@@ -71,15 +76,27 @@ export class Submissions {
     if (answer === 'withdrawn') {
       this.#counts.result('not-done');
       this.settle(id);
+      this.#closeGapsUpTo(id);
     }
     return answer;
+  }
+
+  /**
+   * Without a majority, a command stays in doubt while any number of later ones are withdrawn. Each would
+   * leave a gap, so the submissions before it move to `#stragglers`.
+   */
+  #closeGapsUpTo(id: SubmissionId): void {
+    for (; this.#pending.length > 0 && this.#oldestId <= id; this.#oldestId += 1) {
+      const submission = this.#pending.shift();
+      if (submission !== undefined) this.#stragglers.set(this.#oldestId, submission);
+    }
   }
 
   /** Removes and returns a submission whose outcome is known. */
   settle(id: SubmissionId): Submission | undefined {
     const pending = this.#pending;
     const submission = pending.at(id - this.#oldestId);
-    if (submission === undefined) return undefined;
+    if (submission === undefined) return this.#takeStraggler(id);
     pending.set(id - this.#oldestId, undefined);
 
     // Drop the gaps at the front.
@@ -87,6 +104,12 @@ export class Submissions {
       pending.shift();
       this.#oldestId += 1;
     }
+    return submission;
+  }
+
+  #takeStraggler(id: SubmissionId): Submission | undefined {
+    const submission = this.#stragglers.get(id);
+    this.#stragglers.delete(id);
     return submission;
   }
 
