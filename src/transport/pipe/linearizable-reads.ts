@@ -13,6 +13,9 @@ interface Waiter {
   readonly onSafe: () => void;
 }
 
+/** Fewer waiters than this are not worth a sweep. */
+const MIN_SWEEP_SIZE = 256;
+
 /**
  * Makes callers wait until this node's replica has every command that was committed before they asked (Raft's
  * ReadIndex). A read that fails, as during an election, is retried at the next tick.
@@ -21,9 +24,15 @@ export class LinearizableReads {
   readonly #service: PipeService;
   readonly #waiters = new Map<ReadId, Waiter>();
   #toRetry: Waiter[] = [];
+  #nextSweepSize = MIN_SWEEP_SIZE;
 
   constructor(service: PipeService) {
     this.#service = service;
+  }
+
+  /** The number of waiters, including those that have stopped waiting and are not forgotten yet. */
+  get size(): number {
+    return this.#waiters.size + this.#toRetry.length;
   }
 
   /** Calls back once the replica may be read, unless the request is settled by then. */
@@ -68,9 +77,23 @@ export class LinearizableReads {
   }
 
   #read(waiter: Waiter): void {
+    if (this.size >= this.#nextSweepSize) this.#sweep();
+
     const read = this.#service.context.log.read();
     waiter.begun(read);
     this.#waiters.set(read, waiter);
+  }
+
+  /**
+   * Forgets the callers that have stopped waiting. Nothing else does so while this node is catching up, or
+   * while it has no connections and so no ticks. The others count with their requests.
+   */
+  #sweep(): void {
+    for (const [read, waiter] of this.#waiters) if (waiter.isDropped()) this.#waiters.delete(read);
+    this.#toRetry = this.#toRetry.filter((waiter) => !waiter.isDropped());
+
+    // Waiting until the size has doubled keeps the work for each read constant.
+    this.#nextSweepSize = Math.max(MIN_SWEEP_SIZE, 2 * this.size);
   }
 
   #take(read: ReadId): Waiter | undefined {
