@@ -375,7 +375,10 @@ export class PresenceWatch {
 
   add(name: string): 'added' | 'full' {
     if (!this.has(name) && this.#names.size >= MAX_WATCHED) return 'full';
-    this.#names.set(name.toLowerCase(), name);
+
+    // A copy of the name does not keep the rest of its line in memory.
+    const copy = structuredClone(name);
+    this.#names.set(copy.toLowerCase(), copy);
     this.subscribe();
     return 'added';
   }

@@ -45,8 +45,10 @@ const MAX_INPUT_BYTES = 16 * 1_024;
 const REGISTER_WITHIN_MS = 30_000;
 /** How long a welcomed client may take to log in, which allows for typing the password. */
 const IDENTIFY_WITHIN_MS = 120_000;
-/** The most commands queued before a login. Each has at most 512 bytes. */
+/** The most commands queued before a login. */
 const MAX_POSTPONED = 30;
+/** The memory of a text that the session keeps, besides its characters. */
+const TEXT_OVERHEAD_BYTES = 32;
 /** How long a closing session waits for the client to confirm the last lines. */
 const CLOSE_TIMEOUT_MS = 1_000;
 /** A client that is idle for this long gets a `PING`. After twice this time, it is disconnected. */
@@ -201,9 +203,12 @@ export class IrcSession {
     return side === 'client' ? this.#reader.heldBytes > MAX_INPUT_BYTES : this.links.isBusy;
   }
 
-  /** The size of the buffered input, from the client and from the chat. */
+  /** The size of the buffered input from the client and from the chat, and of what is kept of commands. */
   get heldBytes(): number {
-    return this.#reader.heldBytes + this.links.bufferedCharacters + this.feed.bufferedCharacters;
+    let bytes = this.#reader.heldBytes + this.links.bufferedCharacters + this.feed.bufferedCharacters;
+    for (const texts of [this.watch.names, ...this.#postponed.map(({ params }) => params)])
+      for (const { length } of texts) bytes += TEXT_OVERHEAD_BYTES + length;
+    return bytes;
   }
 
   /** Whether accounts without a password may be created here. */
@@ -560,7 +565,9 @@ export class IrcSession {
   /** Queues a command until after the login. @returns `full` if the queue has no room. */
   postpone(line: IrcLine): 'postponed' | 'full' {
     if (this.#postponed.length >= MAX_POSTPONED) return 'full';
-    this.#postponed.push(line);
+
+    // A copy of a parameter does not keep the rest of its line in memory.
+    this.#postponed.push({ ...line, params: structuredClone(line.params) });
     return 'postponed';
   }
 }

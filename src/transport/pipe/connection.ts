@@ -237,7 +237,7 @@ export class Connection {
   get heldBytes(): number {
     const { framer, queue, outbox } = this;
     const requests = queue.length * REQUEST_BYTES + queue.characters;
-    return framer.heldBytes + requests + outbox.bufferedBytes + this.answerCharacters;
+    return framer.heldBytes + requests + outbox.heldBytes + this.answerCharacters;
   }
 
   /** Whether the replicated state has, or may have, a record of the connection. */

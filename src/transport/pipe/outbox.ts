@@ -21,6 +21,9 @@ interface Checkpoint {
   readonly atMs: number;
 }
 
+/** The memory of a checkpoint. */
+const CHECKPOINT_BYTES = 80;
+
 /**
  * The output buffer of one socket. It counts the bytes that the socket has not accepted yet, and tracks which
  * in-flight messages have reached the client.
@@ -44,6 +47,11 @@ export class Outbox {
   /** Bytes that the socket has not accepted yet. Text that is not flushed yet is counted in characters. */
   get bufferedBytes(): number {
     return this.#writtenBytes - this.#acceptedBytes + this.#unflushedText.length;
+  }
+
+  /** The buffered output, and the records of the output that the kernel holds. */
+  get heldBytes(): number {
+    return this.bufferedBytes + this.#checkpoints.length * CHECKPOINT_BYTES;
   }
 
   /** All in-flight messages up to this ordinal have reached the client. */
