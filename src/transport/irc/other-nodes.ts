@@ -1,3 +1,4 @@
+import { FairQueue } from '../../base/fair-queue.ts';
 import type { QueueMeter } from '../../base/meters.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 import type { IrcEvent } from './irc-events.ts';
@@ -6,8 +7,8 @@ import type { IrcEvent } from './irc-events.ts';
 const WAIT_MS = 300;
 /** An unreachable node is skipped for this long, because it may be down. */
 const BACKOFF_MS = 10_000;
-/** The bound for the events that one node has not received. It fits about 500 usual ones. */
-const MAX_QUEUED_BYTES = 512 * 1_024;
+/** The bound for the events that one node has not received. It fits those of about 500 users. */
+const MAX_QUEUED_BYTES = 1.5 * 2 ** 20;
 /** The memory of a queued event besides its text, with its callback and its timer. */
 const EVENT_OVERHEAD_BYTES = 800;
 const MAX_BATCH_SIZE = 100;
@@ -23,7 +24,7 @@ export class OtherNodes {
   readonly #parts: OtherNodesParts;
   readonly #queues = new Map<NodeId, NodeQueue>();
   #state: 'open' | 'closed' = 'open';
-  /** How often a reachable node missed an event, because its queue was full. */
+  /** How often a node has missed an event, because its queue was full or it was unreachable. */
   #droppedCount = 0;
 
   constructor(parts: OtherNodesParts) {
@@ -43,12 +44,8 @@ export class OtherNodes {
     const others = this.#state === 'open' ? this.#parts.others() : [];
     for (const id of this.#queues.keys()) if (!others.includes(id)) this.#queues.delete(id);
 
-    // A character takes up to two bytes.
-    const json = JSON.stringify(ircEvent);
-    const bytes = EVENT_OVERHEAD_BYTES + 2 * json.length;
-    const reachable = others.map((id) => this.#queueTo(id)).filter((queue) => queue.isReachable);
-    const queues = reachable.filter((queue) => queue.bytes + bytes <= MAX_QUEUED_BYTES);
-    this.#droppedCount += reachable.length - queues.length;
+    const queues = others.map((id) => this.#queueTo(id)).filter((queue) => queue.isReachable);
+    this.#droppedCount += others.length - queues.length;
     if (queues.length === 0) {
       callback();
       return;
@@ -62,13 +59,16 @@ export class OtherNodes {
     }, WAIT_MS);
 
     let pendingCount = queues.length;
-    const onSent = (): void => {
+    const onEnded = (outcome: Outcome): void => {
+      if (outcome === 'dropped') this.#droppedCount += 1;
       pendingCount -= 1;
       if (pendingCount > 0 || hasTimedOut) return;
       clearTimeout(timer);
       callback();
     };
-    for (const queue of queues) queue.add({ json, bytes, onSent });
+
+    const json = JSON.stringify(ircEvent);
+    for (const queue of queues) queue.add({ json, onEnded }, senderOf(ircEvent));
   }
 
   /** Stops broadcasting, so that later callers do not wait. */
@@ -83,23 +83,43 @@ export class OtherNodes {
   }
 }
 
-/** An event for one node, with the callback for when sending has finished. */
+/** The user whose action an event reports. */
+function senderOf(ircEvent: IrcEvent): string {
+  switch (ircEvent.kind) {
+    case 'why':
+      // The key of a reason begins with its author's account, as in `by 12 renamed 7`.
+      return ircEvent.deed.split(' ', 2).join(' ');
+    case 'invited':
+      return ircEvent.by;
+    case 'read':
+      return ircEvent.account;
+    default:
+      return ircEvent.name;
+  }
+}
+
+type Outcome = 'sent' | 'dropped';
+
+/** An event for one node. */
 interface QueuedEvent {
   readonly json: string;
-  readonly bytes: number;
-  readonly onSent: () => void;
+  readonly onEnded: (outcome: Outcome) => void;
 }
 
 /**
  * The send queue for one node. It has one request in flight at a time, and batches the events that arrive
- * meanwhile.
+ * meanwhile. Senders share its space, but do not take turns, because the order of their events matters: a
+ * guest's name may pass from one user to another.
  */
 class NodeQueue {
-  /** The size of the events that wait or are in flight. */
-  bytes = 0;
   readonly #to: NodeId;
   readonly #parts: OtherNodesParts;
-  #queued: QueuedEvent[] = [];
+  /** The events that wait or are in flight. */
+  readonly #events = new FairQueue<QueuedEvent>({
+    limitBytes: MAX_QUEUED_BYTES,
+    drops: 'newest',
+    onDropped: ({ onEnded }) => onEnded('dropped'),
+  });
   #isSending = false;
   #backoffUntilMs = Number.NEGATIVE_INFINITY;
 
@@ -108,33 +128,39 @@ class NodeQueue {
     this.#parts = parts;
   }
 
+  get bytes(): number {
+    return this.#events.meter.bytes;
+  }
+
   get isReachable(): boolean {
     return this.#parts.nowMs() >= this.#backoffUntilMs;
   }
 
-  add(queued: QueuedEvent): void {
-    this.bytes += queued.bytes;
-    this.#queued.push(queued);
+  add(queued: QueuedEvent, sender: string): void {
+    // A character takes up to two bytes.
+    this.#events.add(queued, { owner: sender }, EVENT_OVERHEAD_BYTES + 2 * queued.json.length);
     if (!this.#isSending) void this.#drain();
   }
 
   async #drain(): Promise<void> {
     this.#isSending = true;
-    while (this.#queued.length > 0) {
-      const items = this.#queued.splice(0, MAX_BATCH_SIZE);
-      try {
-        await this.#parts.send(this.#to, `[${items.map(({ json }) => json).join(',')}]`);
-      } catch {
-        this.#backoffUntilMs = this.#parts.nowMs() + BACKOFF_MS;
-        // Drop the rest of the queue too, and release its callers below.
-        items.push(...this.#queued.splice(0));
-      }
+    while (this.bytes > 0) {
+      const batch = [...this.#events.items()].slice(0, MAX_BATCH_SIZE);
+      for (const queued of batch) this.#events.setPinned(queued, true);
 
-      for (const { bytes, onSent } of items) {
-        this.bytes -= bytes;
-        onSent();
+      try {
+        await this.#parts.send(this.#to, `[${batch.map(({ json }) => json).join(',')}]`);
+        this.#end(batch, 'sent');
+      } catch {
+        // The rest of the queue is dropped too, so that its callers do not wait.
+        this.#backoffUntilMs = this.#parts.nowMs() + BACKOFF_MS;
+        this.#end([...this.#events.items()], 'dropped');
       }
     }
     this.#isSending = false;
+  }
+
+  #end(events: readonly QueuedEvent[], outcome: Outcome): void {
+    for (const queued of events) if (this.#events.delete(queued)) queued.onEnded(outcome);
   }
 }

@@ -57,11 +57,11 @@ test('broadcast keeps one request in flight per node, and batches later events',
   }
 
   const events = sent.flatMap(({ to, body }) => (to === N2 ? (JSON.parse(body) as IrcEvent[]) : []));
-  // The first event went out at once, 576 more fitted the queue, and the rest were dropped. A request carries
-  // up to 100 events, so each of the 2 nodes gets 1 + 6 requests.
-  expect(events).toHaveLength(577);
-  expect(sent).toHaveLength(2 * 7);
-  expect(otherNodes.meter.dropped).toBe(2 * (2_000 - 577));
+  // The first event went out at once, 1,729 more fitted the queue, and the rest were dropped. A request
+  // carries up to 100 events, so each of the 2 nodes gets 1 + 18 requests.
+  expect(events).toHaveLength(1_730);
+  expect(sent).toHaveLength(2 * 19);
+  expect(otherNodes.meter.dropped).toBe(2 * (2_000 - 1_730));
 });
 
 test('broadcast stops waiting for a silent node, and skips a failed node for a while', async () => {
@@ -81,6 +81,7 @@ test('broadcast stops waiting for a silent node, and skips a failed node for a w
   await settled();
   otherNodes.broadcast(PART_REASON);
   expect(sent.map(({ to }) => to)).toEqual([N2, N3, N2]);
+  expect(otherNodes.meter.dropped, 'the events that n3 has missed').toBe(2);
 
   peers.nowMs += 10_000;
   otherNodes.broadcast(PART_REASON);
