@@ -37,6 +37,11 @@ import { PLAIN, acceptPsk, findKey, credentialName, type Credentials } from '../
  * identifies itself quickly.
  */
 const MAX_UNGREETED = 64;
+/**
+ * The limit for admitted peers that this node does not know as members, such as ones that were just added or
+ * removed. Above it the oldest is closed.
+ */
+const MAX_NON_MEMBERS = 32;
 
 const CREDENTIALS_REVOKED = 'used a secret that is no longer accepted, or none';
 
@@ -77,8 +82,10 @@ export class IncomingLinks {
    */
   readonly #ungreeted = new Set<IncomingConnection>();
   readonly #peers = new Map<NodeId, AdmittedPeer>();
+  #members: ReadonlySet<NodeId> = new Set();
   #lastSequence = 0;
   #evictedCount = 0;
+  #evictedPeerCount = 0;
 
   constructor(options: PeerLinksOptions, events: IncomingLinksEvents) {
     this.#options = options;
@@ -94,7 +101,8 @@ export class IncomingLinks {
   /** The connections of admitted peers. Each has a main one, and may have one for heartbeats. */
   get admitted(): ConnectionMeter {
     const withHeartbeats = [...this.#peers.values()].filter(({ connection }) => connection.hasHeartbeats);
-    return { open: this.#peers.size + withHeartbeats.length, limit: 2 * this.#peers.size, dropped: 0 };
+    const limit = 2 * (this.#members.size + MAX_NON_MEMBERS);
+    return { open: this.#peers.size + withHeartbeats.length, limit, dropped: this.#evictedPeerCount };
   }
 
   /**
@@ -123,8 +131,9 @@ export class IncomingLinks {
     });
   }
 
-  /** Closes the connections of peers that are not in this set. If one reconnects, it is checked again. */
+  /** Sets the members, and closes the connections of other peers. If one reconnects, it is checked again. */
   closeAllExcept(peers: ReadonlySet<NodeId>): void {
+    this.#members = peers;
     for (const [peer, { connection }] of this.#peers)
       if (!peers.has(peer)) connection.close('is not a member of the cluster');
   }
@@ -242,8 +251,19 @@ export class IncomingLinks {
     const older = this.#peers.get(peer);
     this.#peers.set(peer, accepted);
     older?.connection.close('was replaced by a newer connection');
+    this.#limitNonMembers();
+
     this.#options.observe({ kind: 'accepted', peer });
     this.#events.onIncomingOpened(greeting);
+  }
+
+  #limitNonMembers(): void {
+    const [oldest, ...others] = [...this.#peers].filter(([peer]) => !this.#members.has(peer));
+    if (oldest === undefined || others.length < MAX_NON_MEMBERS) return;
+
+    const [, { connection }] = oldest;
+    this.#evictedPeerCount += 1;
+    connection.close('too many nodes that are not members are connected');
   }
 }
 
