@@ -11,6 +11,8 @@ export interface Meter {
   readonly name: string;
   bytes: number;
   limitBytes: number;
+  /** How many entries a `BoundedCache` has evicted for lack of space. */
+  evicted: number;
 }
 
 const meters = new Set<Meter>();
@@ -19,7 +21,7 @@ const collected = new FinalizationRegistry<Meter>((meter) => meters.delete(meter
 
 /** Creates the meter of an index or cache. It counts until `holder` is garbage-collected. */
 export function meterFor(holder: object, name: string, limitBytes: number): Meter {
-  const meter = { name, bytes: 0, limitBytes };
+  const meter = { name, bytes: 0, limitBytes, evicted: 0 };
   meters.add(meter);
   collected.register(holder, meter);
   return meter;
@@ -112,6 +114,7 @@ export class BoundedCache<Key, Value> {
   #evictOldestOf(owner: Owner): void {
     const [oldest] = this.#shares.get(owner)?.entries.keys() ?? [];
     this.delete(oldest as Key, owner);
+    this.#meter.evicted += 1;
   }
 
   #charge(share: Share<Key, Value>, bytes: number): void {

@@ -6,6 +6,7 @@
 
 import { createReadStream } from 'node:fs';
 import type { Readable } from 'node:stream';
+import type { ConnectionMeter, QueueMeter } from '../base/meters.ts';
 import { unlessStopped } from '../base/unless-stopped.ts';
 import { WorkLimit } from '../base/work-limit.ts';
 import { Arrival, FileWaiters, MAX_ARRIVALS, admitUpload, type Arrivals } from './arrivals.ts';
@@ -53,6 +54,13 @@ const SCRUB_EVERY_MS = 24 * 3_600_000;
 const BYTES_PER_SECOND = 5_000_000;
 /** The calls of `replicateUnsent` in progress. Each may hold a connection to another node. */
 const CHECKS_IN_PROGRESS = { bytesEach: 128 * 1_024, max: 256, maxPerOwner: 64 };
+/** The calls of `uploadRefusal` that wait for the disk. Each may hold a client's closed connection. */
+const TICKETS_IN_PROGRESS = { bytesEach: 8 * 1_024, max: 1_024, maxPerOwner: 256 };
+
+/** What the store holds. `node/monitoring/node-meters.ts` describes each meter. */
+interface FileStoreMeters extends Readonly<Record<'unsent' | 'checks' | 'tickets' | 'deleted', QueueMeter>> {
+  readonly inProgress: Omit<ConnectionMeter, 'open'>;
+}
 
 /**
  * Stores the files of one node. It receives uploads, replicates them, fetches missing files, and removes
@@ -76,6 +84,7 @@ export class FileStore {
   readonly #throttle = new Throttle(BYTES_PER_SECOND);
   readonly #waiters = new FileWaiters();
   readonly #checks = new WorkLimit(CHECKS_IN_PROGRESS);
+  readonly #tickets = new WorkLimit(TICKETS_IN_PROGRESS);
   /** How many uploads were refused or aborted, because too many were in progress. */
   #droppedUploads = 0;
   /** The operations in progress, which `close` waits for. */
@@ -127,12 +136,13 @@ export class FileStore {
     return this.#options.folder.path;
   }
 
-  get meters() {
+  get meters(): FileStoreMeters {
     const inProgress = { limit: MAX_ARRIVALS, dropped: this.#droppedUploads };
     return {
       inProgress,
       unsent: this.#unsent.meter,
       checks: this.#checks.meter,
+      tickets: this.#tickets.meter,
       deleted: this.#deleted.meter,
     };
   }
@@ -309,8 +319,13 @@ export class FileStore {
   /** Returns the reason why this account cannot upload a file of this size now, or null if it can. */
   async uploadRefusal(account: number, bytes: number): Promise<string | null> {
     if (!this.#unsent.accepts(account, bytes)) return TOO_MANY_UNSENT;
+
+    const owner = String(this.#uploaders.ownerOf(account));
+    const spaceCheck = this.#tickets.run(owner, () => this.#options.folder.checkFreeSpace(bytes));
+    if (spaceCheck === null) return TOO_MANY_UPLOADS;
+
     try {
-      await this.#options.folder.checkFreeSpace(bytes);
+      await spaceCheck;
       return null;
     } catch (error) {
       return error instanceof FileFolderError ? error.message : null;

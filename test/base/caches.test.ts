@@ -69,13 +69,14 @@ describe('BoundedCache', () => {
   });
 
   it('evicts the entries of a flooding owner, and none of owners with less than an even share', () => {
-    const { cache } = cacheOfSizes();
+    const { cache, meter } = cacheOfSizes();
     for (const owner of ['ann', 'bob']) for (const key of keys(20)) cache.set(key, 100, owner);
 
     for (const key of keys(1_000)) cache.set(key, 100, 'eve');
 
     for (const owner of ['ann', 'bob']) for (const key of keys(20)) expect(cache.get(key, owner)).toBe(100);
     expect(cache.get(0, 'eve')).toBeUndefined();
+    expect(meter.evicted).toBe(keys(1_000).filter((key) => cache.get(key, 'eve') === undefined).length);
   });
 
   it('makes space for a new owner at the expense of the one that filled it', () => {

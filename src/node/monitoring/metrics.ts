@@ -394,28 +394,30 @@ const MIB = 2 ** 20;
 const byName = <Meter>(meters: Readonly<Record<string, Meter>>, read: (meter: Meter) => number) =>
   new Map(Object.entries(meters).map(([name, meter]) => [name, read(meter)]));
 
+const queuesAndTables = ({ queues, tables }: NodeMeters) => ({ ...queues, ...tables });
+
 const QUEUES: readonly Definition[] = [
   {
     kind: 'labelled-gauge',
     name: 'conclave_queue_used_bytes',
-    help: 'Memory of what waits in each queue, rounded down to whole MiB.',
+    help: 'Memory of each queue or table, rounded down to whole MiB.',
     label: 'queue',
     // Anybody can read this. An exact size would show whether a password reset has caused an email.
-    read: ({ meters }) => byName(meters.queues, ({ bytes }) => bytes - (bytes % MIB)),
+    read: ({ meters }) => byName(queuesAndTables(meters), ({ bytes }) => bytes - (bytes % MIB)),
   },
   {
     kind: 'labelled-gauge',
     name: 'conclave_queue_limit_bytes',
-    help: 'Bound of each queue.',
+    help: 'Bound of each queue or table.',
     label: 'queue',
-    read: ({ meters }) => byName(meters.queues, ({ limitBytes }) => limitBytes),
+    read: ({ meters }) => byName(queuesAndTables(meters), ({ limitBytes }) => limitBytes),
   },
   {
     kind: 'labelled-counter',
     name: 'conclave_queue_dropped_total',
-    help: 'Items that each queue has evicted or refused.',
+    help: 'Items that each queue or table has evicted, refused or given up.',
     label: 'queue',
-    read: ({ meters }) => byName(meters.queues, ({ dropped }) => dropped),
+    read: ({ meters }) => byName(queuesAndTables(meters), ({ dropped }) => dropped),
   },
   {
     kind: 'labelled-gauge',

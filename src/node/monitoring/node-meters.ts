@@ -3,9 +3,10 @@
  * a new kind of connection needs a line here. The names are labels in `/metrics`, and never change.
  *
  * A set or map with at most one entry for each connection, request or file in these queues counts with them.
- * Tables that may forget, such as rate limits, are caches (`base/caches.ts`).
+ * What can be derived again is a cache (`base/caches.ts`), and is not listed here.
  */
 
+import { allMeters } from '../../base/caches.ts';
 import type { ConnectionMeter, QueueMeter } from '../../base/meters.ts';
 import type { HttpServer } from '../../transport/http/http-server.ts';
 import type { IrcServer } from '../../transport/irc/irc-server.ts';
@@ -16,11 +17,41 @@ import type { AssembledNode } from '../start-node.ts';
 /** The readings of all meters of a node, by name. */
 export interface NodeMeters {
   readonly queues: Readonly<Record<string, QueueMeter>>;
+  readonly tables: Readonly<Record<string, QueueMeter>>;
   readonly connections: Readonly<Record<string, ConnectionMeter>>;
 }
 
 export type QueueName = keyof ReturnType<typeof readMeters>['queues'];
 export type ConnectionLimitName = keyof ReturnType<typeof readMeters>['connections'];
+
+/**
+ * The tables that forget entries when they are full. Each is a `BoundedCache`, and this gives its name there.
+ * Like all caches, they are summed over the process.
+ */
+const TABLES = {
+  'address-quotas': 'address quotas',
+  'wrong-passwords': 'wrong passwords',
+  'password-checks': 'password checks',
+  'http-rate-limits': 'HTTP rate limits',
+  'webhook-creators': "limits of webhooks' creators",
+  'push-backoffs': 'push backoffs',
+  'irc-guests': 'IRC guests',
+  'irc-quits': 'IRC quits',
+  'irc-reasons': 'IRC reasons',
+  'irc-read-marks': 'IRC read marks',
+};
+
+function readTables(): NodeMeters['tables'] {
+  const caches = allMeters();
+  const meterOf = (cacheName: string): QueueMeter => {
+    const parts = caches.filter(({ name }) => name === cacheName);
+    const sum = (field: 'bytes' | 'limitBytes' | 'evicted'): number =>
+      parts.reduce((total, part) => total + part[field], 0);
+    return { bytes: sum('bytes'), limitBytes: sum('limitBytes'), dropped: sum('evicted') };
+  };
+
+  return Object.fromEntries(Object.entries(TABLES).map(([label, cacheName]) => [label, meterOf(cacheName)]));
+}
 
 /** The components that open a node's ports for HTTP, IRC and TLS. */
 interface Servers {
@@ -42,14 +73,14 @@ export function readMeters({ replication, files, links }: AssembledNode, servers
     'pipe-buffers': service.meter,
     // The passwords that wait for a thread. Each connection has space for one.
     'password-jobs': service.passwords.meter,
-    // The commands that wait for the leader. A new one is refused.
-    commands: replication.commandsMeter,
+    // This node's commands that are not applied yet. A new one is refused.
+    commands: replication.node.commandsMeter,
     // The frames that another node has not read. New ones are dropped, and Raft repeats them.
     'peer-frames': peers.frames,
 
     // The input and output of IRC clients. Those with the most are disconnected.
     'irc-buffers': servers.irc.meter,
-    // The IRC details that wait for other nodes. New ones are dropped.
+    // The IRC details that wait for other nodes. The largest sender loses its newest.
     'irc-events': servers.ircPeers.meter,
 
     // The requests behind the current one of their connection. The largest backlog is disconnected.
@@ -71,9 +102,13 @@ export function readMeters({ replication, files, links }: AssembledNode, servers
     emails: ssoAndMail.accountMail.meter,
     // The password resets that this node takes over if another fails. New ones are ignored.
     'password-resets': ssoAndMail.accountMail.resets.meter,
+    // The messages that tell other nodes of password resets. New ones are dropped.
+    'reset-messages': ssoAndMail.accountMail.resets.messagesMeter,
     // The sign-ins that wait for the provider. A new one is refused.
     'sign-ins': ssoAndMail.logins.meter,
 
+    // The requests for an upload ticket that wait for the disk. A new one is refused.
+    'upload-tickets': uploads.tickets,
     // The records of uploads without a message. A new upload is refused.
     'unsent-uploads': uploads.unsent,
     // The messages that wait until a majority has their file. A new one is refused.
@@ -97,5 +132,12 @@ export function readMeters({ replication, files, links }: AssembledNode, servers
     'peer-http': files.peerServer.meter,
   };
 
-  return { queues, connections } satisfies NodeMeters;
+  return {
+    queues,
+    connections,
+    // Only this has to search all caches of the process.
+    get tables() {
+      return readTables();
+    },
+  } satisfies NodeMeters;
 }

@@ -147,15 +147,17 @@ export class AccountMail {
     },
   });
   #inFlight = 0;
+  #givenUpCount = 0;
 
   constructor(parts: MailParts) {
     this.#parts = parts;
     this.resets = new PendingResets(parts.peers, (request) => this.#sendPasswordLink(request, 'other nodes'));
   }
 
-  /** The emails that the mail server has not accepted yet. */
+  /** The unsent emails. Those that were given up after their last retry count as dropped too. */
   get meter(): QueueMeter {
-    return this.#unsent.meter;
+    const { meter } = this.#unsent;
+    return { ...meter, dropped: meter.dropped + this.#givenUpCount };
   }
 
   /**
@@ -380,6 +382,8 @@ export class AccountMail {
       if (isFinal && reset !== undefined) this.resets.finish(reset);
 
       const retryDelayMs = isFinal ? null : (retryAfterMs[0] ?? null);
+      if (!isFinal && retryDelayMs === null) this.#givenUpCount += 1;
+
       const what = retryDelayMs === null ? 'was not sent' : `will be retried in ${retryDelayMs / 60_000} min`;
       this.#parts.warn(
         `an email ${what}: ${describeFailure(server, error)}`,

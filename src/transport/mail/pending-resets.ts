@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
 import type { QueueMeter } from '../../base/meters.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
+import { WorkLimit } from '../../base/work-limit.ts';
 
 /** The HTTP path on the peer port at which nodes exchange these messages. */
 export const RESETS_PATH = '/password-resets';
@@ -11,6 +12,8 @@ const TAKE_OVER_AFTER_MS = 120_000;
 /** The bound for the requests of peers, and the memory of one with its timer. */
 const MAX_STANDBY_BYTES = 2 * 2 ** 20;
 const REQUEST_BYTES = 2_000;
+/** The messages on their way to peers, which are their owners. Each holds a connection. */
+const MESSAGES_IN_PROGRESS = { bytesEach: 64 * 1_024, max: 256, maxPerOwner: 64 };
 
 const RequestSchema = z.object({
   id: z.uuid(),
@@ -55,6 +58,7 @@ export class PendingResets {
    * them, so that it never arrives first.
    */
   readonly #announced = new Map<string, readonly Promise<unknown>[]>();
+  readonly #messages = new WorkLimit(MESSAGES_IN_PROGRESS);
   #droppedCount = 0;
 
   constructor(peers: ResetPeers | undefined, takeOver: (request: ResetRequest) => void) {
@@ -66,6 +70,11 @@ export class PendingResets {
   get meter(): QueueMeter {
     const bytes = (this.#pending.size - this.#announced.size) * REQUEST_BYTES;
     return { bytes, limitBytes: MAX_STANDBY_BYTES, dropped: this.#droppedCount };
+  }
+
+  /** The messages that peers have not acknowledged yet. */
+  get messagesMeter(): QueueMeter {
+    return this.#messages.meter;
   }
 
   has(id: string): boolean {
@@ -114,9 +123,10 @@ export class PendingResets {
     this.#pending.set(message.request.id, timer);
   }
 
-  /** Sends a message once. A node that is down or runs an earlier release misses it. */
+  /** Sends a message once. A node misses it if it is down, hangs, or runs an earlier release. */
   async #notify(to: NodeId, message: PeerMessage): Promise<void> {
-    await this.#peers?.send(to, RESETS_PATH, JSON.stringify(message)).catch(() => undefined);
+    const send = async () => this.#peers?.send(to, RESETS_PATH, JSON.stringify(message));
+    await this.#messages.run(to, send)?.catch(() => undefined);
   }
 }
 

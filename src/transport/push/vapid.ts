@@ -2,11 +2,13 @@
 
 import { createECDH } from 'node:crypto';
 import { SignJWT, importJWK } from 'jose';
+import { BoundedCache } from '../../base/caches.ts';
 
 /** Services accept a token that is valid for 24 hours at most. Ours is renewed after half of its lifetime. */
 const TOKEN_LIFETIME = '12h';
 const TOKEN_RENEWAL_MS = 6 * 3_600_000;
-const MAX_TOKENS = 100;
+/** The bound for the cached tokens. It fits about a hundred. */
+const MAX_CACHED_BYTES = 2 ** 17;
 
 /** A cached `Authorization` header for a push service. */
 interface Token {
@@ -16,7 +18,11 @@ interface Token {
 
 /** Identifies the sender to each push service (RFC 8292). */
 export class PushTokens {
-  readonly #cache = new Map<string, Token>();
+  readonly #cache = new BoundedCache<string, Token>(
+    'push tokens',
+    MAX_CACHED_BYTES,
+    ({ header }, key) => 300 + 2 * (header.length + key.length),
+  );
 
   /**
    * Returns the `Authorization` header. `contact` is where the service can report problems. `nowMs` is
@@ -28,7 +34,6 @@ export class PushTokens {
     if (cached !== undefined && Math.abs(nowMs - cached.madeMs) < TOKEN_RENEWAL_MS) return cached.header;
 
     const header = await headerOf(origin, key, contact);
-    if (this.#cache.size >= MAX_TOKENS) this.#cache.clear();
     this.#cache.set(cacheKey, { header, madeMs: nowMs });
     return header;
   }
