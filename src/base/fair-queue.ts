@@ -3,6 +3,9 @@
  * - Space. When it is full, whoever holds the most loses an item. So a flood displaces itself.
  * - Turns. Owners take turns, so a backlog delays only its own owner.
  *
+ * Each item has a "source": its owner, such as a sender, and perhaps a group, such as a room. A "line" is a
+ * named order of turns. Most queues have one, and others one for each kind of work.
+ *
  * An item counts from `add` until it is deleted or dropped. In between, it can wait in a line for its turn,
  * any number of times. An email, for example, waits in a line, is sent, pauses, and waits again for a retry.
  */
@@ -31,6 +34,7 @@ interface Entry<Item> {
   readonly item: Item;
   readonly flow: Flow<Item>;
   bytes: number;
+  /** Whether other items cannot displace it. */
   isPinned: boolean;
   /** The line in which it waits, if any. */
   line: Rotation<Entry<Item>> | null;
@@ -66,7 +70,7 @@ export class FairQueue<Item> {
   readonly #options: FairQueueOptions<Item>;
   readonly #entries = new Map<Item, Entry<Item>>();
   readonly #flows = new Map<string, Flow<Item>>();
-  /** The shares by their key, and by their size. A share or flow with only pinned items ranks as empty. */
+  /** The shares by their key, and by their size. */
   readonly #shares = new Map<string, Rank<Share<Item>>>();
   readonly #ranking = new Ranking<Share<Item>>();
   /** The lines by name, in the order of their turns. A line stays for good, so there must be few names. */
@@ -176,6 +180,7 @@ export class FairQueue<Item> {
     return dropped;
   }
 
+  /** Chooses the item that a share loses, which is one of its largest flow. */
   #victimIn(share: Share<Item> | undefined): Entry<Item> {
     const { drops } = this.#options;
     let victim: Entry<Item> | undefined;
@@ -193,6 +198,7 @@ export class FairQueue<Item> {
     const flow: Flow<Item> = { source, entries: new Set(), parts: [], pinnedCount: 0, bytes: 0 };
     this.#flows.set(flowKey(source), flow);
 
+    // The flow joins its owner's share and its group's. Either may be new.
     const keys =
       source.group === undefined ? [ownerKey(source)] : [ownerKey(source), `group ${source.group}`];
     flow.parts = keys.map((key) => {
@@ -209,6 +215,7 @@ export class FairQueue<Item> {
     this.#charge(flow, -SOURCE_BYTES);
     this.#flows.delete(flowKey(flow.source));
 
+    // A share ends with its last flow.
     for (const { share, rank } of flow.parts) {
       share.flows.delete(rank);
       const shareRank = this.#shares.get(share.key);
@@ -226,6 +233,7 @@ export class FairQueue<Item> {
     this.#rerank(flow);
   }
 
+  /** Updates the ranks of a flow and of its shares. Whatever has only pinned items ranks as empty. */
   #rerank(flow: Flow<Item>): void {
     const canLose = flow.entries.size > flow.pinnedCount;
     for (const { share, rank } of flow.parts) {

@@ -9,7 +9,7 @@ import type { QueueMeter } from './meters.ts';
 interface WorkLimitOptions {
   /** The memory of one piece of work in progress. */
   readonly bytesEach: number;
-  /** How many may be in progress, in all and for one owner. Each further owner takes a little of `max`. */
+  /** How many may be in progress. A few less fit with many owners, because each owner takes memory too. */
   readonly max: number;
   readonly maxPerOwner: number;
 }

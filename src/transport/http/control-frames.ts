@@ -33,9 +33,21 @@ export class ControlFrames {
 
   /** Serves a socket until it closes. Its own `autoPong` must be off. */
   serve(socket: WebSocket): void {
+    const isWithinRate = this.#rateLimitFor(socket);
+    const answer = this.#answererFor(socket);
+
+    socket.on('pong', isWithinRate);
+    socket.on('ping', (ping) => {
+      if (isWithinRate()) answer(ping);
+    });
+  }
+
+  /** Returns a function that counts one ping or pong. Above the rate, it closes the socket and is false. */
+  #rateLimitFor(socket: WebSocket): () => boolean {
     const bucket = new TokenBucket(RATE_LIMIT, performance.now());
     let isTerminated = false;
-    const admits = (): boolean => {
+
+    return () => {
       if (!isTerminated && bucket.isEmpty(performance.now())) {
         isTerminated = true;
         this.#droppedCount += 1;
@@ -44,8 +56,13 @@ export class ControlFrames {
       bucket.take();
       return !isTerminated;
     };
+  }
 
-    // While a pong is unsent, only the newest ping waits. That is allowed (RFC 6455, section 5.5.3).
+  /**
+   * Returns a function that answers a ping. While a pong is unsent, only the newest ping waits. That is
+   * allowed (RFC 6455, section 5.5.3).
+   */
+  #answererFor(socket: WebSocket): (ping: Buffer) => void {
     let isSending = false;
     let waitingPing: Buffer | null = null;
     const setSending = (isNowSending: boolean): void => {
@@ -60,17 +77,17 @@ export class ControlFrames {
     };
 
     this.#socketCount += 1;
-    socket.on('pong', admits).on('ping', (ping) => {
-      if (!admits()) return;
+    socket.once('close', () => {
+      this.#socketCount -= 1;
+      setSending(false);
+    });
+
+    return (ping) => {
       if (waitingPing !== null) this.#droppedCount += 1;
 
       // A copy does not keep the rest of its chunk in memory.
       waitingPing = Buffer.from(ping);
       if (!isSending) sendNext();
-    });
-    socket.once('close', () => {
-      this.#socketCount -= 1;
-      setSending(false);
-    });
+    };
   }
 }

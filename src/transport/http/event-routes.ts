@@ -133,6 +133,7 @@ class Readers {
   readonly subscribed = new Set<StreamReader>();
   /** The readers that use a WebSocket. The others are connections of the HTTP server. */
   readonly sockets = new Set<WebSocket>();
+  /** The readers that were refused or evicted, and the messages that slow readers have missed. */
   droppedReaders = 0;
   droppedMessages = 0;
 }

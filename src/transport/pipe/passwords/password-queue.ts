@@ -187,11 +187,13 @@ export class PasswordJobs {
   }
 }
 
+type Line = 'new' | 'patient' | 'last was right' | 'last was wrong, or closed';
+
 /**
  * The line in which a connection's job waits. The lines take turns, and so do the addresses within a line. So
  * attackers do not delay other users, even at the same address.
  */
-function lineOf({ lastPassword, outbox, wantsQueuePosition }: Connection) {
+function lineOf({ lastPassword, outbox, wantsQueuePosition }: Connection): Line {
   if (lastPassword === 'wrong' || outbox.isAbandoned) return 'last was wrong, or closed';
   if (lastPassword === 'right') return 'last was right';
   return wantsQueuePosition ? 'patient' : 'new';
