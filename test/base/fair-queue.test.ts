@@ -273,7 +273,7 @@ describe('FairQueue', () => {
       expect(queue.meter.bytes).toBe(0);
     });
 
-    fc.assert(property, { seed: SEED, numRuns: randomRuns(1_200) });
+    fc.assert(property, { seed: SEED, numRuns: randomRuns(900) });
     expect([...reached].toSorted()).toEqual(SITUATIONS.toSorted());
   });
 

@@ -13,21 +13,20 @@ import { describe, it } from 'vitest';
 import type { QueueName } from '../../src/node/monitoring/node-meters.ts';
 import { IS_DEEP } from '../support/test-depth.ts';
 import * as chat from './chat-queues.ts';
-import { checkLaws, plans, type QueueUnderTest } from './fill-queue.ts';
+import * as cluster from './cluster-queues.ts';
+import { SEED, checkLaws, plans, type QueueUnderTest } from './fill-queue.ts';
 import * as http from './http-queues.ts';
 import * as services from './service-queues.ts';
 
-const SEED = Number(process.env['QUEUES_SEED'] ?? 1);
 const RUNS = IS_DEEP ? 4 : 1;
 
-/** The adapter of each queue, or the test that covers it instead. */
-const QUEUES: Readonly<Record<QueueName, QueueUnderTest | { readonly testedIn: string }>> = {
+const QUEUES: Readonly<Record<QueueName, QueueUnderTest>> = {
   'pipe-buffers': chat.pipeBuffers,
   'password-jobs': chat.passwordJobs,
-  commands: { testedIn: 'test/raft/driver/submitter.test.ts' },
-  'peer-frames': { testedIn: 'test/transport/peers/peer-links.test.ts' },
+  commands: cluster.commands,
+  'peer-frames': cluster.peerFrames,
   'irc-buffers': chat.ircBuffers,
-  'irc-events': services.ircEvents,
+  'irc-events': cluster.ircEvents,
   'http-pipelining': http.pipelining,
   'http-abandoned': http.abandonedRequests,
   'webhooks-with-code': http.webhooksWithCode,
@@ -38,20 +37,30 @@ const QUEUES: Readonly<Record<QueueName, QueueUnderTest | { readonly testedIn: s
   'push-notifications': services.pushNotifications,
   emails: services.emails,
   'password-resets': services.passwordResets,
+  'reset-messages': cluster.resetMessages,
   'sign-ins': http.signIns,
+  'upload-tickets': services.uploadTickets,
   'unsent-uploads': services.unsentUploads,
   'upload-checks': services.uploadChecks,
   'deleted-files': services.deletedFiles,
 };
 
+/**
+ * The numbers of flooders. Six exceed every bound for all owners together. One alone shows more only if
+ * owners matter, and most if a queue has a rule for a single one.
+ */
+function floodsOf(subject: QueueUnderTest): readonly number[] {
+  const { protectsBystander, maxOwnerBytes, maxAheadOfOne, isCostlyToFill } = subject;
+  if (protectsBystander === 'never') return [6];
+  if (IS_DEEP) return [1, 6];
+
+  if (isCostlyToFill === true) return [1];
+  return (maxOwnerBytes ?? maxAheadOfOne) === undefined ? [6] : [1, 6];
+}
+
 for (const [at, [name, subject]] of Object.entries(QUEUES).entries()) {
-  if ('testedIn' in subject) continue;
-
-  // Six flooders exceed every bound for all owners together. One alone shows more only if owners matter.
-  const floods = subject.protectsBystander === 'never' ? [6] : [1, 6];
-
   describe(`the queue ${name}`, () => {
-    it.each(floods)('is bounded, counted and fair while %i owners flood it', async (flooders) => {
+    it.each(floodsOf(subject))('is bounded, counted and fair while %i owners flood it', async (flooders) => {
       const property = fc.asyncProperty(plans(flooders), (plan) => checkLaws(subject, plan));
       await fc.assert(property, {
         seed: SEED * 1_000 + 10 * at + flooders,

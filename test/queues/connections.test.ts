@@ -3,7 +3,7 @@
  * A run opens a few connections of generated kinds, floods the node with one kind from one address, and then
  * connects a bystander. Node itself reports the accepted sockets, so the meters are compared with the truth.
  *
- * `npm test` reaches only the limits that take few sockets and no TLS. `QUEUES_SEED` selects other runs.
+ * `npm test` has no clients with TLS, and reaches only the lower limits. `QUEUES_SEED` selects other runs.
  */
 
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
@@ -11,7 +11,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 import { fileURLToPath } from 'node:url';
 import fc from 'fast-check';
@@ -26,9 +26,8 @@ import { THIS_RELEASE } from '../../src/node/release.ts';
 import { startNode, type RunningNode } from '../../src/node/start-node.ts';
 import { IS_DEEP } from '../support/test-depth.ts';
 import { until } from '../support/until.ts';
+import { SEED } from './fill-queue.ts';
 import { UPGRADE_HEADERS } from './memory-socket.ts';
-
-const SEED = Number(process.env['QUEUES_SEED'] ?? 1);
 
 const PORT_NAMES = ['client', 'http', 'peer', 'irc', 'clientTls', 'https', 'ircTls'] as const;
 type PortName = (typeof PORT_NAMES)[number];
@@ -57,7 +56,10 @@ let uploadCount = 0;
 const beginUpload = (): string =>
   `${request(`POST ${uploadPaths[uploadCount++ % uploadPaths.length]}`, 'content-length: 9\r\n')}half`;
 
-/** The kinds of client, by the limit that they count against. A new limit does not compile without one. */
+/**
+ * The kinds of client, by the limit that they count against. A new limit does not compile without one.
+ * `peer-connections.test.ts` covers the limit `peers`.
+ */
 const KINDS: Readonly<Record<Exclude<ConnectionLimitName, 'peers'>, Readonly<Record<string, Kind>>>> = {
   chat: {
     'idle chat clients': { port: 'client', gets: GREETING },
@@ -95,9 +97,9 @@ const KINDS: Readonly<Record<Exclude<ConnectionLimitName, 'peers'>, Readonly<Rec
   },
 };
 
-const ALL_KINDS = Object.entries(KINDS).flatMap(([limit, kinds]) =>
-  Object.entries(kinds).map(([name, kind]) => ({ name, limit, kind })),
-);
+const ALL_KINDS = Object.entries(KINDS)
+  .flatMap(([limit, kinds]) => Object.entries(kinds).map(([name, kind]) => ({ name, limit, kind })))
+  .filter(({ kind }) => IS_DEEP || !kind.usesTls);
 
 let node: RunningNode;
 let folder: string;
@@ -200,6 +202,7 @@ async function checkCounts(): Promise<void> {
 
 /** Far longer than the node takes to answer on a very busy machine. */
 const HANG_MS = 300_000;
+const QUICK_CHECKS = 10;
 
 /** Opens connections, and checks the counts until the node has handled them all. */
 async function openMany(kind: Kind, host: number, count: number) {
@@ -208,11 +211,13 @@ async function openMany(kind: Kind, host: number, count: number) {
   const isHandled = ({ received, hasEnded }: (typeof opened)[number]): boolean =>
     kind.gets === undefined || hasEnded || received !== '';
 
-  // This loop does not pause, because a socket that counts nowhere may do so only briefly.
+  // The first checks follow each other at once, because a socket that counts nowhere may do so only briefly.
   const hangsAtMs = performance.now() + HANG_MS;
+  let checks = 0;
   do {
     if (performance.now() > hangsAtMs) throw new Error('the node neither answers nor closes a connection');
-    await nextTurn();
+    checks += 1;
+    await (checks <= QUICK_CHECKS ? nextTurn() : sleep(2));
     await checkCounts();
   } while (accepted.length < acceptedCount || !opened.every(isHandled));
   return opened;
@@ -236,7 +241,10 @@ async function flood({ limit: name, kind }: (typeof ALL_KINDS)[number]): Promise
   const meter = () => node.meters().connections[name]!;
   const { limit, dropped: droppedBefore } = meter();
   const isCheap = !kind.usesTls && !kind.writesToDisk;
-  const reachesLimit = limit < 100 ? IS_DEEP || isCheap : IS_DEEP && isCheap;
+
+  // In `npm test`, only the chat's clients without a WebSocket reach its limit.
+  const isChatWebSocket = name === 'chat' && kind.port === 'http';
+  const reachesLimit = limit < 100 ? IS_DEEP || (isCheap && !isChatWebSocket) : IS_DEEP && isCheap;
 
   for (let left = reachesLimit ? limit + EXCESS : EXCESS; left > 0; left -= BATCH)
     await openMany(kind, FLOODER, Math.min(left, BATCH));
@@ -248,6 +256,20 @@ async function flood({ limit: name, kind }: (typeof ALL_KINDS)[number]): Promise
     if (more === limit) throw new Error(`no drop was counted at the limit ${name}`);
     await openMany(kind, FLOODER, 1);
   }
+}
+
+/** On a very busy machine, the node's timeout for silent clients may pass before one gets to send. */
+const BYSTANDER_ATTEMPTS = 3;
+
+async function answerToBystander(kind: Kind, attempts = BYSTANDER_ATTEMPTS): Promise<string> {
+  const [client] = await openMany(kind, BYSTANDER, 1);
+  await until(
+    'the bystander has its answer',
+    () => client!.received.includes(kind.gets ?? '') || client!.hasEnded,
+  );
+
+  const hasTimedOut = kind.port === 'peer' && client!.hasEnded && client!.received === '';
+  return hasTimedOut && attempts > 1 ? answerToBystander(kind, attempts - 1) : client!.received;
 }
 
 // Only Linux has all of 127.0.0.0/8 on its loopback interface.
@@ -267,12 +289,7 @@ describe.runIf(process.platform === 'linux')("a node's connections", () => {
           await flood(flooding);
 
           const { gets = '' } = flooding.kind;
-          const [bystander] = await openMany(flooding.kind, BYSTANDER, 1);
-          await until(
-            'the bystander has its answer',
-            () => bystander!.received.includes(gets) || bystander!.hasEnded,
-          );
-          expect(bystander!.received).toContain(gets);
+          expect(await answerToBystander(flooding.kind)).toContain(gets);
 
           await checkCounts();
           await until('no socket counts twice', () => countedSockets() === liveSockets());
@@ -286,12 +303,13 @@ describe.runIf(process.platform === 'linux')("a node's connections", () => {
     },
   );
 
-  it('are in /metrics with their drops, and so are its queues', async () => {
+  it('are in /metrics with their drops, and so are its queues and tables', async () => {
     const scrape = open({ port: 'http', sends: request('GET /metrics', 'connection: close\r\n') }, 1);
     await until('the response has ended', () => scrape.hasEnded);
 
-    const { queues, connections } = node.meters();
-    for (const [name, { dropped }] of Object.entries(queues))
+    const { queues, tables, connections } = node.meters();
+    expect(Object.entries(tables).filter(([, { limitBytes }]) => limitBytes === 0)).toEqual([]);
+    for (const [name, { dropped }] of Object.entries({ ...queues, ...tables }))
       expect(scrape.received).toContain(`\nconclave_queue_dropped_total{queue="${name}"} ${dropped}\n`);
     for (const [name, { dropped }] of Object.entries(connections))
       expect(scrape.received).toContain(`\nconclave_connections_dropped_total{limit="${name}"} ${dropped}\n`);

@@ -12,13 +12,14 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
 import { ClientAddresses } from '../../src/transport/http/http-gate.ts';
 import { openWebSockets, pipeSocketHandler } from '../../src/transport/http/web-sockets.ts';
-import { DEFAULT_PIPE_OPTIONS } from '../../src/transport/pipe/pipe-context.ts';
 import { serveChat } from '../support/served-chat.ts';
 import { randomRuns } from '../support/test-depth.ts';
 import { until } from '../support/until.ts';
 import { PipeHarness } from '../transport/pipe/pipe-harness.ts';
+import { SEED } from './fill-queue.ts';
 
-const SEED = Number(process.env['QUEUES_SEED'] ?? 1);
+/** How many commands of a WebSocket may wait. */
+const PIPELINED = 16;
 
 /** One command for each way in which a reply comes about. */
 const COMMANDS = {
@@ -82,6 +83,8 @@ describe("a connection's commands", () => {
 
   it('are answered in order over a WebSocket, although more are sent than may wait', async () => {
     const chat = await serveChat();
+    Object.assign(chat.service.context.options, { pipelinedPerConnection: PIPELINED });
+
     const server = createServer();
     const handler = pipeSocketHandler({
       pipe: chat.server,
@@ -101,7 +104,7 @@ describe("a connection's commands", () => {
     socket.on('message', (data: Buffer) => (output += data.toString()));
     await once(socket, 'open');
 
-    const count = 2 * DEFAULT_PIPE_OPTIONS.pipelinedPerConnection;
+    const count = 10 * PIPELINED;
     const lines = linesOf(
       Array.from({ length: count }, (_, at) => (at % 2 === 0 ? 'from the log' : 'at once')),
     );

@@ -1,4 +1,4 @@
-/* Adapters for the queues in front of outside services and other nodes, and for the tables of uploads. */
+/* Adapters for the queues in front of outside services, and for those of uploads. */
 
 import { randomUUID } from 'node:crypto';
 import { tmpdir } from 'node:os';
@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { vi } from 'vitest';
 import { nodeId } from '../../src/base/ordered-log.ts';
 import { messageId } from '../../src/chat/ids.ts';
-import { OtherNodes } from '../../src/transport/irc/other-nodes.ts';
 import { AccountMail } from '../../src/transport/mail/mail.ts';
 import { PendingResets } from '../../src/transport/mail/pending-resets.ts';
 import { PushNotices } from '../../src/transport/push-notices.ts';
@@ -43,6 +42,8 @@ export const emails: QueueUnderTest = {
   open(onServed) {
     const server = new Gate();
     const failures = new FirstFailures();
+    /** The emails that fail until they are given up. */
+    const hopeless = new Set<number>();
     const mail = new AccountMail({
       views: null as never,
       server: () => ({ server: 'smtp://mail.example', from: 'chat@example.com', user: '', password: '' }),
@@ -52,7 +53,8 @@ export const emails: QueueUnderTest = {
       warn: () => undefined,
       mailer: {
         async send(_server, { subject }) {
-          if (failures.fails(Number(subject))) throw new Error('try again later');
+          if (failures.fails(Number(subject)) || hopeless.has(Number(subject)))
+            throw new Error('try again later');
           await server.wait();
           onServed(Number(subject));
         },
@@ -64,6 +66,7 @@ export const emails: QueueUnderTest = {
       offer(item) {
         // The first flooder fills the queue with retries alone.
         failures.add(item, item.owner === 1 ? 1 : 3);
+        if (item.owner !== BYSTANDER && item.id % 7 === 0) hopeless.add(item.id);
         mail.send(
           { to: 'ann@example.com', subject: `${item.id}`, text: 'x'.repeat(item.bytes) },
           `${item.owner}`,
@@ -73,33 +76,40 @@ export const emails: QueueUnderTest = {
       async relieve(count) {
         await server.release(count);
         if (count < Infinity) return;
-        vi.advanceTimersByTime(RETRY_MS);
-        await settle();
-        await server.release(count);
+
+        for (const pauseMs of [RETRY_MS, 10 * RETRY_MS]) {
+          vi.advanceTimersByTime(pauseMs);
+          await settle();
+          await server.release(count);
+        }
       },
     };
   },
 };
 
-/** An item is a peer's request, and is served when this node takes it over. */
+/** An item is a peer's request. It is served if it is still pending when that peer reports it as finished. */
 export const passwordResets: QueueUnderTest = {
   maxLimitBytes: 2 * MIB,
   maxItemBytes: 254,
   capacity: 1_050,
   protectsBystander: 'never',
   open(onServed) {
-    const resets = new PendingResets(undefined, ({ id, mail }) => {
-      resets.forget(id);
-      onServed(Number(mail));
-    });
+    const resets = new PendingResets(undefined, () => undefined);
+    const waiting: { id: number; requestId: string }[] = [];
 
     return {
       meter: () => resets.meter,
       offer({ id, bytes }) {
-        const request = { id: randomUUID(), mail: `${id}`.padEnd(bytes) };
+        const request = { id: randomUUID(), mail: 'x'.repeat(bytes) };
         resets.receive(JSON.stringify({ kind: 'requested', request, afterMs: 1_000 }));
+        waiting.push({ id, requestId: request.id });
       },
-      relieve: () => vi.advanceTimersByTime(1_000),
+      relieve(count) {
+        for (const { id, requestId } of waiting.splice(0, count)) {
+          if (resets.has(requestId)) onServed(id);
+          resets.receive(JSON.stringify({ kind: 'finished', id: requestId }));
+        }
+      },
     };
   },
 };
@@ -183,43 +193,52 @@ export const pushNotifications: QueueUnderTest = {
   },
 };
 
-/** An item is an IRC event for one other node. */
-export const ircEvents: QueueUnderTest = {
-  maxLimitBytes: MIB / 2,
-  maxItemBytes: 1_000,
-  capacity: 190,
-  protectsBystander: 'never',
-  keepsOrder: true,
-  open(onServed) {
-    const peer = new Gate();
-    const otherNodes = new OtherNodes({
-      others: () => [nodeId('n2')],
-      nowMs: () => 0,
-      async send(_to, body) {
-        await peer.wait();
-        for (const { name } of JSON.parse(body) as { name: string }[]) onServed(Number(name));
-      },
-    });
-
-    return {
-      meter: () => otherNodes.meter,
-      offer: ({ id, bytes }) => otherNodes.broadcast({ kind: 'account', name: `${id}`.padEnd(bytes) }),
-      relieve: (count) => peer.release(count),
-    };
-  },
-};
-
 // ---- uploads ----
 
 /** A folder without files, which writes nothing. */
-const emptyFolder = () =>
+const emptyFolder = (disk?: Gate) =>
   ({
     path: join(tmpdir(), `no-such-folder-${randomUUID()}`),
     writeQueue: { run: () => Promise.resolve() },
     readMetadata: () => Promise.resolve(null),
+    checkFreeSpace: () => disk?.wait(),
   }) as unknown as FileFolder;
 
 const fileIdOf = (id: number): string => id.toString(16).padStart(32, '0');
+
+/** A store without files, whose disk and whose only peer wait at the gate. */
+const storeBehind = (gate: Gate): FileStore =>
+  new FileStore({
+    self: nodeId('n1'),
+    folder: emptyFolder(gate),
+    peers: { holdsUnsent: () => gate.wait().then(() => false) } as never,
+    referencedFiles: () => null,
+    members: () => ['n1', 'n2'].map((id) => ({ id: nodeId(id), role: 'voter' })),
+    isCurrent: () => true,
+    inspect: null as never,
+    warn: () => undefined,
+  });
+
+/** An item is a request for a ticket. It is served once the disk has reported its free space. */
+export const uploadTickets: QueueUnderTest = {
+  maxLimitBytes: 9 * MIB,
+  maxOwnerBytes: 2 * MIB,
+  maxItemBytes: 32,
+  capacity: 1_024,
+  protectsBystander: 'against one',
+  open(onServed) {
+    const disk = new Gate();
+    const store = storeBehind(disk);
+
+    return {
+      meter: () => store.meters.tickets,
+      offer({ id, owner, bytes }) {
+        void store.uploadRefusal(owner, bytes).then((why) => why === null && onServed(id));
+      },
+      relieve: (count) => disk.release(count),
+    };
+  },
+};
 
 /** An item is a message with a file that this node lacks. It is served once the other node has answered. */
 export const uploadChecks: QueueUnderTest = {
@@ -230,16 +249,7 @@ export const uploadChecks: QueueUnderTest = {
   protectsBystander: 'against one',
   open(onServed) {
     const peer = new Gate();
-    const store = new FileStore({
-      self: nodeId('n1'),
-      folder: emptyFolder(),
-      peers: { holdsUnsent: () => peer.wait().then(() => false) } as never,
-      referencedFiles: () => null,
-      members: () => ['n1', 'n2'].map((id) => ({ id: nodeId(id), role: 'voter' })),
-      isCurrent: () => true,
-      inspect: null as never,
-      warn: () => undefined,
-    });
+    const store = storeBehind(peer);
 
     return {
       meter: () => store.meters.checks,
