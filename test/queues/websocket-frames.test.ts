@@ -5,6 +5,7 @@
 
 import { createServer } from 'node:http';
 import type { Duplex } from 'node:stream';
+import { setImmediate } from 'node:timers/promises';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ClientAddresses } from '../../src/transport/http/http-gate.ts';
@@ -62,7 +63,7 @@ describe('a paused WebSocket', () => {
       let count = 0;
       for (; count <= MAX_READS && socket.writable && socket.readableLength === 0; count += 1) {
         socket.push(read);
-        await Promise.resolve();
+        await setImmediate();
       }
       socket.destroy();
       expect(count).toBeLessThan(MAX_READS);
