@@ -42,6 +42,7 @@ async function startServer() {
   abandoned.watch(app);
   for (const [path, answer] of Object.entries(ENDINGS))
     app.get(path, (_request, reply) => gate.wait().then(() => answer(reply)));
+  app.get('/writes-itself', (_request, reply) => void reply.hijack().raw.write('a stream without an end'));
   await app.ready();
 
   const send = (path: string, size: 'short' | 'long'): MemorySocket => {
@@ -57,7 +58,7 @@ async function startServer() {
 describe('requests whose client leaves', () => {
   it('free their space, however their route answers and whenever the client leaves', async () => {
     const moments = ['at once', 'while it waits', 'after the response'] as const;
-    const all = [...Object.keys(ENDINGS), '/unknown'].flatMap((path) =>
+    const all = [...Object.keys(ENDINGS), '/writes-itself', '/unknown'].flatMap((path) =>
       moments.map((leaves) => ({ path, leaves })),
     );
 

@@ -80,6 +80,7 @@ export const commands: QueueUnderTest = {
         for (const item of unapplied.splice(0, count)) {
           sendAll();
           expect(received.shift(), 'the next command at the leader').toBe(textOf(item));
+          expect(submitter.meter.bytes, 'the meter, while it is there').toBeGreaterThan(item.bytes);
 
           const submission = submissions.settle(submitter.applied(submitter.appliedSeq + 1));
           if (submission?.kind === 'node-command') submission.done?.('done');
@@ -178,7 +179,9 @@ export const resetMessages: QueueUnderTest = {
     let recipient = nodeId('n0');
     const send = async (_to: string, _path: string, body: string): Promise<void> => {
       await peers.wait();
-      onServed(Number((JSON.parse(body) as { request: { mail: string } }).request.mail));
+      const id = Number((JSON.parse(body) as { request: { mail: string } }).request.mail);
+      onServed(id);
+      if (id % 2 === 0) throw new Error('the connection broke before the response');
     };
     const resets = new PendingResets({ others: () => [recipient], send }, () => undefined);
 

@@ -107,9 +107,11 @@ describe('the connections of peers', () => {
       const peers = new Peers(node, await node.open({}, { peers: members, timeouts }));
 
       try {
-        for (const name of [...MEMBERS, 'x0']) await peers.greet(name);
-        for (const name of [...MEMBERS, 'x0']) await peers.attach(name);
-        for (const [action, name] of plan) {
+        // The plan begins and ends with peers that have all their connections, and have replaced one.
+        const connectAll = [...MEMBERS, 'x0'].flatMap((name) =>
+          (['greet', 'attach', 'attach'] as const).map((action) => [action, name] as const),
+        );
+        for (const [action, name] of [...connectAll, ...plan, ...connectAll]) {
           await peers[action](name);
           await peers.check();
         }

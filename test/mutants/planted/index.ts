@@ -5,6 +5,7 @@ import { bootstrapBugs } from './bootstrap.ts';
 import { cacheBugs } from './caches.ts';
 import { chatBugs } from './chat.ts';
 import { commitBugs } from './commit.ts';
+import { connectionBugs } from './connections.ts';
 import { conversationBugs } from './conversations.ts';
 import { driverBugs } from './driver.ts';
 import { durabilityBugs } from './durability.ts';
@@ -71,6 +72,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...retentionBugs,
   ...cacheBugs,
   ...queueBugs,
+  ...connectionBugs,
   ...rankBugs,
   ...moderationAndImportBugs,
   ...threadRoomAndProfileBugs,

@@ -1,17 +1,11 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
 const RANKING = 'test/base/ranking.test.ts';
-const SLOTS = 'test/transport/socket-slots.test.ts';
 const MODEL = 'test/base/fair-queue.test.ts';
 const BOUNDS = 'test/queues/bounds.test.ts';
-const CONNECTIONS = 'test/queues/connections.test.ts';
-const ORDER = 'test/queues/reply-order.test.ts';
-const ABANDONED = 'test/queues/abandoned-requests.test.ts';
-const PEERS = 'test/queues/peer-connections.test.ts';
 const LEFTOVERS = 'test/queues/leftovers.test.ts';
-const FRAMES = 'test/queues/websocket-frames.test.ts';
 
-/** Planted bugs in the bounds and meters of queues and connections. */
+/** Planted bugs in the bounds and meters of queues. */
 export const queueBugs: readonly Mutant[] = [
   {
     name: 'queue-forgets-source-bytes',
@@ -203,70 +197,6 @@ export const queueBugs: readonly Mutant[] = [
     heldBy: BOUNDS,
   },
   {
-    name: 'socket-of-irc-client-lingers-uncounted',
-    origin: plantedByUs,
-    breaks: 'A socket whose connection has ended counts against no limit.',
-    file: 'src/transport/pipe/client-sockets.ts',
-    find: 'if (count === 1) this.#lingering.add(tcp);',
-    replace: 'if (count === 1) this.#forget(tcp);',
-    heldBy: CONNECTIONS,
-  },
-  {
-    name: 'socket-that-lingers-blocks-others',
-    origin: plantedByUs,
-    breaks: 'One address fills the node with refused sockets.',
-    file: 'src/transport/pipe/pipe-server.ts',
-    find: '    client.leave();\n',
-    replace: '',
-    heldBy: CONNECTIONS,
-  },
-  {
-    name: 'socket-of-peer-http-uncounted',
-    origin: plantedByUs,
-    breaks: 'HTTP connections to the peer port count against no limit.',
-    file: 'src/transport/http/peer-files.ts',
-    find: '    this.#slots.admit(socket);\n',
-    replace: '',
-    heldBy: CONNECTIONS,
-  },
-  {
-    name: 'socket-of-websocket-counts-twice',
-    origin: plantedByUs,
-    breaks: 'A WebSocket keeps its slot at the HTTP server.',
-    file: 'src/transport/http/connection-slots.ts',
-    find: '(socket: Socket) => slots.release(socket));',
-    replace: '() => undefined);',
-    heldBy: CONNECTIONS,
-  },
-  {
-    name: 'websocket-buffers-tiny-messages',
-    origin: plantedByUs,
-    breaks: 'A paused WebSocket takes thousands of further reads.',
-    file: 'src/transport/http/web-sockets.ts',
-    find: ', readableHighWaterMark: 1',
-    replace: '',
-    heldBy: FRAMES,
-  },
-  {
-    name: 'websocket-takes-any-fragments',
-    origin: plantedByUs,
-    breaks: 'An unfinished message keeps thousands of reads in memory.',
-    file: 'src/transport/http/web-sockets.ts',
-    find: '    maxFragments: MAX_FRAGMENTS,\n',
-    replace: '',
-    heldBy: FRAMES,
-  },
-  {
-    name: 'commands-dropped-after-backpressure',
-    origin: plantedByUs,
-    breaks: 'Commands that waited for space in the output are dropped.',
-    file: 'src/transport/pipe/pipe-service.ts',
-    find: '    this.answers.onDrain(connection);\n    if (connection.waitsForRoom) this.flow.advance(connection);',
-    replace:
-      '    this.answers.onDrain(connection);\n    if (connection.waitsForRoom) connection.framer.discard();',
-    heldBy: ORDER,
-  },
-  {
     name: 'queue-of-emails-keeps-retry-pinned',
     origin: plantedByUs,
     breaks: 'Emails that wait for a retry cannot be displaced, so a flood keeps its space.',
@@ -357,42 +287,6 @@ export const queueBugs: readonly Mutant[] = [
     heldBy: BOUNDS,
   },
   {
-    name: 'socket-of-upload-gets-no-slot-back',
-    origin: plantedByUs,
-    breaks: 'After an upload, its connection counts against no limit.',
-    file: 'src/transport/http/connection-slots.ts',
-    find: '      if (owner !== undefined) slots.take(socket, owner);\n',
-    replace: '',
-    heldBy: CONNECTIONS,
-  },
-  {
-    name: 'socket-slots-never-evict',
-    origin: plantedByUs,
-    breaks: 'The limits for HTTP and TLS connections are not enforced.',
-    file: 'src/transport/socket-slots.ts',
-    find: 'const evicted = wasFull ?',
-    replace: 'const evicted = wasFull && this.#limit < 0 ?',
-    heldBy: SLOTS,
-  },
-  {
-    name: 'abandoned-request-counts-twice',
-    origin: plantedByUs,
-    breaks: 'A request that is passed on to the handler for unknown paths keeps its space for ever.',
-    file: 'src/transport/http/abandoned-requests.ts',
-    find: '      if (this.#unanswered.has(request)) return done();\n',
-    replace: '',
-    heldBy: ABANDONED,
-  },
-  {
-    name: 'abandoned-requests-fill-every-route',
-    origin: plantedByUs,
-    breaks: 'The abandoned requests of all routes together have no bound.',
-    file: 'src/transport/http/abandoned-requests.ts',
-    find: '    if (this.#bytes >= this.#serverSpaceBytes) return false;\n',
-    replace: '',
-    heldBy: ABANDONED,
-  },
-  {
     name: 'queue-of-commands-keeps-withdrawn',
     origin: plantedByUs,
     breaks: 'Withdrawn commands stay in memory while an earlier one waits.',
@@ -465,30 +359,57 @@ export const queueBugs: readonly Mutant[] = [
     heldBy: BOUNDS,
   },
   {
-    name: 'peers-evict-members',
-    origin: plantedByUs,
-    breaks: 'A flood of other nodes closes the connections of members.',
-    file: 'src/transport/peers/incoming-links.ts',
-    find: '    this.#members = peers;\n',
-    replace: '',
-    heldBy: PEERS,
-  },
-  {
-    name: 'peers-keep-old-heartbeats',
-    origin: plantedByUs,
-    breaks: 'A peer can attach any number of connections for heartbeats.',
-    file: 'src/transport/peers/incoming-links.ts',
-    find: '    main.#heartbeats?.close(null);\n',
-    replace: '',
-    heldBy: PEERS,
-  },
-  {
     name: 'reads-that-failed-pile-up',
     origin: plantedByUs,
     breaks: 'Failed reads stay for ever at a node without connections.',
     file: 'src/transport/pipe/linearizable-reads.ts',
     find: '    this.#toRetry = this.#toRetry.filter((waiter) => !waiter.isDropped());\n',
     replace: '',
+    heldBy: LEFTOVERS,
+  },
+  {
+    name: 'queue-of-peer-frames-drops-silently',
+    origin: plantedByUs,
+    breaks: 'Dropped frames are not counted.',
+    file: 'src/transport/peers/outgoing-connection.ts',
+    find: '      return frames.length;\n',
+    replace: '      return 0;\n',
+    heldBy: BOUNDS,
+  },
+  {
+    name: 'queue-of-commands-hides-withdrawn',
+    origin: plantedByUs,
+    breaks: 'The bytes of withdrawn commands are neither counted nor freed.',
+    file: 'src/raft/driver/submitter.ts',
+    find: '    this.#withdrawnBytes += bytesOf(queued);\n',
+    replace: '',
+    heldBy: BOUNDS,
+  },
+  {
+    name: 'queue-of-commands-ignores-window',
+    origin: plantedByUs,
+    breaks: 'Numbered commands do not count.',
+    file: 'src/raft/driver/submitter.ts',
+    find: ' + this.#withdrawnBytes + this.#windowBytes;',
+    replace: ' + this.#withdrawnBytes;',
+    heldBy: BOUNDS,
+  },
+  {
+    name: 'queue-of-work-keeps-failed',
+    origin: plantedByUs,
+    breaks: 'Work that fails keeps its space for ever.',
+    file: 'src/base/work-limit.ts',
+    find: '.finally(() => this.#running.delete(slot));',
+    replace: '.then((result) => (this.#running.delete(slot), result));',
+    heldBy: BOUNDS,
+  },
+  {
+    name: 'reads-that-wait-are-swept',
+    origin: plantedByUs,
+    breaks: 'A caller that still waits loses its read.',
+    file: 'src/transport/pipe/linearizable-reads.ts',
+    find: 'if (waiter.isDropped()) this.#waiters.delete(read);',
+    replace: 'if (waiter) this.#waiters.delete(read);',
     heldBy: LEFTOVERS,
   },
 ];
