@@ -248,7 +248,9 @@ export class PushNotices {
   }
 
   /** Schedules the newest of one conversation's deferred messages that still causes a notification. */
-  #endPause(deferrals: readonly Deferral[], nowMs: number): void {
+  #endPause(ended: readonly Deferral[], nowMs: number): void {
+    // The batch of another pause that ended in this poll may have displaced some.
+    const deferrals = ended.filter((deferral) => this.#queue.has(deferral));
     const newest = deferrals.at(-1);
     if (newest === undefined) return;
 
