@@ -1,7 +1,7 @@
 /*
  * Every queue in a node's list of meters obeys the laws in `fill-queue.ts`:
  * - It stays within its bound, and a flood reaches that bound.
- * - Its meter covers what it holds, and returns to 0.
+ * - Its meter covers what it holds, and returns to 0, also if its clients leave.
  * - Each item is served once, or is counted as dropped.
  * - A flood displaces and delays only itself.
  *
@@ -45,6 +45,9 @@ const QUEUES: Readonly<Record<QueueName, QueueUnderTest>> = {
   'deleted-files': services.deletedFiles,
 };
 
+/** Further adapters, for items that wait in another stage of their queue. */
+const STAGES = { 'push-notifications during a pause': services.deferredNotifications };
+
 /**
  * The numbers of flooders. Six exceed every bound for all owners together. One alone shows more only if
  * owners matter, and most if a queue has a rule for a single one.
@@ -58,7 +61,7 @@ function floodsOf(subject: QueueUnderTest): readonly number[] {
   return (maxOwnerBytes ?? maxAheadOfOne) === undefined ? [6] : [1, 6];
 }
 
-for (const [at, [name, subject]] of Object.entries(QUEUES).entries()) {
+for (const [at, [name, subject]] of Object.entries({ ...QUEUES, ...STAGES }).entries()) {
   describe(`the queue ${name}`, () => {
     it.each(floodsOf(subject))('is bounded, counted and fair while %i owners flood it', async (flooders) => {
       const property = fc.asyncProperty(plans(flooders), (plan) => checkLaws(subject, plan));

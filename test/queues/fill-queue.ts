@@ -6,7 +6,7 @@
  * The owners 1, 2, … flood the queue. The "bystander" offers a few small items, before and during that.
  */
 
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
 import { expect, vi } from 'vitest';
 import type { QueueMeter } from '../../src/base/meters.ts';
@@ -34,6 +34,8 @@ export interface OpenQueue {
   sweep?(): unknown;
   /** The bytes that the component certainly holds now, if they can be seen from outside. */
   heldBytes?(): number;
+  /** Closes the connections of all clients, if the queue has to notice that. */
+  disconnectAll?(): unknown;
   close?(): unknown;
 }
 
@@ -207,6 +209,24 @@ async function play(subject: QueueUnderTest, plan: Plan, run: Run): Promise<void
   else expect(dropped, 'drops, against lost items').toBe(lostCount);
 
   checkFairness(subject, plan, run);
+  if (queue.disconnectAll !== undefined) await checkDisconnections(plan, run);
+}
+
+/** Each poll lets the component do some work, so even a very busy machine needs far fewer. */
+export const MAX_POLLS = 2_000;
+
+/** The flooders offer some more items, and leave while those wait. */
+async function checkDisconnections({ flooders }: Plan, run: Run): Promise<void> {
+  const { queue } = run;
+  for (let count = 0; count < 3 * flooders; count += 1) await run.offer(1 + (count % flooders), 10);
+  expect((await run.checkBound()).bytes, 'the meter, before the clients leave').toBeGreaterThan(0);
+
+  await queue.disconnectAll?.();
+  for (let polls = 0; polls < MAX_POLLS && queue.meter().bytes > 0; polls += 1) {
+    await queue.relieve(Infinity);
+    await sleep(5);
+  }
+  expect(queue.meter().bytes, 'the meter, after all clients have left').toBe(0);
 }
 
 function checkFairness(subject: QueueUnderTest, { flooders }: Plan, run: Run): void {

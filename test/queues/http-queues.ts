@@ -15,7 +15,16 @@ import { SingleSignOn } from '../../src/transport/sso/single-sign-on.ts';
 import { adminSourceWith } from '../transport/http/admin/stub-admin-source.ts';
 import { STUB_HOOK } from '../transport/http/stub-hook.ts';
 import { statusWith } from '../transport/http/stub-status.ts';
-import { BYSTANDER, Gate, MIB, addressOf, settle, type Item, type QueueUnderTest } from './fill-queue.ts';
+import {
+  BYSTANDER,
+  Gate,
+  MAX_POLLS,
+  MIB,
+  addressOf,
+  settle,
+  type Item,
+  type QueueUnderTest,
+} from './fill-queue.ts';
 import { MemorySocket, UPGRADE_HEADERS, unreadBytesOf } from './memory-socket.ts';
 
 const MAX_CONNECTIONS = 1_000;
@@ -30,24 +39,28 @@ async function startServer(options: Partial<HttpServerOptions>) {
     ...options,
   });
 
+  const sockets: MemorySocket[] = [];
+  const disconnectAll = async (): Promise<void> => {
+    for (const socket of sockets.splice(0)) socket.destroy();
+    await settle();
+  };
+
   /** Opens a connection, sends these pieces, and lets the server handle them. */
   const connect = async (owner: number, ...pieces: readonly (string | Buffer)[]): Promise<MemorySocket> => {
     const socket = new MemorySocket(addressOf(owner));
+    sockets.push(socket);
     server.accept(socket.asSocket);
     for (const piece of pieces) socket.push(piece);
     await settle();
     return socket;
   };
-  return { connect, meters: () => server.meters(), close: () => server.close() };
+  return { connect, disconnectAll, meters: () => server.meters(), close: () => server.close() };
 }
 
 /** The head of a request. @param headers each with its line break. */
 const head = (line: string, headers = ''): string => `${line} HTTP/1.1\r\nhost: localhost\r\n${headers}\r\n`;
 const padding = (bytes: number): string => `padding: ${'x'.repeat(bytes)}\r\n`;
 const statusOf = ({ received }: MemorySocket): number => Number(received.slice('HTTP/1.1 '.length, 12));
-
-/** Each poll lets the server do some work, so even a very busy machine needs far fewer. */
-const MAX_POLLS = 2_000;
 
 /** Waits for what a real timer or a time budget delays. It gives up if nothing has happened for long. */
 async function untilAll(
@@ -117,6 +130,7 @@ const unfinishedBodies = (
         }
         await settle();
       },
+      disconnectAll: server.disconnectAll,
       close: server.close,
     };
   },
@@ -165,6 +179,7 @@ export const webhooksWithUnknownCode: QueueUnderTest = {
         reportAnswered();
       },
       sweep: reportAnswered,
+      disconnectAll: server.disconnectAll,
       close: server.close,
     };
   },
@@ -222,6 +237,7 @@ export const pipelining: QueueUnderTest = {
           onServed(id);
         }
       },
+      disconnectAll: server.disconnectAll,
       close: server.close,
     };
   },
@@ -253,6 +269,7 @@ export const abandonedRequests: QueueUnderTest = {
         await cluster.release(Infinity);
         for (const id of waiting.splice(0)) onServed(id);
       },
+      disconnectAll: server.disconnectAll,
       close: server.close,
     };
   },
@@ -290,6 +307,7 @@ export const signIns: QueueUnderTest = {
         for (const [socket, id] of waiting)
           if (statusOf(socket) === 302 && waiting.delete(socket)) onServed(id);
       },
+      disconnectAll: server.disconnectAll,
       close: server.close,
     };
   },
@@ -335,7 +353,7 @@ async function startWithReaders(usesWebSocket: (owner: number) => boolean, onSer
       }
     },
     async close() {
-      for (const { socket } of readers.values()) socket.destroy();
+      await server.disconnectAll();
       await server.close();
     },
   };

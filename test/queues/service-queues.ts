@@ -117,15 +117,12 @@ export const passwordResets: QueueUnderTest = {
 /**
  * An item is a message for one browser, whose address has the item's size. The flooders with an even number
  * share a conversation. An item is served once its request begins, because it then leaves the queue.
+ * @param users with `quiet`, they have paused their notifications until the last relief.
  */
-export const pushNotifications: QueueUnderTest = {
-  maxLimitBytes: 16 * MIB,
-  maxItemBytes: 100_000,
-  capacity: 200,
-  protectsBystander: 'always',
-  maxAhead: 32 + 8 * 7,
-  maxAheadOfOne: 0,
-  open(onServed) {
+const openNotifications =
+  (users: 'available' | 'quiet', limitBytes?: number): QueueUnderTest['open'] =>
+  (onServed) => {
+    let isQuiet = users === 'quiet';
     const service = new Gate();
     const failures = new FirstFailures();
     const items = new Map<number, Item & { readonly address: string }>();
@@ -142,7 +139,7 @@ export const pushNotifications: QueueUnderTest = {
       },
       noticeFor: (_account: number, id: number) => ({ text: `${id}` }),
       subscriptions: (account: number) => [items.get(account)],
-      quietUntilMs: () => 0,
+      quietUntilMs: () => (isQuiet ? Infinity : 0),
     };
     const conversations = { isOnline: () => false, activityMatch: () => [].values() };
     const notices = new PushNotices({
@@ -155,6 +152,7 @@ export const pushNotifications: QueueUnderTest = {
       warn: () => undefined,
       nowMs: () => nowMs,
       wallTimeMs: () => nowMs,
+      ...(limitBytes !== undefined && { limitBytes }),
       sender: {
         async send(_browser, { text }) {
           if (failures.fails(Number(text))) return { kind: 'later', afterMs: RETRY_MS };
@@ -172,15 +170,15 @@ export const pushNotifications: QueueUnderTest = {
     return {
       meter: () => notices.meter,
       offer(item) {
-        failures.add(item, 3);
+        if (!isQuiet) failures.add(item, 3);
         items.set(item.id, { ...item, address: 'x'.repeat(item.bytes) });
         notices.onMessage(messageId(item.id));
         return poll();
       },
       async relieve(count) {
         await service.release(count);
-
         if (count < Infinity) return;
+        isQuiet = false;
 
         // A request that fails at once frees its slot a turn later, when no other may be at the gate.
         for (let round = 0; round < 9 && notices.meter.bytes > 0; round += 1) {
@@ -190,7 +188,25 @@ export const pushNotifications: QueueUnderTest = {
         }
       },
     };
-  },
+  };
+
+export const pushNotifications: QueueUnderTest = {
+  maxLimitBytes: 16 * MIB,
+  maxItemBytes: 100_000,
+  capacity: 200,
+  protectsBystander: 'always',
+  maxAhead: 32 + 8 * 7,
+  maxAheadOfOne: 0,
+  open: openNotifications('available'),
+};
+
+/** A deferred notification is small, whatever its browser's address is. So this queue has a low bound. */
+export const deferredNotifications: QueueUnderTest = {
+  maxLimitBytes: MIB / 8,
+  maxItemBytes: 100,
+  capacity: 350,
+  protectsBystander: 'always',
+  open: openNotifications('quiet', MIB / 8),
 };
 
 // ---- uploads ----

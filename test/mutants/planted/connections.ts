@@ -163,4 +163,13 @@ export const connectionBugs: readonly Mutant[] = [
     replace: 'if (this.#sockets.size < Infinity) return true;',
     heldBy: CONNECTIONS,
   },
+  {
+    name: 'socket-slots-evict-silently',
+    origin: plantedByUs,
+    breaks: 'Evicted sockets are not counted.',
+    file: 'src/transport/socket-slots.ts',
+    find: '    this.#evictedCount += 1;\n',
+    replace: '',
+    heldBy: SLOTS,
+  },
 ];

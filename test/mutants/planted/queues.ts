@@ -412,4 +412,22 @@ export const queueBugs: readonly Mutant[] = [
     replace: 'if (waiter) this.#waiters.delete(read);',
     heldBy: LEFTOVERS,
   },
+  {
+    name: 'queue-of-pipelined-requests-keeps-closed',
+    origin: plantedByUs,
+    breaks: "A closed connection's backlog stays in the queue.",
+    file: 'src/transport/http/pipelining.ts',
+    find: '    this.#queue.delete(socket);\n    dropBacklog',
+    replace: '    dropBacklog',
+    heldBy: BOUNDS,
+  },
+  {
+    name: 'queue-of-deferred-notifications-uncounted',
+    origin: plantedByUs,
+    breaks: 'A notification that waits for the end of a pause is outside the queue.',
+    file: 'src/transport/push-notices.ts',
+    find: 'this.#admit(deferral) ? this.#deferrals.add(deferral) : undefined',
+    replace: 'this.#deferrals.add(deferral)',
+    heldBy: BOUNDS,
+  },
 ];
