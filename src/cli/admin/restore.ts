@@ -6,8 +6,8 @@
  * in place. The other nodes start empty and copy the chat from there.
  */
 
-import { dirname, resolve } from 'node:path';
-import { existsSync, renameSync, rmSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { existsSync } from 'node:fs';
 import { nodeDataDir, type ClusterConfig } from '../../config/cluster-config.ts';
 import {
   endOfFolder,
@@ -16,7 +16,6 @@ import {
   readNodeFolder,
   type FolderChat,
   type FolderEnd,
-  type SavedChat,
 } from '../../node/backups/saved-chat.ts';
 import { backupFilesFolder, checkBackupFiles, checkFiles } from '../../node/backups/backup-files.ts';
 import { restoreFiles } from '../../node/backups/restore-files.ts';
@@ -44,9 +43,10 @@ import {
 } from '../output.ts';
 import { queryFromSeeds, type NodeAddress } from '../api/query-cluster.ts';
 import { readerCredentials } from '../api/credentials.ts';
+import { buildDraft, publishDraft, refuseHalfPublished } from '../node/folder-draft.ts';
 import { isThisMachine, configToStart, type StartOptions } from '../node/preflight.ts';
 import { describeRestoredFiles } from './describe-files.ts';
-import { adoptTree, syncFolder } from '../../disk/durable-files.ts';
+import { adoptTree } from '../../disk/durable-files.ts';
 import { filesFolder } from '../../node/node-files.ts';
 import { parseAddress, type Address } from '../../config/address.ts';
 import type { ClusterMember } from '../../raft/driver/members-payload.ts';
@@ -90,9 +90,12 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
   const externalServices = chat.machine.integrations();
   const suspension = externalServices === null ? null : suspendedWarning(externalServices.undecided);
 
-  const draft = await createDraft(chat, config, bootstrapNode);
-  const files = await restoreFiles(checked, backupFilesFolder(resolve(file)), draft, 'copied');
-  publishDraft(nodeDataDir(config, bootstrapNode), localFolders);
+  const path = nodeDataDir(config, bootstrapNode);
+  const files = await buildDraft(path, async (draft) => {
+    await createClusterFrom(chat, config, bootstrapNode, draft);
+    return restoreFiles(checked, backupFilesFolder(resolve(file)), draft, 'copied');
+  });
+  replaceFolders(config, path);
 
   printLines(
     `A new cluster is ready to start. It has ${summary}.`,
@@ -228,7 +231,7 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
   const configuredAnswers = await queryLeaderlessNodes(config.nodes, options.config);
   const localFolders = localNodeFolders(config);
   assertUnused(localFolders);
-  refuseHalfPublished(config);
+  for (const configured of config.nodes) refuseHalfPublished(nodeDataDir(config, configured.id));
   const foldersWithData = await readLogEnds(localFolders);
   const { node, path } = chooseFolder(foldersWithData, id, config);
 
@@ -262,11 +265,14 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
   }
 
   // Link the uploaded files from the old folder into the new one, which gets the old one's owner.
-  const draft = await createDraft(chat, config, node);
-  const checked = await checkFiles(chat, filesFolder(path));
-  const files = await restoreFiles(checked, filesFolder(path), draft, 'linked');
-  adoptTree(draft, path);
-  const oldPaths = publishDraft(path, localFolders);
+  const files = await buildDraft(path, async (draft) => {
+    await createClusterFrom(chat, config, node, draft);
+    const checked = await checkFiles(chat, filesFolder(path));
+    const linked = await restoreFiles(checked, filesFolder(path), draft, 'linked');
+    adoptTree(draft, path);
+    return linked;
+  });
+  const oldPaths = replaceFolders(config, path);
 
   printLines(
     '',
@@ -448,59 +454,17 @@ function assertUnused(folders: readonly NodeFolder[]): void {
   }
 }
 
-/** Where the data folder at `path` is built. No node starts from there, so a failure leaves no half chat. */
-const draftOf = (path: string): string => `${path}.restoring`;
-
-/** Writes the new cluster's state into a draft of the node's folder, and returns the draft's path. */
-async function createDraft(chat: SavedChat, config: ClusterConfig, node: NodeId): Promise<string> {
-  const draft = draftOf(nodeDataDir(config, node));
-  rmSync(draft, { recursive: true, force: true });
-  await createClusterFrom(chat, config, node, draft);
-  return draft;
-}
-
 /**
- * Durably renames each old folder to `PATH.old-N`, and the draft to `path`. Nothing is deleted.
- * @returns the new paths of the old folders.
+ * Puts the draft of the folder at `path` in place, and returns the new paths of this machine's old folders.
+ * @throws {CliError} if a node has started while the draft was built.
  */
-function publishDraft(path: string, oldFolders: readonly NodeFolder[]): readonly string[] {
-  // The folder at `path` goes last. After an interruption, `recover` would otherwise choose an older one.
-  const paths = oldFolders.map((old) => old.path);
-  const inOrder = [...paths.filter((old) => old !== path), ...paths.filter((old) => old === path)];
-
-  const oldPaths = inOrder.map((old) => {
-    const renamed = oldPathOf(old, countOldFolders(old) + 1);
-    renameSync(old, renamed);
-    return renamed;
-  });
-  renameSync(draftOf(path), path);
-  syncFolder(dirname(path));
-  return oldPaths.toSorted();
-}
-
-const oldPathOf = (path: string, number: number): string => `${path}.old-${number}`;
-
-/** Counts the folders `PATH.old-1`, `PATH.old-2` and so on, up to the first gap. */
-function countOldFolders(path: string): number {
-  let count = 0;
-  while (existsSync(oldPathOf(path, count + 1))) count += 1;
-  return count;
-}
-
-/** @throws {CliError} if an earlier command has ended between the last two renames of `publishDraft`. */
-function refuseHalfPublished(config: ClusterConfig): void {
-  for (const { id } of config.nodes) {
-    const path = nodeDataDir(config, id);
-    const isHalfPublished = !existsSync(path) && existsSync(draftOf(path)) && countOldFolders(path) > 0;
-    if (!isHalfPublished) continue;
-
-    const [from, to] = [oldPathOf(path, countOldFolders(path)), path].map((it) =>
-      shellPath(it, process.cwd()),
-    );
-    throw new CliError(
-      `an earlier command was interrupted after it had renamed the data folder of ${id}. Rename it back, and run this command again: mv ${from} ${to}`,
-    );
-  }
+function replaceFolders(config: ClusterConfig, path: string): readonly string[] {
+  const folders = localNodeFolders(config);
+  assertUnused(folders);
+  return publishDraft(
+    path,
+    folders.map((folder) => folder.path),
+  );
 }
 
 /**

@@ -32,6 +32,7 @@ import { ListenError } from '../../transport/listen-error.ts';
 import { queryNode } from '../api/query-node.ts';
 import { tryToListen } from '../../node/settings/start-check.ts';
 import { joinWithAnd } from '../../base/join-with-and.ts';
+import { refuseHalfPublished } from './folder-draft.ts';
 
 export interface StartOptions {
   /** The file that `--config` names. */
@@ -137,7 +138,12 @@ export function checkedNodeId(id: string): string {
  *   configured yet, or if the nodes already run.
  */
 export async function preflight(config: ClusterConfig, nodes: readonly NodeConfig[]): Promise<void> {
-  for (const node of nodes) checkDataFolder(config, nodeDataDir(config, node.id));
+  for (const node of nodes) {
+    const folder = nodeDataDir(config, node.id);
+    checkDataFolder(config, folder);
+    refuseHalfPublished(folder);
+  }
+
   for (const node of nodes) {
     for (const endpoint of ENDPOINTS) {
       const address = node[endpoint];

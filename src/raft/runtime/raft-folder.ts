@@ -415,9 +415,13 @@ export async function bootstrapFromState(applier: Applier<unknown>, cluster: New
       forgotCluster: false,
       doubt: null,
     });
-  } finally {
+  } catch (error) {
+    // The unfinished folder may have filled the disk.
     await disk.close();
+    await rm(unfinished, { recursive: true, force: true });
+    throw error;
   }
+  await disk.close();
 
   renameSync(unfinished, path);
   syncFolder(dirname(path));

@@ -1,0 +1,114 @@
+/* Tests how `restore` and `recover` replace a data folder. Each folder has one file here, with a label. */
+
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { buildDraft, publishDraft, refuseHalfPublished } from '../../../src/cli/node/folder-draft.ts';
+import { preflight } from '../../../src/cli/node/preflight.ts';
+import { resolveConfig } from '../../../src/config/load-config.ts';
+
+let dataDir: string;
+let n1: string;
+
+beforeEach(() => {
+  dataDir = mkdtempSync(join(tmpdir(), 'conclave-draft-'));
+  n1 = join(dataDir, 'n1');
+  createFolder(n1, 'survivor');
+});
+afterEach(() => rmSync(dataDir, { recursive: true }));
+
+function createFolder(path: string, label: string): void {
+  mkdirSync(path);
+  writeFileSync(join(path, 'label'), label);
+}
+
+/** The label of each folder, by the folder's name. */
+const labels = () =>
+  Object.fromEntries(
+    readdirSync(dataDir).map((name) => [name, readFileSync(join(dataDir, name, 'label'), 'utf8')]),
+  );
+
+const buildNew = (path: string) => buildDraft(path, async (draft) => createFolder(draft, 'new'));
+
+/** Leaves what a command leaves if it is killed between its last two renames. */
+async function publishHalf(): Promise<void> {
+  await buildNew(n1);
+  renameSync(n1, `${n1}.old-1`);
+}
+
+describe('replacing a data folder', () => {
+  it('renames the old folders only when the draft is published, and deletes none', async () => {
+    const n2 = join(dataDir, 'n2');
+    createFolder(n2, 'neighbor');
+    createFolder(`${n1}.old-1`, 'earlier');
+
+    await buildNew(n1);
+    expect(labels()).toMatchObject({ n1: 'survivor', n2: 'neighbor' });
+
+    expect(publishDraft(n1, [n1, n2])).toEqual([`${n1}.old-2`, `${n2}.old-1`]);
+    expect(labels()).toEqual({
+      n1: 'new',
+      'n1.old-1': 'earlier',
+      'n1.old-2': 'survivor',
+      'n2.old-1': 'neighbor',
+    });
+  });
+
+  it('leaves only the old folder if the draft cannot be finished', async () => {
+    const building = buildDraft(n1, async (draft) => {
+      createFolder(draft, 'half');
+      throw new Error('the disk is full');
+    });
+
+    await expect(building).rejects.toThrow('the disk is full');
+    expect(labels()).toEqual({ n1: 'survivor' });
+  });
+
+  it('replaces the draft of a killed command', async () => {
+    await buildDraft(n1, async (draft) => createFolder(draft, 'abandoned'));
+    await buildNew(n1);
+
+    publishDraft(n1, [n1]);
+    expect(labels()).toEqual({ n1: 'new', 'n1.old-1': 'survivor' });
+  });
+});
+
+describe('an interruption between the two renames', () => {
+  it("names the survivor's folder, even if an earlier one has a higher number", async () => {
+    createFolder(`${n1}.old-2`, 'earlier');
+    await publishHalf();
+    expect(() => refuseHalfPublished(n1)).toThrow(/: mv \S+n1\.old-1 \S+n1$/);
+  });
+
+  it('keeps the node from starting with an empty folder', async () => {
+    const nodes = [{ id: 'n1', peer: '127.0.0.1:7001', client: '127.0.0.1:6666', http: '127.0.0.1:8001' }];
+    const config = resolveConfig(JSON.stringify({ dataDir, nodes }), join(dataDir, 'cluster.config.json'));
+
+    await publishHalf();
+    await expect(preflight(config, config.nodes)).rejects.toThrow('was interrupted');
+  });
+
+  it('is not confused with an abandoned draft next to the folder of an earlier recovery', async () => {
+    renameSync(n1, `${n1}.old-1`);
+    await buildNew(n1);
+    expect(() => refuseHalfPublished(n1)).not.toThrow();
+  });
+
+  it("is not confused with an abandoned draft of a node that another node's recovery has emptied", async () => {
+    const n2 = join(dataDir, 'n2');
+    await buildNew(n1);
+    await buildNew(n2);
+
+    publishDraft(n2, [n1]);
+    expect(() => refuseHalfPublished(n1)).not.toThrow();
+  });
+});
