@@ -37,14 +37,17 @@ const OWNER_ONLY = 0o600;
  * new content. Blocks until the file is durable. On failure, throws the system's error and leaves the file
  * unchanged.
  *
- * An existing file keeps its owner and permissions. A new file is accessible only to the folder's owner.
+ * An existing file keeps its owner and permissions. A new file belongs to the folder's owner, and by default
+ * is accessible to nobody else.
+ * @param mode the permissions of a new file.
  */
-export function replaceFile(path: string, content: Uint8Array | string): void {
+export function replaceFile(path: string, content: Uint8Array | string, mode: number = OWNER_ONLY): void {
   const tempPath = `${path}${TEMP_SUFFIX}`;
   rmSync(tempPath, { force: true });
 
   try {
     withFile(tempPath, 'wx', (file) => {
+      if (mode !== OWNER_ONLY) fchmodSync(file, mode);
       copyPermissions(file, tempPath, path);
       writeWhole(file, typeof content === 'string' ? Buffer.from(content) : content, 0);
       fsyncSync(file);

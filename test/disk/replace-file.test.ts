@@ -51,6 +51,13 @@ describe('replaceFile', () => {
     expect(statSync(path).mode & 0o777).toBe(0o600);
   });
 
+  it('gives the requested permissions to a new file, but not to an existing one', () => {
+    const path = join(folder, 'kept.json');
+    replaceFile(path, 'first', 0o644);
+    replaceFile(path, 'second', 0o640);
+    expect(statSync(path).mode & 0o777).toBe(0o644);
+  });
+
   it('keeps the old contents and leaves no temporary file if the disk is full', () => {
     const path = join(folder, 'kept.json');
     writeFileSync(path, 'as it was');

@@ -6,7 +6,7 @@
  * 4. `updateRemoteConfig` adds it to the configuration files of the other machines.
  */
 
-import { chmodSync, existsSync, rmSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isWildcardHost, parseAddress } from '../../config/address.ts';
@@ -115,7 +115,7 @@ export async function joinCommand(hostArgument: string, options: JoinOptions): P
 }
 
 /** Runs all steps, even if one fails. A full disk, for example, allows deleting but not rewriting a file. */
-function rollBack(undo: RollbackSteps): void {
+export function rollBack(undo: RollbackSteps): void {
   for (const step of undo.toReversed()) {
     try {
       step();
@@ -243,8 +243,7 @@ function copyIfMissing(host: string, file: string, mode: number, undo: RollbackS
   // The file appears whole or not at all, because the next attempt would take half a copy for the real one.
   makeFolder(dirname(file));
   undo.push(() => rmSync(file, { force: true }));
-  replaceFile(file, text);
-  chmodSync(file, mode);
+  replaceFile(file, text, mode);
 }
 
 /**
@@ -369,8 +368,7 @@ function updateRemoteConfig(
   replacedId: string | undefined,
   memberIds: readonly string[],
 ): boolean {
-  const [path, tempPath] = [file, `${file}.new`].map(shellQuote);
-  const oldText = ssh(host, `cat ${path}`);
+  const oldText = ssh(host, `cat ${shellQuote(file)}`);
   if (oldText === null) return false;
   try {
     // A file lists at most `MAX_NODES` nodes, but a cluster may have more members. A file that is full of
@@ -384,11 +382,22 @@ function updateRemoteConfig(
     resolveConfig(text, file);
     if (text === oldText) return true;
 
-    // The copy has the file's owner and permissions. It gets the new text, and then replaces the file.
-    const replaceCommand = `cp -p --remove-destination ${path} ${tempPath} && cat > ${tempPath} && mv ${tempPath} ${path}`;
-    return ssh(host, replaceCommand, text) !== null;
+    return ssh(host, replacementCommand(file, text), text) !== null;
   } catch (error) {
     if (error instanceof ConfigError) return false;
     throw error;
   }
+}
+
+/** Returns a shell command that replaces a file with its input, if all of `text` has arrived there. */
+export function replacementCommand(file: string, text: string): string {
+  const [path, tempPath] = [file, `${file}.new`].map(shellQuote);
+  return [
+    // The copy has the file's owner and permissions.
+    `cp -p --remove-destination ${path} ${tempPath}`,
+    `cat > ${tempPath}`,
+    // A connection that breaks looks like the end of the input, so `cat` succeeds even then.
+    `wc -c < ${tempPath} | grep -qw ${Buffer.byteLength(text)}`,
+    `mv ${tempPath} ${path}`,
+  ].join(' && ');
 }
