@@ -25,7 +25,7 @@ export interface RestartOptions {
 export interface RestartCluster {
   /** Fetches the status of all nodes. */
   queryNodes(): Promise<readonly NodeAnswer[]>;
-  /** Sends a request to the leader among these nodes. Never rejects. */
+  /** Sends a request to the leader among these nodes, or else to the first that runs. Never rejects. */
   sendToLeader(
     answers: readonly NodeAnswer[],
     request: AdminRequest,
@@ -65,6 +65,8 @@ export async function restartCommand(
     if (obstacle !== NOT_ITS_TURN) spareSinceMs = performance.now();
 
     if (performance.now() - startedAtMs > options.wait * 1_000) {
+      // An attempt may have got the permit, and then found an obstacle.
+      await returnPermit(id, cluster);
       printError(
         `conclave: ${id} was not restarted. ${obstacle}`,
         `To restart it anyway: systemctl restart ${unit}`,
@@ -74,19 +76,20 @@ export async function restartCommand(
     if (obstacle !== lastPrinted) printLines(`Waiting to restart ${id}. ${obstacle}`);
     lastPrinted = obstacle;
 
-    // After a transfer, ask for the permit at once. If the new leader waits for a restart too, it would
-    // otherwise take the permit first, and hand the leadership back.
+    // After a transfer, ask for the permit at once, because a leader of 0.7.1 or earlier has not reserved it.
     if (obstacle !== TRANSFERRED) await sleep(POLL_EVERY_MS);
   }
 
   const hasStarted = await systemctl('restart', unit);
-  // Return the permit, whether or not the node has started.
-  await cluster.sendToLeader(await cluster.queryNodes(), {
-    method: 'DELETE',
-    path: `/members/${id}/restart`,
-  });
+  await returnPermit(id, cluster);
   if (!hasStarted) printError(`conclave: ${id} did not restart. ${failureOf(unit)}`);
   return hasStarted ? EXIT.ok : EXIT.failed;
+}
+
+/** Lets the next node restart. Nothing happens unless this node holds the permit. */
+async function returnPermit(id: string, cluster: RestartCluster): Promise<void> {
+  const request = { method: 'DELETE', path: `/members/${id}/restart` } as const;
+  await cluster.sendToLeader(await cluster.queryNodes(), request);
 }
 
 async function ownId(options: RestartOptions): Promise<string> {
@@ -158,7 +161,13 @@ export async function tryGetRestartPermit(
   if (term !== judgeCluster(before).term) return 'The leader has changed.';
   if (leader !== id) return null;
 
-  // This node leads. It hands over first, and a later attempt asks the new leader for a permit.
+  // This node leads, so it hands over first, and a later attempt asks the new leader for the permit. Whoever
+  // that will be reserves it now. Otherwise the new leader's own command could take it and hand the
+  // leadership back, and neither node would ever restart.
+  const reservation = { method: 'POST', path: `/members/${id}/restart`, body: { nextTerm: true } } as const;
+  const followers = after.filter(({ kind, node }) => kind === 'up' && node !== id);
+  await Promise.all(followers.map((follower) => cluster.sendToLeader([follower], reservation)));
+
   const transfer = await cluster.sendToLeader(after, { method: 'POST', path: '/transfer' });
   return transfer.code === 'done' ? TRANSFERRED : transfer.message;
 }

@@ -15,8 +15,8 @@ import { adminSourceWith } from '../../transport/http/admin/stub-admin-source.ts
 import { statusWith } from '../../transport/http/stub-status.ts';
 
 /**
- * A fake cluster whose leader, n1 at first, serves the real HTTP routes. A transfer makes n2 the leader.
- * `changes` overrides fields in a node's status.
+ * A fake cluster whose nodes serve the real HTTP routes. n1 leads at first, and a transfer makes n2 the
+ * leader. `changes` overrides fields in a node's status.
  */
 class FakeCluster implements RestartCluster {
   leader = 'n1';
@@ -26,16 +26,7 @@ class FakeCluster implements RestartCluster {
   /** Runs after each response of the leader. */
   afterResponse = (): unknown => undefined;
   readonly #ids: readonly string[];
-  readonly #app = buildHttpApp({
-    address: { host: '127.0.0.1', port: 0 },
-    source: { status: () => this.#status(this.leader), ready: () => ({ ready: true, why: '' }) },
-    admin: adminSourceWith({
-      administer: (_transfer, done) => {
-        [this.leader, this.term] = ['n2', this.term + 1];
-        done({ kind: 'done', what: '' });
-      },
-    }),
-  });
+  readonly #apps = new Map<string, ReturnType<typeof buildHttpApp>>();
 
   constructor(size = 3) {
     this.#ids = Array.from({ length: size }, (_, index) => `n${index + 1}`);
@@ -48,8 +39,9 @@ class FakeCluster implements RestartCluster {
         : { kind: 'up', node: nodeId(id), status: this.#status(id) },
     );
 
-  sendToLeader: RestartCluster['sendToLeader'] = async (_answers, { method, path }) => {
-    const reply = await this.#app.inject({ method, url: path });
+  sendToLeader: RestartCluster['sendToLeader'] = async (answers, { method, path, body = {} }) => {
+    const target = answers.find(({ node }) => node === this.leader) ?? answers[0];
+    const reply = await this.#appOf(target?.node ?? this.leader).inject({ method, url: path, body });
     this.afterResponse();
     return reply.json();
   };
@@ -58,6 +50,23 @@ class FakeCluster implements RestartCluster {
     tryGetRestartPermit(id, this, waitedMs);
 
   release = (id: string) => this.sendToLeader([], { method: 'DELETE', path: `/members/${id}/restart` });
+
+  #appOf(node: string): ReturnType<typeof buildHttpApp> {
+    const app =
+      this.#apps.get(node) ??
+      buildHttpApp({
+        address: { host: '127.0.0.1', port: 0 },
+        source: { status: () => this.#status(node), ready: () => ({ ready: true, why: '' }) },
+        admin: adminSourceWith({
+          administer: (_transfer, done) => {
+            [this.leader, this.term] = ['n2', this.term + 1];
+            done({ kind: 'done', what: '' });
+          },
+        }),
+      });
+    this.#apps.set(node, app);
+    return app;
+  }
 
   #status(node: string): NodeStatus {
     const { leader, term } = this;
@@ -128,6 +137,16 @@ describe('conclave restart', () => {
       'n2',
     ]);
     expect(await cluster.requestPermit('n1')).toBeNull();
+  });
+
+  it('keeps the permit across the transfer, even if the new leader asks for it first', async () => {
+    const cluster = new FakeCluster();
+    await cluster.requestPermit('n1');
+    expect([await cluster.requestPermit('n2'), cluster.leader]).toEqual(['n1 is restarting.', 'n2']);
+    expect(await cluster.requestPermit('n1')).toBeNull();
+
+    await cluster.release('n1');
+    expect(await cluster.requestPermit('n3')).toBeNull();
   });
 
   it('keeps leadership while another node holds the permit', async () => {

@@ -1,4 +1,5 @@
 import type { FastifyInstance } from 'fastify';
+import { z } from 'zod';
 import type { AdminSource } from './admin-source.ts';
 import { NodeName, badRequest } from './admin-bodies.ts';
 import { send, type AdminReply } from './admin-replies.ts';
@@ -11,6 +12,8 @@ import type { StatusSource } from '../../../status/node-status.ts';
  */
 export const PERMIT_MS = 30_000;
 
+const ReservationBody = z.object({ nextTerm: z.literal(true) });
+
 interface Permit {
   readonly node: string;
   readonly term: number;
@@ -21,6 +24,9 @@ interface Permit {
  * `POST /members/:id/restart` takes the leader's single restart permit, and `DELETE` returns it. Without it,
  * machines upgraded at the same time would each see a healthy cluster and restart together. The permit
  * protects availability, not data, and expires with the leader's term.
+ *
+ * A leader transfers leadership before it restarts, which begins the next term. To keep its permit, it first
+ * sends the `POST` with `{ "nextTerm": true }` to each follower.
  */
 export function addRestartRoutes(
   app: FastifyInstance,
@@ -29,8 +35,16 @@ export function addRestartRoutes(
 ): void {
   let permit: Permit | null = null;
 
-  const acquire = (node: string): AdminReply => {
-    const { role, term } = source.status();
+  const reserve = (node: string): AdminReply => {
+    const { term } = source.status();
+    permit = { node, term: term + 1, endsAtMs: performance.now() + PERMIT_MS };
+    return { code: 'done', message: `${node} may restart if this node becomes the next leader.` };
+  };
+
+  const acquire = (node: string, body: unknown): AdminReply => {
+    const { role, term, leader } = source.status();
+    if (role === 'follower' && node === leader && ReservationBody.safeParse(body).success)
+      return reserve(node);
     if (role !== 'leader') return { code: 'refused', message: 'Only the leader permits restarts.' };
 
     const now = performance.now();
@@ -55,7 +69,7 @@ export function addRestartRoutes(
       admits('own-machine'),
       (request, reply) => {
         const id = NodeName.safeParse(request.params.id);
-        const answer = id.success ? handle(id.data) : badRequest(id.error);
+        const answer = id.success ? handle(id.data, request.body) : badRequest(id.error);
         if (answer.code === 'done') admin.logRequest(request.operator, `${request.method} ${request.url}`);
         send(reply, answer);
       },
