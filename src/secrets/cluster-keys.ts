@@ -221,6 +221,8 @@ const PSK_OPTIONS: SecureContextOptions = {
 
 /** The server has no certificate, so a handshake can only succeed with a pre-shared key. */
 const SERVER_CONTEXT = createSecureContext(PSK_OPTIONS);
+/** The client trusts no certificate, so that only the key can authenticate the server. */
+const CLIENT_CONTEXT = createSecureContext({ ...PSK_OPTIONS, ca: [] });
 
 /**
  * The diagnostics channel that publishes each TLS socket wrapped around another socket, like Node's
@@ -274,10 +276,8 @@ export function acceptPsk(
  */
 export function connectPsk(socket: Socket, { identity, key }: SharedKey): TLSSocket {
   const secured = connect({
-    ...PSK_OPTIONS,
     socket,
-    // Trust no certificate, so that only the key can authenticate the server.
-    ca: [],
+    secureContext: CLIENT_CONTEXT,
     checkServerIdentity: () => undefined,
     pskCallback: () => ({ identity, psk: key }),
   });
