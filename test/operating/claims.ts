@@ -1,7 +1,7 @@
 /* Small tools for the checks: failing with a sentence, waiting, and looking at files. */
 
 import { createHash } from 'node:crypto';
-import { existsSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Damage } from './plan.ts';
@@ -21,9 +21,9 @@ export function checkNone(items: readonly string[], broken: string): void {
   check(items.length === 0, `${broken}: ${items.join(', ')}`);
 }
 
-const POLL_MS = 100;
+const POLL_MS = 200;
 /** Together, these polls last longer than any pause of the product, on the clock of `host/clock.ts`. */
-const MAX_POLLS = 900;
+const MAX_POLLS = 450;
 
 /** Polls until `probe` returns something other than `undefined` or `false`, and resolves with that. */
 export async function eventually<Found>(
@@ -48,6 +48,9 @@ export const contentOf = (path: string): Buffer | null => (existsSync(path) ? re
 
 export const hasContent = (path: string, content: Buffer): boolean =>
   contentOf(path)?.equals(content) === true;
+
+/** Whether only its owner has access to a file. */
+export const isPrivate = (path: string): boolean => (statSync(path).mode & 0o077) === 0;
 
 /** The checksum of every file below a folder, by its relative path. */
 export type Tree = ReadonlyMap<string, string>;

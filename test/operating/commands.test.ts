@@ -1,6 +1,8 @@
 /*
  * An operator's command that succeeds has told the truth, and one that fails has lost nothing and names the
  * cause. docs/testing.md describes the parts. `OPERATING_SEED` and `OPERATING_RUNS` select other runs.
+ *
+ * A plan decides its whole run, including the elections, because `host/` replaces time, threads and chance.
  */
 
 import process from 'node:process';
@@ -12,7 +14,7 @@ import { PlayerProcess } from './player-process.ts';
 import { requiredSituations, stillMissing } from './situations.ts';
 
 const SEED = Number(process.env['OPERATING_SEED'] ?? 1);
-const RUNS = Number(process.env['OPERATING_RUNS'] ?? randomRuns(18));
+const RUNS = Number(process.env['OPERATING_RUNS'] ?? randomRuns(24));
 /** If this many further runs miss a situation, the generator no longer produces it. */
 const MAX_EXTRA_RUNS = 30;
 

@@ -6,6 +6,7 @@
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import pino from 'pino';
 import { nodeId } from '../../src/base/ordered-log.ts';
 import { configToRun, preflight } from '../../src/cli/node/preflight.ts';
@@ -37,8 +38,8 @@ export class Machine implements Programs {
   /** The last line of its node's journal. */
   journal = '';
   canUseSsh = true;
-  /** Called when `systemctl restart` is about to stop the running node. */
-  beforeRestart: () => void = () => undefined;
+  /** Called when `systemctl restart` is about to stop the running node, which waits for it. */
+  beforeRestart: () => unknown = () => undefined;
   #process: HostedProcess | null = null;
   /** Null while the node is down or starting. */
   #node: RunningNode | null = null;
@@ -102,6 +103,9 @@ export class Machine implements Programs {
 
   /** Does what `conclave node` does, without its signal handlers and its log. */
   async #startNode(): Promise<RunningNode> {
+    // The files of a killed predecessor, such as its lock, are closed before the next timer fires.
+    await sleep(1);
+
     const config = configToRun({ config: this.configFile }, this.root, this.id);
     const ownEntries = config.nodes.filter(({ id }) => id === this.id);
     await preflight(config, ownEntries);
@@ -137,7 +141,7 @@ export class Machine implements Programs {
   /** Handles `enable --now` and `restart`. As with the shipped unit, they return when the node is ready. */
   async systemctl(args: readonly string[]): Promise<number> {
     if (args[0] === 'restart') {
-      if (this.isRunning) this.beforeRestart();
+      if (this.isRunning) await this.beforeRestart();
       await this.stop();
     }
 

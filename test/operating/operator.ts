@@ -50,8 +50,8 @@ const STEPS_OF: Readonly<Record<InterruptionKind, readonly Step[]>> = {
 const RESTART_MS = 2_000;
 
 /**
- * How long a command keeps its normal clock while a trouble may block it. This is enough for a replacement.
- * Waiting out the command's 75 seconds would cost hundreds of TLS handshakes.
+ * How long, on the clock of `host/clock.ts`, a command keeps its normal pace while a trouble may block it.
+ * This is enough for a replacement. Waiting out its 75 seconds would cost hundreds of TLS handshakes.
  */
 const PATIENCE_MS = 7_000;
 
@@ -244,7 +244,7 @@ export class Operator {
     if (victim === undefined) return {};
 
     this.world.note(`    (${victim.id} is killed)`);
-    victim.kill();
+    this.world.site.crash(victim);
     this.hasKilledNode = true;
     this.#causes.push(absenceOf(victim));
 

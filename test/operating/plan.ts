@@ -194,6 +194,8 @@ export interface Round<Name extends CommandName = CommandName> {
 }
 
 export interface Plan {
+  /** Decides all random values of the nodes and commands. */
+  readonly seed: number;
   readonly nodes: 1 | 3;
   readonly rounds: readonly Round[];
 }

@@ -26,7 +26,8 @@ export class Planner {
 
     const orders = fc.shuffledSubarray([...COMMAND_NAMES], { minLength: COMMAND_NAMES.length });
     const [commands = []] = this.#sample(orders, 1);
-    return { nodes, rounds: commands.map((command) => this.#novelRound(command, nodes)) };
+    const rounds = commands.map((command) => this.#novelRound(command, nodes));
+    return { seed: this.#seeds.next().value as number, nodes, rounds };
   }
 
   #novelRound(command: CommandName, nodes: number): Round {

@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Violation, check, contentOf } from './claims.ts';
+import { seedChance } from './host/chance.ts';
 import { disks } from './host/disks.ts';
 import { programsByHost } from './host/programs.ts';
 import { namesOf } from './ledger.ts';
@@ -52,6 +53,7 @@ export async function play(
   ports: Ports,
   crashed: Promise<never>,
 ): Promise<Played> {
+  seedChance(plan.seed);
   const folder = mkdtempSync(join(parent, 'run-'));
   const world = new World(folder, ports);
 

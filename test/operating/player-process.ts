@@ -21,20 +21,29 @@ const PROJECT = fileURLToPath(new URL('../..', import.meta.url));
 /** CommonJS dependencies load Node's modules with `require`, which an ES module lacks. */
 const REQUIRE = "import{createRequire as _require}from'node:module';const require=_require(import.meta.url);";
 
-/** Little code is hot here, so optimizing it costs more than it saves, and so do the collector's threads. */
-const EXEC_ARGV = ['--no-opt', '--single-threaded-gc', '--max-semi-space-size=32'];
+/**
+ * Little code is hot here, so optimizing it costs more than it saves, and so do the collector's threads. A
+ * heap that starts large saves the collections by which it would grow.
+ */
+const EXEC_ARGV = [
+  '--no-opt',
+  '--single-threaded-gc',
+  '--min-semi-space-size=32',
+  '--max-semi-space-size=32',
+  '--initial-old-space-size=300',
+];
 
 export class PlayerProcess {
   readonly #folder = mkdtempSync(join(tmpdir(), 'conclave-operating-'));
   readonly #ports = new ReservedPorts();
   #child: ChildProcess | null = null;
 
-  /** Bundles the player, and the thread that inspects uploads, where the product expects a build to be. */
+  /** Bundles the player where the product expects a build to be. */
   async build(): Promise<void> {
     copyFileSync(join(PROJECT, 'package.json'), join(this.#folder, 'package.json'));
     await build({
       absWorkingDir: PROJECT,
-      entryPoints: { player: 'test/operating/player.ts', 'uploads/file-look': 'src/uploads/file-look.ts' },
+      entryPoints: ['test/operating/player.ts'],
       outdir: join(this.#folder, 'dist'),
       bundle: true,
       platform: 'node',

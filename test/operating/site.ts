@@ -1,6 +1,6 @@
 /* All machines of one run, and the model of the cluster that they form: its ID and its members. */
 
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { NEWEST } from '../../src/chat/version-table.ts';
 import { newSecret } from '../../src/secrets/cluster-keys.ts';
@@ -41,6 +41,7 @@ export class Site {
   /** Null until the cluster has been founded. */
   clusterId: string | null = null;
   readonly #secret = newSecret();
+  readonly #mistyped = new Set<Machine>();
 
   constructor(folder: string, ports: Ports) {
     this.folder = folder;
@@ -70,7 +71,24 @@ export class Site {
       http: this.addressOf(it, 'http'),
     }));
     writeFileSync(machine.configFile, JSON.stringify({ dataDir, nodes, ...SETTINGS }, null, 2));
+    if (existsSync(machine.secretFile)) return;
     writeSecretFile(machine.secretFile, { secrets: [this.#secret], plainPeers: 'refused', operators: [] });
+  }
+
+  /** Names another data folder in the configuration of a running member. `correctTypo` undoes that. */
+  mistypeFolder(machine: Machine): void {
+    this.#mistyped.add(machine);
+    this.configure(machine, this.members, 'mistyped');
+  }
+
+  correctTypo(machine: Machine): void {
+    if (this.#mistyped.delete(machine)) this.configure(machine);
+  }
+
+  /** Kills a node. A typo goes with it, because only a running node knows which folder was meant. */
+  crash(machine: Machine): void {
+    machine.kill();
+    this.correctTypo(machine);
   }
 
   /** Makes a machine found a cluster of its own, with the same secret. Its other data stays. */

@@ -33,7 +33,8 @@ export async function requiredSituations(): Promise<readonly string[]> {
     const { troubles, interruptions } = HAZARDS[command];
     return [...troubles, ...interruptions].map((it) => `${IS_DEEP ? command : ANY_COMMAND} meets ${it}`);
   });
-  const ofEveryRun = [...new Set(hazards), ...COMMAND_NAMES.map((command) => `${command} succeeds`)];
+  const successes = COMMAND_NAMES.map((command) => `${command} succeeds`);
+  const ofEveryRun = [...new Set(hazards), ...successes, 'all nodes restart in turn'];
   if (!IS_DEEP) return ofEveryRun;
 
   // `snapshot` meets no trouble that makes it fail.

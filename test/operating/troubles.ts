@@ -142,11 +142,11 @@ export const TROUBLES: Readonly<Record<TroubleKind, Begin>> = {
     if (site.statusOf(subject) === null) return null;
 
     world.note(`(dataDir is mistyped on ${subject.host})`);
-    site.configure(subject, site.members, 'mistyped');
+    site.mistypeFolder(subject);
     await sleep(RELOAD_MS);
 
     const end = async (): Promise<void> => {
-      site.configure(subject);
+      site.correctTypo(subject);
       await sleep(RELOAD_MS);
     };
     return { cause: /dataDir/, end };
@@ -166,7 +166,7 @@ async function takeDown(world: World, machine: Machine): Promise<ActiveTrouble |
   if (site.statusOf(machine) === null) return null;
 
   world.note(`(${machine.id} is killed)`);
-  machine.kill();
+  site.crash(machine);
 
   const able = site.running.filter(({ root }) => disks.space.get(root) !== 'full');
   if (able.length >= majorityOf(site.members.length))

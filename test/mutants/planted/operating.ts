@@ -7,6 +7,7 @@ const DOWNLOADS_SOURCE = 'src/cli/admin/backup-downloads.ts';
 const RESTORE_SOURCE = 'src/cli/admin/restore.ts';
 const JOIN_SOURCE = 'src/cli/setup/join.ts';
 const RESTART_SOURCE = 'src/cli/setup/restart.ts';
+const PERMIT_SOURCE = 'src/transport/http/admin/restart-routes.ts';
 
 const bugs: readonly Mutant[] = [
   {
@@ -194,6 +195,22 @@ const bugs: readonly Mutant[] = [
     file: JOIN_SOURCE,
     find: '  if (oldText === null) return false;',
     replace: '  if (oldText === null) return true;',
+  },
+  {
+    name: 'restart-permit-for-everybody',
+    origin: plantedByUs,
+    breaks: 'The leader lets several nodes restart at once.',
+    file: PERMIT_SOURCE,
+    find: 'if (holder !== null && holder !== node) return',
+    replace: "if (holder === '') return",
+  },
+  {
+    name: 'restart-keeps-its-permit',
+    origin: plantedByUs,
+    breaks: 'A restart does not return its permit, and so keeps the other machines waiting.',
+    file: PERMIT_SOURCE,
+    find: '    if (permit?.node === node) permit = null;\n',
+    replace: '',
   },
 ];
 

@@ -1,5 +1,5 @@
 /*
- * A clock that skips the waiting. While any process has work, or the disk or a socket is busy, it nearly
+ * A clock that skips the waiting. While any process has work, or a socket has events, it nearly
  * stands still. Otherwise it jumps to the next timer.
  *
  * So the product keeps its real timeouts, and none of them expires because the machine that runs the test is
@@ -16,19 +16,19 @@ const realDateNow = Date.now;
 /** The turns of the event loop without any event, after which nothing is under way. */
 const QUIET_TURNS = 2;
 /** The time that each busy turn takes. Without it, a loop that polls the clock would never end. */
-const TURN_MS = 0.005;
+const TURN_MS = 2 ** -8;
+/** Each run begins at a whole minute of both clocks, so that its periodic work falls on the same steps. */
+const MINUTE_MS = 60_000;
 
 /** The further milliseconds that an impatient process counts for each one that passes. */
 const IMPATIENCE = 100;
 
 const pendingTimers = new Set<Timer>();
-let nowMs = performance.now();
+let nowMs = MINUTE_MS;
 /** The wall-clock time at which `nowMs` was 0. */
 let originMs = realDateNow() - nowMs;
 /** Grows whenever a callback is scheduled or runs. */
 let activity = 0;
-let busyOperations = 0;
-let state: 'stopped' | 'turning' | 'waiting-for-operations' = 'stopped';
 
 /** Implements what the product and its libraries use of Node's `Timeout`. */
 class Timer {
@@ -68,27 +68,17 @@ class Timer {
   }
 }
 
-/**
- * Keeps the clock from jumping during work that the event loop cannot see, such as that of the thread pool.
- * Returns the function to call when the work has ended.
- */
-export function beginOperation(): () => void {
-  busyOperations += 1;
-  return () => {
-    busyOperations -= 1;
-    activity += 1;
-    if (state === 'waiting-for-operations' && busyOperations === 0) keepTurning();
-  };
-}
-
-/** Runs the clock until `work` has ended. It starts at the real time, which the times of files follow. */
+/** Runs the clock until `work` has ended. It starts near the real time, which the times of files follow. */
 export async function withClock<Result>(work: () => Promise<Result>): Promise<Result> {
-  originMs = realDateNow() - nowMs;
-  keepTurning();
+  const nextMinute = (ms: number): number => Math.ceil(ms / MINUTE_MS) * MINUTE_MS;
+  nowMs = nextMinute(nowMs);
+  originMs = nextMinute(realDateNow()) - nowMs;
+
+  scheduleTurn();
   try {
     return await work();
   } finally {
-    state = 'stopped';
+    clearImmediate(nextTurn);
     pendingTimers.clear();
   }
 }
@@ -97,20 +87,13 @@ let lastEvents = 0;
 let quietTurns = 0;
 let nextTurn: NodeJS.Immediate | undefined;
 
-function keepTurning(): void {
-  state = 'turning';
-  nextTurn ??= runAs(undefined, () => realImmediate(turn));
+function scheduleTurn(): void {
+  nextTurn = realImmediate(turn);
 }
 
 /** Runs once in each turn of the event loop, and fires at most one timer. */
 function turn(): void {
-  nextTurn = undefined;
-  if (state === 'stopped') return;
-  if (busyOperations > 0) {
-    state = 'waiting-for-operations';
-    return;
-  }
-  keepTurning();
+  scheduleTurn();
 
   // Data that is sent over loopback arrives at once, and libuv counts it as an event in the next turn.
   const events = activity + performance.nodeTiming.uvMetricsInfo.events;
@@ -133,7 +116,7 @@ function earliestTimer(): Timer | undefined {
 
 type Callback = (...args: readonly unknown[]) => void;
 
-/** Replaces the timers and clocks of this process. Node's own modules keep the real ones. */
+/** Replaces the timers and clocks of this process. `network.ts` replaces those of Node's sockets. */
 export function installClock(): void {
   const realClear = clearTimeout;
   const clear = (timer?: Timer | NodeJS.Timeout): void =>
@@ -141,7 +124,9 @@ export function installClock(): void {
   const wallMs = (): number => Math.floor(originMs + nowMs);
 
   performance.now = processTimeMs;
+  performance.eventLoopUtilization = () => ({ idle: nowMs, active: 0, utilization: 0 });
   Date.now = wallMs;
+  AbortSignal.timeout = timeoutSignal;
   Object.assign(timers, { setTimeout: pause });
   Object.assign(globalThis, {
     setTimeout: (callback: Callback, ms: number, ...args: readonly unknown[]) =>
@@ -161,6 +146,12 @@ export function installClock(): void {
 function processTimeMs(): number {
   const impatientMs = Math.max(0, nowMs - (currentProcess()?.impatientFromMs ?? Infinity));
   return nowMs + IMPATIENCE * impatientMs;
+}
+
+function timeoutSignal(ms: number): AbortSignal {
+  const controller = new AbortController();
+  setTimeout(() => controller.abort(new DOMException('The operation timed out', 'TimeoutError')), ms);
+  return controller.signal;
 }
 
 function countedImmediate(callback: Callback, ...args: readonly unknown[]): NodeJS.Immediate {

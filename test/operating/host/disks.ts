@@ -2,16 +2,14 @@
  * Puts faults between the hosted processes and the real file system, by wrapping the functions of `node:fs`.
  * A disk is a folder. It can be full or slow, and single files on it can be unreadable.
  *
- * Each function exists in three styles: blocking, with a callback, and with a promise. All three go through
- * `Call`, which decides before the real function runs, and keeps the books afterwards.
+ * Only the blocking functions are wrapped, and `thread-pool.ts` builds the others from them. Each goes
+ * through `Call`, which decides before the real function runs, and keeps the books afterwards.
  */
 
 import fs from 'node:fs';
-import type { FileHandle } from 'node:fs/promises';
 import { constants } from 'node:os';
 import { resolve, sep } from 'node:path';
 import { LOG_RESERVE_BYTES } from '../../../src/uploads/file-folder.ts';
-import { beginOperation } from './clock.ts';
 import { EndedError, currentProcess, runAs, type DiskFault, type HostedProcess } from './hosted-process.ts';
 import { UnsyncedPaths, movedPath } from './unsynced-paths.ts';
 
@@ -39,6 +37,15 @@ export function spaceAt(path: string): DiskSpace {
   for (const [folder, space] of disks.space) if ((path + sep).startsWith(folder + sep)) return space;
   return 'ample';
 }
+
+/** How long a slow disk delays an asynchronous call; undefined if it does not. */
+export function delayOf(functionName: string, args: readonly unknown[]): number | undefined {
+  if (functionName !== 'rename') return undefined;
+  return [...disks.slow].find(([prefix]) => String(args[0]).startsWith(prefix))?.[1];
+}
+
+/** The kernel's tables of sockets follow real time, and list other tests too. Not every system has them. */
+const SOCKET_TABLES = '/proc/net/';
 
 const unsyncedByProcess = new WeakMap<HostedProcess, UnsyncedPaths>();
 
@@ -118,12 +125,6 @@ class Call {
     this.#creates = mayCreate && !real.existsSync(this.#path);
   }
 
-  /** How long a slow disk delays the call; undefined if it does not. */
-  get delayMs(): number | undefined {
-    if (this.#name !== 'rename') return undefined;
-    return [...disks.slow].find(([prefix]) => String(this.#args[0]).startsWith(prefix))?.[1];
-  }
-
   /** Throws the error with which the call fails, if any. */
   admit(): void {
     if (this.#owner.hasEnded) throw new EndedError();
@@ -141,6 +142,7 @@ class Call {
 
   #fault(): DiskFault | null {
     if (disks.unreadable.has(this.#path) && this.#name !== 'close') return 'EIO';
+    if (this.#path.startsWith(SOCKET_TABLES)) return 'EIO';
 
     if (this.#needsSpace()) {
       const fault = this.#owner.step('write');
@@ -191,7 +193,7 @@ class Call {
     if (this.#creates) unsynced?.named(this.#path);
     if (effect === 'writes' || effect === 'fills') unsynced?.written(this.#path);
     if (effect === 'syncs') unsynced?.synced(this.#path);
-    if (effect === 'opens') trackFile(this.#owner, result as number | FileHandle, this.#path);
+    if (effect === 'opens') trackFile(this.#owner, result as number, this.#path);
 
     if (effect === 'renames') {
       const from = resolve(String(this.#args[0]));
@@ -220,38 +222,16 @@ function expireLock(descriptor: number, path: string): void {
 }
 
 /** Remembers the path of an open file, and closes it when its process ends. */
-function trackFile(owner: HostedProcess, file: number | FileHandle, path: string): void {
-  const descriptor = typeof file === 'number' ? file : file.fd;
+function trackFile(owner: HostedProcess, descriptor: number, path: string): void {
   const close = (): void => {
     openFiles.delete(descriptor);
     expireLock(descriptor, path);
-    if (typeof file === 'number') real.closeSync(file);
-    else void file.close();
+    real.closeSync(descriptor);
   };
 
-  // Operations on the descriptor may still be in the thread pool. A timer fires only after they have ended.
+  // The error handlers of an ended process still run, and must not find another file under that number.
   const forget = owner.atEnd(() => runAs(undefined, () => setTimeout(close, 0)));
   openFiles.set(descriptor, { path, forget });
-  if (typeof file !== 'number') wrapHandle(file);
-}
-
-/** The methods of a `FileHandle` that the product uses, with the functions that do the same. */
-const HANDLE_METHODS = {
-  close: 'close',
-  datasync: 'fdatasync',
-  read: 'read',
-  stat: 'fstat',
-  sync: 'fsync',
-  write: 'write',
-  writeFile: 'writeFile',
-} as const;
-
-function wrapHandle(handle: FileHandle): void {
-  for (const [method, name] of Object.entries(HANDLE_METHODS)) {
-    const original = (Reflect.get(handle, method) as AnyFunction).bind(handle);
-    const wrapped = withPromise(name, (_fd, ...args) => original(...args));
-    Reflect.set(handle, method, (...args: readonly unknown[]) => wrapped(handle.fd, ...args));
-  }
 }
 
 /** Whether a real blocking function is running. It may call others, which are no steps of their own. */
@@ -272,7 +252,7 @@ function callOf(name: FunctionName, args: readonly unknown[]): Call | null {
   return owner === undefined || isInRealFunction ? null : new Call(owner, name, args);
 }
 
-const blocking =
+const wrap =
   (name: FunctionName, original: AnyFunction): AnyFunction =>
   (...args) => {
     const call = callOf(name, args);
@@ -285,72 +265,8 @@ const blocking =
     return value;
   };
 
-type Done = (error: unknown, ...results: readonly unknown[]) => void;
-
-/** Runs an asynchronous call. `done` is never called for a process that has ended. */
-function runLater(call: Call | null, start: (done: Done) => void, done: Done): void {
-  const owner = currentProcess();
-  const finish: Done = (error, ...results) => {
-    if (!error) call?.succeeded(results[0]);
-    if (owner?.hasEnded !== true) done(error, ...results);
-  };
-
-  const run = (): void => {
-    try {
-      call?.admit();
-    } catch (error) {
-      return void setImmediate(finish, error);
-    }
-
-    const ownResult = call?.ownResult ?? null;
-    if (ownResult !== null) return void setImmediate(finish, null, ownResult.value);
-
-    call?.begin();
-    const endOperation = beginOperation();
-    const onDone: Done = (...outcome) => {
-      endOperation();
-      runAs(owner, () => finish(...outcome));
-    };
-    // The real function may call others, which are no steps of their own, and must end even after a kill.
-    runAs(undefined, () => start(onDone));
-  };
-
-  const delayMs = call?.delayMs;
-  if (delayMs === undefined) run();
-  else setTimeout(run, delayMs);
-}
-
-const withCallback =
-  (name: FunctionName, original: AnyFunction): AnyFunction =>
-  (...all) => {
-    // The callback of `close` is optional.
-    const hasCallback = typeof all.at(-1) === 'function';
-    const args = hasCallback ? all.slice(0, -1) : all;
-    const callback = hasCallback ? (all.at(-1) as Done) : () => undefined;
-    runLater(callOf(name, args), (done) => original(...args, done), callback);
-  };
-
-const withPromise =
-  (name: FunctionName, original: AnyFunction): AnyFunction =>
-  (...args) =>
-    new Promise((fulfil, reject) => {
-      const start = (done: Done): void =>
-        void (original(...args) as Promise<unknown>).then((result) => done(null, result), done);
-      runLater(callOf(name, args), start, (error, result) => (error ? reject(error) : fulfil(result)));
-    });
-
-/** Wraps the functions of `node:fs` in this process. */
+/** Wraps the blocking functions of `node:fs` in this process. */
 export function installDisks(): void {
-  for (const name of Object.keys(EFFECTS) as FunctionName[]) {
-    const styles = [
-      [fs, `${name}Sync`, blocking],
-      [fs, name, withCallback],
-      [fs.promises, name, withPromise],
-    ] as const;
-
-    for (const [module, key, wrap] of styles) {
-      const original = Reflect.get(module, key) as AnyFunction | undefined;
-      if (original !== undefined) Reflect.set(module, key, wrap(name, original));
-    }
-  }
+  for (const name of Object.keys(EFFECTS) as FunctionName[])
+    Reflect.set(fs, `${name}Sync`, wrap(name, Reflect.get(fs, `${name}Sync`) as AnyFunction));
 }

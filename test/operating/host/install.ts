@@ -4,15 +4,19 @@
  */
 
 import { syncBuiltinESMExports } from 'node:module';
+import { installChance } from './chance.ts';
 import { installClock } from './clock.ts';
 import { installDisks } from './disks.ts';
 import { captureOutput } from './hosted-process.ts';
 import { installNetwork } from './network.ts';
 import { installPrograms } from './programs.ts';
+import { installThreadPool } from './thread-pool.ts';
 
 captureOutput();
+installChance();
 installClock();
 installDisks();
 installNetwork();
 installPrograms();
+installThreadPool();
 syncBuiltinESMExports();

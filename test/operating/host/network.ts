@@ -3,12 +3,15 @@
  *
  * The machine `m3.localhost` has the address 127.0.1.3. A process can listen only there, so commands see the
  * other machines as remote, and all machines can use the same ports.
+ *
+ * Nothing here waits in real time. Nagle's algorithm is off, because it waits for the kernel's timers.
  */
 
 import dns from 'node:dns';
 import http from 'node:http';
 import { Server, Socket, isIP, type ListenOptions } from 'node:net';
 import os from 'node:os';
+import tls from 'node:tls';
 import { currentProcess, runAs, type HostedProcess } from './hosted-process.ts';
 
 /** The name of the machine with this number, from 1 to 254. */
@@ -28,9 +31,13 @@ export function installNetwork(): void {
   const realHostname = os.hostname();
   os.hostname = () => currentProcess()?.host ?? realHostname;
 
+  // Every request begins with a handshake, which takes a quarter of the time if the curve is fixed.
+  tls.DEFAULT_ECDH_CURVE = 'X25519';
+
   installLookups();
   installServers();
   installClients();
+  installIdleTimeouts();
 }
 
 function installLookups(): void {
@@ -77,11 +84,14 @@ function installServers(): void {
       return this;
     }
 
+    // Node measures these timeouts in real time.
+    if (this instanceof http.Server) Object.assign(this, { headersTimeout: 0, requestTimeout: 0 });
+
     // The second handler covers a process that ends while the port is being opened.
     const close = (): void => void this.close();
     this.once('close', owner.atEnd(close));
     this.prependOnceListener('listening', () => owner.hasEnded && close());
-    this.prependListener('connection', (socket: Socket) => adopt(socket, owner));
+    this.prependListener('connection', (socket: Socket) => adopt(socket.setNoDelay(), owner));
     return listen.call(this, { ...options, host }, ...callbacks);
   };
 }
@@ -91,6 +101,7 @@ function installClients(): void {
   Socket.prototype.connect = function (this: Socket, ...args: readonly unknown[]): Socket {
     const owner = currentProcess();
     connect.apply(this, [...args]);
+    this.setNoDelay();
     if (owner !== undefined) adopt(this, owner);
     return this;
   };
@@ -101,6 +112,27 @@ function installClients(): void {
     const path = (args[1] as http.RequestOptions | undefined)?.path;
     if (path !== '/status') currentProcess()?.step('request');
     return request(...args);
+  };
+}
+
+/** Moves the idle timeouts of sockets to the clock of `clock.ts`. One may fire up to a period late. */
+function installIdleTimeouts(): void {
+  const timers = new WeakMap<Socket, NodeJS.Timeout>();
+
+  Socket.prototype.setTimeout = function (this: Socket, ms: number, onTimeout?: () => void): Socket {
+    if (!timers.has(this)) this.once('close', () => clearInterval(timers.get(this)));
+    clearInterval(timers.get(this));
+    if (ms === 0 || this.destroyed) return this;
+    if (onTimeout !== undefined) this.once('timeout', onTimeout);
+
+    const countBytes = (): number => this.bytesRead + this.bytesWritten;
+    let lastBytes = countBytes();
+    const check = (): void => {
+      if (countBytes() === lastBytes) this.emit('timeout');
+      lastBytes = countBytes();
+    };
+    timers.set(this, setInterval(check, ms));
+    return this;
   };
 }
 

@@ -1,12 +1,10 @@
 /*
- * What hosted processes start: other programs and threads. Calls of systemd's programs and of `ssh` go to the
- * stand-ins of the caller's machine. Everything else is real.
+ * The programs that hosted processes start. Calls of systemd's programs and of `ssh` go to the stand-ins of
+ * the caller's machine. No other program is installed there. A node thus locks its folder without `flock`.
  */
 
 import childProcess from 'node:child_process';
 import { EventEmitter } from 'node:events';
-import { Worker } from 'node:worker_threads';
-import { beginOperation } from './clock.ts';
 import { currentProcess, runAs } from './hosted-process.ts';
 
 /** The part of `spawnSync`'s result that the product reads. */
@@ -26,6 +24,9 @@ export interface Programs {
 /** The stand-ins by the name of their machine. */
 export const programsByHost = new Map<string, Programs>();
 
+/** What `spawnSync` returns for a program that does not exist. */
+const NOT_INSTALLED = { status: null, stdout: null, stderr: null };
+
 export function installPrograms(): void {
   const { spawnSync } = childProcess;
 
@@ -37,7 +38,7 @@ export function installPrograms(): void {
       caller.step('program');
       const programs = programsByHost.get(caller.host)!;
       const result = runAs(undefined, () => programs.runNow(program, args, options.input ?? ''));
-      return result ?? spawnSync(program, args, options);
+      return result ?? NOT_INSTALLED;
     },
 
     spawn(program: string, args: readonly string[]) {
@@ -52,28 +53,4 @@ export function installPrograms(): void {
       return child;
     },
   });
-
-  watchThreads();
-}
-
-/** Stops the clock while a thread works on a message, and ends the thread with its process. */
-function watchThreads(): void {
-  const postMessage = Reflect.get(Worker.prototype, 'postMessage');
-
-  Worker.prototype.postMessage = function (this: Worker, ...args): void {
-    const endOperation = beginOperation();
-    const onAnswer = (): void => {
-      this.off('message', onAnswer).off('exit', onAnswer);
-      endOperation();
-    };
-    this.on('message', onAnswer).on('exit', onAnswer);
-
-    currentProcess()?.atEnd(() => void this.terminate());
-    postMessage.apply(this, args);
-  };
-
-  const terminate = Reflect.get(Worker.prototype, 'terminate');
-  Worker.prototype.terminate = function (this: Worker): Promise<number> {
-    return terminate.call(this).finally(beginOperation());
-  };
 }

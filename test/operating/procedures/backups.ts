@@ -1,9 +1,9 @@
 /* Runs `conclave backup`, `backup --verify` and `snapshot`, and checks what they claim. */
 
-import { existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { check, checkNone, contentOf, lostFrom, treeOf, type Tree } from '../claims.ts';
+import { check, checkNone, contentOf, isPrivate, lostFrom, treeOf, type Tree } from '../claims.ts';
 import { namesOf, type Promises } from '../ledger.ts';
 import type { Machine } from '../machine.ts';
 import type { Attempt, Operator, Task } from '../operator.ts';
@@ -124,7 +124,7 @@ async function checkPublished(world: World, name: string, promises: Promises, at
   ledger.checkCopy('the backup', posts, promises);
   checkNone(namesOf(faulty), 'the backup has no intact copy of');
   checkNone(namesOf(excused.filter((file) => ledger.files.includes(file))), 'a node has the "missing" files');
-  check((statSync(path).mode & 0o077) === 0, 'other users of the machine can read the backup');
+  check(isPrivate(path), 'other users of the machine can read the backup');
   if (attempt.code !== 0) return;
 
   const unmentioned = namesOf(excused).filter((file) => !attempt.stderr.includes(file));

@@ -8,7 +8,7 @@ import { join as joinPath } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { loadConfig } from '../../../src/config/load-config.ts';
 import { TEMP_SUFFIX } from '../../../src/disk/durable-files.ts';
-import { check, checkNone, eventually, lostFrom, treeOf } from '../claims.ts';
+import { check, checkNone, eventually, isPrivate, lostFrom, treeOf } from '../claims.ts';
 import { namesOf } from '../ledger.ts';
 import type { Machine } from '../machine.ts';
 import type { Attempt, Operator, Task } from '../operator.ts';
@@ -62,6 +62,7 @@ export async function join(operator: Operator, choices: Choices<'join'>): Promis
       if (attempt.code === 0) {
         checkAdmitted(world, newcomer, old, attempt);
         checkConfigurations(members, newcomer, old, attempt);
+        check(isPrivate(newcomer.secretFile), 'other users of the machine can read the secret');
         return 'done';
       }
 

@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { check, checkNone, eventually, hasContent, lostFrom, treeOf, type Tree } from '../claims.ts';
 import { namesOf, type UploadedFile } from '../ledger.ts';
 import type { Machine } from '../machine.ts';
-import type { Operator, Task } from '../operator.ts';
+import type { Attempt, Operator, Task } from '../operator.ts';
 import type { Choices } from '../plan.ts';
 import type { Outcome, World } from '../world.ts';
 import { BAD_SNAPSHOT, countAfter, ensureBackup } from './backups.ts';
@@ -41,8 +41,10 @@ export async function restore(operator: Operator, { name, namesNode, damages }: 
     // An attempt that failed late has left a cluster, and the message says to move that away.
     rmSync(machine.dataFolder, { recursive: true, force: true });
     const [backups, oldData] = [treeOf(site.backups), treeOf(movedAway)];
+    const names = namesNextTo(machine);
 
     return (attempt) => {
+      checkLeftovers(machine, names, attempt);
       checkNone(lostFrom(backups, treeOf(site.backups)), 'the command has changed the backup');
       checkNone(lostFrom(oldData, treeOf(movedAway)), 'the command has changed the old data');
       if (attempt.code !== 0) return 'not-done';
@@ -100,12 +102,16 @@ export async function recover(operator: Operator, { namesNode }: Choices<'recove
   const prepare: Task['prepare'] = async () => {
     // An interruption between two renames leaves no data folder. The next command must say what to do.
     if (!existsSync(machine.dataFolder)) {
+      check(!(await machine.start()), 'the survivor starts with an empty folder');
+      world.reached.add('recover is interrupted between its renames');
       const { stderr } = await operator.expectRefusal(machine, confirmed, RENAME_ADVICE, machine.root);
       const [, from = '', to = ''] = RENAME_ADVICE.exec(stderr)!;
       renameSync(from, to);
     }
 
+    const names = namesNextTo(machine);
     return (attempt) => {
+      checkLeftovers(machine, names, attempt);
       check(isKeptOn(machine, oldData), "the survivor's old data is no longer complete in any folder");
       last = attempt;
       return attempt.code === 0 ? 'done' : 'not-done';
@@ -128,6 +134,21 @@ export async function recover(operator: Operator, { namesNode }: Choices<'recove
 const RENAME_ADVICE = /was interrupted.*: mv (\S+) (\S+)/;
 
 const idsOf = (machines: readonly Machine[]): string => machines.map(({ id }) => id).join(',');
+
+/** The names in the folder that contains the machine's data folder. */
+const namesNextTo = ({ dataFolder }: Machine): readonly string[] => readdirSync(dirname(dataFolder));
+
+/** A command may add only the data folder and old ones, unless a kill or a failing disk stops it midway. */
+function checkLeftovers(machine: Machine, namesBefore: readonly string[], attempt: Attempt): void {
+  if (attempt.code === null || attempt.interruption === 'disk-error') return;
+
+  const isExpected = (name: string): boolean =>
+    name === machine.id || /\.old-\d+$/.test(name) || namesBefore.includes(name);
+  checkNone(
+    namesNextTo(machine).filter((name) => !isExpected(name)),
+    'the command has left temporary folders',
+  );
+}
 
 /** Whether some folder among the machine's data still has all of these files. */
 function isKeptOn({ dataFolder }: Machine, data: Tree): boolean {

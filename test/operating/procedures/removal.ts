@@ -17,6 +17,7 @@ export class Removal {
   readonly #reachable: readonly UploadedFile[];
   /** Whether the old node has been down. The cluster then cannot wait for the files that only it has. */
   #wasDown: boolean;
+  #hasKilledNode = false;
   #isWarned = false;
   #isChecked = false;
 
@@ -30,14 +31,19 @@ export class Removal {
   }
 
   /** Checks the copies as soon as the member is gone, whether or not the command has seen that. */
-  checkAttempt({ code, stdout }: Attempt): void {
+  checkAttempt({ code, stdout, interruption }: Attempt): void {
     const { site, ledger } = this.#world;
+    this.#hasKilledNode ||= interruption === 'node-killed';
     this.#isWarned ||= stdout.includes(LAST_COPY);
     this.#wasDown ||= site.statusOf(this.#old) === null;
 
     const members = site.newestStatus?.members;
     if (this.#isChecked || members === undefined || members.some(({ id }) => id === this.#old.id)) return;
     this.#isChecked = true;
+
+    const running = this.#remaining.filter((member) => site.statusOf(member) !== null);
+    const hasMajority = running.length >= majorityOf(this.#remaining.length);
+    check(hasMajority || this.#hasKilledNode, `the removal of ${this.#old.id} has left no majority`);
 
     for (const file of ledger.files) {
       const copies = this.#copiesOf(file);
