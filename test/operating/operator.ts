@@ -40,8 +40,8 @@ export interface Task {
 const STEPS_OF: Readonly<Record<InterruptionKind, readonly Step[]>> = {
   'disk-fills': ['write'],
   'no-room': ['write'],
-  'disk-error': ['write', 'change'],
-  'command-killed': ['write', 'change', 'request', 'program', 'pause', 'output'],
+  'disk-error': ['write', 'rename', 'change'],
+  'command-killed': ['write', 'rename', 'change', 'request', 'program', 'pause', 'output'],
   'node-killed': ['request', 'program', 'pause'],
   traffic: ['request', 'pause'],
 };
@@ -165,10 +165,27 @@ export class Operator {
   }
 
   /**
+   * Kills the command before its first rename, then before its second, and so on while `goesOn` is true.
+   * Renames are where a command's work takes effect, and random steps rarely fall between two of them.
+   */
+  async killAtEachRename(task: Task, goesOn: () => boolean): Promise<void> {
+    for (let gap = 0; goesOn(); gap += 1) {
+      const kill = { kind: 'command-killed', gap, machine: 0, traffic: { kind: 'message' } } as const;
+      const { hasStruck } = await this.attempt(task, kill, 'rename');
+      if (!hasStruck) return;
+    }
+  }
+
+  /**
    * Runs the command once, and checks the result.
    * @param interruption strikes at the first suitable step after `gap` steps.
+   * @param onlyStep the only kind of step that counts; by default, all do.
    */
-  async attempt(task: Task, interruption?: Interruption): Promise<{ verdict: Verdict; hasStruck: boolean }> {
+  async attempt(
+    task: Task,
+    interruption?: Interruption,
+    onlyStep?: Step,
+  ): Promise<{ verdict: Verdict; hasStruck: boolean }> {
     const { world } = this;
     const checkAttempt = await task.prepare();
 
@@ -179,6 +196,7 @@ export class Operator {
 
       let steps = 0;
       command.onStep = (step) => {
+        if (onlyStep !== undefined && step !== onlyStep) return null;
         steps += 1;
         if (interruption === undefined || strikes.length > 0) return null;
         if (steps <= interruption.gap || !STEPS_OF[interruption.kind].includes(step)) return null;

@@ -104,7 +104,7 @@ const CHOICES = {
     purpose: fc.constantFrom('replace', 'replace', 'add', 'reinstall'),
     hasFiles: fc.boolean(),
     namesNode: fc.boolean(),
-    mistake: fc.constantFrom('none', 'own-cluster', 'old-folder'),
+    mistake: fc.constantFrom('none', 'own-cluster'),
   }),
   'members replace': fc.record({ startsLate: fc.boolean(), mistake: fc.constantFrom('none', 'own-cluster') }),
   'members remove': fc.record({ asks: fc.boolean() }),

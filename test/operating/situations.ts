@@ -34,7 +34,12 @@ export async function requiredSituations(): Promise<readonly string[]> {
     return [...troubles, ...interruptions].map((it) => `${IS_DEEP ? command : ANY_COMMAND} meets ${it}`);
   });
   const successes = COMMAND_NAMES.map((command) => `${command} succeeds`);
-  const ofEveryRun = [...new Set(hazards), ...successes, 'all nodes restart in turn'];
+  const ofEveryRun = [
+    ...new Set(hazards),
+    ...successes,
+    'all nodes restart in turn',
+    'recover is interrupted between its renames',
+  ];
   if (!IS_DEEP) return ofEveryRun;
 
   // `snapshot` meets no trouble that makes it fail.

@@ -212,6 +212,30 @@ const bugs: readonly Mutant[] = [
     find: '    if (permit?.node === node) permit = null;\n',
     replace: '',
   },
+  {
+    name: 'failed-restore-leaves-its-draft',
+    origin: plantedByUs,
+    breaks: 'A failed restore or recovery leaves its unfinished folder on the disk that it has filled.',
+    file: 'src/cli/node/folder-draft.ts',
+    find: '    removeDraft(draft);\n    throw error;',
+    replace: '    throw error;',
+  },
+  {
+    name: 'join-exposes-the-secret',
+    origin: plantedByUs,
+    breaks: "Every user of a new machine can read its copy of the cluster's secret.",
+    file: JOIN_SOURCE,
+    find: 'config.secretFile, 0o600, undo)',
+    replace: 'config.secretFile, 0o644, undo)',
+  },
+  {
+    name: 'node-starts-in-interrupted-recovery',
+    origin: plantedByUs,
+    breaks: 'A node starts with an empty folder, although an interrupted recovery has only renamed its data.',
+    file: 'src/cli/node/preflight.ts',
+    find: '    refuseHalfPublished(folder);\n',
+    replace: '',
+  },
 ];
 
 /** Planted bugs in the operator's commands for backups and machines. The generated runs catch all of them. */

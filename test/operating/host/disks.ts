@@ -149,7 +149,8 @@ class Call {
       return fault ?? (spaceAt(this.#path) === 'full' ? 'ENOSPC' : null);
     }
 
-    const isChange = ['writes', 'names', 'renames', 'removes', 'syncs'].includes(EFFECTS[this.#name]);
+    if (this.#name === 'rename') return this.#owner.step('rename');
+    const isChange = ['writes', 'names', 'removes', 'syncs'].includes(EFFECTS[this.#name]);
     return isChange ? this.#owner.step('change') : null;
   }
 

@@ -8,9 +8,9 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 
 /**
  * Something that a process is about to do, and that others can notice. An interruption strikes at a step.
- * A `write` needs disk space, and a `change`, such as a rename or a sync, does not.
+ * A `write` needs disk space, and a `rename` or another `change`, such as a sync, does not.
  */
-export type Step = 'write' | 'change' | 'request' | 'program' | 'pause' | 'output';
+export type Step = 'write' | 'rename' | 'change' | 'request' | 'program' | 'pause' | 'output';
 
 /** The error codes that a step on the disk can be made to fail with. */
 export type DiskFault = 'ENOSPC' | 'EIO';

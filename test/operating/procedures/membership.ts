@@ -26,7 +26,8 @@ const MIN_MEMBERS_TO_REINSTALL = 3;
 /**
  * Joins a machine. The `purpose` is to `add` it, to `replace` the round's member with it, or to `reinstall`
  * that member's own machine. With `hasFiles`, the operator has copied the configuration and the secret by
- * hand. With `namesNode`, the command gets `--id`. A `mistake` comes first, and must be refused.
+ * hand. With `namesNode`, the command gets `--id`. A `mistake` comes first, and must be refused, as
+ * must an old data folder on the new machine.
  */
 export async function join(operator: Operator, choices: Choices<'join'>): Promise<void> {
   const { world, subject } = operator;
@@ -39,7 +40,7 @@ export async function join(operator: Operator, choices: Choices<'join'>): Promis
   const args = ['join', host.host, '--address', newcomer.host];
   if (purpose !== 'add') args.push('--replace', subject.id);
   if (purpose === 'reinstall') await loseDisk(world, subject);
-  else await refuseMistake(operator, choices.mistake, newcomer, args);
+  else await refuseMistakes(operator, choices.mistake, newcomer, args);
   if (choices.namesNode) args.push('--id', newcomer.id);
   if (choices.hasFiles) site.configure(newcomer);
 
@@ -103,23 +104,21 @@ async function loseDisk(world: World, machine: Machine): Promise<void> {
 }
 
 /** Runs the command on a new machine that is unfit, which must not lose its data. Then wipes the machine. */
-async function refuseMistake(
+async function refuseMistakes(
   operator: Operator,
   mistake: Choices<'join'>['mistake'],
   newcomer: Machine,
   args: readonly string[],
 ): Promise<void> {
+  mkdirSync(newcomer.dataFolder, { recursive: true });
+  writeFileSync(joinPath(newcomer.dataFolder, 'identity.json'), 'of an earlier node');
+  await operator.expectRefusal(newcomer, [...args, '--id', newcomer.id], /already exists/, newcomer.root);
+  newcomer.wipe();
   if (mistake === 'none') return;
 
-  if (mistake === 'own-cluster') {
-    await operator.world.site.foundAlone(newcomer);
-    await operator.expectRefusal(newcomer, args, OTHER_CLUSTER);
-    check(newcomer.status()?.role === 'leader', "the command has stopped the machine's own cluster");
-  } else {
-    mkdirSync(newcomer.dataFolder, { recursive: true });
-    writeFileSync(joinPath(newcomer.dataFolder, 'identity.json'), 'of an earlier node');
-    await operator.expectRefusal(newcomer, [...args, '--id', newcomer.id], /already exists/, newcomer.root);
-  }
+  await operator.world.site.foundAlone(newcomer);
+  await operator.expectRefusal(newcomer, args, OTHER_CLUSTER);
+  check(newcomer.status()?.role === 'leader', "the command has stopped the machine's own cluster");
 
   newcomer.kill();
   await sleep(1);

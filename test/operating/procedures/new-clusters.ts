@@ -117,7 +117,9 @@ export async function recover(operator: Operator, { namesNode }: Choices<'recove
       return attempt.code === 0 ? 'done' : 'not-done';
     };
   };
-  await operator.persist({ machine, args: confirmed, prepare }, async () => undefined);
+  const task = { machine, args: confirmed, prepare };
+  await operator.killAtEachRename(task, () => existsSync(machine.dataFolder));
+  await operator.persist(task, async () => undefined);
 
   await startFrom(world, machine);
   const posts = namesOf(await world.user.history(machine));
