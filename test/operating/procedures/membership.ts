@@ -63,7 +63,6 @@ export async function join(operator: Operator, choices: Choices<'join'>): Promis
       if (attempt.code === 0) {
         checkAdmitted(world, newcomer, old, attempt);
         checkConfigurations(members, newcomer, old, attempt);
-        check(isPrivate(newcomer.secretFile), 'other users of the machine can read the secret');
         return 'done';
       }
 
@@ -141,6 +140,7 @@ async function startAgain({ site }: World, newcomer?: Machine): Promise<void> {
 function checkAdmitted(world: World, newcomer: Machine, old: Machine | null, attempt: Attempt): void {
   const { site, ledger } = world;
   check(attempt.stdout.includes(`${newcomer.id} is a voter`), 'the command does not report a new voter');
+  check(isPrivate(newcomer.secretFile), 'other users of the machine can read the secret');
   // A node may have been killed after the command's last look at the cluster.
   if (attempt.interruption === 'node-killed' && !newcomer.isRunning) return;
 
