@@ -18,7 +18,7 @@ import {
   type FolderEnd,
 } from '../../node/backups/saved-chat.ts';
 import { backupFilesFolder, checkBackupFiles, checkFiles } from '../../node/backups/backup-files.ts';
-import { restoreFiles } from '../../node/backups/restore-files.ts';
+import { restoreFiles, type RestoredFiles } from '../../node/backups/restore-files.ts';
 import { suspendedWarning } from '../../chat/state/settings-and-hooks.ts';
 import type { ChatMachine } from '../../chat/chat-machine.ts';
 import {
@@ -90,12 +90,10 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
   const externalServices = chat.machine.integrations();
   const suspension = externalServices === null ? null : suspendedWarning(externalServices.undecided);
 
-  const path = nodeDataDir(config, bootstrapNode);
-  const files = await buildDraft(path, async (draft) => {
+  const { files } = await replaceFolders(config, nodeDataDir(config, bootstrapNode), async (draft) => {
     await createClusterFrom(chat, config, bootstrapNode, draft);
     return restoreFiles(checked, backupFilesFolder(resolve(file)), draft, 'copied');
   });
-  replaceFolders(config, path);
 
   printLines(
     `A new cluster is ready to start. It has ${summary}.`,
@@ -265,14 +263,13 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
   }
 
   // Link the uploaded files from the old folder into the new one, which gets the old one's owner.
-  const files = await buildDraft(path, async (draft) => {
+  const { files, oldPaths } = await replaceFolders(config, path, async (draft) => {
     await createClusterFrom(chat, config, node, draft);
     const checked = await checkFiles(chat, filesFolder(path));
     const linked = await restoreFiles(checked, filesFolder(path), draft, 'linked');
     adoptTree(draft, path);
     return linked;
   });
-  const oldPaths = replaceFolders(config, path);
 
   printLines(
     '',
@@ -455,16 +452,23 @@ function assertUnused(folders: readonly NodeFolder[]): void {
 }
 
 /**
- * Puts the draft of the folder at `path` in place, and returns the new paths of this machine's old folders.
- * @throws {CliError} if a node has started while the draft was built.
+ * Lets `fill` build a new data folder for `path`, and puts it in place. Resolves with the result of `fill`,
+ * and the new paths of this machine's old folders.
+ * @throws {CliError} if a node has started meanwhile.
  */
-function replaceFolders(config: ClusterConfig, path: string): readonly string[] {
-  const folders = localNodeFolders(config);
-  assertUnused(folders);
-  return publishDraft(
-    path,
-    folders.map((folder) => folder.path),
-  );
+async function replaceFolders(
+  config: ClusterConfig,
+  path: string,
+  fill: (draft: string) => Promise<RestoredFiles>,
+): Promise<{ readonly files: RestoredFiles; readonly oldPaths: readonly string[] }> {
+  const files = await buildDraft(path, async (draft) => {
+    const restored = await fill(draft);
+    assertUnused(localNodeFolders(config));
+    return restored;
+  });
+
+  const oldFolders = localNodeFolders(config).map((folder) => folder.path);
+  return { files, oldPaths: publishDraft(path, oldFolders) };
 }
 
 /**
