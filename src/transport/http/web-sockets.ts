@@ -11,6 +11,7 @@ import { WebSocketServer, type WebSocket } from 'ws';
 import { StringDecoder } from 'node:string_decoder';
 import type { PipeServer } from '../pipe/pipe-server.ts';
 import { ControlFrames } from './control-frames.ts';
+import { FramePacer } from './frame-pacer.ts';
 import { senderOf, type ClientAddresses } from './http-gate.ts';
 import { WEB_SOCKET_ACCEPTED } from './http-limits.ts';
 import type { IrcServer } from '../irc/irc-server.ts';
@@ -49,6 +50,7 @@ export function openWebSockets(
   handlers: ReadonlyMap<string, SocketHandler>,
 ): ControlFrames {
   const controlFrames = new ControlFrames();
+  const pacer = new FramePacer();
   const sockets = new WebSocketServer({
     noServer: true,
     maxPayload: MAX_MESSAGE_BYTES,
@@ -71,6 +73,7 @@ export function openWebSockets(
     sockets.handleUpgrade(request, tcp, head, (socket) => {
       // Errors need no handling, because `close` follows.
       socket.on('error', () => {});
+      pacer.serve(socket, tcp);
       controlFrames.serve(socket);
       keepAlive(socket, tcp);
       handler(socket, tcp, request);
@@ -214,7 +217,7 @@ class WebSocketStream extends Duplex {
   }
 
   override _read(): void {
-    this.#socket.resume();
+    if (this.#socket.isPaused) this.#socket.resume();
   }
 
   override _write(bytes: Buffer, _encoding: BufferEncoding, done: (error?: Error | null) => void): void {
@@ -268,7 +271,7 @@ class IrcWebSocket extends Duplex {
   }
 
   override _read(): void {
-    this.#socket.resume();
+    if (this.#socket.isPaused) this.#socket.resume();
   }
 
   /** The IRC server writes exactly one line per call. */
