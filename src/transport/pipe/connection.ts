@@ -357,6 +357,10 @@ export class RequestQueue {
     return this.#requests.at(0);
   }
 
+  get back(): PendingRequest | undefined {
+    return this.#requests.at(this.length - 1);
+  }
+
   /** The first request that was not started. */
   get nextToStart(): PendingRequest | undefined {
     return this.#requests.at(this.#started);

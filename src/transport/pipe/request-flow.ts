@@ -177,6 +177,8 @@ export class RequestFlow {
 
   /**
    * Whether further requests of the connection may start, given its unanswered requests and unread replies.
+   * None follows a `help` whose reply waits for earlier ones. Otherwise thousands of these long replies could
+   * gather behind a slow request, and be written at once.
    */
   #hasRoom({ queue, outbox }: Connection): boolean {
     const { pipelinedPerConnection, outputBytesPerConnection } = this.#service.context.options;
@@ -184,6 +186,7 @@ export class RequestFlow {
       queue.length < pipelinedPerConnection &&
       queue.characters < MAX_PENDING_CHARACTERS &&
       queue.costly < MAX_PENDING_COSTLY &&
+      queue.back?.request.kind !== 'help' &&
       outbox.bufferedBytes < outputBytesPerConnection
     );
   }

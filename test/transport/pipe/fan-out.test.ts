@@ -50,6 +50,22 @@ describe('500 help commands from an anonymous connection', () => {
     chat.settle();
     expect(first + anonymous.readRaw() === helpText.repeat(500)).toBe(true);
   });
+
+  it('writes only one reply more in a turn if they have waited for a command', () => {
+    const chat = new PipeHarness({ commandBurst: 100_000 });
+    const anonymous = chat.connect();
+    const helpText = `${anonymous.send('help').join('\n')}\n`;
+
+    // The log applies nothing during these turns.
+    anonymous.sendRaw(`1|ann\n${'help\n'.repeat(500)}`);
+    for (let turns = 0; turns < 20; turns++) chat.n1.service.flush();
+    turn(chat);
+    const first = anonymous.readRaw();
+    expect(Math.floor(first.length / helpText.length)).toBeLessThanOrEqual(65);
+
+    chat.settle();
+    expect((first + anonymous.readRaw()).endsWith(helpText.repeat(500))).toBe(true);
+  });
 });
 
 describe('pipelined commands', () => {
