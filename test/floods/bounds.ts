@@ -1,11 +1,10 @@
 /*
  * What must hold for a node during a flood and after it. No bound depends on the size of the flood. Each
- * check compares a reading with an earlier one, and returns a sentence for each violation.
+ * check gets the node's readings, and returns a sentence for each violation.
  */
 
-import { MAX_ARRIVALS } from '../../src/uploads/arrivals.ts';
 import type { Flood } from './flood.ts';
-import type { Reading } from './node/reading.ts';
+import { UNITS_PER_MS, type Reading } from './node/reading.ts';
 
 const KIB = 1_024;
 const MIB = 1_024 * KIB;
@@ -30,12 +29,19 @@ const MAX_OUTGOING_SOCKETS = 100;
 const MAX_SIGN_IN_SOCKETS = 270;
 /** The log's segments and a snapshot come and go. */
 const SPARE_FILES = 4;
-/** A turn holds the budgets of several components and one step beyond each, and a read of every socket. */
-const MAX_TURN_UNITS = 150_000;
-/** No budget covers the frames of a WebSocket. One read can hold ten thousand, and each socket gets one. */
-const FRAMES_UNITS = 200_000;
+/** The queues that count a request after its client has left, and the least that they charge for one. */
+const ABANDONED_QUEUES = ['http-abandoned', 'webhooks-with-code'];
+const MIN_REQUEST_BYTES = 4 * KIB;
+/** The 50 ms that docs/performance.md promises. They hold the budgets of time, and one step beyond each. */
+const MAX_TURN_UNITS = 50 * UNITS_PER_MS;
+/** The pipe service also has a budget of 2,048 lines. A line and its reply count up to 25 units. */
+const LINES_UNITS = 2_048 * 25;
 /** A node reports up to 20 failed logins or refused connections in a second. */
 const MAX_LOG_LINES = 120;
+/** The chat keeps a closed connection until its logout is applied. It has no more than this many in all. */
+const CLOSING_CONNECTIONS = 300;
+/** An entry takes at least this much memory with what it refers to, so a meter must charge that. */
+const MIN_ENTRY_BYTES = 100;
 /** What a table may gain over all floods without counting as a leak. */
 const SPARE_ENTRIES = 15;
 
@@ -47,8 +53,10 @@ const LASTING_SITES = [
   // These have an entry for each account, or for each file on the disk.
   /ConfusableNames|MissedMail/,
   /UnsentUploads|FileKeeper|DeletedFiles/,
-  // These keep the newest samples of the disk's space.
-  /DiskWatch/,
+  // These keep the newest samples of the disk's space, the newest events, and the newest lines of the log.
+  /DiskWatch|RecentEvents|RecentLog/,
+  // This keeps a sample of each commit until its period ends.
+  /^event-aggregator\.ts /,
 ];
 /** The queues whose entries do so. */
 const LASTING_QUEUES = /^(unsent-uploads|deleted-files)$/;
@@ -71,7 +79,7 @@ function explainedBytes({ queues, caches, acceptedSockets, outgoingSockets, appl
   };
 }
 
-export function memoryViolations(before: Reading, now: Reading): string[] {
+function memoryViolations(before: Reading, now: Reading): string[] {
   const earlier = explainedBytes(before);
   const causes = Object.entries(explainedBytes(now)).map(
     ([cause, bytes]) => [cause, Math.max(0, bytes - earlier[cause as keyof typeof earlier])] as const,
@@ -83,10 +91,9 @@ export function memoryViolations(before: Reading, now: Reading): string[] {
   return [`memory has grown by ${inMib(growth)}, which these do not explain: ${explanation}`];
 }
 
-function meterViolations({ queues, caches, connections, acceptedSockets }: Reading): string[] {
+function meterViolations({ queues, caches, connections }: Reading): string[] {
   const inBytes = [...Object.entries(queues), ...caches.map((meter) => [meter.name, meter] as const)];
   const limits = Object.entries(connections);
-  const counted = sum(limits.map(([, { open }]) => open));
 
   return [
     ...inBytes.flatMap(([name, { bytes, limitBytes }]) => [
@@ -94,9 +101,6 @@ function meterViolations({ queues, caches, connections, acceptedSockets }: Readi
       ...(bytes >= 0 ? [] : [`the meter of ${name} shows ${bytes} bytes`]),
     ]),
     ...limits.flatMap(([name, { open, limit }]) => atMost(limit, open, `the connections of ${name}`)),
-    ...(counted === acceptedSockets
-      ? []
-      : [`${acceptedSockets} sockets are open, but the limits count ${counted}`]),
     ...atMost(
       MAX_LIMIT_BYTES,
       sum(inBytes.map(([, { limitBytes }]) => limitBytes)),
@@ -106,25 +110,64 @@ function meterViolations({ queues, caches, connections, acceptedSockets }: Readi
   ];
 }
 
-/** What else holds at every moment. @param before the reading before the flood. */
-export function violationsAt(now: Reading, before: Reading, flood: Flood): string[] {
+/** The counts of a census whose entries must go with their requests. */
+const transient = (census: Reading['census']): readonly (readonly [site: string, count: number])[] =>
+  Object.entries(census).filter(([site]) => !LASTING_SITES.some((it) => it.test(site)));
+
+/**
+ * Each entry of a table belongs to a socket, or is charged to a meter. This finds a queue without a bound
+ * long before its memory stands out.
+ */
+function tableViolations(now: Reading, before: Reading): string[] {
+  const { components, queues, acceptedSockets, outgoingSockets } = now;
+  const meteredBytes = sum(Object.values(queues).map(({ bytes }) => bytes));
+  const explained =
+    CLOSING_CONNECTIONS + acceptedSockets + outgoingSockets + Math.ceil(meteredBytes / MIN_ENTRY_BYTES);
+
+  return transient(components).flatMap(([site, count]) =>
+    atMost((before.components[site] ?? 0) + explained, count, `the entries of ${site}`),
+  );
+}
+
+/** What holds at every moment. */
+export function violationsAt(now: Reading, flood: Flood): string[] {
   // The node logs every request of an operator.
   const isLogged = flood.group.name === "operators' routes" && flood.credential === 'valid';
-  const hasTinyFrames = flood.body === 'dense' && flood.group.name === 'WebSocket frames';
-  const maxTurn =
-    MAX_TURN_UNITS + (hasTinyFrames ? FRAMES_UNITS * flood.group.size(flood, 1).connections : 0);
-  const isManySignIns = flood.group.calls === 'sign-on' && flood.senders === 'many';
-  const maxOutgoing = isManySignIns ? MAX_SIGN_IN_SOCKETS : MAX_OUTGOING_SOCKETS;
-  // An upload that waits for the disk keeps its file after its client has left.
-  const spareFiles = SPARE_FILES + (flood.trouble === 'a stalled disk' ? MAX_ARRIVALS : 0);
+
+  // The budget of lines is renewed once within a turn, but only a dense flood has enough lines to use both.
+  const lineBudgets = flood.body === 'dense' ? 2 : 1;
+  const maxTurn = MAX_TURN_UNITS + (flood.group.sendsLines === true ? lineBudgets * LINES_UNITS : 0);
 
   return [
     ...now.errors.slice(0, 3),
     ...meterViolations(now),
-    ...atMost(maxOutgoing, now.outgoingSockets, 'connections to outside services'),
-    ...atMost(before.openFiles + spareFiles + now.acceptedSockets, now.openFiles, 'open files'),
     ...atMost(maxTurn, now.longestTurn, 'units of work in one turn'),
     ...(isLogged ? [] : atMost(MAX_LOG_LINES, now.logLines, 'lines in the log')),
+  ];
+}
+
+/**
+ * What holds once the node has closed what it is closing, and its garbage is collected.
+ * @param before the reading before the flood.
+ */
+export function excessAt(now: Reading, before: Reading, flood: Flood): string[] {
+  const { acceptedSockets, connections, queues } = now;
+  const counted = sum(Object.values(connections).map(({ open }) => open));
+  const isManySignIns = flood.group.calls === 'sign-on' && flood.senders === 'many';
+  const maxOutgoing = isManySignIns ? MAX_SIGN_IN_SOCKETS : MAX_OUTGOING_SOCKETS;
+
+  // A request may have one file open. An upload that waits for the disk keeps it after its client has left.
+  const abandoned = Math.floor(sum(ABANDONED_QUEUES.map((name) => queues[name]!.bytes)) / MIN_REQUEST_BYTES);
+  const requests = acceptedSockets + (flood.trouble === 'a stalled disk' ? abandoned : 0);
+
+  return [
+    ...(counted === acceptedSockets
+      ? []
+      : [`${acceptedSockets} sockets are open, but the limits count ${counted}`]),
+    ...atMost(maxOutgoing, now.outgoingSockets, 'connections to outside services'),
+    ...atMost(before.openFiles + SPARE_FILES + requests, now.openFiles, 'open files'),
+    ...tableViolations(now, before),
+    ...memoryViolations(before, now),
   ];
 }
 
@@ -136,10 +179,11 @@ export const unemptiedQueues = ({ queues }: Pick<Reading, 'queues'>): string[] =
 
 /** What holds after all clients and timeouts have ended. @param idle a reading without any load. */
 export function leaksAt(now: Reading, idle: Reading): string[] {
-  const tables = Object.entries(now.census).filter(([site]) => !LASTING_SITES.some((it) => it.test(site)));
   return [
     ...atMost(0, now.acceptedSockets + now.outgoingSockets, 'open sockets'),
     ...unemptiedQueues(now),
-    ...tables.flatMap(([site, count]) => atMost((idle.census[site] ?? 0) + SPARE_ENTRIES, count, site)),
+    ...transient(now.census).flatMap(([site, count]) =>
+      atMost((idle.census[site] ?? 0) + SPARE_ENTRIES, count, site),
+    ),
   ];
 }

@@ -1,14 +1,16 @@
 /*
- * The users who have nothing to do with a flood, and must not suffer from it. Ann writes, Bob reads, Fay logs
- * in, and Cat,
- * Dan and Eli are offline with push notifications. Nothing that they send is ever repeated.
+ * The users who have nothing to do with a flood, and must not suffer from it. Ann writes, Bob reads, and Fay
+ * logs in. Nothing that they send is ever repeated.
+ *
+ * The others are offline, and get push notifications. Cat has the same service as the flooded users, and Dan
+ * another one. Eli's notification waits for a retry throughout a flood, and Gus's for the end of his pause.
  */
 
 import { once } from 'node:events';
 import type { PushService } from '../support/push-service.ts';
 import { ChatClient, beginRequest, succeeded, type HttpCall, type HttpResponse } from './clients.ts';
 import type { Flood } from './flood.ts';
-import { logInAs } from './population.ts';
+import { END_PAUSE, PAUSE, logInAs } from './population.ts';
 import { fileIdIn, mailedTicket } from './secrets.ts';
 import type { Stage } from './stage.ts';
 
@@ -19,7 +21,7 @@ const CODE = 'the-code-of-the-bystanders';
 /** Larger than what a node parses at once, so that a post has to wait for its turn. */
 const POST_PADDING = ' '.repeat(3_000);
 /** When Eli's push service wants to get a notification again. */
-export const RETRY_AFTER_S = 20;
+const RETRY_AFTER_S = 5;
 
 export async function createBystanders(stage: Stage): Promise<void> {
   const { push, otherPush } = stage.services;
@@ -36,6 +38,8 @@ export async function createBystanders(stage: Stage): Promise<void> {
     stage.subscription(otherPush, 'dan'),
     '1|eli',
     stage.subscription(otherPush, 'eli'),
+    '1|gus',
+    stage.subscription(otherPush, 'gus'),
   );
 }
 
@@ -48,8 +52,8 @@ export class Bystanders {
   /** The requests that have begun before the flood. */
   #slowPost!: () => Promise<HttpResponse>;
   #slowUpload!: () => Promise<HttpResponse>;
-  /** Resolves when the notification that has waited throughout the flood arrives. */
-  #retried: Promise<unknown> = Promise.resolve();
+  /** Resolves when the notifications that have waited throughout the flood arrive. */
+  #waiting: Promise<unknown> | null = null;
 
   constructor(stage: Stage, flood: Flood) {
     this.#stage = stage;
@@ -58,22 +62,32 @@ export class Bystanders {
     this.#bob = new ChatClient(stage.ports.client, BYSTANDER_ADDRESS);
   }
 
-  /** Logs in, and begins a post, an upload and a notification that the flood must not displace. */
+  /** Logs in, and begins a post, an upload and notifications that the flood must not displace. */
   async beforeFlood(): Promise<void> {
-    const { node, ports, services } = this.#stage;
-    const prepare = async (): Promise<void> => {
-      // A plain connection gets the messages of its rooms only after a command about rooms.
-      await Promise.all([this.#ann.run(logInAs('ann')), this.#bob.run(logInAs('bob'), 'rooms')]);
-      this.#slowPost = beginRequest(ports.http, post('a slow post'));
-      this.#slowUpload = beginRequest(ports.http, await this.#upload());
-      if (this.#flood.group.calls !== 'push') return;
+    const { node, ports } = this.#stage;
+    // A plain connection gets the messages of its rooms only after a command about rooms.
+    const logins = Promise.all([this.#ann.run(logInAs('ann')), this.#bob.run(logInAs('bob'), 'rooms')]);
+    const upload = await node.during(
+      'the bystanders are logged in',
+      logins.then(() => this.#upload()),
+    );
+    if (this.#flood.group.calls === 'push') await this.#beginNotifications();
 
-      services.otherPush.answers.push({ status: 429, headers: { 'retry-after': `${RETRY_AFTER_S}` } });
-      await this.#notify('eli', services.otherPush);
-      this.#retried = nextNotice(services.otherPush, 'eli');
-    };
-    await node.during('the bystanders are ready', prepare());
+    // These come last, because the node's timeout for their bodies begins with them.
+    this.#slowPost = beginRequest(ports.http, post('a slow post'));
+    this.#slowUpload = beginRequest(ports.http, upload);
     await node.pass(0);
+  }
+
+  async #beginNotifications(): Promise<void> {
+    const { node, services } = this.#stage;
+    const { otherPush } = services;
+    await this.#stage.chat(logInAs('gus'), PAUSE);
+    await node.during('a message to Gus is sent', this.#ann.run('3|gus|a deferred one'));
+
+    otherPush.answers.push({ status: 429, headers: { 'retry-after': `${RETRY_AFTER_S}` } });
+    await node.during("Eli's notification is refused", this.#notify('eli', otherPush));
+    this.#waiting = Promise.all([once(otherPush.arrivals, 'eli'), once(otherPush.arrivals, 'gus')]);
   }
 
   /** Finishes the slow requests, and makes new ones. Rejects unless everything arrives. */
@@ -108,9 +122,13 @@ export class Bystanders {
     });
   }
 
-  /** Waits for the notification that began before the flood. Call it once `RETRY_AFTER_S` have passed. */
+  /** Waits for the notifications that began before the flood. */
   async afterFlood(): Promise<void> {
-    await this.#stage.node.during("a bystander's waiting notification has arrived", this.#retried);
+    if (this.#waiting === null) return;
+
+    await this.#stage.chat(logInAs('gus'), END_PAUSE);
+    await this.#stage.node.pass(RETRY_AFTER_S * 1_000);
+    await this.#stage.node.during("the bystanders' waiting notifications have arrived", this.#waiting);
   }
 
   /** A new user confirms an address. */
@@ -156,7 +174,11 @@ export class Bystanders {
   }
 
   async #notify(name: string, service: PushService): Promise<void> {
-    await Promise.all([nextNotice(service, name), this.#ann.run(`3|${name}|hello`)]);
+    const text = this.#stage.newName('hello');
+    const [[body]] = await Promise.all([once(service.arrivals, name), this.#ann.run(`3|${name}|${text}`)]);
+
+    const shown = this.#stage.textOf(body as Buffer);
+    if (!shown.includes(text)) throw new Error(`the browser got ${shown} instead of ${text}`);
   }
 }
 
@@ -165,7 +187,3 @@ const post = (text: string): HttpCall => ({
   body: `{"text":"${text}"${POST_PADDING}}`,
   from: BYSTANDER_ADDRESS,
 });
-
-/** Resolves when the service gets its next notification for this browser. */
-const nextNotice = (service: PushService, browser: string): Promise<unknown> =>
-  once(service.arrivals, browser);

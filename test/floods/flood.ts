@@ -26,9 +26,16 @@ export type Pace = (typeof PACES)[number];
 export const SENDERS = ['one', 'many', "one at the bystanders' address"] as const;
 export type Senders = (typeof SENDERS)[number];
 
-/** What the outside services do with the flood's requests: leave them open, refuse them, or reset them. */
-export const SERVICE_TROUBLES = ['silent services', 'failing services', 'broken services'] as const;
-export type Trouble = 'no trouble' | 'a stalled disk' | (typeof SERVICE_TROUBLES)[number];
+/** The outside services leave the flood's requests open, accept them late, refuse them, or reset them. */
+export const SERVICE_TROUBLES = [
+  'silent services',
+  'slow services',
+  'failing services',
+  'broken services',
+] as const;
+/** With `paused notifications`, the node has to defer those of the flood. */
+export type Trouble =
+  'no trouble' | 'a stalled disk' | 'paused notifications' | (typeof SERVICE_TROUBLES)[number];
 
 export interface Flood {
   readonly group: Group;
@@ -69,6 +76,8 @@ export interface Group {
   entries(routes: readonly Route[]): readonly Entry[];
   /** The flood's size at 10 N. At N, it has a tenth of the connections. */
   size(flood: Flood, entries: number): Size;
+  /** Whether its connections carry lines of the pipe protocol or IRC. */
+  readonly sendsLines?: boolean;
   /** The outside service that the group's requests make the node call. */
   readonly calls?: 'push' | 'mail' | 'sign-on';
   /** The most commands that one sender can add to the log through this group, while no time passes. */
@@ -87,6 +96,7 @@ export type Port = (typeof PORTS)[number];
 /** The kinds of credential. `secrets.ts` makes each. */
 export type SecretKind =
   | 'login'
+  | 'administrator'
   | 'code'
   | 'code and upload'
   | 'ticket'
@@ -123,6 +133,8 @@ export interface Context {
   /** The number of the connection, and of the request on it. */
   readonly connection: number;
   readonly index: number;
+  /** How many connections to the same entry point came before this one. */
+  readonly round: number;
   /** The name of the sender's account. */
   readonly user: string;
   /** The flood's credential, of the kind that the entry needs. Empty for none. */

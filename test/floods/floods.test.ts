@@ -11,7 +11,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { RawClient } from '../support/raw-client.ts';
 import { IS_DEEP } from '../support/test-depth.ts';
 import { LOOPBACK } from './clients.ts';
@@ -19,13 +19,31 @@ import { GROUPS } from './entries/index.ts';
 import { WEB_SOCKET_PATHS, handshake } from './entries/web-sockets.ts';
 import { describeFlood } from './flood.ts';
 import { buildNode } from './node/build.ts';
-import { planFloods } from './plan.ts';
+import { planFloods, untriedChoices } from './plan.ts';
 import { Series } from './series.ts';
 import { Stage } from './stage.ts';
 import { CONTENT_KINDS, WebhookShares, hookFloods } from './webhook-shares.ts';
 
 const SEED = Number(process.env['FLOOD_SEED'] ?? 1);
-const FLOODS = planFloods(Number(process.env['FLOOD_COUNT'] ?? (IS_DEEP ? 110 : 0)), SEED);
+/** The generated floods of a deep run, besides the hardest ones. */
+const DEEP_COUNT = 152;
+const COUNT = Number(process.env['FLOOD_COUNT'] ?? (IS_DEEP ? DEEP_COUNT : 0));
+const FLOODS = planFloods(COUNT, SEED);
+
+/**
+ * No flood loads these meters, so `test/queues` has to. They need other nodes, except for the last, which
+ * needs a disk that does not report its free space.
+ */
+const UNLOADED_METERS = [
+  'irc-events',
+  'password-resets',
+  'peer-frames',
+  'peer-http',
+  'peers',
+  'reset-messages',
+  'upload-checks',
+  'upload-tickets',
+];
 
 let folder: string;
 let program: string;
@@ -70,13 +88,28 @@ describe(`floods with the seed ${SEED}`, () => {
     },
   );
 
-  it('have got through every route that needs a credential', ({ skip }) => {
-    skip(!IS_DEEP || played < FLOODS.length, 'it needs all floods of the deep run');
+  describe.runIf(COUNT >= DEEP_COUNT)('together', () => {
+    beforeEach(({ skip }) => skip(played < FLOODS.length, 'it needs all floods to have passed'));
 
-    const guarded = GROUPS.flatMap((group) => group.entries([])).filter(
-      ({ name, needs }) => needs !== undefined && /^[A-Z]+ \//.test(name),
-    );
-    expect(guarded.map(({ name }) => name).filter((name) => !series.accepted.has(name))).toEqual([]);
+    it('have tried every credential, body, pace and trouble on each group', () => {
+      expect(untriedChoices(FLOODS)).toEqual([]);
+    });
+
+    it('have got through every route that needs a credential', () => {
+      const guarded = GROUPS.flatMap((group) => group.entries([])).filter(
+        ({ name, needs }) => needs !== undefined && /^[A-Z]+ \//.test(name),
+      );
+      expect(guarded.map(({ name }) => name).filter((name) => !series.accepted.has(name))).toEqual([]);
+    });
+
+    it('have loaded every meter of a single node', () => {
+      const unloaded = [...series.loadedMeters].flatMap(([name, isLoaded]) => (isLoaded ? [] : name));
+      expect(unloaded.filter((name) => !UNLOADED_METERS.includes(name))).toEqual([]);
+    });
+
+    it('have emailed invitations', () => {
+      expect(series.invitations).toBeGreaterThan(0);
+    });
   });
 });
 

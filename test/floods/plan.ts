@@ -19,7 +19,7 @@ const floodsOf = (group: Group): fc.Arbitrary<Flood> =>
   });
 
 /** How much a situation counts when floods are picked. Each rank outweighs many of the next. */
-const WEIGHTS = { main: 100, pair: 5, detail: 1 };
+const WEIGHTS = { main: 1_000, entry: 100, pair: 5, detail: 1 };
 
 /**
  * The situations that a flood reaches. One choice can hide another: a body is parsed only if the request is
@@ -38,12 +38,14 @@ function situationsOf(flood: Flood): ReadonlyMap<string, number> {
     if (isReached) situations.set([group.name, ...choices].join(), WEIGHTS[rank]);
   };
 
-  add('main', focus !== null && isAdmitted && isFinished && isWellFormed, focus);
+  add('entry', focus !== null && isAdmitted && isFinished && isWellFormed, focus);
   if (focus === null) {
     add('main', isFinished && isWellFormed, credential);
     add('main', isAdmitted && isAnswered && trouble === group.troubles[0], body);
     add('main', isAdmitted && isWellFormed && (isFinished || lingers), pace);
-    add('main', isAdmitted && isWellFormed && isFinished, trouble, senders);
+    add('main', isAdmitted && isWellFormed && isFinished, senders);
+    // A service's many troubles are not each worth a flood for every kind of senders.
+    add('main', isAdmitted && isWellFormed && isFinished, trouble, group.calls ?? senders);
   }
 
   add('pair', focus === null, credential, body, pace);
@@ -54,7 +56,7 @@ function situationsOf(flood: Flood): ReadonlyMap<string, number> {
   return situations;
 }
 
-const CANDIDATES = 300;
+const CANDIDATES = 600;
 
 const sample = (group: Group, numRuns: number, seed: number): readonly Flood[] =>
   fc.sample(floodsOf(group), { numRuns, seed, unbiased: true });
@@ -92,3 +94,14 @@ export function planFloods(count: number, seed: number): readonly Flood[] {
   });
   return [...hardest, ...picked];
 }
+
+/** The choices of the groups that none of these floods has made. */
+export const untriedChoices = (floods: readonly Flood[]): readonly string[] =>
+  GROUPS.flatMap((group) => {
+    const { name, credentials, bodies, paces, senders, troubles } = group;
+    const own = floods.filter((flood) => flood.group === group && flood.focus === null);
+    const tried = new Set(own.flatMap((it) => [it.credential, it.body, it.pace, it.senders, it.trouble]));
+
+    const choices = [...credentials, ...bodies, ...paces, ...senders, ...troubles];
+    return choices.filter((choice) => !tried.has(choice)).map((choice) => `${name}: ${choice}`);
+  });

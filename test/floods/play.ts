@@ -1,32 +1,33 @@
 /* Plays one flood against a node, from the first request until the node is at rest again. */
 
-import { until } from '../support/until.ts';
-import { leaksAt, memoryViolations, unemptiedQueues, violationsAt } from './bounds.ts';
-import { Bystanders, RETRY_AFTER_S } from './bystanders.ts';
+import { excessAt, leaksAt, unemptiedQueues, violationsAt } from './bounds.ts';
+import { Bystanders } from './bystanders.ts';
 import { forgetBodies } from './entries/http-bodies.ts';
 import { times, type Flood } from './flood.ts';
 import type { Reading } from './node/reading.ts';
-import { FLOODED_DOMAIN } from './population.ts';
+import { FLOODED_DOMAIN, INVITED_DOMAIN } from './population.ts';
 import { Sender } from './sender.ts';
 import type { Stage } from './stage.ts';
 
 const GROWTH = 10;
+/** An estimate of the memory, and two full collections. */
+const MAX_READINGS = 3;
 
 const MINUTE_MS = 60_000;
 /** After each wave of requests, the node's periodic work runs twice. */
 const POLL_WAITS_MS = [110, 110];
-/** Shorter than any idle timeout, and in all longer than the timeout for a body and the wait for a retry. */
-const DRIP_WAITS_MS = times(8, () => (RETRY_AFTER_S * 1_000) / 6);
-/** Some timeouts count their own checks, so the silence passes in several jumps. */
-const SILENT_WAITS_MS = times(8, () => MINUTE_MS);
+/** Each is shorter than any idle timeout. In all, they are twice the timeouts for a head and for a body. */
+const DRIP_WAITS_MS = times(6, () => 3_500);
+/** Some timeouts count their own checks, so a silence passes in jumps of a minute. */
+const SILENT_MINUTES = 8;
 /** Longer than a node waits for any outside service, or keeps a notification. */
 const GIVE_UP_MS = 11 * MINUTE_MS;
-/** The clock's step while emails are sent. A reminder is recorded in the log first, which takes time. */
-const SEND_STEP_MS = 10;
 /** Enough for the seven retries of an email. */
 const MAX_JUMPS = 10;
 /** What one address may cause: 20 links for passwords, 20 reminders, and three emails for ten accounts. */
 const MAX_EMAILS = 70;
+/** An administrator may make this many changes in a day. */
+const MAX_INVITATIONS = 100;
 /** Three links, and a reminder. */
 const MAX_EMAILS_TO_ONE = 4;
 /** The node's own commands, such as those that set its clock. */
@@ -103,21 +104,11 @@ export class Play {
     const stage = this.#stage;
     const { lingers, pace, group, senders, trouble } = this.#flood;
     if (!lingers) await this.#sender.leave();
+    await bystanders.afterFlood();
 
-    if (group.calls === 'push' || (lingers && pace === 'never finished')) {
-      for (const ms of DRIP_WAITS_MS) {
-        this.#sender.drip();
-        await stage.node.pass(ms);
-      }
-      await this.#expectSockets('While requests drip', this.#sender.allowedWhileDripping);
-      await bystanders.afterFlood();
-    }
-
-    if (lingers) {
-      await this.#pass(SILENT_WAITS_MS);
-      await this.#expectSockets('After a long silence', this.#sender.allowedWhileSilent);
-      await this.#sender.leave();
-    }
+    if (lingers && pace === 'never finished') await this.#drip();
+    if (lingers) await this.#beSilent();
+    await this.#sender.leave();
 
     // The node gives up what waits for the troubled services. A long queue of email would take days.
     const isMailDropped = group.calls === 'mail' && senders === 'many' && trouble === 'silent services';
@@ -132,19 +123,36 @@ export class Play {
     await this.#untilQuiet();
   }
 
+  /** Continues the unfinished requests byte by byte. The node must end them anyway. */
+  async #drip(): Promise<void> {
+    for (const ms of DRIP_WAITS_MS) {
+      this.#sender.drip();
+      await this.#stage.node.pass(ms);
+    }
+    fail('While requests drip', await this.#overdue('dripping'));
+  }
+
+  /** Sends nothing more. The node must close each connection that may not idle. */
+  async #beSilent(): Promise<void> {
+    await this.#pass(times(SILENT_MINUTES, () => MINUTE_MS));
+
+    // A connection is not idle while it has pipelined requests, and each may wait for a timeout of its own.
+    let overdue = await this.#overdue('silence');
+    for (let request = 1; request < this.#sender.size.requestsEach && overdue.length > 0; request++) {
+      await this.#stage.node.pass(MINUTE_MS);
+      overdue = await this.#overdue('silence');
+    }
+    fail('After a long silence', overdue);
+  }
+
   /** Lets time pass until the node has no socket, and nothing in its queues. */
   async #untilQuiet(): Promise<void> {
-    const { node, services } = this.#stage;
     for (let jumps = 0; jumps < MAX_JUMPS; jumps++) {
-      await node.pass(GIVE_UP_MS);
+      await this.#stage.passAndSendEmails(GIVE_UP_MS);
 
-      // The mail server takes real time, and another jump would make its sessions fail.
-      const state = await until('the emails are sent', async () => {
-        const glance = await node.call('glance');
-        if (!glance.outgoingPorts.includes(services.mail.port)) return glance;
-        return node.pass(SEND_STEP_MS).then(() => undefined);
-      });
-      if (state.acceptedSockets + state.outgoingPorts.length + unemptiedQueues(state).length === 0) return;
+      const state = await this.#stage.node.call('glance');
+      if (state.acceptedNames.length + state.outgoingPorts.length + unemptiedQueues(state).length === 0)
+        return;
     }
   }
 
@@ -161,13 +169,12 @@ export class Play {
         accepted.map((name) => `${name} has succeeded`),
       );
 
-    // Retries of an email share its ID.
-    const emails = this.#stage.services.mail.mails.filter(({ to }) => to.join().endsWith(FLOODED_DOMAIN));
-    const recipients = [
-      ...new Map(emails.map(({ headers, to }) => [headers.get('message-id'), to.join()])).values(),
-    ];
+    const recipients = this.recipientsAt(FLOODED_DOMAIN);
     if (senders === 'one' && recipients.length > MAX_EMAILS)
       fail('In all', [`one address has caused ${recipients.length} emails`]);
+    const invited = this.recipientsAt(INVITED_DOMAIN);
+    if (senders === 'one' && invited.length > MAX_INVITATIONS)
+      fail('In all', [`one administrator has emailed ${invited.length} invitations`]);
 
     const isFlooded = (to: string): boolean =>
       recipients.filter((it) => it === to).length > MAX_EMAILS_TO_ONE;
@@ -177,30 +184,42 @@ export class Play {
     );
   }
 
+  /** The recipient of each email that has arrived at this domain. Retries share an ID, and count once. */
+  recipientsAt(domain: string): readonly string[] {
+    const emails = this.#stage.services.mail.mails.filter(({ to }) => to.join().endsWith(domain));
+    return [...new Map(emails.map(({ headers, to }) => [headers.get('message-id'), to.join()])).values()];
+  }
+
   async #pass(waitsMs: readonly number[]): Promise<void> {
     for (const ms of waitsMs) await this.#stage.node.pass(ms);
   }
 
+  /**
+   * Reads the node, and rejects if it violates a bound. While it seems to hold too much, it is read again
+   * after a full collection, which is costly. Some garbage takes two, and a socket may be about to close.
+   */
   async #read(
     when: string,
     before: Reading,
-    memory: 'exact' | 'estimated',
+    first: 'exact' | 'estimated',
     check: (now: Reading) => string[],
   ): Promise<Reading> {
-    const now = await this.#stage.node.call('read', memory);
-    this.readings.push(now);
-    fail(when, [...violationsAt(now, before, this.#flood), ...check(now)]);
+    for (let attempt = 1; ; attempt++) {
+      const now = await this.#stage.node.call('read', attempt === 1 ? first : 'exact');
+      this.readings.push(now);
+      fail(when, violationsAt(now, this.#flood));
 
-    // A full collection is costly, and is needed only if the estimate is above the bound.
-    const violations = memoryViolations(before, now);
-    if (violations.length > 0 && memory === 'estimated') return this.#read(when, before, 'exact', check);
-    fail(when, violations);
-    return now;
+      const violations = [...check(now), ...excessAt(now, before, this.#flood)];
+      if (violations.length === 0) return now;
+      if (attempt === MAX_READINGS) fail(when, violations);
+      await this.#stage.node.pass(0);
+    }
   }
 
-  async #expectSockets(when: string, allowed: number): Promise<void> {
-    const { acceptedSockets: accepted } = await this.#stage.node.call('glance');
-    if (accepted > allowed) fail(when, [`${accepted} connections stay open, but only ${allowed} may`]);
+  async #overdue(after: 'dripping' | 'silence'): Promise<readonly string[]> {
+    const { acceptedNames } = await this.#stage.node.call('glance');
+    const entries = new Set(this.#sender.overdue(acceptedNames, after));
+    return [...entries].map((entry) => `a connection to ${entry} stays open`);
   }
 }
 

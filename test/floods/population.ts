@@ -17,8 +17,14 @@ export const NOTIFIED_ROOM = '#notified';
 /** The owner of both. */
 export const HOST = 'host';
 
-/** The domain of every address to which a flood makes the node send email. */
+/** The domain of the addresses to which a flood makes the node send email. */
 export const FLOODED_DOMAIN = 'flooded.example.com';
+/** Invitations have a limit of their own, so those to new addresses are counted apart. */
+export const INVITED_DOMAIN = 'invited.example.com';
+
+/** The lines that pause a user's notifications, and end that pause. */
+export const PAUSE = 'profile|quiet|2999-01-01';
+export const END_PAUSE = 'profile|quiet|';
 
 /** The line that logs in to an account without a password. */
 export const logInAs = (name: string): string => `0|${name}123`;

@@ -18,9 +18,10 @@ const TICKETS = 80;
 const DOWNLOAD_BYTES = 300_000;
 /**
  * A reminder is due an hour after a scan has found a missed message. A node forgets its scans if it is paused
- * for an hour, so that passes in two jumps.
+ * for an hour, so that passes in shorter jumps. The reminders of earlier floods may take several more.
  */
-const REMINDER_WAITS_MS = [2, 31, 31].map((minutes) => minutes * 60_000);
+const REMINDER_JUMP_MS = 31 * 60_000;
+const MAX_REMINDER_JUMPS = 30;
 /** Longer than a node takes to reload its secret file. */
 const RELOAD_MS = 5_000;
 
@@ -51,12 +52,15 @@ const makeCode = async (stage: Stage, user: string): Promise<Required<Secret>> =
   return { values: [code], revoke: () => stage.chat(logIn(user), `unhook|#${user}|${hook}`) };
 };
 
+const emailTo = (stage: Stage, address: string) =>
+  stage.services.mail.mails.find(({ to }) => to.includes(address));
+
 /** Waits for the first email to this address, and returns the ticket of its link. */
 export async function mailedTicket(stage: Stage, address: string): Promise<string> {
   const state = { isWaiting: true };
   const find = async (): Promise<string> => {
     for (; state.isWaiting; await pause(10)) {
-      const email = stage.services.mail.mails.find(({ to }) => to.includes(address));
+      const email = emailTo(stage, address);
       if (email !== undefined) return ticketIn(email.text);
     }
     return '';
@@ -69,6 +73,11 @@ export async function mailedTicket(stage: Stage, address: string): Promise<strin
 const MAKERS: Readonly<Record<SecretKind, Maker>> = {
   async login(stage, user) {
     await stage.chat(logIn(user), `join|${BIG_ROOM}`, logInAs(HOST), `rank|${BIG_ROOM}|${user}|operator`);
+    return { values: [PASSWORD], revoke: ban(stage, user) };
+  },
+
+  async administrator(stage, user) {
+    await stage.operate([`/people/${user}/admin`, {}]);
     return { values: [PASSWORD], revoke: ban(stage, user) };
   },
 
@@ -105,9 +114,12 @@ const MAKERS: Readonly<Record<SecretKind, Maker>> = {
   async 'unsubscribe link'(stage) {
     const absent = stage.newName('absent');
     await stage.chat(`1|${absent}`, logInAs(HOST), `3|${absent}|hello`);
-    await stage.operate([`/people/${absent}/address`, { mail: `${absent}@example.com` }]);
-    for (const ms of REMINDER_WAITS_MS) await stage.node.pass(ms);
-    return { values: [await mailedTicket(stage, `${absent}@example.com`)] };
+    const address = `${absent}@example.com`;
+    await stage.operate([`/people/${absent}/address`, { mail: address }]);
+
+    for (let jumps = 0; jumps < MAX_REMINDER_JUMPS && emailTo(stage, address) === undefined; jumps++)
+      await stage.passAndSendEmails(REMINDER_JUMP_MS);
+    return { values: [await mailedTicket(stage, address)] };
   },
 
   async 'replay token'(stage) {
@@ -156,8 +168,12 @@ export async function secretsOf(
   const made = new Map<SecretKind, Secret>();
   for (const kind of kinds) made.set(kind, await MAKERS[kind](stage, user));
 
+  // The user deletes the webhooks, and so must not be banned yet.
+  const codesFirst = [...made].toSorted(
+    ([a], [b]) => Number(b.startsWith('code')) - Number(a.startsWith('code')),
+  );
   const secrets = new Map<SecretKind, readonly string[]>();
-  for (const [kind, { values, revoke }] of made) {
+  for (const [kind, { values, revoke }] of codesFirst) {
     const isRevoked = credential === 'revoked' && revoke !== undefined;
     if (isRevoked) await revoke();
     secrets.set(kind, credential === 'valid' || isRevoked ? values : values.map(forged));

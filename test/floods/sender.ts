@@ -15,6 +15,7 @@ import {
   type Request,
   type Size,
 } from './flood.ts';
+import { connectionName } from './node/reading.ts';
 import { newUser, secretsOf } from './secrets.ts';
 import type { Stage } from './stage.ts';
 
@@ -30,6 +31,8 @@ const SLOW_PAUSE_MS = 50;
 const BATCH_PAUSE_MS = 5;
 /** What a request lacks if it is cut before the end. It is enough to drip for the whole test. */
 const WITHHELD_BYTES = 16;
+/** Where an unfinished HTTP request ends. Each entry point gets these in rotation. */
+const HTTP_CUTS = ['before the end', "after the body's first byte", 'in the head'] as const;
 
 interface User {
   readonly name: string;
@@ -44,7 +47,7 @@ interface Connection {
   /** The bytes to send, and those that an unfinished request lacks. */
   readonly toSend: readonly Buffer[];
   withheld: Buffer;
-  /** Whether it is cut in an HTTP body, at a point where the node should not wait long for the rest. */
+  /** Whether it is cut in an HTTP head or body, at a point where the node must not wait long for the rest. */
   readonly isCutInText: boolean;
 }
 
@@ -56,6 +59,8 @@ export class Sender {
   readonly #random: Random;
   readonly #users: User[] = [];
   readonly #connections: Connection[] = [];
+  /** The connections by their `connectionName`. A new one may have the name of a closed one. */
+  readonly #byName = new Map<string, Connection>();
 
   constructor(stage: Stage, flood: Flood) {
     this.#stage = stage;
@@ -72,7 +77,8 @@ export class Sender {
 
     // Only these credentials have a share for each account.
     const isPerAccount =
-      credential === 'valid' && (['login', 'code', 'ticket'] as const).some((it) => kinds.has(it));
+      credential === 'valid' &&
+      (['login', 'administrator', 'code', 'ticket'] as const).some((it) => kinds.has(it));
     const accounts = senders === 'many' && isPerAccount ? MANY : 1;
 
     for (const each of credential === 'any invalid'
@@ -110,14 +116,16 @@ export class Sender {
     }
   }
 
-  /** The most connections that the node may keep after dripping for longer than its timeout for a body. */
-  get allowedWhileDripping(): number {
-    return this.#connections.filter(({ isCutInText }) => !isCutInText).length;
-  }
+  /**
+   * Returns the entry point of each open connection that the node should have closed by now.
+   * @param after `dripping` for longer than the timeouts for a head and a body, or a long `silence`.
+   */
+  overdue(openNames: readonly string[], after: 'dripping' | 'silence'): readonly string[] {
+    const isOverdue = ({ entry, isCutInText }: Connection): boolean =>
+      after === 'dripping' ? isCutInText : entry.mayIdle?.(this.#flood) !== true;
 
-  /** The most connections that the node may keep after a long silence. */
-  get allowedWhileSilent(): number {
-    return this.#connections.filter(({ entry }) => entry.mayIdle?.(this.#flood)).length;
+    const open = openNames.flatMap((name) => this.#byName.get(name) ?? []);
+    return open.filter(isOverdue).map(({ entry }) => entry.name);
   }
 
   async leave(): Promise<void> {
@@ -134,15 +142,25 @@ export class Sender {
     const values = (entry.needs && user.secrets.get(entry.needs)) ?? [''];
     const secret = values[number % values.length]!;
 
-    const context = { flood, connection: number, index: 0, user: user.name, secret, random: this.#random };
+    const round = Math.floor(number / this.entries.length);
+    const context = {
+      flood,
+      connection: number,
+      round,
+      index: 0,
+      user: user.name,
+      secret,
+      random: this.#random,
+    };
     const opening = entry.opening?.(context) ?? NO_BYTES;
     const requests = times(this.size.requestsEach, (index) => entry.request({ ...context, index }));
     const { sent, ...rest } = cut(requests.pop()!, context);
     const toSend = [opening, ...requests.flatMap(({ head, body }) => [head, body]), ...sent];
 
+    const port = this.#stage.ports[entry.port];
     const tcp = connect({
       host: LOOPBACK,
-      port: this.#stage.ports[entry.port],
+      port,
       localAddress: this.#nextAddress(),
       allowHalfOpen: true,
       noDelay: true,
@@ -153,6 +171,9 @@ export class Sender {
 
     const connection = { entry, tcp, stream, toSend, ...rest };
     this.#connections.push(connection);
+    tcp.once('connect', () => {
+      this.#byName.set(connectionName(tcp.localAddress, tcp.localPort, port), connection);
+    });
     return connection;
   }
 
@@ -164,16 +185,21 @@ export class Sender {
 }
 
 /** Splits a connection's last request into what is sent and what is withheld. */
-function cut({ head, body, fileAt = Infinity }: Request, { flood, random }: Context) {
+function cut({ head, body, fileAt = Infinity }: Request, { flood, round }: Context) {
   if (flood.pace !== 'never finished') return { sent: [head, body], withheld: NO_BYTES, isCutInText: false };
 
-  // The cut is in the head, after the body's first byte, or just before its end.
   const isHttp = head.includes(' HTTP/1.');
-  const place = isHttp ? random.below(5) : 'end';
-  if (place === 0 || body.length === 0)
-    return { sent: [head.subarray(0, head.length / 2)], withheld: NO_BYTES, isCutInText: false };
+  const place = isHttp ? HTTP_CUTS[round % HTTP_CUTS.length] : 'before the end';
+  if (place === 'in the head' || body.length === 0) {
+    const half = Math.floor(head.length / 2);
+    return {
+      sent: [head.subarray(0, half)],
+      withheld: isHttp ? head.subarray(half) : NO_BYTES,
+      isCutInText: isHttp,
+    };
+  }
 
-  const at = place === 1 || place === 2 ? 1 : Math.max(0, body.length - WITHHELD_BYTES);
+  const at = place === "after the body's first byte" ? 1 : Math.max(0, body.length - WITHHELD_BYTES);
   return {
     sent: [head, body.subarray(0, at)],
     withheld: body.subarray(at),

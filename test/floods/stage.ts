@@ -25,10 +25,12 @@ import { MeteredNode } from './node/metered-node.ts';
 import {
   BIG_ROOM,
   CROWD,
+  END_PAUSE,
   FLOODED_DOMAIN,
   FORGETFUL,
   HOST,
   NOTIFIED_ROOM,
+  PAUSE,
   SUBSCRIBERS,
   logInAs,
 } from './population.ts';
@@ -49,10 +51,15 @@ export const FILE_BYTES = 1_024 * KIB;
 const SETUP_CONNECTIONS = 40;
 /** The clock's step while the node elects itself. */
 const START_STEP_MS = 250;
+/** The clock's step while emails are sent. A reminder is recorded in the log first, which takes time. */
+const SEND_STEP_MS = 10;
 /** The longest time that an operator's request may take on a busy machine. */
 const OPERATOR_TIMEOUT_MS = 600_000;
 /** Addresses at a push service are long, which makes a waiting notification large. */
 const ADDRESS_PADDING = 'x'.repeat(900);
+
+/** What a slow service takes for a request. A bystander can wait for a few, but not for a whole flood. */
+const SLOW_SERVICE_MS = 1_000;
 
 const certificate = (name: string): string =>
   fileURLToPath(new URL(`../support/certificates/${name}`, import.meta.url));
@@ -82,6 +89,7 @@ export class Stage {
   readonly #reserved: ReservedPorts;
   readonly #browser = new Browser();
   #lastNumber = 0;
+  #isCrowdPaused = false;
 
   private constructor(
     program: string,
@@ -124,10 +132,28 @@ export class Stage {
         await stage.node.pass(START_STEP_MS);
         return (await stage.status()).versions.behaviour === NEWEST;
       });
+      await stage.#untilUploadsWork();
       return stage;
     } catch (error) {
       await stage.close();
       throw error;
+    }
+  }
+
+  /** The leader creates the key for uploads only while a client is connected. */
+  async #untilUploadsWork(): Promise<void> {
+    const client = new ChatClient(this.ports.client);
+    try {
+      await this.node.during('the first user has signed up', client.run('1|first'));
+      await until('the node is ready for uploads', async () => {
+        await this.node.pass(START_STEP_MS);
+        return this.node.during(
+          'an upload is requested',
+          client.uploadPath(1).catch(() => undefined),
+        );
+      });
+    } finally {
+      client.close();
     }
   }
 
@@ -156,6 +182,8 @@ export class Stage {
       ...FORGETFUL.map((name) => [`/people/${name}/address`, { mail: `${name}@${FLOODED_DOMAIN}` }] as const),
     );
 
+    // The node's next poll creates the key for push notifications.
+    await this.node.pass(START_STEP_MS);
     await this.#chatAtOnce(
       SUBSCRIBERS.map((name) => [
         logInAs(name),
@@ -173,6 +201,11 @@ export class Stage {
   /** The command that subscribes a browser at one of the push services. */
   subscription(service: PushService, browser: string): string {
     return `push|${service.addressOf(browser)}|${this.#browser.key}|${this.#browser.auth}`;
+  }
+
+  /** Decrypts a notification, as its browser would. */
+  textOf(notification: Buffer): string {
+    return JSON.stringify(this.#browser.read(notification));
   }
 
   /** Runs commands on a new connection from the node's own machine, which has no rate limit. */
@@ -196,6 +229,18 @@ export class Stage {
     } finally {
       for (const client of clients) client.close();
     }
+  }
+
+  /** Lets time pass, and waits for the emails that are due. A further jump would make their sessions fail. */
+  async passAndSendEmails(ms: number): Promise<void> {
+    await this.node.pass(ms);
+    await until('the emails are sent', async () => {
+      const { outgoingPorts } = await this.node.call('glance');
+      if (!outgoingPorts.includes(this.services.mail.port)) return true;
+
+      await this.node.pass(SEND_STEP_MS);
+      return false;
+    });
   }
 
   /** Sends an HTTP request that must succeed. The caller lets time pass. */
@@ -242,7 +287,15 @@ export class Stage {
         else if (answer !== 'silence') reply.writeHead(answer.status).end();
       };
 
+    await this.node.call('setLatency', trouble === 'slow services' ? SLOW_SERVICE_MS : 0);
     await this.node.call('setDisk', trouble === 'a stalled disk' ? 'stalled' : 'working');
+    await this.#setCrowdPaused(trouble === 'paused notifications');
+  }
+
+  async #setCrowdPaused(isPaused: boolean): Promise<void> {
+    if (isPaused === this.#isCrowdPaused) return;
+    this.#isCrowdPaused = isPaused;
+    await this.#chatAtOnce(SUBSCRIBERS.map((name) => [logInAs(name), isPaused ? PAUSE : END_PAUSE]));
   }
 
   async close(): Promise<void> {

@@ -65,14 +65,7 @@ export class WebhookShares {
   /** Stores the bystander's data. It is the oldest in the chat, and so the first to be displaced. */
   async prepare(): Promise<void> {
     const stage = this.#stage;
-    // The key for uploads is created only while a client is connected.
-    const client = new ChatClient(stage.ports.client);
-    await stage.node.during(
-      'ann has written',
-      client.run('1|ann', 'create|#ann|invited', '3|#ann|the oldest'),
-    );
-    await this.#letLeaderWork();
-    client.close();
+    await stage.chat('1|ann', 'create|#ann|invited', '3|#ann|the oldest');
 
     const [, reply = ''] = await stage.chat(logInAs('ann'), 'upload|1');
     const upload = stage.request({ path: `/files?ticket=${ticketIn(reply)}&name=a.txt`, body: 'a' });
@@ -190,7 +183,7 @@ export class WebhookShares {
     return (await call('/api/files.completeUploadExternal', { files: [{ id: fileIdIn(upload) }] })) !== null;
   }
 
-  /** The leader creates the key for uploads, and removes history, with commands of its own. */
+  /** The leader removes history with commands of its own. */
   async #letLeaderWork(): Promise<void> {
     for (let polls = 0; polls < 6; polls++) await this.#stage.node.pass(200);
   }

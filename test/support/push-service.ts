@@ -33,7 +33,7 @@ export type PushAnswering =
 /** A Web Push service on loopback that records every notification. */
 export class PushService {
   readonly notices: Notice[] = [];
-  /** Emits the name of a browser when a notification for it arrives. */
+  /** Emits the name of a browser when a notification for it arrives, with the encrypted body. */
   readonly arrivals = new EventEmitter();
   /** The responses to the next notifications. When the list is empty, `answerTo` decides. */
   readonly answers: PushAnswering[] = [];
@@ -46,9 +46,10 @@ export class PushService {
       const pieces: Buffer[] = [];
       request.on('data', (piece: Buffer) => pieces.push(piece));
       request.on('end', () => {
-        this.notices.push({ headers: request.headers, body: Buffer.concat(pieces) });
+        const body = Buffer.concat(pieces);
+        this.notices.push({ headers: request.headers, body });
         const browser = request.url?.slice(1) ?? '';
-        this.arrivals.emit(browser);
+        this.arrivals.emit(browser, body);
 
         const answer = this.answers.shift() ?? this.answerTo(browser);
         if (answer === 'reset') request.socket.destroy();

@@ -169,7 +169,7 @@ function malformed(content: Content, random: Random): Body {
   return random.below(5) === 0 ? damaged(body, random) : body;
 }
 
-export function bodyFor(content: Content, { flood, connection, index, random }: Context): Body {
+export function bodyFor(content: Content, { flood, round, index, random }: Context): Body {
   switch (flood.body) {
     case 'ordinary':
       return ordinary(content);
@@ -180,7 +180,7 @@ export function bodyFor(content: Content, { flood, connection, index, random }: 
     case 'oversized':
       return sized(content, OVERSIZED_BYTES);
     case 'dense':
-      return dense((connection + index) % DENSE.length);
+      return dense((round + index) % DENSE.length);
     case 'malformed':
       return malformed(content, random);
     default:

@@ -104,13 +104,12 @@ export const httpEntry = (
 });
 
 /** The requests of a flood at 10 N. Large ones add up to more than the bytes that may wait in a node. */
-const REQUESTS: Readonly<Record<BodyKind, number>> = {
+const REQUESTS: Readonly<Record<Exclude<BodyKind, 'dense'>, number>> = {
   ordinary: 200,
   malformed: 240,
   'long head': 200,
   large: 120,
   oversized: 30,
-  dense: 2 * DENSE_BODIES,
 };
 /** Requests that wait for a stalled disk cost little, and have a larger bound. */
 const LARGE_WAITING_REQUESTS = 360;
@@ -118,8 +117,15 @@ const LARGE_WAITING_REQUESTS = 360;
 const LONG_PIPELINE = 110;
 const PIPELINING_CONNECTIONS = 10;
 
-export function httpSize({ body, pace, trouble }: Flood, entries: number): Size {
-  const requests = body === 'large' && trouble === 'a stalled disk' ? LARGE_WAITING_REQUESTS : REQUESTS[body];
+function requestsOf({ body, trouble }: Flood, entries: number): number {
+  // The routes have different parsers, so each gets every dense body.
+  if (body === 'dense') return entries * DENSE_BODIES;
+  return body === 'large' && trouble === 'a stalled disk' ? LARGE_WAITING_REQUESTS : REQUESTS[body];
+}
+
+export function httpSize(flood: Flood, entries: number): Size {
+  const { body, pace } = flood;
+  const requests = requestsOf(flood, entries);
   if (pace !== 'pipelined' && pace !== 'never read') return { connections: requests, requestsEach: 1 };
 
   const connections = Math.max(PIPELINING_CONNECTIONS, entries);

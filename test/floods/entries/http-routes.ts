@@ -101,7 +101,6 @@ export const WEBHOOKS: Group = {
   hardest: [
     { credential: 'any invalid', body: 'large', pace: 'abandoned', senders: 'one' },
     { body: 'malformed', pace: 'one each', senders: 'many' },
-    { body: 'dense', pace: 'one each', senders: 'one' },
   ],
   entries: () => WEBHOOK_ENTRIES,
   maxCommands: 260,
@@ -128,7 +127,10 @@ export const UPLOADS: Group = {
   ...HTTP,
   name: 'uploads',
   senders: OTHER_ADDRESSES,
-  hardest: [{ pace: 'never finished', senders: 'one' }],
+  hardest: [
+    { pace: 'never finished', senders: 'one' },
+    { body: 'dense', pace: 'one each', senders: 'one' },
+  ],
   entries: () => UPLOAD_ENTRIES,
 };
 

@@ -11,6 +11,7 @@ const CAPABILITIES = 'batch labeled-response message-tags echo-message draft/cha
 export const IRC: Protocol = {
   port: 'irc',
   webSocketPath: '/irc',
+  needs: 'login',
   separator: ' ',
   maxBytes: 500,
   // Without a password, the client is welcomed, but has yet to identify.

@@ -10,6 +10,7 @@ import {
   type Entry,
   type Flood,
   type Request,
+  type SecretKind,
   type Size,
 } from '../flood.ts';
 import { frameHeader, handshake } from './web-sockets.ts';
@@ -34,6 +35,7 @@ const ODD_WORDS = [
 export interface Protocol {
   readonly port: 'client' | 'irc';
   readonly webSocketPath: string;
+  readonly needs: SecretKind;
   /** What separates the words of a line. */
   readonly separator: string;
   /** The length of a long line that is still accepted. */
@@ -93,7 +95,7 @@ export function lineEntries(name: string, protocol: Protocol, line: (context: Co
     {
       name,
       port: protocol.port,
-      needs: 'login',
+      needs: protocol.needs,
       opening: (context) => logIn(OVER_TCP, context),
       request: (context) => requestFor(line(context), protocol, OVER_TCP, context),
       mayIdle: (flood) => protocol.mayIdle(flood),
@@ -101,7 +103,7 @@ export function lineEntries(name: string, protocol: Protocol, line: (context: Co
     {
       name: `${name}, over a WebSocket`,
       port: 'http',
-      needs: 'login',
+      needs: protocol.needs,
       opening: (context) =>
         Buffer.concat([handshake(protocol.webSocketPath, context), logIn(OVER_WEB_SOCKET, context)]),
       request: (context) => requestFor(line(context), protocol, OVER_WEB_SOCKET, context),
@@ -113,6 +115,7 @@ export function lineEntries(name: string, protocol: Protocol, line: (context: Co
 
 /** A flood of every command of a protocol, on a few connections each. */
 export const COMMAND_FLOODS = {
+  sendsLines: true,
   credentials: CREDENTIALS,
   bodies: ['ordinary', 'malformed'],
   paces: ['pipelined', 'abandoned'],
@@ -136,6 +139,7 @@ const REQUESTS_EACH: Partial<Record<BodyKind, number>> = {
 
 /** A flood of the few commands that send, store or receive the most. */
 export const STREAM_FLOODS = {
+  sendsLines: true,
   credentials: CREDENTIALS,
   bodies: ['ordinary', 'large', 'oversized', 'dense'],
   paces: PACES,

@@ -1,12 +1,21 @@
 /* Whatever makes a node send push notifications or email. */
 
 import { SERVICE_TROUBLES, type Context, type Entry, type Flood, type Group, type Size } from '../flood.ts';
-import { CROWD, FLOODED_DOMAIN, FORGETFUL, NOTIFIED_ROOM, SUBSCRIBERS, logInAs } from '../population.ts';
+import {
+  CROWD,
+  FLOODED_DOMAIN,
+  FORGETFUL,
+  INVITED_DOMAIN,
+  NOTIFIED_ROOM,
+  SUBSCRIBERS,
+  logInAs,
+} from '../population.ts';
 import { IRC } from './irc.ts';
 import { lineEntries, type Protocol } from './lines.ts';
 import { PIPE, uniqueWord } from './pipe.ts';
 
 const NOTIFYING = {
+  sendsLines: true,
   credentials: ['valid'],
   bodies: ['ordinary'],
   paces: ['pipelined', 'abandoned'],
@@ -22,42 +31,58 @@ const andThen = (protocol: Protocol, line: string): Protocol => ({
 });
 
 const IN_ROOM = andThen(PIPE, `join|${NOTIFIED_ROOM}`);
+const IN_CHANNEL = andThen(IRC, `JOIN ${NOTIFIED_ROOM}`);
 
-/** Four senders in as many conversations may occupy a service, so only one sends direct messages. */
-const directMessage = ({ index }: Context): string => `3|${SUBSCRIBERS[index % SUBSCRIBERS.length]}|a`;
+/** With all requests of its connection, they are more than the calls that a node makes to one service. */
+const DIRECT_MESSAGES_IN_REQUEST = 8;
+
+/**
+ * The entries that write to all subscribers. Four senders in as many conversations may occupy a service, so
+ * only a flood's first connection sends direct messages instead.
+ */
+function messageEntries(name: string, protocol: Protocol, textAt: (index: number) => string): Entry[] {
+  const message = (to: string, text: string): string =>
+    protocol.port === 'irc' ? `PRIVMSG ${to} :${text}` : `3|${to}|${text}`;
+
+  return lineEntries(name, protocol, ({ connection, index }) => {
+    if (connection > 0) return message(NOTIFIED_ROOM, textAt(index));
+
+    const recipients = SUBSCRIBERS.slice(index * DIRECT_MESSAGES_IN_REQUEST).slice(
+      0,
+      DIRECT_MESSAGES_IN_REQUEST,
+    );
+    return recipients.map((to) => message(to, 'a')).join('\n');
+  });
+}
 
 const PUSH_ENTRIES: readonly Entry[] = [
-  ...lineEntries('mentions of a room', IN_ROOM, () => `3|${NOTIFIED_ROOM}|@all`),
-  ...lineEntries('messages in a room', IN_ROOM, ({ index }) =>
-    index % 4 === 0 ? `3|${NOTIFIED_ROOM}|a` : `3|${NOTIFIED_ROOM}|@all`,
-  ),
-  ...lineEntries(
-    'mentions over IRC',
-    andThen(IRC, `JOIN ${NOTIFIED_ROOM}`),
-    () => `PRIVMSG ${NOTIFIED_ROOM} :@all`,
-  ),
-  ...lineEntries('direct messages', IN_ROOM, (context) =>
-    context.connection === 0 ? directMessage(context) : `3|${NOTIFIED_ROOM}|@all`,
-  ),
+  ...messageEntries('mentions of a room', IN_ROOM, () => '@all'),
+  ...messageEntries('messages in a room', IN_ROOM, (index) => (index % 6 === 1 ? 'a' : '@all')),
+  ...messageEntries('mentions over IRC', IN_CHANNEL, () => '@all'),
 ];
 
-/** Each message causes a notification for every subscriber. Together, they exceed the bytes that may wait. */
-const pushSize = (): Size => ({
-  connections: CONNECTIONS,
-  requestsEach: 14,
-});
+/**
+ * Each message causes a notification for every subscriber. Together, they exceed the bytes that may wait. A
+ * working service gets fewer, because it has to receive them all.
+ */
+const pushSize = ({ trouble }: Flood): Size =>
+  trouble === 'no trouble' ? { connections: 5, requestsEach: 1 } : { connections: 16, requestsEach: 6 };
 
 export const PUSH: Group = {
   ...NOTIFYING,
   name: 'push',
-  // A working service would have to receive all of them, which takes too long.
-  troubles: SERVICE_TROUBLES,
-  hardest: [{ pace: 'pipelined', senders: 'many', trouble: 'broken services' }],
+  troubles: [...SERVICE_TROUBLES, 'paused notifications', 'no trouble'],
+  hardest: [{ pace: 'pipelined', senders: 'many', trouble: 'silent services' }],
   entries: () => PUSH_ENTRIES,
   size: pushSize,
   calls: 'push',
 };
 
+const ADMINISTRATOR: Protocol = {
+  ...PIPE,
+  needs: 'administrator',
+  logIn: ({ user, secret }) => [`${logInAs(user)}|${secret}`],
+};
 const VISITOR: Protocol = { ...PIPE, logIn: () => [] };
 /** Each account may ask for this many emails at once. */
 const EMAILS_OF_ACCOUNT = 3;
@@ -74,6 +99,17 @@ function asCrowd(context: Context, line: string): string {
 const forgetful = ({ connection, index }: Context): string =>
   FORGETFUL[(connection + index) % FORGETFUL.length]!;
 
+/** Invites a new address, invites one address again and again, or sends a user a link for a new password. */
+function administration(context: Context): string {
+  const invitation = `admin|invite|${uniqueWord(context).padEnd(24, 'x')}`;
+  const lines = [
+    `${invitation}|${uniqueWord(context)}@${INVITED_DOMAIN}`,
+    `${invitation}|victim@${FLOODED_DOMAIN}`,
+    `admin|password-link|${forgetful(context)}`,
+  ];
+  return lines[context.index % lines.length]!;
+}
+
 const MAIL_ENTRIES: readonly Entry[] = [
   ...lineEntries('confirmations of new addresses', PIPE, (context) =>
     asCrowd(context, `mail|${uniqueWord(context)}@${FLOODED_DOMAIN}`),
@@ -83,6 +119,7 @@ const MAIL_ENTRIES: readonly Entry[] = [
   ),
   ...lineEntries('forgotten passwords', VISITOR, (context) => `mail|${forgetful(context)}@${FLOODED_DOMAIN}`),
   ...lineEntries('messages that cause reminders', PIPE, (context) => `3|${forgetful(context)}|a`),
+  ...lineEntries('invitations and links from an administrator', ADMINISTRATOR, administration),
 ];
 
 /** Only a silent server gets more emails than may wait, because the others would have to receive them all. */
@@ -94,7 +131,7 @@ const mailSize = ({ trouble }: Flood): Size => ({
 export const EMAIL: Group = {
   ...NOTIFYING,
   name: 'email',
-  troubles: ['no trouble', 'silent services', 'failing services'],
+  troubles: ['no trouble', 'silent services', 'slow services', 'failing services'],
   hardest: [{ pace: 'pipelined', senders: 'many', trouble: 'silent services' }],
   entries: () => MAIL_ENTRIES,
   size: mailSize,

@@ -12,6 +12,7 @@ const ownName = ({ user, connection }: Context): string => `${user}c${connection
 export const PIPE: Protocol = {
   port: 'client',
   webSocketPath: '/pipe',
+  needs: 'login',
   separator: '|',
   maxBytes: 7_900,
   logIn(context) {

@@ -67,6 +67,7 @@ const FRAME_ENTRIES = [...WEB_SOCKET_PATHS, '/missing'].flatMap((path) =>
 
 export const WEB_SOCKET_FRAMES: Group = {
   name: 'WebSocket frames',
+  sendsLines: true,
   credentials: ['none'],
   bodies: ['ordinary', 'dense'],
   paces: ['pipelined', 'never read', 'abandoned'],

@@ -5,14 +5,13 @@
  * The transports end a turn by the clock, so `performance.now` also advances with counted work.
  */
 
+import type { IncomingMessage, Server } from 'node:http';
 import { syncBuiltinESMExports } from 'node:module';
 import { Socket } from 'node:net';
 import promises from 'node:timers/promises';
 import { $register } from './counters.ts';
+import { UNITS_PER_MS } from './reading.ts';
 import { unitsDone } from './turns.ts';
-
-/** At this rate, `budgets.turn` takes about as long as a transport's time budget. */
-const UNITS_PER_MS = 1_000;
 
 const realSetTimeout = setTimeout;
 const pending = new Set<Timer>();
@@ -122,4 +121,23 @@ function setIdleTimeout(this: Socket, ms: number, onTimeout?: () => void): Socke
   };
   idleTimers.set(this, setInterval(check, ms));
   return this;
+}
+
+/**
+ * Node measures a server's `headersTimeout` in native code, by the real clock. This applies that setting to
+ * the first request of each connection, by the node's clock.
+ */
+export function installHeadersTimeout(server: Server): void {
+  const timers = new WeakMap<Socket, NodeJS.Timeout>();
+  server.on('connection', (socket: Socket) => {
+    if (server.headersTimeout === 0) return;
+    timers.set(
+      socket,
+      setTimeout(() => socket.destroy(), server.headersTimeout),
+    );
+    socket.once('close', () => clearTimeout(timers.get(socket)));
+  });
+
+  const onHead = ({ socket }: IncomingMessage): void => clearTimeout(timers.get(socket));
+  server.on('request', onHead).on('upgrade', onHead);
 }

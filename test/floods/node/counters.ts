@@ -39,25 +39,37 @@ function entriesIn(value: unknown): number | null {
   return Array.isArray(value) ? value.filter((entry) => entry !== undefined && entry !== null).length : null;
 }
 
-/**
- * Counts the live objects of each site, and the entries of the collections in their fields. Call it after a
- * garbage collection.
- */
-export function takeCensus(): Record<string, number> {
+/** Counts the objects of each site that are alive, and the entries of the collections in their fields. */
+function count(sites: typeof registered): Record<string, number> {
   const counts: Record<string, number> = {};
-  const add = (name: string, count: number | null): void => {
-    if (count !== null) counts[name] = (counts[name] ?? 0) + count;
+  const add = (name: string, entries: number | null): void => {
+    if (entries !== null) counts[name] = (counts[name] ?? 0) + entries;
   };
 
-  for (const [site, references] of registered) {
-    const alive = references.filter((reference) => reference.deref() !== undefined);
-    registered.set(site, alive);
-
-    for (const object of alive.map((reference) => reference.deref()!)) {
+  for (const [site, references] of sites)
+    for (const object of references.map((reference) => reference.deref())) {
+      if (object === undefined) continue;
       add(site, entriesIn(object) ?? 1);
       for (const [field, value] of Object.entries(readers.get(site)?.(object) ?? {}))
         add(`${site}.${field}`, entriesIn(value));
     }
-  }
   return counts;
 }
+
+/** The objects of the first census. */
+let components: typeof registered | null = null;
+
+/** Counts all objects. Call it after a garbage collection. */
+export function takeCensus(): Record<string, number> {
+  for (const [site, references] of registered)
+    registered.set(
+      site,
+      references.filter((reference) => reference.deref() !== undefined),
+    );
+
+  components ??= new Map(Array.from(registered, ([site, references]) => [site, [...references]]));
+  return count(registered);
+}
+
+/** Counts only the objects of the first census. They live for good, so it needs no garbage collection. */
+export const countComponents = (): Record<string, number> => count(components ?? new Map());

@@ -1,4 +1,7 @@
-/* Stand-ins for the machine that the node runs on: its limit on open files, its disk, and its slow hash. */
+/*
+ * Stand-ins for the machine that the node runs on: its limit on open files, its disk, its slow hash, and its
+ * table of TCP connections.
+ */
 
 import crypto from 'node:crypto';
 import fs from 'node:fs';
@@ -9,6 +12,17 @@ import { syncBuiltinESMExports } from 'node:module';
 const OPEN_FILES = 512;
 /** About as long as a real hash takes. */
 const SCRYPT_MS = 200;
+
+/** The real tables list the connections of all other tests too, and are slow to read. */
+const TCP_TABLES = /^\/proc\/net\/tcp6?$/;
+
+/** Returns a function that reads files like `read`, but on a system without these tables. */
+const withoutTcpTables =
+  <Args extends unknown[], Result>(read: (...args: Args) => Result) =>
+  (...args: Args): Result => {
+    if (typeof args[0] === 'string' && TCP_TABLES.test(args[0])) throw new Error('there is no such file');
+    return read(...args);
+  };
 
 /** The callbacks of the syncs that a stalled disk has not finished. Null while the disk works. */
 let stalledSyncs: (() => void)[] | null = null;
@@ -27,11 +41,12 @@ function sync(done: () => void): void {
 
 /** Replaces these parts of the machine for good, in this thread. */
 export async function installMachine(): Promise<void> {
-  const { readFileSync } = fs;
+  const readFileSync = withoutTcpTables(fs.readFileSync);
   const syncFile = (_file: number, done: (error: null) => void): void => sync(() => done(null));
   Object.assign(fs, {
     readFileSync: (...args: Parameters<typeof readFileSync>) =>
       args[0] === '/proc/self/limits' ? `Max open files ${OPEN_FILES}` : readFileSync(...args),
+    createReadStream: withoutTcpTables(fs.createReadStream),
     fsync: syncFile,
     fdatasync: syncFile,
   });

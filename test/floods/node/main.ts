@@ -6,6 +6,7 @@
 import { subscribe } from 'node:diagnostics_channel';
 import { globalAgent } from 'node:https';
 import { dirname } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { workerData, type MessagePort } from 'node:worker_threads';
@@ -18,9 +19,8 @@ import { resolveConfig } from '../../../src/config/load-config.ts';
 import { THIS_RELEASE } from '../../../src/node/release.ts';
 import { startNode } from '../../../src/node/start-node.ts';
 import { routesOf } from '../../../src/transport/http/http-server.ts';
-import { reachableBytes } from '../../support/heap.ts';
-import { installClock, jump, realPause } from './clock.ts';
-import { $register, censusBytes, takeCensus } from './counters.ts';
+import { installClock, installHeadersTimeout, jump, realPause } from './clock.ts';
+import { $register, censusBytes, countComponents, takeCensus } from './counters.ts';
 import { installMachine, openFilesIn, setDisk } from './machine.ts';
 import { ENTRY_HEADER, type Reading } from './reading.ts';
 import { Sockets } from './sockets.ts';
@@ -55,10 +55,16 @@ function onLogLine(line: string): void {
   if (level >= LOG_LEVEL_OF_ERRORS && alarm === undefined) events.errors.push(`the node logged ${line}`);
 }
 
+// Node closes a forgotten file when it collects its handle, so a count of open files can miss it.
+process.on('warning', ({ message }) => {
+  if (message.includes('on garbage collection')) events.errors.push(`Node has warned: ${message}`);
+});
+
 const apps: FastifyInstance[] = [];
 subscribe('fastify.initialization', (message) => {
   const { fastify: app } = message as { readonly fastify: FastifyInstance };
   apps.push(app);
+  installHeadersTimeout(app.server);
   app.server.on('request', (request) => $register('HTTP requests', request));
 
   const thrown = new WeakMap<object, Error>();
@@ -124,20 +130,24 @@ const codeBytes = (): number =>
     .reduce((bytes, { space_used_size }) => bytes + space_used_size, 0);
 
 setFlagsFromString('--expose-gc');
-const gc = runInNewContext('gc') as (options: { readonly type: 'minor' }) => void;
+const gc = runInNewContext('gc') as (options?: { readonly type: 'minor' }) => void;
 
-/** An upper estimate of `reachableBytes`, which is much cheaper. It collects only the young objects. */
-function estimatedBytes(): Awaited<ReturnType<typeof reachableBytes>> {
+/** The bytes of the heap and of all buffers. An estimate is much cheaper, and includes old garbage. */
+async function usedBytes(memory: 'exact' | 'estimated'): Promise<number> {
+  // A `WeakRef` holds its target until the next turn.
+  await setImmediate();
+  if (memory === 'exact') gc();
+
+  // Buffers are freed in the background, and a further collection waits for that.
   gc({ type: 'minor' });
   const { heapUsed, arrayBuffers } = process.memoryUsage();
-  return { heap: heapUsed, buffers: arrayBuffers };
+  return heapUsed + arrayBuffers;
 }
 
 async function read(memory: 'exact' | 'estimated'): Promise<Reading> {
   // A collection would close the files that nothing refers to.
   const openFiles = openFilesIn(dirname(configFile));
-  const { heap, buffers } = memory === 'exact' ? await reachableBytes() : estimatedBytes();
-  const retainedBytes = heap + buffers - codeBytes() - censusBytes();
+  const retainedBytes = (await usedBytes(memory)) - codeBytes() - censusBytes();
 
   const reading = {
     retainedBytes,
@@ -148,6 +158,7 @@ async function read(memory: 'exact' | 'estimated'): Promise<Reading> {
     caches: allMeters(),
     applied,
     census: memory === 'exact' ? takeCensus() : {},
+    components: countComponents(),
     longestTurn: takeLongestTurn(),
     ...events,
   };
@@ -162,12 +173,13 @@ const calls = {
   setDisk,
   /** The parts of a reading that need no garbage collection. */
   glance: () => ({
-    acceptedSockets: sockets.accepted,
+    acceptedNames: sockets.acceptedNames,
     outgoingPorts: sockets.outgoingPorts,
     queues: node.meters().queues,
     commands: applied.commands,
   }),
   stallReaders: (prefix: string | null) => sockets.stallReaders(prefix),
+  setLatency: (ms: number) => void (sockets.latencyMs = ms),
 
   async pass(ms: number): Promise<void> {
     await jump(ms);

@@ -19,6 +19,11 @@ const ALLOWANCE_MS = 4_000;
 const MAX_ROUNDS = 8;
 /** The real time for each millisecond on the node's clock, once a wait has used up its allowance. */
 const CRAWL_MS = 25;
+/**
+ * A wait fails after this many such steps. Each needs both threads to run and the node to settle, so a busy
+ * machine slows them down as much as the client.
+ */
+const MAX_CRAWL_STEPS = 1_000;
 
 export class MeteredNode {
   readonly #worker: Worker;
@@ -91,15 +96,18 @@ export class MeteredNode {
    */
   async during<Result>(what: string, work: Promise<Result>): Promise<Result> {
     const state = { isOver: false };
-    const result = within(what, work).finally(() => (state.isOver = true));
+    const result = work.finally(() => (state.isOver = true));
     // The caller gets the rejection, but only after the step in progress.
     result.catch(() => undefined);
 
     await this.call('settle');
-    for (let passedMs = 0; !state.isOver; passedMs += STEP_MS) {
-      const isAllowed = passedMs < ALLOWANCE_MS;
-      if (!isAllowed) await pause(CRAWL_MS);
-      await this.call('pass', isAllowed ? STEP_MS : 1);
+    for (let passedMs = 0; !state.isOver && passedMs < ALLOWANCE_MS; passedMs += STEP_MS)
+      await this.call('pass', STEP_MS);
+
+    for (let steps = 0; !state.isOver; steps++) {
+      if (steps === MAX_CRAWL_STEPS) throw new Error(`gave up waiting until ${what}`);
+      await pause(CRAWL_MS);
+      await this.call('pass', 1);
     }
     return result;
   }

@@ -4,6 +4,13 @@ import type { NodeMeters } from '../../../src/node/monitoring/node-meters.ts';
 /** The header in which a flood's HTTP request names its entry point. */
 export const ENTRY_HEADER = 'x-entry';
 
+/** The node's clock advances with its work. At this rate, `budgets.turn` is about one budget of time. */
+export const UNITS_PER_MS = 1_000;
+
+/** Identifies a connection at both of its ends. */
+export const connectionName = (clientAddress = '', clientPort = 0, nodePort = 0): string =>
+  `${clientAddress}:${clientPort} to ${nodePort}`;
+
 /** What a node holds at one moment, and what it has done since the last reading. */
 export interface Reading extends NodeMeters {
   /** The heap without compiled code, and all buffers. In an estimated reading, it includes old garbage. */
@@ -19,6 +26,8 @@ export interface Reading extends NodeMeters {
   readonly applied: { readonly commands: number; readonly bytes: number };
   /** The number of objects or entries, by their site in the source (`counters.ts`). Empty if estimated. */
   readonly census: Readonly<Record<string, number>>;
+  /** The census of the node's components, which are the objects that it had before any flood. */
+  readonly components: Readonly<Record<string, number>>;
 
   /** The units of work in the longest turn (`turns.ts`). */
   readonly longestTurn: number;
