@@ -42,6 +42,10 @@ export function firstLoadedIn(conversation: Conversation, range: IdRange): numbe
   return lowest === Infinity ? null : lowest;
 }
 
+/** The highest ID of any line that the conversation knows. `last` can be lower, once lines are removed. */
+export const newestKnownId = ({ last, pages, deletions }: Conversation): number =>
+  Math.max(last, lastId(pages) ?? 0, ...Array.from(deletions.values(), ({ id }) => id));
+
 /** Replaces the loaded lines in a range with `lines`, which are all that the cluster has there. */
 export function withReloaded(
   conversation: Conversation,

@@ -37,7 +37,7 @@ import {
 import { readRequest } from '../model/membership.ts';
 import { resolverFor } from '../model/names.ts';
 import { hasUnreadBefore, lastReadId, othersMessagesAfter } from '../model/reading.ts';
-import { ALL_IDS, firstLoadedIn, withReloaded, type IdRange } from '../model/reloading.ts';
+import { ALL_IDS, firstLoadedIn, newestKnownId, withReloaded, type IdRange } from '../model/reloading.ts';
 import { QueuedTask } from './scheduling.ts';
 import type { Store } from './store.ts';
 
@@ -371,17 +371,22 @@ export class HistoryLoader {
       const pageCount = conversation.pages.length + (conversation.excerpt?.pages.length ?? 0);
       if (requests > pageCount + MAX_REQUESTS) return this.#change(name, withGap);
 
-      let last = Infinity;
+      // A node may push new lines while it reads the reply from its disk. The reply then lacks them, so it
+      // says nothing about lines that are newer than both the request and its own last line.
+      const newestAtRequest = newestKnownId(conversation);
+      let next = Infinity;
       const outcome = await this.#loadAndApply(
         name,
         () => this.#fetchRange(name, 'after', Math.max(0, first - 1), MAX_LINES),
         (now, { lines, beyond }) => {
-          if (beyond === 'more') last = lines.at(-1)?.id ?? last;
+          const lastRead = lines.at(-1)?.id ?? 0;
+          if (beyond === 'more' && lastRead > 0) next = lastRead + 1;
+          const last = next === Infinity ? Math.max(lastRead, newestAtRequest) : lastRead;
           return withReloaded(now, { first, last }, lines);
         },
       );
-      if (outcome !== 'done') return;
-      rest = { ...range, first: last + 1 };
+      if (outcome !== 'done' || next === Infinity) return;
+      rest = { ...range, first: next };
     }
   }
 
