@@ -5,7 +5,7 @@
  */
 
 import type { ClientReply } from '../../../client/client-types.ts';
-import { readReactions } from '../../../client/messages.ts';
+import { readReactions, type Reaction } from '../../../client/messages.ts';
 import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
 import { unknownQuotes, withReactions, withConversation, type ChatState } from '../model/chat-state.ts';
 import { keyOf, lineInHistory } from '../model/conversation.ts';
@@ -29,6 +29,8 @@ export class AnnotationLoader {
   readonly #requested = new Map<string, Set<number | 'pins'>>();
   /** The IDs of the quoted messages that are being loaded. */
   readonly #loadingQuotes = new Set<number>();
+  /** For each pending request for reactions, the IDs of the messages that a notice has reported since. */
+  readonly #reportedSince = new Set<Set<number>>();
   #openConversation: string | null = null;
 
   constructor(state: Store<ChatState>, request: (line: string) => Promise<ClientReply>) {
@@ -105,6 +107,13 @@ export class AnnotationLoader {
     await this.#loadQuote(conversation, about);
   }
 
+  /** Handles a `!reactions` notice, which has all reactions of one message. */
+  onReactions(name: string, id: number, reactions: readonly Reaction[]): void {
+    for (const reported of this.#reportedSince) reported.add(id);
+    if (this.#state.value.conversations.has(keyOf(name)))
+      this.#state.change((state) => withConversation(state, name, (it) => withReactions(it, [[id, reactions]])));
+  }
+
   async loadPins(name: string): Promise<void> {
     const reply = await this.#request(readRequest(this.#state.value, name, `pins|${name}`));
     if (reply.code !== 'ok') return;
@@ -139,7 +148,10 @@ export class AnnotationLoader {
 
     while (from !== undefined) {
       const query = readRequest(this.#state.value, name, `reactions|${name}|${from}|${to}`);
+      const reported = new Set<number>();
+      this.#reportedSince.add(reported);
       const reply: ClientReply = await this.#request(query);
+      this.#reportedSince.delete(reported);
       // The user may have left the room, or closed its preview.
       if (reply.code !== 'ok' || !this.#state.value.conversations.has(keyOf(name))) return;
 
@@ -151,11 +163,13 @@ export class AnnotationLoader {
       const next: string | undefined = /^more\|(\d+)/.exec(reply.text)?.[1];
       const answered = { first: from, last: next === undefined ? to : Number(next) - 1 };
 
-      // The reply leaves out the messages without reactions, which may have had some.
+      // The reply leaves out the messages without reactions, which may have had some. A notice may have
+      // overtaken the reply, and then is newer. If it is older, another one follows.
       this.#state.change((state) =>
         withConversation(state, name, (conversation) => {
           const before = [...conversation.reactions.keys()].filter((id) => isWithin(id, answered));
-          return withReactions(conversation, [...before.map((id) => [id, []] as const), ...found]);
+          const updates = [...before.map((id) => [id, []] as const), ...found];
+          return withReactions(conversation, updates.filter(([id]) => !reported.has(id)));
         }),
       );
       from = next === undefined ? undefined : Number(next);

@@ -32,7 +32,7 @@ interface Stale {
   isEverything: boolean;
   /** By `keyOf` the name of a conversation. */
   readonly lines: Map<string, IdRange>;
-  /** The rooms whose members or owner have changed. */
+  /** The rooms whose members, owner or topic have changed. */
   readonly rooms: Set<string>;
   /** Whether reactions to any message may have changed. */
   hasReactions: boolean;
@@ -119,8 +119,9 @@ export class Refresher {
     if (kind === 'joined' && keyOf(line.from) === keyOf(state.account?.name ?? ''))
       this.markConversation(name);
 
-    // The list of rooms may have counted this line already, and an owner who leaves has a successor.
-    if (kind === 'joined' || kind === 'left' || kind === 'owner') {
+    // A list of rooms that is on its way may be older or newer than this line, and an owner who leaves has a
+    // successor.
+    if (kind === 'joined' || kind === 'left' || kind === 'owner' || kind === 'topic') {
       this.#stale.rooms.add(name);
       this.#scheduleRound();
     }
