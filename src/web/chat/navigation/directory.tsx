@@ -43,7 +43,9 @@ interface DirectoryProps {
  */
 export function Directory({ kind, state, session, onClose }: DirectoryProps): JSX.Element {
   const [query, setQuery] = useState('');
+  // No notice reports a new room, or a new account that has not been online.
   useEffect(() => void session.lists.load(), [session]);
+  useEffect(() => void (kind === 'people' && session.people.reload()), [kind, session]);
   useEffect(() => {
     // Asks the cluster, because the page may not have loaded all profiles.
     if (kind === 'rooms' || query.trim() === '') return undefined;

@@ -158,6 +158,10 @@ export class ListLoader {
 
     await this.loadOwnAccount();
     this.loadPreviews();
+
+    // The sidebar shows these profiles, which the first pages of a large chat may not have renewed.
+    const { conversations, people } = this.#state.value;
+    void this.#people.ensure([...conversations.keys()].filter((name) => people.has(name)));
   }
 
   async #loadChats(): Promise<void> {
@@ -498,8 +502,11 @@ export class ProfileLoader {
   isComplete = false;
   readonly #state: Store<ChatState>;
   readonly #request: (line: string) => Promise<ClientReply>;
-  /** The names that `ensure` has looked up, so that one without a profile is not requested again. */
-  readonly #requested = new Set<string>();
+  /**
+   * The names that were loaded or looked up since the last `expire`. `ensure` does not request them again,
+   * even if they have no profile. Other cached profiles may be stale.
+   */
+  readonly #current = new Set<string>();
   /** Once loaded, profiles are kept current by notices while the page is connected. */
   #isLoaded = false;
   /** Incremented with each connection, to detect stale replies from an earlier one. */
@@ -512,17 +519,26 @@ export class ProfileLoader {
 
   /** Loads the first pages of profiles, and detects whether the cluster supports profiles. */
   async load(): Promise<void> {
-    if (this.#isLoaded) return;
+    if (!this.#isLoaded) await this.reload();
+  }
+
+  /** Like `load`, even if the profiles are loaded. No notice reports an account that has never been online. */
+  async reload(): Promise<void> {
     const generation = this.#generation;
+    const unlisted = new Set(this.#state.value.people.keys());
     let cursor = '';
     for (let page = 0; page < MAX_PAGES; page += 1) {
       const reply = await this.#request(`people|${cursor}`);
       if (reply.code !== 'ok') return;
-      this.#cache(reply.lines.map(readPerson));
+      const found = reply.lines.map(readPerson);
+      this.#cache(found);
       this.#isLoaded = generation === this.#generation;
+      for (const { name } of found) unlisted.delete(keyOf(name));
+
+      // A complete list lacks only the accounts that were deleted.
       const next = /^more\|(\d+)/.exec(reply.text)?.[1];
       this.isComplete = next === undefined;
-      if (this.isComplete) return;
+      if (this.isComplete) return this.#drop(unlisted);
       cursor = `|${next}`;
     }
   }
@@ -544,21 +560,18 @@ export class ProfileLoader {
   expire(): void {
     this.#isLoaded = false;
     this.#generation += 1;
-    this.#requested.clear();
+    this.#current.clear();
   }
 
   /** Lets `ensure` look a name up again, because an account has it now. */
   noteExists(name: string): void {
-    if (!this.#state.value.people.has(keyOf(name))) this.#requested.delete(keyOf(name));
+    if (!this.#state.value.people.has(keyOf(name))) this.#current.delete(keyOf(name));
   }
 
   /** Drops the profile of a deleted account. */
   forget(name: string): void {
-    this.#requested.delete(keyOf(name));
-    this.#state.change((state) => ({
-      ...state,
-      people: new Map([...state.people].filter(([key]) => key !== keyOf(name))),
-    }));
+    this.#current.delete(keyOf(name));
+    this.#drop(new Set([keyOf(name)]));
   }
 
   /** Searches for people with these words in one of their names. */
@@ -574,26 +587,33 @@ export class ProfileLoader {
     const reply = await this.#request(`people|@${name}`);
     if (reply.code !== 'ok') return;
     const found = reply.lines.map(readPerson);
-    // No profile means that the account was deleted. It keeps its display name on this page, but is no longer
-    // an administrator.
-    const { isAdministrator, ...former } = this.#state.value.people.get(keyOf(name)) ?? readPerson(name);
-    this.#cache(found.length === 0 && isAdministrator ? [former] : found);
+    this.#cache(found);
+    // No profile means that the account was deleted.
+    if (found.length === 0) this.#drop(new Set([keyOf(name)]));
   }
 
   /**
-   * Loads the profiles of these people, unless they are cached. A name with `~` belongs to a deleted account,
+   * Loads the profiles of these people, unless they are current. A name with `~` belongs to a deleted account,
    * which has none.
    */
   async ensure(names: readonly string[]): Promise<void> {
     for (const name of new Set(names.map(keyOf))) {
       if (!supports(this.#state.value, 'profiles')) return;
-      if (this.#state.value.people.has(name) || this.#requested.has(name) || name.includes('~')) continue;
-      this.#requested.add(name);
+      if (this.#current.has(name) || name.includes('~')) continue;
+      this.#current.add(name);
       await this.refresh(name);
     }
   }
 
+  #drop(keys: ReadonlySet<string>): void {
+    this.#state.change((state) => {
+      const kept = [...state.people].filter(([key]) => !keys.has(key));
+      return kept.length === state.people.size ? state : { ...state, people: new Map(kept) };
+    });
+  }
+
   #cache(found: readonly Person[]): void {
+    for (const { name } of found) this.#current.add(keyOf(name));
     this.#state.change((state) => {
       const people = new Map(state.people);
       for (const person of found) people.set(keyOf(person.name), person);
