@@ -38,13 +38,19 @@ export function setPassword(
   });
 }
 
+/** The private settings that an account's devices show. */
+const PRIVATE_FIELDS = ['quietUntilMs', 'quietHours', 'mail'] as const;
+
 export function setPerson({ people, pendingChanges }: ChatState, { person }: { person: Person }): void {
-  const { ban = null, isAdministrator = false } = people.persons.get(person.account) ?? {};
+  const before = people.personOf(person.account);
   people.persons.set(person);
 
-  const hasBanChanged = (ban === null) !== (person.ban === null);
-  if (hasBanChanged || isAdministrator !== person.isAdministrator)
+  const hasBanChanged = (before.ban === null) !== (person.ban === null);
+  if (hasBanChanged || before.isAdministrator !== person.isAdministrator)
     pendingChanges.profile(person.account, ['rights']);
+
+  // These fields are private, so only the account's own devices learn of a change.
+  if (PRIVATE_FIELDS.some((field) => before[field] !== person[field])) pendingChanges.listChanged(person.account);
 }
 
 /** Updates the given fields of the account's profile. */
