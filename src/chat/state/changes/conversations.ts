@@ -21,6 +21,7 @@ import {
   isBeingImported,
   marksIn,
   memberOf,
+  membershipIn,
   otherSide,
   membershipFact,
   type Block,
@@ -387,6 +388,15 @@ export function setRoom(state: ChatState, { room, to }: { room: ConversationInde
   alterConversation(state, room, (it) => Object.assign(it, to));
   conversations.index(conversations.table.get(room) ?? before);
   for (const account of presence.inRoom(state, room)) pendingChanges.listChanged(account);
+  notifyInvitees(state, before);
+}
+
+/** Prompts the devices of the users with a valid invitation to reload their rooms, which list this one. */
+function notifyInvitees(state: ChatState, room: Readonly<Room>): void {
+  // In most rooms, all entries are memberships.
+  if (room.memberships.size === room.members) return;
+  for (const account of room.memberships.keys())
+    if (membershipIn(state, room, account)?.kind === 'invited') state.pendingChanges.listChanged(account);
 }
 
 /**
@@ -413,6 +423,7 @@ export function preserveReadAccess(state: ChatState, { room: index }: { room: Co
 function closeRoom(state: ChatState, index: ConversationIndex): void {
   const room = state.conversations.table.write(index);
   if (room?.kind !== 'room') return;
+  notifyInvitees(state, room);
   for (const [account, membership] of room.memberships) {
     state.hash.remove(membershipFact(room.index, account, membership));
     state.conversations.removeForAccount(account, index);
