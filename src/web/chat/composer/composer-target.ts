@@ -6,7 +6,7 @@
 import { useCallback, useEffect, useMemo, useState } from 'preact/hooks';
 import { captionEdits, contentOf } from '../../../chat/text/whole-message.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
-import { linesOf, type Conversation } from '../model/conversation.ts';
+import { lineInHistory, linesOf, type Conversation } from '../model/conversation.ts';
 import { loadedMessage } from '../model/rows.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts, Edit } from '../session/drafts.ts';
@@ -90,16 +90,17 @@ interface SavedTarget extends Pick<ComposerTarget, 'replyingTo' | 'editing'> {
 
 /**
  * Holds the target. On opening, it restores the target that is saved with the draft. `repliedTo` and `edited`
- * are what the user has chosen, and `replyingTo` and `editing` are the same unless that message was deleted.
+ * are what the user has chosen, and `replyingTo` and `editing` are null once that message is gone. `replyingTo`
+ * has the current text.
  */
 function useSavedTarget(conversation: Conversation, session: ChatSession, drafts: Drafts): SavedTarget {
   const { name } = conversation;
   const [repliedTo, setRepliedTo] = useState<ConversationLine | null>(null);
   const [edited, setEdited] = useState<ConversationLine | null>(null);
 
-  // Either message may have been deleted on another device.
-  const editing = edited !== null && isNotDeleted(conversation, edited) ? edited : null;
-  const replyingTo = repliedTo !== null && isNotDeleted(conversation, repliedTo) ? repliedTo : null;
+  // An edit keeps the version from which it began.
+  const editing = useCurrentVersion(edited, session) && edited;
+  const replyingTo = useCurrentVersion(repliedTo, session);
 
   /** Moves the typed text into the draft when the message being edited is gone. */
   const moveEditToDraft = (): void => {
@@ -138,14 +139,20 @@ function useSavedTarget(conversation: Conversation, session: ChatSession, drafts
   return { replyingTo, editing, setRepliedTo, setEdited };
 }
 
-/**
- * Whether a message can still be edited or replied to. It searches the newest pages and the `excerpt` of
- * older history. A message that is not loaded is assumed to exist.
- */
-const isNotDeleted = ({ pages, excerpt }: Conversation, { id }: ConversationLine): boolean =>
-  ![...pages, ...(excerpt?.pages ?? [])].some(({ lines }) =>
-    lines.some((line) => line.id === id && line.kind === 'deleted'),
-  );
+/** Returns a message as it is now; null if it was deleted or removed, or if there is none. */
+function useCurrentVersion(line: ConversationLine | null, session: ChatSession): ConversationLine | null {
+  const state = session.state.value;
+  // The session keeps quotes current, even those that the loaded history lacks. It drops the stale ones.
+  const quote = line === null ? null : state.quoted.get(line.id);
+  useEffect(() => {
+    if (line !== null && quote === undefined)
+      void session.annotations.loadQuote({ kind: 'text', about: line.id, conversation: line.conversation });
+  }, [line, quote === undefined, state.reloads]);
+  if (line === null) return null;
+
+  const current = lineInHistory(state, line.conversation, line.id) ?? (quote === undefined ? line : quote);
+  return current?.kind === 'deleted' ? null : current;
+}
 
 function asEdited(session: ChatSession, line: ConversationLine): EditedMessage {
   const { caption, files } = contentOf(loadedMessage(session.state.value, line));

@@ -217,7 +217,7 @@ function useFieldFocus({ draftKey, editing, replyingTo }: ComposerProps, field: 
   }, [draftKey, editing]);
   useEffect(() => {
     if (replyingTo !== null) field.current?.focus();
-  }, [replyingTo]);
+  }, [replyingTo?.id]);
 }
 
 interface Typing {
