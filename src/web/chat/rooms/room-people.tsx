@@ -53,7 +53,8 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
     setMembers(await session.members(name));
     setOutsiders(await session.outsiders(name));
   }, [session, name]);
-  useEffect(() => void load(), [load, room.members]);
+  // The page loads `room` again after each change of its members, their ranks or its owner.
+  useEffect(() => void load(), [load, room]);
 
   const [problem, setProblem] = useState('');
   const run = async (line: string): Promise<void> => {
