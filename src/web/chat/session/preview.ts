@@ -76,7 +76,9 @@ export class Preview {
 
     // The first poll counts too, because the page may still have quotes from an earlier visit.
     this.#polls = hasAllNewLines ? this.#polls + 1 : 0;
-    if (this.#polls % POLLS_PER_RELOAD === 0) this.#session.refresher.markConversation(this.#name);
+    if (this.#polls % POLLS_PER_RELOAD !== 0) return true;
+    this.#session.refresher.markConversation(this.#name);
+    this.#session.refresher.markRoom(this.#name);
     return true;
   }
 

@@ -78,6 +78,12 @@ export class Refresher {
     this.#markLines(name, ALL_IDS, 'may-be-new');
   }
 
+  /** Marks the settings of a room and its number of members as stale. */
+  markRoom(name: string): void {
+    this.#stale.rooms.add(name);
+    this.#scheduleRound();
+  }
+
   /** Marks the reactions to all messages as stale. */
   markReactions(): void {
     this.#stale.hasReactions = true;
@@ -121,10 +127,7 @@ export class Refresher {
 
     // A list of rooms that is on its way may be older or newer than this line, and an owner who leaves has a
     // successor.
-    if (kind === 'joined' || kind === 'left' || kind === 'owner' || kind === 'topic') {
-      this.#stale.rooms.add(name);
-      this.#scheduleRound();
-    }
+    if (kind === 'joined' || kind === 'left' || kind === 'owner' || kind === 'topic') this.markRoom(name);
 
     // While the page was disconnected, the two names may have passed to other rooms.
     const event = kind === 'room' ? roomEventIn(line.text) : null;
