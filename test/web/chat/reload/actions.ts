@@ -117,6 +117,14 @@ export const ACTIONS = {
     );
   },
 
+  'begin a reply': (world, dice) => {
+    const { screen, conversation } = world.page;
+    const line = messageOnScreen(world, dice);
+    if (line === undefined || conversation === null || screen.composer === null) return;
+    screen.composer.replyTo(line);
+    screen.repliedToId = line.id;
+  },
+
   'send a command': ({ page }, dice, mine) => {
     const favourites = TYPED_COMMANDS.filter(({ kind }) => APPLIED_AT_ONCE.includes(kind));
     const { kind, protocol } = dice.among(dice.oneIn(2) ? favourites : TYPED_COMMANDS)!;

@@ -109,7 +109,7 @@ export class Browser {
   }
 
   /** Lets the node handle what the pages have sent. Returns whether there was anything. */
-  send(): boolean {
+  send(work: 'fully' | 'briefly' = 'fully'): boolean {
     let hasSent = false;
     for (const socket of this.#sockets) {
       if (socket.isClosedByPage) this.#end(socket);
@@ -117,7 +117,8 @@ export class Browser {
       hasSent ||= socket.unsent !== '';
       socket.unsent = '';
     }
-    this.#cluster.pipe.settle();
+    if (work === 'fully') this.#cluster.pipe.settle();
+    else this.#cluster.workBriefly();
     return hasSent;
   }
 

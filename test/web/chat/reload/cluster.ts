@@ -7,6 +7,7 @@
 import { LOGGED_COMMANDS, type CommandBody } from '../../../../src/chat/commands/index.ts';
 import type { AccountIndex } from '../../../../src/chat/ids.ts';
 import { nodeId } from '../../../../src/base/ordered-log.ts';
+import { budgets } from '../../../../src/chat/state/budgets.ts';
 import { RULES } from '../../../../src/chat/versions.ts';
 import type { ConversationViews } from '../../../../src/chat/views/conversation-views.ts';
 import type { FileService } from '../../../../src/transport/pipe/files.ts';
@@ -82,6 +83,18 @@ export class Cluster {
   /** Tells the page's node that a batch of commands was applied. */
   endBatch(): void {
     this.pipe.n1.service.caughtUp(this.pipe.cluster.index);
+  }
+
+  /**
+   * Lets the page's node begin its work, but stop in the middle of a query, as it does for the disk. The next
+   * lines and notices then overtake the reply.
+   */
+  workBriefly(): void {
+    const { turn } = budgets;
+    budgets.turn = 1;
+    this.pipe.n1.log.run();
+    this.pipe.n1.turn();
+    budgets.turn = turn;
   }
 
   /** Makes the page's node skip the commands since the last batch, and load a snapshot instead. */

@@ -13,7 +13,7 @@ import { deletionCommands, removalCommands } from '../../../../src/node/history/
 import { AllCommands } from '../../../chat/all-commands.ts';
 import { mapPieces } from '../../../chat/privacy/content.ts';
 import type { Dice } from '../../../chat/privacy/dice.ts';
-import type { Cluster } from './cluster.ts';
+import { START_MS, type Cluster } from './cluster.ts';
 
 export const NAMES = ['ann', 'Bob', 'cleo', 'dan'] as const;
 const ROOMS = ['#hall', '#Den', '#nook'] as const;
@@ -26,6 +26,9 @@ export const FORWARDED = 'forwarded';
 /** The pipe harness hashes a password by putting this before it. */
 export const HASH_PREFIX = 'hash of ';
 const PASSWORD = 'a rather long password';
+
+/** A wall-clock time that no run reaches. */
+const LATER_MS = 2 * START_MS;
 
 /** These kinds work only on the sender's own messages, unless the sender is a room operator. */
 const ON_OWN_MESSAGES: ReadonlySet<string> = new Set(['edit', 'erase']);
@@ -136,6 +139,11 @@ export class CommandDraw {
   #realistic(body: CommandBody): CommandBody {
     // `ended` would add a line about a purge that has not happened. `purge` makes the real ones.
     if (body.kind === 'unsay') return { ...body, ended: [] };
+
+    if (body.kind === 'profile' && body.words !== '') {
+      if (body.part === 'quiet' || body.part === 'until') return { ...body, words: `${LATER_MS + this.#dice.below(1_000)}` };
+      if (body.part === 'hours') return { ...body, words: `0${this.#dice.below(7)}:00-07:00 UTC` };
+    }
 
     // The page's user must be able to type every password.
     if ('passwordHash' in body && body.passwordHash !== null)

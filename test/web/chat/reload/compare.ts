@@ -5,6 +5,7 @@
 
 import { expect } from 'vitest';
 import { hasText } from '../../../../src/chat/text/whole-message.ts';
+import type { ConversationLine } from '../../../../src/client/server-line.ts';
 import { entriesOf } from '../../../../src/web/chat/model/activity.ts';
 import {
   MAX_COUNTED,
@@ -17,7 +18,7 @@ import type { Browser } from './browser.ts';
 import type { Cluster } from './cluster.ts';
 import { Page } from './page.ts';
 import type { Place } from './screen.ts';
-import { activityOf, lineText, loadedLines, marksOf, rowsOf, sidebarOf, surroundingsOf } from './shown.ts';
+import { activityOf, lineText, loadedLines, marksOf, profilesOf, rowsOf, sidebarOf, surroundingsOf } from './shown.ts';
 import { Stored } from './stored.ts';
 
 /** The page puts off some requests for up to this long. It is below the time in which it expects a reply. */
@@ -82,7 +83,9 @@ export class Comparison {
     expect(this.#open.screen.redirectsForEver, 'the address follows renames in a circle').toBe(false);
 
     this.#compareSidebars();
+    this.#compareProfiles();
     this.#compareSearchResults();
+    this.#compareComposer();
     await this.#visit(start);
 
     for (const { name } of listedConversations(this.#fresh.state))
@@ -118,6 +121,23 @@ export class Comparison {
       count > 0 ? [[name, Math.min(count, MAX_COUNTED)] as const] : [],
     );
     this.#expectStored('unread counts', new Map(unread), this.#stored.unread());
+  }
+
+  #compareProfiles(): void {
+    // Exempt: a new account that has not been online or written. The page loads it with the list of people.
+    const names = [...this.#open.state.people.keys(), ...this.#open.state.online.keys()];
+    this.#expectSame('the profiles', (page) => profilesOf(page, names));
+  }
+
+  /** The composer quotes the message that the user has chosen, for as long as that can be replied to. */
+  #compareComposer(): void {
+    const { composer, repliedToId } = this.#open.screen;
+    if (composer === null || repliedToId === 0 || this.#open.screen.open?.conversation.isPreview) return;
+
+    const quoteText = (line: ConversationLine | null): string =>
+      line !== null && hasText(line) ? `the composer quotes ${lineText(line)}` : 'the composer has lost its quote';
+    this.compared.push(quoteText(composer.replyingTo));
+    this.#expectStored('the composer', quoteText(composer.replyingTo), quoteText(this.#stored.line(repliedToId)));
   }
 
   /** A search is not repeated, so its results may be fewer than a new one's. They must be current, though. */

@@ -44,6 +44,10 @@ const SHOWN: Readonly<Record<string, RegExp>> = {
   'a blocked user': /^blocked: \w/,
   'a new entry of Activity': /^entry new/,
   'a list of threads': /^a list of threads/,
+  'an invitation': /^invited to/,
+  'a pause of notifications': /^quiet until=\d/,
+  'a quote in the composer': /^the composer quotes/,
+  'a quote that the composer has lost': /^the composer has lost/,
   'a search result': /^result /,
 };
 

@@ -6,6 +6,7 @@
 import { h, type VNode } from 'preact';
 import { useEffect, useLayoutEffect } from 'preact/hooks';
 import type { ConversationLine } from '../../../../src/client/server-line.ts';
+import { useComposerTarget, type ComposerTarget } from '../../../../src/web/chat/composer/composer-target.ts';
 import { useDetailsOfLines } from '../../../../src/web/chat/messages/line-details.ts';
 import { useReadPosition } from '../../../../src/web/chat/messages/read-position.ts';
 import { useThread } from '../../../../src/web/chat/messages/thread-lines.ts';
@@ -40,6 +41,10 @@ export class Screen {
   open: { readonly conversation: Conversation; readonly pins: readonly ConversationLine[] } | null = null;
   thread: readonly ConversationLine[] = [];
   activity: ActivityRows | null = null;
+  /** The composer of the open conversation; null while there is none. */
+  composer: ComposerTarget | null = null;
+  /** The message that the user has chosen to reply to since the conversation was opened, or 0. */
+  repliedToId = 0;
   /** How often the address has followed a rename since the user opened a place. */
   #redirects = 0;
 
@@ -97,7 +102,7 @@ interface ConversationProps extends ViewProps {
 }
 
 function ConversationView(props: ConversationProps) {
-  const { name, rootId, state, session, screen } = props;
+  const { name, rootId, state, session, tab, screen } = props;
   const conversation = state.conversations.get(keyOf(name)) ?? newConversation(name);
 
   const isNonMember = isRoom(name) && state.isLoaded && !isMemberOf(state.rooms.get(keyOf(name)));
@@ -115,8 +120,12 @@ function ConversationView(props: ConversationProps) {
   useDetailsOfLines({ name, conversation, state, session });
   useEffect(() => () => session.history.showNewest(name), [name]);
 
+  const composer = useComposerTarget(conversation, session, tab.draftsOf(state.account?.name ?? ''));
+  useLayoutEffect(() => () => void (screen.repliedToId = 0), []);
+
   screen.open = null;
   screen.thread = [];
+  screen.composer = isNonMember ? null : composer;
   if (!showsMessages) return null;
   return [
     h(Messages, { ...props, conversation }),

@@ -64,7 +64,8 @@ const detailsIn = ({ quoted }: ChatState, { reactions }: Conversation): Details 
 });
 
 /**
- * The conversations in the sidebar with their badges, the badge of Activity, and who is online or blocked.
+ * The conversations in the sidebar with their badges, the invitations, the badge of Activity, who is online or
+ * blocked, and the user's private settings.
  * @param entriesFrom the entries of Activity are loaded from this ID on. Counts that need older ones are left
  * out.
  */
@@ -74,14 +75,25 @@ export function sidebarOf({ state }: Page, entriesFrom: number): readonly string
   const listed = listedConversations(state).filter(
     ({ name, last }) => last > 0 || isMemberOf(state.rooms.get(keyOf(name))),
   );
+  const invitations = [...state.rooms.values()].filter(({ role }) => role === 'invited');
   return [
     ...listed.map((conversation) => entryText(state, conversation, entriesFrom)),
+    ...invitations.map((it) => `invited to ${it.name} "${it.displayName ?? ''}" by ${it.invitedBy}`).sort(),
     `Activity new=${newActivity(state).filter(({ id }) => id >= entriesFrom).length}`,
     `muted threads: ${state.activity?.muted.toSorted().join()}`,
     `online: ${[...state.online.values()].sort().join()}`,
     `blocked: ${[...state.blocked.values()].sort().join()}`,
+    `quiet until=${state.quietUntil} hours=${state.quietHours}`,
+    `email: ${state.ownAccount.mail}`,
   ];
 }
+
+/** The profiles with these names. The sidebar has who is online, and the user's own quiet hours. */
+export const profilesOf = ({ state }: Page, names: readonly string[]): readonly string[] =>
+  names.map((name) => {
+    const profile = { ...state.people.get(keyOf(name)), isOnline: undefined, quietHours: undefined };
+    return `profile ${name} ${JSON.stringify(profile)}`;
+  });
 
 function entryText(state: ChatState, conversation: Conversation, entriesFrom: number): string {
   const { name, unread, unreadFrom, notify, isStarred } = conversation;
@@ -123,24 +135,20 @@ export function surroundingsOf(page: Page): readonly string[] {
 }
 
 function headerOf({ state }: Page, { name, isPreview }: Conversation): readonly string[] {
-  // Exempt: the header of a room that the user has not joined. Nodes tell nobody else of its changes.
   const room = state.rooms.get(keyOf(name));
-  if (isPreview === true || room === undefined) return ['preview'];
+  if (room === undefined) return ['an unknown room'];
 
   const { displayName, entry, past, rank, mayWrite, writes, topics, talk, members, topic } = room;
   return [
-    `room ${displayName ?? ''} ${entry} ${past} ${rank} ${mayWrite} ${writes} ${topics} ${talk?.join()}`,
+    `${isPreview ? 'preview' : 'room'} ${displayName ?? ''} ${entry} ${past} ${rank} ${mayWrite} ${writes} ${topics} ${talk?.join()}`,
     `members=${members} topic=${topic}`,
   ];
 }
 
 /** What depends on more of the open conversation than one line. Compare it only if all lines are loaded. */
 export function marksOf(page: Page): readonly string[] {
-  const { state, screen, user } = page;
+  const { screen, user } = page;
   const lines = loadedLines(page);
-  const authors = [...new Set(lines.map(({ from }) => keyOf(from)))].flatMap(
-    (name) => state.people.get(name) ?? [],
-  );
 
   const isDirect = !isRoom(page.conversation ?? '');
   const receivedUpTo = screen.open?.conversation.receivedUpTo ?? 0;
@@ -150,10 +158,7 @@ export function marksOf(page: Page): readonly string[] {
   return [
     ...lines.flatMap(({ id, kind, text }) => (kind === 'deleted' && text ? `${id} deleted by ${text}` : [])),
     ...undelivered.map(({ id }) => `${id} is not delivered`),
-    ...authors.map(
-      ({ name, displayName, picture, isBot, isDeactivated }) =>
-        `author ${name} "${displayName}" ${picture} bot=${isBot} deactivated=${isDeactivated}`,
-    ),
+    ...profilesOf(page, [...new Set(lines.map(({ from }) => from))]),
   ];
 }
 

@@ -184,7 +184,9 @@ export class World {
       if (move % 2 === 0) browser.send();
       else await browser.receive();
     }
-    this.#log.push(`    proceed ${pace === 'fully' ? pace : `by ${moves}`}`);
+    const pausesQuery = pace === 'partly' && moves % 2 === 0 && dice.oneIn(2);
+    if (pausesQuery) browser.send('briefly');
+    this.#log.push(`    proceed ${pace === 'fully' ? pace : `by ${moves}`}${pausesQuery ? ' and a half' : ''}`);
   }
 
   /** Signs in as the first user for whom that works. */
