@@ -64,6 +64,8 @@ export class ActivityLoader {
   readonly #loading = new QueuedTask(() => this.#reload());
   /** The next load continues until it has covered this message ID. */
   #staleFrom = Infinity;
+  /** The message IDs below which `loadOlder` is loading a page. */
+  readonly #pendingPages = new Set<number>();
   /** Counts the changes that may affect the list of the user's threads. */
   readonly threadChanges = new Store(0);
   readonly markThreadsStale = paced(THREADS_PAUSE_MS, () => this.threadChanges.change((count) => count + 1));
@@ -106,10 +108,22 @@ export class ActivityLoader {
     return this.#loading.run();
   }
 
-  /** Loads the next page of older entries. */
+  /** Loads the next page of older entries, unless that one is on its way. */
   async loadOlder(): Promise<void> {
-    const downTo = await this.#loadPage(this.#state.value.activity?.downTo ?? 0);
+    const below = this.#state.value.activity?.downTo ?? 0;
+    if (this.#pendingPages.has(below)) return;
+
+    this.#pendingPages.add(below);
+    const downTo = await this.#loadPage(below);
+    this.#pendingPages.delete(below);
     if (downTo !== null && shouldPreloadOlder(this.#state.value)) await this.loadOlder();
+  }
+
+  /** Loads the next page of older entries if unread ones from this message ID on may be missing. */
+  preloadFrom(id: number): void {
+    const { activity } = this.#state.value;
+    if (activity === null || activity.lines.length >= MAX_PRELOADED) return;
+    if (activity.downTo > Math.max(id, activity.done.upTo + 1)) void this.loadOlder();
   }
 
   /**
