@@ -284,7 +284,8 @@ function withChat(local: Conversation, summary: Chat, me: string): Conversation 
   if (summary.unreadFrom > 0) {
     const { last, time } = local.last > summary.last ? local : summary;
     const marked = { ...local, ...summary, last, time, readUpTo: summary.unreadFrom - 1 };
-    return { ...marked, unread: Math.max(summary.unread, unreadIn(marked, me) ?? 0) };
+    const isCountExact = last === summary.last && summary.unread < MAX_COUNTED;
+    return isCountExact ? marked : { ...marked, unread: Math.max(summary.unread, unreadIn(marked, me) ?? 0) };
   }
 
   const readUpTo = Math.max(local.readUpTo, summary.readUpTo);

@@ -36,6 +36,8 @@ interface Stale {
   readonly rooms: Set<string>;
   /** Whether reactions to any message may have changed. */
   hasReactions: boolean;
+  /** Whether unread counts may have changed. */
+  hasCounts: boolean;
   /** The entries of Activity from this ID on; Infinity for none. */
   activityFrom: number;
 }
@@ -45,6 +47,7 @@ const nothingStale = (): Stale => ({
   lines: new Map(),
   rooms: new Set(),
   hasReactions: false,
+  hasCounts: false,
   activityFrom: Infinity,
 });
 
@@ -140,7 +143,7 @@ export class Refresher {
     const isBot = ({ people, account }: ChatState) => people.get(keyOf(account?.name ?? ''))?.isBot === true;
     if (now.blocked !== before.blocked || isBot(now) !== isBot(before)) {
       this.markEverything();
-      this.#scheduleCounts();
+      this.#stale.hasCounts = true;
     }
 
     if (now.conversations === before.conversations) return;
@@ -170,7 +173,7 @@ export class Refresher {
     // The list of conversations depends on the unread lines, on the last line, and on whom those reply to.
     const { readUpTo = 0, last: lastLine = 0, mentions = 0 } = this.#conversation(name) ?? {};
     if (range.last > readUpTo || range.last >= lastLine || (mentions > 0 && !isRoom(name)))
-      this.#scheduleCounts();
+      stale.hasCounts = true;
   }
 
   async #loadCounts(): Promise<void> {
@@ -191,6 +194,9 @@ export class Refresher {
     const { shown, dropped } = this.#dropHidden(rangeIn);
     for (const [name, range] of shown) await history.reload(name, range);
     lists.loadPreviews();
+
+    // The page corrects the cluster's counts with the loaded lines, so those must be current first.
+    if (stale.hasCounts) this.#scheduleCounts();
 
     // Quotes are taken from the history where it has them, so they come after it.
     const isStale = ({ id, conversation }: ConversationLine): boolean =>
