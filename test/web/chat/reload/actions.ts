@@ -118,9 +118,9 @@ export const ACTIONS = {
   },
 
   'begin a reply': (world, dice) => {
-    const { screen, conversation } = world.page;
+    const { screen, conversation, user } = world.page;
     const line = messageOnScreen(world, dice);
-    if (line === undefined || conversation === null || screen.composer === null) return;
+    if (line === undefined || conversation === null || user === '' || screen.composer === null) return;
     screen.composer.replyTo(line);
     screen.repliedToId = line.id;
   },

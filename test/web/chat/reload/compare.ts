@@ -9,11 +9,12 @@ import type { ConversationLine } from '../../../../src/client/server-line.ts';
 import { entriesOf } from '../../../../src/web/chat/model/activity.ts';
 import {
   MAX_COUNTED,
+  isRoom,
   keyOf,
   listedConversations,
   loadedLine,
 } from '../../../../src/web/chat/model/conversation.ts';
-import { mayPreview } from '../../../../src/web/chat/model/membership.ts';
+import { isMemberOf, mayPreview } from '../../../../src/web/chat/model/membership.ts';
 import type { Browser } from './browser.ts';
 import type { Cluster } from './cluster.ts';
 import { Page } from './page.ts';
@@ -144,10 +145,8 @@ export class Comparison {
   #compareSearchResults(): void {
     // Exempt: results from rooms that the user has not joined. Nodes tell nobody else of their changes.
     const { state } = this.#open;
-    const results = (state.found ?? []).filter(
-      (line) => hasText(line) && state.conversations.get(keyOf(line.conversation))?.isPreview !== true,
-    );
-    const own = results.filter(({ conversation }) => state.conversations.has(keyOf(conversation)));
+    const isOwn = (name: string): boolean => !isRoom(name) || isMemberOf(state.rooms.get(keyOf(name)));
+    const own = (state.found ?? []).filter((line) => hasText(line) && isOwn(line.conversation));
 
     const current = own.flatMap(({ id }) => this.#stored.line(id) ?? []);
     this.compared.push(...own.map((line) => `result ${lineText(line)}`));
@@ -197,20 +196,21 @@ export class Comparison {
     const pins = fresh.screen.open.pins.map(({ id }) => id);
     this.#expectStored(`the lines of ${name}`, allRows(fresh), this.#stored.rows(name));
     this.#expectStored(`the pins of ${name}`, pins, this.#stored.pins(name));
+    this.#compareThread(name, rootId);
+  }
 
-    // The cluster does not list the further files of the first message. If that is a reply to a message that
-    // is gone, the panel has the other replies to that message too.
-    const root = loadedLine(fresh.state, name, rootId);
+  #compareThread(name: string, rootId: number): void {
+    const { state, screen } = this.#fresh;
+    const root = loadedLine(state, name, rootId);
     if (root?.conversation !== name || root.isContinued) return;
-    const stored = this.#stored.thread(rootId);
-    const listed = fresh.screen.thread.filter(
-      ({ id, isContinued }) => stored.includes(id) || (isContinued !== true && root.about === 0),
-    );
-    this.#expectStored(
-      `thread ${rootId}`,
-      listed.map(({ id }) => id),
-      stored,
-    );
+
+    // In the cluster, each further file of the first message begins a thread of its own.
+    const files = screen.thread.flatMap(({ id, isContinued }) => (isContinued ? id : []));
+    const stored = new Set([rootId, ...files].flatMap((id) => this.#stored.thread(id)));
+
+    // If the first message replies to one that is gone, the panel has the other replies to that one too.
+    const listed = screen.thread.flatMap(({ id }) => (stored.has(id) || root.about === 0 ? id : []));
+    this.#expectStored(`thread ${rootId}`, listed, [...stored].sort((a, b) => a - b));
   }
 
   async #scrollToBothEnds(page: Page): Promise<void> {
