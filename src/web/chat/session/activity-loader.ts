@@ -164,7 +164,11 @@ export class ActivityLoader {
   /** Handles an `!activity` notice. Its text is a new entry, or empty if the list must be reloaded. */
   onEntry(text: string): void {
     const entry = readEntry(text);
-    if (entry === undefined || this.#state.value.activity === null) return void this.load();
+    const known = this.#state.value.activity;
+    if (entry === undefined || known === null) return void this.load();
+    // A node that catches up can push an entry from before the loaded ones. It comes with its own page.
+    if (entry.id < known.downTo) return;
+
     // This bypasses `#changeActivity`, so that mentions are not recounted yet. The node pushes the message
     // itself next, and `onLine` recounts then.
     this.#state.change(({ activity, ...state }) => ({
@@ -328,12 +332,18 @@ interface LoadedPage extends EntryPage {
   readonly newestIdAtRequest: number;
 }
 
-/** Merges a page with the known entries. Within its own range of IDs, the page replaces them. */
+/**
+ * Merges a page with the known entries. Within its own range of IDs, the page replaces them. The result has
+ * every entry from its `downTo` on, and no other.
+ */
 function withPage(known: EntryPage, page: LoadedPage): EntryPage {
+  // The entries above this page were dropped during the request.
+  if (page.below !== 0 && page.below < known.downTo) return known;
+
   // Keeps the entries above this page. The newest page has no upper bound, so there this keeps the entries
   // that were pushed during the request.
   const firstIdAbove = page.below === 0 ? page.newestIdAtRequest + 1 : page.below;
-  const newer = known.lines.filter(({ id }) => id >= firstIdAbove);
+  const newer = known.lines.filter(({ id }) => id >= Math.max(firstIdAbove, page.downTo));
 
   // Keeps the entries below this page only if they connect to it. After a long absence, the known ones may
   // end at ID 100 while the page begins at 500, and the entries between them would never be loaded.
