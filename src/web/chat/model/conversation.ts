@@ -67,8 +67,9 @@ export interface Conversation {
    */
   readonly isPreview?: true | undefined;
   /**
-   * Set from a room's rename until the next list of conversations. Notices can use the new names before the
-   * page knows them, so the read mark may be that of another room.
+   * Set if the next list of conversations decides the read mark, even if that lowers it. After a rename, the
+   * mark may be another room's, because notices can use the new names before the page knows them. The cluster
+   * may also have stored a lower mark than the page sent.
    */
   readonly hasUncertainMark?: true | undefined;
 }

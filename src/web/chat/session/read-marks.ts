@@ -16,6 +16,9 @@ import { unreadLines, withRead } from '../model/history.ts';
 import { hasUnreadBefore, othersMessagesAfter, type VisibleRange } from '../model/reading.ts';
 import type { Store } from './store.ts';
 
+/** Finds the resulting read mark in the reply to `read`. */
+const STORED_MARK = /up to message (\d+)/;
+
 /** Moves the account's read marks, and keeps the unread counts in step with them. */
 export class ReadMarks {
   readonly #state: Store<ChatState>;
@@ -153,12 +156,18 @@ export class ReadMarks {
    */
   async #send(name: string): Promise<void> {
     let line = this.#queuedCommands.get(name);
+    let replyText = '';
     while (typeof line === 'string') {
       this.#queuedCommands.set(name, null);
-      await this.#request(line);
+      replyText = (await this.#request(line)).text;
       line = this.#queuedCommands.get(name);
     }
     this.#queuedCommands.delete(name);
+
+    // The cluster's mark stops at the conversation's last line, and the lines that were read may be gone.
+    const storedMark = Number(STORED_MARK.exec(replyText)?.[1] ?? Infinity);
+    if (storedMark < (this.#conversation(name)?.readUpTo ?? 0))
+      this.#state.change((state) => withConversation(state, name, (it) => ({ ...it, hasUncertainMark: true })));
   }
 
   #conversation(name: string): Conversation | undefined {
