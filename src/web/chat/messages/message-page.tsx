@@ -14,7 +14,7 @@ import type { ConversationLine } from '../../../client/server-line.ts';
 import { dayName, isSameDay } from '../i18n/dates.ts';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
-import { keyOf, type Conversation } from '../model/conversation.ts';
+import { isDelivered, keyOf, type Conversation } from '../model/conversation.ts';
 import type { ReplySummaries, Page } from '../model/history.ts';
 import {
   isLineShown,
@@ -267,7 +267,7 @@ function renderMessages({ messages, shared, position, repeatsQuote }: RowContent
 
   return messages.map((line) => {
     const pendingText = shared.edits.get(line.id);
-    const savedState = line.id <= shared.received ? 'delivered' : 'saved';
+    const savedState = isDelivered(line, shared.received) ? 'delivered' : 'saved';
     return (
       <Message
         key={line.id}

@@ -145,6 +145,10 @@ export const marksAllRead = ({ unreadFrom }: Conversation, line: ConversationLin
   line.about === 0 &&
   keyOf(line.from) === keyOf(me);
 
+/** Whether the recipient has the user's direct message. A notice waits in no mailbox, and gets no receipt. */
+export const isDelivered = ({ id, kind }: ConversationLine, receivedUpTo: number): boolean =>
+  id <= receivedUpTo || kind === 'notice';
+
 export const linesOf = ({ pages }: Conversation): readonly ConversationLine[] =>
   pages.flatMap(({ lines }) => lines);
 

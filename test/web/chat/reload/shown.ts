@@ -7,6 +7,7 @@ import { newActivity, unreadEntries } from '../../../../src/web/chat/model/activ
 import { unconfirmedIn, type ChatState } from '../../../../src/web/chat/model/chat-state.ts';
 import {
   MAX_COUNTED,
+  isDelivered,
   isDirectOrGroup,
   isRoom,
   keyOf,
@@ -153,7 +154,7 @@ export function marksOf(page: Page): readonly string[] {
   const isDirect = !isRoom(page.conversation ?? '');
   const receivedUpTo = screen.open?.conversation.receivedUpTo ?? 0;
   const undelivered = lines.filter(
-    (it) => isDirect && it.from === user && hasText(it) && it.id > receivedUpTo,
+    (it) => isDirect && it.from === user && hasText(it) && !isDelivered(it, receivedUpTo),
   );
   return [
     ...lines.flatMap(({ id, kind, text }) => (kind === 'deleted' && text ? `${id} deleted by ${text}` : [])),
