@@ -420,7 +420,8 @@ function completeRoom(
     account,
     membership: importedMembership(rank, lastMessage, readsFrom),
   }));
-  if (wasCompleted) return changes;
+  // No line reports the new members.
+  if (wasCompleted) return changes.length === 0 ? [] : [...changes, { kind: 'notifyMembers', room: index }];
 
   if (!isGroup) changes.push({ kind: 'setOwner', room: index, owner });
   changes.push({ kind: 'setRoom', room: index, to: settings });

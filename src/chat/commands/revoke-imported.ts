@@ -77,6 +77,9 @@ export const revokeImported = defineInternalCommand('revoke-imported', {
       );
     if (changes.length === 0) return UNCHANGED;
 
+    // No line reports a new owner.
+    changes.push({ kind: 'notifyMembers', room: room.index });
+
     const note = `by an import${changedNames.length === 0 ? '' : `: ${changedNames.join(', ')}`}`;
     changes.push(auditChange(state, { by: operator, what: 'revoke', subject: room.name, note }));
     return { result: operatorResult(changedNames.join(','), changedNames.length), changes };

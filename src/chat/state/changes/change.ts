@@ -58,6 +58,7 @@ import {
   setOwner,
   setTopic,
   setRoom,
+  notifyMembers,
   preserveReadAccess,
 } from './conversations.ts';
 import { dropLines, eraseTexts, rewrite } from './lines.ts';
@@ -142,6 +143,7 @@ const CHANGES = {
   setOwner,
   setTopic,
   setRoom,
+  notifyMembers,
   preserveReadAccess,
   dropLines,
   eraseTexts,

@@ -381,14 +381,19 @@ export function setTopic(
  * understand the line about the change.
  */
 export function setRoom(state: ChatState, { room, to }: { room: ConversationIndex; to: RoomSettings }): void {
-  const { conversations, presence, pendingChanges } = state;
+  const { conversations } = state;
   const before = conversations.table.get(room);
   if (before?.kind !== 'room') return;
   conversations.unindex(before);
   alterConversation(state, room, (it) => Object.assign(it, to));
   conversations.index(conversations.table.get(room) ?? before);
-  for (const account of presence.inRoom(state, room)) pendingChanges.listChanged(account);
+  notifyMembers(state, { room });
   notifyInvitees(state, before);
+}
+
+/** Prompts the members' devices to reload their rooms. It changes nothing in the state. */
+export function notifyMembers(state: ChatState, { room }: { room: ConversationIndex }): void {
+  for (const account of state.presence.inRoom(state, room)) state.pendingChanges.listChanged(account);
 }
 
 /** Prompts the devices of the users with a valid invitation to reload their rooms, which list this one. */
