@@ -189,8 +189,11 @@ export class World {
     this.#log.push(`    proceed ${pace === 'fully' ? pace : `by ${moves}`}${pausesQuery ? ' and a half' : ''}`);
   }
 
-  /** Signs in as the first user for whom that works. */
+  /** Signs in as the first user for whom that works. Without a connection, no attempt would get its reply. */
   async #signIn(): Promise<void> {
+    await this.browser.exchange();
+    if (this.page.state.connection.kind !== 'connected') return;
+
     for (const name of NAMES) {
       const credential = this.cluster.chat.machine.credentialById(`${name}123`);
       if (credential === undefined) continue;
