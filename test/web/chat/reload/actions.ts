@@ -2,7 +2,7 @@
 
 import { COMMANDS, type CommandBody } from '../../../../src/chat/commands/index.ts';
 import { hasText } from '../../../../src/chat/text/whole-message.ts';
-import { loadedLine } from '../../../../src/web/chat/model/conversation.ts';
+import { listedConversations, loadedLine } from '../../../../src/web/chat/model/conversation.ts';
 import { search } from '../../../../src/web/chat/navigation/search-dialog.tsx';
 import { threadRootOf } from '../../../../src/web/chat/session/related-lines.ts';
 import type { Dice } from '../../../chat/privacy/dice.ts';
@@ -13,6 +13,8 @@ import type { World } from './world.ts';
 const HOUR_MS = 3_600_000;
 /** More lines than the page loads at the end of a conversation and behind a linked line together. */
 const LINES_FOR_AN_EXCERPT = 160;
+/** About as many as the page needs to load its lists and the open conversation. */
+const RACED_ROUND_TRIPS = 30;
 
 /** An action gets its own dice. `mine` draws commands of the page's user. */
 type Action = (world: World, dice: Dice, mine: CommandDraw) => unknown;
@@ -161,6 +163,18 @@ export const ACTIONS = {
     world.applyAll([{ kind: 'operate', operator: 'root', command: { kind: 'delete', name } }], dice);
   },
 
+  /** The user opens an imported conversation before its last batch has come. */
+  'import in batches': async (world, dice) => {
+    const first = world.draw(dice).importBatch();
+    world.applyAll([first], dice);
+    if (!(await world.check())) return;
+
+    const name = listedConversations(world.page.state)[0]?.name;
+    if (name !== undefined) world.page.screen.go({ kind: 'conversation', name, thread: 0 });
+    await world.browser.exchange();
+    world.applyAll([world.draw(dice).importBatch(first)], dice);
+  },
+
   'rename a room': (world, dice) => world.applySome('room', dice, ({ setting }) => setting === 'name'),
 
   /** Writes more than a page of history, and sometimes more than a request returns or a badge counts. */
@@ -187,6 +201,24 @@ export const ACTIONS = {
 
   reconnect: (world) => world.reconnect(),
 
+  /** The page loads everything, while a change overtakes each reply or follows directly behind it. */
+  'race with replies': async (world, dice) => {
+    const { cluster, browser } = world;
+    browser.setNetwork('down');
+    if (dice.oneIn(2)) await world.reload();
+    await browser.runTasks();
+    await world.reconnect();
+
+    for (let trips = 0; trips < RACED_ROUND_TRIPS; trips += 1) {
+      browser.send(dice.pick('fully', 'briefly'));
+      world.applySome(dice.pick('send', 'edit', 'edit', 'erase', 'react', 'react', 'unreact', 'pin'), dice);
+      cluster.endBatch();
+      cluster.pipe.settle();
+      await browser.receive();
+    }
+    await world.check();
+  },
+
   /** The page's node falls behind, and never sees the next commands. */
   'load a snapshot': (world, dice) => {
     for (let left = 1 + dice.below(6); left > 0; left -= 1) {
@@ -197,6 +229,8 @@ export const ACTIONS = {
   },
 
   wait: ({ browser }, dice) => browser.pass(dice.pick(200, 1_500, 7_000)),
+
+  check: (world) => world.check(),
 
   compare: (world) => world.compare(),
 } satisfies Record<string, Action>;

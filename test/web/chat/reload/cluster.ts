@@ -102,14 +102,16 @@ export class Cluster {
     this.pipe.n1.log.runUnseen();
   }
 
-  /** Does the work that a leader does unasked, until none is left. */
-  finishUpkeep(): void {
+  /** Does the work that a leader does unasked, until none is left. Returns whether there was any. */
+  finishUpkeep(): boolean {
+    const hashBefore = this.chat.machine.stateHash();
     for (let round = 0; round < MAX_UPKEEP_ROUNDS; round += 1) {
       const { hasDepartures, needsTrimming } = this.views;
       if (!hasDepartures && !needsTrimming) break;
       if (!this.apply('', { kind: hasDepartures ? 'depart' : 'trim' })) break;
     }
     this.endBatch();
+    return this.chat.machine.stateHash() !== hashBefore;
   }
 
   /** Returns the user's connection. If that has lost its login, the user logs in or signs up on a new one. */

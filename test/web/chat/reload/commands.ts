@@ -5,6 +5,7 @@
 
 import { withoutYielding } from '../../../../src/base/work.ts';
 import type { CommandBody } from '../../../../src/chat/commands/index.ts';
+import { messageId } from '../../../../src/chat/ids.ts';
 import { parseFileText, textWithFile } from '../../../../src/chat/text/file-address.ts';
 import { hasText } from '../../../../src/chat/text/whole-message.ts';
 import type { WrittenQuery } from '../../../../src/chat/views/authored-lines.ts';
@@ -35,10 +36,14 @@ const ON_OWN_MESSAGES: ReadonlySet<string> = new Set(['edit', 'erase']);
 /** Messages are mostly drawn from this many of a conversation's newest lines. */
 const RECENT_LINES = 12;
 
+type ImportBatch = Extract<CommandBody, { readonly kind: 'bring' }>;
+
 /** What the page's user is doing. Most commands concern that user, and that conversation. */
 export interface Focus {
   readonly user: string;
   readonly conversation: string | null;
+  /** Returns lists of the messages of which the page has further copies, such as quotes and pins. */
+  readonly copies: () => readonly (readonly number[])[];
 }
 
 /** Draws one command of one sender. */
@@ -89,16 +94,37 @@ export class CommandDraw {
   /** The ID of a message that the sender can see, if there is one. */
   message(of: 'own' | 'any' = 'any'): number {
     const dice = this.#dice;
-    const lines = this.#linesOf(dice.oneIn(3) ? this.conversation() : this.room());
-    const texts = lines.filter((line) => hasText(line) && (of === 'any' || line.from === this.sender));
+    const among = (lines: readonly Line[]): Line | undefined => {
+      const texts = lines.filter((line) => hasText(line) && (of === 'any' || line.from === this.sender));
+      return dice.among(dice.oneIn(4) ? texts : texts.slice(-RECENT_LINES));
+    };
 
-    this.#message = dice.among(dice.oneIn(4) ? texts : texts.slice(-RECENT_LINES));
+    const copy = dice.oneIn(2) ? among(this.#linesWith(dice.among(this.#focus.copies()) ?? [])) : undefined;
+    this.#message = copy ?? among(this.#linesOf(dice.oneIn(3) ? this.conversation() : this.room()));
     return this.#message?.id ?? 1 + dice.below(this.#cluster.views.last + 1);
   }
 
   text(): string {
     const mention = this.#dice.pick('', '', '', ` @${this.#focus.user}`, ` @${this.#focus.user}`, ' @all');
     return `${COMMON_WORD} ${this.#dice.below(1_000)}${mention}`;
+  }
+
+  /** A batch of an import that the page's user can read. It continues the conversation of `previous`. */
+  importBatch(previous?: ImportBatch): ImportBatch {
+    const drawn = this.command('bring') as ImportBatch;
+    const account = this.#cluster.accountOf(this.#focus.user);
+    if (account === undefined) return drawn;
+
+    const { origin, beginning } = previous ?? drawn;
+    const known = this.#cluster.chat.machine.exportViews().facts().rooms.find((it) => it.origin === origin);
+    const members = [...(drawn.opening?.members ?? []), { account, rank: 'member' } as const];
+    return {
+      ...drawn,
+      origin,
+      beginning: beginning.kind === 'pair' ? { ...beginning, one: account } : beginning,
+      after: known?.lastMs ?? 0,
+      opening: { entry: 'open', shows: 'all', writes: 'all', topics: 'all', ...drawn.opening, members },
+    };
   }
 
   /** The commands with which a node deletes the messages of an account, or all from before a time. */
@@ -122,6 +148,12 @@ export class CommandDraw {
     return views
       .conversationsOf(account)
       .flatMap((index) => views.pinnedIn(account, index)?.conversation ?? []);
+  }
+
+  #linesWith(ids: readonly number[]): readonly Line[] {
+    const account = this.#cluster.accountOf(this.sender);
+    if (account === undefined) return [];
+    return ids.flatMap((id) => this.#cluster.views.line(account, messageId(id)) ?? []);
   }
 
   #linesOf(conversation: string): readonly Line[] {

@@ -4,22 +4,19 @@
  */
 
 import { expect } from 'vitest';
-import { hasText } from '../../../../src/chat/text/whole-message.ts';
-import type { ConversationLine } from '../../../../src/client/server-line.ts';
 import { entriesOf } from '../../../../src/web/chat/model/activity.ts';
 import {
   MAX_COUNTED,
-  isRoom,
-  keyOf,
   listedConversations,
   loadedLine,
 } from '../../../../src/web/chat/model/conversation.ts';
-import { isMemberOf, mayPreview } from '../../../../src/web/chat/model/membership.ts';
+import { mayPreview } from '../../../../src/web/chat/model/membership.ts';
+import { isWithin } from '../../../../src/web/chat/model/reloading.ts';
 import type { Browser } from './browser.ts';
 import type { Cluster } from './cluster.ts';
 import { Page } from './page.ts';
 import type { Place } from './screen.ts';
-import { activityOf, lineText, loadedLines, marksOf, profilesOf, rowsOf, sidebarOf, surroundingsOf } from './shown.ts';
+import { activityOf, lineText, loadedLines, loadedRange, marksOf, rowsOf, sidebarOf, surroundingsOf } from './shown.ts';
 import { Stored } from './stored.ts';
 
 /** The page puts off some requests for up to this long. It is below the time in which it expects a reply. */
@@ -84,9 +81,6 @@ export class Comparison {
     expect(this.#open.screen.redirectsForEver, 'the address follows renames in a circle').toBe(false);
 
     this.#compareSidebars();
-    this.#compareProfiles();
-    this.#compareSearchResults();
-    this.#compareComposer();
     await this.#visit(start);
 
     for (const { name } of listedConversations(this.#fresh.state))
@@ -124,35 +118,6 @@ export class Comparison {
     this.#expectStored('unread counts', new Map(unread), this.#stored.unread());
   }
 
-  #compareProfiles(): void {
-    // Exempt: a new account that has not been online or written. The page loads it with the list of people.
-    const names = [...this.#open.state.people.keys(), ...this.#open.state.online.keys()];
-    this.#expectSame('the profiles', (page) => profilesOf(page, names));
-  }
-
-  /** The composer quotes the message that the user has chosen, for as long as that can be replied to. */
-  #compareComposer(): void {
-    const { composer, repliedToId } = this.#open.screen;
-    if (composer === null || repliedToId === 0 || this.#open.screen.open?.conversation.isPreview) return;
-
-    const quoteText = (line: ConversationLine | null): string =>
-      line !== null && hasText(line) ? `the composer quotes ${lineText(line)}` : 'the composer has lost its quote';
-    this.compared.push(quoteText(composer.replyingTo));
-    this.#expectStored('the composer', quoteText(composer.replyingTo), quoteText(this.#stored.line(repliedToId)));
-  }
-
-  /** A search is not repeated, so its results may be fewer than a new one's. They must be current, though. */
-  #compareSearchResults(): void {
-    // Exempt: results from rooms that the user has not joined. Nodes tell nobody else of their changes.
-    const { state } = this.#open;
-    const isOwn = (name: string): boolean => !isRoom(name) || isMemberOf(state.rooms.get(keyOf(name)));
-    const own = (state.found ?? []).filter((line) => hasText(line) && isOwn(line.conversation));
-
-    const current = own.flatMap(({ id }) => this.#stored.line(id) ?? []);
-    this.compared.push(...own.map((line) => `result ${lineText(line)}`));
-    this.#expectStored('search results', own.map(lineText), current.map(lineText));
-  }
-
   async #visit(place: Place): Promise<void> {
     for (const page of [this.#open, this.#fresh]) page.screen.go(place);
     await this.#browser.exchange();
@@ -175,17 +140,10 @@ export class Comparison {
 
     // The open page may have loaded fewer lines, or an excerpt. It must have all in that range.
     await this.#scrollToBothEnds(fresh);
-    const ids = loadedLines(open).map(({ id }) => id);
-    const { excerpt = null, older = 'nothing' } = open.screen.open?.conversation ?? {};
-    const first = (excerpt?.older ?? older) === 'more' ? (ids[0] ?? 0) : 0;
-    const last = excerpt === null ? Infinity : (ids.at(-1) ?? 0);
-    const rowsInRange = (page: Page) =>
-      rowsOf(
-        page,
-        loadedLines(page).filter(({ id }) => id >= first && id <= last),
-      );
+    const range = loadedRange(open);
+    const rowsInRange = (page: Page) => rowsOf(page, loadedLines(page).filter(({ id }) => isWithin(id, range)));
     this.#expectSame(`the loaded lines of ${name}`, rowsInRange);
-    if (excerpt !== null) this.compared.push('an excerpt');
+    if (range.last < Infinity) this.compared.push('an excerpt');
 
     await this.#scrollToBothEnds(open);
     const allRows = (page: Page) => rowsOf(page, loadedLines(page));
@@ -244,7 +202,7 @@ export class Comparison {
     this.#expectStored(
       view,
       (showsThreads ? lines.sort((a, b) => b.id - a.id) : entriesOf(state)).map(lineText),
-      this.#stored.activity(showsThreads ? 'threads' : 'entries'),
+      this.#stored.activity(showsThreads ? 'threads' : 'entries').map(lineText),
     );
   }
 }

@@ -44,15 +44,24 @@ const WEIGHTS: Readonly<Partial<Record<StepKind, number>>> = {
   leave: 3,
   remove: 2,
   rank: 2,
-  room: 3,
-  read: 3,
-  unread: 2,
+  'hand-on': 2,
+  topic: 2,
+  room: 5,
+  read: 5,
+  unread: 3,
+  star: 3,
+  notify: 3,
+  mute: 2,
+  'activity-read': 2,
   block: 3,
   unblock: 3,
-  profile: 3,
+  profile: 5,
   found: 2,
   invite: 4,
-  bring: 4,
+  bring: 2,
+  'import in batches': 3,
+  'race with replies': 2,
+  search: 3,
   operate: 6,
   'open a conversation': 7,
   'open a room': 3,
@@ -77,25 +86,41 @@ const WEIGHTS: Readonly<Partial<Record<StepKind, number>>> = {
   wait: 4,
 };
 
-const STEPS_BETWEEN_COMPARISONS = 30;
-const COMPARISONS = 4;
+/** These make the page load everything again, or take long. A calm stretch has none of them. */
+const TURBULENT: readonly StepKind[] = [
+  ...(['disconnect', 'stall', 'reconnect', 'wait', 'reload', 'load a snapshot'] as const),
+  ...(['flood', 'jump far back', 'race with replies', 'check', 'compare'] as const),
+];
+/** No kind is more frequent than this in a calm stretch, so that each gets its turn. */
+const MAX_CALM_WEIGHT = 5;
+
+/**
+ * A run has this many rounds. Each begins with calm steps, after each of which the page is checked. Then come
+ * steps that overlap, and a comparison with a new page.
+ */
+const ROUNDS = 3;
+const CALM_STEPS = 16;
+const OVERLAPPING_STEPS = 24;
 /** A run makes one kind in eight this many times as frequent, so that rare kinds meet each other. */
 const FAVOURED = 6;
 
+const weightsBy = (weightOf: (kind: StepKind) => number): Record<StepKind, number> =>
+  Object.fromEntries(STEP_KINDS.map((kind) => [kind, weightOf(kind)])) as Record<StepKind, number>;
+
 function drawPlan(seed: number): Plan {
   const dice = new Dice(seed);
-  const weights = Object.fromEntries(
-    STEP_KINDS.map((kind) => [
-      kind,
-      (WEIGHTS[kind] ?? 1) * (kind !== 'compare' && dice.oneIn(8) ? FAVOURED : 1),
-    ]),
-  ) as Record<StepKind, number>;
+  const usual = (kind: StepKind): number => WEIGHTS[kind] ?? 1;
+  const calm = weightsBy((kind) => (TURBULENT.includes(kind) ? 0 : Math.min(usual(kind), MAX_CALM_WEIGHT)));
+  const overlapping = weightsBy((kind) => usual(kind) * (kind !== 'compare' && dice.oneIn(8) ? FAVOURED : 1));
 
-  const steps = Array.from({ length: STEPS_BETWEEN_COMPARISONS * COMPARISONS - 1 }, (_, at) => ({
-    kind: (at + 1) % STEPS_BETWEEN_COMPARISONS === 0 ? 'compare' : dice.weighted(weights),
-    seed: dice.below(2 ** 30),
-  }));
-  return { seed, steps };
+  const drawRound = (): readonly StepKind[] => [
+    ...Array.from({ length: CALM_STEPS }, () => [dice.weighted(calm), 'check' as const]).flat(),
+    ...Array.from({ length: OVERLAPPING_STEPS }, () => dice.weighted(overlapping)),
+    'compare',
+  ];
+  // The world makes the last comparison itself, so that shrinking cannot remove it.
+  const kinds = Array.from({ length: ROUNDS }, drawRound).flat().slice(0, -1);
+  return { seed, steps: kinds.map((kind) => ({ kind, seed: dice.below(2 ** 30) })) };
 }
 
 /** How far shrinking has got. It removes the `size` steps before `end`, and then tries earlier ones. */

@@ -2,7 +2,7 @@
  * An open page equals a reloaded page. After any commands of users and operators, and any disconnections, a
  * page that has stayed open shows what a newly loaded one shows. docs/testing.md describes the test.
  *
- * `plan.ts` generates a run, `world.ts` plays it, and `compare.ts` compares the pages. The word "Exempt"
+ * `plan.ts` generates a run, `world.ts` plays it, `compare.ts` compares the pages, and `check.ts` compares the open one with the cluster. The word "Exempt"
  * marks each difference that is allowed, with its reason.
  */
 
@@ -40,7 +40,7 @@ const SHOWN: Readonly<Record<string, RegExp>> = {
   'a rename': / renamed #/,
   'an excerpt': /^an excerpt/,
   'a preview': /^preview/,
-  'a badge for mentions': /^#.* alerts=[1-9].* notify=mentions/,
+  'a badge for mentions': /^#.* notify=mentions.* alerts=[1-9]/,
   'a blocked user': /^blocked: \w/,
   'a new entry of Activity': /^entry new/,
   'a list of threads': /^a list of threads/,

@@ -2,6 +2,8 @@
 
 import { hasText } from '../../../../src/chat/text/whole-message.ts';
 import type { Reaction } from '../../../../src/client/messages.ts';
+import type { Person } from '../../../../src/client/people.ts';
+import type { Chat, Room } from '../../../../src/client/rooms.ts';
 import type { ConversationLine } from '../../../../src/client/server-line.ts';
 import { newActivity, unreadEntries } from '../../../../src/web/chat/model/activity.ts';
 import { unconfirmedIn, type ChatState } from '../../../../src/web/chat/model/chat-state.ts';
@@ -18,6 +20,7 @@ import {
 } from '../../../../src/web/chat/model/conversation.ts';
 import { notifiedCount } from '../../../../src/web/chat/model/history.ts';
 import { isMemberOf } from '../../../../src/web/chat/model/membership.ts';
+import type { IdRange } from '../../../../src/web/chat/model/reloading.ts';
 import { FORWARDED } from './commands.ts';
 import type { Page } from './page.ts';
 
@@ -79,7 +82,7 @@ export function sidebarOf({ state }: Page, entriesFrom: number): readonly string
   const invitations = [...state.rooms.values()].filter(({ role }) => role === 'invited');
   return [
     ...listed.map((conversation) => entryText(state, conversation, entriesFrom)),
-    ...invitations.map((it) => `invited to ${it.name} "${it.displayName ?? ''}" by ${it.invitedBy}`).sort(),
+    ...invitations.map(roomText).sort(),
     `Activity new=${newActivity(state).filter(({ id }) => id >= entriesFrom).length}`,
     `muted threads: ${state.activity?.muted.toSorted().join()}`,
     `online: ${[...state.online.values()].sort().join()}`,
@@ -89,19 +92,29 @@ export function sidebarOf({ state }: Page, entriesFrom: number): readonly string
   ];
 }
 
-/** The profiles with these names. The sidebar has who is online, and the user's own quiet hours. */
-export const profilesOf = ({ state }: Page, names: readonly string[]): readonly string[] =>
-  names.map((name) => {
-    const profile = { ...state.people.get(keyOf(name)), isOnline: undefined, quietHours: undefined };
-    return `profile ${name} ${JSON.stringify(profile)}`;
-  });
+/** A conversation's entry in the list, without the count of mentions, which the page takes from Activity. */
+export function chatText(chat: Chat | Conversation): string {
+  const { name, unread, unreadFrom, notify, isStarred } = chat;
+  // A badge shows no exact number above `MAX_COUNTED`.
+  return `${name} unread=${Math.min(unread, MAX_COUNTED)} marked=${unreadFrom} notify=${notify} star=${isStarred}`;
+}
+
+/** What the page shows of a room that the user is in or can read, or of an invitation. */
+export function roomText(room: Room): string {
+  const { name, displayName = '', entry, past, rank, mayWrite, writes, topics, talk, members, topic } = room;
+  if (room.role === 'invited') return `invited to ${name} "${displayName}" by ${room.invitedBy}`;
+  return `room ${name} "${displayName}" ${entry} ${past} ${rank} ${mayWrite} ${writes} ${topics} ${talk?.join()} members=${members} topic=${topic}`;
+}
+
+/** A profile. The page takes who is online, and the user's own quiet hours, from elsewhere. */
+export const profileText = (person: Person | undefined): string =>
+  `profile ${JSON.stringify({ ...person, isOnline: undefined, quietHours: undefined })}`;
 
 function entryText(state: ChatState, conversation: Conversation, entriesFrom: number): string {
-  const { name, unread, unreadFrom, notify, isStarred } = conversation;
-  // A badge shows no exact number above `MAX_COUNTED`.
-  const [all, alerts] = [unread, notifiedCount(conversation)].map((count) => Math.min(count, MAX_COUNTED));
-  const hasUnloadedEntries = isRoom(name) && notify === 'mentions' && entriesFrom > conversation.readUpTo + 1;
-  const badge = `${name} unread=${all} alerts=${hasUnloadedEntries ? '?' : alerts} marked=${unreadFrom} notify=${notify} star=${isStarred}`;
+  const { name, notify, readUpTo } = conversation;
+  const hasUnloadedEntries = isRoom(name) && notify === 'mentions' && entriesFrom > readUpTo + 1;
+  const alerts = hasUnloadedEntries ? '?' : Math.min(notifiedCount(conversation), MAX_COUNTED);
+  const badge = `${chatText(conversation)} alerts=${alerts}`;
   if (!isDirectOrGroup(state, name)) return badge;
 
   // Exempt as in `lineText`: a preview has the address of a forwarded file as text.
@@ -113,6 +126,26 @@ function entryText(state: ChatState, conversation: Conversation, entriesFrom: nu
 export function loadedLines({ screen }: Page): readonly ConversationLine[] {
   const conversation = screen.open?.conversation;
   return (conversation?.excerpt ?? conversation)?.pages.flatMap(({ lines }) => lines) ?? [];
+}
+
+/** The IDs of the messages that the page shows outside the history too, in one list for each such place. */
+export function copiesOf({ state, screen }: Page): readonly (readonly number[])[] {
+  const { open, thread, composer } = screen;
+  const quotes = [...state.quoted.values()].flatMap((line) => line ?? []);
+  const replyingTo = composer?.replyingTo ? [composer.replyingTo] : [];
+  return [quotes, open?.pins, thread, replyingTo, state.activity?.lines, state.found].flatMap((lines) =>
+    lines?.length ? [lines.map(({ id }) => id)] : [],
+  );
+}
+
+/** The range in which the open conversation claims to have loaded every line. */
+export function loadedRange(page: Page): IdRange {
+  const ids = loadedLines(page).map(({ id }) => id);
+  const { excerpt = null, older = 'nothing' } = page.screen.open?.conversation ?? {};
+  return {
+    first: (excerpt?.older ?? older) === 'more' ? (ids[0] ?? 0) : 0,
+    last: excerpt === null ? Infinity : (ids.at(-1) ?? 0),
+  };
 }
 
 /** The rows of these lines of the open conversation or its thread. */
@@ -128,27 +161,21 @@ export function surroundingsOf(page: Page): readonly string[] {
 
   const { conversation, pins } = screen.open;
   return [
-    ...(isRoom(conversation.name) ? headerOf(page, conversation) : []),
+    ...(isRoom(conversation.name) ? [headerOf(page, conversation)] : []),
     ...pins.map((line) => `pin ${lineText(line)}`),
     ...rowsOf(page, screen.thread).map((row) => `thread ${row}`),
     ...unconfirmedIn(state, conversation).map(({ text }) => `being sent: ${text}`),
   ];
 }
 
-function headerOf({ state }: Page, { name, isPreview }: Conversation): readonly string[] {
+function headerOf({ state }: Page, { name, isPreview }: Conversation): string {
   const room = state.rooms.get(keyOf(name));
-  if (room === undefined) return ['an unknown room'];
-
-  const { displayName, entry, past, rank, mayWrite, writes, topics, talk, members, topic } = room;
-  return [
-    `${isPreview ? 'preview' : 'room'} ${displayName ?? ''} ${entry} ${past} ${rank} ${mayWrite} ${writes} ${topics} ${talk?.join()}`,
-    `members=${members} topic=${topic}`,
-  ];
+  return `${isPreview ? 'preview of ' : ''}${room && roomText(room)}`;
 }
 
 /** What depends on more of the open conversation than one line. Compare it only if all lines are loaded. */
 export function marksOf(page: Page): readonly string[] {
-  const { screen, user } = page;
+  const { state, screen, user } = page;
   const lines = loadedLines(page);
 
   const isDirect = !isRoom(page.conversation ?? '');
@@ -159,7 +186,7 @@ export function marksOf(page: Page): readonly string[] {
   return [
     ...lines.flatMap(({ id, kind, text }) => (kind === 'deleted' && text ? `${id} deleted by ${text}` : [])),
     ...undelivered.map(({ id }) => `${id} is not delivered`),
-    ...profilesOf(page, [...new Set(lines.map(({ from }) => from))]),
+    ...[...new Set(lines.map(({ from }) => keyOf(from)))].map((key) => profileText(state.people.get(key))),
   ];
 }
 

@@ -5,12 +5,14 @@
 
 import { withoutYielding } from '../../../../src/base/work.ts';
 import { messageId, type AccountIndex } from '../../../../src/chat/ids.ts';
+import { NOTHING_READ, isUnread } from '../../../../src/chat/text/unread.ts';
 import type { Line } from '../../../../src/chat/views/conversation-types.ts';
 import { fieldsOf } from '../../../../src/chat/views/format-lines.ts';
 import { parseConversationLine, type ConversationLine } from '../../../../src/client/server-line.ts';
 import { withFileUrl } from '../../../../src/transport/pipe/files.ts';
+import { ALL_IDS } from '../../../../src/web/chat/model/reloading.ts';
 import type { Cluster } from './cluster.ts';
-import { lineText, rowText, type Details } from './shown.ts';
+import { rowText, type Details } from './shown.ts';
 
 export class Stored {
   readonly #cluster: Cluster;
@@ -33,13 +35,13 @@ export class Stored {
     return room !== null && room.name !== name;
   }
 
-  /** All rows of one of the account's conversations. */
-  rows(conversation: string): readonly string[] {
-    const query = { direction: 'after', from: 0, max: 1e6 } as const;
+  /** The rows of one of the account's conversations. */
+  rows(conversation: string, range = ALL_IDS): readonly string[] {
+    const query = { direction: 'after', from: Math.max(0, range.first - 1), max: 1e6 } as const;
     const page = this.#cluster.views.page(this.#account, conversation, query);
     const lines = typeof page === 'string' ? [] : page.lines;
 
-    const rows = lines.filter(({ kind }) => kind !== 'edit' && kind !== 'deletion');
+    const rows = lines.filter(({ id, kind }) => id <= range.last && kind !== 'edit' && kind !== 'deletion');
     return rows.map((line) => rowText(this.#parsed(line), this.#details));
   }
 
@@ -64,7 +66,7 @@ export class Stored {
   }
 
   /** The lines of Activity or of the account's threads, newest first. */
-  activity(of: 'entries' | 'threads'): readonly string[] {
+  activity(of: 'entries' | 'threads'): readonly ConversationLine[] {
     const lines: Line[] = [];
     let below = Infinity;
     do {
@@ -73,7 +75,19 @@ export class Stored {
       lines.push(...page.lines.filter(({ id, thread }) => id !== thread));
       below = page.below;
     } while (below > 0);
-    return lines.sort((a, b) => b.id - a.id).map((line) => lineText(this.#parsed(line)));
+    return lines.sort((a, b) => b.id - a.id).map((line) => this.#parsed(line));
+  }
+
+  /** Those of these entries of Activity that the account has not read. */
+  unreadAmong(entries: readonly ConversationLine[]): readonly ConversationLine[] {
+    const { views } = this.#cluster;
+    const marks = new Map(views.chats(this.#account).map((chat) => [chat.name, chat]));
+    const { readUpTo: upTo, opened: also } = views.activityMarks(this.#account);
+    return entries.filter((it) => isUnread(it, marks.get(it.conversation) ?? NOTHING_READ, { upTo, also }));
+  }
+
+  mutedThreads(): readonly number[] {
+    return this.#cluster.views.activityMarks(this.#account).muted;
   }
 
   /** A line in one of the account's conversations; null if it is gone or hidden. */

@@ -6,17 +6,25 @@ import { Dice } from '../../../chat/privacy/dice.ts';
 import { restoreBudgets } from '../../../chat/privacy/small-budgets.ts';
 import { ACTIONS, type ActionName } from './actions.ts';
 import { Browser } from './browser.ts';
+import { Check } from './check.ts';
 import { Cluster } from './cluster.ts';
 import { CommandDraw, HASH_PREFIX, NAMES } from './commands.ts';
 import { Comparison, rest } from './compare.ts';
 import { Page } from './page.ts';
 import type { Plan, Step } from './plan.ts';
+import { copiesOf } from './shown.ts';
+import { Stored } from './stored.ts';
 
 /** A command that changes nothing is drawn again, up to this many times. */
 const MAX_DRAWS = 8;
 /** The kinds of the commands that fill the chat before the page is loaded. */
 const FIRST_COMMANDS = ['send', 'send', 'send', 'reply', 'comment', 'file', 'files', 'react', 'pin'] as const;
 const FIRST_COMMAND_COUNT = 30;
+/** These kinds change only what their sender sees, so the page's user sends most of them, on another device. */
+const OWN_SETTINGS: ReadonlySet<string> = new Set([
+  ...['read', 'unread', 'activity-read', 'mute'],
+  ...['star', 'notify', 'block', 'unblock'],
+]);
 /** The password that replaces a one-time password. */
 const NEW_PASSWORD = 'another long password';
 
@@ -99,7 +107,8 @@ export class World {
   }
 
   draw(dice: Dice, sender?: string): CommandDraw {
-    const focus = { user: this.page.user || NAMES[0], conversation: this.page.conversation };
+    const { user, conversation } = this.page;
+    const focus = { user: user || NAMES[0], conversation, copies: () => copiesOf(this.page) };
     return new CommandDraw(this.cluster, dice, focus, sender);
   }
 
@@ -110,7 +119,8 @@ export class World {
     isWanted: (body: BodyOf<Kind>) => boolean = () => true,
   ): void {
     for (let draws = 0; draws < MAX_DRAWS; draws += 1) {
-      const draw = this.draw(dice);
+      const isOwn = OWN_SETTINGS.has(kind) && this.page.user !== '' && !dice.oneIn(4);
+      const draw = this.draw(dice, isOwn ? this.page.user : undefined);
       const body = draw.command(kind);
       if (isWanted(body as BodyOf<Kind>) && this.#apply(draw.sender, body)) return;
     }
@@ -137,15 +147,28 @@ export class World {
     this.page.screen.go(screen.place.value);
   }
 
-  async compare(): Promise<void> {
+  /** Lets the cluster and the page come to rest, and checks the page. Returns false if it was signed out. */
+  async check(): Promise<boolean> {
     const { cluster, browser } = this;
     cluster.finishUpkeep();
     await this.reconnect();
     await rest(browser);
     // A message that the page has now received may expire.
-    cluster.finishUpkeep();
-    await rest(browser);
-    if (this.page.user === '') return this.#signIn();
+    if (cluster.finishUpkeep()) await rest(browser);
+    if (this.page.user === '') {
+      await this.#signIn();
+      return false;
+    }
+
+    const check = new Check(browser, this.page, new Stored(cluster, this.page.user));
+    await check.run();
+    for (const text of check.checked) this.#reached.add(`shown: ${text}`);
+    return true;
+  }
+
+  async compare(): Promise<void> {
+    const { cluster, browser } = this;
+    if (!(await this.check())) return;
 
     // Without the focus, looking at a conversation does not mark it as read.
     const { hasFocus } = browser;
