@@ -319,6 +319,13 @@ function newestIn({ pages }: Conversation): ConversationLine | undefined {
   return undefined;
 }
 
+/** Whether more of the newest lines must be loaded to find the last message. */
+export function lacksPreview(conversation: Conversation): boolean {
+  const { last, older, excerpt } = conversation;
+  if (older === 'unknown') return last > 0;
+  return older === 'more' && excerpt === null && newestIn(conversation) === undefined;
+}
+
 /** Returns the conversation's preview text for the sidebar. */
 export function previewOf(conversation: Conversation): string {
   const line = newestIn(conversation);

@@ -14,6 +14,7 @@ import { withBlocked, withChats, withConversation, withRooms, type ChatState } f
 import {
   isDirectOrGroup,
   keyOf,
+  lacksPreview,
   listedConversations,
   newConversation,
   type Conversation,
@@ -199,14 +200,15 @@ export class ListLoader {
    * names. `older` is `unknown` while nothing of a conversation has been loaded.
    */
   async #loadPreviews(): Promise<void> {
+    // Each conversation gets a short request, and a full one if its last lines are only events.
     const tried = new Set<string>();
-    const next = (): string | undefined =>
-      previewedConversations(this.#state.value).find(
-        ({ name, last, older }) => older === 'unknown' && last > 0 && !tried.has(keyOf(name)),
-      )?.name;
-    for (let name = next(); name !== undefined; name = next()) {
-      tried.add(keyOf(name));
-      await this.#history.loadOlder(name, PREVIEW_LINES);
+    const attemptAt = ({ name, older }: Conversation): string => `${keyOf(name)} ${older}`;
+    const next = (): Conversation | undefined =>
+      previewedConversations(this.#state.value).find((it) => lacksPreview(it) && !tried.has(attemptAt(it)));
+
+    for (let conversation = next(); conversation !== undefined; conversation = next()) {
+      tried.add(attemptAt(conversation));
+      await this.#history.loadOlder(conversation.name, conversation.older === 'unknown' ? PREVIEW_LINES : MAX_LINES);
     }
   }
 
