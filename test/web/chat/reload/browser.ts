@@ -13,6 +13,9 @@ import { START_MS, type Cluster } from './cluster.ts';
 const ORIGIN = 'http://localhost:8001';
 /** A page that still has traffic after this many round trips is in a loop. */
 const MAX_ROUND_TRIPS = 3_000;
+/** A page without a connection tries again within this time. */
+const MAX_RETRY_MS = 30_000;
+const RETRY_STEP_MS = 1_000;
 
 const doNothing = (): void => undefined;
 
@@ -146,6 +149,14 @@ export class Browser {
     vi.advanceTimersByTime(ms);
     this.#cluster.pipe.nowMs += ms;
     await this.runTasks();
+  }
+
+  /** Advances the clocks until a page has a socket, in steps that are too short for that one to time out. */
+  async waitForSocket(): Promise<void> {
+    for (let ms = 0; [...this.#sockets].every((it) => it.isClosedByPage); ms += RETRY_STEP_MS) {
+      if (ms > MAX_RETRY_MS) throw new Error('The page does not connect again.');
+      await this.pass(RETRY_STEP_MS);
+    }
   }
 
   /** Returns whether any timer was due. */

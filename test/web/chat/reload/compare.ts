@@ -34,6 +34,8 @@ const LOGIN_CODE = 'a-code-for-the-second-device';
 export async function rest(browser: Browser): Promise<void> {
   await browser.exchange();
   for (let pauses = 0; pauses < MAX_PAUSES; pauses += 1) {
+    await browser.waitForSocket();
+    await browser.exchange();
     await browser.pass(PAUSE_MS);
     if (!(await browser.exchange())) return;
   }

@@ -137,7 +137,7 @@ export class World {
   /** Ends a fault of the network, and waits until the page tries again. */
   async reconnect(): Promise<void> {
     this.browser.setNetwork('up');
-    if (this.page.state.connection.kind !== 'connected') await this.browser.pass(5_000);
+    await this.browser.waitForSocket();
   }
 
   async reload(): Promise<void> {
