@@ -50,7 +50,8 @@ export function setPerson({ people, pendingChanges }: ChatState, { person }: { p
     pendingChanges.profile(person.account, ['rights']);
 
   // These fields are private, so only the account's own devices learn of a change.
-  if (PRIVATE_FIELDS.some((field) => before[field] !== person[field])) pendingChanges.listChanged(person.account);
+  if (PRIVATE_FIELDS.some((field) => before[field] !== person[field]))
+    pendingChanges.listChanged(person.account);
 }
 
 /** Updates the given fields of the account's profile. */

@@ -33,7 +33,8 @@ export function useActivityRows({ state, session }: ChatProps, view: 'activity' 
 
   // Only a reply's entry says whether it is new. Each page of entries changes `downTo`, and so loads the next.
   useEffect(() => {
-    if (showsThreads) session.activity.preloadFrom(Math.min(...groups.map(({ lines }) => lines[0]?.id ?? Infinity)));
+    if (showsThreads)
+      session.activity.preloadFrom(Math.min(...groups.map(({ lines }) => lines[0]?.id ?? Infinity)));
   }, [session, showsThreads, groups, state.activity?.downTo]);
 
   // The list of threads comes with their first messages.

@@ -111,7 +111,9 @@ export class AnnotationLoader {
   onReactions(name: string, id: number, reactions: readonly Reaction[]): void {
     for (const reported of this.#reportedSince) reported.add(id);
     if (this.#state.value.conversations.has(keyOf(name)))
-      this.#state.change((state) => withConversation(state, name, (it) => withReactions(it, [[id, reactions]])));
+      this.#state.change((state) =>
+        withConversation(state, name, (it) => withReactions(it, [[id, reactions]])),
+      );
   }
 
   async loadPins(name: string): Promise<void> {
@@ -169,7 +171,10 @@ export class AnnotationLoader {
         withConversation(state, name, (conversation) => {
           const before = [...conversation.reactions.keys()].filter((id) => isWithin(id, answered));
           const updates = [...before.map((id) => [id, []] as const), ...found];
-          return withReactions(conversation, updates.filter(([id]) => !reported.has(id)));
+          return withReactions(
+            conversation,
+            updates.filter(([id]) => !reported.has(id)),
+          );
         }),
       );
       from = next === undefined ? undefined : Number(next);

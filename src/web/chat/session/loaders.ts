@@ -208,7 +208,10 @@ export class ListLoader {
 
     for (let conversation = next(); conversation !== undefined; conversation = next()) {
       tried.add(attemptAt(conversation));
-      await this.#history.loadOlder(conversation.name, conversation.older === 'unknown' ? PREVIEW_LINES : MAX_LINES);
+      await this.#history.loadOlder(
+        conversation.name,
+        conversation.older === 'unknown' ? PREVIEW_LINES : MAX_LINES,
+      );
     }
   }
 

@@ -167,7 +167,9 @@ export class ReadMarks {
     // The cluster's mark stops at the conversation's last line, and the lines that were read may be gone.
     const storedMark = Number(STORED_MARK.exec(replyText)?.[1] ?? Infinity);
     if (storedMark < (this.#conversation(name)?.readUpTo ?? 0))
-      this.#state.change((state) => withConversation(state, name, (it) => ({ ...it, hasUncertainMark: true })));
+      this.#state.change((state) =>
+        withConversation(state, name, (it) => ({ ...it, hasUncertainMark: true })),
+      );
   }
 
   #conversation(name: string): Conversation | undefined {

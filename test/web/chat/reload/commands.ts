@@ -116,7 +116,10 @@ export class CommandDraw {
     if (account === undefined) return drawn;
 
     const { origin, beginning } = previous ?? drawn;
-    const known = this.#cluster.chat.machine.exportViews().facts().rooms.find((it) => it.origin === origin);
+    const known = this.#cluster.chat.machine
+      .exportViews()
+      .facts()
+      .rooms.find((it) => it.origin === origin);
     const members = [...(drawn.opening?.members ?? []), { account, rank: 'member' } as const];
     return {
       ...drawn,
@@ -173,7 +176,8 @@ export class CommandDraw {
     if (body.kind === 'unsay') return { ...body, ended: [] };
 
     if (body.kind === 'profile' && body.words !== '') {
-      if (body.part === 'quiet' || body.part === 'until') return { ...body, words: `${LATER_MS + this.#dice.below(1_000)}` };
+      if (body.part === 'quiet' || body.part === 'until')
+        return { ...body, words: `${LATER_MS + this.#dice.below(1_000)}` };
       if (body.part === 'hours') return { ...body, words: `0${this.#dice.below(7)}:00-07:00 UTC` };
     }
 

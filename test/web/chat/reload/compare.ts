@@ -5,18 +5,23 @@
 
 import { expect } from 'vitest';
 import { entriesOf } from '../../../../src/web/chat/model/activity.ts';
-import {
-  MAX_COUNTED,
-  listedConversations,
-  loadedLine,
-} from '../../../../src/web/chat/model/conversation.ts';
+import { MAX_COUNTED, listedConversations, loadedLine } from '../../../../src/web/chat/model/conversation.ts';
 import { mayPreview } from '../../../../src/web/chat/model/membership.ts';
 import { isWithin } from '../../../../src/web/chat/model/reloading.ts';
 import type { Browser } from './browser.ts';
 import type { Cluster } from './cluster.ts';
 import { Page } from './page.ts';
 import type { Place } from './screen.ts';
-import { activityOf, lineText, loadedLines, loadedRange, marksOf, rowsOf, sidebarOf, surroundingsOf } from './shown.ts';
+import {
+  activityOf,
+  lineText,
+  loadedLines,
+  loadedRange,
+  marksOf,
+  rowsOf,
+  sidebarOf,
+  surroundingsOf,
+} from './shown.ts';
 import { Stored } from './stored.ts';
 
 /** The page puts off some requests for up to this long. It is below the time in which it expects a reply. */
@@ -143,7 +148,11 @@ export class Comparison {
     // The open page may have loaded fewer lines, or an excerpt. It must have all in that range.
     await this.#scrollToBothEnds(fresh);
     const range = loadedRange(open);
-    const rowsInRange = (page: Page) => rowsOf(page, loadedLines(page).filter(({ id }) => isWithin(id, range)));
+    const rowsInRange = (page: Page) =>
+      rowsOf(
+        page,
+        loadedLines(page).filter(({ id }) => isWithin(id, range)),
+      );
     this.#expectSame(`the loaded lines of ${name}`, rowsInRange);
     if (range.last < Infinity) this.compared.push('an excerpt');
 
@@ -170,7 +179,11 @@ export class Comparison {
 
     // If the first message replies to one that is gone, the panel has the other replies to that one too.
     const listed = screen.thread.flatMap(({ id }) => (stored.has(id) || root.about === 0 ? id : []));
-    this.#expectStored(`thread ${rootId}`, listed, [...stored].sort((a, b) => a - b));
+    this.#expectStored(
+      `thread ${rootId}`,
+      listed,
+      [...stored].sort((a, b) => a - b),
+    );
   }
 
   async #scrollToBothEnds(page: Page): Promise<void> {

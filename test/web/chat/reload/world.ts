@@ -209,7 +209,9 @@ export class World {
     }
     const pausesQuery = pace === 'partly' && moves % 2 === 0 && dice.oneIn(2);
     if (pausesQuery) browser.send('briefly');
-    this.#log.push(`    proceed ${pace === 'fully' ? pace : `by ${moves}`}${pausesQuery ? ' and a half' : ''}`);
+    this.#log.push(
+      `    proceed ${pace === 'fully' ? pace : `by ${moves}`}${pausesQuery ? ' and a half' : ''}`,
+    );
   }
 
   /** Signs in as the first user for whom that works. Without a connection, no attempt would get its reply. */
