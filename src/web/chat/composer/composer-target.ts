@@ -90,8 +90,8 @@ interface SavedTarget extends Pick<ComposerTarget, 'replyingTo' | 'editing'> {
 
 /**
  * Holds the target. On opening, it restores the target that is saved with the draft. `repliedTo` and `edited`
- * are what the user has chosen, and `replyingTo` and `editing` are null once that message is gone. `replyingTo`
- * has the current text.
+ * are what the user has chosen, and `replyingTo` and `editing` are null once that message is gone.
+ * `replyingTo` has the current text.
  */
 function useSavedTarget(conversation: Conversation, session: ChatSession, drafts: Drafts): SavedTarget {
   const { name } = conversation;

@@ -31,7 +31,7 @@ export function useActivityRows({ state, session }: ChatProps, view: 'activity' 
   const showsThreads = view === 'threads' && hasThreads;
   const groups = useGroups({ state, session }, threads, showsThreads);
 
-  // Only a reply's entry says whether it is new. Each page of entries changes `downTo`, and so loads the next.
+  // Only a reply's entry says whether it is new. Each page changes `downTo`, and so loads the next.
   useEffect(() => {
     if (showsThreads)
       session.activity.preloadFrom(Math.min(...groups.map(({ lines }) => lines[0]?.id ?? Infinity)));

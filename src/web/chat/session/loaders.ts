@@ -527,7 +527,7 @@ export class ProfileLoader {
     if (!this.#isLoaded) await this.reload();
   }
 
-  /** Like `load`, even if the profiles are loaded. No notice reports an account that has never been online. */
+  /** Like `load`, even if the profiles are loaded. No notice reports a new account that is offline. */
   async reload(): Promise<void> {
     const generation = this.#generation;
     const unlisted = new Set(this.#state.value.people.keys());
@@ -598,8 +598,8 @@ export class ProfileLoader {
   }
 
   /**
-   * Loads the profiles of these people, unless they are current. A name with `~` belongs to a deleted account,
-   * which has none.
+   * Loads the profiles of these people, unless they are current. A name with `~` belongs to a deleted
+   * account, which has none.
    */
   async ensure(names: readonly string[]): Promise<void> {
     for (const name of new Set(names.map(keyOf))) {

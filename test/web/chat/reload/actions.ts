@@ -6,8 +6,8 @@ import { listedConversations, loadedLine } from '../../../../src/web/chat/model/
 import { search } from '../../../../src/web/chat/navigation/search-dialog.tsx';
 import { threadRootOf } from '../../../../src/web/chat/session/related-lines.ts';
 import type { Dice } from '../../../chat/privacy/dice.ts';
-import { COMMON_WORD, type CommandDraw } from './commands.ts';
-import { loadedLines } from './shown.ts';
+import { COMMON_WORD, NAMES, type CommandDraw } from './commands.ts';
+import { copiesOf, loadedLines } from './shown.ts';
 import type { World } from './world.ts';
 
 const HOUR_MS = 3_600_000;
@@ -135,8 +135,9 @@ export const ACTIONS = {
 
   'mark as read': ({ page }, dice, mine) => {
     const { marks, activity } = page.session;
-    if (dice.oneIn(2)) marks.readAll(mine.conversation());
-    else if (dice.oneIn(2)) activity.readAll();
+    const what = dice.pick('a conversation', 'a conversation', 'all entries', 'some entries');
+    if (what === 'a conversation') marks.readAll(mine.conversation());
+    else if (what === 'all entries') activity.readAll();
     else activity.markRead(() => dice.oneIn(2));
   },
 
@@ -154,12 +155,17 @@ export const ACTIONS = {
 
   // ---- other users and operators ----
 
+  'change a shown message': (world, dice) => {
+    const kind = dice.pick('edit', 'edit', 'erase', 'react', 'unreact', 'reply', 'delete-before');
+    world.applyToOneOf(dice.among(copiesOf(world.page)) ?? [], kind, dice);
+  },
+
   'delete by date': (world, dice) => world.applyAll(world.draw(dice).purge('a time'), dice),
 
   'purge an account': (world, dice) => world.applyAll(world.draw(dice).purge('an account'), dice),
 
   'delete an account': (world, dice) => {
-    const name = world.draw(dice).name();
+    const name = dice.pick(...NAMES);
     world.applyAll([{ kind: 'operate', operator: 'root', command: { kind: 'delete', name } }], dice);
   },
 
@@ -204,14 +210,17 @@ export const ACTIONS = {
   /** The page loads everything, while a change overtakes each reply or follows directly behind it. */
   'race with replies': async (world, dice) => {
     const { cluster, browser } = world;
+    const messages = loadedLines(world.page).filter(hasText);
     browser.setNetwork('down');
     if (dice.oneIn(2)) await world.reload();
     await browser.runTasks();
     await world.reconnect();
 
+    // The node pushes a change either before the reply that it has begun, or after the one that it has sent.
+    const [work, kind] = [dice.pick('fully', 'briefly'), dice.pick('reply', 'edit', 'erase', 'react')];
     for (let trips = 0; trips < RACED_ROUND_TRIPS; trips += 1) {
-      browser.send(dice.pick('fully', 'briefly'));
-      world.applySome(dice.pick('send', 'edit', 'edit', 'erase', 'react', 'react', 'unreact', 'pin'), dice);
+      browser.send(work);
+      world.applyToOneOf(messages, kind, dice);
       cluster.endBatch();
       cluster.pipe.settle();
       await browser.receive();

@@ -45,7 +45,7 @@ export class Browser {
   readonly notices = new Set<string>();
   readonly #cluster: Cluster;
   readonly #sockets = new Set<Socket>();
-  readonly #frameScheduler = preactOptions.requestAnimationFrame;
+  readonly #preactOptions = { requestAnimationFrame: undefined, ...preactOptions };
   #network: Network = 'up';
 
   constructor(cluster: Cluster, dice: Dice) {
@@ -91,7 +91,7 @@ export class Browser {
     vi.useRealTimers();
     vi.unstubAllGlobals();
     vi.restoreAllMocks();
-    Object.assign(preactOptions, { requestAnimationFrame: this.#frameScheduler });
+    Object.assign(preactOptions, this.#preactOptions);
   }
 
   /** Going down breaks all connections, and loses what they carry. */

@@ -32,7 +32,7 @@ const PASSWORD = 'a rather long password';
 const LATER_MS = 2 * START_MS;
 
 /** These kinds work only on the sender's own messages, unless the sender is a room operator. */
-const ON_OWN_MESSAGES: ReadonlySet<string> = new Set(['edit', 'erase']);
+export const ON_OWN_MESSAGES: ReadonlySet<string> = new Set(['edit', 'erase']);
 /** Messages are mostly drawn from this many of a conversation's newest lines. */
 const RECENT_LINES = 12;
 
@@ -42,8 +42,8 @@ type ImportBatch = Extract<CommandBody, { readonly kind: 'bring' }>;
 export interface Focus {
   readonly user: string;
   readonly conversation: string | null;
-  /** Returns lists of the messages of which the page has further copies, such as quotes and pins. */
-  readonly copies: () => readonly (readonly number[])[];
+  /** If set, every command concerns this message. */
+  readonly message?: Line | undefined;
 }
 
 /** Draws one command of one sender. */
@@ -94,13 +94,12 @@ export class CommandDraw {
   /** The ID of a message that the sender can see, if there is one. */
   message(of: 'own' | 'any' = 'any'): number {
     const dice = this.#dice;
-    const among = (lines: readonly Line[]): Line | undefined => {
-      const texts = lines.filter((line) => hasText(line) && (of === 'any' || line.from === this.sender));
-      return dice.among(dice.oneIn(4) ? texts : texts.slice(-RECENT_LINES));
-    };
+    this.#message = this.#focus.message;
+    if (this.#message !== undefined) return this.#message.id;
 
-    const copy = dice.oneIn(2) ? among(this.#linesWith(dice.among(this.#focus.copies()) ?? [])) : undefined;
-    this.#message = copy ?? among(this.#linesOf(dice.oneIn(3) ? this.conversation() : this.room()));
+    const lines = this.#linesOf(dice.oneIn(3) ? this.conversation() : this.room());
+    const texts = lines.filter((line) => hasText(line) && (of === 'any' || line.from === this.sender));
+    this.#message = dice.among(dice.oneIn(4) ? texts : texts.slice(-RECENT_LINES));
     return this.#message?.id ?? 1 + dice.below(this.#cluster.views.last + 1);
   }
 
@@ -153,12 +152,6 @@ export class CommandDraw {
       .flatMap((index) => views.pinnedIn(account, index)?.conversation ?? []);
   }
 
-  #linesWith(ids: readonly number[]): readonly Line[] {
-    const account = this.#cluster.accountOf(this.sender);
-    if (account === undefined) return [];
-    return ids.flatMap((id) => this.#cluster.views.line(account, messageId(id)) ?? []);
-  }
-
   #linesOf(conversation: string): readonly Line[] {
     const account = this.#cluster.accountOf(this.sender);
     if (account === undefined) return [];
@@ -179,6 +172,14 @@ export class CommandDraw {
       if (body.part === 'quiet' || body.part === 'until')
         return { ...body, words: `${LATER_MS + this.#dice.below(1_000)}` };
       if (body.part === 'hours') return { ...body, words: `0${this.#dice.below(7)}:00-07:00 UTC` };
+    }
+
+    // A device reads a conversation that has something new, and mostly all of it.
+    if (body.kind === 'read' && !this.#dice.oneIn(4)) {
+      const account = this.#cluster.accountOf(this.sender);
+      const chats = account === undefined ? [] : this.#cluster.views.chats(account);
+      const chat = this.#dice.among(chats.filter(({ unread }) => unread > 0));
+      if (chat !== undefined) return { ...body, conversation: chat.name, message: messageId(chat.last) };
     }
 
     // The page's user must be able to type every password.

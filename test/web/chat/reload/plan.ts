@@ -60,7 +60,9 @@ const WEIGHTS: Readonly<Partial<Record<StepKind, number>>> = {
   invite: 4,
   bring: 2,
   'import in batches': 3,
-  'race with replies': 2,
+  'change a shown message': 6,
+  'delete an account': 3,
+  delivered: 3,
   search: 3,
   operate: 6,
   'open a conversation': 7,
@@ -70,7 +72,7 @@ const WEIGHTS: Readonly<Partial<Record<StepKind, number>>> = {
   'follow a link': 3,
   scroll: 2,
   write: 8,
-  'begin a reply': 4,
+  'begin a reply': 5,
   'send a command': 10,
   'mark as read': 2,
   'mute a thread': 2,
@@ -86,17 +88,26 @@ const WEIGHTS: Readonly<Partial<Record<StepKind, number>>> = {
   wait: 4,
 };
 
-/** These make the page load everything again, or take long. A calm stretch has none of them. */
+/** These make the page load everything again, or take long. They are not drawn as calm steps. */
 const TURBULENT: readonly StepKind[] = [
-  ...(['disconnect', 'stall', 'reconnect', 'wait', 'reload', 'load a snapshot'] as const),
-  ...(['flood', 'jump far back', 'race with replies', 'check', 'compare'] as const),
+  'disconnect',
+  'stall',
+  'reconnect',
+  'wait',
+  'reload',
+  'load a snapshot',
+  'flood',
+  'jump far back',
+  'race with replies',
+  'check',
+  'compare',
 ];
 /** No kind is more frequent than this in a calm stretch, so that each gets its turn. */
 const MAX_CALM_WEIGHT = 5;
 
 /**
  * A run has this many rounds. Each begins with calm steps, after each of which the page is checked. Then come
- * steps that overlap, and a comparison with a new page.
+ * a race, steps that overlap, and a comparison with a new page.
  */
 const ROUNDS = 3;
 const CALM_STEPS = 16;
@@ -113,8 +124,14 @@ function drawPlan(seed: number): Plan {
   const calm = weightsBy((kind) => (TURBULENT.includes(kind) ? 0 : Math.min(usual(kind), MAX_CALM_WEIGHT)));
   const overlapping = weightsBy((kind) => usual(kind) * (kind !== 'compare' && dice.oneIn(8) ? FAVOURED : 1));
 
+  // The page misses some calm steps, because it is disconnected.
+  const drawCalm = (): readonly StepKind[] => {
+    const kind = dice.oneIn(6) ? 'change a shown message' : dice.weighted(calm);
+    return dice.oneIn(6) ? ['disconnect', kind, 'check'] : [kind, 'check'];
+  };
   const drawRound = (): readonly StepKind[] => [
-    ...Array.from({ length: CALM_STEPS }, () => [dice.weighted(calm), 'check' as const]).flat(),
+    ...Array.from({ length: CALM_STEPS }, drawCalm).flat(),
+    'race with replies',
     ...Array.from({ length: OVERLAPPING_STEPS }, () => dice.weighted(overlapping)),
     'compare',
   ];

@@ -2,8 +2,8 @@
  * An open page equals a reloaded page. After any commands of users and operators, and any disconnections, a
  * page that has stayed open shows what a newly loaded one shows. docs/testing.md describes the test.
  *
- * `plan.ts` generates a run, `world.ts` plays it, `compare.ts` compares the pages, and `check.ts` compares the open one with the cluster. The word "Exempt"
- * marks each difference that is allowed, with its reason.
+ * `plan.ts` generates a run, and `world.ts` plays it. `compare.ts` compares the pages, and `check.ts` the
+ * open page with the cluster. The word "Exempt" marks each difference that is allowed, with its reason.
  */
 
 import * as fc from 'fast-check';
@@ -19,8 +19,21 @@ const MAX_FURTHER_RUNS = 100;
 
 /** The notices that the page acts on. One that ends in `|` has no fields. */
 const NOTICES = [
-  ...['read', 'received', 'changed|', 'reactions', 'pins', 'activity', 'activity-marks', 'gap'],
-  ...['reload', 'reload|', 'deleted', 'profile', 'online', 'offline', 'logged-out'],
+  'read',
+  'received',
+  'changed|',
+  'reactions',
+  'pins',
+  'activity',
+  'activity-marks',
+  'gap',
+  'reload',
+  'reload|',
+  'deleted',
+  'profile',
+  'online',
+  'offline',
+  'logged-out',
 ].map((name) => `!${name}`);
 
 /** What the comparisons must have seen, as patterns for the texts of `shown.ts`. */
@@ -44,6 +57,7 @@ const SHOWN: Readonly<Record<string, RegExp>> = {
   'a blocked user': /^blocked: \w/,
   'a new entry of Activity': /^entry new/,
   'a list of threads': /^a list of threads/,
+  'an undelivered message': /is not delivered/,
   'an invitation': /^invited to/,
   'a pause of notifications': /^quiet until=\d/,
   'a quote in the composer': /^the composer quotes/,
@@ -53,8 +67,19 @@ const SHOWN: Readonly<Record<string, RegExp>> = {
 
 /** The few runs of `npm test` must reach these situations, and the deep run must reach all. */
 const COMMON: ReadonlySet<string> = new Set([
-  ...['delete by date', 'disconnect', '!reload', '!reactions', '!pins', '!activity', '!changed|'],
-  ...['an edited message', 'a file', 'a quote', 'a reaction', 'a pin', 'a new entry of Activity'],
+  'delete by date',
+  'disconnect',
+  '!reload',
+  '!reactions',
+  '!pins',
+  '!activity',
+  '!changed|',
+  'an edited message',
+  'a file',
+  'a quote',
+  'a reaction',
+  'a pin',
+  'a new entry of Activity',
 ]);
 
 /** The situations that no run has reached yet. */

@@ -68,8 +68,8 @@ const detailsIn = ({ quoted }: ChatState, { reactions }: Conversation): Details 
 });
 
 /**
- * The conversations in the sidebar with their badges, the invitations, the badge of Activity, who is online or
- * blocked, and the user's private settings.
+ * The conversations in the sidebar with their badges, the invitations, the badge of Activity, who is online
+ * or blocked, and the user's private settings.
  * @param entriesFrom the entries of Activity are loaded from this ID on. Counts that need older ones are left
  * out.
  */
@@ -128,14 +128,22 @@ export function loadedLines({ screen }: Page): readonly ConversationLine[] {
   return (conversation?.excerpt ?? conversation)?.pages.flatMap(({ lines }) => lines) ?? [];
 }
 
-/** The IDs of the messages that the page shows outside the history too, in one list for each such place. */
-export function copiesOf({ state, screen }: Page): readonly (readonly number[])[] {
-  const { open, thread, composer } = screen;
-  const quotes = [...state.quoted.values()].flatMap((line) => line ?? []);
-  const replyingTo = composer?.replyingTo ? [composer.replyingTo] : [];
-  return [quotes, open?.pins, thread, replyingTo, state.activity?.lines, state.found].flatMap((lines) =>
-    lines?.length ? [lines.map(({ id }) => id)] : [],
-  );
+/** The messages of which the page has copies, in one list for each place that has any. */
+export function copiesOf(page: Page): readonly (readonly ConversationLine[])[] {
+  const { quoted, activity, found } = page.state;
+  const { open, thread, composer } = page.screen;
+  const places = [
+    loadedLines(page),
+    [...quoted.values()],
+    open?.pins,
+    thread,
+    [composer?.replyingTo],
+    activity?.lines,
+    found,
+  ];
+  return places
+    .map((lines) => (lines ?? []).flatMap((line) => (line && hasText(line) ? line : [])))
+    .filter((lines) => lines.length > 0);
 }
 
 /** The range in which the open conversation claims to have loaded every line. */
@@ -173,6 +181,16 @@ function headerOf({ state }: Page, { name, isPreview }: Conversation): string {
   return `${isPreview ? 'preview of ' : ''}${room && roomText(room)}`;
 }
 
+/** The user's messages among these lines of a direct conversation that show no receipt. */
+export const undeliveredAmong = (
+  lines: readonly ConversationLine[],
+  user: string,
+  receivedUpTo: number,
+): readonly string[] =>
+  lines.flatMap((it) =>
+    it.from === user && hasText(it) && !isDelivered(it, receivedUpTo) ? `${it.id} is not delivered` : [],
+  );
+
 /** What depends on more of the open conversation than one line. Compare it only if all lines are loaded. */
 export function marksOf(page: Page): readonly string[] {
   const { state, screen, user } = page;
@@ -180,12 +198,9 @@ export function marksOf(page: Page): readonly string[] {
 
   const isDirect = !isRoom(page.conversation ?? '');
   const receivedUpTo = screen.open?.conversation.receivedUpTo ?? 0;
-  const undelivered = lines.filter(
-    (it) => isDirect && it.from === user && hasText(it) && !isDelivered(it, receivedUpTo),
-  );
   return [
     ...lines.flatMap(({ id, kind, text }) => (kind === 'deleted' && text ? `${id} deleted by ${text}` : [])),
-    ...undelivered.map(({ id }) => `${id} is not delivered`),
+    ...(isDirect ? undeliveredAmong(lines, user, receivedUpTo) : []),
     ...[...new Set(lines.map(({ from }) => keyOf(from)))].map((key) => profileText(state.people.get(key))),
   ];
 }

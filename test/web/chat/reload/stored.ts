@@ -35,14 +35,19 @@ export class Stored {
     return room !== null && room.name !== name;
   }
 
-  /** The rows of one of the account's conversations. */
-  rows(conversation: string, range = ALL_IDS): readonly string[] {
+  /** The lines of one of the account's conversations that have a row. */
+  lines(conversation: string, range = ALL_IDS): readonly ConversationLine[] {
     const query = { direction: 'after', from: Math.max(0, range.first - 1), max: 1e6 } as const;
     const page = this.#cluster.views.page(this.#account, conversation, query);
     const lines = typeof page === 'string' ? [] : page.lines;
 
     const rows = lines.filter(({ id, kind }) => id <= range.last && kind !== 'edit' && kind !== 'deletion');
-    return rows.map((line) => rowText(this.#parsed(line), this.#details));
+    return rows.map((line) => this.#parsed(line));
+  }
+
+  /** The same lines with their quotes and reactions. */
+  rows(conversation: string, range = ALL_IDS): readonly string[] {
+    return this.lines(conversation, range).map((line) => rowText(line, this.#details));
   }
 
   /** The IDs of a conversation's pinned messages. */

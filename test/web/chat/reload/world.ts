@@ -1,18 +1,19 @@
 /* Plays a plan: one page stays open, while its user and others use the chat, and the network fails. */
 
 import type { CommandBody } from '../../../../src/chat/commands/index.ts';
+import { messageId } from '../../../../src/chat/ids.ts';
 import { budgets } from '../../../../src/chat/state/budgets.ts';
+import type { Line } from '../../../../src/chat/views/conversation-types.ts';
 import { Dice } from '../../../chat/privacy/dice.ts';
 import { restoreBudgets } from '../../../chat/privacy/small-budgets.ts';
 import { ACTIONS, type ActionName } from './actions.ts';
 import { Browser } from './browser.ts';
 import { Check } from './check.ts';
 import { Cluster } from './cluster.ts';
-import { CommandDraw, HASH_PREFIX, NAMES } from './commands.ts';
+import { CommandDraw, HASH_PREFIX, NAMES, ON_OWN_MESSAGES } from './commands.ts';
 import { Comparison, rest } from './compare.ts';
 import { Page } from './page.ts';
 import type { Plan, Step } from './plan.ts';
-import { copiesOf } from './shown.ts';
 import { Stored } from './stored.ts';
 
 /** A command that changes nothing is drawn again, up to this many times. */
@@ -20,10 +21,16 @@ const MAX_DRAWS = 8;
 /** The kinds of the commands that fill the chat before the page is loaded. */
 const FIRST_COMMANDS = ['send', 'send', 'send', 'reply', 'comment', 'file', 'files', 'react', 'pin'] as const;
 const FIRST_COMMAND_COUNT = 30;
-/** These kinds change only what their sender sees, so the page's user sends most of them, on another device. */
+/** These change only what their sender sees, so most come from another device of the page's user. */
 const OWN_SETTINGS: ReadonlySet<string> = new Set([
-  ...['read', 'unread', 'activity-read', 'mute'],
-  ...['star', 'notify', 'block', 'unblock'],
+  'read',
+  'unread',
+  'activity-read',
+  'mute',
+  'star',
+  'notify',
+  'block',
+  'unblock',
 ]);
 /** The password that replaces a one-time password. */
 const NEW_PASSWORD = 'another long password';
@@ -75,12 +82,16 @@ export class World {
     this.#reached = notes.reached;
   }
 
-  /** Creates accounts, rooms and some history, and opens a room in the page. */
+  /** Creates accounts, rooms, an invitation and some history, and opens a room in the page. */
   async begin(dice: Dice): Promise<void> {
     for (const room of ['#hall', '#Den']) {
       const shows = dice.pick('all', 'all', 'joining');
       this.cluster.apply(dice.pick(...NAMES), { kind: 'found', room, entry: 'open', shows });
       for (const name of NAMES) if (!dice.oneIn(6)) this.cluster.apply(name, { kind: 'join', room });
+    }
+    if (dice.oneIn(2)) {
+      this.cluster.apply(NAMES[1], { kind: 'found', room: '#nook', entry: 'invited', shows: 'all' });
+      this.cluster.apply(NAMES[1], { kind: 'invite', room: '#nook', name: NAMES[0] });
     }
     if (dice.oneIn(2)) this.applySome('limit-files', dice);
     for (let count = 0; count < FIRST_COMMAND_COUNT; count += 1)
@@ -106,10 +117,22 @@ export class World {
     await this.#proceed(dice);
   }
 
-  draw(dice: Dice, sender?: string): CommandDraw {
+  draw(dice: Dice, sender?: string, message?: Line): CommandDraw {
     const { user, conversation } = this.page;
-    const focus = { user: user || NAMES[0], conversation, copies: () => copiesOf(this.page) };
-    return new CommandDraw(this.cluster, dice, focus, sender);
+    return new CommandDraw(this.cluster, dice, { user: user || NAMES[0], conversation, message }, sender);
+  }
+
+  /** Applies a command of this kind to one of these messages of the page, if the cluster still has it. */
+  applyToOneOf(lines: readonly { readonly id: number }[], kind: CommandBody['kind'], dice: Dice): void {
+    const account = this.cluster.accountOf(this.page.user);
+    const id = dice.among(lines)?.id;
+    if (account === undefined || id === undefined) return;
+    const message = this.cluster.views.line(account, messageId(id));
+    if (message === null) return;
+
+    const author = ON_OWN_MESSAGES.has(kind) ? NAMES.find((name) => name === message.from) : undefined;
+    const draw = this.draw(dice, author, message);
+    this.#apply(draw.sender, draw.command(kind));
   }
 
   /** Applies a command of this kind that has an effect, if one is found. */
