@@ -6,7 +6,7 @@ import { listedConversations, loadedLine } from '../../../../src/web/chat/model/
 import { search } from '../../../../src/web/chat/navigation/search-dialog.tsx';
 import { threadRootOf } from '../../../../src/web/chat/session/related-lines.ts';
 import type { Dice } from '../../../chat/privacy/dice.ts';
-import { COMMON_WORD, NAMES, type CommandDraw } from './commands.ts';
+import { COMMON_WORD, NAMES, ROOMS, type CommandDraw } from './commands.ts';
 import { copiesOf, loadedLines } from './shown.ts';
 import type { World } from './world.ts';
 
@@ -181,7 +181,14 @@ export const ACTIONS = {
     world.applyAll([world.draw(dice).importBatch(first)], dice);
   },
 
-  'rename a room': (world, dice) => world.applySome('room', dice, ({ setting }) => setting === 'name'),
+  /** Changes the address or the display name of a room that the page lists, even if only as an invitation. */
+  'rename a room': (world, dice) => {
+    const room = dice.among([...world.page.state.rooms.values()])?.name ?? '';
+    const setting = dice.pick('name', 'name', 'display');
+    const to = setting === 'name' ? dice.pick(...ROOMS, '#attic') : `Room ${dice.below(9)}`;
+    // Most users lack the right.
+    for (const sender of NAMES) if (world.apply(sender, { kind: 'room', room, setting, to })) break;
+  },
 
   /** Writes more than a page of history, and sometimes more than a request returns or a badge counts. */
   flood: (world, dice) => {

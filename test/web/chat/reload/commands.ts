@@ -17,7 +17,7 @@ import type { Dice } from '../../../chat/privacy/dice.ts';
 import { START_MS, type Cluster } from './cluster.ts';
 
 export const NAMES = ['ann', 'Bob', 'cleo', 'dan'] as const;
-const ROOMS = ['#hall', '#Den', '#nook'] as const;
+export const ROOMS = ['#hall', '#Den', '#nook'] as const;
 
 /** Every text has this word, so that a search finds it. */
 export const COMMON_WORD = 'cake';

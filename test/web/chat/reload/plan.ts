@@ -79,7 +79,7 @@ const WEIGHTS: Readonly<Partial<Record<StepKind, number>>> = {
   'switch windows': 4,
   'delete by date': 2,
   'purge an account': 2,
-  'rename a room': 2,
+  'rename a room': 4,
   flood: 2,
   disconnect: 5,
   stall: 2,

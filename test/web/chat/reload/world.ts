@@ -35,8 +35,6 @@ const OWN_SETTINGS: ReadonlySet<string> = new Set([
 /** The password that replaces a one-time password. */
 const NEW_PASSWORD = 'another long password';
 
-type BodyOf<Kind> = Extract<CommandBody, { readonly kind: Kind }>;
-
 /** Plays a plan, and adds what it has reached to `reached`. Throws if a comparison fails. */
 export async function play(plan: Plan, reached: Set<string>): Promise<void> {
   const dice = new Dice(plan.seed);
@@ -89,7 +87,7 @@ export class World {
       this.cluster.apply(dice.pick(...NAMES), { kind: 'found', room, entry: 'open', shows });
       for (const name of NAMES) if (!dice.oneIn(6)) this.cluster.apply(name, { kind: 'join', room });
     }
-    if (dice.oneIn(2)) {
+    if (!dice.oneIn(4)) {
       this.cluster.apply(NAMES[1], { kind: 'found', room: '#nook', entry: 'invited', shows: 'all' });
       this.cluster.apply(NAMES[1], { kind: 'invite', room: '#nook', name: NAMES[0] });
     }
@@ -98,6 +96,8 @@ export class World {
       this.applySome(dice.pick(...FIRST_COMMANDS), dice);
     this.cluster.endBatch();
 
+    // Without the focus, the page reads nothing, so its badges have something to count.
+    this.browser.hasFocus = dice.oneIn(2);
     await this.#signIn();
     this.page.screen.go({ kind: 'conversation', name: '#hall', thread: 0 });
     await this.browser.exchange();
@@ -132,27 +132,22 @@ export class World {
 
     const author = ON_OWN_MESSAGES.has(kind) ? NAMES.find((name) => name === message.from) : undefined;
     const draw = this.draw(dice, author, message);
-    this.#apply(draw.sender, draw.command(kind));
+    this.apply(draw.sender, draw.command(kind));
   }
 
   /** Applies a command of this kind that has an effect, if one is found. */
-  applySome<Kind extends CommandBody['kind']>(
-    kind: Kind,
-    dice: Dice,
-    isWanted: (body: BodyOf<Kind>) => boolean = () => true,
-  ): void {
+  applySome(kind: CommandBody['kind'], dice: Dice): void {
     for (let draws = 0; draws < MAX_DRAWS; draws += 1) {
       const isOwn = OWN_SETTINGS.has(kind) && this.page.user !== '' && !dice.oneIn(4);
       const draw = this.draw(dice, isOwn ? this.page.user : undefined);
-      const body = draw.command(kind);
-      if (isWanted(body as BodyOf<Kind>) && this.#apply(draw.sender, body)) return;
+      if (this.apply(draw.sender, draw.command(kind))) return;
     }
   }
 
   /** Applies an operator's commands, in batches of any size. */
   applyAll(bodies: readonly CommandBody[], dice: Dice): void {
     for (const body of bodies) {
-      this.#apply('', body);
+      this.apply('', body);
       if (dice.oneIn(2)) this.cluster.endBatch();
     }
   }
@@ -202,7 +197,8 @@ export class World {
     browser.hasFocus = hasFocus;
   }
 
-  #apply(sender: string, body: CommandBody): boolean {
+  /** Applies a command, and records it if it has an effect. Returns whether it has. */
+  apply(sender: string, body: CommandBody): boolean {
     const hasEffect = this.cluster.apply(sender, body);
     if (!hasEffect) return false;
 
