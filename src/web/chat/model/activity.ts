@@ -11,7 +11,7 @@ import { MAX_READ_ENTRIES, NOTHING_READ, isUnread, type ReadEntries } from '../.
 import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
 import type { ChatState } from './chat-state.ts';
 import { applyChange } from './history.ts';
-import { isForMe, isRoom, isText, keyOf, type Conversation } from './conversation.ts';
+import { isForMe, isRoom, isText, keyOf, mentionsUser, type Conversation } from './conversation.ts';
 
 /** One item of Activity. As in every line, `about` is the ID of the message that it replies to, or 0. */
 export interface Entry extends ConversationLine {
@@ -49,12 +49,16 @@ export function mergeReadEntries(one: ReadEntries, other: ReadEntries): ReadEntr
  * Returns the entries without the replies in muted threads, unless these mention the user. It also omits the
  * rooms that the user has left since the entries were loaded.
  */
-export const entriesOf = ({ activity, account, conversations, isLoaded }: ChatState): readonly Entry[] =>
-  activity?.lines.filter(({ conversation, thread, text }) => {
+export function entriesOf(state: ChatState): readonly Entry[] {
+  const { activity, conversations, isLoaded } = state;
+  if (activity === null) return [];
+
+  return activity.lines.filter(({ conversation, thread, text }) => {
     const room = conversations.get(keyOf(conversation));
     if (isLoaded && (room === undefined || room.isPreview)) return false;
-    return !activity.muted.includes(thread) || mentions(text, account?.name ?? '');
-  }) ?? [];
+    return !activity.muted.includes(thread) || mentionsUser(state, text);
+  });
+}
 
 /**
  * Returns the unread entries, newest first. An entry may have been read in Activity (`done`) or in its room,
@@ -143,7 +147,7 @@ export function mayAffectActivity(state: ChatState, line: ConversationLine, isPu
   // An edit may add a mention to a message, or remove it.
   if (line.kind === 'edit') {
     const isListed = state.activity?.lines.some(({ id }) => id === line.about) ?? false;
-    return mentions(line.text, me) !== isListed;
+    return mentionsUser(state, line.text) !== isListed;
   }
 
   // A new reply or mention may be an entry.

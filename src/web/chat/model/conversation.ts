@@ -9,7 +9,7 @@
  * message that it replies to, or 0.
  */
 
-import { mentions } from '../../../chat/text/mentions.ts';
+import { mentionMatcher } from '../../../chat/text/mentions.ts';
 import { plainText } from '../../../chat/text/markup.ts';
 import { reasonText, refusalIn } from '../../../chat/text/refusals.ts';
 import type { Reaction } from '../../../client/messages.ts';
@@ -187,6 +187,12 @@ export function listedConversations({ conversations, rooms }: ChatState): readon
   return [...all.values()].sort((a, b) => b.last - a.last || (keyOf(a.name) < keyOf(b.name) ? -1 : 1));
 }
 
+/** Whether a text mentions the account by its name, or by `@all` unless it is a bot. */
+export function mentionsUser({ account, people }: ChatState, text: string): boolean {
+  const me = account?.name ?? '';
+  return mentionMatcher(me, people.get(keyOf(me))?.isBot === true)(text);
+}
+
 /**
  * Whether a message mentions the account by its name or `@all`, replies to one of its messages, or is known
  * to be in one of its threads.
@@ -194,7 +200,7 @@ export function listedConversations({ conversations, rooms }: ChatState): readon
 export function isForMe(state: ChatState, line: ConversationLine): boolean {
   const me = state.account?.name ?? '';
   if (!isText(line) || keyOf(line.from) === keyOf(me)) return false;
-  if (mentions(line.text, me)) return true;
+  if (mentionsUser(state, line.text)) return true;
 
   if (line.about === 0 || isInMutedThread(state, line)) return false;
   if (state.activity?.lines.some(({ id }) => id === line.id) === true) return true;
