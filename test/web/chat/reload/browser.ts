@@ -128,7 +128,7 @@ export class Browser {
   /** Gives each page all that the node has written, in one message. Returns whether there was anything. */
   async receive(): Promise<boolean> {
     let hasReceived = false;
-    for (const socket of [...this.#sockets]) hasReceived = this.#deliver(socket) || hasReceived;
+    for (const socket of this.#sockets) hasReceived = this.#deliver(socket) || hasReceived;
     await this.runTasks();
     return hasReceived;
   }

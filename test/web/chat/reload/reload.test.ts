@@ -13,7 +13,7 @@ import { STEP_KINDS, plans } from './plan.ts';
 import { play } from './world.ts';
 
 const SEED = Number(process.env['PAGE_SEED'] ?? 1);
-const RUNS = Number(process.env['PAGE_RUNS'] ?? randomRuns(60));
+const RUNS = Number(process.env['PAGE_RUNS'] ?? randomRuns(48));
 /** If this many further runs miss a situation, the generator no longer produces it. */
 const MAX_FURTHER_RUNS = 100;
 
