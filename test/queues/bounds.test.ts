@@ -34,6 +34,7 @@ const QUEUES: Readonly<Record<QueueName, QueueUnderTest>> = {
   'webhooks-without-code': http.webhooksWithoutCode,
   'event-streams': http.eventStreams,
   'websocket-pongs': http.pongs,
+  'websocket-messages': http.unfinishedMessages,
   'push-notifications': services.pushNotifications,
   emails: services.emails,
   'password-resets': services.passwordResets,

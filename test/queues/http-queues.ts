@@ -1,5 +1,6 @@
 /* Adapters for the queues of the real HTTP server. Its chat is a stub, and its sockets are in memory. */
 
+import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
 import { accountIndex } from '../../src/chat/ids.ts';
@@ -403,6 +404,43 @@ export const pongs: QueueUnderTest = {
         socket.push(Buffer.concat([Buffer.from([0x89, 0x80 | data.length, 0, 0, 0, 0]), data]));
       },
       sweep: settle,
+    };
+  },
+};
+
+/** An item is a message without its last byte, on a WebSocket of its own. */
+export const unfinishedMessages: QueueUnderTest = {
+  maxLimitBytes: 32 * MIB,
+  maxItemBytes: 60_000,
+  capacity: 560,
+  protectsBystander: 'always',
+  async open(onServed) {
+    const accept = ({ stream }: { stream: Duplex }) =>
+      stream.on('data', (line: Buffer) => onServed(parseInt(line.toString('latin1', 0, 10))));
+    const server = await startServer({ pipe: { accept } as never });
+    const waiting: MemorySocket[] = [];
+
+    return {
+      ...server,
+      meter: () => server.meters().unfinishedMessages,
+      async offer({ id, owner, bytes }) {
+        // Short messages do not enter the queue. The frame has its type, a length of two bytes, and a mask.
+        const text = Buffer.from(String(id).padEnd(bytes + 5_000));
+        const header = Buffer.from([0x81, 0xfe, 0, 0, 0, 0, 0, 0]);
+        header.writeUInt16BE(text.length + 1, 2);
+
+        const socket = await server.connect(owner, head('GET /pipe', UPGRADE_HEADERS), header, text);
+        while (!socket.destroyed && socket.readableLength > 0) await settle();
+        waiting.push(socket);
+      },
+      async relieve(count) {
+        for (const socket of waiting.splice(0, count)) if (!socket.destroyed) socket.push('\n');
+        await settle();
+      },
+      async close() {
+        await server.disconnectAll();
+        await server.close();
+      },
     };
   },
 };

@@ -95,6 +95,8 @@ export function readMeters({ replication, files, links }: AssembledNode, servers
     'event-streams': http.eventStreams,
     // The replies to a WebSocket's pings. Only the newest ping is answered.
     'websocket-pongs': http.pongs,
+    // The WebSocket messages that have not arrived in full. The address with the most loses a socket.
+    'websocket-messages': http.unfinishedMessages,
 
     // The notifications that wait, are deferred or are retried. The largest sender or room loses its oldest.
     'push-notifications': replication.pushNotices.meter,

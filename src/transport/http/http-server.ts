@@ -27,7 +27,6 @@ import { addAdminRoutes } from './admin/admin-routes.ts';
 import type { AdminSource } from './admin/admin-source.ts';
 import { AbandonedRequests } from './abandoned-requests.ts';
 import { HttpSlots } from './connection-slots.ts';
-import type { ControlFrames } from './control-frames.ts';
 import { boundBodies, limitHandlerTime, maxHeadBytes } from './http-limits.ts';
 import { Backlogs, boundPipelining } from './pipelining.ts';
 import { EventSockets, addEventsRoute, eventMetersOf, type EventStream } from './event-routes.ts';
@@ -42,7 +41,13 @@ import type { StatusSource } from '../../status/node-status.ts';
 import { addRestartRoutes } from './admin/restart-routes.ts';
 import type { IrcServer } from '../irc/irc-server.ts';
 import type { PipeServer } from '../pipe/pipe-server.ts';
-import { ircSocketHandler, openWebSockets, pipeSocketHandler, type SocketHandler } from './web-sockets.ts';
+import {
+  ircSocketHandler,
+  openWebSockets,
+  pipeSocketHandler,
+  type SocketHandler,
+  type WebSocketQueues,
+} from './web-sockets.ts';
 import { addWebRoutes, createSiteLoader } from './web-routes.ts';
 
 export interface HttpServerOptions {
@@ -118,6 +123,7 @@ export interface HttpMeters {
   readonly bodies: BodyLanes['meters'];
   readonly eventStreams: QueueMeter;
   readonly pongs: QueueMeter;
+  readonly unfinishedMessages: QueueMeter;
 }
 
 const REQUEST_TIMEOUT_MS = 10_000;
@@ -141,7 +147,7 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
   const app = buildHttpApp(options, queues);
   const closePendingHandshakes = findOperator && enableKeyAuth(app.server, findOperator, REQUEST_TIMEOUT_MS);
   const slots = new HttpSlots(app.server, options.maxConnections);
-  const { eventSockets, controlFrames } = addWebSockets(app.server, options, listenHosts);
+  const { eventSockets, controlFrames, unfinished } = addWebSockets(app.server, options, listenHosts);
 
   const meters = (): HttpMeters => ({
     connections: slots.meter,
@@ -150,6 +156,7 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
     abandoned: queues.abandoned.meter,
     bodies: queues.lanes.meters,
     pongs: controlFrames.meter,
+    unfinishedMessages: unfinished.meter,
     ...eventMetersOf(options.events),
   });
 
@@ -184,7 +191,7 @@ function addWebSockets(
   server: FastifyInstance['server'],
   options: HttpServerOptions,
   listenHosts: readonly string[],
-): { readonly eventSockets: EventSockets | undefined; readonly controlFrames: ControlFrames } {
+): WebSocketQueues & { readonly eventSockets: EventSockets | undefined } {
   const { pipe, irc, events, proxies, extraHosts = [] } = options;
   const isLoopbackOnly = [...listenHosts, ...extraHosts].every(isLoopback);
   // Who can reach the server: only programs on this machine, or also others, directly or through a proxy.
@@ -198,8 +205,8 @@ function addWebSockets(
   if (eventSockets !== undefined) handlers.set('/events', eventSockets.open);
 
   const gate = createGate(options);
-  const controlFrames = openWebSockets(server, (request) => gate.webSocketRefusal(request), handlers);
-  return { eventSockets, controlFrames };
+  const queues = openWebSockets(server, (request) => gate.webSocketRefusal(request), handlers, addresses);
+  return { ...queues, eventSockets };
 }
 
 /** Listens on an additional address, and passes its connections to `server`. */

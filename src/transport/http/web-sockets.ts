@@ -12,8 +12,10 @@ import { StringDecoder } from 'node:string_decoder';
 import type { PipeServer } from '../pipe/pipe-server.ts';
 import { ControlFrames } from './control-frames.ts';
 import { FramePacer } from './frame-pacer.ts';
-import { senderOf, type ClientAddresses } from './http-gate.ts';
+import { ClientAddresses, senderOf } from './http-gate.ts';
 import { WEB_SOCKET_ACCEPTED } from './http-limits.ts';
+import { UnfinishedMessages } from './unfinished-messages.ts';
+import { rateLimitKey } from '../pipe/rate-limits.ts';
 import type { IrcServer } from '../irc/irc-server.ts';
 import { languageFor } from '../mail/mail-texts.ts';
 
@@ -38,18 +40,25 @@ export type SocketHandler = (socket: WebSocket, tcp: Socket, request: IncomingMe
 
 export type Refusal = readonly [status: number, message: string];
 
+/** What the clients of a server's WebSockets can fill, besides the buffers of their services. */
+export interface WebSocketQueues {
+  readonly controlFrames: ControlFrames;
+  readonly unfinished: UnfinishedMessages;
+}
+
 /**
  * Accepts WebSockets on an HTTP server.
  * @param refusalFor returns null to accept a request.
  * @param handlers by path.
- * @returns what answers the pings of all these sockets, for its meter.
  */
 export function openWebSockets(
   server: Server,
   refusalFor: (request: IncomingMessage) => Refusal | null,
   handlers: ReadonlyMap<string, SocketHandler>,
-): ControlFrames {
+  addresses: ClientAddresses = new ClientAddresses(),
+): WebSocketQueues {
   const controlFrames = new ControlFrames();
+  const unfinished = new UnfinishedMessages();
   const pacer = new FramePacer();
   const sockets = new WebSocketServer({
     noServer: true,
@@ -75,6 +84,7 @@ export function openWebSockets(
       socket.on('error', () => {});
       pacer.serve(socket, tcp);
       controlFrames.serve(socket);
+      unfinished.watch(socket, tcp, rateLimitKey(addresses.find(senderOf(request))));
       keepAlive(socket, tcp);
       handler(socket, tcp, request);
 
@@ -82,7 +92,7 @@ export function openWebSockets(
       if (socket.readyState === socket.OPEN) server.emit(WEB_SOCKET_ACCEPTED, tcp);
     });
   });
-  return controlFrames;
+  return { controlFrames, unfinished };
 }
 
 /**

@@ -10,6 +10,15 @@ const FRAMES = 'test/queues/websocket-frames.test.ts';
 /** Planted bugs in the limits on connections, and in what a connection leaves behind. */
 export const connectionBugs: readonly Mutant[] = [
   {
+    name: 'socket-leaves-unfinished-message',
+    origin: plantedByUs,
+    breaks: 'The unfinished message of a closed WebSocket keeps its space.',
+    file: 'src/transport/http/unfinished-messages.ts',
+    find: "    tcp.once('close', () => this.#queue.delete(socket));\n",
+    replace: '',
+    heldBy: 'test/queues/bounds.test.ts',
+  },
+  {
     name: 'socket-of-irc-client-lingers-uncounted',
     origin: plantedByUs,
     breaks: 'A socket whose connection has ended counts against no limit.',
