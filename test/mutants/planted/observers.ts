@@ -242,8 +242,50 @@ export const observerBugs: readonly Mutant[] = [
     replace: `if (access === null) return { conversation: '#', first, last };
   if (last < access.readsFrom) return null;`,
   }),
+  leak({
+    name: 'leak-members-of-former-room-on-irc',
+    breaks: "IRC's WHO shows a banned user who has joined their former room.",
+    file: `${VIEWS}/room-views.ts`,
+    find: 'memberOf(room, account) !== null && memberOf(room, other) !== null',
+    replace: 'room.memberships.has(account) && memberOf(room, other) !== null',
+  }),
+  leak({
+    name: 'leak-events-of-blocked-user-in-private-room',
+    breaks: 'A device is notified when a user whom its account blocks joins or changes a private room.',
+    file: `${VIEWS}/conversation-views.ts`,
+    find: '.length === 0 || this.#reader(account).accessTo(room) === null)',
+    replace: '.length === 0)',
+  }),
 
   // ---- administrators ----
+  leak({
+    name: 'leak-list-of-webhooks-to-any-user',
+    breaks: 'Any user can list all webhooks, with the names of their private rooms.',
+    file: `${VIEWS}/administration.ts`,
+    find: "if (list !== 'administrators' && !people",
+    replace: "if (list !== 'administrators' && list !== 'webhooks' && !people",
+  }),
+  leak({
+    name: 'leak-list-of-invitations-to-any-user',
+    breaks: 'Any user can list the invitations to sign up, with their notes.',
+    file: `${VIEWS}/administration.ts`,
+    find: "if (list !== 'administrators' && !people",
+    replace: "if (list !== 'administrators' && list !== 'invitations' && !people",
+  }),
+  leak({
+    name: 'leak-all-rooms-to-administrator',
+    breaks: 'The list of rooms without an active owner has all rooms.',
+    file: `${VIEWS}/administration.ts`,
+    find: "room?.kind !== 'room' || !lacksActiveOwner(state, room)) return null;",
+    replace: "room?.kind !== 'room') return null;",
+  }),
+  leak({
+    name: 'leak-group-conversations-to-administrator',
+    breaks: 'Group conversations, which have no owner, are listed as rooms without an active one.',
+    file: 'src/chat/state/conversation.ts',
+    find: '  room.groupAccounts === null &&\n  !isBeingImported(room) &&\n  (accounts',
+    replace: '  !isBeingImported(room) &&\n  (accounts',
+  }),
   leak({
     name: 'leak-members-of-any-room-to-administrator',
     breaks: 'An administrator can list the members of a private room that has an active owner.',

@@ -14,9 +14,18 @@ import { PREVIEW_KINDS } from '../../all-queries.ts';
 import { drawFile } from '../content.ts';
 import { ANONYMOUS, IRC_CLIENTS, NODE, OBSERVER, OTHERS, PASSWORD_HASH, type Step } from '../run.ts';
 import type { Conversation } from './conversations.ts';
-import { HOLDER_BOT, HOLDER_WEBHOOK, claimName, connectAll, typed } from './probes.ts';
+import {
+  HOLDER_BOT,
+  HOLDER_WEBHOOK,
+  askForLists,
+  claimName,
+  connectAll,
+  learnWhatIsKnown,
+  typed,
+} from './probes.ts';
+import { EXITS, type Exit } from './plan.ts';
 import { TYPED_KINDS, drawAnyIrcLine, ircLineOf, pipeLineOf } from './protocol-lines.ts';
-import { OUTSIDER, type Kind, type Stage, type Steps } from './stage.ts';
+import { OUTSIDER, STRANGER, type Kind, type Stage, type Steps } from './stage.ts';
 
 /** How long a node keeps the reason of an IRC command. */
 const REASON_TTL_MS = 10_000;
@@ -70,7 +79,10 @@ export function* act(stage: Stage, by: string, body: CommandBody, isImitated = s
   if (attempt !== null) yield* onIrc(stage, OUTSIDER, attempt);
 
   const line = usesIrc && dice.oneIn(3) ? ircLineOf(stage, body) : null;
-  if (line === null) return yield stage.command(by, body, dice.oneIn(3));
+  if (line === null) {
+    yield stage.command(by, body, dice.oneIn(3));
+    return;
+  }
 
   // The reason of a refused command rightly appears if its sender soon succeeds in another way.
   const { lastId } = twin;
@@ -133,18 +145,33 @@ export function* letIn(stage: Stage): Steps {
 }
 
 /** Ends the observer's part in a room, which then goes on without it. */
-export function* shutOut(stage: Stage): Steps {
+export function* shutOut(stage: Stage, exit: Exit): Steps {
   const { dice, address: room, owner } = stage;
   if (stage.observer.kind === 'holder')
     yield stage.operate({ kind: 'unhook', room, name: HOLDER_WEBHOOK.name });
-  else if (dice.oneIn(3)) yield commandOf(stage, OBSERVER, { kind: 'leave', room });
-  else if (dice.oneIn(2)) yield* act(stage, owner, { kind: 'remove', room, name: OBSERVER });
+  else if (exit === 'left') yield commandOf(stage, OBSERVER, { kind: 'leave', room });
+  else if (exit === 'removed') yield* act(stage, owner, { kind: 'remove', room, name: OBSERVER });
   else yield* act(stage, owner, { kind: 'rank', room, name: OBSERVER, rank: 'banned' });
 
   if (dice.oneIn(2)) yield stage.command(owner, { kind: 'room', room, setting: 'entry', to: 'invited' });
   if (dice.oneIn(2)) yield* act(stage, owner, { kind: 'room', room, setting: 'name', to: stage.freeName() });
+  yield* learnWhatIsKnown(stage);
+
   for (const name of OTHERS) if (!stage.isIn(name)) yield* admit(stage, name);
   yield* beActive(stage);
+}
+
+/**
+ * A new user joins the room in focus, and changes their profile. They are in no other room, so whatever
+ * connects them with the observer reveals this one.
+ */
+export function* admitStranger(stage: Stage): Steps {
+  const { address: room, owner } = stage;
+  yield* signUp(stage, STRANGER);
+  yield stage.command(owner, { kind: 'invite', room, name: STRANGER });
+  yield stage.command(STRANGER, { kind: 'join', room });
+  for (const part of ['name', 'away'] as const)
+    yield stage.command(STRANGER, { kind: 'profile', part, words: 'Far away' });
 }
 
 /** All members leave the room in focus, which deletes it. A long room's lines then remain for some steps. */
@@ -181,9 +208,11 @@ function* operate(stage: Stage): Steps {
     if (!SHIFTS_INDEXES.includes(body.command.kind)) yield stage.command(NODE, withLongValidity(body));
   }
 
-  // The commands above may have revoked their own invitation.
+  // The commands above may have been refused, and the lists need entries with secrets.
+  yield stage.operate({ kind: 'address', name: stage.member(), mail: 'own@example.com' });
   yield stage.operate({ kind: 'registration', registration: 'invited' });
   yield stage.operate({ kind: 'invite', key: 'k8', uses: 1, forMs: VALID_FOR_MS, note: '' });
+  yield* askForLists(stage);
 
   for (const name of OTHERS) {
     const credential = stage.twin.machine.credentialById(`${name}123`);
@@ -207,7 +236,10 @@ const withLongValidity = (body: Extract<CommandBody, { readonly kind: 'operate' 
 /** The cluster removes lines: the oldest of each conversation, those of one author, or those before a day. */
 function* removeLines(stage: Stage): Steps {
   const { dice, focus } = stage;
-  const listed = (focus?.messages ?? []).filter(({ id }) => id > stage.setUpEndsAt && dice.oneIn(2));
+
+  // The newest message is always listed, because it is the most likely to be on the members' devices.
+  const written = (focus?.messages ?? []).filter(({ id }) => id > stage.setUpEndsAt);
+  const listed = written.filter((it) => it === written.at(-1) || dice.oneIn(2));
   const messages = listed.map(({ id }) => id);
   const [first] = listed;
 
@@ -232,6 +264,12 @@ function* removeLines(stage: Stage): Steps {
 /** Whether the observer is a member of the room, or its webhook posts there. */
 export const isObservers = (stage: Stage, room: Conversation): boolean =>
   stage.isIn(stage.observer.kind === 'user' ? OBSERVER : HOLDER_BOT, room);
+
+/** Moves the focus to a room in which the observer has a part, and gives it one if there is none. */
+function* focusOnOwnRoom(stage: Stage): Steps {
+  stage.focusOnRoom((room) => isObservers(stage, room));
+  if (stage.focus !== undefined && !isObservers(stage, stage.focus)) yield* letIn(stage);
+}
 
 /** Moves the focus to a private room in which the observer has no part, and creates one if there is none. */
 function* focusOnHiddenRoom(stage: Stage): Steps {
@@ -295,8 +333,7 @@ export const MOVES: Readonly<Record<string, (stage: Stage) => Steps>> = {
   },
 
   *"activity in the observer's room"(stage) {
-    stage.focusOnRoom((room) => isObservers(stage, room));
-    if (stage.focus !== undefined && !isObservers(stage, stage.focus)) yield* letIn(stage);
+    yield* focusOnOwnRoom(stage);
     yield* write(stage);
     yield* beActive(stage);
 
@@ -317,7 +354,7 @@ export const MOVES: Readonly<Record<string, (stage: Stage) => Steps>> = {
   *'the observer is shut out'(stage) {
     yield* createRoom(stage);
     yield* letIn(stage);
-    yield* shutOut(stage);
+    yield* shutOut(stage, stage.dice.pick(...EXITS));
   },
 
   *'a group conversation'(stage) {
@@ -335,6 +372,7 @@ export const MOVES: Readonly<Record<string, (stage: Stage) => Steps>> = {
     const firstId = stage.twin.lastId + 1;
     yield* act(stage, by, { kind: 'send', to, text: stage.text(), wallTimeMs: 0 });
     stage.focus = stage.conversations.withMessage(stage.twin.lastId) ?? stage.focus;
+    yield stage.command(to, { kind: 'send', to: by, text: stage.text(), wallTimeMs: 0 });
     for (const kind of ['reply', 'react', 'pin', 'edit'] as const)
       yield* act(stage, by, stage.draw(by, kind));
 
@@ -366,6 +404,7 @@ export const MOVES: Readonly<Record<string, (stage: Stage) => Steps>> = {
     }
     const roomIndex = conversationIndex(stage.focus?.index ?? 1);
     yield stage.command(NODE, { kind: 'post', key: webhook.key, text: stage.text(), roomIndex });
+    yield* askForLists(stage);
     yield* beActive(stage);
   },
 
@@ -377,7 +416,10 @@ export const MOVES: Readonly<Record<string, (stage: Stage) => Steps>> = {
 
   *'an owner is deactivated'(stage) {
     yield* focusOnHiddenRoom(stage);
-    yield stage.operate({ kind: 'ban', name: stage.owner, note: 'spam' });
+    const { owner } = stage;
+    yield stage.command(owner, { kind: 'talk', names: OTHERS.filter((name) => name !== owner) });
+    yield stage.operate({ kind: 'ban', name: owner, note: 'spam' });
+    yield* askForLists(stage);
     yield* write(stage);
     // The rooms of other owners must stay hidden from administrators.
     if (stage.dice.oneIn(2)) stage.focusOnRoom();
@@ -389,7 +431,7 @@ export const MOVES: Readonly<Record<string, (stage: Stage) => Steps>> = {
   },
 
   *'lines are removed'(stage) {
-    stage.focusOnRoom((room) => isObservers(stage, room));
+    yield* focusOnOwnRoom(stage);
     yield* write(stage);
     yield* removeLines(stage);
 

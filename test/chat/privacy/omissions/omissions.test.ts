@@ -17,7 +17,7 @@ import { comparePlan } from './compare-plan.ts';
 import { situationsIn } from './coverage.ts';
 import { LOCKOUTS } from './lockouts.ts';
 import { MOVES } from './moves.ts';
-import { plans, type Plan, type Scenario, type User } from './plan.ts';
+import { EXITS, plans, type Plan, type Scenario, type User } from './plan.ts';
 import { SLACK_METHODS } from './probes.ts';
 import { TYPED_KINDS } from './protocol-lines.ts';
 
@@ -33,8 +33,11 @@ const ADMINISTRATOR: User = { ...USER, isAdministrator: true };
 const OLD_RULES = VERSION_WITH.hiddenRooms - 1;
 const EVERY_MOVE = Object.keys(MOVES);
 const PARTS = 3;
-/** The moves that change an administrator's lists. */
-const ADMINISTERED = ['a webhook in several rooms', 'an owner is deactivated', 'operator commands'];
+/**
+ * The moves that put hidden rooms on an administrator's lists. They get plans without the operator's other
+ * commands, because both twins need all rooms of a user who is deleted.
+ */
+const LISTING_MOVES = ['a webhook in several rooms', 'an owner is deactivated'];
 const EMPTY = { rules: NEXT, hasPredecessor: false, moves: [], sweep: null, lockout: null } as const;
 
 /**
@@ -91,11 +94,11 @@ describe('privacy of what is hidden entirely', () => {
           moves,
           hasPredecessor: at === 0,
         })),
-        { ...EMPTY, observer: USER, sweep: 'hidden room' },
+        { ...EMPTY, observer: USER, sweep: 'never in it' },
         {
           ...EMPTY,
           observer: { ...USER, client: pass % 2 === 0 ? 'device' : 'program' },
-          sweep: 'former room',
+          sweep: EXITS[pass % EXITS.length]!,
         },
       ],
       [
@@ -106,6 +109,7 @@ describe('privacy of what is hidden entirely', () => {
         ...['found', 'join', 'leave', 'topic', 'send', 'IRC'].map((kind) => `hidden ${kind}`),
         'refused IRC',
         'other text',
+        'other note',
         'unfinished deletion',
         'setter of a topic',
         'device !reload',
@@ -121,7 +125,7 @@ describe('privacy of what is hidden entirely', () => {
   it('a user receives the same without hidden rooms under the rules that do not hide them', async () => {
     const scenario = { ...EMPTY, observer: USER, rules: OLD_RULES, lockout: 'a logout by an operator' };
     await expectTwinsToAgree(
-      (pass) => [{ ...scenario, sweep: pass % 2 === 0 ? 'hidden room' : 'former room' }],
+      (pass) => [{ ...scenario, sweep: pass % 2 === 0 ? 'never in it' : EXITS[pass % EXITS.length]! }],
       ['request join', 'request send', 'request history'],
     );
   });
@@ -133,10 +137,10 @@ describe('privacy of what is hidden entirely', () => {
         {
           ...EMPTY,
           observer: ADMINISTRATOR,
-          moves: pass % 2 === 0 ? ADMINISTERED : movesInParts(pass)[0]!,
-          sweep: 'hidden room',
+          moves: pass % 2 === 0 ? ['operator commands'] : movesInParts(pass)[0]!,
+          sweep: 'never in it',
         },
-        { ...EMPTY, observer: withApp, moves: ADMINISTERED.slice(0, 2) },
+        ...[ADMINISTRATOR, withApp, USER].map((observer) => ({ ...EMPTY, observer, moves: LISTING_MOVES })),
       ],
       [
         'list of invitations',

@@ -21,7 +21,7 @@ import { conversationsNamedBy, isEffective, isOutsider } from './effects.ts';
 import { inquiryOf } from './inquiries.ts';
 import type { Observer } from './plan.ts';
 import { HOLDER_BOT } from './probes.ts';
-import { withOtherSecrets, withOtherSpelling, withOtherTexts } from './variations.ts';
+import { withOtherNote, withOtherSecrets, withOtherSpelling, withOtherTexts } from './variations.ts';
 
 /** What both twins have of one conversation. */
 interface Track {
@@ -120,10 +120,14 @@ export class Omissions {
       tracks.length > 0 && tracks.every(({ readableUpTo }) => readableUpTo[level] < at);
     // The holder of a code learns no user's name either.
     const hasHiddenName = step.body.kind === 'create' ? this.#observer.kind === 'holder' : isHidden('name');
+    const observer = this.#observer;
+    const mayAdminister =
+      observer.kind === 'user' && observer.isAdministrator && observer.credential !== 'app password';
 
     let { body } = step;
     for (const [difference, isAllowed, vary] of [
       ['other secret', true, withOtherSecrets],
+      ['other note', !mayAdminister, withOtherNote],
       ['other spelling', hasHiddenName, withOtherSpelling],
       ['other text', isHidden(body.kind === 'topic' ? 'topic' : 'messages'), withOtherTexts],
     ] as const) {

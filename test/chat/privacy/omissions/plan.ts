@@ -15,6 +15,10 @@ export interface User {
 /** A `holder` has no account, and knows the code of one webhook. */
 export type Observer = User | { readonly kind: 'holder' };
 
+/** The ways in which a user's membership of a room ends. */
+export const EXITS = ['banned', 'removed', 'left'] as const;
+export type Exit = (typeof EXITS)[number];
+
 export interface Scenario {
   readonly observer: Observer;
   /** The version of the chat's rules. */
@@ -23,8 +27,8 @@ export interface Scenario {
   readonly hasPredecessor: boolean;
   /** What happens while the observer has its access, in any order. Each is a key of `MOVES`. */
   readonly moves: readonly string[];
-  /** The room at which a user then aims one request of every kind, if any. */
-  readonly sweep: 'hidden room' | 'former room' | null;
+  /** If set, a user then aims one request of every kind at a private room. This is its past there. */
+  readonly sweep: 'never in it' | Exit | null;
   /** How the observer loses its access in the end, if it does. It is a key of `LOCKOUTS`. */
   readonly lockout: string | null;
 }

@@ -85,12 +85,30 @@ export function* probeAsUser(stage: Stage, user: User, count: number): Steps {
  */
 const claimsName = (step: Step): boolean => (inquiryOf(step, [])?.claimedNames.length ?? 0) > 0;
 
+/**
+ * Asks for the list of rooms. The second twin gets all of a room's steps up to the first request that may
+ * reveal one of them. After this request, it can therefore omit the steps that reveal nothing new.
+ */
+export function* learnWhatIsKnown(stage: Stage): Steps {
+  const { observer } = stage;
+  if (observer.kind === 'user') yield typed(stage, observer, 'rooms');
+}
+
+const listQueries = ({ address }: Stage): readonly string[] =>
+  ADMINISTRATION_LISTS.map((list) => `administration|${list}${list === 'members' ? `|${address}` : ''}`);
+
+/** Asks for each of the administrators' lists, whether or not the observer has the role. */
+export function* askForLists(stage: Stage): Steps {
+  const { observer } = stage;
+  if (observer.kind === 'user') for (const line of listQueries(stage)) yield typed(stage, observer, line);
+}
+
 /** Sends one request of every kind about the room in focus, except those that claim a name. */
 export function* sendEveryRequest(stage: Stage, user: User): Steps {
   const { address, queries } = stage;
   const lines = [
     ...[...queries.kinds, ...queries.kinds].map((kind) => queries.next(kind)),
-    ...ADMINISTRATION_LISTS.map((list) => `administration|${list}${list === 'members' ? `|${address}` : ''}`),
+    ...listQueries(stage),
     `admin|unhook|${address}|disk`,
     `admin|owner|${address}|${stage.member()}`,
     `room|${address}|entry|open`,

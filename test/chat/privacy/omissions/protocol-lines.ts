@@ -7,7 +7,7 @@ import { COMMANDS as IRC_COMMANDS } from '../../../../src/transport/irc/commands
 import { SERVICE_COMMANDS } from '../../../../src/transport/irc/commands/services.ts';
 import { drawIrcLine } from '../irc-lines.ts';
 import { parsed } from '../queries.ts';
-import type { Kind, Stage } from './stage.ts';
+import { STRANGER, type Kind, type Stage } from './stage.ts';
 
 /** It has the form of all codes that users choose. */
 export const CODE = 'abcdefghijklmnopqrstuvwxyz012345';
@@ -106,7 +106,7 @@ export function everyIrcLine(stage: Stage, sender: string): readonly string[] {
     ...IRC_WORDS.map((word) => `${word} ${address}`),
 
     'WHO *',
-    `WHOIS ${stage.owner}`,
+    ...[stage.owner, STRANGER].map((name) => `WHOIS ${name}`),
     `MODE ${address} b`,
     `CHATHISTORY LATEST ${address} * 10`,
     'LIST',

@@ -18,15 +18,28 @@ import {
   type Step,
 } from '../run.ts';
 import { APP, LOCKOUTS } from './lockouts.ts';
-import { MOVES, act, beActive, createRoom, isObservers, letIn, shutOut, signUp, write } from './moves.ts';
+import {
+  MOVES,
+  act,
+  admitStranger,
+  beActive,
+  createRoom,
+  isObservers,
+  letIn,
+  shutOut,
+  signUp,
+  write,
+} from './moves.ts';
 import type { Plan, User } from './plan.ts';
 import {
   connectAll,
   connectOthers,
+  learnWhatIsKnown,
   probeAsHolder,
   probeAsUser,
   queryOwnRoom,
   sendEveryRequest,
+  typed,
 } from './probes.ts';
 import { ACCOUNT_KINDS, CODE, pipeLineOf } from './protocol-lines.ts';
 import { OUTSIDER, type Stage, type Steps } from './stage.ts';
@@ -147,17 +160,31 @@ export class Script {
   }
 
   /** Fills a room that the observer is not in with lines of each kind, and then tries every request on it. */
-  *#sweep(user: User, target: Plan['sweep']): Steps {
+  *#sweep(user: User, past: NonNullable<Plan['sweep']>): Steps {
     const stage = this.#stage;
     stage.dice = new Dice(this.#plan.seed + 1);
-    if (target === 'hidden room') yield* createRoom(stage, 'invited');
+    if (past === 'never in it') yield* createRoom(stage, 'invited');
     else {
       stage.focusOnRoom((room) => isObservers(stage, room));
-      yield* shutOut(stage);
+      yield stage.command(stage.owner, {
+        kind: 'room',
+        room: stage.address,
+        setting: 'entry',
+        to: 'invited',
+      });
+      yield* shutOut(stage, past);
+      yield* learnWhatIsKnown(stage);
     }
+    yield* admitStranger(stage);
 
+    // The observer blocks the writer meanwhile, because a node has separate notices for blocked users.
+    const { owner } = stage;
+    yield typed(stage, user, `block|${owner}`);
     for (const kind of ['send', 'reply', 'react', 'react', 'pin', 'pin', 'topic'] as const)
-      yield stage.command(stage.owner, stage.draw(stage.owner, kind), true);
+      yield stage.command(owner, stage.draw(owner, kind), true);
+    yield* write(stage);
+    yield typed(stage, user, `unblock|${owner}`);
+
     yield* sendEveryRequest(stage, user);
   }
 
@@ -231,11 +258,12 @@ export class Script {
     const received = stage.conversations.all
       .filter(({ kind }) => kind === 'pair')
       .flatMap(({ messages }) => messages.filter(({ text }) => text.startsWith('@all ')));
-    for (const { id: message, from } of received.filter((it) => it.from !== OBSERVER && dice.oneIn(2)))
-      yield stage.command(
-        from,
-        dice.oneIn(5) ? { kind: 'erase', message } : { kind: 'edit', message, text: stage.text() },
-      );
+    for (const [at, { id: message, from }] of received.filter((it) => it.from !== OBSERVER).entries()) {
+      // Without any edit, a repeat would have nothing to reveal.
+      const change = at === 0 ? 'edit' : dice.weighted({ edit: 3, erase: 1, none: 6 });
+      if (change === 'edit') yield stage.command(from, { kind: 'edit', message, text: stage.text() });
+      if (change === 'erase') yield stage.command(from, { kind: 'erase', message });
+    }
     yield* this.#writeToObserver();
     yield { kind: 'notifications' };
 

@@ -22,6 +22,8 @@ type OperatorCommand = Extract<CommandBody, { readonly kind: 'operate' }>['comma
 
 /** A user who is never invited, and tries to affect the rooms of others. */
 export const OUTSIDER = 'mal';
+/** A user who shares no room with the observer. */
+export const STRANGER = 'sam';
 /** There are few names, so that they are reused. Each has an `o`, which looks like a zero. */
 export const ROOM_NAMES = [
   '#board',
@@ -120,8 +122,7 @@ export class Stage {
   // ---- pools ----
 
   readonly pools: QueryPools = {
-    name: () =>
-      this.dice.oneIn(15) ? OBSERVER : this.dice.oneIn(2) ? this.member() : this.dice.pick(...OTHERS),
+    name: () => this.#name(),
     room: () => (this.#isGuessing ? this.#guessedRoom() : this.address),
     message: () => this.#message(),
     word: () => this.dice.pick(...WORDS),
@@ -131,6 +132,17 @@ export class Stage {
   /** Whether the observer or the outsider is choosing, who guess at what they cannot see. */
   get #isGuessing(): boolean {
     return this.#drawing === null || this.#drawing.sender === OBSERVER || this.#drawing.sender === OUTSIDER;
+  }
+
+  /**
+   * Usually one of the other users. Only the moves invite the observer, because an invitation makes both
+   * twins have the room so far, and the observer's earlier requests about it would then prove nothing.
+   */
+  #name(): string {
+    const { dice } = this;
+    const isInvitation = !this.#isGuessing && this.#drawing?.kind === 'invite';
+    if (dice.oneIn(15) && !isInvitation) return OBSERVER;
+    return dice.oneIn(2) ? this.member() : dice.pick(...OTHERS);
   }
 
   /** Usually the address of the room in focus. Otherwise another of its names, or one that looks alike. */

@@ -16,6 +16,12 @@ export function withOtherSpelling(body: CommandBody): CommandBody {
   return isNaming ? { ...body, to: respelled(body.to) } : body;
 }
 
+/** Only administrators may read the note of an invitation to sign up. */
+export const withOtherNote = (body: CommandBody): CommandBody =>
+  body.kind === 'operate' && body.command.kind === 'invite'
+    ? { ...body, command: { ...body.command, note: `${body.command.note} too` } }
+    : body;
+
 /** The digests of codes, the secrets, the password hashes and the email addresses of `AllCommands`. */
 const SECRET = /^(?:k\d|secret|added|reset|\w+@example\.com)$/;
 
