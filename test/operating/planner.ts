@@ -4,11 +4,20 @@
  */
 
 import fc from 'fast-check';
+import { IS_DEEP } from '../support/test-depth.ts';
 import { COMMAND_NAMES, roundOf, type CommandName, type Plan, type Round } from './plan.ts';
 
 const CANDIDATES = 30;
 /** Runs take turns with these sizes. Three nodes have more that can go wrong. */
 const SIZES = [3, 1, 3] as const;
+
+/** To save time, a short test runs these commands only in the plans that start with one node. */
+const SHORT_ON_ONE_NODE: readonly CommandName[] = [
+  'backup --verify',
+  'restore',
+  'members replace',
+  'snapshot',
+];
 
 export class Planner {
   readonly #seeds: Iterator<number>;
@@ -19,7 +28,7 @@ export class Planner {
     this.#seeds = fc.sample(fc.noBias(fc.infiniteStream(fc.integer())), { seed, numRuns: 1 })[0]!;
   }
 
-  /** Returns a plan that has every command, in any order. */
+  /** Returns a plan with the commands in any order. In a deep test, it has all of them. */
   next(): Plan {
     const nodes = SIZES[this.#runs % SIZES.length]!;
     this.#runs += 1;
@@ -27,7 +36,9 @@ export class Planner {
     const orders = fc.shuffledSubarray([...COMMAND_NAMES], { minLength: COMMAND_NAMES.length });
     const [commands = []] = this.#sample(orders, 1);
     const rounds = commands.map((command) => this.#novelRound(command, nodes));
-    return { seed: this.#seeds.next().value as number, nodes, rounds };
+    const isPlayed = ({ command }: Round): boolean =>
+      IS_DEEP || nodes === 1 || !SHORT_ON_ONE_NODE.includes(command);
+    return { seed: this.#seeds.next().value as number, nodes, rounds: rounds.filter(isPlayed) };
   }
 
   #novelRound(command: CommandName, nodes: number): Round {
