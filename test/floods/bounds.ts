@@ -55,6 +55,8 @@ const LASTING_SITES = [
   /UnsentUploads|FileKeeper|DeletedFiles/,
   // These keep the newest samples of the disk's space, the newest events, and the newest lines of the log.
   /DiskWatch|RecentEvents|RecentLog/,
+  // These have an entry for each name in the code: of a queue's line, or of a kind of result.
+  /FairQueue\.#lines$|Rotation$|PipeCounts\.results$/,
   // This keeps a sample of each commit until its period ends.
   /^event-aggregator\.ts /,
 ];

@@ -71,7 +71,7 @@ export interface Group {
   readonly senders: readonly Senders[];
   readonly troubles: readonly Trouble[];
   /** The choices that load the group most. Every run has a flood for each, with the rest generated. */
-  readonly hardest: readonly Partial<Pick<Flood, 'credential' | 'body' | 'pace' | 'senders' | 'trouble'>>[];
+  readonly hardest: readonly Partial<Omit<Flood, 'group' | 'focus' | 'seed'>>[];
   /** @param routes the node's table of HTTP routes. */
   entries(routes: readonly Route[]): readonly Entry[];
   /** The flood's size at 10 N. At N, it has a tenth of the connections. */

@@ -26,7 +26,7 @@ import { CONTENT_KINDS, WebhookShares, hookFloods } from './webhook-shares.ts';
 
 const SEED = Number(process.env['FLOOD_SEED'] ?? 1);
 /** The generated floods of a deep run, besides the hardest ones. */
-const DEEP_COUNT = 152;
+const DEEP_COUNT = 151;
 const COUNT = Number(process.env['FLOOD_COUNT'] ?? (IS_DEEP ? DEEP_COUNT : 0));
 const FLOODS = planFloods(COUNT, SEED);
 

@@ -68,11 +68,9 @@ function hardestOf(group: Group, seed: number): readonly Flood[] {
     credential: group.credentials[0]!,
     body: 'ordinary',
     trouble: group.troubles[0]!,
+    lingers: false,
   } as const;
-  return group.hardest.map((choices, at) => {
-    const flood = { ...sample(group, at + 1, seed)[at]!, ...plain, ...choices };
-    return { ...flood, lingers: flood.pace === 'never finished' };
-  });
+  return group.hardest.map((choices, at) => ({ ...sample(group, at + 1, seed)[at]!, ...plain, ...choices }));
 }
 
 /** Returns the hardest floods, then `count` generated ones that each add the most new situations. */

@@ -128,7 +128,7 @@ export const UPLOADS: Group = {
   name: 'uploads',
   senders: OTHER_ADDRESSES,
   hardest: [
-    { pace: 'never finished', senders: 'one' },
+    { pace: 'never finished', senders: 'one', lingers: true },
     { body: 'dense', pace: 'one each', senders: 'one' },
   ],
   entries: () => UPLOAD_ENTRIES,

@@ -111,4 +111,9 @@ const STREAM_ENTRIES = [
   ...lineEntries('pipe, passwords', PIPE, (context) => `1|${uniqueWord(context)}|${PASSWORD}`),
 ];
 
-export const PIPE_STREAMS: Group = { ...STREAM_FLOODS, name: 'pipe streams', entries: () => STREAM_ENTRIES };
+export const PIPE_STREAMS: Group = {
+  ...STREAM_FLOODS,
+  name: 'pipe streams',
+  hardest: [...STREAM_FLOODS.hardest, { pace: 'pipelined', senders: 'many', trouble: 'a stalled disk' }],
+  entries: () => STREAM_ENTRIES,
+};

@@ -73,7 +73,7 @@ export const WEB_SOCKET_FRAMES: Group = {
   paces: ['pipelined', 'never read', 'abandoned'],
   senders: ['one', 'many'],
   troubles: ['no trouble'],
-  hardest: [{ body: 'dense', pace: 'never read' }],
+  hardest: [{ body: 'dense', pace: 'never read', lingers: true }],
   entries: () => FRAME_ENTRIES,
   size: ({ body }) =>
     body === 'dense'

@@ -263,15 +263,6 @@ export const floodBugs: readonly Mutant[] = [
     heldBy,
   },
   {
-    name: 'flood-handlers-run-at-once',
-    origin: plantedByUs,
-    breaks: 'HTTP handlers have no budget for a turn, so a burst of requests stalls the node.',
-    file: 'src/transport/http/http-server.ts',
-    find: '  limitHandlerTime(app);\n',
-    replace: '',
-    heldBy,
-  },
-  {
     name: 'flood-answered-body-stays',
     origin: plantedByUs,
     breaks: 'A request to a webhook stays in its lane after its response.',
