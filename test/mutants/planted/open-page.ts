@@ -207,13 +207,15 @@ export const openPageBugs: readonly Mutant[] = [
     find: "[...changes, { kind: 'notifyMembers', room: index }]",
     replace: 'changes',
   }),
-  stale({
+  {
     name: 'page-drops-lines-that-overtake-a-reload',
+    origin: plantedByUs,
+    heldBy: 'test/web/chat/session/history-loader.test.ts',
     breaks: 'A new message vanishes if the page was loading its conversation again.',
     file: `${SESSION}/loaders.ts`,
     find: 'Math.max(lastRead, newestAtRequest)',
     replace: 'Infinity',
-  }),
+  },
   stale({
     name: 'page-not-told-of-an-unread-mark',
     breaks: 'An open page misses that another device has marked a message as unread.',
@@ -269,13 +271,6 @@ export const openPageBugs: readonly Mutant[] = [
     file: 'src/chat/views/stale-range.ts',
     find: 'sideOf(pair, account) === null',
     replace: 'pair.first.account !== account',
-  }),
-  stale({
-    name: 'page-keeps-reactions-of-deleted-accounts',
-    breaks: 'The reactions of a deleted account stay in a direct conversation or a room.',
-    file: `${SESSION}/refresher.ts`,
-    find: 'stale.isEverything || stale.hasReactions',
-    replace: 'stale.isEverything',
   }),
   stale({
     name: 'page-keeps-the-old-owner',

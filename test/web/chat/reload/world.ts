@@ -4,6 +4,7 @@ import type { CommandBody } from '../../../../src/chat/commands/index.ts';
 import { messageId } from '../../../../src/chat/ids.ts';
 import { budgets } from '../../../../src/chat/state/budgets.ts';
 import type { Line } from '../../../../src/chat/views/conversation-types.ts';
+import { isRoom } from '../../../../src/web/chat/model/conversation.ts';
 import { Dice } from '../../../chat/privacy/dice.ts';
 import { restoreBudgets } from '../../../chat/privacy/small-budgets.ts';
 import { ACTIONS, type ActionName } from './actions.ts';
@@ -14,6 +15,7 @@ import { CommandDraw, HASH_PREFIX, NAMES, ON_OWN_MESSAGES } from './commands.ts'
 import { Comparison, rest } from './compare.ts';
 import { Page } from './page.ts';
 import type { Plan, Step } from './plan.ts';
+import { copiesOf } from './shown.ts';
 import { Stored } from './stored.ts';
 
 /** A command that changes nothing is drawn again, up to this many times. */
@@ -32,6 +34,8 @@ const OWN_SETTINGS: ReadonlySet<string> = new Set([
   'block',
   'unblock',
 ]);
+/** These steps make the page show messages in more places than the history. */
+const FILLING_STEPS = ['open a room', 'open a thread', 'begin a reply', 'search'] as const;
 /** The password that replaces a one-time password. */
 const NEW_PASSWORD = 'another long password';
 
@@ -49,6 +53,7 @@ export async function play(plan: Plan, reached: Set<string>): Promise<void> {
     await world.begin(dice);
     for (const step of plan.steps) await world.take(step);
     await world.take({ kind: 'compare', seed: 0 });
+    await world.changeEachPlace(dice);
     for (const notice of browser.notices) reached.add(notice);
   } catch (error) {
     if (error instanceof Error) error.message += `\n\nThe run:\n${log.join('\n')}`;
@@ -130,9 +135,30 @@ export class World {
     const message = this.cluster.views.line(account, messageId(id));
     if (message === null) return;
 
+    // Exempt: a change by an imported author who is neither side of the direct conversation. The rules report
+    // it in another conversation.
+    const isByOutsider =
+      !isRoom(message.conversation) && ![message.conversation, this.page.user].includes(message.from);
+    if (isByOutsider && ON_OWN_MESSAGES.has(kind)) return;
+
     const author = ON_OWN_MESSAGES.has(kind) ? NAMES.find((name) => name === message.from) : undefined;
     const draw = this.draw(dice, author, message);
     this.apply(draw.sender, draw.command(kind));
+  }
+
+  /** Fills the places where the page shows messages. Then edits a message in each, and deletes one. */
+  async changeEachPlace(dice: Dice): Promise<void> {
+    for (const kind of FILLING_STEPS) {
+      await this.take({ kind, seed: dice.below(2 ** 30) });
+      await this.browser.exchange();
+    }
+    for (const lines of copiesOf(this.page)) this.applyToOneOf(lines, 'pin', dice);
+    await this.check();
+
+    for (const kind of ['edit', 'erase'] as const) {
+      for (const lines of copiesOf(this.page)) this.applyToOneOf(lines, kind, dice);
+      await this.check();
+    }
   }
 
   /** Applies a command of this kind that has an effect, if one is found. */

@@ -243,3 +243,16 @@ it('loads both ends of an excerpt concurrently', async () => {
   await harness.reply('ok', 'more', ...idRange(551, 650));
   expect(shownIds(harness.conversation)).toEqual(idRange(351, 650));
 });
+
+it('keeps a line that overtakes the reply to a reload, and drops those that are gone', async () => {
+  const harness = new LoaderHarness();
+  void harness.loader.loadOlder('#g');
+  await harness.reply('ok', 'end', 1, 2, 3);
+
+  // The node has chosen the lines of its reply before line 4 is written.
+  void harness.loader.reload('#g', { first: 0, last: Infinity });
+  harness.receive(4);
+  await harness.reply('ok', 'end', 1, 2);
+
+  expect(linesOf(harness.conversation).map(({ id }) => id)).toEqual([1, 2, 4]);
+});
