@@ -96,13 +96,15 @@ function missing(reached: ReadonlySet<string>): readonly string[] {
 it('an open page shows what a newly loaded one shows, after any commands and disconnections', async () => {
   const reached = new Set<string>();
   const property = fc.asyncProperty(plans, (plan) => play(plan, reached));
+  // `npm run mutants` needs only the verdict.
+  const endOnFailure = process.env['TEST_SHRINKING'] === 'off';
 
   // Each run has its own seed, so that a failure can be repeated without the runs before it.
   const lastSeed = SEED + RUNS - 1;
   const needsMore = (seed: number): boolean =>
     seed <= lastSeed + MAX_FURTHER_RUNS && missing(reached).length > 0;
   for (let seed = SEED; seed <= lastSeed || needsMore(seed); seed += 1) {
-    const { failed, errorInstance } = await fc.check(property, { seed, numRuns: 1 });
+    const { failed, errorInstance } = await fc.check(property, { seed, numRuns: 1, endOnFailure });
     if (failed) {
       if (errorInstance instanceof Error) errorInstance.message += `\n\nTo repeat it: PAGE_SEED=${seed}`;
       throw errorInstance;
