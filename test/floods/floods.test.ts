@@ -28,7 +28,9 @@ const SEED = Number(process.env['FLOOD_SEED'] ?? 1);
 /** The generated floods of a deep run, besides the hardest ones. */
 const DEEP_COUNT = 151;
 const COUNT = Number(process.env['FLOOD_COUNT'] ?? (IS_DEEP ? DEEP_COUNT : 0));
-const FLOODS = planFloods(COUNT, SEED);
+/** Without generated floods, as in `npm test`, only the hardest ones of these groups are sent. */
+const SHORT_GROUPS = ['webhooks', 'uploads', 'IRC commands', 'push'];
+const FLOODS = planFloods(COUNT, SEED).filter(({ group }) => COUNT > 0 || SHORT_GROUPS.includes(group.name));
 
 /**
  * No flood loads these meters, so `test/queues` has to. They need other nodes, except for the last, which

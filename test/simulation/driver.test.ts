@@ -41,27 +41,28 @@ const SITUATIONS_OF_THEME: Readonly<Record<string, readonly Situation[]>> = {
   'real settings': ['snapshots by request', 'refusedProposals'],
 };
 
+/** `npm test` runs only these themes. */
+const SHORT_THEMES = ['returning leaders', 'requested snapshots', 'heavy load'];
+const THEMES = Object.entries(SITUATIONS_OF_THEME).filter(([name]) => IS_DEEP || SHORT_THEMES.includes(name));
+
 describe('Raft driver in a simulated cluster', () => {
   it('has situations to reach in each of its themes', () => {
     expect(Object.keys(SITUATIONS_OF_THEME)).toEqual(DRIVER_THEMES.map(({ name }) => name));
   });
 
-  it.each(Object.entries(SITUATIONS_OF_THEME))(
-    'holds all invariants in the theme %s',
-    (theme, situations) => {
-      // The settings of a run depend only on its seed, so each theme gets its own seeds.
-      const position = DRIVER_THEMES.findIndex(({ name }) => name === theme);
-      const firstSeed = (SEED * DRIVER_THEMES.length + position) * MAX_RUNS;
+  it.each(THEMES)('holds all invariants in the theme %s', (theme, situations) => {
+    // The settings of a run depend only on its seed, so each theme gets its own seeds.
+    const position = DRIVER_THEMES.findIndex(({ name }) => name === theme);
+    const firstSeed = (SEED * DRIVER_THEMES.length + position) * MAX_RUNS;
 
-      let missing = situations;
-      for (let runs = 0; runs < MIN_RUNS || (missing.length > 0 && runs < MAX_RUNS); runs += 1) {
-        const counts = runAndCheck(
-          drawPlan(firstSeed + runs, { nodes: null, steps: null, budget: 'within', theme }),
-        );
-        missing = missing.filter((situation) => counts[situation] === 0);
-      }
+    let missing = situations;
+    for (let runs = 0; runs < MIN_RUNS || (missing.length > 0 && runs < MAX_RUNS); runs += 1) {
+      const counts = runAndCheck(
+        drawPlan(firstSeed + runs, { nodes: null, steps: null, budget: 'within', theme }),
+      );
+      missing = missing.filter((situation) => counts[situation] === 0);
+    }
 
-      expect(missing, `never reached in ${MAX_RUNS} runs`).toEqual([]);
-    },
-  );
+    expect(missing, `never reached in ${MAX_RUNS} runs`).toEqual([]);
+  });
 });
