@@ -107,15 +107,16 @@ describe('simulated three-node cluster', () => {
   });
 
   it('stays safe when all disks lose a batch that they had confirmed', () => {
-    const doubts = Array.from({ length: IS_DEEP ? 4 : 1 }, (_, index) => {
+    const runs = Array.from({ length: IS_DEEP ? 4 : 1 }, (_, index) => {
       const cut = powerCutOnAllNodes(300 + 10 * index, 'power-and-batch');
-      const counts = runAndCheck(busy(planWithFaults(index + 1, 'over', [cut])));
-      expect(counts['crashesInMidBatch']).toBe(3);
-      return counts['doubts'] ?? 0;
+      return runAndCheck(busy(planWithFaults(index + 1, 'over', [cut])));
     });
 
-    // A batch can survive by chance. In some run, a node must have found that it had lost one.
-    expect(Math.max(...doubts)).toBeGreaterThan(0);
+    // By chance, a disk can be idle or its batch can survive. In some run, all three must have been writing,
+    // and a node must have found that it had lost a batch.
+    const isComplete = ({ crashesInMidBatch, doubts = 0 }: Record<string, number>): boolean =>
+      crashesInMidBatch === 3 && doubts > 0;
+    expect(runs.filter(isComplete).length).toBeGreaterThan(0);
   });
 
   it.each(SEEDS)('readmits no node when two of the three data folders are wiped, seed %i', (seed) => {
