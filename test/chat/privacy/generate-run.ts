@@ -99,6 +99,7 @@ class Script {
   /** The room in which most happens at present, and the user who writes most there. */
   #focus = { room: 0, author: OTHERS[0] as string };
   #isObserved = false;
+  #hasPredecessor = false;
   #files = 0;
   /** The messages that commands have referred to. Using them again combines edits, replies and pins. */
   readonly #referenced: number[] = [];
@@ -122,6 +123,7 @@ class Script {
   /** Writes a run: the set-up, episodes from before the observation if any, and then the observed ones. */
   write(past: Scenario['past']): readonly Step[] {
     const dice = this.#dice;
+    this.#hasPredecessor = past === 'predecessor';
     this.#command(NODE, { kind: 'clock', wallTimeMs: START_MS });
     for (const name of [...OTHERS, OBSERVER]) this.#createAccount(name);
     for (const room of ROOMS) this.#createRoom(room);
@@ -296,8 +298,14 @@ class Script {
   #connect(): void {
     // A mention makes another user's client send commands, and each command continues the slow deletions.
     const by = !this.#hasSlowDeletions && this.#dice.oneIn(5) ? this.#other() : OBSERVER;
-    for (const client of ['device', 'plain', this.#dice.pick(...IRC_CLIENTS)] as const)
+    const ircClient = this.#dice.pick(...IRC_CLIENTS);
+    for (const client of ['device', 'plain'] as const)
       if (!this.#dice.oneIn(3)) this.#add({ kind: 'connect', by, client });
+
+    // IRC marks the mentions that it shows as read. Before the observation, the twins differ in texts that
+    // the observer may still read, so its own marks would rightly differ.
+    const wouldLeaveMarks = by === OBSERVER && !this.#isObserved && !this.#hasPredecessor;
+    if (!this.#dice.oneIn(3) && !wouldLeaveMarks) this.#add({ kind: 'connect', by, client: ircClient });
   }
 
   /**
