@@ -255,6 +255,8 @@ export interface ChangeSet {
    * Per room, the accounts that have caused an event there, such as a join. A block hides these lines too.
    */
   readonly roomEvents: ReadonlyMap<ConversationIndex, ReadonlySet<AccountIndex>>;
+  /** Rooms whose name or settings have changed. */
+  readonly roomSettings: ReadonlySet<ConversationIndex>;
   /** The names of deleted accounts, each with the ID of the chat's last line at that time. */
   readonly deletedAccounts: ReadonlyMap<string, number>;
   /** Accounts whose profile has changed, with the names of the changed fields. */
@@ -276,6 +278,7 @@ interface MutableChangeSet extends ChangeSet {
   readonly pins: Set<ConversationIndex>;
   readonly staleLines: Map<ConversationIndex, StaleLines>;
   readonly roomEvents: Map<ConversationIndex, Set<AccountIndex>>;
+  readonly roomSettings: Set<ConversationIndex>;
   readonly deletedAccounts: Map<string, number>;
   readonly profiles: Map<AccountIndex, Set<string>>;
   readonly activityMarks: Set<AccountIndex>;
@@ -290,6 +293,7 @@ const emptyChangeSet = (): MutableChangeSet => ({
   pins: new Set(),
   staleLines: new Map(),
   roomEvents: new Map(),
+  roomSettings: new Set(),
   deletedAccounts: new Map(),
   profiles: new Map(),
   activityMarks: new Set(),
@@ -340,6 +344,10 @@ export class PendingChanges {
   roomEvents(room: ConversationIndex, sender: AccountIndex): void {
     for (const { roomEvents } of this.#pending.values())
       roomEvents.set(room, (roomEvents.get(room) ?? new Set()).add(sender));
+  }
+
+  roomSettings(room: ConversationIndex): void {
+    for (const it of this.#pending.values()) it.roomSettings.add(room);
   }
 
   deletedAccounts(name: string, lastLine: number): void {

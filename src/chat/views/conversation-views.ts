@@ -1,6 +1,12 @@
 import type { Pausing } from '../../base/cold-store.ts';
 import type { AccountIndex, ConversationIndex, MessageId, NodeId } from '../ids.ts';
-import { blocksOf, isBlocked, marksIn, type ConversationLimits } from '../state/conversation.ts';
+import {
+  blocksOf,
+  isBlocked,
+  marksIn,
+  membershipIn,
+  type ConversationLimits,
+} from '../state/conversation.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { findConversation, isRoomVisible } from '../state/conversation-tables.ts';
 import type { AppPassword } from '../state/people.ts';
@@ -141,6 +147,12 @@ export class ConversationViews {
     if (blocksOf(this.#state, account).length === 0 || this.#reader(account).accessTo(room) === null)
       return false;
     return [...senders].some((sender) => isBlocked(this.#state, account, sender));
+  }
+
+  /** Whether the account has a valid invitation to this room. */
+  isInvitedTo(account: AccountIndex, index: ConversationIndex): boolean {
+    const room = this.#state.conversations.table.get(index);
+    return room?.kind === 'room' && membershipIn(this.#state, room, account)?.kind === 'invited';
   }
 
   /**

@@ -503,6 +503,10 @@ function* noticesFor(account: AccountIndex, changes: ChangeSet, views: Conversat
     // An empty notice counts as one of the batch, so that the turn can end.
     yield '';
   }
+  for (const room of changes.roomSettings) {
+    hasListChanged ||= views.isInvitedTo(account, room);
+    yield '';
+  }
   if (hasListChanged) yield CHANGED_NOTICE;
 
   if (changes.everything) yield RELOAD_ALL_NOTICE;

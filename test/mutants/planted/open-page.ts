@@ -197,7 +197,7 @@ export const openPageBugs: readonly Mutant[] = [
     name: 'page-not-told-of-changed-invitations',
     breaks: 'An invitation keeps the old name of its room.',
     file: `${STATE}/changes/conversations.ts`,
-    find: '  notifyInvitees(state, before);\n',
+    find: '  state.pendingChanges.roomSettings(room);\n',
     replace: '',
   }),
   shipped({

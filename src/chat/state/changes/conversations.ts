@@ -388,20 +388,14 @@ export function setRoom(state: ChatState, { room, to }: { room: ConversationInde
   alterConversation(state, room, (it) => Object.assign(it, to));
   conversations.index(conversations.table.get(room) ?? before);
   notifyMembers(state, { room });
-  notifyInvitees(state, before);
+
+  // Invitations list the room too. One account can invite any number of users, so the nodes find them.
+  state.pendingChanges.roomSettings(room);
 }
 
 /** Prompts the members' devices to reload their rooms. It changes nothing in the state. */
 export function notifyMembers(state: ChatState, { room }: { room: ConversationIndex }): void {
   for (const account of state.presence.inRoom(state, room)) state.pendingChanges.listChanged(account);
-}
-
-/** Prompts the devices of the users with a valid invitation to reload their rooms, which list this one. */
-function notifyInvitees(state: ChatState, room: Readonly<Room>): void {
-  // In most rooms, all entries are memberships.
-  if (room.memberships.size === room.members) return;
-  for (const account of room.memberships.keys())
-    if (membershipIn(state, room, account)?.kind === 'invited') state.pendingChanges.listChanged(account);
 }
 
 /**
@@ -428,8 +422,10 @@ export function preserveReadAccess(state: ChatState, { room: index }: { room: Co
 function closeRoom(state: ChatState, index: ConversationIndex): void {
   const room = state.conversations.table.write(index);
   if (room?.kind !== 'room') return;
-  notifyInvitees(state, room);
   for (const [account, membership] of room.memberships) {
+    // The devices of an invited user list the room.
+    if (membershipIn(state, room, account)?.kind === 'invited') state.pendingChanges.listChanged(account);
+
     state.hash.remove(membershipFact(room.index, account, membership));
     state.conversations.removeForAccount(account, index);
   }
