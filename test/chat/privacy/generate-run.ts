@@ -16,6 +16,7 @@ import { Chat } from '../harness.ts';
 import { WORDS, drawFile, drawText, mapPieces, withFile } from './content.ts';
 import { Dice } from './dice.ts';
 import { drawIrcLine } from './irc-lines.ts';
+import { locksOutObserver, withKnownPassword, withinModel } from './playable-commands.ts';
 import { parsed } from './queries.ts';
 import {
   ANONYMOUS,
@@ -601,38 +602,4 @@ class Script {
     for (const kind of ['notifications', 'export', 'email'] as const) this.#add({ kind });
     this.#connect();
   }
-}
-
-/** Whether the observer could not log in again. The property in `omissions` covers such commands. */
-function locksOutObserver(body: CommandBody): boolean {
-  if (body.kind === 'delete') return body.id === `${OBSERVER}123`;
-  if (body.kind === 'administer') return body.action.kind === 'ban' && body.action.name === OBSERVER;
-  if (body.kind === 'operate' && body.command.kind === 'require-sso') return true;
-  if (body.kind !== 'operate' || !('name' in body.command)) return false;
-  return body.command.name === OBSERVER && ['ban', 'delete', 'reset'].includes(body.command.kind);
-}
-
-const withKnownPassword = (body: CommandBody): CommandBody =>
-  'passwordHash' in body && body.passwordHash !== null ? { ...body, passwordHash: PASSWORD_HASH } : body;
-
-/** Removes the options of imports that the reference model lacks, and gives `sign-push` a valid key. */
-function withinModel(body: CommandBody): CommandBody {
-  if (body.kind === 'sign-push') return { ...body, key: PUSH_KEY };
-  if (body.kind === 'revoke-imported')
-    return { ...body, archives: false, members: body.members.map((it) => ({ ...it, rank: 'none' })) };
-  if (body.kind !== 'bring') return body;
-  const { origin, beginning, lines, opening } = body;
-  const name = `#${origin.slice(-2)}`;
-  return {
-    ...body,
-    beginning:
-      beginning.kind === 'pair' ? beginning : { kind: 'room', name, topic: beginning.topic, aside: '' },
-    lines: lines.map((line) => ({ ...line, laterMs: 1, answersBeforeMs: 0, isPinned: false })),
-    opening: opening && {
-      ...opening,
-      members: opening.members.map((it) => ({ ...it, rank: 'member' })),
-      shows: 'all',
-      topics: 'all',
-    },
-  };
 }
