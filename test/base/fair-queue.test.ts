@@ -278,7 +278,7 @@ describe('FairQueue', () => {
   });
 
   it.runIf(IS_DEEP)(
-    'takes no more memory than its meter, however many sources have come and gone',
+    'takes no more memory than its meter, after many sources were added and removed',
     async () => {
       const limitBytes = 16 * 2 ** 20;
       const queue = new FairQueue<number>({ limitBytes, drops: 'oldest', onDropped: () => undefined });

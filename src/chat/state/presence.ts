@@ -249,7 +249,7 @@ export interface ChangeSet {
   readonly reactions: ReadonlySet<MessageId>;
   /** Conversations whose pinned messages have changed. */
   readonly pins: ReadonlySet<ConversationIndex>;
-  /** Per conversation, the lines that have changed without a pushed line that says so. */
+  /** Per conversation, the lines that have changed although no pushed line reports it. */
   readonly staleLines: ReadonlyMap<ConversationIndex, StaleLines>;
   /**
    * Per room, the accounts that have caused an event there, such as a join. A block hides these lines too.

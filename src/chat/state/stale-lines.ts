@@ -1,6 +1,6 @@
 /*
  * Devices keep copies of lines (the messages and events of a conversation). A line is "stale" there once it
- * has changed without a pushed line that says so: it was removed, its file was evicted, or it was imported.
+ * has changed, and no pushed line reports that: it was removed, its file was evicted, or it was imported.
  * This file collects such lines, so that nodes can tell their readers' devices. They are a hint, and not part
  * of the state.
  */

@@ -144,7 +144,7 @@ export function* letIn(stage: Stage): Steps {
   else yield stage.operate({ kind: 'hook', room: stage.address, name, key: hookKeyOf(code) });
 }
 
-/** Ends the observer's part in a room, which then goes on without it. */
+/** Takes the observer out of a room, which its other members keep using. */
 export function* shutOut(stage: Stage, exit: Exit): Steps {
   const { dice, address: room, owner } = stage;
   if (stage.observer.kind === 'holder')
