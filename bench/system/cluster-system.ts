@@ -1,6 +1,7 @@
 import { ChatLoad } from '../../src/cli/local/chat-load.ts';
 import { queryNode } from '../../src/cli/api/query-node.ts';
 import { LocalCluster } from '../../src/cli/local/local-cluster.ts';
+import { NODE_FLAGS } from '../../src/cli/node/node-flags.ts';
 import type { Address } from '../../src/config/address.ts';
 import type { ClusterConfig } from '../../src/config/cluster-config.ts';
 import { flagsOf } from '../releases/release.ts';
@@ -20,6 +21,8 @@ export interface ClusterStart {
   readonly peers?: 'plain' | 'encrypted';
   /** The file `bin/conclave.js` of another release. */
   readonly program?: string;
+  /** V8 flags that follow the release's own, and therefore override them. */
+  readonly extraFlags?: readonly string[];
   /** Cancels the start. */
   readonly signal?: AbortSignal;
 }
@@ -44,15 +47,18 @@ export class ClusterSystem implements System {
     storage = {},
     peers = 'plain',
     program,
+    extraFlags = [],
     signal,
   }: ClusterStart = {}): Promise<ClusterSystem> {
+    const releaseFlags = program === undefined ? NODE_FLAGS : await flagsOf(program);
     const folder = await makeBenchFolder(nodes, storage, peers);
     const logLines: string[] = [];
     const cluster = new LocalCluster({
       config: folder.config,
       onLine: (node, line) => void logLines.splice(0, logLines.push(`${node} | ${line}`) - 50),
       onExit: () => undefined,
-      ...(program !== undefined && { program, flags: await flagsOf(program) }),
+      flags: [...releaseFlags, ...extraFlags],
+      ...(program !== undefined && { program }),
     });
     const system = new ClusterSystem(
       nodes === 3 ? 'conclave' : `conclave, ${nodes} nodes`,
