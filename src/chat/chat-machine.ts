@@ -46,6 +46,7 @@ import {
   type CredentialView,
   type FrozenNames,
 } from './views/chat-views.ts';
+import { isPing, type Greeting } from './views/pings.ts';
 import { currentClient, markReadersDirty } from './state/presence.ts';
 import { accountWithId } from './state/people.ts';
 
@@ -355,6 +356,10 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   /** The client that is on this connection now, if any. */
   clientAt(node: NodeId, number: ConnectionNumber): ClientKey | undefined {
     return currentClient(this.#state, this.#state.connection({ node, number }))?.key;
+  }
+
+  isPing(node: NodeId, number: ConnectionNumber, greeting: Greeting): boolean {
+    return isPing(this.#state, { node, number }, greeting);
   }
 
   /**

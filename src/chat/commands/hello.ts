@@ -60,6 +60,8 @@ export const hello = defineCommand('hello', {
  * Decides a `hello`. A `device` receives everything in all its account's conversations, and a `program` only
  * its direct messages. A client cannot change between the two. A client that the cluster has evicted is
  * "expired", and has the floor `EXPIRED_FLOOR`.
+ *
+ * Nodes do not submit a `hello` that has no effect. Any new effect must therefore be added to `isPing`.
  */
 export function helloAs(
   kind: 'program' | 'device',

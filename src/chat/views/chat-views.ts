@@ -18,6 +18,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import type { InFlightEntry } from '../state/containers/message-lists.ts';
 import { currentClient } from '../state/presence.ts';
 import { messagesInFlight, type InFlight } from './message-reader.ts';
+import type { Greeting } from './pings.ts';
 
 /** The entry point to all read-only views of the chat state. */
 export interface ChatViews {
@@ -33,6 +34,8 @@ export interface ChatViews {
   takeChangedConnections(node: NodeId): readonly ConnectionNumber[];
   /** Returns the key of the client that uses this connection, if it has sent `hello`. */
   clientAt(node: NodeId, connection: ConnectionNumber): ClientKey | undefined;
+  /** Whether this `hello` on this connection would change nothing, so that it needs no entry in the log. */
+  isPing(node: NodeId, connection: ConnectionNumber, greeting: Greeting): boolean;
   /**
    * Returns the stored result of a client's numbered command, if exactly that command has taken effect. A
    * node needs this if it installed a snapshot, and so did not apply the command itself.

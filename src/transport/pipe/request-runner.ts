@@ -35,6 +35,7 @@ import {
 } from './secret-hashes.ts';
 import { administer } from './administer.ts';
 import { DeviceLogins } from './device-logins.ts';
+import { greet } from './greeting.ts';
 import { subscribe } from './push-subscription.ts';
 import { wait, type Connection, type PendingRequest, type Role, type Steps } from './connection.ts';
 import { withFileUrl, sendFile } from './files.ts';
@@ -248,13 +249,9 @@ export class RequestRunner {
         this.#service.answers.answerQuery(connection, pending, request.query);
         return;
 
-      case 'hello': {
-        // `floor` is the lowest command number whose result the client still needs.
-        const client = clientKeyOf(request.clientId);
-        const kind = request.as === 'device' ? 'hello-device' : 'hello';
-        this.submit(connection, pending, { kind, client, floor: request.floor });
+      case 'hello':
+        this.#runHandler(pending, greet(this.#service, pending, request));
         return;
-      }
 
       // An emoji has several encodings. The command must use the one that the message's reactions have.
       case 'react':
@@ -368,8 +365,7 @@ export class RequestRunner {
 
   /** Submits a command for the request, under the client's command number. */
   submit(connection: Connection, pending: PendingRequest, body: CommandBody): void {
-    const request = pending.request.kind === 'hello' ? null : numberingOf(connection, pending);
-    this.submitAs(connection, pending, body, request);
+    this.submitAs(connection, pending, body, numberingOf(connection, pending));
   }
 
   /** Submits a command for the request, under the given command number or none. */
