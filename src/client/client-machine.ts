@@ -187,7 +187,7 @@ export class ClientMachine {
     if (this.#options.flags === true)
       this.#networkEffects.push({ kind: 'write', attempt, text: 'flags|on\n' });
 
-    this.#sendHello(attempt);
+    this.#sendHello(attempt, this.#session.confirmReplies());
   }
 
   /**
@@ -199,20 +199,18 @@ export class ClientMachine {
   }
 
   /**
-   * Sends `hello`, which identifies the client and confirms the replies to all commands before the first
-   * unanswered one. On an open connection, it also serves as a ping.
+   * Sends `hello`, which identifies the client and confirms the replies to all commands below the number
+   * `floor`. On an open connection, it also serves as a ping.
    */
-  #sendHello(attempt: number): void {
-    this.#session.helloSent();
+  #sendHello(attempt: number, floor: number): void {
     const device = this.#clientKind === 'device' ? '|device' : '';
-    const text = `hello|${this.#clientId}|${this.#session.outbox.lowestUnanswered}${device}\n`;
+    const text = `hello|${this.#clientId}|${floor}${device}\n`;
     this.#networkEffects.push({ kind: 'write', attempt, text });
   }
 
   #receive(attempt: number, bytes: Uint8Array): void {
     const link = this.#link;
     if ((link.kind !== 'greeting' && link.kind !== 'ready') || link.attempt !== attempt) return;
-    if (link.kind === 'ready') link.lastContactMs = this.#nowMs;
     const split = link.splitter.push(bytes);
     if (split.kind === 'too-long') return this.#failOver('it sent a line above the size limit', 'close');
 
@@ -247,7 +245,9 @@ export class ClientMachine {
   }
 
   #resetReplyTimeout(): void {
-    if (this.#link.kind === 'ready') this.#link.answeredAtMs = this.#nowMs;
+    if (this.#link.kind !== 'ready') return;
+    this.#link.answeredAtMs = this.#nowMs;
+    this.#link.lastReplyMs = this.#nowMs;
   }
 
   #onHelloReply(code: string, text: string): void {
@@ -266,12 +266,12 @@ export class ClientMachine {
     const fallback = fallbackKind(code, this.#clientKind, this.#options.as);
     if (fallback !== null) {
       this.#clientKind = fallback;
-      return this.#sendHello(link.attempt);
+      return this.#sendHello(link.attempt, this.#session.confirmReplies());
     }
     if (code !== 'ok') return this.#failOver(text === '' ? `it answered hello with ${code}` : text, 'close');
 
     const { attempt, node, splitter } = link;
-    const times = { sinceMs: this.#nowMs, lastContactMs: this.#nowMs, answeredAtMs: this.#nowMs };
+    const times = { sinceMs: this.#nowMs, lastReplyMs: this.#nowMs, answeredAtMs: this.#nowMs };
     this.#link = { kind: 'ready', attempt, node, splitter, helloPending: 'no', ...times };
     const resent = this.#session.outbox.numbered.filter(({ purpose }) => purpose.kind === 'user').length;
     this.#failedNodes.clear();
@@ -292,6 +292,8 @@ export class ClientMachine {
         return this.#rotation.learn(this.#options.learnNodes === 'never' ? [] : parseNodesNotice(text));
       case 'shutdown':
         return this.#failOver('it is shutting down', 'close');
+      case 'gap':
+        return this.#session.shown.linesSkipped();
       case 'logged-out':
         return this.#session.shown.loggedOut();
       case 'replaced':
@@ -431,23 +433,24 @@ export class ClientMachine {
     const link = this.#link;
     if (link.kind !== 'ready') return;
 
-    if (!this.#awaitsReply(link)) {
-      // Nothing is outstanding, so keep moving the start of the reply timeout forward.
-      link.answeredAtMs = this.#nowMs;
-      if (this.#nowMs >= link.lastContactMs + this.#options.pingMs) this.#sendHelloAgain(link);
-    }
-    if (this.#session.helloIsDue(this.#nowMs)) this.#sendHelloAgain(link);
+    // While nothing is outstanding, keep moving the start of the reply timeout forward.
+    const isIdle = !this.#awaitsReply(link);
+    if (isIdle) link.answeredAtMs = this.#nowMs;
 
     if (link.helloPending === 'yes') return;
+    if (this.#session.helloIsDue(this.#nowMs))
+      return this.#sendHelloAgain(link, this.#session.confirmReplies());
+    if (isIdle && this.#nowMs >= link.lastReplyMs + this.#options.pingMs)
+      return this.#sendHelloAgain(link, this.#session.pingFloor);
+
     const commands = this.#session.linesToSend(this.#nowMs).map((line) => `${line}\n`);
     const text = commands.join('') + (this.#usesCredit ? this.#credit.renew() : '');
     if (text !== '') this.#networkEffects.push({ kind: 'write', attempt: link.attempt, text });
   }
 
-  #sendHelloAgain(link: ReadyLink): void {
-    if (link.helloPending === 'yes') return;
+  #sendHelloAgain(link: ReadyLink, floor: number): void {
     link.helloPending = 'yes';
-    this.#sendHello(link.attempt);
+    this.#sendHello(link.attempt, floor);
   }
 
   #linkDueAtMs(): number {

@@ -1,11 +1,18 @@
 import { backoffMs } from './nodes.ts';
-import type { ClientEvent, ClientMachineOptions, ClientReply, CommandInput } from './client-types.ts';
+import {
+  defaultLimits,
+  type ClientEvent,
+  type ClientMachineOptions,
+  type ClientReply,
+  type CommandInput,
+} from './client-types.ts';
 import { idInReply } from './requests.ts';
 import {
   Outbox,
   changesLogin,
   loginEffect,
   needsConfirmedReplies,
+  readsMailbox,
   validateLine,
   type NumberedCommand,
   type WaitingCommand,
@@ -27,6 +34,12 @@ export type LinkAction =
   /** Disconnect from this node, because its output cannot be trusted. */
   | { readonly kind: 'disconnect'; readonly why: string };
 
+/**
+ * A client's first reply is confirmed by the next ping. The cluster takes an unknown client with a floor of 1
+ * for a new one, and must be able to tell that it has evicted this one.
+ */
+const FLOOR_OF_USED_CLIENT = 2;
+
 const NO_ACTION: LinkAction = { kind: 'none' };
 const GAVE_UP_NOT_RUN = 'Gave up: the service is unavailable. The command did not run.';
 const GAVE_UP_IN_DOUBT = 'Gave up waiting for the reply. The command may have run.';
@@ -39,6 +52,8 @@ const GAVE_UP_IN_DOUBT = 'Gave up waiting for the reply. The command may have ru
  * - It *confirms replies* with a `hello` line. Commands are numbered, and the cluster stores each reply, so
  *   that a resent command does not run twice. Once confirmed, the stored replies are discarded.
  * - It *acknowledges pushed messages* with a command of its own, so that they are not delivered again.
+ *
+ * Each receipt is an entry in the cluster's log. So the client sends one soon only if somebody waits for it.
  *
  * The login is "uncertain" while a command that may change it is unanswered. A command is "in doubt" if it
  * may have run, although no reply says so.
@@ -62,6 +77,8 @@ export class ClientSession {
   #acknowledgedBefore: WaitingCommand | null = null;
   /** The number of replies that no `hello` has confirmed yet. See also `#forceHello`. */
   #repliesSinceHello = 0;
+  /** A ping confirms only the replies below this number. See `pingFloor`. */
+  #confirmBelow = FLOOR_OF_USED_CLIENT;
 
   constructor(options: ClientMachineOptions, emit: (event: ClientEvent) => void) {
     this.#options = options;
@@ -72,6 +89,7 @@ export class ClientSession {
       options.saved?.login ?? null,
       // With this callback, a message counts as read only after `markRead`.
       options.acknowledge === 'when-read' ? (ids) => emit({ kind: 'withdrawn', ids }) : null,
+      options.saved?.device === true,
     );
     if (options.saved !== null) this.#outbox.restore(options.saved);
     if (this.#outbox.isChangingLogin) this.#shown.loginBecomesUncertain();
@@ -96,13 +114,29 @@ export class ClientSession {
     );
   }
 
-  helloSent(): void {
+  /** Returns the floor for a `hello` that confirms all replies so far. The caller must send it. */
+  confirmReplies(): number {
     this.#repliesSinceHello = 0;
+    this.#confirmBelow = Math.max(this.#confirmBelow, this.#outbox.lowestUnanswered);
+    return this.#outbox.lowestUnanswered;
+  }
+
+  /**
+   * The floor for a ping. Usually it repeats the last one, because a node logs a `hello` that raises it. It
+   * rises only for replies that should not wait for `helloIsDue`.
+   */
+  get pingFloor(): number {
+    return Math.min(this.#confirmBelow, this.#outbox.lowestUnanswered);
   }
 
   /** Makes a `hello` due at once, by raising the count of unconfirmed replies to its limit. */
   #forceHello(): void {
     this.#repliesSinceHello = this.#options.helloAfterReplies;
+  }
+
+  /** Has the pings confirm this command, as soon as all earlier ones are answered too. */
+  #confirmSoon({ number }: NumberedCommand): void {
+    this.#confirmBelow = Math.max(this.#confirmBelow, number + 1);
   }
 
   /** Validates a user's command and queues it, or emits `refused`. Events call the request ID `ticket`. */
@@ -179,7 +213,7 @@ export class ClientSession {
       return;
     }
     const novelty = isConversationLine(message)
-      ? this.#shown.recordDevicePush(id, nowMs)
+      ? this.#shown.recordDevicePush(id, nowMs, message.conversation.startsWith('#') ? 'room' : 'direct')
       : this.#shown.recordPush(id, nowMs);
     if (novelty === 'new') this.#emit({ kind: 'message', message });
   }
@@ -197,6 +231,7 @@ export class ClientSession {
   resetSession(nowMs: number): void {
     const wasLoggedInAs = this.#shown.login;
     const inDoubt = this.#outbox.resetSession();
+    this.#confirmBelow = FLOOR_OF_USED_CLIENT;
     const text = "The client's session has expired. The command may have run, and will not be retried.";
     for (const command of inDoubt) this.#replyToUser(command, 'expired', text);
     this.#settleLogin({ kind: 'changed', login: null }, nowMs);
@@ -232,9 +267,7 @@ export class ClientSession {
    * overdue work is waiting for the connection or a reply.
    */
   wakeAtMs(nowMs: number): number {
-    const { waitingSinceMs } = this.#shown;
-    const acknowledgeAtMs = waitingSinceMs === null ? Infinity : waitingSinceMs + this.#options.ackAfterMs;
-    const times = [this.#firstDeadlineMs, acknowledgeAtMs, this.#outbox.retryAtMs ?? Infinity];
+    const times = [this.#firstDeadlineMs, this.#acknowledgeAtMs, this.#outbox.retryAtMs ?? Infinity];
     return Math.min(...times.filter((atMs) => atMs > nowMs));
   }
 
@@ -297,11 +330,19 @@ export class ClientSession {
   }
 
   #acknowledgementIsDue(nowMs: number): boolean {
-    const { waitingSinceMs, unacknowledged } = this.#shown;
+    const { waitingSinceMs, unacknowledged, isUrgent } = this.#shown;
     if (waitingSinceMs === null || this.#outbox.isAcknowledging) return false;
+
+    const { ackAfterMessages, ackAfterRoomLines = defaultLimits.ackAfterRoomLines } = this.#options;
     return (
-      unacknowledged >= this.#options.ackAfterMessages || nowMs >= waitingSinceMs + this.#options.ackAfterMs
+      unacknowledged >= (isUrgent ? ackAfterMessages : ackAfterRoomLines) || nowMs >= this.#acknowledgeAtMs
     );
+  }
+
+  /** When an acknowledgement is due without further messages. Lines of rooms wait for any length of time. */
+  get #acknowledgeAtMs(): number {
+    const { waitingSinceMs, isUrgent } = this.#shown;
+    return waitingSinceMs !== null && isUrgent ? waitingSinceMs + this.#options.ackAfterMs : Infinity;
   }
 
   #scheduleRetry(command: NumberedCommand, code: string, text: string, nowMs: number): void {
@@ -317,6 +358,7 @@ export class ClientSession {
   #onFinalReply(command: NumberedCommand, code: string, text: string, nowMs: number): LinkAction {
     this.#repliesSinceHello += 1;
     this.#outbox.settle(command);
+    if (readsMailbox(command.line)) this.#confirmSoon(command);
 
     if (command.purpose.kind === 'acknowledge') {
       const acknowledgement = command.purpose.what;
@@ -390,6 +432,7 @@ export class ClientSession {
     this.#replyToUser(command, code, text);
     // The `hello` confirms this command's number, and the cluster will never execute the command after that.
     this.#forceHello();
+    this.#confirmSoon(command);
 
     if (!changesLogin(command.line)) return 'done';
     const inDoubt = code === 'unknown';

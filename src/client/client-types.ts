@@ -7,6 +7,7 @@
  * delivering it.
  */
 
+import { ACK_AFTER_ROOM_LINES } from '../chat/text/receipts.ts';
 import type { SavedState } from './saved-state.ts';
 import type { PushedMessage } from './server-line.ts';
 
@@ -96,7 +97,7 @@ export interface ClientLimits {
    * `commandTimeoutMs`.
    */
   readonly silenceMs: number;
-  /** How often an idle connection is checked. */
+  /** The client checks its node after this long without a reply. */
   readonly pingMs: number;
   /** A connection that lasts this long resets the backoff, so the next failure is retried at once. */
   readonly stableMs: number;
@@ -109,9 +110,14 @@ export interface ClientLimits {
   /** The delay before a temporarily refused command is resent. It doubles from the minimum to the maximum. */
   readonly retryMinMs: number;
   readonly retryMaxMs: number;
-  /** Shown messages are acknowledged after this delay, or once this many have accumulated. */
+  /** Shown direct messages are acknowledged after this delay, or once this many have accumulated. */
   readonly ackAfterMs: number;
   readonly ackAfterMessages: number;
+  /**
+   * Shown lines of rooms are acknowledged once this many have accumulated (default 128), with a direct
+   * message, or before `bye`. Until then, the client remembers their IDs, so none is shown twice.
+   */
+  readonly ackAfterRoomLines?: number;
   /**
    * After this many replies, the client confirms them with a `hello`, so that the cluster can discard its
    * copies.
@@ -124,7 +130,7 @@ export interface ClientLimits {
   readonly maxReplaced: number;
 }
 
-export const defaultLimits: ClientLimits = {
+export const defaultLimits: Required<ClientLimits> = {
   maxWaiting: 1_000,
   maxInFlight: 256,
   // The nodes' 8 KiB, less room for the tag with the command's number (`#17|`) and the line ending.
@@ -141,6 +147,7 @@ export const defaultLimits: ClientLimits = {
   retryMaxMs: 2_000,
   ackAfterMs: 100,
   ackAfterMessages: 64,
+  ackAfterRoomLines: ACK_AFTER_ROOM_LINES,
   helloAfterReplies: 64,
   maxReplaced: 5,
 };

@@ -39,8 +39,8 @@ export interface ReadyLink {
   readonly sinceMs: number;
   /** Whether a later `hello`, which also serves as a ping, is unanswered. */
   helloPending: 'yes' | 'no';
-  /** When the node last sent anything. */
-  lastContactMs: number;
+  /** When the node last replied. Pushed lines do not count, because they do not show that it can be heard. */
+  lastReplyMs: number;
   /** When the reply timeout started. That is the time of the last reply, or of the first request after it. */
   answeredAtMs: number;
 }
@@ -64,7 +64,7 @@ export function dueAtMs(
     case 'greeting':
       return link.untilMs;
     case 'ready':
-      return awaitsReply ? link.answeredAtMs + silenceMs : link.lastContactMs + pingMs;
+      return awaitsReply ? link.answeredAtMs + silenceMs : link.lastReplyMs + pingMs;
     case 'resting':
     case 'stopped':
       return Infinity;

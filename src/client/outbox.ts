@@ -86,6 +86,9 @@ export function needsConfirmedReplies(line: string): boolean {
   return kind === 'delete' || kind === 'bye';
 }
 
+/** Whether the reply to a command has messages from the mailbox, which count as read once it is confirmed. */
+export const readsMailbox = (line: string): boolean => /^\s*4\s*(?:\||$)/.test(line);
+
 /** A user command that was never sent, and so has no number yet. */
 export interface WaitingCommand {
   /** The caller's ID for the request; null for a command restored from an earlier run. */

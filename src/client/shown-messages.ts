@@ -31,6 +31,9 @@ export interface Acknowledgement {
  * acknowledged only if it was certainly pushed for that login, on this connection. That excludes messages
  * that arrive while the login is "uncertain", because a command that may change it is unanswered.
  *
+ * An acknowledgement is "urgent" if it covers a direct message, which waits in the mailbox until then. One of
+ * only lines of rooms merely moves the position from which the device resumes.
+ *
  * By default, a message counts as read as soon as it was shown. With explicit reads, the user calls
  * `markRead` for each. An unread message is neither acknowledged nor saved, so that it is delivered again if
  * the program dies. If the login ends first, it is "withdrawn", and returns to the account's mailbox in the
@@ -47,6 +50,10 @@ export class ShownMessages {
   readonly #shown: Set<number>;
   /** The IDs that may be acknowledged, in the order in which they were pushed. */
   readonly #acknowledgeable = new Set<number>();
+  /** Those of `#acknowledgeable` that are not urgent. */
+  readonly #canWait = new Set<number>();
+  /** Whether the node has skipped lines, and has pushed no line of a room since. */
+  #isAfterGap = false;
   #waitingSinceMs: number | null = null;
   #login: string | null;
   /**
@@ -59,17 +66,22 @@ export class ShownMessages {
   /** The IDs of messages that were shown, but not read yet. */
   readonly #unread = new Set<number>();
   readonly #onWithdrawn: ((ids: readonly number[]) => void) | null;
+  /** Whether the IDs in `#shown` were pushed to a device. */
+  #isDevice: boolean;
 
   /**
    * @param shown the IDs that an earlier run saved.
    * @param onWithdrawn turns on explicit reads, and is called with the messages that are withdrawn. Pass null
    * if a message counts as read once it was shown.
+   * @param isDevice whether that run was a device.
    */
   constructor(
     shown: readonly number[],
     login: string | null,
     onWithdrawn: ((ids: readonly number[]) => void) | null = null,
+    isDevice = false,
   ) {
+    this.#isDevice = isDevice;
     this.#shown = new Set(shown);
     this.#login = login;
     // Without explicit reads, all lines up to the newest saved ID were shown, so the cursor starts there.
@@ -103,11 +115,30 @@ export class ShownMessages {
    * Records a message or event pushed to a device, and returns whether it is new. These arrive in order of
    * ID, so one at or below the cursor was already shown or was left out on purpose.
    */
-  recordDevicePush(id: number, nowMs: number): 'new' | 'shown-before' {
+  recordDevicePush(id: number, nowMs: number, from: 'room' | 'direct' = 'direct'): 'new' | 'shown-before' {
+    this.#isDevice = true;
+
     // Adding the ID first makes `recordPush` report it as shown before.
     if (id <= this.#cursor.last) this.#shown.add(id);
     else this.#cursor = { ...this.#cursor, last: id };
-    return this.recordPush(id, nowMs);
+
+    // Lines of rooms may have waited for hours. The delay of an urgent acknowledgement begins only now.
+    const canWait = from === 'room' && !this.#isAfterGap;
+    if (!canWait && !this.isUrgent && this.#waitingSinceMs !== null) this.#waitingSinceMs = nowMs;
+    // Direct messages are pushed from within a gap too, but a line of a room lies behind it.
+    if (from === 'room') this.#isAfterGap = false;
+
+    const novelty = this.recordPush(id, nowMs);
+    if (canWait && this.#acknowledgeable.has(id)) this.#canWait.add(id);
+    return novelty;
+  }
+
+  /**
+   * Called when the node skips lines, because the device is far behind. The next acknowledgement is urgent,
+   * or each reconnect would skip again, and also lines that are new by then.
+   */
+  linesSkipped(): void {
+    this.#isAfterGap = true;
   }
 
   /** Records a pushed message, and returns whether it is new. */
@@ -153,8 +184,11 @@ export class ShownMessages {
 
     const previousLogin = this.#login;
     this.#login = outcome.login;
-    if (outcome.login !== null && outcome.login !== this.#cursor.login)
+    if (outcome.login !== null && outcome.login !== this.#cursor.login) {
+      // Two accounts can get the same line of a room, so a device must not skip what the other one was shown.
+      if (this.#isDevice && this.#cursor.login !== null) this.#forgetReadUpTo(Infinity);
       this.#cursor = { login: outcome.login, last: NO_MESSAGE };
+    }
     this.#clearAcknowledgeable();
 
     // After a switch of accounts, a message may belong to either. Without an earlier login, all messages
@@ -183,6 +217,11 @@ export class ShownMessages {
     return Math.max(0, this.#acknowledgeable.size - this.#unread.size);
   }
 
+  /** Whether somebody may be waiting for the next acknowledgement. */
+  get isUrgent(): boolean {
+    return this.#acknowledgeable.size > this.#canWait.size;
+  }
+
   /** When the oldest acknowledgeable message began waiting; null if there is none. */
   get waitingSinceMs(): number | null {
     return this.#waitingSinceMs;
@@ -203,8 +242,11 @@ export class ShownMessages {
   }
 
   /** Called when the cluster accepts the acknowledgement. It will not push these messages again. */
-  acknowledged({ covers }: Acknowledgement, nowMs: number): void {
+  acknowledged({ id: upTo, covers }: Acknowledgement, nowMs: number): void {
     for (const id of covers) this.#shown.delete(id);
+    // A device resumes after this ID. That also covers the lines that an earlier connection has shown, and
+    // that were not pushed again because they were deleted or skipped.
+    if (this.#isDevice) this.#forgetReadUpTo(upTo);
     this.#removeAcknowledgeable(covers, nowMs);
   }
 
@@ -238,14 +280,22 @@ export class ShownMessages {
     return 'some';
   }
 
+  #forgetReadUpTo(upTo: number): void {
+    for (const id of this.#shown) if (id <= upTo && !this.#unread.has(id)) this.#shown.delete(id);
+  }
+
   #removeAcknowledgeable(covers: readonly number[], nowMs: number): void {
-    for (const id of covers) this.#acknowledgeable.delete(id);
+    for (const id of covers) {
+      this.#acknowledgeable.delete(id);
+      this.#canWait.delete(id);
+    }
     if (this.#acknowledgeable.size === 0) this.#clearAcknowledgeable();
     else this.#waitingSinceMs = nowMs;
   }
 
   #clearAcknowledgeable(): void {
     this.#acknowledgeable.clear();
+    this.#canWait.clear();
     this.#waitingSinceMs = null;
   }
 
@@ -265,6 +315,7 @@ export class ShownMessages {
       if (this.#shown.size <= MAX_REMEMBERED || this.#unread.has(oldest)) return;
       this.#shown.delete(oldest);
       this.#acknowledgeable.delete(oldest);
+      this.#canWait.delete(oldest);
     }
   }
 }
