@@ -227,8 +227,9 @@ export class Feed {
     if (!isOwn) this.#write(line);
 
     // `Receipts` asks for proof of delivery soonest for direct messages.
-    const senderKind = line.conversation.startsWith('#') ? 'others' : 'direct';
-    this.receipts.recordSent(line.id, this.#session.isMe(line.from) ? 'own' : senderKind);
+    const isRoomLine = line.conversation.startsWith('#');
+    const senderKind = isRoomLine ? 'others' : 'direct';
+    this.receipts.recordSent(line.id, this.#session.isMe(line.from) ? 'own' : senderKind, isRoomLine);
   }
 
   #write(line: Line): void {

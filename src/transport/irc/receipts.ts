@@ -1,5 +1,6 @@
 import { NO_MESSAGE } from '../../chat/ids.ts';
 import { mentions } from '../../chat/text/mentions.ts';
+import { ACK_AFTER_ROOM_LINES } from '../../chat/text/receipts.ts';
 import { MAX_READ_ENTRIES, NOTHING_READ, isUnread } from '../../chat/text/unread.ts';
 import type { Line } from '../../chat/views/conversation-types.ts';
 import { VERSION_WITH } from '../../chat/version-table.ts';
@@ -28,6 +29,9 @@ const PING_PREFIX = 'upto-';
  * For example, lines 41 to 43 are sent, followed by `PING upto-43`. The client answers `PONG upto-43`, and
  * the chat is told that everything up to 43 has arrived.
  *
+ * An acknowledgement is an entry in the log. It is postponed for lines of rooms, but only if the client's next
+ * connection would not get them again anyway. Other IRC clients cannot recognize a repeated line.
+ *
  * The class also marks confirmed mentions as read in Activity, the user's list of mentions and replies.
  */
 export class Receipts {
@@ -39,6 +43,10 @@ export class Receipts {
   #othersUpTo = NO_MESSAGE;
   /** The ID of the last direct message sent that is from another user. */
   #directUpTo = NO_MESSAGE;
+  /** How many lines of rooms were sent since the last acknowledgement; Infinity if any other line was. */
+  #unacknowledgedLines = 0;
+  /** Whether confirmed lines have not been acknowledged yet. */
+  #isPostponed = false;
   /** Lines from this ID on are not acknowledged. See `holdFrom`. */
   #heldFrom = Infinity;
   /** The last tick at which no line was unconfirmed. */
@@ -66,6 +74,8 @@ export class Receipts {
     // account's lines.
     this.#pingedUpTo = null;
     this.#mentionIds = [];
+    this.#unacknowledgedLines = 0;
+    this.#isPostponed = false;
   }
 
   /**
@@ -108,9 +118,11 @@ export class Receipts {
 
   /**
    * Records that all lines up to this one were sent. `whose` is the most urgent kind among them: `direct`
-   * messages, the lines of `others` in rooms, or the user's `own`.
+   * messages, the lines of `others` in rooms, or the user's `own`. `isRoomLine` is set for a single line of a
+   * room.
    */
-  recordSent(upTo: number, whose: 'own' | 'others' | 'direct'): void {
+  recordSent(upTo: number, whose: 'own' | 'others' | 'direct', isRoomLine = false): void {
+    this.#unacknowledgedLines += isRoomLine ? 1 : Infinity;
     this.#sentUpTo = Math.max(this.#sentUpTo, upTo);
     if (whose !== 'own') this.#othersUpTo = this.#sentUpTo;
     if (whose === 'direct') this.#directUpTo = this.#sentUpTo;
@@ -144,6 +156,9 @@ export class Receipts {
 
   tick(nowMs: number): void {
     this.#markMention();
+    // The client may have turned `chathistory` off.
+    if (!this.#canPostpone) this.acknowledgePostponed();
+
     if (this.isAllConfirmed) this.#allConfirmedAtMs = nowMs;
     else if (this.#canSkipPing) {
       this.#confirm(this.#sentUpTo);
@@ -163,12 +178,32 @@ export class Receipts {
     return capabilities.has('draft/chathistory') && this.#directUpTo <= this.#confirmedUpTo;
   }
 
+  /**
+   * Whether the acknowledgement of room lines can wait. The feed of a client with `chathistory` begins at the
+   * newest line, whatever was acknowledged. A guest may switch accounts, and its IDs would then acknowledge
+   * the other account's messages.
+   */
+  get #canPostpone(): boolean {
+    const { person, capabilities } = this.#session;
+    return person?.isGuest === false && capabilities.has('draft/chathistory');
+  }
+
   #confirm(upTo: number): void {
     this.#confirmedUpTo = upTo;
-    const received = Math.min(upTo, this.#heldFrom - 1);
-    // Command `6` of the chat's own protocol acknowledges the lines up to this ID.
-    if (received > 0) this.#session.requestInBackground(`6|${received}`);
+    this.#isPostponed = true;
+    if (!this.#canPostpone || this.#unacknowledgedLines >= ACK_AFTER_ROOM_LINES) this.acknowledgePostponed();
     this.#markMention();
+  }
+
+  /** Acknowledges the confirmed lines, unless that is done. Call it also before the connection ends. */
+  acknowledgePostponed(): void {
+    if (!this.#isPostponed) return;
+    this.#isPostponed = false;
+    if (this.isAllConfirmed) this.#unacknowledgedLines = 0;
+
+    // Command `6` of the chat's own protocol acknowledges the lines up to this ID.
+    const received = Math.min(this.#confirmedUpTo, this.#heldFrom - 1);
+    if (received > 0) this.#session.requestInBackground(`6|${received}`);
   }
 
   /**

@@ -444,7 +444,10 @@ export class IrcSession {
     const { person, formerGuest, context } = this;
     context.localClients.close(this);
 
-    if (person?.isGuest === false) recordQuit(this, person, why);
+    if (person?.isGuest === false) {
+      this.feed.receipts.acknowledgePostponed();
+      recordQuit(this, person, why);
+    }
 
     // Until the login of a switch has succeeded, `person` and `formerGuest` are the same guest.
     const guests: Person[] = [];
