@@ -6,7 +6,18 @@
 
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { firstId } from './history.ts';
-import { MAX_COUNTED, isCountable, keyOf, linesOf, marksAllRead, type Conversation } from './conversation.ts';
+import type { ChatState } from './chat-state.ts';
+import {
+  MAX_COUNTED,
+  isCountable,
+  isDirectOrGroup,
+  isText,
+  keyOf,
+  linesOf,
+  marksAllRead,
+  mentionsUser,
+  type Conversation,
+} from './conversation.ts';
 
 /** The part of a conversation that is on the screen, as message IDs. */
 export interface VisibleRange {
@@ -41,6 +52,25 @@ export const othersMessagesAfter = (
   (conversation.excerpt ?? conversation).pages.flatMap(({ lines }) =>
     lines.filter((line) => line.id > id && isCountable(line) && keyOf(line.from) !== keyOf(me)),
   );
+
+/**
+ * Whether the cluster may learn late that the user has read up to this line. That holds for plain messages
+ * that arrive in a room while the user is watching it. Anything that could notify must be marked at once, or
+ * the user's other devices would announce it.
+ */
+export function canMarkLate(state: ChatState, conversation: Conversation, upTo: number): boolean {
+  const { name, unread, notify, readUpTo } = conversation;
+  if (isDirectOrGroup(state, name) || notify === 'all' || unread > 0) return false;
+
+  // The read mark does not cover a comment, which is a reply that appears only in its thread.
+  const lines = linesOf(conversation).filter(
+    ({ id, isComment }) => id > readUpTo && id <= upTo && isComment !== true,
+  );
+  // Checking for `@` also catches `@here`, which is no mention but is listed in Activity.
+  const isPlain = (line: ConversationLine): boolean =>
+    isText(line) && line.about === 0 && !line.text.includes('@') && !mentionsUser(state, line.text);
+  return lines.length > 0 && lines.every(isPlain);
+}
 
 /** Whether an unread message may lie before this line. The read mark must not pass over it. */
 export function hasUnreadBefore(conversation: Conversation, id: number, me: string): boolean {

@@ -4,6 +4,9 @@
  * is `unreadFrom`; 0 means no such marking. The commands are:
  * - `read|NAME|ID` moves the read mark. With `|seen`, it also clears the marking as unread.
  * - `unread|ID` sets the marking as unread.
+ *
+ * Each command is an entry in the cluster's log, and every user who watches a room would send one for every
+ * line. So the page shows such a mark at once, but "holds" its command, which later marks replace.
  */
 
 import type { ClientReply } from '../../../client/client-types.ts';
@@ -13,11 +16,21 @@ import { withConversation, type ChatState } from '../model/chat-state.ts';
 import { isForMe, isRoom, keyOf, loadedLine, type Conversation } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import { unreadLines, withRead } from '../model/history.ts';
-import { hasUnreadBefore, othersMessagesAfter, type VisibleRange } from '../model/reading.ts';
+import { canMarkLate, hasUnreadBefore, othersMessagesAfter, type VisibleRange } from '../model/reading.ts';
 import type { Store } from './store.ts';
 
 /** Finds the resulting read mark in the reply to `read`. */
 const STORED_MARK = /up to message (\d+)/;
+
+/** The longest time for which a command is held. The user's other devices show its lines as unread so long. */
+export const HOLD_MARK_MS = 30_000;
+
+/** A read mark that the cluster has not been told of yet. */
+interface HeldMark {
+  readonly name: string;
+  upTo: number;
+  readonly timer: ReturnType<typeof setTimeout>;
+}
 
 /** Moves the account's read marks, and keeps the unread counts in step with them. */
 export class ReadMarks {
@@ -34,6 +47,8 @@ export class ReadMarks {
    * does seeing its lines clear that marking. One that the user marks while it is open stays unread.
    */
   #reopened: string | null = null;
+  /** There is at most one, because the user watches one conversation at a time. */
+  #held: HeldMark | null = null;
 
   /**
    * @param loadCounts reloads the counts from the cluster, which include messages that are not loaded here.
@@ -63,7 +78,10 @@ export class ReadMarks {
 
     const staysUnread = conversation.unreadFrom > 0 && this.#reopened !== keyOf(name);
     if (staysUnread || last <= conversation.readUpTo || hasUnreadBefore(conversation, from, this.#me)) return;
-    if (conversation.unreadFrom === 0) return this.#moveMark(conversation, last, `read|${name}|${last}`);
+    if (conversation.unreadFrom === 0) {
+      if (canMarkLate(this.#state.value, conversation, last)) return this.#holdMark(conversation, last);
+      return this.#moveMark(conversation, last, `read|${name}|${last}`);
+    }
 
     // The conversation was marked as unread, so the cluster's read mark is further on. This moves the marking
     // to the next unseen message, and clears it if there is none (0). In an excerpt of older history, that
@@ -81,6 +99,15 @@ export class ReadMarks {
     const conversation = this.#conversation(name);
     if (conversation !== undefined && (conversation.unread > 0 || conversation.unreadFrom > 0))
       this.#moveMark(conversation, conversation.last, `read|${name}|${conversation.last}|seen`);
+  }
+
+  /**
+   * Sends the held mark, if there is one. Call it when the user stops watching the conversation, and before
+   * any request that depends on the cluster's read marks.
+   */
+  flush(): void {
+    const held = this.#release();
+    if (held !== null) this.#enqueue(held.name, `read|${held.name}|${held.upTo}`);
   }
 
   /** Applies a read mark that the cluster has reported. Any device may have moved it. */
@@ -138,13 +165,43 @@ export class ReadMarks {
    */
   #moveMark(conversation: Conversation, id: number, command: string, unreadFrom = 0): void {
     const { name } = conversation;
+    // The command covers a mark that is held for the same conversation.
+    if (this.#held?.name === name) this.#release();
+
+    this.#showMark(conversation, id, unreadFrom);
+    this.#enqueue(name, command);
+  }
+
+  /** Moves the read mark to `upTo` in the state at once, and holds the command for it. */
+  #holdMark(conversation: Conversation, upTo: number): void {
+    const { name } = conversation;
+    if (this.#held?.name !== name) this.flush();
+    // Later marks do not restart the timer, or a busy room would never be marked.
+    this.#held ??= { name, upTo, timer: setTimeout(() => this.flush(), HOLD_MARK_MS) };
+    this.#held.upTo = upTo;
+
+    this.#showMark(conversation, upTo, 0);
+  }
+
+  /** Stops holding the mark, and returns it. */
+  #release(): HeldMark | null {
+    const held = this.#held;
+    this.#held = null;
+    clearTimeout(held?.timer);
+    return held;
+  }
+
+  #showMark(conversation: Conversation, id: number, unreadFrom: number): void {
+    const { name } = conversation;
     this.#state.change((state) =>
       withMentionCounts(
         withConversation(state, name, () => ({ ...withRead(conversation, id, this.#me), unreadFrom })),
       ),
     );
     this.recount(name);
+  }
 
+  #enqueue(name: string, command: string): void {
     const isInFlight = this.#queuedCommands.has(name);
     this.#queuedCommands.set(name, command);
     if (!isInFlight) void this.#send(name);
@@ -163,6 +220,9 @@ export class ReadMarks {
       line = this.#queuedCommands.get(name);
     }
     this.#queuedCommands.delete(name);
+
+    // The page's mark is further on for a good reason, and is checked once it has been sent.
+    if (this.#held?.name === name) return;
 
     // The cluster's mark stops at the conversation's last line, and the lines that were read may be gone.
     const storedMark = Number(STORED_MARK.exec(replyText)?.[1] ?? Infinity);
