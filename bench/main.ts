@@ -36,6 +36,7 @@ import { roomsReport } from './rooms/rooms-report.ts';
 import { runRooms, type RoomsOptions } from './rooms/run-rooms.ts';
 import { ClusterSystem } from './system/cluster-system.ts';
 import type { LoadKindName } from './system/system.ts';
+import { addTeamCommand } from './team/command.ts';
 import { runTurns, type Contender } from './turns/run-turns.ts';
 import { SLOW_DISKS, slowDiskEnvironment, type SlowDisk } from './turns/slow-disks.ts';
 import { turnsReport } from './turns/turns-report.ts';
@@ -55,6 +56,7 @@ interface LoadFlags {
 interface FailoverFlags {
   readonly trials: number;
   readonly blows: readonly Fault[];
+  readonly heartbeatMs?: number;
   readonly json?: string;
 }
 
@@ -164,10 +166,15 @@ export async function main(argv: readonly string[]): Promise<void> {
         .argParser(parseFaults)
         .default(Object.keys(FAULTS) as Fault[]),
     )
+    .option(
+      '--heartbeat-ms <n>',
+      'of the leader; raises the election timeout to three times that',
+      parseCount,
+    )
     .option('--json <file>', 'all figures, for machines')
-    .action(async ({ trials, blows, json }: FailoverFlags) => {
+    .action(async ({ trials, blows, heartbeatMs, json }: FailoverFlags) => {
       const results: FailoverResult[] = [];
-      for (const blow of blows) results.push(await runFailover(blow, trials, say));
+      for (const blow of blows) results.push(await runFailover(blow, trials, say, heartbeatMs));
       printResult(failoverReport(results, circumstances()), results, json);
     });
   program
@@ -327,6 +334,11 @@ export async function main(argv: readonly string[]): Promise<void> {
     .description('how often nodes wake up, and what they use, while nobody writes')
     .option('--people <n>', 'connected to each node, and silent', parseCount, 5)
     .option('--seconds <n>', 'counted, after the cluster has come to rest', parseCount, 30)
+    .option(
+      '--heartbeat-ms <n>',
+      'of the leader; raises the election timeout to three times that',
+      parseCount,
+    )
     .option('--json <file>', 'all figures, for machines')
     .action(async ({ json, ...options }: IdleFlags) => {
       const rows = await runIdle({ ...options, say });
@@ -367,6 +379,7 @@ export async function main(argv: readonly string[]): Promise<void> {
       },
     );
   addPeersCommand(program, say, printResult);
+  addTeamCommand(program, say, printResult);
   addReleaseCommands(program, say);
   await program.parseAsync([...argv]);
 }

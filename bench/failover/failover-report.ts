@@ -1,6 +1,6 @@
 import type { Circumstances } from '../circumstances.ts';
 import { figure, markdownTable } from '../report/table.ts';
-import { median } from '../load/summary.ts';
+import { median, quantile } from '../load/summary.ts';
 import { PROBE_EVERY_MS } from './prober.ts';
 import { FAULTS, type FailoverResult } from './run-failover.ts';
 
@@ -48,9 +48,4 @@ export function histogram(silencesMs: readonly number[]): readonly string[] {
       `${name.padStart(10)} ${String(count).padStart(4)} ${'█'.repeat(Math.ceil((count / maxCount) * BAR_WIDTH))}`,
     ];
   });
-}
-
-function quantile(values: readonly number[], q: number): number {
-  const sorted = values.toSorted((a, b) => a - b);
-  return sorted[Math.min(sorted.length - 1, Math.ceil(q * sorted.length) - 1)] ?? Number.NaN;
 }

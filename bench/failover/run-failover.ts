@@ -42,8 +42,9 @@ export async function runFailover(
   blow: Fault,
   trials: number,
   say: (line: string) => void,
+  heartbeatMs?: number,
 ): Promise<FailoverResult> {
-  const system = await ClusterSystem.start();
+  const system = await ClusterSystem.start({ heartbeatMs });
   try {
     const prober = await Prober.start(system.config.nodes.map(({ client }) => client));
     const silencesMs: number[] = [];

@@ -10,6 +10,7 @@ export interface IdleOptions {
   readonly seconds: number;
   /** Idle connections on each node. */
   readonly people: number;
+  readonly heartbeatMs?: number;
   readonly say: (line: string) => void;
 }
 
@@ -26,8 +27,13 @@ export interface IdleRow {
 const REST_MS = 15_000;
 
 /** Measures the wake-ups and CPU time of an idle cluster's nodes. */
-export async function runIdle({ seconds, people, say }: IdleOptions): Promise<readonly IdleRow[]> {
-  const system = await ClusterSystem.start();
+export async function runIdle({
+  seconds,
+  people,
+  heartbeatMs,
+  say,
+}: IdleOptions): Promise<readonly IdleRow[]> {
+  const system = await ClusterSystem.start({ heartbeatMs });
   const open: LineConnection[] = [];
   try {
     const { nodes } = system.config;

@@ -3,11 +3,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { findFreePorts } from '../../src/cli/node/preflight.ts';
 import type { ClusterConfig } from '../../src/config/cluster-config.ts';
+import { TimingsSchema } from '../../src/config/limits-schema.ts';
 import { loadConfig } from '../../src/config/load-config.ts';
 import { SECRET_FILE_NAME, writeSecretFile } from '../../src/secrets/secret-file.ts';
 import { newSecret } from '../../src/secrets/cluster-keys.ts';
 
 const PORTS_PER_NODE = 4;
+/** A node refuses an election timeout of fewer heartbeats. */
+const MIN_HEARTBEATS_PER_TIMEOUT = 3;
 
 /** Raised so that no run hits a limit. Timings and durability settings stay at their defaults. */
 export const RAISED_LIMITS = {
@@ -34,12 +37,13 @@ export interface BenchFolder {
 
 /**
  * `storage` overrides the default storage settings. `peers` chooses whether traffic between nodes is
- * encrypted.
+ * encrypted. `heartbeatMs` replaces the default heartbeat.
  */
 export async function makeBenchFolder(
   nodeCount: number,
   storage: Readonly<Record<string, number>> = {},
   peers: 'plain' | 'encrypted' = 'plain',
+  heartbeatMs?: number,
 ): Promise<BenchFolder> {
   const ports = await findFreePorts(nodeCount * PORTS_PER_NODE);
   const addressOf = (index: number): string => `127.0.0.1:${ports[index] ?? 0}`;
@@ -58,7 +62,7 @@ export async function makeBenchFolder(
   const secretFile = peers === 'plain' ? null : join(path, SECRET_FILE_NAME);
   if (secretFile !== null)
     writeSecretFile(secretFile, { secrets: [newSecret()], plainPeers: 'refused', operators: [] });
-  const timings = process.env['CONCLAVE_BENCH_BUSY'] === undefined ? {} : PATIENT_TIMINGS;
+  const timings = timingsFor(heartbeatMs);
   const written = { dataDir: './data', nodes, timings, storage, limits: RAISED_LIMITS, secretFile };
   writeFileSync(file, JSON.stringify(written, null, 2));
   return {
@@ -66,4 +70,14 @@ export async function makeBenchFolder(
     config: loadConfig(file),
     remove: () => rmSync(path, { recursive: true, force: true, maxRetries: 5 }),
   };
+}
+
+/** The timings that differ from the defaults. A slow heartbeat raises the election timeout as far as it must. */
+function timingsFor(heartbeatMs: number | undefined): Readonly<Record<string, number>> {
+  const timings = process.env['CONCLAVE_BENCH_BUSY'] === undefined ? {} : PATIENT_TIMINGS;
+  if (heartbeatMs === undefined) return timings;
+
+  const usualTimeoutMs = TimingsSchema.parse(timings).electionTimeoutMs;
+  const electionTimeoutMs = Math.max(usualTimeoutMs, MIN_HEARTBEATS_PER_TIMEOUT * heartbeatMs);
+  return { ...timings, heartbeatMs, electionTimeoutMs };
 }

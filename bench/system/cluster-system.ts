@@ -19,6 +19,8 @@ export interface ClusterStart {
   readonly storage?: Readonly<Record<string, number>>;
   /** Whether traffic between nodes is encrypted. */
   readonly peers?: 'plain' | 'encrypted';
+  /** Replaces the default interval of the leader's heartbeats. */
+  readonly heartbeatMs?: number | undefined;
   /** The file `bin/conclave.js` of another release. */
   readonly program?: string;
   /** V8 flags that follow the release's own, and therefore override them. */
@@ -46,12 +48,13 @@ export class ClusterSystem implements System {
     nodes = 3,
     storage = {},
     peers = 'plain',
+    heartbeatMs,
     program,
     extraFlags = [],
     signal,
   }: ClusterStart = {}): Promise<ClusterSystem> {
     const releaseFlags = program === undefined ? NODE_FLAGS : await flagsOf(program);
-    const folder = await makeBenchFolder(nodes, storage, peers);
+    const folder = await makeBenchFolder(nodes, storage, peers, heartbeatMs);
     const logLines: string[] = [];
     const cluster = new LocalCluster({
       config: folder.config,

@@ -1,0 +1,76 @@
+/*
+ * Runs chat pages in this process, with real time and real WebSockets. It sets the few globals that a page
+ * needs of a browser, and never restores them.
+ */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { options as preactOptions } from 'preact';
+import { WebSocket } from 'ws';
+import { formatAddress } from '../../src/config/address.ts';
+import type { NodeConfig } from '../../src/config/cluster-config.ts';
+import { Page } from '../../test/web/chat/reload/page.ts';
+import type { Surroundings } from './team.ts';
+
+const POLL_EVERY_MS = 5;
+const GIVE_UP_MS = 120_000;
+
+const doNothing = (): void => undefined;
+
+/** A browser's WebSocket does not throw if nobody listens for errors. `close` follows each one. */
+class BrowserWebSocket extends WebSocket {
+  constructor(url: string) {
+    super(url);
+    this.on('error', doNothing);
+  }
+}
+
+/** The users are spread evenly over the nodes. All waits reject once `signal` aborts. */
+export function realSurroundings(nodes: readonly NodeConfig[], signal: AbortSignal): Surroundings {
+  const siteNodes = nodes.map(({ id, http }) => ({ id, url: `http://${formatAddress(http)}` }));
+  const nodesElement = { getAttribute: () => JSON.stringify(siteNodes) };
+  setGlobals({
+    WebSocket: BrowserWebSocket,
+    // Each user has a browser of their own, so no page hears another.
+    BroadcastChannel: class {
+      addEventListener = doNothing;
+      postMessage = doNothing;
+    },
+    document: {
+      visibilityState: 'visible',
+      hasFocus: () => true,
+      querySelector: (selector: string) => (selector.includes('conclave-nodes') ? nodesElement : null),
+      addEventListener: doNothing,
+    },
+    navigator: {},
+    localStorage: undefined,
+    isSecureContext: false,
+    addEventListener: doNothing,
+    removeEventListener: doNothing,
+  });
+  // `page.tsx` sets the same option.
+  preactOptions.requestAnimationFrame = queueMicrotask;
+
+  return {
+    load(user, storages) {
+      // A page connects to the node that has served it.
+      setGlobals({ location: new URL(siteNodes[user % siteNodes.length]!.url) });
+      return Page.load(storages);
+    },
+
+    pass: (ms) => sleep(ms, undefined, { signal }),
+
+    async until(what, isTrue) {
+      const deadlineMs = performance.now() + GIVE_UP_MS;
+      while (!isTrue()) {
+        if (performance.now() > deadlineMs) throw new Error(`Timed out waiting until ${what}.`);
+        await sleep(POLL_EVERY_MS, undefined, { signal });
+      }
+    },
+  };
+}
+
+/** Also replaces the globals that newer versions of Node define as getters. */
+function setGlobals(globals: Readonly<Record<string, unknown>>): void {
+  for (const [name, value] of Object.entries(globals))
+    Object.defineProperty(globalThis, name, { value, configurable: true, writable: true });
+}

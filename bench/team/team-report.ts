@@ -1,0 +1,49 @@
+import type { Circumstances } from '../circumstances.ts';
+import { quantile } from '../load/summary.ts';
+import { figure, markdownTable } from '../report/table.ts';
+import type { Counters } from './node-counters.ts';
+import type { Phase, TeamOptions } from './team-day.ts';
+
+const COUNTERS = ['log entries', 'syncs', 'kB to the disk', 'kB dirtied', 'processor ms'];
+
+/** Two tables: what was counted in each phase, and what that is for one hour, line, message or page. */
+export function teamReport(
+  phases: readonly Phase[],
+  { pages, lines, direct, missed, paceMs, restMs, heartbeatMs }: TeamOptions,
+  { at, commit, machine, node }: Circumstances,
+): string {
+  const totals = markdownTable(
+    ['in all', 'seconds', ...COUNTERS],
+    phases.map(({ name, seconds, counted }) => [name, figure(seconds), ...cellsOf(counted, 1)]),
+  );
+  const shares = markdownTable(
+    ['for each', ...COUNTERS, 'p50 ms', 'p99 ms', 'worst ms'],
+    phases.map(({ name, unit, units, counted, latenciesMs }) => [
+      `${unit}: ${name}`,
+      ...cellsOf(counted, units),
+      ...[0.5, 0.99, 1].map((share) => figure(quantile(latenciesMs, share))),
+    ]),
+  );
+
+  const heartbeat = heartbeatMs === undefined ? '' : ` The heartbeat is ${heartbeatMs} ms.`;
+  return [
+    totals,
+    '',
+    shares,
+    '',
+    `${pages} pages on three nodes. A room's phase has ${lines} lines, and there are ${direct} direct messages, one every ${paceMs} ms.${heartbeat}`,
+    `Each phase with messages ends with a rest of ${restMs} ms. Its figures include what idle nodes use in that time and between the messages.`,
+    'Syncs, bytes and processor time are sums over the nodes. Every page has received every message exactly once.',
+    "The disk's bytes include those of other processes. The dirtied bytes are the nodes' own, but count Linux's cache in units of up to 256 KiB.",
+    `Latency is from sending to each recipient. In the morning, it lasts until a page has loaded its lists and Activity, and read ${missed} missed lines.`,
+    'All pages share one thread, so a latency includes the work of the pages that were served earlier.',
+    `${at}, commit ${commit}, Node ${node}, ${machine}.`,
+  ].join('\n');
+}
+
+function cellsOf(counted: Counters, units: number): readonly string[] {
+  const { entries, syncs, diskBytes, dirtiedBytes, processorMs } = counted;
+  return [entries, syncs, diskBytes / 1_000, dirtiedBytes / 1_000, processorMs].map((total) =>
+    figure(total / units),
+  );
+}
