@@ -2,11 +2,12 @@ import { constants } from 'node:os';
 import { Option, type Command } from 'commander';
 import { circumstances } from '../circumstances.ts';
 import { parseCount, parseLevels } from '../levels.ts';
-import { describePeers, parsePeers, PEER_NAMES } from './peers.ts';
+import { chooseContenders, type ContenderChoice } from './contenders.ts';
+import { parsePeers, PEER_NAMES } from './peers.ts';
 import { peersReport, summarizePeers } from './peers-report.ts';
 import { runPeers, type PeersOptions } from './run-peers.ts';
 
-interface PeersFlags extends Omit<PeersOptions, 'signal' | 'say'> {
+interface PeersFlags extends ContenderChoice, Omit<PeersOptions, 'contenders' | 'signal' | 'say'> {
   readonly json?: string;
 }
 
@@ -30,6 +31,8 @@ export function addPeersCommand(
         .argParser(parseLevels)
         .default(parseLevels(DEFAULT_LEVELS), DEFAULT_LEVELS),
     )
+    .option('--v8-flags <flags>', 'also measure Conclave with these V8 flags after its own')
+    .option('--beside <folder>', 'also measure the Conclave of this built clone')
     .option('--rounds <n>', 'of all systems, with new servers in each', parseCount, 5)
     .option('--run-ms <n>', 'measured at each level', parseCount, 3_000)
     .option('--warm-ms <n>', 'unmeasured load before each level', parseCount, 1_000)
@@ -38,8 +41,8 @@ export function addPeersCommand(
     .action(async ({ json, ...options }: PeersFlags) => {
       const signal = abortOnSignals();
       try {
-        const peers = describePeers(options.systems);
-        const samples = await runPeers({ ...options, signal, say });
+        const peers = chooseContenders(options);
+        const samples = await runPeers({ ...options, contenders: peers, signal, say });
         const data = { peers, options, rows: summarizePeers(samples), samples };
         printResult(peersReport(samples, peers, circumstances()), data, json);
       } catch (error) {

@@ -3,7 +3,7 @@ import { levelName } from '../levels.ts';
 import { median } from '../load/summary.ts';
 import type { Measurement } from '../measure.ts';
 import { figure, markdownTable } from '../report/table.ts';
-import type { PeerDescription, PeerName } from './peers.ts';
+import type { PeerDescription } from './peers.ts';
 import type { PeerSample } from './run-peers.ts';
 
 /** Conclave's figure divided by another system's in the same round, over all rounds. */
@@ -16,7 +16,7 @@ export interface Ratio {
 /** The medians over the rounds, of one system at one level. */
 export interface PeerRow {
   readonly level: string;
-  readonly system: PeerName;
+  readonly system: string;
   readonly rate: number;
   readonly p50: number;
   readonly p99: number;
@@ -25,6 +25,8 @@ export interface PeerRow {
   /** The ratios are null for Conclave itself, and if Conclave was not measured. */
   readonly rateRatio: Ratio | null;
   readonly p99Ratio: Ratio | null;
+  /** The compactions in each round. Empty if the system does not report them. */
+  readonly compactions: readonly number[];
 }
 
 type Figure = (measurement: Measurement) => number;
@@ -51,6 +53,7 @@ export function summarizePeers(samples: readonly PeerSample[]): readonly PeerRow
         clientCpuUs: medianOf(({ clientCpuUs }) => clientCpuUs),
         rateRatio: system === 'conclave' ? null : ratioByRound(conclave, own, rate),
         p99Ratio: system === 'conclave' ? null : ratioByRound(conclave, own, p99),
+        compactions: own.flatMap(({ compactions }) => compactions ?? []),
       };
     });
   });
@@ -87,7 +90,8 @@ export function peersReport(
   peers: readonly PeerDescription[],
   { at, commit, machine, node }: Circumstances,
 ): string {
-  const rows = summarizePeers(samples).map((row) => [
+  const summary = summarizePeers(samples);
+  const rows = summary.map((row) => [
     row.level,
     row.system,
     ...[row.rate, row.p50, row.p99, row.serverCpuUs, row.clientCpuUs].map(figure),
@@ -103,10 +107,11 @@ export function peersReport(
     ...peers.map(({ name, version, guarantee }) => `- ${name} ${version}: ${guarantee}`),
     '',
     ...samples.flatMap(failureLine),
+    ...summary.flatMap(compactionLine),
     `Medians of ${rounds} rounds. A ratio is the median of the ratios within each round, with the lowest and the highest.`,
     'Three servers on loopback without encryption, clients on the leader, texts of 100 bytes, a closed loop. Conclave has its default settings, with raised quotas.',
     'After each run, every system but the relay was checked to store what it had acknowledged.',
-    `CPU: user and system time for each acknowledged write, of all three servers or of the load generator. Other processes used ${otherCores.toFixed(2)} cores.`,
+    `CPU: user and system time for each acknowledged write, of all three servers with their child processes, or of the load generator. Other processes used ${otherCores.toFixed(2)} cores.`,
     `${at}, commit ${commit}, Node ${node}, ${machine}.`,
   ].join('\n');
 }
@@ -114,6 +119,13 @@ export function peersReport(
 function formatRatio(ratio: Ratio | null): string {
   if (ratio === null) return '';
   return `${ratio.median.toFixed(2)} (${ratio.lowest.toFixed(2)} to ${ratio.highest.toFixed(2)})`;
+}
+
+function compactionLine({ system, level, compactions }: PeerRow): readonly string[] {
+  if (compactions.length === 0) return [];
+  return [
+    `Compactions that the three servers of ${system} started with ${level} in flight, in each round: ${compactions.join(', ')}.`,
+  ];
 }
 
 function failureLine({ system, level, round, measurement }: PeerSample): readonly string[] {

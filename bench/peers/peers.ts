@@ -11,7 +11,7 @@ import { installedVersion, Servers, type Program } from './servers.ts';
 export const PEER_NAMES = ['conclave', 'relay', 'etcd', 'nats', 'redis'] as const;
 export type PeerName = (typeof PEER_NAMES)[number];
 
-interface Peer {
+export interface Peer {
   /** What must be installed. Null for a system in this repository. */
   readonly program: Program | null;
   /** What an acknowledgement means in this configuration. */
@@ -46,7 +46,7 @@ export const PEERS: Readonly<Record<PeerName, Peer>> = {
   redis: {
     program: REDIS,
     guarantee:
-      "A SET is synced to disk on the primary, and one of two replicas has received it. WAIT promises nothing about a replica's disk. There is no consensus or failover.",
+      "A SET is synced to disk on the primary, and one of two replicas has received it. WAIT promises nothing about a replica's disk. There is no consensus or failover. Each server compacts its append-only file at Redis's default thresholds, and writes no other snapshots.",
     start: async (signal) => Servers.start(await redisPlan(), signal),
   },
 };
@@ -60,8 +60,8 @@ export function parsePeers(text: string): readonly PeerName[] {
   });
 }
 
-export interface PeerDescription {
-  readonly name: PeerName;
+export interface PeerDescription<Name extends string = string> {
+  readonly name: Name;
   readonly version: string;
   readonly guarantee: string;
 }
@@ -70,7 +70,7 @@ export interface PeerDescription {
 export function describePeers(
   names: readonly PeerName[],
   findVersion: (program: Program) => string | null = installedVersion,
-): readonly PeerDescription[] {
+): readonly PeerDescription<PeerName>[] {
   const missing: Program[] = [];
   const descriptions = names.map((name) => {
     const { program, guarantee } = PEERS[name];

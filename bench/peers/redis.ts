@@ -1,12 +1,18 @@
 import { findFreePorts } from '../../src/cli/node/preflight.ts';
+import type { Compactions } from '../system/system.ts';
 import { ask, keyOf, type Codec, type Decoded, type Outcome } from './codec.ts';
 import type { ClusterPlan, Program } from './servers.ts';
 
 export const REDIS: Program = { command: 'redis-server', debianPackage: 'redis-server' };
 
 const INTEGER_REPLY = /^:(\d+)\r\n/m;
+/** The lines of a reply to INFO, which ends with an empty line. */
+const INFO_REPLY = /^\$\d+\r\n(.*)\r\n\r\n/s;
 
-/** A primary and two replicas. Each syncs its append-only file after every write. */
+/**
+ * A primary and two replicas. Each syncs its append-only file after every write. With Redis's defaults, it
+ * rewrites that file whenever it has doubled, from 64 MiB on.
+ */
 export async function redisPlan(): Promise<ClusterPlan> {
   const ports = await findFreePorts(3);
   const [primary = 0] = ports;
@@ -20,9 +26,8 @@ export async function redisPlan(): Promise<ClusterPlan> {
         ['--dir', folder],
         ['--appendonly', 'yes'],
         ['--appendfsync', 'always'],
-        // Snapshots and rewrites run in forked processes, whose processor time would not be counted.
+        // A rewrite starts with a snapshot, so periodic snapshots would do that work twice.
         ['--save', ''],
-        ['--auto-aof-rewrite-percentage', '0'],
         ['--repl-diskless-sync-delay', '0'],
         index === 0 ? [] : ['--replicaof', '127.0.0.1', String(primary)],
       ].flat(),
@@ -35,7 +40,24 @@ export async function redisPlan(): Promise<ClusterPlan> {
     },
     count: async (port) => Number(await ask(port, command('DBSIZE'), INTEGER_REPLY)),
     newCodec: () => new RedisCodec(),
+    async compactions() {
+      const request = command('INFO', 'persistence');
+      return parseRewrites(await Promise.all(ports.map((port) => ask(port, request, INFO_REPLY))));
+    },
   };
+}
+
+/** Adds up the rewrites of the append-only files, from each server's reply to `INFO persistence`. */
+export function parseRewrites(replies: readonly string[]): Compactions {
+  let started = 0;
+  for (const reply of replies) {
+    const [, count] = /^aof_rewrites:(\d+)/m.exec(reply) ?? [];
+    if (count === undefined) throw new Error('This Redis does not count its rewrites. Install 7.0 or later.');
+    started += Number(count);
+  }
+
+  const isPending = replies.some((reply) => /^aof_rewrite_(?:in_progress|scheduled):1/m.test(reply));
+  return { started, isPending };
 }
 
 function command(...words: readonly string[]): string {

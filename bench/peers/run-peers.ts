@@ -3,10 +3,10 @@ import { MessageTally, progressLine } from '../load/run-load.ts';
 import { measure, type Duration, type Level, type Measurement } from '../measure.ts';
 import { LOAD_KINDS, type System } from '../system/system.ts';
 import { untilIdle } from '../system/until-idle.ts';
-import { PEERS, type PeerName } from './peers.ts';
+import type { Contender } from './contenders.ts';
 
 export interface PeersOptions extends Duration {
-  readonly systems: readonly PeerName[];
+  readonly contenders: readonly Contender[];
   readonly levels: readonly Level[];
   readonly rounds: number;
   /** How long new servers are loaded before the first level, so that compiled code and caches are warm. */
@@ -16,10 +16,16 @@ export interface PeersOptions extends Duration {
 }
 
 export interface PeerSample {
-  readonly system: PeerName;
+  /** The contender's name. */
+  readonly system: string;
   readonly level: Level;
   readonly round: number;
   readonly measurement: Measurement;
+  /**
+   * The compactions that the servers started at this level, including its unmeasured load. Null if the system
+   * does not report them.
+   */
+  readonly compactions: number | null;
 }
 
 const WARM_UP_LEVEL: Level = { inFlight: 1024, connections: 16 };
@@ -30,11 +36,11 @@ const WARM_UP_LEVEL: Level = { inFlight: 1024, connections: 16 };
  * what it acknowledged, or if the signal aborts. The servers are stopped in every case.
  */
 export async function runPeers(options: PeersOptions): Promise<readonly PeerSample[]> {
-  const { systems, rounds, signal } = options;
+  const { contenders, rounds, signal } = options;
   const samples: PeerSample[] = [];
   for (let round = 1; round <= rounds; round += 1)
-    for (const name of round % 2 === 1 ? systems : systems.toReversed()) {
-      const system = await PEERS[name].start(signal);
+    for (const { name, start } of round % 2 === 1 ? contenders : contenders.toReversed()) {
+      const system = await start(signal);
       try {
         samples.push(...(await unlessAborted(signal, () => measureLevels(system, name, round, options))));
       } finally {
@@ -46,7 +52,7 @@ export async function runPeers(options: PeersOptions): Promise<readonly PeerSamp
 
 async function measureLevels(
   system: System,
-  name: PeerName,
+  name: string,
   round: number,
   { levels, warmUpMs, warmMs, runMs, say }: PeersOptions,
 ): Promise<readonly PeerSample[]> {
@@ -62,12 +68,17 @@ async function measureLevels(
   };
   await run(WARM_UP_LEVEL, { warmMs: 0, runMs: warmUpMs });
   await untilIdle([system]);
+
   const samples: PeerSample[] = [];
   for (const level of levels) {
+    const before = await system.compactions?.();
     const measurement = await run(level, { warmMs, runMs });
+    const after = await system.compactions?.();
     if (measurement.acknowledged.count === 0)
       throw new Error(`${name} acknowledged nothing with ${levelName(level)} in flight. Raise --run-ms.`);
-    samples.push({ system: name, level, round, measurement });
+
+    const compactions = before === undefined || after === undefined ? null : after.started - before.started;
+    samples.push({ system: name, level, round, measurement, compactions });
     say(progressLine(round, name, level, measurement));
   }
   return samples;

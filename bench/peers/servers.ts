@@ -22,6 +22,7 @@ export interface ClusterPlan {
   /** The number of stored texts. */
   count(leaderPort: number): Promise<number>;
   newCodec(): Codec;
+  readonly compactions?: System['compactions'];
 }
 
 export const SERVER_INDEXES = [0, 1, 2] as const;
@@ -45,6 +46,7 @@ export const parseVersion = (output: string): string => /\d+\.\d+\.\d+/.exec(out
 /** Three servers of another system, in a temporary folder. */
 export class Servers implements System {
   readonly name: string;
+  readonly compactions: System['compactions'];
   readonly #plan: ClusterPlan;
   readonly #signal: AbortSignal;
   readonly #folder = mkdtempSync(join(tmpdir(), 'conclave-peer-'));
@@ -54,6 +56,7 @@ export class Servers implements System {
 
   private constructor(plan: ClusterPlan, signal: AbortSignal) {
     this.name = plan.name;
+    this.compactions = plan.compactions;
     this.#plan = plan;
     this.#signal = signal;
   }
@@ -88,6 +91,7 @@ export class Servers implements System {
 
   async stop(): Promise<void> {
     for (const { child } of this.#children) child.kill('SIGKILL');
+    // A forked child of Redis shares its server's output, so this also waits until that child has ended.
     await Promise.all(this.#children.map(({ closed }) => closed));
     rmSync(this.#folder, { recursive: true, force: true, maxRetries: 5 });
   }

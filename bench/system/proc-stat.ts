@@ -3,14 +3,24 @@ import { readFileSync } from 'node:fs';
 /** The kernel counts CPU time in hundredths of a second. */
 const TICK_US = 10_000;
 
+/** Where `utime`, `stime`, `cutime` and `cstime` are among the fields after the name in /proc/PID/stat. */
+const TIME_FIELDS = [11, 12, 13, 14];
+
 /**
- * The user and system CPU time of all threads of a process, in microseconds. 0 if there is no such process.
+ * The user and system CPU time of all threads of a process and of its children, in microseconds. 0 if there
+ * is no such process. Children count because Redis compacts its log in a forked process.
  */
 export function processorTimeUs(pid: number): number {
   const stat = readOrNothing(`/proc/${pid}/stat`);
   // The name in parentheses may contain spaces. The fields after it are separated by spaces.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  return (Number(fields[11] ?? 0) + Number(fields[12] ?? 0)) * TICK_US;
+  let timeUs = 0;
+  for (const index of TIME_FIELDS) timeUs += Number(fields[index] ?? 0) * TICK_US;
+
+  // `cutime` and `cstime` cover only children that have ended, so the main thread's running ones are added.
+  const children = readOrNothing(`/proc/${pid}/task/${pid}/children`).match(/\d+/g) ?? [];
+  for (const child of children) timeUs += processorTimeUs(Number(child));
+  return timeUs;
 }
 
 /** The resident memory of a process. 0 if there is no such process. */

@@ -9,7 +9,17 @@ export interface System {
   load(kind: LoadKind): Promise<LoadSource>;
   /** The number of messages stored, or null if the system does not count them. */
   stored(): Promise<number | null>;
+  /** Only for a system that reports how it compacts its log. */
+  readonly compactions?: (() => Promise<Compactions>) | undefined;
   stop(): Promise<void>;
+}
+
+/** The compactions of the logs of all servers. */
+export interface Compactions {
+  /** How many have started since the servers did. */
+  readonly started: number;
+  /** Whether one is running or scheduled. */
+  readonly isPending: boolean;
 }
 
 export interface LoadSource {

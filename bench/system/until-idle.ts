@@ -17,6 +17,16 @@ export async function untilIdle(systems: readonly System[]): Promise<void> {
   for (let waitedMs = 0; waitedMs < MAX_WAIT_MS && quietPolls < QUIET_POLLS; waitedMs += POLL_EVERY_MS) {
     const before = spentUs();
     await sleep(POLL_EVERY_MS);
-    quietPolls = spentUs() - before < RESTING_CORES * POLL_EVERY_MS * 1_000 ? quietPolls + 1 : 0;
+    const isResting = spentUs() - before < RESTING_CORES * POLL_EVERY_MS * 1_000;
+    quietPolls = isResting && !(await isCompacting(systems)) ? quietPolls + 1 : 0;
   }
+}
+
+/** A compaction that waits for the disk uses no processor time, so the systems are asked. */
+async function isCompacting(systems: readonly System[]): Promise<boolean> {
+  for (const system of systems) {
+    const compactions = await system.compactions?.();
+    if (compactions?.isPending === true) return true;
+  }
+  return false;
 }

@@ -3,14 +3,19 @@
  * rounds, at each level of load. A ratio is Conclave's figure divided by the other system's.
  */
 
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { MessageTally } from '../../bench/load/run-load.ts';
 import type { Measurement } from '../../bench/measure.ts';
+import { chooseContenders } from '../../bench/peers/contenders.ts';
 import { describePeers, parsePeers, PEERS, type PeerName } from '../../bench/peers/peers.ts';
 import { peersReport, summarizePeers } from '../../bench/peers/peers-report.ts';
+import { parseRewrites } from '../../bench/peers/redis.ts';
 import { runPeers, type PeerSample, type PeersOptions } from '../../bench/peers/run-peers.ts';
 import { installedVersion, parseVersion } from '../../bench/peers/servers.ts';
 import type { System } from '../../bench/system/system.ts';
+import { NODE_FLAGS } from '../../src/cli/node/node-flags.ts';
 import { IS_DEEP } from '../support/test-depth.ts';
 
 interface Figures {
@@ -39,7 +44,7 @@ function sample(system: PeerName, { round, rate, p99 = 1, inFlight = 1 }: Figure
     otherCores: 0,
     residentBytes: 0,
   };
-  return { system, level, round, measurement };
+  return { system, level, round, measurement, compactions: null };
 }
 
 describe('the summary of the peers benchmark', () => {
@@ -91,6 +96,19 @@ describe('the summary of the peers benchmark', () => {
     expect(report).toContain(`- redis 7.0.15: ${PEERS.redis.guarantee}`);
     expect(report).toContain('2 cores');
   });
+
+  it('is printed with the compactions in each round, for the systems that report them', () => {
+    const counted = [
+      sample('conclave', { round: 1, rate: 1 }),
+      { ...sample('redis', { round: 1, rate: 1 }), compactions: 3 },
+      { ...sample('redis', { round: 2, rate: 1 }), compactions: 0 },
+    ];
+    const report = peersReport(counted, [], { at: 'now', commit: 'c', machine: '2 cores', node: 'v20' });
+
+    expect(report.split('\n').filter((line) => line.startsWith('Compactions'))).toEqual([
+      'Compactions that the three servers of redis started with 1 in flight, in each round: 3, 0.',
+    ]);
+  });
 });
 
 describe('the systems of the peers benchmark', () => {
@@ -125,13 +143,75 @@ describe('the systems of the peers benchmark', () => {
   });
 });
 
+describe('the variants of Conclave in the peers benchmark', () => {
+  const clone = join(import.meta.dirname, '../..');
+
+  it('run directly before and after Conclave', () => {
+    const contenders = chooseContenders({
+      systems: ['relay', 'conclave'],
+      v8Flags: '--a --b',
+      beside: clone,
+    });
+
+    expect(contenders.map(({ name }) => name)).toEqual([
+      expect.stringMatching(/^conclave in /),
+      'conclave',
+      'conclave --a --b',
+      'relay',
+    ]);
+  });
+
+  it.each([
+    [{ systems: ['relay'], v8Flags: '--maglev' }, 'Add conclave to --systems.'],
+    [{ systems: ['conclave'], v8Flags: 'maglev' }, 'must start with two dashes'],
+    [{ systems: ['conclave'], beside: import.meta.dirname }, 'Give --beside a clone'],
+  ] as const)('are refused with a fix for the choice %#', (choice, fix) => {
+    expect(() => chooseContenders(choice)).toThrow(fix);
+  });
+
+  it.runIf(IS_DEEP && process.platform === 'linux')('pass their V8 flags last to every node', async () => {
+    const [, variant] = chooseContenders({ systems: ['conclave'], v8Flags: '--maglev' });
+    const system = await variant?.start(new AbortController().signal);
+    try {
+      const flags = system?.pids.map((pid) => {
+        const words = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
+        // The flags are between the path of Node.js and that of the program.
+        return words.slice(1, words.indexOf('node', 1) - 1);
+      });
+
+      const expected = [...NODE_FLAGS, '--maglev'];
+      expect(flags).toEqual([expected, expected, expected]);
+    } finally {
+      await system?.stop();
+    }
+  });
+});
+
+describe("the rewrites of Redis's append-only files", () => {
+  const info = (rewrites: number, running = 0, scheduled = 0): string =>
+    `aof_rewrite_in_progress:${running}\r\naof_rewrite_scheduled:${scheduled}\r\naof_rewrites:${rewrites}`;
+
+  it('are added up over the servers', () => {
+    expect(parseRewrites([info(2), info(10)])).toEqual({ started: 12, isPending: false });
+  });
+
+  it('are pending while one runs or is scheduled on any server', () => {
+    expect(parseRewrites([info(1), info(1, 1, 0)]).isPending).toBe(true);
+    expect(parseRewrites([info(1), info(1, 0, 1)]).isPending).toBe(true);
+  });
+
+  it('are not guessed if Redis does not count them', () => {
+    expect(() => parseRewrites(['aof_enabled:1'])).toThrow('Install 7.0 or later.');
+  });
+});
+
 describe.each(['etcd', 'nats', 'redis'] as const)('the peers benchmark with real servers of %s', (name) => {
   const { program } = PEERS[name];
   const canRun = IS_DEEP && program !== null && installedVersion(program) !== null;
 
   it.runIf(canRun)('stores every write that it acknowledges', async () => {
     const options: PeersOptions = {
-      systems: [name],
+      contenders: chooseContenders({ systems: [name] }),
       levels: [{ inFlight: 8, connections: 2 }],
       rounds: 1,
       warmUpMs: 100,
@@ -141,6 +221,9 @@ describe.each(['etcd', 'nats', 'redis'] as const)('the peers benchmark with real
       say: () => undefined,
     };
 
-    expect(await runPeers(options)).toMatchObject([{ system: name, measurement: { unanswered: 0 } }]);
+    const compactions: unknown = name === 'redis' ? expect.any(Number) : null;
+    expect(await runPeers(options)).toMatchObject([
+      { system: name, measurement: { unanswered: 0 }, compactions },
+    ]);
   });
 });
