@@ -1,5 +1,6 @@
 import { constants } from 'node:os';
 import { Option, type Command } from 'commander';
+import { abortOnSignals } from '../abort-on-signals.ts';
 import { circumstances } from '../circumstances.ts';
 import { parseCount, parseLevels } from '../levels.ts';
 import { chooseContenders, type ContenderChoice } from './contenders.ts';
@@ -51,11 +52,4 @@ export function addPeersCommand(
         program.error(error instanceof Error ? error.message : String(error));
       }
     });
-}
-
-/** The reason of the abort is the name of the signal. */
-function abortOnSignals(): AbortSignal {
-  const controller = new AbortController();
-  for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, () => controller.abort(name));
-  return controller.signal;
 }
