@@ -65,6 +65,18 @@ describe('simulated cluster that is upgraded to rooms, history and devices', () 
   );
 });
 
+describe('simulated cluster whose clients ping often and acknowledge rooms rarely', () => {
+  it('holds all invariants, and answers pings without commands', () => {
+    const plan = drawPlan(1, { nodes: 3, steps: STEPS, budget: 'within', theme: 'rooms' });
+    const client = { ...plan.settings.client, pingMs: 30, ackAfterRoomLines: 1_000 };
+    const outcome = run({ ...plan, settings: { ...plan.settings, client } });
+
+    expect(outcome.failure, failureReport(outcome, REPORTED_EVENTS)).toBeNull();
+    expect(outcome.counts['pings']).toBeGreaterThan(0);
+    expect(outcome.counts['shownToDevices']).toBeGreaterThan(0);
+  });
+});
+
 describe('simulated cluster under version 7 of the chat rules', () => {
   it.each(['administrators', 'webhooks'])('holds all invariants in the theme %s', (theme) => {
     expectNoFailure(1, randomRuns(6), 'within', theme);

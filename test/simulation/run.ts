@@ -39,7 +39,7 @@ export function run(plan: Plan, listener: Listener | null = null): Outcome {
     failure = { invariant, what, stack: error instanceof Error ? (error.stack ?? '') : '' };
   }
 
-  const { eventLog, checker, clientOracle, shownOracle, deviceOracle } = world;
+  const { eventLog, checker, clientOracle, helloOracle, shownOracle, deviceOracle } = world;
   return {
     plan,
     failure,
@@ -49,6 +49,7 @@ export function run(plan: Plan, listener: Listener | null = null): Outcome {
     last: eventLog.last,
     counts: {
       ...clientOracle.counts,
+      ...helloOracle.counts,
       shown: shownOracle.count,
       shownToDevices: deviceOracle.count,
       entries: checker.history.committed.length,

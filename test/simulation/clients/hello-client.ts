@@ -10,6 +10,7 @@ import { isConversationLine } from '../../../src/client/server-line.ts';
 import { clientKeyOf, hookKeyOf } from '../../../src/transport/pipe/secret-hashes.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import type { Answer, Invocation } from '../oracle/client-oracle.ts';
+import type { SentHello } from '../oracle/hello-oracle.ts';
 import type { Stream } from '../world/dice.ts';
 import { MS } from '../world/settings.ts';
 import type { ClientSocket } from '../world/sockets.ts';
@@ -57,6 +58,9 @@ export class HelloClient {
   #machine: ClientMachine | null = null;
   #saved: SavedState | null = null;
   #socket: { readonly attempt: number; readonly socket: ClientSocket } | null = null;
+  /** The unanswered `hello` of the current connection, and what has arrived there since it was sent. */
+  #hello: { readonly sent: SentHello; received: string } | null = null;
+  #node = '';
   readonly #inputs: ClientInput[] = [];
   readonly #pendingById = new Map<number, Invocation>();
   readonly #pendingByLine = new Map<string, Invocation>();
@@ -294,7 +298,9 @@ export class HelloClient {
         this.#socket = null;
         return;
       case 'write':
-        if (this.#socket?.attempt === effect.attempt) this.#socket.socket.write(effect.text);
+        if (this.#socket?.attempt !== effect.attempt) return;
+        this.#watchForHello(effect.text);
+        this.#socket.socket.write(effect.text);
         return;
       default:
         effect satisfies never;
@@ -304,10 +310,33 @@ export class HelloClient {
   #connect(attempt: number, node: string): void {
     const socket = this.#world.sockets.connect(this.#number, nodeId(node), 'lines', {
       connected: () => this.#handle({ kind: 'connected', attempt }),
-      bytes: (bytes) => this.#handle({ kind: 'bytes', attempt, bytes }),
+      bytes: (bytes) => {
+        if (this.#socket?.attempt === attempt) this.#watchForHelloReply(bytes);
+        this.#handle({ kind: 'bytes', attempt, bytes });
+      },
       closed: (why) => this.#handle({ kind: 'disconnected', attempt, why }),
     });
     this.#socket = { attempt, socket };
+    this.#node = node;
+    this.#hello = null;
+  }
+
+  #watchForHello(text: string): void {
+    const [, clientId, floor] = /^hello\|([^|]+)\|(\d+)/.exec(text) ?? [];
+    if (clientId === undefined) return;
+
+    const hello = { who: this.who, node: this.#node, key: clientKeyOf(clientId), floor: Number(floor) };
+    this.#hello = { sent: this.#world.helloOracle.onSent(hello), received: '' };
+  }
+
+  #watchForHelloReply(bytes: Uint8Array): void {
+    const hello = this.#hello;
+    if (hello === null) return;
+
+    hello.received += Buffer.from(bytes).toString('latin1');
+    const [, code] = /^!hello\|([a-z-]+)\|/m.exec(hello.received) ?? [];
+    if (code !== undefined) this.#hello = null;
+    if (code === 'ok') this.#world.helloOracle.onSuccess(hello.sent);
   }
 
   #onEvent(event: ClientEvent, machine: ClientMachine): void {

@@ -88,7 +88,10 @@ export class Checker {
           term: durableState?.term ?? 0,
         });
       },
-      readAsked: (id: ReadId) => this.#reads.set(`${host.id}#${id}`, this.#world.clientOracle.known),
+      readAsked: (id: ReadId) => {
+        this.#reads.set(`${host.id}#${id}`, this.#world.clientOracle.known);
+        this.#world.helloOracle.readAsked(host.id, id);
+      },
       readSafe: (id: ReadId) => this.#readSafe(host, id),
       commandApplied: (command: CommittedCommand, result: ChatResult, hash: string) =>
         this.#commandApplied(host, command, result, hash),
@@ -155,6 +158,7 @@ export class Checker {
     const key = `${host.id}#${id}`;
     const floor = this.#reads.get(key) ?? 0;
     this.#reads.delete(key);
+    this.#world.helloOracle.readSafe(host.id, id);
     const applied = this.#applied.get(host) ?? 0;
     if (applied < floor)
       throw new BrokenInvariant(

@@ -78,6 +78,8 @@ export class ReferenceLog {
   readonly byConnection = new Map<string, Extract<Executed, { kind: 'command' }>[]>();
   /** Executed commands with remembered results, by client key and request number. */
   readonly byNumber = new Map<string, Extract<Executed, { kind: 'command' }>>();
+  /** By client key, the highest floor of its successful `hello` commands, and the ordinal of the last. */
+  readonly hellos = new Map<string, { readonly floor: number; readonly ordinal: number }>();
   /** How often each text was sent. */
   readonly sends = new Map<string, number>();
   /** How often an account with each name was created. */
@@ -263,6 +265,11 @@ export class ReferenceLog {
     const there = this.byConnection.get(key);
     if (there === undefined) this.byConnection.set(key, [executed]);
     else there.push(executed);
+
+    if ((body.kind === 'hello' || body.kind === 'hello-device') && result.kind === 'hello') {
+      const floor = Math.max(body.floor, this.hellos.get(body.client)?.floor ?? 0);
+      this.hellos.set(body.client, { floor, ordinal });
+    }
 
     const isNew = request === null || this.#isFirst(client, request.number, result);
     if (request !== null && client !== undefined && isNew)

@@ -46,7 +46,7 @@ export function drawSettings(dice: Dice): WorldSettings {
     segmentBytes: stream.pick([8_192, 16_384, 65_536]),
     keptCommands: usually(dice, 'keptCommands', REAL_SETTINGS.keptCommands, 'all'),
     pipe: drawPipe(dice, stream),
-    client: drawClient(stream),
+    client: drawClient(dice, stream),
     chat: drawChat(stream),
     ...drawGate(dice.of('gate')),
   };
@@ -153,12 +153,13 @@ function drawPipe(dice: Dice, stream: Stream): PipeOptions {
   };
 }
 
-const drawClient = (stream: Stream): ClientLimits => ({
+const drawClient = (dice: Dice, stream: Stream): ClientLimits => ({
   ...defaultLimits,
   maxInFlight: stream.pick([1, 1, 8]),
   connectTimeoutMs: 200,
   silenceMs: 600,
-  pingMs: 400,
+  // With the shorter interval, pings also fall between the commands of a busy client, and so meet faults.
+  pingMs: dice.of('ping').pick([30, 400]),
   stableMs: 300,
   backoffMinMs: 20,
   backoffMaxMs: 200,
@@ -166,6 +167,7 @@ const drawClient = (stream: Stream): ClientLimits => ({
   retryMaxMs: 150,
   ackAfterMs: stream.pick([5, 50]),
   ackAfterMessages: stream.pick([1, 8]),
+  ackAfterRoomLines: dice.of('room lines').pick([1, 6, defaultLimits.ackAfterRoomLines]),
   helloAfterReplies: stream.pick([1, 8, 64]),
   maxReplaced: 1_000_000,
 });

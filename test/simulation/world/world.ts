@@ -8,6 +8,7 @@ import type { Plan } from '../faults/plan.ts';
 import { Checker } from '../oracle/checker.ts';
 import { ClientOracle } from '../oracle/client-oracle.ts';
 import type { ReferenceState } from '../oracle/reference-state.ts';
+import { HelloOracle } from '../oracle/hello-oracle.ts';
 import { ShownOracle } from '../oracle/shown-oracle.ts';
 import { EventLog, type RunEvent, type Listener } from '../report/event-log.ts';
 import type { NodeId } from '../../../src/base/ordered-log.ts';
@@ -38,6 +39,7 @@ export class World {
   readonly eventLog: EventLog;
   readonly checker: Checker;
   readonly clientOracle: ClientOracle;
+  readonly helloOracle: HelloOracle;
   readonly shownOracle: ShownOracle;
   readonly deviceOracle: DeviceOracle;
   /** The release that nodes are upgraded to. */
@@ -71,6 +73,7 @@ export class World {
     this.nextRelease = devices > 0 ? withRooms : NEXT_RELEASE;
     this.checker = new Checker(this);
     this.clientOracle = new ClientOracle(this.checker.reference, plan.settings.pipe.maxPatternLength);
+    this.helloOracle = new HelloOracle(this.checker.reference);
     this.shownOracle = new ShownOracle(this.checker.reference);
     this.deviceOracle = new DeviceOracle(this.checker.reference);
 

@@ -13,7 +13,8 @@
  * and `3|to|text` sends a message. An account's ID is its name followed by `123`.
  */
 
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
+import { ACK_AFTER_ROOM_LINES } from '../../../src/chat/text/receipts.ts';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
 import { SimulatedIrcClient } from './simulated-irc-client.ts';
 
@@ -140,6 +141,7 @@ function withMailbox(capability: string, texts: readonly string[]) {
   client.logIn('ann');
   pass(1_000);
   return {
+    harness,
     client,
     bob,
     pass,
@@ -183,4 +185,49 @@ test('the limit on missed lines does not apply to the mailbox', () => {
   const texts = Array.from({ length: 5_100 }, (_, at) => `m${at}`);
   const { client } = withMailbox('batch', texts);
   expect(Array.from(client.received.matchAll(/PRIVMSG ann :?(m\d+)/g), ([, text]) => text)).toEqual(texts);
+});
+
+/** Puts ann's IRC client into #tea. `write` has bob post, and returns the number of acknowledgements. */
+function inRoom(capability: string) {
+  const chat = withMailbox(capability, []);
+  const { client, bob, harness, pass, answerPing } = chat;
+  bob.send('create|#tea|open|all');
+  client.send('JOIN #tea');
+  pass(4_000);
+  answerPing();
+
+  const write = (lines: number): number => {
+    const submit = vi.spyOn(harness.n1.service.submissions, 'submit').mockClear();
+    for (let line = 0; line < lines; line += 1) {
+      bob.send('3|#tea|hello');
+      pass(500);
+      answerPing();
+    }
+    return submit.mock.calls.filter(([{ body }]) => body.kind === 'acknowledge').length;
+  };
+  return { ...chat, write };
+}
+
+test('a client with chathistory acknowledges the lines of rooms rarely', () => {
+  expect(inRoom('draft/chathistory').write(ACK_AFTER_ROOM_LINES)).toBe(1);
+});
+
+test('a client without chathistory acknowledges each line of a room, because it would show it again', () => {
+  expect(inRoom('batch').write(3)).toBe(3);
+});
+
+test.each([
+  ['quits', (client: SimulatedIrcClient) => client.send('QUIT')],
+  ['turns chathistory off', (client: SimulatedIrcClient) => client.send('CAP REQ -draft/chathistory')],
+])('postponed lines are not sent to the next client of the account if the first one %s', (_, act) => {
+  const { client, harness, pass, write } = inRoom('draft/chathistory');
+  expect(write(3)).toBe(0);
+  act(client);
+  pass(500);
+  client.crashNode();
+
+  const next = new SimulatedIrcClient(harness).logIn('ann');
+  for (let turn = 0; turn < 10; turn += 1) next.turn();
+  expect(next.received).toMatch(/JOIN :?#tea/);
+  expect(next.received).not.toContain('hello');
 });

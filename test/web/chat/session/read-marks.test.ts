@@ -8,12 +8,12 @@
  * ID of the message that it replies to, edits or deletes (0 for none).
  */
 
-import { expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { ConversationLine } from '../../../../src/client/server-line.ts';
 import { emptyState, withConversation, type ChatState } from '../../../../src/web/chat/model/chat-state.ts';
 import { withGap, withOlderLines } from '../../../../src/web/chat/model/history.ts';
 import type { Conversation } from '../../../../src/web/chat/model/conversation.ts';
-import { ReadMarks } from '../../../../src/web/chat/session/read-marks.ts';
+import { HOLD_MARK_MS, ReadMarks } from '../../../../src/web/chat/session/read-marks.ts';
 import { Store } from '../../../../src/web/chat/session/store.ts';
 
 const line = (id: number, more: Partial<ConversationLine> = {}): ConversationLine => ({
@@ -110,4 +110,56 @@ it('a read mark from another device clears the mentions up to it', () => {
   marks.onNotice('#g', 12);
   // The lines 13 to 30 remain.
   expect(conversation()).toMatchObject({ unread: 18, mentions: 0 });
+});
+
+describe('the read mark of a room that the user is watching', () => {
+  beforeEach(() => void vi.useFakeTimers());
+  afterEach(() => void vi.useRealTimers());
+
+  /** Ann has read #g up to line 20, and the later lines arrive on her screen. `last` alters line 30. */
+  const watch = (last: Partial<ConversationLine> = {}, room: Partial<Conversation> = {}) =>
+    setUpRoom(
+      (it) => ({ ...it, readUpTo: 20, unread: 0, mentions: 0, ...room }),
+      LINES.with(-1, line(30, last)),
+    );
+
+  it('moves at once on the page, and is sent once for all lines of a period', () => {
+    const { see, sent, conversation } = watch();
+    see(21, 21);
+    vi.advanceTimersByTime(HOLD_MARK_MS - 1);
+    see(21, 22);
+    expect([sent, conversation().readUpTo]).toEqual([[], 22]);
+
+    vi.advanceTimersByTime(1);
+    expect(sent).toEqual(['read|#g|22']);
+  });
+
+  it('is sent once by flush, which leaves no timer', () => {
+    const { marks, see, sent } = watch();
+    see(21, 22);
+    marks.flush();
+    marks.flush();
+    expect([sent, vi.getTimerCount()]).toEqual([['read|#g|22'], 0]);
+  });
+
+  it.each<[string, Partial<ConversationLine>]>([
+    ['a mention', { text: 'hello @ann' }],
+    ['@here', { text: '@here lunch' }],
+    ['a reply', { about: 10 }],
+    ['an event', { kind: 'joined', text: '' }],
+  ])('is sent at once for %s, and replaces the held one', (_, last) => {
+    const { see, sent } = watch(last);
+    see(21, 29);
+    see(21, 30);
+    expect([sent, vi.getTimerCount()]).toEqual([['read|#g|30'], 0]);
+  });
+
+  it.each<[string, Partial<Conversation>]>([
+    ['every message of the room notifies', { notify: 'all' }],
+    ['the lines were counted as unread', { unread: 10 }],
+  ])('is sent at once if %s', (_, room) => {
+    const { see, sent } = watch({}, room);
+    see(21, 30);
+    expect(sent).toEqual(['read|#g|30']);
+  });
 });

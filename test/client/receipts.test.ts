@@ -1,0 +1,247 @@
+/*
+ * A client sends two kinds of receipt, and each is a command in the cluster's log. It acknowledges pushed
+ * lines with `6|id`, and confirms replies by raising the floor in `hello`. These tests check when it does so,
+ * and that late receipts make it show nothing twice.
+ *
+ * In the protocol, `0|name123` logs in, `1|name` creates an account, `3|to|text` sends a message, and
+ * `4|name123` reads the mailbox.
+ */
+
+import * as fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { defaultLimits, type ClientMachineOptions } from '../../src/client/client-types.ts';
+import { randomRuns } from '../support/test-depth.ts';
+import { PipeHarness } from '../transport/pipe/pipe-harness.ts';
+import { HarnessDevice } from './harness-device.ts';
+
+const { ackAfterMs, ackAfterRoomLines, pingMs } = defaultLimits;
+const HOUR_MS = 3_600_000;
+
+/** A chat in which ann's device and bob are in #tea. The device has nothing left to acknowledge or confirm. */
+function setUp(options: Partial<ClientMachineOptions> = {}, maxLinesBehind = 1_000) {
+  const chat = new PipeHarness({ commandBurst: 100_000, maxLinesBehind });
+  const bob = chat.createUser('bob');
+  bob.send('create|#tea');
+
+  const ann = new HarnessDevice(chat, options);
+  ann.run('1|ann', 'join|#tea');
+  ann.read();
+  ann.run('bye', 'who');
+  ann.pass(pingMs);
+  ann.sent.length = 0;
+  ann.handled.length = 0;
+
+  const written: string[] = [];
+  const write = (to: string, count = 1): void => {
+    for (let line = 0; line < count; line += 1) {
+      written.push(`text ${written.length}`);
+      bob.send(`3|${to}|${written.at(-1)}`);
+    }
+  };
+  const { machine } = chat.cluster;
+  const mailbox = () => machine.conversations()!.unreceived(machine.credentialById('ann123')!.account);
+  return { chat, ann, bob, write, written, mailbox };
+}
+
+describe('acknowledgements of a device', () => {
+  it('wait for any length of time while only a few lines of rooms have arrived', () => {
+    const { ann, write } = setUp();
+    write('#tea', ackAfterRoomLines - 1);
+    ann.pass(HOUR_MS);
+    expect(ann.acknowledgements).toBe(0);
+  });
+
+  it('follow every ackAfterRoomLines lines of rooms, and clear the remembered IDs', () => {
+    const { ann, write } = setUp();
+    for (let line = 0; line < 2 * ackAfterRoomLines; line += 1) {
+      write('#tea');
+      ann.pass(1_000);
+    }
+    expect([ann.acknowledgements, ann.remembered]).toEqual([2, []]);
+  });
+
+  it('follow a direct message after ackAfterMs, however long lines of rooms have waited', () => {
+    const { ann, write, mailbox } = setUp();
+    write('#tea');
+    ann.pass(60_000);
+    write('ann');
+
+    ann.pass(ackAfterMs - 1);
+    expect(mailbox()).toHaveLength(1);
+    ann.pass(1);
+    expect([mailbox(), ann.remembered]).toEqual([[], []]);
+  });
+
+  it('wait again for the lines of rooms after a direct message', () => {
+    const { ann, write } = setUp();
+    write('ann');
+    ann.pass(1_000);
+    write('#tea');
+    ann.pass(60_000);
+    expect(ann.acknowledgements).toBe(1);
+  });
+
+  it('precede bye', () => {
+    const { ann, write } = setUp();
+    write('#tea');
+    ann.exchange();
+    ann.run('bye');
+    expect([ann.acknowledgements, ann.remembered]).toEqual([1, []]);
+  });
+
+  it('follow the first line of a room after a gap, so that a reconnect skips nothing again', () => {
+    const { ann, write } = setUp({}, 5);
+    write('#tea');
+    ann.exchange();
+
+    // The direct message is pushed from within the gap, and the line before it is never pushed again.
+    write('ann');
+    write('#tea', 10);
+    ann.restart();
+    ann.pass(1_000);
+    write('#tea');
+    ann.pass(1_000);
+    expect(ann.remembered).toEqual([]);
+
+    ann.restart();
+    ann.pass(1_000);
+    expect(ann.notices.filter((name) => name === 'gap')).toHaveLength(1);
+  });
+});
+
+describe('a device with unacknowledged lines of rooms', () => {
+  /** Ends all of ann's logins from another connection, which also sets this password. */
+  const logOutAnn = (chat: PipeHarness): void =>
+    void chat.connect().send('0|ann123', 'password||secret', 'bye');
+
+  it('does not show them again after the cluster has logged it out, and it has restarted', () => {
+    const { chat, ann, write, written } = setUp();
+    write('#tea', 3);
+    ann.exchange();
+    logOutAnn(chat);
+    ann.exchange();
+    expect(ann.saved?.login).toBeNull();
+
+    ann.restart();
+    ann.run('0|ann123|secret');
+    write('#tea');
+    ann.exchange();
+    expect(ann.handled).toEqual(written);
+  });
+
+  it('shows them to another account that logs in after the cluster has logged it out', () => {
+    const { chat, ann: device, bob } = setUp();
+    chat.createUser('cleo').send('join|#tea', 'bye');
+    // The new device of an account starts at its oldest unreceived direct message.
+    bob.send('3|cleo|direct', '3|#tea|for both');
+    device.exchange();
+    logOutAnn(chat);
+    device.exchange();
+
+    device.handled.length = 0;
+    device.run('0|cleo123');
+    expect(device.handled).toEqual(['direct', 'for both']);
+  });
+
+  const step = fc.constantFrom(
+    'room',
+    'room',
+    'room',
+    'direct',
+    'receive',
+    'receive',
+    'read',
+    'wait',
+    'cut',
+    'restart',
+  );
+
+  it.each(['when-shown', 'when-read'] as const)(
+    'handles each line once across restarts and changes of node, acknowledging %s',
+    (acknowledge) => {
+      const steps = fc.array(step, { maxLength: 80, size: 'max' });
+      const property = fc.property(steps, fc.constantFrom(2, 5, ackAfterRoomLines), (schedule, limit) => {
+        const { ann, write, written, mailbox } = setUp({
+          acknowledge,
+          catchUp: 'all',
+          ackAfterRoomLines: limit,
+        });
+        const actions = {
+          room: () => write('#tea'),
+          direct: () => write('ann'),
+          receive: () => ann.receive(),
+          read: () => ann.read(2),
+          wait: () => ann.pass(200),
+          cut: () => ann.cut(),
+          restart: () => ann.restart(),
+        };
+        for (const name of schedule) actions[name]();
+
+        ann.pass(10_000);
+        ann.read();
+        ann.pass(1_000);
+        expect(ann.handled).toEqual(written);
+        expect(mailbox()).toEqual([]);
+        expect(ann.remembered.length).toBeLessThan(limit);
+      });
+      fc.assert(property, { numRuns: randomRuns(480) });
+    },
+  );
+});
+
+describe('pings', () => {
+  const pingsOf = ({ sent }: HarnessDevice): number =>
+    sent.filter((line) => line.startsWith('hello|')).length;
+
+  it('cost no command, also after the client has sent one', () => {
+    const { chat, ann } = setUp();
+    ann.run('3|#tea|hello');
+
+    const before = chat.cluster.applied;
+    ann.pass(4 * pingMs);
+    expect([pingsOf(ann), chat.cluster.applied - before]).toEqual([4, 0]);
+  });
+
+  it('are sent while lines arrive, because those do not show that the node can hear the client', () => {
+    const { ann, write } = setUp();
+    for (let line = 0; line < 12; line += 1) {
+      write('#tea');
+      ann.pass(pingMs / 3);
+    }
+    expect(pingsOf(ann)).toBe(4);
+  });
+
+  it("confirm a new client's first reply, so that the cluster does not take it for a new one", () => {
+    const ann = new HarnessDevice(new PipeHarness());
+    ann.run('1|ann', 'who');
+    ann.pass(pingMs);
+    expect(ann.sent.at(-1)).toMatch(/^hello\|.*\|2\|device$/);
+  });
+
+  it('confirm a reply with the mailbox, whose messages count as read only then', () => {
+    const chat = new PipeHarness();
+    chat.createUser('ann').send('bye');
+    const bob = chat.createUser('bob');
+    bob.send('3|ann|hello');
+
+    // An account without a password needs no login for this.
+    const reader = new HarnessDevice(chat, { as: 'program' });
+    reader.run('2', '4|ann123');
+    const { machine } = chat.cluster;
+    const unreceived = () => machine.conversations()!.unreceived(machine.credentialById('ann123')!.account);
+    expect(unreceived()).toHaveLength(1);
+
+    reader.pass(pingMs);
+    expect(unreceived()).toEqual([]);
+  });
+
+  it('do not keep the client from confirming every helloAfterReplies replies', () => {
+    const { chat, ann } = setUp({ helloAfterReplies: 4 });
+    const before = chat.cluster.applied;
+    for (let line = 0; line < 8; line += 1) {
+      ann.run('3|#tea|hello');
+      ann.pass(pingMs);
+    }
+    expect(chat.cluster.applied - before).toBe(8 + 2);
+  });
+});
