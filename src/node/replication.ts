@@ -39,6 +39,7 @@ import { RaftCounts } from './monitoring/counts.ts';
 import { releaseRecoveredLog, type RaftFolder } from '../raft/runtime/raft-folder.ts';
 import { InitialUpgrade } from './initial-upgrade.ts';
 import { LogPurge } from './history/log-purge.ts';
+import { ActivityBuilder } from './history/activity-builder.ts';
 import { NodeHistory } from './history/node-history.ts';
 import { MembershipChanges } from './membership-changes.ts';
 import type { SurveySource } from './removal-guard.ts';
@@ -115,6 +116,7 @@ export class Replication {
   readonly #initialUpgrade: InitialUpgrade;
   /** Removes deleted text from the Raft log and the snapshot every few days. */
   readonly #purge: LogPurge;
+  readonly #activityBuilder: ActivityBuilder;
   readonly #turns = new Turns(() => this.#turn());
   /** Created together with `node`, because each needs the other. */
   #service!: PipeService;
@@ -252,6 +254,13 @@ export class Replication {
 
     // Background work that needs the node.
     this.#purge = new LogPurge({ store: folder.store, node: this.node, jitter: random.below(1_000) / 1_000 });
+    this.#activityBuilder = new ActivityBuilder({
+      views: () => this.machine.conversations(),
+      hasCaughtUp: () => this.node.status().incarnation !== null,
+      nowMs: () => performance.now(),
+      nextTurn: (run) => setImmediate(run),
+      onError: (error) => parts.halt.trigger(error),
+    });
     this.#initialUpgrade = new InitialUpgrade(this.node, () =>
       this.#service.nodeCommands.limitConversations(conversationLimits(config), () => undefined),
     );
@@ -359,6 +368,7 @@ export class Replication {
    */
   async shutDown(): Promise<void> {
     this.#isShuttingDown = true;
+    this.#activityBuilder.stop();
     await handOver(this.#handoverSource(), this.#handOverTimeoutMs);
 
     this.#parts.logger.info({ connections: this.#service.connections }, 'closing connections');
@@ -412,6 +422,7 @@ export class Replication {
   async close(): Promise<void> {
     this.#ticker?.stop();
     this.#turns.stop();
+    this.#activityBuilder.stop();
     await this.pipe.close();
     await this.history.close();
   }
@@ -437,6 +448,7 @@ export class Replication {
     if (!this.#isShuttingDown) this.pushNotices.poll();
     if (!this.#isShuttingDown) this.#service.nodeCommands.poll();
     this.#parts.files.poll();
+    this.#activityBuilder.poll();
     this.#parts.shared.poll(settingsReplica(this), nowMs);
 
     // At most once a second. `tend` maintains the data folder.

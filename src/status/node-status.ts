@@ -165,6 +165,11 @@ export interface HistoryStatus extends HistoryStats {
   readonly unwrittenBytes: number;
   /** Bytes of messages that searches must still scan one by one, for example after a start. */
   readonly unpreparedBytes: number;
+  /**
+   * At most how many lines the index of Activity lacks, for example after a start. It is 0 once requests need
+   * not wait for the index. Releases up to 0.7 omit this.
+   */
+  readonly unindexedLines?: number;
   /** Reads of the file since the start. `blockingReads` counts those that blocked the event loop. */
   readonly reads: number;
   readonly blockingReads: number;

@@ -35,6 +35,8 @@ const MAX_BYTES = 124 * 2 ** 20;
 const BATCH_BYTES = 4 * 2 ** 20;
 /** An index with fewer lines is never rebuilt, even if all of them were removed. */
 const MIN_LINES_FOR_REBUILD = 10_000;
+/** A request indexes this many lines itself in a few milliseconds, so it need not wait for a build. */
+export const MAX_LINES_BEHIND = 4_096;
 /** A stand-in for the sender in `#posters`. Its entry holds the room's last row, whoever sent it. */
 const ANY_SENDER = -1;
 
@@ -57,6 +59,17 @@ export class ActivityIndexer {
     this.#maxBytes = maxBytes;
     this.#maxLines = lines;
     this.#meter = meterFor(this, 'Activity', maxBytes + BATCH_BYTES);
+  }
+
+  /**
+   * An upper bound on the lines that remain to be indexed, or 0 if that is at most `MAX_LINES_BEHIND`. It
+   * takes constant time, and depends on no text.
+   */
+  backlog(state: ChatState): number {
+    const { length, live } = state.messages;
+    const index = this.#usableIndex(state);
+    const lines = Math.min(live, index === null ? this.#maxLines : length - index.upTo);
+    return lines > MAX_LINES_BEHIND ? lines : 0;
   }
 
   /**
@@ -93,18 +106,23 @@ export class ActivityIndexer {
     }
   }
 
-  /**
-   * Returns the index. Replaces it with an empty one if it is too large, or most of its lines are gone or too
-   * old.
-   */
-  *#withinLimits(state: ChatState): Pausing<ActivityIndex> {
+  /** Returns the index. Null if there is none, it is too large, or most of its lines are gone or too old. */
+  #usableIndex(state: ChatState): ActivityIndex | null {
     const index = this.#index;
+    if (index === null) return null;
+
     // A new index would have at most `#maxLines` of the stored lines. With over twice as many, most lines of
     // this one are gone or too old.
     const maxIndexed = 2 * Math.min(state.messages.live, this.#maxLines) + MIN_LINES_FOR_REBUILD;
-    if (index !== null && index.memory.bytes <= this.#maxBytes && index.indexedCount <= maxIndexed)
-      return index;
+    return index.memory.bytes <= this.#maxBytes && index.indexedCount <= maxIndexed ? index : null;
+  }
 
+  /** Returns the index, after replacing it with an empty one if it is not usable. */
+  *#withinLimits(state: ChatState): Pausing<ActivityIndex> {
+    const usable = this.#usableIndex(state);
+    if (usable !== null) return usable;
+
+    const index = this.#index;
     const after = yield* idBeforeNewest(state, this.#maxLines);
     // Another caller may have replaced the index meanwhile.
     if (this.#index === null || this.#index === index) this.#index = new ActivityIndex(after);
@@ -148,8 +166,8 @@ function idsAfter({ messages }: ChatState, after: number): readonly MessageId[] 
 }
 
 /**
- * Indexes the mentions and threads in all rooms. It is not part of the replicated state. A node builds it on
- * first use, and then adds new lines.
+ * Indexes the mentions and threads in all rooms. It is not part of the replicated state. A node builds it in
+ * the background (`node/history/activity-builder.ts`), and each request adds the lines that it still lacks.
  *
  * It is a table with one `Column` (an array of numbers) per field. Each text has one row of a fixed size,
  * however many people it names, and an edit overwrites that row. Row 0 means "none". A `PairIndex` gives each

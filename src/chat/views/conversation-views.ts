@@ -94,6 +94,7 @@ export class ConversationViews {
   // This node's caches. They are not replicated, and no command's result depends on them.
   readonly #unread = new UnreadTexts();
   readonly #activity = new ActivityIndexer();
+  #isActivityDemanded = false;
 
   constructor(state: ChatState) {
     this.#state = state;
@@ -272,18 +273,24 @@ export class ConversationViews {
    * answered or read in Activity.
    * @param counts `unseen` is for email reminders. It adds mentions in thread-only replies, and leaves out
    * `@here` and messages that were marked as unread again.
+   * @param isLate ends the wait for the index of Activity. The count is then that of `loadChat`.
    */
   *fullChat(
     account: AccountIndex,
     conversation: ConversationIndex,
     counts: 'unread' | 'unseen' = 'unread',
+    isLate?: () => boolean,
   ): Pausing<ChatSummary | null> {
     const reader = this.#reader(account);
     const chat = yield* summaryOf(reader, this.#unread, conversation, counts);
     const lastReply = this.#unread.lastReplyIn(reader, conversation);
     if (chat === null) return null;
 
-    return yield* withUnreadMentions(reader, this.#activity, conversation, chat, { counts, lastReply });
+    return yield* withUnreadMentions(reader, this.#activity, conversation, chat, {
+      counts,
+      lastReply,
+      isLate,
+    });
   }
 
   /** Like `chat`, by the account's name for the conversation. */
@@ -434,6 +441,30 @@ export class ConversationViews {
   /** Whether one line belongs to the account's Activity. Null if `isLate` ended the wait for the index. */
   activityMatch(account: AccountIndex, id: MessageId, isLate?: () => boolean): Pausing<ActivityMatch | null> {
     return activityMatchOf(this.#reader(account), this.#activity, id, isLate);
+  }
+
+  /** At most how many lines the index of Activity lacks. 0 if a request would not have to wait for it. */
+  get activityBacklog(): number {
+    return this.#activity.backlog(this.#state);
+  }
+
+  /** Brings the index of Activity up to date. Requests share the progress. */
+  *indexActivity(): Pausing<void> {
+    yield* this.#activity.current(this.#state);
+  }
+
+  /** Returns whether the index of Activity is ready. If not, records that a client waits for it. */
+  demandActivityIndex(): boolean {
+    const isReady = this.activityBacklog === 0;
+    if (!isReady) this.#isActivityDemanded = true;
+    return isReady;
+  }
+
+  /** Whether a client has found the index of Activity not ready since the last call. */
+  takeActivityDemand(): boolean {
+    const isDemanded = this.#isActivityDemanded;
+    this.#isActivityDemanded = false;
+    return isDemanded;
   }
 
   /** What the account has read in its Activity, and which threads it has muted. */

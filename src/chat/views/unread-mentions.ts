@@ -44,18 +44,25 @@ interface MentionQuery {
   readonly addsComments: boolean;
 }
 
-/**
- * Returns the summary with its mentions corrected.
- * @param counts `unseen` is for email reminders. It leaves out `@here`, and adds the comments that mention
- *   the account to both counts.
- * @param lastReply is at least the ID of the account's newest reply among the unread lines.
- */
+interface CountOptions {
+  /**
+   * `unseen` is for email reminders. It leaves out `@here`, and adds the comments that mention the account to
+   * both counts.
+   */
+  readonly counts: 'unread' | 'unseen';
+  /** At least the ID of the account's newest reply among the unread lines. */
+  readonly lastReply: number;
+  /** Returns true to end the wait for the index. */
+  readonly isLate: (() => boolean) | undefined;
+}
+
+/** Returns the summary with its mentions corrected, or as it is if the index is not ready in time. */
 export function* withUnreadMentions(
   reader: MessageReader,
   indexer: ActivityIndexer,
   room: ConversationIndex,
   summary: ChatSummary,
-  { counts, lastReply }: { readonly counts: 'unread' | 'unseen'; readonly lastReply: number },
+  { counts, lastReply, isLate }: CountOptions,
 ): Pausing<ChatSummary> {
   const { state } = reader;
   const { notifications, unread } = summary;
@@ -70,8 +77,11 @@ export function* withUnreadMentions(
   const isExact = coversAllUnread && (notifications.mentions === 0 || !mayHaveCleared(query, lastReply));
   if (isExact && !addsComments) return summary;
 
+  if (isLate?.() === true) return summary;
   let batches = 0;
-  const index = yield* indexer.current(state, { isLate: () => (batches += 1) > MAX_INDEX_BATCHES });
+  const index = yield* indexer.current(state, {
+    isLate: () => (batches += 1) > MAX_INDEX_BATCHES || isLate?.() === true,
+  });
   if (index === null) return summary;
 
   const counter = new MentionCounter(reader, index, query);

@@ -103,8 +103,11 @@ export class NodeHistory {
 
     const { fileBytes, unwrittenBytes, reads, blockingReads } = this.file.status;
     const { unpreparedBytes } = machine.coldMessages;
+    const unindexedLines = machine.conversations()?.activityBacklog ?? 0;
     const { value } = this.#cachedStats;
-    return value && { ...value, fileBytes, unwrittenBytes, unpreparedBytes, reads, blockingReads };
+    return (
+      value && { ...value, fileBytes, unwrittenBytes, unpreparedBytes, unindexedLines, reads, blockingReads }
+    );
   }
 
   /** Call this about once a second. */

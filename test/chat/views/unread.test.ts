@@ -145,7 +145,7 @@ class Page {
   async #request(line: string): Promise<ClientReply> {
     expect(line).toMatch(/^activity\|watch/);
 
-    const query = { of: 'entries', below: Number(line.split('|')[2] ?? Infinity) } as const;
+    const query = { of: 'entries', below: Number(/\d+/.exec(line)?.[0] ?? Infinity) } as const;
     const { lines, below } = await runView(this.#hall.views.activity(this.#hall.account('ann'), query));
     const fields = lines.map((entry) => `${entry.thread}|${fieldsOf(entry, true)}`);
 

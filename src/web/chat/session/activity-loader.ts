@@ -23,6 +23,7 @@ import type { ChatState } from '../model/chat-state.ts';
 import { isRoom, isText, keyOf } from '../model/conversation.ts';
 import { MAX_MARKS, MarkStorage, isMarksKey, type Marks } from './activity-marks.ts';
 import { browserStorage } from './device-storage.ts';
+import { queryWhenIndexed } from './index-queries.ts';
 import { QueuedTask, paced } from './scheduling.ts';
 import { Store } from './store.ts';
 
@@ -274,7 +275,10 @@ export class ActivityLoader {
    * refusal, returns its code.
    */
   async #fetchPage(query: string, below: number, parseEntry: typeof readEntry): Promise<EntryPage | string> {
-    const { code, lines, text } = await this.#request(below === 0 ? query : `${query}|${below}`);
+    const { code, lines, text } = await queryWhenIndexed(
+      this.#request,
+      below === 0 ? query : `${query}|${below}`,
+    );
     if (code !== 'ok') return code;
     // A reply that ends in `more|ID` continues below that ID.
     const downTo = Number(/^more\|(\d+)/.exec(text)?.[1] ?? 0);

@@ -39,6 +39,7 @@ import { readRequest } from '../model/membership.ts';
 import { resolverFor } from '../model/names.ts';
 import { hasUnreadBefore, lastReadId, othersMessagesAfter } from '../model/reading.ts';
 import { ALL_IDS, firstLoadedIn, newestKnownId, withReloaded, type IdRange } from '../model/reloading.ts';
+import { isIndexing, queryWithoutWaiting } from './index-queries.ts';
 import { QueuedTask } from './scheduling.ts';
 import type { Store } from './store.ts';
 
@@ -59,6 +60,8 @@ export const previewedConversations = (state: ChatState): readonly Conversation[
 const ADDRESSES = /(?<![\w&/#])#(?!\d+\b)\w(?:[\w.-]{0,30}\w)?/g;
 /** The most addresses that one call of `findRenamedRooms` looks up, because each takes one request. */
 const MAX_LOOKUPS = 20;
+/** The pause before rough counts of mentions are requested again. */
+const RECOUNT_MS = 1_000;
 
 /**
  * Loads the lists of conversations, rooms, and online and blocked people. It runs after each connection,
@@ -74,13 +77,20 @@ export class ListLoader {
   readonly #previews = new QueuedTask(() => this.#loadPreviews());
   /** The addresses that `findRenamedRooms` has looked up since the list of rooms was loaded. */
   readonly #lookedUp = new Set<string>();
+  readonly #onRecounted: () => void;
+  /** Whether the counts of mentions are rough, because the node's index of Activity was not ready. */
+  #hasRoughCounts = false;
+  #recountTimer: ReturnType<typeof setTimeout> | undefined;
 
+  /** @param onRecounted is called when exact counts of mentions have replaced rough ones. */
   constructor(
     state: Store<ChatState>,
     request: (line: string) => Promise<ClientReply>,
     history: HistoryLoader,
     people: ProfileLoader,
+    onRecounted = (): void => undefined,
   ) {
+    this.#onRecounted = onRecounted;
     this.#people = people;
     this.#state = state;
     this.#request = request;
@@ -167,9 +177,19 @@ export class ListLoader {
 
   async #loadChats(): Promise<void> {
     const stateAtRequest = this.#state.value;
-    const chats = await this.#request('chats');
+    const chats = await queryWithoutWaiting(this.#request, 'chats');
     if (chats.code === 'ok')
       this.#state.change((state) => withChats(state, chats.lines.map(readChat), stateAtRequest));
+
+    // Rough counts are requested again until exact ones arrive, or the user is signed out.
+    const hadRoughCounts = this.#hasRoughCounts;
+    if (chats.code === 'ok') this.#hasRoughCounts = isIndexing(chats);
+    clearTimeout(this.#recountTimer);
+    if (!this.#hasRoughCounts) {
+      if (hadRoughCounts) this.#onRecounted();
+    } else if (this.#state.value.account !== null && chats.code !== 'not-taken') {
+      this.#recountTimer = setTimeout(() => void this.loadChats(), RECOUNT_MS);
+    }
   }
 
   /**

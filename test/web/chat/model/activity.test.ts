@@ -154,7 +154,7 @@ describe('ActivityLoader', () => {
     loader.onLine(line(20));
     loader.onLine(line(21));
     await loader.isLoaded;
-    expect([unread(), requests]).toEqual([[20, 10], ['activity|watch']]);
+    expect([unread(), requests]).toEqual([[20, 10], ['activity|watch|nowait']]);
 
     loader.onEntry('');
     await loader.isLoaded;
@@ -238,7 +238,7 @@ describe('ActivityLoader', () => {
 
     loader.mute(1, false);
     loader.readAll();
-    expect(requests.filter((request) => request !== 'activity|watch')).toEqual([
+    expect(requests.filter((request) => request !== 'activity|watch|nowait')).toEqual([
       'mute|1|no',
       'activity-read|30',
     ]);
