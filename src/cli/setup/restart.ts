@@ -1,7 +1,7 @@
 /*
  * `conclave restart` restarts this machine's node through systemd, but only when the cluster can spare it. It
  * polls until the leader grants a restart permit, which only one node holds at a time. So the command can be
- * run on all machines at once.
+ * run on all machines at once. It also waits for the other nodes' indexes of Activity (`index-wait.ts`).
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -13,6 +13,7 @@ import { operatorCredentials } from '../api/credentials.ts';
 import { CliError, EXIT, printError, printLines } from '../output.ts';
 import { checkedNodeId, configToRun, nodeOfThisMachine } from '../node/preflight.ts';
 import { judgeCluster } from '../diagnose/cluster-health.ts';
+import { IndexWait } from './index-wait.ts';
 import { failureOf, requireUnit, systemctl } from './system.ts';
 
 export interface RestartOptions {
@@ -54,36 +55,56 @@ export async function restartCommand(
   const unit = `${unitTemplate}${id}`;
   const cluster = connectToCluster(options);
 
-  // `spareSinceMs` is the time since which the node has waited for nothing but its turn. Under an old leader,
-  // the delay of a staggered restart counts from then.
-  const startedAtMs = performance.now();
-  let spareSinceMs = startedAtMs;
-  let lastPrinted = '';
-  for (;;) {
-    const obstacle = await tryGetRestartPermit(id, cluster, performance.now() - spareSinceMs);
-    if (obstacle === null) break;
-    if (obstacle !== NOT_ITS_TURN) spareSinceMs = performance.now();
-
-    if (performance.now() - startedAtMs > options.wait * 1_000) {
-      // An attempt may have got the permit, and then found an obstacle.
-      await returnPermit(id, cluster);
-      printError(
-        `conclave: ${id} was not restarted. ${obstacle}`,
-        `To restart it anyway: systemctl restart ${unit}`,
-      );
-      return EXIT.failed;
-    }
-    if (obstacle !== lastPrinted) printLines(`Waiting to restart ${id}. ${obstacle}`);
-    lastPrinted = obstacle;
-
-    // After a transfer, ask for the permit at once, because a leader of 0.7.1 or earlier has not reserved it.
-    if (obstacle !== TRANSFERRED) await sleep(POLL_EVERY_MS);
+  const obstacle = await waitForPermit(id, cluster, options.wait * 1_000);
+  if (obstacle !== null) {
+    // An attempt may have got the permit, and then found an obstacle.
+    await returnPermit(id, cluster);
+    printError(
+      `conclave: ${id} was not restarted. ${obstacle}`,
+      `To restart it anyway: systemctl restart ${unit}`,
+    );
+    return EXIT.failed;
   }
 
   const hasStarted = await systemctl('restart', unit);
   await returnPermit(id, cluster);
   if (!hasStarted) printError(`conclave: ${id} did not restart. ${failureOf(unit)}`);
   return hasStarted ? EXIT.ok : EXIT.failed;
+}
+
+/**
+ * Polls until the node may restart, and prints what it waits for. Time spent waiting for an index does not
+ * count towards `maxMs`.
+ * @returns null if the node may restart now, or else the obstacle at which it gave up.
+ */
+export async function waitForPermit(
+  id: string,
+  cluster: RestartCluster,
+  maxMs: number,
+  { print = printLines, pause = (): Promise<unknown> => sleep(POLL_EVERY_MS) } = {},
+): Promise<string | null> {
+  const indexWait = new IndexWait(maxMs);
+  let deadlineMs = performance.now() + maxMs;
+
+  // `spareSinceMs` is the time since which the node has waited for nothing but its turn. Under an old leader,
+  // the delay of a staggered restart counts from then.
+  let spareSinceMs = performance.now();
+  let lastPrinted = '';
+  for (;;) {
+    const attemptAtMs = performance.now();
+    const obstacle = await tryGetRestartPermit(id, cluster, attemptAtMs - spareSinceMs, indexWait);
+    if (obstacle === null) return null;
+    if (obstacle !== NOT_ITS_TURN) spareSinceMs = performance.now();
+
+    const isIndexing = indexWait.isReason(obstacle);
+    if (!isIndexing && performance.now() > deadlineMs) return obstacle;
+    if (obstacle !== lastPrinted) print(`Waiting to restart ${id}. ${obstacle}`);
+    lastPrinted = obstacle;
+
+    // After a transfer, ask for the permit at once, because a leader of 0.7.1 or earlier has not reserved it.
+    if (obstacle !== TRANSFERRED) await pause();
+    if (isIndexing) deadlineMs += performance.now() - attemptAtMs;
+  }
 }
 
 /** Lets the next node restart. Nothing happens unless this node holds the permit. */
@@ -128,6 +149,7 @@ export async function tryGetRestartPermit(
   id: string,
   cluster: RestartCluster,
   waitedMs: number,
+  indexWait = new IndexWait(),
 ): Promise<string | null> {
   const before = await cluster.queryNodes();
   const own = before.find(({ node }) => node === id);
@@ -142,7 +164,7 @@ export async function tryGetRestartPermit(
   // One or two voters can never spare one, and a cluster that has not started has nothing to interrupt.
   const voterCount = members.filter(({ role }) => role === 'voter').length;
   if (voterCount < 3 && before.some(({ kind }) => kind === 'up')) return null;
-  const obstacle = neededReason(id, before);
+  const obstacle = neededReason(id, before) ?? indexWait.reason(id, before);
   if (obstacle !== null) return obstacle;
 
   const permit = await cluster.sendToLeader(before, { method: 'POST', path: `/members/${id}/restart` });
@@ -153,10 +175,10 @@ export async function tryGetRestartPermit(
   }
   if (permit.code !== 'done') return permit.message;
 
-  // Check again, because the permit's previous holder may have failed to start in the meantime.
+  // Check again, because the permit's previous holder may have restarted in the meantime.
   const after = await cluster.queryNodes();
   const { leader, term } = judgeCluster(after);
-  const obstacleNow = neededReason(id, after);
+  const obstacleNow = neededReason(id, after) ?? indexWait.reason(id, after);
   if (obstacleNow !== null) return obstacleNow;
   if (term !== judgeCluster(before).term) return 'The leader has changed.';
   if (leader !== id) return null;

@@ -6,10 +6,11 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import type { NodeAnswer } from '../../../src/cli/api/query-node.ts';
-import { tryGetRestartPermit, type RestartCluster } from '../../../src/cli/setup/restart.ts';
+import { MAX_INDEX_WAIT_MS } from '../../../src/cli/setup/index-wait.ts';
+import { tryGetRestartPermit, waitForPermit, type RestartCluster } from '../../../src/cli/setup/restart.ts';
 import { DO_NOT_RESTART } from '../../../src/node/settings/start-check.ts';
 import { buildHttpApp } from '../../../src/transport/http/http-server.ts';
-import type { NodeStatus } from '../../../src/status/node-status.ts';
+import type { HistoryStatus, NodeStatus } from '../../../src/status/node-status.ts';
 import { PERMIT_MS } from '../../../src/transport/http/admin/restart-routes.ts';
 import { adminSourceWith } from '../../transport/http/admin/stub-admin-source.ts';
 import { statusWith } from '../../transport/http/stub-status.ts';
@@ -205,5 +206,76 @@ describe('conclave restart', () => {
     await expect(cluster.requestPermit('n9')).rejects.toThrow('unknown node n9 (nodes: n1, n2, n3).');
     cluster.changes.set('n2', { alarms: [`${DO_NOT_RESTART}: dataDir changed`] });
     await expect(cluster.requestPermit('n2')).rejects.toThrow('dataDir changed');
+  });
+});
+
+describe('conclave restart and the index of Activity', () => {
+  const INDEXING = 'The index of Activity is being built on n3.';
+  const lacking = (unindexedLines?: number) => ({ history: { unindexedLines } as HistoryStatus });
+
+  /** Waits for the permit of n2. Each pause takes a second on a fake clock, and then calls `onPause`. */
+  async function wait(cluster: FakeCluster, maxMs: number, onPause = (_pauses: number): unknown => null) {
+    vi.useFakeTimers({ toFake: ['performance'] });
+    const printed: string[] = [];
+    let pauses = 0;
+    const obstacle = await waitForPermit('n2', cluster, maxMs, {
+      print: (...lines) => void printed.push(...lines),
+      pause: async () => {
+        vi.advanceTimersByTime(1_000);
+        if ((pauses += 1) > 1_000) throw new Error('it waits forever');
+        onPause(pauses);
+      },
+    });
+    return { obstacle, printed, pauses };
+  }
+
+  it('waits until the other nodes have built theirs, and prints one line', async () => {
+    const cluster = new FakeCluster();
+    cluster.changes.set('n3', lacking(900_000));
+    const finish = (pauses: number) => pauses === 3 && cluster.changes.set('n3', lacking(0));
+    expect(await wait(cluster, 120_000, finish)).toEqual({
+      obstacle: null,
+      printed: [`Waiting to restart n2. ${INDEXING}`],
+      pauses: 3,
+    });
+  });
+
+  it.each([
+    [120_000, MAX_INDEX_WAIT_MS / 1_000],
+    [5_000, 5],
+  ])('restarts anyway if an index is never finished, with a limit of %i ms', async (maxMs, pauses) => {
+    const cluster = new FakeCluster();
+    cluster.changes.set('n3', lacking(900_000));
+    expect(await wait(cluster, maxMs)).toMatchObject({ obstacle: null, pauses });
+  });
+
+  it('does not count the wait for an index towards its time limit', async () => {
+    const cluster = new FakeCluster();
+    cluster.changes.set('n3', lacking(900_000));
+    // After four seconds the index is built, but n1 is down. That may last for the whole limit.
+    const next = (pauses: number) => pauses === 4 && [cluster.changes.clear(), cluster.down.add('n1')];
+    expect(await wait(cluster, 5_000, next)).toMatchObject({
+      obstacle: expect.stringContaining('The cluster needs it'),
+      pauses: 10,
+    });
+  });
+
+  it('notices a node that has restarted while the permit was requested', async () => {
+    const cluster = new FakeCluster();
+    cluster.afterResponse = () => cluster.changes.set('n3', lacking(900_000));
+    expect(await cluster.requestPermit('n2')).toBe(INDEXING);
+  });
+
+  it('waits neither for its own index, nor for a release that reports none', async () => {
+    const cluster = new FakeCluster();
+    cluster.changes.set('n2', lacking(900_000)).set('n3', lacking());
+    expect(await cluster.requestPermit('n2')).toBeNull();
+  });
+
+  it('does not delay the start of a node that is down', async () => {
+    const cluster = new FakeCluster();
+    cluster.down.add('n2');
+    cluster.changes.set('n3', lacking(900_000));
+    expect(await cluster.requestPermit('n2')).toBeNull();
   });
 });

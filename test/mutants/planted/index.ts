@@ -1,5 +1,6 @@
 import type { Mutant } from '../mutant.ts';
 import { accountBugs } from './accounts.ts';
+import { activityBuildBugs } from './activity-build.ts';
 import { administratorBugs } from './administrators.ts';
 import { bootstrapBugs } from './bootstrap.ts';
 import { cacheBugs } from './caches.ts';
@@ -71,6 +72,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...historyBugs,
   ...retentionBugs,
   ...cacheBugs,
+  ...activityBuildBugs,
   ...queueBugs,
   ...connectionBugs,
   ...rankBugs,
