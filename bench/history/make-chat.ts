@@ -17,11 +17,20 @@ const BATCH = 5_000;
 const CHARACTERS = 90;
 /** One line in so many gets a reaction. */
 const REACTED = 50;
+/** One line in so many is by ann, is a reply, or mentions ann. */
+const BY_ANN = 20;
+const REPLY = 20;
+const MENTION = 200;
+/** ann has been away for this many of the newest lines, so her rooms have unread mentions. */
+const UNREAD_LINES = 10_000;
+/** The connections of the two accounts. */
+const ANN = 1;
+const BOB = 2;
 
 /** The oldest line of the chat, in `#room0`. No other line has its first word. */
 export const FIRST_LINE = 'xylophone is the first word of this chat';
 
-const command = (body: CommandBody, connection = 1): Uint8Array =>
+const command = (body: CommandBody, connection = ANN): Uint8Array =>
   encodeCommand({ connection: connectionNumber(connection), request: null, body });
 
 /** Texts of random words. None has an x. */
@@ -38,8 +47,8 @@ export function sampleTexts(random = seededRandom(1)): readonly string[] {
 }
 
 /**
- * Applies this many lines of the account `ann` without a cluster, and writes the chat into the folder of n1
- * as `conclave restore` would. The limits are those of a new cluster with this heap.
+ * Applies this many lines of the accounts `ann` and `bob` without a cluster, and writes the chat into the
+ * folder of n1 as `conclave restore` would. The limits are those of a new cluster with this heap.
  */
 export async function makeChat(
   { path, config }: BenchFolder,
@@ -52,19 +61,30 @@ export async function makeChat(
   const rooms = Array.from({ length: ROOMS }, (_, at) => `#room${at}`);
   const random = seededRandom(1);
   const texts = sampleTexts(random);
-  const say = (to = '', text = ''): Uint8Array => command({ kind: 'send', to, text, wallTimeMs: 0 });
   const apply = (commands: readonly Uint8Array[]): void => replica.applyAll(replica.batched(commands));
   apply([
     command({ kind: 'configure', limits: conversationLimits(config) }, 0),
     command({ kind: 'create', name: 'ann', passwordHash: null }),
     ...rooms.map((room) => command({ kind: 'found', room, entry: 'open', shows: 'all' })),
-    say(rooms[0], FIRST_LINE),
+    command({ kind: 'send', to: '#room0', text: FIRST_LINE, wallTimeMs: 0 }),
+    command({ kind: 'create', name: 'bob', passwordHash: null }, BOB),
+    ...rooms.map((room) => command({ kind: 'join', room }, BOB)),
   ]);
+
+  /** Draws a line of the batch that follows `made` lines. A reply answers a line of the previous batch. */
+  const someLine = (made: number): Uint8Array => {
+    const sender = made < lines - UNREAD_LINES && random.below(BY_ANN) === 0 ? ANN : BOB;
+    const words = texts[random.below(texts.length)] ?? '';
+    const text = random.below(MENTION) === 0 ? `@ann ${words}`.slice(0, CHARACTERS) : words;
+    if (made === 0 || random.below(REPLY) > 0)
+      return command({ kind: 'send', to: `#room${random.below(ROOMS)}`, text, wallTimeMs: 0 }, sender);
+
+    const message = messageId((machine.conversations()?.last ?? 0) - random.below(BATCH));
+    return command({ kind: 'reply', message, text }, sender);
+  };
   for (let made = 0; made < lines; made += BATCH) {
     const count = Math.min(BATCH, lines - made);
-    apply(
-      Array.from({ length: count }, () => say(rooms[random.below(ROOMS)], texts[random.below(texts.length)])),
-    );
+    apply(Array.from({ length: count }, () => someLine(made)));
     const last = machine.conversations()?.last ?? 0;
     const react = (_: unknown, at: number): Uint8Array =>
       command({ kind: 'react', message: messageId(last - at * REACTED), emoji: '👍' });

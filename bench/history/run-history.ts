@@ -1,8 +1,6 @@
 import { execFile } from 'node:child_process';
 import { statSync } from 'node:fs';
-import { connect } from 'node:net';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { queryNode, checkReady } from '../../src/cli/api/query-node.ts';
@@ -14,7 +12,9 @@ import type { Circumstances } from '../circumstances.ts';
 import { figure, markdownTable } from '../report/table.ts';
 import { makeBenchFolder } from '../system/bench-folder.ts';
 import { peakResidentBytes, processorTimeUs } from '../system/proc-stat.ts';
+import { measureFirstActivity } from './first-activity.ts';
 import { FIRST_LINE, makeChat } from './make-chat.ts';
+import { connectTo } from './plain-connection.ts';
 
 const MEGABYTE = 2 ** 20;
 const PROGRAM = join(import.meta.dirname, '../../bin/conclave.js');
@@ -58,12 +58,21 @@ export async function runHistory(lines: number, say: (line: string) => void): Pr
     cluster.start(node);
     return until(async () => (await checkReady(node.http)) && (await statusOf(node))?.standing === 'voting');
   };
+  const kill = async (): Promise<void> => {
+    cluster.kill();
+    await cluster.process(n1.id)?.exited;
+  };
   try {
     await makeChat(folder, lines, heapMB * MEGABYTE);
     await start(n1);
     await useFirstLine(n1);
-    cluster.kill();
-    await cluster.process(n1.id)?.exited;
+    await measureFirstActivity({
+      node: n1,
+      restart: () => kill().then(() => start(n1)),
+      untilIndexed: () => until(async () => (await statusOf(n1))?.history?.unindexedLines === 0),
+      measure,
+    });
+    await kill();
     await measure('start after a kill', () => start(n1));
     await measure('preparing searches', () =>
       until(async () => (await statusOf(n1))?.history?.unpreparedBytes === 0),
@@ -102,23 +111,10 @@ async function statusOf({ id, http }: NodeConfig): Promise<NodeStatus | null> {
  * timed search covers all rooms.
  */
 async function useFirstLine(
-  { client }: NodeConfig,
+  node: NodeConfig,
   timed?: (search: () => Promise<void>) => Promise<void>,
 ): Promise<void> {
-  const socket = connect(client.port, client.host);
-  const lines = createInterface({ input: socket })[Symbol.asyncIterator]();
-  const ask = async (request: string, tries = 5): Promise<readonly string[]> => {
-    socket.write(`#q|${request}\n`);
-    const answer: string[] = [];
-    for (let next = await lines.next(); next.done !== true; next = await lines.next()) {
-      if (!next.value.startsWith('#q|')) continue;
-      answer.push(next.value);
-      if (next.value.startsWith('#q|ok|')) return answer;
-      if (next.value.startsWith('#q|busy|') && tries > 1) return ask(request, tries - 1);
-      if (!next.value.startsWith('#q|+|')) break;
-    }
-    throw new Error(`${request} failed: ${answer.at(-1)}`);
-  };
+  const { ask, close } = connectTo(node);
   try {
     await ask('0|ann123');
     const found: string[] = [];
@@ -138,7 +134,7 @@ async function useFirstLine(
     await ask(`edit|${id}|${FIRST_LINE}, edited`);
     await ask(`reply|${id}|a reply`);
   } finally {
-    socket.destroy();
+    close();
   }
 }
 
