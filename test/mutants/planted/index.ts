@@ -30,6 +30,7 @@ import { preVoteBugs } from './pre-vote.ts';
 import { privacyBugs } from './privacy.ts';
 import { queueBugs } from './queues.ts';
 import { rankBugs } from './ranks.ts';
+import { receiptBugs } from './receipts.ts';
 import { readBugs } from './reads.ts';
 import { repairBugs } from './repair.ts';
 import { replicationBugs } from './replication.ts';
@@ -87,6 +88,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...integrationBugs,
   ...pipeBugs,
   ...clientBugs,
+  ...receiptBugs,
   ...ircBugs,
   ...privacyBugs,
   ...observerBugs,
