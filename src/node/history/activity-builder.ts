@@ -20,7 +20,7 @@ const BUSY_FOR_MS = 1_000;
 const DEMAND_LASTS_MS = 2_000;
 /** A turn of the event loop is used for at most this long, and for at most this many of the index's steps. */
 const TURN_MS = 2;
-export const STEPS_PER_TURN = 16;
+export const STEPS_PER_TURN = 4;
 
 export interface ActivityBuilderParts {
   /** The views of the current state. They are another object after a snapshot has replaced the state. */
