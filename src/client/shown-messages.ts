@@ -184,7 +184,7 @@ export class ShownMessages {
 
     const previousLogin = this.#login;
     this.#login = outcome.login;
-    if (outcome.login !== null && outcome.login !== this.#cursor.login) {
+    if (outcome.login !== null && outcome.login.toLowerCase() !== this.#cursor.login?.toLowerCase()) {
       // Two accounts can get the same line of a room, so a device must not skip what the other one was shown.
       if (this.#isDevice && this.#cursor.login !== null) this.#forgetReadUpTo(Infinity);
       this.#cursor = { login: outcome.login, last: NO_MESSAGE };
@@ -245,8 +245,9 @@ export class ShownMessages {
   acknowledged({ id: upTo, covers }: Acknowledgement, nowMs: number): void {
     for (const id of covers) this.#shown.delete(id);
     // A device resumes after this ID. That also covers the lines that an earlier connection has shown, and
-    // that were not pushed again because they were deleted or skipped.
-    if (this.#isDevice) this.#forgetReadUpTo(upTo);
+    // that were not pushed again because they were deleted or skipped. But after a restart, this reply can
+    // overtake lines that are still to be pushed again, which lie beyond the cursor.
+    if (this.#isDevice) this.#forgetReadUpTo(Math.min(upTo, this.#cursor.last));
     this.#removeAcknowledgeable(covers, nowMs);
   }
 

@@ -129,6 +129,17 @@ describe('a device with unacknowledged lines of rooms', () => {
     expect(ann.handled).toEqual(written);
   });
 
+  it('does not show them again if it logs in again with its ID in another case', () => {
+    const { chat, ann, write, written } = setUp();
+    write('#tea', 3);
+    ann.exchange();
+    logOutAnn(chat);
+    ann.exchange();
+
+    ann.run('0|ANN123|secret');
+    expect([ann.saved?.login, ann.handled]).toEqual(['ANN123', written]);
+  });
+
   it('shows them to another account that logs in after the cluster has logged it out', () => {
     const { chat, ann: device, bob } = setUp();
     chat.createUser('cleo').send('join|#tea', 'bye');

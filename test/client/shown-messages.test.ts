@@ -83,6 +83,13 @@ describe('ShownMessages on a device', () => {
     expect(tracker.acknowledgement()).toBeNull();
   });
 
+  it('skips saved lines that are pushed again after the reply to a saved acknowledgement', () => {
+    const tracker = new ShownMessages([5, 6, 7], 'w1', () => undefined, true);
+    tracker.recordDevicePush(5, 0, 'room');
+    tracker.acknowledged({ id: 7, covers: [] }, 0);
+    expect(tracker.recordDevicePush(6, 0, 'room')).toBe('shown-before');
+  });
+
   it('forgets the shown lines when the account changes', () => {
     const tracker = new ShownMessages([], 'w1');
     tracker.recordDevicePush(9, 0);

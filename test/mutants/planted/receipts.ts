@@ -58,7 +58,7 @@ export const receiptBugs: readonly Mutant[] = [
     name: 'skipped-lines-remembered-for-ever',
     breaks: "The IDs of lines that are never pushed again pile up in a device's saved state.",
     file: 'src/client/shown-messages.ts',
-    find: '    if (this.#isDevice) this.#forgetReadUpTo(upTo);\n',
+    find: '    if (this.#isDevice) this.#forgetReadUpTo(Math.min(upTo, this.#cursor.last));\n',
     replace: '',
     heldBy: CLIENT,
   }),

@@ -107,7 +107,9 @@ export class ReadMarks {
    */
   flush(): void {
     const held = this.#release();
-    if (held !== null) this.#enqueue(held.name, `read|${held.name}|${held.upTo}`);
+    // The mark would undo a marking as unread that another device has made since.
+    if (held === null || this.#conversation(held.name)?.unreadFrom !== 0) return;
+    this.#enqueue(held.name, `read|${held.name}|${held.upTo}`);
   }
 
   /** Applies a read mark that the cluster has reported. Any device may have moved it. */

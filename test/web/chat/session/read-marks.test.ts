@@ -124,7 +124,8 @@ describe('the read mark of a room that the user is watching', () => {
     );
 
   it('moves at once on the page, and is sent once for all lines of a period', () => {
-    const { see, sent, conversation } = watch();
+    // The later lines are loaded already. Ann's own last line keeps them from counting as unread.
+    const { see, sent, conversation } = watch({ from: 'ann' });
     see(21, 21);
     vi.advanceTimersByTime(HOLD_MARK_MS - 1);
     see(21, 22);
