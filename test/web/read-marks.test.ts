@@ -194,6 +194,58 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     expect(reader.errors).toEqual([]);
   });
 
+  it('messages in a watched room are stored as read when the window loses the focus', async () => {
+    const { reader, page, room, write, stored, untilUnread } = await setUpRoom();
+    await reader.openConversation(room);
+    await page.locator(`.message[data-id="${await write('first')}"]`).waitFor();
+
+    const last = await write('second', 'third');
+    await page.locator(`.message[data-id="${last}"]`).waitFor();
+    await until('the mark is stored', async () => {
+      await page.evaluate(() => void dispatchEvent(new Event('blur')));
+      return (await stored()).readUpTo === last;
+    });
+    await untilUnread(0);
+  });
+
+  it('watching a room does not undo a marking as unread from another device', async () => {
+    const { reader, page, name, room, asReader, write, stored, leave } = await setUpRoom();
+    await reader.openConversation(room);
+    const first = await write(`hello @${name}`);
+    await until('the mention is read', async () => (await stored()).readUpTo === first);
+
+    // The page holds the read mark of this message.
+    await page.locator(`.message[data-id="${await write('plain')}"]`).waitFor();
+    await asReader(`unread|${first}`);
+    await until('the title shows unread messages', async () => (await page.title()) !== 'Conclave');
+
+    await leave();
+    expect(await stored()).toMatchObject({ unreadFrom: first, unread: 2 });
+  });
+
+  it('a reloaded page does not notify again of room messages that it has not acknowledged', async () => {
+    const { page, name, write } = await setUpRoom();
+    const notified: string[] = [];
+    await page.exposeFunction('notified', (body: string) => void notified.push(body));
+    await page.addInitScript(() => {
+      const { notified: report } = globalThis as unknown as { notified: (body: string) => void };
+      localStorage.setItem('conclave.notifications', 'on');
+      Object.defineProperty(Notification, 'permission', { get: () => 'granted' });
+      // The page shows a notification through its service worker.
+      const active = { postMessage: ({ options }: { options: { body: string } }) => report(options.body) };
+      const registration = { active, getNotifications: async () => [] };
+      Object.defineProperty(navigator.serviceWorker, 'getRegistration', { value: async () => registration });
+    });
+
+    for (const [index, word] of ['one', 'two'].entries()) {
+      await page.reload();
+      await page.locator('.composer').waitFor();
+      await write(`@${name} ${word}`);
+      await until('the mention notifies', () => notified.some((body) => body.includes(word)));
+      expect(notified).toHaveLength(index + 1);
+    }
+  });
+
   it('messages that arrive behind a dialog stay unread', async () => {
     const { reader, page, room, write, stored, skipped, untilUnread } = await setUpRoom();
     await write('hello');

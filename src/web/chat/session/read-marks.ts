@@ -103,7 +103,7 @@ export class ReadMarks {
 
   /**
    * Sends the held mark, if there is one. Call it when the user stops watching the conversation, and before
-   * any request that depends on the cluster's read marks.
+   * a command that depends on the cluster's read marks.
    */
   flush(): void {
     const held = this.#release();

@@ -54,6 +54,7 @@ function setUpRoom(
   const marks = new ReadMarks(state, ask, async () => void sent.push('chats'));
   return {
     marks,
+    state,
     sent,
     conversation: () => state.value.conversations.get('#g') as Conversation,
     see: (from: number, last: number) =>
@@ -141,6 +142,14 @@ describe('the read mark of a room that the user is watching', () => {
     marks.flush();
     marks.flush();
     expect([sent, vi.getTimerCount()]).toEqual([['read|#g|22'], 0]);
+  });
+
+  it('is dropped if another device has marked the room as unread meanwhile', () => {
+    const { marks, state, see, sent } = watch();
+    see(21, 30);
+    state.change((it) => withConversation(it, '#g', (room) => ({ ...room, unreadFrom: 15 })));
+    marks.flush();
+    expect(sent).toEqual([]);
   });
 
   it.each<[string, Partial<ConversationLine>]>([
