@@ -72,7 +72,7 @@ export async function makeBenchFolder(
   };
 }
 
-/** The timings that differ from the defaults. A slow heartbeat raises the election timeout as far as it must. */
+/** The timings that differ from the defaults. A slow heartbeat raises the election timeout if need be. */
 function timingsFor(heartbeatMs: number | undefined): Readonly<Record<string, number>> {
   const timings = process.env['CONCLAVE_BENCH_BUSY'] === undefined ? {} : PATIENT_TIMINGS;
   if (heartbeatMs === undefined) return timings;

@@ -1,6 +1,5 @@
 import { constants } from 'node:os';
 import type { Command } from 'commander';
-import { defaultLimits } from '../../src/client/client-types.ts';
 import { abortOnSignals } from '../abort-on-signals.ts';
 import { circumstances } from '../circumstances.ts';
 import { parseCount } from '../levels.ts';
@@ -11,10 +10,10 @@ interface TeamFlags extends TeamOptions {
   readonly json?: string;
 }
 
-/** Long enough for every page to ping once. */
-const REST_MS = defaultLimits.pingMs + 1_000;
+/** A page pings after 15 seconds. It holds a read mark for up to 30, so the viewers get two such rests. */
+const REST_MS = 16_000;
 /** A page acknowledges a room's lines once in this many, so a shorter phase may not show that cost. */
-const LINES = 64;
+const LINES = 128;
 
 /**
  * The runner imports the chat page, which needs the types of the DOM. A computed address hides it from the
@@ -37,8 +36,8 @@ export function addTeamCommand(
     .option('--lines <n>', "in each of the room's two phases", parseCount, LINES)
     .option('--direct <n>', 'direct messages', parseCount, 5)
     .option('--missed <n>', 'lines before the morning; a node pushes at most 1,000', parseCount, 100)
-    .option('--pace-ms <n>', 'between two messages', parseCount, 2_000)
-    .option('--rest-ms <n>', 'counted after the last message of a phase', parseCount, REST_MS)
+    .option('--pace-ms <n>', 'between two messages', parseCount, 1_000)
+    .option('--rest-ms <n>', 'counted at the end of a phase, twice with viewers', parseCount, REST_MS)
     .option(
       '--heartbeat-ms <n>',
       'of the leader; raises the election timeout to three times that',

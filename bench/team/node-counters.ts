@@ -20,8 +20,8 @@ export interface Counters {
    */
   readonly diskBytes: number;
   /**
-   * The nodes' `write_bytes`, which is an upper bound of their share of `diskBytes`. Linux counts each unit of
-   * its cache that a write changes, and such a unit of the log can have 256 KiB. Yet ext4 stores only the
+   * The nodes' `write_bytes`, which is an upper bound of their share of `diskBytes`. Linux counts each unit
+   * of its cache that a write changes, and such a unit of the log can have 256 KiB. Yet ext4 stores only the
    * changed blocks of 4 KiB.
    */
   readonly dirtiedBytes: number;

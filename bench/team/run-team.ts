@@ -7,6 +7,10 @@ import type { Phase, RunTeam, TeamOptions } from './team-day.ts';
 import { Team, type Surroundings } from './team.ts';
 
 const HOUR_MS = 3_600_000;
+/** A viewer's last read mark comes up to two ping intervals late. */
+const VIEWERS_RESTS = 2;
+/** Lets the commands of a step between two phases reach the log. */
+const SETTLE_MS = 1_000;
 
 /** Throws unless every page receives every message exactly once. */
 export const runTeam: RunTeam = async (options, say, signal) => {
@@ -53,9 +57,9 @@ async function playDay(options: TeamOptions, { team, surroundings, say, count }:
   };
 
   /** The rest belongs to the phase, because acknowledgements and read marks may follow a message late. */
-  const deliver = async (sending: Promise<void>): Promise<readonly number[]> => {
+  const deliver = async (sending: Promise<void>, rests = 1): Promise<readonly number[]> => {
     await sending;
-    await rest();
+    await surroundings.pass(rests * restMs);
     return team.takeLatenciesMs();
   };
 
@@ -74,13 +78,13 @@ async function playDay(options: TeamOptions, { team, surroundings, say, count }:
 
   // The viewers first catch up with the earlier lines, which is no cost of the new ones.
   await team.view(viewers);
-  await surroundings.pass(paceMs);
+  await surroundings.pass(SETTLE_MS);
   await measure({ name: `room with ${viewers} viewers`, unit: 'line', units: lines }, () =>
-    deliver(team.chat(lines, paceMs)),
+    deliver(team.chat(lines, paceMs), VIEWERS_RESTS),
   );
 
   await team.leave(missed);
-  await surroundings.pass(paceMs);
+  await surroundings.pass(SETTLE_MS);
   await measure({ name: 'morning', unit: 'page', units: pages }, async () => {
     const durationsMs = await team.comeBack();
     await rest();

@@ -32,7 +32,7 @@ export function teamReport(
     shares,
     '',
     `${pages} pages on three nodes. A room's phase has ${lines} lines, and there are ${direct} direct messages, one every ${paceMs} ms.${heartbeat}`,
-    `Each phase with messages ends with a rest of ${restMs} ms. Its figures include what idle nodes use in that time and between the messages.`,
+    `Each phase with messages ends with a rest of ${restMs} ms, or two with viewers. Its figures include what idle nodes use in that time and between the messages.`,
     'Syncs, bytes and processor time are sums over the nodes. Every page has received every message exactly once.',
     "The disk's bytes include those of other processes. The dirtied bytes are the nodes' own, but count Linux's cache in units of up to 256 KiB.",
     `Latency is from sending to each recipient. In the morning, it lasts until a page has loaded its lists and Activity, and read ${missed} missed lines.`,
