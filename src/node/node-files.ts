@@ -118,7 +118,11 @@ export class NodeFiles implements FileService, SurveySource {
     await this.store.begin();
   }
 
-  /** Call this whenever the node is active. */
+  get isBusy(): boolean {
+    return this.store.isBusy;
+  }
+
+  /** Call this several times a second while the chat's state changes, and while `isBusy` is true. */
   poll(): void {
     this.store.tickIfDue();
   }

@@ -68,7 +68,8 @@ interface ReplicationParts {
   readonly network: PeerNetwork;
   /** The other nodes, with which requests for password resets are shared. */
   readonly peers: ResetPeers;
-  readonly files: FileService & SurveySource & { readonly status: FilesStatus; poll(): void };
+  readonly files: FileService &
+    SurveySource & { readonly status: FilesStatus; readonly isBusy: boolean; poll(): void };
   /** Measures pauses of the event loop. Its `measure` is called whenever the node has done work. */
   readonly watch: EventLoopWatch;
   /** The current limit for client connections. */
@@ -123,6 +124,8 @@ export class Replication {
   #ticker: Ticker | null = null;
   #fastPollAtMs = 0;
   #slowPollAtMs = 0;
+  /** When this node last applied an entry, or installed a snapshot. */
+  #stateChangedAtMs = 0;
   #isShuttingDown = false;
   /** The pending call of `#waitUntil`, if any. */
   #pendingWait: { readonly condition: () => boolean; readonly resolve: () => void } | null = null;
@@ -447,12 +450,19 @@ export class Replication {
     this.#fastPollAtMs = nowMs;
     if (!this.#isShuttingDown) this.pushNotices.poll();
     if (!this.#isShuttingDown) this.#service.nodeCommands.poll();
-    this.#parts.files.poll();
     this.#activityBuilder.poll();
-    this.#parts.shared.poll(settingsReplica(this), nowMs);
+
+    // Files and settings follow the state, and are the costliest to poll. While the state stands still and no
+    // file is on its way, once a second is enough.
+    const isSlowPollDue = nowMs - this.#slowPollAtMs >= SLOW_POLL_MS;
+    const hasStateChanged = nowMs - this.#stateChangedAtMs < SLOW_POLL_MS;
+    if (isSlowPollDue || hasStateChanged || this.#parts.files.isBusy) {
+      this.#parts.files.poll();
+      this.#parts.shared.poll(settingsReplica(this), nowMs);
+    }
 
     // At most once a second. `tend` maintains the data folder.
-    if (nowMs - this.#slowPollAtMs < SLOW_POLL_MS) return;
+    if (!isSlowPollDue) return;
     this.#slowPollAtMs = nowMs;
     this.#parts.folder.tend();
     this.history.poll(nowMs);
@@ -496,6 +506,9 @@ export class Replication {
     this.raftCounts.onEvent(event);
     this.#raftLog.onEvent(event);
     this.events.onEvent(event);
+
+    if (event.kind === 'applied' || event.kind === 'snapshot-installed')
+      this.#stateChangedAtMs = performance.now();
 
     switch (event.kind) {
       case 'membership-changed':

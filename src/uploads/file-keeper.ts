@@ -311,6 +311,11 @@ export class FileKeeper {
     if (isCurrent) this.#startFetches(nowMs);
   }
 
+  /** Whether `tick` has a copy or a fetch to look after. */
+  get isBusy(): boolean {
+    return this.#replications.size > 0 || this.#missing.size > 0;
+  }
+
   /** Removes files that have had no message for a day. Call it periodically. */
   sweep(nowMs: number): void {
     for (const [id, sinceMs] of this.#held) {

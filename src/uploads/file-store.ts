@@ -131,6 +131,11 @@ export class FileStore {
     if (isRunning && Date.now() - this.#tickedAtMs >= TICK_MS) this.#tick();
   }
 
+  /** Whether files wait to be copied, fetched or verified. Each check then advances that work. */
+  get isBusy(): boolean {
+    return this.#keeper.isBusy || Date.now() - this.#scrubbedAtMs >= SCRUB_EVERY_MS;
+  }
+
   /** The folder in which each file is stored under its ID. */
   get path(): string {
     return this.#options.folder.path;

@@ -401,6 +401,17 @@ describe('a node without disk space for files', () => {
   });
 });
 
+it('FileKeeper is busy while a file is missing, and not before or after', () => {
+  const keeper = new FileKeeper(nodeId('n1'), () => undefined);
+  expect(keeper.isBusy).toBe(false);
+
+  keeper.setReferenced([ID]);
+  expect(keeper.isBusy).toBe(true);
+
+  keeper.setReferenced([]);
+  expect(keeper.isBusy).toBe(false);
+});
+
 it('FileFolder leaves 512 MB of the disk free for the log', async () => {
   stores = await FileStoreCluster.open(1);
   const folder = new FileFolder(stores.pathAt('n1'));

@@ -147,7 +147,7 @@ export class SharedSettings {
     parts.file.applyShared(this.#values, 'silently');
   }
 
-  /** Call this several times a second. */
+  /** Call this several times a second while the state changes, and otherwise once a second. */
   poll(replica: SettingsReplica, nowMs: number): void {
     if (this.#appliedJson === null && !replica.hasCaughtUp()) return;
 
