@@ -17,7 +17,7 @@ import { HarnessDevice } from './harness-device.ts';
 const { ackAfterMs, ackAfterRoomLines, pingMs } = defaultLimits;
 const HOUR_MS = 3_600_000;
 
-/** A chat in which ann's device and bob are in #tea. The device has nothing left to acknowledge or confirm. */
+/** A chat in which ann's device and bob are in #tea. The device owes no receipts. */
 function setUp(options: Partial<ClientMachineOptions> = {}, maxLinesBehind = 1_000) {
   const chat = new PipeHarness({ commandBurst: 100_000, maxLinesBehind });
   const bob = chat.createUser('bob');

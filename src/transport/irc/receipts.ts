@@ -29,8 +29,8 @@ const PING_PREFIX = 'upto-';
  * For example, lines 41 to 43 are sent, followed by `PING upto-43`. The client answers `PONG upto-43`, and
  * the chat is told that everything up to 43 has arrived.
  *
- * An acknowledgement is an entry in the log. It is postponed for lines of rooms, but only if the client's next
- * connection would not get them again anyway. Other IRC clients cannot recognize a repeated line.
+ * An acknowledgement is an entry in the log. It is postponed for lines of rooms, but only if the client's
+ * next connection would not get them again anyway. Other IRC clients cannot recognize a repeated line.
  *
  * The class also marks confirmed mentions as read in Activity, the user's list of mentions and replies.
  */

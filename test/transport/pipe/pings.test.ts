@@ -137,7 +137,7 @@ describe("pings near an account's limit of clients", () => {
     expect(send('d0').commands).toBe(0);
   });
 
-  // The silent device is dead, but its node has not noticed. With 7, two logins follow without a ping between.
+  // The silent device is dead, but its node has not noticed. With 7, two logins follow in a row.
   it.each([7, 8])('make a login evict the silent one of %i devices, and no older live one', (count) => {
     const { logIn, send, evicted } = withDevices(...numbered(count));
     for (const name of numbered(count)) if (name !== 'd5') send(name);

@@ -22,7 +22,7 @@ import type { Store } from './store.ts';
 /** Finds the resulting read mark in the reply to `read`. */
 const STORED_MARK = /up to message (\d+)/;
 
-/** The longest time for which a command is held. The user's other devices show its lines as unread so long. */
+/** The longest time for which a command is held. Until then, other devices show its lines as unread. */
 export const HOLD_MARK_MS = 30_000;
 
 /** A read mark that the cluster has not been told of yet. */
