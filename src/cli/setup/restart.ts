@@ -179,6 +179,8 @@ export async function tryGetRestartPermit(
   const after = await cluster.queryNodes();
   const { leader, term } = judgeCluster(after);
   const obstacleNow = neededReason(id, after) ?? indexWait.reason(id, after);
+  // The node that builds its index need not wait for it, and may use the permit meanwhile.
+  if (obstacleNow !== null && indexWait.isReason(obstacleNow)) await returnPermit(id, cluster);
   if (obstacleNow !== null) return obstacleNow;
   if (term !== judgeCluster(before).term) return 'The leader has changed.';
   if (leader !== id) return null;

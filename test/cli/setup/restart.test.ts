@@ -266,6 +266,13 @@ describe('conclave restart and the index of Activity', () => {
     expect(await cluster.requestPermit('n2')).toBe(INDEXING);
   });
 
+  it('does not hold the permit while it waits', async () => {
+    const cluster = new FakeCluster();
+    cluster.afterResponse = () => cluster.changes.set('n3', lacking(900_000));
+    expect(await cluster.requestPermit('n2')).toBe(INDEXING);
+    expect(await cluster.requestPermit('n3')).toBeNull();
+  });
+
   it('waits neither for its own index, nor for a release that reports none', async () => {
     const cluster = new FakeCluster();
     cluster.changes.set('n2', lacking(900_000)).set('n3', lacking());
