@@ -121,7 +121,7 @@ describe('the read mark of a room that the user is watching', () => {
   const watch = (last: Partial<ConversationLine> = {}, room: Partial<Conversation> = {}) =>
     setUpRoom(
       (it) => ({ ...it, readUpTo: 20, unread: 0, mentions: 0, ...room }),
-      LINES.with(-1, line(30, last)),
+      [...LINES.slice(0, -1), line(30, last)],
     );
 
   it('moves at once on the page, and is sent once for all lines of a period', () => {
