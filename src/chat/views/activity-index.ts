@@ -9,6 +9,7 @@
 
 import type { Pausing } from '../../base/cold-store.ts';
 import { meterFor } from '../../base/caches.ts';
+import { countEntries } from '../../base/work.ts';
 import {
   NO_MESSAGE,
   messageId,
@@ -106,6 +107,18 @@ export class ActivityIndexer {
     }
   }
 
+  /**
+   * Like `current`, for a build in the background. If no room has a new line, it reads nothing. A flood of
+   * direct messages would otherwise be read back from the history file, only to be left out.
+   */
+  *catchUp(state: ChatState): Pausing<void> {
+    const index = yield* this.#withinLimits(state);
+    const newest = state.messages.length;
+    if (!(yield* hasRoomLinesAfter(state, index.upTo))) index.upTo = Math.max(index.upTo, newest);
+
+    yield* this.current(state);
+  }
+
   /** Returns the index. Null if there is none, it is too large, or most of its lines are gone or too old. */
   #usableIndex(state: ChatState): ActivityIndex | null {
     const index = this.#index;
@@ -152,6 +165,17 @@ function* idBeforeNewest({ messages }: ChatState, lines: number): Pausing<number
     else high = middle;
   }
   return low;
+}
+
+/** Whether any room has a line above this ID. Lines that arrive during the check may be missed. */
+function* hasRoomLinesAfter({ conversations }: ChatState, id: number): Pausing<boolean> {
+  const turn = new Turn();
+  for (const room of conversations.roomIndexes()) {
+    countEntries(1);
+    if ((conversations.lines.of(room).last ?? NO_MESSAGE) > id) return true;
+    while (turn.isOver()) yield;
+  }
+  return false;
 }
 
 /** The next batch of IDs to index. */

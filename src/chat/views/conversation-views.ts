@@ -450,7 +450,7 @@ export class ConversationViews {
 
   /** Brings the index of Activity up to date. Requests share the progress. */
   *indexActivity(): Pausing<void> {
-    yield* this.#activity.current(this.#state);
+    yield* this.#activity.catchUp(this.#state);
   }
 
   /** Returns whether the index of Activity is ready. If not, records that a client waits for it. */

@@ -99,6 +99,20 @@ describe('the background build of the Activity index', () => {
     expect(chat.views.activityBacklog).toBe(0);
   });
 
+  it('skips direct messages without reading them, and still indexes the next line of a room', () => {
+    const chat = largeChat();
+    const node = new TestNode(chat);
+    node.poll().settle();
+    chat.repeat('ben', MANY, '3|ann|hello');
+
+    const work = node.poll(3_600_000).settle();
+    expect([work.length, chat.views.activityBacklog]).toEqual([1, 0]);
+    expect(work[0]).toBeLessThan(MANY / 10);
+
+    chat.type('ben', '3|#hall|again @ann');
+    expect(chat.query('ann', 'activity|nowait')).toMatchObject({ lines: { length: 3 } });
+  });
+
   it('abandons a state that a snapshot has replaced, and indexes the new one', () => {
     const chat = largeChat();
     const node = new TestNode(chat).poll();
