@@ -39,7 +39,7 @@ export interface ReadyLink {
   readonly sinceMs: number;
   /** Whether a later `hello`, which also serves as a ping, is unanswered. */
   helloPending: 'yes' | 'no';
-  /** When the node last replied. Pushed lines do not count, because they do not show that it can be heard. */
+  /** When the node last replied. Pushed lines do not count, because they test only one direction. */
   lastReplyMs: number;
   /** When the reply timeout started. That is the time of the last reply, or of the first request after it. */
   answeredAtMs: number;
