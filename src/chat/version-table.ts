@@ -152,6 +152,23 @@ export const VERSIONS = [
       'richPosts', // A webhook can reply in threads, and post files.
     ],
   },
+  {
+    // See docs/decisions/0011-version-8-of-the-rules.md.
+    version: 8,
+    snapshotFormat: 10,
+    isReleased: false,
+    features: [
+      'addedMembers', // Whoever may invite a user to a room can add them, without their accepting.
+      'followedThreads', // A user follows a thread without writing in it.
+      'activeAccountsOnly', // No rule chooses or accepts a deactivated account in place of an active one.
+      'lastingRemovals', // Withdrawing an invitation does not lift the invitee's earlier removal.
+      'editsInPlace', // A change to an imported direct message is reported in that message's conversation.
+      'teamName',
+      'teamInvitations', // An administrator invites many addresses at once, and sign-up confirms the address.
+      'visiblePauses', // Others see that a user's notifications are paused.
+      'sharesByCreator', // All webhooks of one user have one share of history, files and new accounts.
+    ],
+  },
 ] as const satisfies readonly Row[];
 
 export type Feature = (typeof VERSIONS)[number]['features'][number];

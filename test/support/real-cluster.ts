@@ -9,7 +9,9 @@ import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../../src/conf
 import { loadConfig } from '../../src/config/load-config.ts';
 import { SECRET_FILE_NAME, writeSecretFile } from '../../src/secrets/secret-file.ts';
 import type { NodeStatus } from '../../src/status/node-status.ts';
+import { buildProgram } from './build-program.ts';
 import { LineClient } from './line-client.ts';
+import { NEXT } from './next-rules.ts';
 import { ReservedPorts } from './reserved-ports.ts';
 import { until, within } from './until.ts';
 
@@ -23,6 +25,13 @@ const TLS_PORTS = 3;
 
 /** On a busy machine, a password check can take longer than a node's default of 5 s. */
 const COMMAND_TIMEOUT_MS = 60_000;
+
+/** An entry point that runs the current code with the unreleased version of the rules. */
+const PROGRAM_WITH_NEXT_RULES = `
+  import { main } from './src/cli/main.ts';
+  import { RELEASE_WITH_NEXT_RULES } from './test/support/next-release.ts';
+  await main(process.argv, RELEASE_WITH_NEXT_RULES);
+`;
 
 export interface RealClusterOptions {
   /** The number of nodes. The default is three. */
@@ -40,6 +49,8 @@ export interface RealClusterOptions {
   readonly publicUrl?: string;
   /** Whether the nodes listen for IRC clients. */
   readonly irc?: boolean;
+  /** Whether the nodes also support the unreleased version of the rules, to which a new cluster switches. */
+  readonly nextRules?: boolean;
 }
 
 /** Runs nodes n1, n2, … as real processes, with their configuration and data in a temporary folder. */
@@ -49,11 +60,14 @@ export class RealCluster {
   readonly ids: readonly string[];
   /** The ports of this cluster and of nodes that join it. They stay reserved until `remove`. */
   readonly ports: ReservedPorts;
+  /** The entry point of the nodes' program, if it has the unreleased rules. It also runs as `conclave`. */
+  readonly nextProgram: string | undefined;
   readonly #processes: LocalCluster;
   readonly #lines = new Map<string, string[]>();
   readonly #clients: LineClient[] = [];
 
-  private constructor(folder: string, config: ClusterConfig, ports: ReservedPorts) {
+  private constructor(folder: string, config: ClusterConfig, ports: ReservedPorts, nextProgram?: string) {
+    this.nextProgram = nextProgram;
     this.folder = folder;
     this.ports = ports;
     this.config = config;
@@ -62,6 +76,7 @@ export class RealCluster {
       config,
       onLine: (node, line) => this.#linesOf(node).push(line),
       onExit: () => undefined,
+      ...(nextProgram !== undefined && { program: nextProgram }),
     });
   }
 
@@ -107,7 +122,11 @@ export class RealCluster {
     const timings = { commandTimeoutMs: COMMAND_TIMEOUT_MS, ...options.timings };
     const log = { segmentBytes: SEGMENT_BYTES, ...storage };
     writeFileSync(file, JSON.stringify({ nodes, timings, limits, strangers, storage: log, tls, secretFile }));
-    return new RealCluster(folder, loadConfig(file), reserved);
+
+    const nextProgram = options.nextRules
+      ? await buildProgram(join(folder, 'program'), PROGRAM_WITH_NEXT_RULES)
+      : undefined;
+    return new RealCluster(folder, loadConfig(file), reserved, nextProgram);
   }
 
   /** Prepares a cluster, starts all nodes, and waits until they are ready. */
@@ -126,10 +145,11 @@ export class RealCluster {
 
   /** Waits until all nodes use the newest rules. A new cluster switches to them after its first election. */
   async untilNewestRules(): Promise<void> {
+    const newest = this.nextProgram === undefined ? NEWEST : NEXT;
     for (const id of this.ids)
       await until(
         `${id} uses the newest rules`,
-        async () => (await this.status(id))?.versions.behaviour === NEWEST,
+        async () => (await this.status(id))?.versions.behaviour === newest,
       );
   }
 
