@@ -5,6 +5,7 @@
 
 import type { ComponentChildren, JSX, RefObject } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState, type Dispatch, type StateUpdater } from 'preact/hooks';
+import { Logo } from '../../shared/logo.tsx';
 import { NotificationOffer } from '../account/notification-offer.tsx';
 import { SsoReminder } from '../account/single-sign-on.tsx';
 import { AdministrationDialog } from '../administration/administration-dialog.tsx';
@@ -86,6 +87,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
     <>
       <nav class="sidebar" aria-label={say('conversations')}>
         <header>
+          <Logo size={28} />
           <h1>Conclave</h1>
           <button class="account" type="button" onClick={onAccount}>
             <Avatar name={me} shown={shownName(state.people, me)} />
