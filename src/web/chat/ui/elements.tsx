@@ -15,6 +15,7 @@ import { useContext, useLayoutEffect, useRef } from 'preact/hooks';
 import { initialOf } from '../model/names.ts';
 import { isRoom, keyOf } from '../model/conversation.ts';
 import { say } from '../i18n/say.ts';
+import { addLog } from './announce.ts';
 
 /** The SVG path data of each icon. */
 const PATHS = {
@@ -172,9 +173,10 @@ export function useModal(onClose: () => void): RefObject<HTMLDialogElement | nul
   latestOnClose.current = onClose;
   useLayoutEffect(() => {
     const dialog = element.current;
-    if (dialog === null) return;
+    if (dialog === null) return undefined;
     dialog.showModal();
     new MutationObserver(() => latestOnClose.current()).observe(dialog, { attributeFilter: ['open'] });
+    return addLog(dialog);
   }, []);
   return element;
 }
