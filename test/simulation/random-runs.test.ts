@@ -77,19 +77,20 @@ describe('simulated cluster whose clients ping often and acknowledge rooms rarel
   });
 });
 
-describe('simulated cluster under version 7 of the chat rules', () => {
+describe('simulated cluster under versions 7 and 8 of the chat rules', () => {
   it.each(['administrators', 'webhooks'])('holds all invariants in the theme %s', (theme) => {
     expectNoFailure(1, randomRuns(6), 'within', theme);
   });
 
-  // The upgrade from version 6 begins after `version6ForMs`, unless the faults and the load have ended by
-  // then. They end after 600 ms. `NEXT` is the version of the rules that is in development.
+  // The second upgrade begins after `afterMs`, unless the faults and the load have ended by then. They end
+  // after 600 ms. `NEXT` is the version of the rules that is in development.
   it.each([
-    { ending: 'stays on version 6', version6ForMs: 60_000, rulesVersion: 6 },
-    { ending: 'is upgraded from version 6 under load', version6ForMs: 300, rulesVersion: NEXT },
-  ])('holds all invariants if it $ending', ({ version6ForMs, rulesVersion }) => {
+    { ending: 'stays on version 6', fromVersion: 6, afterMs: 60_000, rulesVersion: 6 },
+    { ending: 'is upgraded from version 6 under load', fromVersion: 6, afterMs: 300, rulesVersion: NEXT },
+    { ending: 'is upgraded from version 7 under load', fromVersion: 7, afterMs: 300, rulesVersion: NEXT },
+  ])('holds all invariants if it $ending', ({ fromVersion, afterMs, rulesVersion }) => {
     const plan = drawPlan(3, { nodes: 3, steps: null, budget: 'within', theme: 'administrators' });
-    const outcome = run({ ...plan, forMs: 600, version6ForMs });
+    const outcome = run({ ...plan, forMs: 600, lateUpgrade: { fromVersion, afterMs } });
     expect(outcome.failure, failureReport(outcome, REPORTED_EVENTS)).toBeNull();
     expect(outcome.counts).toMatchObject({ rulesVersion });
   });

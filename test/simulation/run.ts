@@ -82,9 +82,9 @@ function simulate(world: World): void {
   world.faults.begin();
   if (hasRooms) {
     world.operator.roll(ROLL_EVERY_MS);
-    const { version6ForMs } = world.plan;
-    if (version6ForMs !== undefined)
-      world.in(version6ForMs * MS, () => world.operator.rollFromVersion6(ROLL_EVERY_MS));
+    const { lateUpgrade } = world.plan;
+    if (lateUpgrade !== undefined)
+      world.in(lateUpgrade.afterMs * MS, () => world.operator.rollToNewest(ROLL_EVERY_MS));
     world.operator.limitHistory();
     new AccountOperator(world).begin();
   }

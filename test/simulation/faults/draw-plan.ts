@@ -36,6 +36,9 @@ const THEMED_SHARE = 0.4;
 /** The share of runs with rooms that use version 6 of the rules for a while, or to their end. */
 const VERSION_6_SHARE = 0.3;
 
+/** The share of the other runs with rooms that do so with version 7. */
+const VERSION_7_SHARE = 0.4;
+
 const THEMES_OF_SEVERAL = THEMES.filter(({ nodes, inRuns }) => nodes === undefined && inRuns === undefined);
 
 /**
@@ -148,7 +151,7 @@ function withTheme(drawn: Plan, theme: Theme, dice: Dice): Plan {
     people: theme.people ?? plan.people,
     ...(theme.devices === undefined ? {} : { devices: stream.pick(theme.devices), everyday: true as const }),
     ...(theme.devices !== undefined && theme.guided === undefined && { outside: true }),
-    ...(theme.devices !== undefined && drawVersion6(dice.of('version 6'), plan.forMs)),
+    ...(theme.devices !== undefined && drawLateUpgrade(dice.of('version 6'), plan.forMs)),
     ...(theme.retention && { retention: true }),
     ...(theme.departures && { departures: true, wildClients: 2 }),
     ...(theme.guided && { guided: theme.guided, wildClients: 5, certainClients: 1 }),
@@ -174,9 +177,14 @@ function withTheme(drawn: Plan, theme: Theme, dice: Dice): Plan {
   };
 }
 
-/** The upgrade time may be up to 30% past the end of the faults. The cluster then stays on version 6. */
-const drawVersion6 = (stream: Stream, forMs: number): Pick<Plan, 'version6ForMs'> =>
-  stream.chance(VERSION_6_SHARE) ? { version6ForMs: stream.below(Math.round(1.3 * forMs)) } : {};
+/** The upgrade time may be up to 30% past the end of the faults. The cluster then keeps its version. */
+function drawLateUpgrade(stream: Stream, forMs: number): Pick<Plan, 'lateUpgrade'> {
+  const isFromVersion6 = stream.chance(VERSION_6_SHARE);
+  if (!isFromVersion6 && !stream.chance(VERSION_7_SHARE)) return {};
+
+  const afterMs = stream.below(Math.round(1.3 * forMs));
+  return { lateUpgrade: { fromVersion: isFromVersion6 ? 6 : 7, afterMs } };
+}
 
 export function nodeIds(count: number): readonly NodeId[] {
   return Array.from({ length: count }, (_, index) => nodeId(`n${index + 1}`));

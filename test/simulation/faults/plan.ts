@@ -339,10 +339,10 @@ export interface Plan {
    */
   readonly devices?: number;
   /**
-   * If set, that upgrade ends at version 6 of the rules, and a second one to the newest version begins after
-   * this time. If the faults end first, the cluster stays on version 6.
+   * If set, that upgrade ends at `fromVersion` of the rules, and a second one to the newest version begins
+   * after `afterMs`. If the faults end first, the cluster stays on `fromVersion`.
    */
-  readonly version6ForMs?: number;
+  readonly lateUpgrade?: { readonly fromVersion: number; readonly afterMs: number };
   /** Whether history is small, and devices often send and pin messages with several files. */
   readonly retention?: true;
   /** Whether devices also reply, react, pin, and change rooms and profiles. */

@@ -114,6 +114,12 @@ export class ReferenceChat {
       if (accounts.get(index)?.bannedBy !== null) voidInvitations(conversations, index);
   }
 
+  /** Version 8: added members, and rules that pass over deactivated accounts. */
+  enableVersion8(): void {
+    const { conversations } = this.state;
+    if (conversations !== null) conversations.hasVersion8 = true;
+  }
+
   /** `atMs` is the cluster time. `machineResult` comes from a real machine that applied the same log. */
   apply(node: string, command: ChatCommand, atMs: number, machineResult: ChatResult): ChatResult {
     const { conversations } = this.state;
@@ -197,6 +203,7 @@ export class ReferenceChat {
     const { conversations, quotas } = this.state;
     if (conversations === null) return 1;
     if (quotas === null) return 2;
+    if (conversations.hasVersion8) return 8;
     if (conversations.hasVersion7) return 7;
     if (conversations.departing !== null) return 6;
     return conversations.hasVersion5 ? 5 : conversations.hasVersion4 ? 4 : 3;

@@ -127,6 +127,8 @@ export class ReferenceConversations {
   hasVersion5 = false;
   /** Whether version 7 of the rules is in force. */
   hasVersion7 = false;
+  /** Whether version 8 of the rules is in force. */
+  hasVersion8 = false;
   /** Deleted accounts that are still in rooms; null before version 6. */
   departing: Map<number, RefAccount> | null = null;
   /** By message, the line of its last edit. Kept from version 4 on. */

@@ -160,6 +160,7 @@ export class ReferenceLog {
       if (behaviour > 4) this.chat?.enableVersion5();
       if (behaviour > 5) this.chat?.enableVersion6();
       if (behaviour > 6) this.chat?.enableVersion7();
+      if (behaviour > 7) this.chat?.enableVersion8();
     }
     this.#machine.behaviourChanged(behaviour);
     const { index } = entry;

@@ -171,10 +171,10 @@ export class Operator {
     this.#installEverywhere(everyMs);
   }
 
-  /** A second rolling upgrade, from version 6 of the rules to the newest. It waits for the first one. */
-  rollFromVersion6(everyMs: number): void {
+  /** A second rolling upgrade, to the newest version of the rules. It waits for the first one. */
+  rollToNewest(everyMs: number): void {
     if (!this.#isActive) return;
-    if (!this.#isRaised) return this.#world.in(POLL_EVERY_MS * MS, () => this.rollFromVersion6(everyMs));
+    if (!this.#isRaised) return this.#world.in(POLL_EVERY_MS * MS, () => this.rollToNewest(everyMs));
     this.#world.nextRelease = RELEASE_WITH_ROOMS;
     this.#installEverywhere(everyMs);
   }

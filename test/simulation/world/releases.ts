@@ -35,7 +35,7 @@ export const NEXT_RELEASE: Release = {
  * A release with the real rules up to this version. Its batch format differs from the first release's, to
  * catch an old release that is sent data it cannot read. Peers learn its rules from the formats it reads.
  */
-const releaseWithRules = (newest: number): Release => ({
+export const releaseWithRules = (newest: number): Release => ({
   version: `rules ${newest}`,
   program: { ...NEXT_PROGRAM, reads: { lowest: 1, highest: newest }, behaviour: newest },
   rules: NEXT_RULES.slice(0, newest),
@@ -43,9 +43,6 @@ const releaseWithRules = (newest: number): Release => ({
 
 /** The release with the newest rules for rooms, history, devices and operator commands. */
 export const RELEASE_WITH_ROOMS = releaseWithRules(NEXT);
-
-/** An earlier release, from which some runs upgrade to `RELEASE_WITH_ROOMS`. */
-export const RELEASE_WITH_VERSION_6 = releaseWithRules(6);
 
 /** The batch formats of all these releases. */
 export const ALL_FORMATS = NEXT_RELEASE.program.batches;

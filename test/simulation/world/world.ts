@@ -18,7 +18,7 @@ import type { Release } from '../../../src/node/release.ts';
 import { DeviceOracle } from '../oracle/device-oracle.ts';
 import { Importer } from './importer.ts';
 import { Operator } from './operator.ts';
-import { NEXT_RELEASE, RELEASE_WITH_ROOMS, RELEASE_WITH_VERSION_6 } from './releases.ts';
+import { NEXT_RELEASE, RELEASE_WITH_ROOMS, releaseWithRules } from './releases.ts';
 import { NodeHost } from './node-host.ts';
 import { PeerMesh } from './peer-mesh.ts';
 import { MS, type WorldSettings } from './settings.ts';
@@ -68,8 +68,8 @@ export class World {
     this.allIds = nodeIds(plan.nodes + plan.spares);
     this.eventLog = new EventLog(listener);
 
-    const { devices = 0 } = plan;
-    const withRooms = plan.version6ForMs === undefined ? RELEASE_WITH_ROOMS : RELEASE_WITH_VERSION_6;
+    const { devices = 0, lateUpgrade } = plan;
+    const withRooms = lateUpgrade === undefined ? RELEASE_WITH_ROOMS : releaseWithRules(lateUpgrade.fromVersion);
     this.nextRelease = devices > 0 ? withRooms : NEXT_RELEASE;
     this.checker = new Checker(this);
     this.clientOracle = new ClientOracle(this.checker.reference, plan.settings.pipe.maxPatternLength);
@@ -173,6 +173,11 @@ export class World {
   /** Whether the run uses version 7 (administrators, deletion by date and shared webhooks). */
   get hasVersion7(): boolean {
     return this.plan.everyday === true && this.checker.reference.behaviour > 6;
+  }
+
+  /** Whether the run uses version 8 (added members, followed threads and shares by creator). */
+  get hasVersion8(): boolean {
+    return this.plan.everyday === true && this.checker.reference.behaviour > 7;
   }
 
   /** The guided workload, once it runs. It begins under version 6, to prepare state for the upgrade. */
