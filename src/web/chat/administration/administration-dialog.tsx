@@ -11,6 +11,7 @@ import { Sections } from '../ui/dialog-parts.tsx';
 import { Dialog } from '../ui/elements.tsx';
 import { AuditLog } from './audit-log.tsx';
 import { Invitations } from './invitations.tsx';
+import { KeptState } from './kept.tsx';
 import { OwnerlessRooms } from './ownerless-rooms.tsx';
 import { useList } from './parts.tsx';
 import { People } from './people.tsx';
@@ -27,15 +28,17 @@ export function AdministrationDialog(props: ChatProps & { readonly onClose: () =
   return (
     <Dialog title={say('administration')} onClose={onClose}>
       <div class="administration">
-        <Sections
-          sections={[
-            { title: say('people'), content: <People {...tab} /> },
-            { title: say('invitations'), content: <Invitations {...tab} /> },
-            { title: say('webhooks'), content: <Webhooks {...tab} /> },
-            { title: say('rooms'), count: ownerless, content: <OwnerlessRooms {...tab} /> },
-            { title: say('auditLog'), content: <AuditLog session={session} /> },
-          ]}
-        />
+        <KeptState>
+          <Sections
+            sections={[
+              { title: say('people'), content: <People {...tab} /> },
+              { title: say('invitations'), content: <Invitations {...tab} /> },
+              { title: say('webhooks'), content: <Webhooks {...tab} /> },
+              { title: say('rooms'), count: ownerless, content: <OwnerlessRooms {...tab} /> },
+              { title: say('auditLog'), content: <AuditLog session={session} /> },
+            ]}
+          />
+        </KeptState>
       </div>
     </Dialog>
   );
