@@ -5,7 +5,7 @@ import { account, digest, text, whole } from '../schema/field.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { NEWEST, VERSION_WITH } from '../version-table.ts';
-import { addressesIn } from '../state/login-and-mail.ts';
+import { addressesIn } from '../text/mail-addresses.ts';
 import { MAX_INVITATIONS } from '../state/people.ts';
 import {
   DAY_MS,

@@ -12,7 +12,8 @@ import { NO_MESSAGE } from '../ids.ts';
 import { refuse } from '../rules/command.ts';
 import { refuseHookBot } from '../rules/rooms.ts';
 import { text, whole, word } from '../schema/field.ts';
-import { SSO_REQUIRED, asciiAddress, switchService, isMailAddress, isOn } from '../state/login-and-mail.ts';
+import { SSO_REQUIRED, switchService, isOn } from '../state/login-and-mail.ts';
+import { asciiAddress, isMailAddress } from '../text/mail-addresses.ts';
 import {
   withAccount,
   type Parameter,

@@ -1,6 +1,6 @@
 import { oneLine } from '../../chat/protocol/replies.ts';
 import type { Request } from '../../chat/protocol/requests.ts';
-import { asciiAddress, isMailAddress } from '../../chat/state/login-and-mail.ts';
+import { asciiAddress, isMailAddress } from '../../chat/text/mail-addresses.ts';
 import { refused } from '../../chat/state/result.ts';
 import { refusalText } from '../../chat/text/refusals.ts';
 import type { Connection, PendingRequest, Steps } from './connection.ts';

@@ -7,7 +7,8 @@
 
 import { createHash } from 'node:crypto';
 import { looksOfficial } from '../../chat/protocol/names-and-passwords.ts';
-import { asciiAddress, isMailAddress, type Provider } from '../../chat/state/login-and-mail.ts';
+import { type Provider } from '../../chat/state/login-and-mail.ts';
+import { asciiAddress, isMailAddress } from '../../chat/text/mail-addresses.ts';
 import { accountName, normalText, profileFault } from '../../chat/text/visible-text.ts';
 import { DIFFERENCES } from './provider-differences.ts';
 

@@ -4,7 +4,7 @@
  */
 
 import { expect, test } from 'vitest';
-import { addressesIn } from '../../../src/chat/state/login-and-mail.ts';
+import { addressesIn } from '../../../src/chat/text/mail-addresses.ts';
 import { ADDRESS_LIST } from '../../../src/transport/http/admin/address-list.ts';
 
 test.each([

@@ -10,7 +10,7 @@ import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { z } from 'zod';
 import { OPERATOR_COMMANDS, type OperatorCommand } from '../../../chat/operator/index.ts';
 import type { DeclaredOperatorCommand } from '../../../chat/operator/operator-command.ts';
-import { addressesIn } from '../../../chat/state/login-and-mail.ts';
+import { addressesIn } from '../../../chat/text/mail-addresses.ts';
 import type { ChatResult } from '../../../chat/state/result.ts';
 import type { PeopleViews, WebhookSummary } from '../../../chat/views/people-views.ts';
 import { ADMIN_TIMEOUT_MS, outcomeWithin, withKeepAlive } from '../timeouts.ts';

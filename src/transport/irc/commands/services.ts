@@ -1,4 +1,4 @@
-import { isMailAddress } from '../../../chat/state/login-and-mail.ts';
+import { isMailAddress } from '../../../chat/text/mail-addresses.ts';
 import { idOfName } from '../../../chat/text/account-ids.ts';
 import { createAccount, logIn, loginOf, NEW_NICK, NEW_NICK_HINT } from '../accounts.ts';
 import { errorText } from '../chat-link.ts';

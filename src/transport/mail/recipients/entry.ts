@@ -3,7 +3,7 @@
  * stands for one person, so it must have exactly one address.
  */
 
-import { addressCandidatesIn, isMailAddress } from '../../../chat/state/login-and-mail.ts';
+import { addressCandidatesIn, isMailAddress } from '../../../chat/text/mail-addresses.ts';
 
 export type Entry =
   | { readonly kind: 'address'; readonly address: string }

@@ -7,7 +7,7 @@
  * and `namesOwnerOf` a name that the address repeats, such as `Ann` for `ann.lee@example.com`.
  */
 
-import { withoutQuotedNames } from '../../../chat/state/login-and-mail.ts';
+import { withoutQuotedNames } from '../../../chat/text/mail-addresses.ts';
 import {
   candidatesIn,
   namesOwnerOf,
