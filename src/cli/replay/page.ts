@@ -55,8 +55,9 @@ export function renderPage(
 <title>${escaped(title)}</title>
 <style>${STYLE}</style>
 <header><h1>${escaped(title)}</h1>${paragraphs(violations, ' class="banner bad"')}${paragraphs(unverified, ' class="banner warn"')}
-<p>One node, the leader, writes the log that all nodes copy. An entry is <i>committed</i> once a majority has stored it. Without a leader, the nodes elect one for the next <i>term</i>, a numbered period of office.</p>
-<p>Time runs downward. Each line is a node, and each arrow a message. The thick blue line is the leader, and a dashed amber one wants to lead.</p></header>
+<details><summary>How to read this</summary><p>One node, the leader, writes the log that all nodes copy. An entry is <i>committed</i> once a majority has stored it. Without a leader, the nodes elect one for the next <i>term</i>, a numbered period of office.</p>
+<p>Time runs downward. Each line is a node, and each arrow a message. The thick blue line is the leader, and a dashed amber one wants to lead.</p></details>
+<label><input type="checkbox"> Show the node’s state and the rule at each step</label></header>
 <main style="--lanes:${lanes.length}"><div class="names"><time></time><div class="lanes">${lanes.map(({ id }) => `<b>${escaped(id)}</b>`).join('')}</div></div>
 ${rows.map((row, index) => renderRow(row, lanes[row.lane]?.id ?? '', rows[index - 1])).join('\n')}<svg aria-hidden="true"></svg></main>
 <footer>${paragraphs(notes)}</footer>
@@ -108,6 +109,10 @@ const colourVariables = (scheme: 0 | 1): string =>
     .map(([name, values]) => `--${name}:${values[scheme]}`)
     .join(';');
 
+/**
+ * The state of a legal step is hidden until the checkbox is ticked. On a phone, the lanes are narrower, and
+ * the time stands above the text.
+ */
 const STYLE = `
 :root{color-scheme:light dark;${colourVariables(0)}}
 @media(prefers-color-scheme:dark){:root{${colourVariables(1)}}}
@@ -116,12 +121,15 @@ header,footer{max-width:72rem;margin:auto;padding:1.1rem 1.5rem .5rem}h1{font-si
 main{--lane:min(8.5rem,45vw/var(--lanes));position:relative;max-width:72rem;margin:auto;padding:0 1.5rem}
 .names,article{display:grid;grid-template-columns:4.2rem calc(var(--lanes)*var(--lane)) minmax(16rem,1fr);column-gap:1rem}
 .names{position:sticky;top:0;background:var(--page);z-index:2;padding:.4rem 0}.names .lanes{display:grid;grid-template-columns:repeat(var(--lanes),1fr);text-align:center}
-article{padding:.4rem 0}time{white-space:nowrap;color:var(--text-soft);text-align:right;font-variant-numeric:tabular-nums;font-size:.85rem;padding-top:.1rem}
+article{padding:.6rem 0}time{white-space:nowrap;color:var(--text-soft);text-align:right;font-variant-numeric:tabular-nums;font-size:.85rem;padding-top:.1rem}
 h2{font-size:.8rem;text-transform:uppercase;letter-spacing:.06em;color:var(--accent);margin:.9rem 0 .1rem calc(6.2rem + var(--lanes)*var(--lane))}h2 small{text-transform:none;letter-spacing:0;color:var(--text-soft);font-weight:400;margin-left:.6rem}
 h3{font-size:1rem;margin:0}article p{margin:.05rem 0;color:var(--text-soft);font-size:.87rem}
 .facts{font-size:.76rem!important;display:flex;flex-wrap:wrap;gap:.15rem .8rem}.facts .new{color:var(--text);font-weight:650}.facts a{color:var(--accent)}.good{color:var(--good)}.bad{color:var(--bad)!important}.warn{color:var(--warn)!important}
 .banner{margin:.6rem 0;padding:.6rem .9rem;border-left:4px solid;border-radius:.5rem;overflow-wrap:anywhere}.banner.bad{background:var(--bad-soft)}.banner.warn{background:var(--warn-soft)}
 svg{position:absolute;inset:0;width:100%;height:100%;pointer-events:none;overflow:visible}svg text{font:600 11.5px system-ui,sans-serif;text-anchor:middle;paint-order:stroke;stroke:var(--page);stroke-width:4px;stroke-linejoin:round}
+summary,label{cursor:pointer;margin:.3rem 0}summary{color:var(--accent)}label{display:block}body:has(input:not(:checked)) .facts:has(.good){display:none}
+@media(max-width:44rem){main{--lane:calc(36vw/var(--lanes));padding:0 .75rem}header,footer{padding-inline:.75rem}footer,article{overflow-wrap:anywhere}h1{font-size:1.3rem}
+.names,article{grid-template-columns:36vw minmax(0,1fr);column-gap:.75rem}.names time{display:none}article .lanes{grid-area:1/1/3}time{text-align:left}h2{margin-left:calc(36vw + .75rem)}h2 small{display:block;margin:0}}
 `;
 
 /**
@@ -190,5 +198,6 @@ function draw() {
     add('circle', { cx: x(lane), cy: ys[at], r: 6.5, fill: colour(role === 'unknown' ? '--bad' : '--surface'), stroke: colour('--text'), 'stroke-width': 2.2 }));
 }
 addEventListener('resize', draw);
+addEventListener('change', draw);
 draw();
 `;
