@@ -9,6 +9,7 @@
  */
 import { render, type JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
+import { Logo } from '../shared/logo.tsx';
 import { FactsTable, NodeCard, TermsList, openButtons, type Buttons } from './parts/nodes.tsx';
 import {
   failoversIn,
@@ -58,19 +59,13 @@ function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
       {tutorialText !== null && <p class="guide">{tutorialText}</p>}
       <div class="top">
         <Picture live={live} flights={store.flights} replay={activeReplay} nowMs={nowMs} />
-        <div class="beside">
-          <Failovers
-            failovers={failoversIn(view.events)}
-            playing={activeReplay?.failover.term ?? null}
-            outage={outageMs > MIN_OUTAGE_MS ? <OutageCard verdict={verdict} forMs={outageMs} /> : null}
-            stepsUrl={hasButtons ? buttons.replay : null}
-            onReplay={(failover) => setReplay(failover === null ? null : { failover, startedAtMs: nowMs })}
-          />
-          <section class="card">
-            <h2>Leaders over time</h2>
-            <Timeline view={view} endedAtMs={verdict.kind === 'led' ? null : lastLeaderAtMs} nowMs={nowMs} />
-          </section>
-        </div>
+        <Failovers
+          failovers={failoversIn(view.events)}
+          playing={activeReplay?.failover.term ?? null}
+          outage={outageMs > MIN_OUTAGE_MS ? <OutageCard verdict={verdict} forMs={outageMs} /> : null}
+          stepsUrl={hasButtons ? buttons.replay : null}
+          onReplay={(failover) => setReplay(failover === null ? null : { failover, startedAtMs: nowMs })}
+        />
       </div>
       <section class="nodes" aria-label="Each node">
         {view.nodes.map((node, index) => {
@@ -86,6 +81,10 @@ function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
             />
           );
         })}
+      </section>
+      <section class="card">
+        <h2>Leaders over time</h2>
+        <Timeline view={view} endedAtMs={verdict.kind === 'led' ? null : lastLeaderAtMs} nowMs={nowMs} />
       </section>
       <section class="card">
         <h2>The end of each log</h2>
@@ -192,6 +191,7 @@ function VerdictLine({ verdict }: { readonly verdict: Verdict }): JSX.Element {
       <p class="for-readers" role="status">
         {withoutDuration(verdict)}
       </p>
+      <Logo size={36} />
     </header>
   );
 }

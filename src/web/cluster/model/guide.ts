@@ -44,13 +44,17 @@ export function stageAfter(stage: GuideStage, view: ClusterView, verdict: Verdic
 export function guideText(
   stage: GuideStage,
   { nodes, controls }: ClusterView,
-  { leader }: Verdict,
+  { leader, spare }: Verdict,
 ): string | null {
   const voters = nodes.filter(({ member }) => member === 'voter').length;
   if (controls === null || voters < 3) return null;
 
   // A placeholder keeps the layout stable during an election.
   if (leader === null && (stage === 'kill' || stage === 'cut-off')) return 'The nodes are electing a leader…';
+
+  // These two steps suggest a fault that the cluster survives. While a node restarts, it would not.
+  if (spare === 0 && (stage === 'kill' || stage === 'done'))
+    return 'The next step needs every node to be back, and to have caught up.';
 
   const majority = `${quorumOf(voters)} of ${voters}`;
   switch (stage) {

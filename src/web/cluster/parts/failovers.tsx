@@ -37,7 +37,7 @@ export function Failovers(props: FailoversProps): JSX.Element {
   const earlier = featured === undefined ? shown : shown.slice(1);
 
   return (
-    <section class="failovers" aria-labelledby="failovers">
+    <section class="failovers" aria-labelledby="failovers" tabIndex={0}>
       <h2 id="failovers" class="for-readers">
         Failovers
       </h2>
@@ -45,8 +45,7 @@ export function Failovers(props: FailoversProps): JSX.Element {
       {shown.length === 0 && outage === null && (
         <p class="card soft">
           No failover yet.
-          {stepsUrl === null &&
-            ' To watch an election, run “conclave up” on your own machine. Its page has buttons that stop nodes.'}{' '}
+          {stepsUrl === null && ` ${howToFailOver()}`}{' '}
           <StepsLink url={stepsUrl}>Show the last election</StepsLink>
         </p>
       )}
@@ -76,6 +75,14 @@ export function Failovers(props: FailoversProps): JSX.Element {
       )}
     </section>
   );
+}
+
+/** Says where a page without buttons can get them. */
+function howToFailOver(): string {
+  const isStartedByUp = document.querySelector('meta[name="conclave-started-by"]') !== null;
+  return isStartedByUp
+    ? 'Kill the leader with its command in your terminal. The link “cluster page” there opens this page with buttons.'
+    : 'To watch an election, run “conclave up” on your own machine. Its page has buttons that stop nodes.';
 }
 
 interface FailoverCardProps {

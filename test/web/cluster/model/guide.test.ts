@@ -49,6 +49,13 @@ it('the guide steps through killing, cutting off and restoring nodes', () => {
   ]);
 });
 
+it.each(['kill', 'done'] as const)('the guide suggests no fault while no node can be lost (%s)', (stage) => {
+  // The process of a restarted node runs before the node follows the leader.
+  const { view, verdict } = pageWith('running', 'running', 'running');
+  expect(guideText(stage, view, verdict)).toMatch(/kill|pause/);
+  expect(guideText(stage, view, { ...verdict, spare: 0 })).toMatch(/^The next step needs every node/);
+});
+
 it('the guide is hidden on a page without controls, which shows a production cluster', () => {
   const { view, verdict } = pageWith('running', 'running', 'running');
   expect(guideText('kill', { ...view, controls: null }, verdict)).toBeNull();
