@@ -11,6 +11,7 @@ import { formatAddress, type Address } from '../config/address.ts';
 import { Certificate } from '../secrets/certificate.ts';
 import type { StatusSource } from '../status/node-status.ts';
 import type { UploadSource } from '../transport/http/file-routes.ts';
+import { isStartedByUp } from '../config/started-by-up.ts';
 import { startHttpServer, type HttpServer } from '../transport/http/http-server.ts';
 import { CATCH_UP_TIMEOUT_MS } from '../transport/http/timeouts.ts';
 import { GuestList } from '../transport/irc/guest-list.ts';
@@ -253,6 +254,7 @@ async function openHttpServer(
     operatorKeySource: keys === null ? 'folder' : 'secret',
     maxConnections: connectionLimits().http,
     nodes: nodesOfSite,
+    isStartedByUp: isStartedByUp(),
     origins: () => [
       ...knownMembers(node.status().members, config).map(({ http }) => `http://${http}`),
       ...config.nodes.flatMap(({ https }) => (https === undefined ? [] : `https://${formatAddress(https)}`)),

@@ -76,6 +76,8 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
     const mia = await Person.open(cluster, 'n1', 'Mia Müller', browser);
     await mia.createAccount();
     await mia.page.getByRole('region', { name: 'Conversation with #general' }).waitFor();
+    // Only the nodes of `conclave up` invite visitors to kill one.
+    expect(await mia.page.locator('.failover-tip').count()).toBe(0);
     await mia.send('Who brings the **stove**?');
 
     // The form shows the account name that it derives from Ole's name.
@@ -157,10 +159,10 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
       const seen = await connectionStates();
       return seen.includes('moving') && seen.at(-1) === 'connected';
     });
-    // Ann sees five messages, and only her own four have a delivery state.
+    // Ann sees five messages. Only her last one has a tick, which stands for the earlier ones too.
     await until('all messages are delivered', async () => {
       const texts = await ann.messages();
-      return texts.length === 5 && texts.filter((text) => text.endsWith('(delivered)')).length === 4;
+      return texts.length === 5 && texts.filter((text) => text.includes('(')).join() === 'three (delivered)';
     });
     await untilShows(ann, 'four');
 
@@ -208,7 +210,7 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
       cluster.start('n3');
       await until('the message is sent once', async () => {
         const texts = (await carl.messages()).map((text) => text.replace('(delivered)', '(saved)'));
-        return texts.join() === 'first (saved),unsent (saved)';
+        return texts.join() === 'first,unsent (saved)';
       });
       expect(carl.errors).toEqual([]);
       // One restarted node was enough for a majority, but later tests use both.

@@ -291,10 +291,10 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       const stored = Buffer.from(await (await fetch(shown.address)).arrayBuffer());
       expect([stored.includes(LATITUDE), stored.includes('Exif')]).toEqual([false, false]);
 
-      // Without a picture, the avatar shows Dora's initial.
+      // Without a picture, the avatar shows Dora's initials.
       await page.getByRole('button', { name: /^Remove.*your picture$/ }).click();
       await avatar.locator('img').waitFor({ state: 'detached' });
-      expect(await avatar.textContent()).toBe('D');
+      expect(await avatar.textContent()).toBe('Do');
       expect([...dora.errors, ...emil.errors]).toEqual([]);
     });
 

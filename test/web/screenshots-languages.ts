@@ -65,12 +65,16 @@ async function takeLanguage(
   await page.locator('dialog input:not([type=radio])').fill(`Hut ${name}`);
   await shoot(page, `${name}-7-new-room`);
   await page.keyboard.press('Enter');
-  await page.locator('.conversation header .round').waitFor();
-  await open(page.locator('.conversation header .round'), '8-room');
+  await page
+    .locator('.conversation', { hasText: `Hut ${name}` })
+    .locator('.next-steps button')
+    .first()
+    .waitFor();
+  await open(page.locator('.conversation > header .round:has(.icon-more)'), '8-room');
 
   await page.locator('.composer textarea').fill('**1**');
   await page.locator('.composer .send').click();
-  await page.locator('.message .state').waitFor();
+  await page.locator('.message[data-id]').waitFor();
   await page.locator('.message').first().focus();
   await page.keyboard.press('Enter');
   await page.locator('dialog .menu').waitFor();

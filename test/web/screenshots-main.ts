@@ -93,7 +93,7 @@ async function takeAll(cluster: RealCluster, browser: Browser, shoot: Shoot): Pr
 
   await ann.page.getByRole('button', { name: 'About this room' }).click();
   await ann.page.getByLabel('Topic').fill('Hut weekend: train 7:12, platform 4');
-  await ann.page.getByRole('button', { name: 'Set' }).click();
+  await ann.page.getByRole('button', { name: 'Set', exact: true }).click();
   await ann.page.getByText('Done.').waitFor();
   await shoot(ann.page, '06-about-room');
   await ann.page.getByRole('button', { name: 'Close' }).click();
@@ -124,7 +124,7 @@ async function takeAll(cluster: RealCluster, browser: Browser, shoot: Shoot): Pr
   await long.send(`A word without an end: ${'Donaudampfschiff'.repeat(20)}`);
   await long.send('<b>Not bold</b> & not <script>alert(1)</script>');
   await until('it has arrived', async () =>
-    (await long.messages()).every((text) => text.includes('delivered')),
+    (await long.messages()).at(-1)?.endsWith('</script> (delivered)'),
   );
   await shoot(long.page, '10-long-names-dark');
 

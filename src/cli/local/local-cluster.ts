@@ -34,6 +34,8 @@ interface LocalClusterOptions {
    * `NODE_FLAGS`.
    */
   readonly flags?: readonly string[];
+  /** Further environment variables for the nodes. */
+  readonly variables?: Readonly<Record<string, string>>;
 }
 
 /** Runs all nodes of a configuration as child processes. Nodes are not restarted automatically. */
@@ -57,7 +59,7 @@ export class LocalCluster {
     program = this.#options.program,
     flags = this.#options.flags ?? NODE_FLAGS,
   ): NodeProcess {
-    const { config, onLine, onExit } = this.#options;
+    const { config, onLine, onExit, variables = {} } = this.#options;
     const process = new NodeProcess({
       node: id,
       configFile: config.file,
@@ -66,6 +68,7 @@ export class LocalCluster {
       onLine: (line) => onLine(id, line),
       ...(program === undefined ? {} : { program }),
       flags,
+      variables,
     });
 
     this.#processes.set(id, process);
@@ -180,6 +183,8 @@ interface NodeProcessOptions {
   readonly program?: string;
   /** The V8 flags. Default: `NODE_FLAGS`. */
   readonly flags?: readonly string[];
+  /** Further environment variables. */
+  readonly variables?: Readonly<Record<string, string>>;
 }
 
 /** A node that runs as a direct child process, without a wrapper. */
@@ -208,7 +213,12 @@ export class NodeProcess {
     const child = spawn(process.execPath, args, {
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
       // `NODE_VARIABLES` tunes the allocator. Under `nohup`, the child is told to ignore SIGHUP too.
-      env: { ...NODE_VARIABLES, ...process.env, ...(isHangupIgnored() ? { [HANGUP_VARIABLE]: '1' } : {}) },
+      env: {
+        ...NODE_VARIABLES,
+        ...process.env,
+        ...options.variables,
+        ...(isHangupIgnored() ? { [HANGUP_VARIABLE]: '1' } : {}),
+      },
     });
     this.#child = child;
     readLines(child.stdout, options.onLine);

@@ -22,6 +22,7 @@ import { onStopSignals, makeTerminalNonBlocking } from '../process-end.ts';
 import { formatLogLine, isRoutine, writeIfRoom } from '../node/node-log.ts';
 import { configToRun, howToStop, preflight, stillRunning, type StartOptions } from '../node/preflight.ts';
 import type { ClusterConfig, NodeConfig } from '../../config/cluster-config.ts';
+import { UP_VARIABLES } from '../../config/started-by-up.ts';
 import { quorumOf } from '../../status/verdict.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 import {
@@ -141,6 +142,7 @@ class TerminalCluster implements LaunchedCluster {
       config: options.config,
       onLine: (node, line) => this.#output.nodeLine(node, line),
       onExit: (process, exit) => this.#onExit(process, exit),
+      variables: UP_VARIABLES,
       ...(options.program === undefined ? {} : { program: options.program }),
     });
 

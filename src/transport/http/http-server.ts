@@ -65,6 +65,8 @@ export interface HttpServerOptions {
   readonly events?: EventStream;
   /** Where browsers reach the nodes, this one included. */
   readonly nodes?: () => readonly SiteNode[];
+  /** Whether `conclave up` started this node. */
+  readonly isStartedByUp?: boolean;
   /**
    * Other origins of the nodes' pages, such as `http://192.0.2.11:8001` beside a public URL. A page may have
    * been opened there before that URL was set.
@@ -432,11 +434,13 @@ function addServiceRoutes(
 }
 
 /** Adds the web pages. What a page is told about the cluster is read anew for each request. */
-function addPageRoutes(app: FastifyInstance, { admin, nodes = () => [] }: HttpAppOptions): void {
+function addPageRoutes(app: FastifyInstance, options: HttpAppOptions): void {
+  const { admin, nodes = () => [], isStartedByUp = false } = options;
   addWebRoutes(app, createSiteLoader(), () => {
     const people = admin.people?.views();
     return {
       nodes: nodes(),
+      isStartedByUp,
       registration: people?.registration ?? 'open',
       mayUsersInvite: people?.mayUsersInvite === true,
       providerName: people?.provider?.name ?? null,

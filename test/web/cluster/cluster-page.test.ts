@@ -15,6 +15,7 @@ import { IS_DEEP } from '../../support/test-depth.ts';
 import { RealCluster } from '../../support/real-cluster.ts';
 import { until } from '../../support/until.ts';
 import { findChromium, startChromium } from '../browsers/installed-browsers.ts';
+import { Person } from '../person.ts';
 
 const chromium = findChromium();
 const TIMEOUT_MS = 120_000;
@@ -191,6 +192,54 @@ describe.skipIf(chromium === null)('cluster page in Chromium', () => {
       await Promise.all([late.close(), again.close()]);
     },
   );
+
+  it.runIf(IS_DEEP)(
+    'keeps the buttons in place and in view after failovers, at 1440 by 900 pixels',
+    async () => {
+      await page.setViewportSize({ width: 1440, height: 900 });
+      const bottomOfButtons = (): Promise<number> =>
+        page
+          .getByRole('group', { name: 'Stop or restart n1' })
+          .evaluate((buttons) => buttons.getBoundingClientRect().bottom + scrollY);
+      const oldLeader = await settledLeader();
+      const before = await bottomOfButtons();
+
+      await press('Kill', oldLeader);
+      await page.getByRole('article').getByText(`${oldLeader} died`).waitFor();
+      expect(await bottomOfButtons()).toBe(before);
+      expect(before).toBeLessThan(800);
+
+      await press('Bring back', oldLeader);
+      await untilBadge(oldLeader, 'follower');
+    },
+  );
+
+  it.runIf(IS_DEEP)('shows the steps of an election on a phone without scrolling sideways', async () => {
+    const link = await page.getByRole('link', { name: /^Show (every step|the last)/ }).getAttribute('href');
+    const steps = await open(new URL(link ?? '', page.url()).href);
+    await steps.setViewportSize({ width: 390, height: 844 });
+    await steps.getByRole('checkbox').check();
+    await steps.locator('.facts').first().waitFor();
+    expect(await steps.evaluate(() => document.documentElement.scrollWidth)).toBe(390);
+    await steps.close();
+  });
+
+  it.runIf(IS_DEEP)('invites a visitor of the chat to kill a node, until that is dismissed', async () => {
+    await settledLeader();
+    const visitor = await Person.open(cluster, 'n1', 'visitor', browser);
+    await visitor.createAccount();
+    const tip = visitor.page.locator('.failover-tip');
+    await tip.getByText(/You are connected to n\d/).waitFor();
+    // The link carries no token for the buttons.
+    expect(await tip.getByRole('link').getAttribute('href')).toMatch(/^http:[^#]*\/cluster$/);
+
+    await tip.getByRole('button', { name: 'Hide this tip' }).click();
+    await tip.waitFor({ state: 'detached' });
+    await visitor.page.reload();
+    await visitor.page.getByRole('region', { name: 'Conversation with #general' }).waitFor();
+    expect(await tip.count()).toBe(0);
+    await visitor.page.close();
+  });
 
   it.runIf(IS_DEEP).each(['light', 'dark'] as const)(
     'has no serious axe accessibility violations in the %s theme',

@@ -1,5 +1,6 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { Button } from '../../shared/controls.tsx';
 import { say } from '../i18n/say.ts';
 import type { Tab } from '../session/tab.ts';
 import { IconButton } from '../ui/elements.tsx';
@@ -24,10 +25,8 @@ export function NotificationOffer({ tab, account }: NotificationOfferProps): JSX
   };
 
   return (
-    <div class="notice offer">
-      <button class="as-link" type="button" onClick={() => void choose('on')}>
-        {say('Enable notifications, so that you don’t miss a message.')}
-      </button>
+    <div class="offer">
+      <Button onClick={() => void choose('on')}>{say('Enable notifications')}</Button>
       <IconButton icon="close" label={say('No notifications')} onClick={() => void choose('off')} />
     </div>
   );

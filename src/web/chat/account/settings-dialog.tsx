@@ -5,7 +5,7 @@
  */
 
 import type { JSX } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { Button } from '../../shared/controls.tsx';
 import { say, LANGUAGES, chooseLanguage, chosenLanguage, type LanguageCode } from '../i18n/say.ts';
 import { isQuiet, unreadTotals, type ChatState } from '../model/chat-state.ts';
@@ -48,6 +48,20 @@ export function SettingsDialog(props: SettingsDialogProps): JSX.Element {
     ),
   };
 
+  // Once the tab is there, it stays, so that it does not vanish when the user unblocks the last person.
+  const hasBlocked = useRef(false);
+  hasBlocked.current ||= state.blocked.size > 0;
+  const blocked: Section = {
+    title: say('blocked'),
+    content: (
+      <BlockedPeople
+        names={[...state.blocked.values()]}
+        shown={(name) => shownName(state.people, name)}
+        session={session}
+      />
+    ),
+  };
+
   const sections: readonly Section[] = [
     ...(supports(state, 'profiles') ? [profile] : []),
     {
@@ -64,16 +78,7 @@ export function SettingsDialog(props: SettingsDialogProps): JSX.Element {
         </>
       ),
     },
-    {
-      title: say('blocked'),
-      content: (
-        <BlockedPeople
-          names={[...state.blocked.values()]}
-          shown={(name) => shownName(state.people, name)}
-          session={session}
-        />
-      ),
-    },
+    ...(hasBlocked.current ? [blocked] : []),
     {
       title: say('account'),
       content: (

@@ -73,8 +73,7 @@ export const texts = {
   pendingWillSendLater: { one: 'Your message will be sent later.', other: 'Your {n} messages will be sent later.' },
   noServer: 'No server can be reached. Reconnecting…',
   offline: 'You are offline.',
-  serverGone: 'Lost the connection to {node}. Switching to another server…',
-  serverGoneLong: 'Lost the connection to {node}, and no other server is available yet.',
+  reconnecting: 'Reconnecting…',
   tooFewServers: 'Too few servers are running to save anything.',
   tryingAgain: 'Trying again…',
   // The list of conversations
@@ -119,7 +118,7 @@ export const texts = {
   newest: 'Newest',
   newMany: '{n}+ new',
   newSome: { one: '{n} new', other: '{n} new' },
-  noEarlier: 'No earlier messages are available.',
+  historyBegins: 'The saved messages begin here.',
   unknownAccount: 'No one has this name.',
   inviteOthersHint: 'No one else is here yet. Share this link to invite people: {address}',
   editFailed: 'The message was not edited. {why}',
@@ -130,6 +129,7 @@ export const texts = {
   pinnedOf: '1 of {n}',
   conversationWith: 'Conversation with {name}',
   firstUserHint: 'You are the first one here. To try the chat, open this page in a private window and create a second account.',
+  failoverTip: 'This chat runs on {n} servers, and no message is lost when one dies. The terminal in which you started them shows a kill command for each.',
   youBlocked: 'You blocked this person.',
   // A message
   aFile: 'A file',

@@ -1,17 +1,19 @@
-/* What stands above the messages of a conversation: its header, and the introduction before the first one. */
+/* The header of a conversation: who or what it is, and buttons for its members, search and notifications. */
 
-import type { ComponentChildren, JSX } from 'preact';
+import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { roomEventIn } from '../../../chat/text/room-events.ts';
-import type { ConversationLine } from '../../../client/server-line.ts';
-import { say, sayWith } from '../i18n/say.ts';
+import { locale, say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
-import { isRoom, keyOf, linesOf, groupMembersOf, type Conversation } from '../model/conversation.ts';
+import { isRoom, keyOf, groupMembersOf, type Conversation } from '../model/conversation.ts';
+import { supports } from '../model/features.ts';
 import { displayName, groupInitials, conversationName } from '../model/names.ts';
 import { isDeactivated } from '../model/roles.ts';
+import { sidebarActions } from '../navigation/sidebar-actions.ts';
+import { NotifyChoice } from '../rooms/conversation-dialogs.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
 import { Lock } from '../ui/badges.tsx';
+import { Popup } from '../ui/dialog-parts.tsx';
 import { Avatar, Icon, IconButton } from '../ui/elements.tsx';
 
 /** A tab of the dialog about a room or a person. */
@@ -21,18 +23,21 @@ interface ConversationHeaderProps {
   readonly conversation: Conversation;
   readonly state: ChatState;
   readonly session: ChatSession;
+  /** The number of a room's members; null for a person, or while it is loading. */
+  readonly memberCount: number | null;
   /** Opens the details dialog on the given tab; null if there is no such dialog. */
   readonly onDetails: ((tab: DetailsTab) => void) | null;
 }
 
 /**
- * The header of a conversation, with the name and status of the other person, or the name, member count and
- * topic of the room.
+ * The header of a conversation, with the name and status of the other person, or the name and topic of
+ * the room.
  */
 export function ConversationHeader({
   conversation,
   state,
   session,
+  memberCount,
   onDetails,
 }: ConversationHeaderProps): JSX.Element {
   const { name } = conversation;
@@ -64,14 +69,20 @@ export function ConversationHeader({
           {title !== name && !isRoom(name) && <span class="soft"> {name}</span>}
         </h2>
         <p class="soft" dir="auto">
-          {room !== undefined && (
-            <button type="button" disabled={onDetails === null} onClick={() => onDetails?.('people')}>
-              {say('members', { n: room.members })}
-            </button>
-          )}
           {isUnknown ? say('unknownAccount') : subtitleOf(name, state)}
         </p>
       </div>
+      {memberCount !== null && <MembersButton count={memberCount} onDetails={onDetails} />}
+      {(onDetails !== null || conversation.isPreview) && !isUnknown && (
+        <IconButton
+          icon="search"
+          label={say('Search in {name}', { name: shown })}
+          onClick={() => sidebarActions.current?.search(`in:${name} `)}
+        />
+      )}
+      {onDetails !== null && !isUnknown && supports(state, 'notificationLevels') && (
+        <Bell conversation={conversation} session={session} />
+      )}
       {onDetails !== null && (
         <IconButton icon="more" label={detailsLabel} onClick={() => onDetails('about')} />
       )}
@@ -79,11 +90,54 @@ export function ConversationHeader({
   );
 }
 
+interface MembersButtonProps extends Pick<ConversationHeaderProps, 'onDetails'> {
+  readonly count: number;
+}
+
+function MembersButton({ count, onDetails }: MembersButtonProps): JSX.Element {
+  const label = say('members', { n: count });
+  return (
+    <button
+      class="round member-count"
+      type="button"
+      title={label}
+      disabled={onDetails === null}
+      onClick={() => onDetails?.('people')}
+    >
+      <Icon name="person" />
+      <span aria-hidden="true">{count.toLocaleString(locale)}</span>
+      <span class="for-readers">{label}</span>
+    </button>
+  );
+}
+
+/** Shows whether the conversation is muted, and opens the choice of what notifies the user. */
+function Bell(props: Pick<ConversationHeaderProps, 'conversation' | 'session'>): JSX.Element {
+  const [anchor, setAnchor] = useState<Element | null>(null);
+  const isMuted = props.conversation.notify === 'none';
+
+  return (
+    <>
+      <IconButton
+        icon={isMuted ? 'muted' : 'bell'}
+        label={isMuted ? say('Notifications are off') : say('notifications')}
+        onClick={({ currentTarget }) => setAnchor(currentTarget)}
+      />
+      {anchor !== null && (
+        <Popup label={say('notifications')} anchor={anchor} onClose={() => setAnchor(null)}>
+          <div class="dialog">
+            <NotifyChoice {...props} />
+          </div>
+        </Popup>
+      )}
+    </>
+  );
+}
+
 /** Returns the text below the title, which is a room's topic or a person's presence and status. */
 function subtitleOf(name: string, { account, rooms, people, online, blocked }: ChatState): string {
   const key = keyOf(name);
-  const topic = rooms.get(key)?.topic ?? '';
-  if (isRoom(name)) return topic === '' ? '' : ` · ${topic}`;
+  if (isRoom(name)) return rooms.get(key)?.topic ?? '';
 
   if (key === keyOf(account?.name ?? '')) return say('notes');
   if (isDeactivated(people, name)) return say('deactivated');
@@ -106,43 +160,3 @@ function useIsUnknownAccount({ name, last }: Conversation, session: ChatSession)
   });
   return isUnknown;
 }
-
-/** The introduction above the first message. */
-export function ConversationIntro({
-  conversation,
-  state,
-}: Pick<ConversationHeaderProps, 'conversation' | 'state'>): JSX.Element {
-  return (
-    <>
-      <strong dir="auto" aria-hidden="true">
-        {conversationName(state, conversation.name)}
-      </strong>
-      <p>{introText(conversation, state)}</p>
-    </>
-  );
-}
-
-/** Whether the page came from a loopback address, which other people cannot open. */
-const isLoopback = /^(localhost|127\.|\[::1\])/.test(location.hostname);
-
-/** Suggests next steps while the user is alone. Otherwise, says whether there are earlier messages. */
-function introText(conversation: Conversation, state: ChatState): ComponentChildren {
-  const isAlone = state.people.size < 2 && state.online.size < 2;
-  if (isAlone && isLoopback) return say('firstUserHint');
-  if (isAlone) return sayWith('inviteOthersHint', { address: <b>{location.origin}</b> });
-
-  const { name, excerpt } = conversation;
-  if (!isRoom(name)) return say('noEarlier');
-
-  // Earlier lines may exist but be hidden, if the room does not show its history to new members.
-  if (state.rooms.get(keyOf(name))?.past !== 'shown') return say('historySinceJoining');
-
-  // The room shows its history now, but messages from before that setting stay hidden. The event that records
-  // the change reveals this. An excerpt (a range of older history) may lack that event.
-  const mayHaveHidden = excerpt !== null || linesOf(conversation).some(opensHistory);
-  return mayHaveHidden ? say('Earlier messages may be hidden from you.') : say('noEarlier');
-}
-
-/** Whether a line records a change of settings, after which newcomers can read only the later messages. */
-const opensHistory = ({ kind, text }: ConversationLine): boolean =>
-  kind === 'room' && ['opened', 'shows-all'].includes(roomEventIn(text)?.kind ?? '');

@@ -42,19 +42,22 @@ import { isMemberOf, isRoomOperator } from '../model/membership.ts';
 import { conversationName } from '../model/names.ts';
 import type { VisibleRange } from '../model/reading.ts';
 import { threadDraftKey } from '../model/threads.ts';
+import { FailoverTip } from '../navigation/failover-tip.tsx';
 import { JoinRoom, ReadOnlyNotice } from '../navigation/join-room.tsx';
 import { PersonDialog, RoomDialog } from '../rooms/conversation-dialogs.tsx';
+import { useWebhookBots, WebhookBotsContext } from '../rooms/webhook-bots.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts, RecentEmoji } from '../session/drafts.ts';
 import { usePreview } from '../session/preview.ts';
 import { threadRootOf } from '../session/related-lines.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
 import { Problem } from '../ui/elements.tsx';
-import { ConversationHeader, ConversationIntro, type DetailsTab } from './conversation-header.tsx';
+import { ConversationHeader, type DetailsTab } from './conversation-header.tsx';
+import { ConversationIntro } from './conversation-intro.tsx';
 import { useDetailsOfLines } from './line-details.ts';
 import { useMessageSheets } from './message-sheets.tsx';
 import { MessageActionsContext, type MessageActions } from './message-actions.ts';
-import { RepliesContext } from './message.tsx';
+import { LastSentContext, RepliesContext } from './message.tsx';
 import { Messages } from './messages.tsx';
 import { useOpenThread, type OpenThread } from './open-thread.ts';
 import { Pinned } from './pinned.tsx';
@@ -111,6 +114,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
     if (readPosition.isKnown) session.marks.setOpen(conversation);
   }, [readPosition.isKnown]);
 
+  const { bots, memberCount } = useWebhookBots(room, session);
   const thread = useOpenThread();
   const { actions, sheet } = useSheets(view, target, thread, setProblem);
   const shownRoute = useLinkedLine(view, showsMessages, thread);
@@ -150,13 +154,16 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
     return (
       <MessageActionsContext.Provider value={actions}>
         <Pins view={view} onOutcome={showOutcome} />
-        <History
-          view={view}
-          route={shownRoute}
-          readPosition={readPosition}
-          refusals={refusals}
-          onMenu={actions.onMenu}
-        />
+        <WebhookBotsContext.Provider value={bots}>
+          <History
+            view={view}
+            route={shownRoute}
+            readPosition={readPosition}
+            refusals={refusals}
+            onMenu={actions.onMenu}
+            onDetails={setDetailsTab}
+          />
+        </WebhookBotsContext.Provider>
         {!isNonMember && <Problem text={problem} />}
         {renderFooter()}
         {sheet}
@@ -179,8 +186,10 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
           conversation={conversation}
           state={state}
           session={session}
+          memberCount={memberCount}
           onDetails={hasDetails ? setDetailsTab : null}
         />
+        <FailoverTip connection={state.connection} />
         {renderBody()}
         <DetailsDialog view={view} tab={detailsTab} onClose={() => setDetailsTab(null)} />
       </section>
@@ -205,6 +214,9 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
 
 /** Whether this is a direct conversation, other than the user's own notes. */
 const isOtherPerson = ({ name, me }: View): boolean => !isRoom(name) && keyOf(name) !== keyOf(me);
+
+const isSentBy = (me: string, line: ConversationLine): boolean =>
+  isCountable(line) && keyOf(line.from) === keyOf(me);
 
 interface Membership {
   /** Whether this is a room that the user has not joined, and is not joining. */
@@ -342,15 +354,17 @@ interface HistoryProps {
   readonly readPosition: ReadPosition;
   readonly refusals: Refusals;
   readonly onMenu: MessageActions['onMenu'];
+  readonly onDetails: (tab: DetailsTab) => void;
 }
 
 /** The list of messages, connected to the session that loads them. */
-function History({ view, route, readPosition, refusals, onMenu }: HistoryProps): JSX.Element {
+function History({ view, route, readPosition, refusals, onMenu, onDetails }: HistoryProps): JSX.Element {
   const { name, conversation, me, state, session, onSeen } = view;
   const { history } = session;
   const { pages } = conversation.excerpt ?? conversation;
   const replies = useMemo(() => summarizeReplies(pages), [pages]);
   const edits = useMemo(() => pendingEdits(state), [state.outgoing]);
+  const lastSentId = linesOf(conversation).findLast((line) => isSentBy(me, line))?.id ?? 0;
 
   const onOlder = useCallback(() => void history.loadOlder(name), [history, name]);
   const onNewer = useCallback(() => void history.loadNewer(name), [history, name]);
@@ -364,24 +378,26 @@ function History({ view, route, readPosition, refusals, onMenu }: HistoryProps):
   return (
     <Gallery lines={linesOf(conversation).filter(({ isComment }) => isComment !== true)}>
       <RepliesContext.Provider value={replies}>
-        <Messages
-          conversation={conversation}
-          me={me}
-          readPosition={readPosition}
-          waiting={unconfirmedIn(state, conversation).filter(({ isComment }) => isComment !== true)}
-          edits={edits}
-          refusals={refusals}
-          intro={<ConversationIntro conversation={conversation} state={state} />}
-          route={route}
-          quoted={state.quoted}
-          onMenu={onMenu}
-          onOlder={onOlder}
-          onNewer={onNewer}
-          onNewest={() => history.showNewest(name)}
-          onSeen={onSeen}
-          onUnread={() => void jumpToUnread()}
-          onReadAll={() => session.marks.readAll(name)}
-        />
+        <LastSentContext.Provider value={lastSentId}>
+          <Messages
+            conversation={conversation}
+            me={me}
+            readPosition={readPosition}
+            waiting={unconfirmedIn(state, conversation).filter(({ isComment }) => isComment !== true)}
+            edits={edits}
+            refusals={refusals}
+            intro={<ConversationIntro {...{ conversation, state, session, onDetails }} />}
+            route={route}
+            quoted={state.quoted}
+            onMenu={onMenu}
+            onOlder={onOlder}
+            onNewer={onNewer}
+            onNewest={() => history.showNewest(name)}
+            onSeen={onSeen}
+            onUnread={() => void jumpToUnread()}
+            onReadAll={() => session.marks.readAll(name)}
+          />
+        </LastSentContext.Provider>
       </RepliesContext.Provider>
     </Gallery>
   );
@@ -419,7 +435,7 @@ function ConversationComposer({ view, target, targetProps, files }: Conversation
 
   /** Starts editing the user's last message, or the one before the message that is being edited. */
   const editPrevious = (): void => {
-    const mine = linesOf(conversation).filter((line) => isCountable(line) && keyOf(line.from) === keyOf(me));
+    const mine = linesOf(conversation).filter((line) => isSentBy(me, line));
     const previous = mine.findLast(({ id }) => id < (editing?.id ?? Infinity));
     if (previous !== undefined) target.edit(previous);
   };

@@ -26,6 +26,7 @@ import {
   continuesGroup,
 } from '../model/rows.ts';
 import type { RootlessThread } from '../model/threads.ts';
+import { WebhookBotsContext } from '../rooms/webhook-bots.ts';
 import { NamesContext } from '../ui/names-context.ts';
 import { MessageHeader } from './author.tsx';
 import { Gutter, Message, Quote, RepliesButton, RepliesContext, quotedBy } from './message.tsx';
@@ -118,10 +119,21 @@ function shownLines(
   });
 }
 
+/** Returns the page with the joins of webhooks as events of the made-up kind `webhook`. */
+function useWebhookEvents(page: Page): Page {
+  const bots = useContext(WebhookBotsContext);
+  const reword = (line: ConversationLine): ConversationLine => {
+    if (line.kind !== 'joined' || !bots.has(keyOf(line.from))) return line;
+    return { ...line, kind: 'webhook', text: say('The webhook {name} now posts here', { name: line.from }) };
+  };
+  return useMemo(() => (bots.size === 0 ? page : { ...page, lines: page.lines.map(reword) }), [page, bots]);
+}
+
 /** Renders the rows of a page. They are memoized, which lets Preact skip diffing them. */
 function useRows(props: MessagePageProps, isPlaceholder: boolean): JSX.Element[] | null {
-  const { page, before, me, receivedUpTo, firstUnread, isThread, rootless, quoted, edits, reactions } = props;
-  const lines = shownLines(props, useContext(RepliesContext));
+  const { before, me, receivedUpTo, firstUnread, isThread, rootless, quoted, edits, reactions } = props;
+  const page = useWebhookEvents(props.page);
+  const lines = shownLines({ ...props, page }, useContext(RepliesContext));
   const { shown } = useContext(NamesContext);
   const joinSentences = useMemo(() => joinTexts(page.lines, shown), [page.lines, shown]);
 

@@ -125,10 +125,15 @@ function MessageContent(props: MessageProps): JSX.Element {
   );
 }
 
+/** The ID of the user's last message in the conversation; 0 if there is none. */
+export const LastSentContext = createContext(0);
+
 /** The small marks beside a message: whether it was edited, and how far the user's own has got. */
 function Marks({ line, author, state }: Pick<MessageProps, 'line' | 'author' | 'state'>): JSX.Element {
-  // Rooms do not report who has received a message, so they show only that it is being sent.
-  const hasState = state === 'sending' || !isRoom(line.conversation);
+  // Messages are saved and delivered in order, so the tick on the last one stands for all. Rooms do not
+  // report who has received a message, so they show only that it is being sent.
+  const isLastSent = useContext(LastSentContext) === line.id;
+  const hasState = state === 'sending' || (isLastSent && !isRoom(line.conversation));
 
   return (
     <span class="meta">

@@ -42,7 +42,7 @@ export type ConnectionState =
   | { readonly kind: 'connecting' }
   | { readonly kind: 'connected'; readonly node: string }
   /** The connection to a node was lost, and another node is being tried. */
-  | { readonly kind: 'moving'; readonly from: string }
+  | { readonly kind: 'moving' }
   /** No node can be reached. */
   | { readonly kind: 'alone' }
   /** A node is connected, but nothing can be saved for now. */

@@ -11,6 +11,9 @@ export const isMemberOf = (room: Room | undefined): boolean =>
 export const isRoomOperator = (room: Room | undefined): boolean =>
   room?.rank === 'owner' || room?.rank === 'operator';
 
+export const maySetTopic = (room: Room): boolean =>
+  (room.topics === 'all' && room.mayWrite) || isRoomOperator(room);
+
 /**
  * Whether this is an open room that shows its history, and that the user has not joined. A node still refuses
  * the preview if it would refuse the join.

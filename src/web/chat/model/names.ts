@@ -6,6 +6,7 @@
 import type { Room } from '../../../client/rooms.ts';
 import type { ChatState } from './chat-state.ts';
 import { keyOf, groupMembersOf } from './conversation.ts';
+import { initialOf } from './initials.ts';
 import { formatList, say } from '../i18n/say.ts';
 import { formerNameIn } from '../../../chat/text/former-author.ts';
 import { imitatesLatin } from '../../../chat/text/look-alikes.ts';
@@ -91,9 +92,6 @@ export function conversationName(state: Pick<ChatState, 'people' | 'rooms'>, nam
     ? shownName(state.people, name)
     : formatList(others.map((one) => shownName(state.people, one)));
 }
-
-/** The first letter of a name. */
-export const initialOf = (name: string): string => (/[\p{L}\p{N}]/u.exec(name)?.[0] ?? '?').toUpperCase();
 
 /** The initials of two members of a group conversation; empty for any other conversation. */
 export const groupInitials = (state: Pick<ChatState, 'people' | 'rooms'>, name: string): string =>

@@ -22,6 +22,7 @@ import { shownName, conversationName } from '../model/names.ts';
 import type { ChatProps } from '../session/chat-session.ts';
 import { Avatar, Icon, IconButton } from '../ui/elements.tsx';
 import { useActivityRows } from './activity-rows.ts';
+import { EmptyState } from './empty-state.tsx';
 
 interface ActivityEntryProps {
   readonly state: ChatState;
@@ -100,7 +101,7 @@ export function ActivityView({ state, session }: ChatProps): JSX.Element {
           </div>
         )}
         {activity === null && <p class="soft hint">{say('loading')}</p>}
-        {activity !== null && groups.length === 0 && <p class="soft hint">{say('activityEmpty')}</p>}
+        {activity !== null && groups.length === 0 && <EmptyState text={say('activityEmpty')} />}
         <ActivityRows groups={groups} quoteOf={quoteOf} state={state} session={session} />
         {loadOlder !== null && <Button onClick={loadOlder}>{say('activityOlder')}</Button>}
       </div>

@@ -62,9 +62,7 @@ function bannerText(connection: ConnectionState, waiting: number, hasLastedLong:
       return null;
     case 'moving':
       if (!navigator.onLine) return `${say('offline')} ${sendLaterText}`;
-      return hasLastedLong
-        ? `${say('serverGoneLong', { node: connection.from })} ${sendLaterText}`
-        : say('serverGone', { node: connection.from });
+      return hasLastedLong ? `${say('noServer')} ${sendLaterText}` : say('reconnecting');
     case 'alone':
       return `${say(navigator.onLine ? 'noServer' : 'offline')} ${sendLaterText}`;
     case 'held':

@@ -30,6 +30,7 @@ import { IsBotContext, isImeKey, PortraitContext } from '../ui/elements.tsx';
 import { NamesContext, namesOf } from '../ui/names-context.ts';
 import { ActivityView } from './activity.tsx';
 import { ConnectionBanner } from './connection-banner.tsx';
+import { EmptyState } from './empty-state.tsx';
 import { RoomByDisplayName } from './join-room.tsx';
 import { SearchResults } from './search-results.tsx';
 import { Sidebar } from './sidebar.tsx';
@@ -89,11 +90,12 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
     if (displayName !== undefined && linkStatus === null)
       return <RoomByDisplayName key={displayName} typed={displayName} state={state} session={session} />;
 
+    if (openName === null && linkStatus === null) return <EmptyState text={say('chooseConversation')} />;
     if (openName === null)
       return (
         <div class="placeholder">
-          <p role="status">{linkStatus ?? say('chooseConversation')}</p>
-          {linkStatus !== null && <a href="#">{say('allConversations')}</a>}
+          <p role="status">{linkStatus}</p>
+          <a href="#">{say('allConversations')}</a>
         </div>
       );
 

@@ -3,7 +3,7 @@
  * Archived. `open` is the name of the open conversation. A room in which `nobody` writes is archived.
  */
 
-import type { ComponentChildren, JSX, RefObject } from 'preact';
+import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState, type Dispatch, type StateUpdater } from 'preact/hooks';
 import { Logo } from '../../shared/logo.tsx';
 import { NotificationOffer } from '../account/notification-offer.tsx';
@@ -37,6 +37,7 @@ import { ActivityEntry } from './activity.tsx';
 import { Directory, Suggestions } from './directory.tsx';
 import { NewMessageDialog } from './new-message.tsx';
 import { SearchDialog } from './search-dialog.tsx';
+import { useSidebarActions } from './sidebar-actions.ts';
 import { ShortcutList, Switcher, SwitcherButton } from './switcher.tsx';
 
 const BY_NAME = new Intl.Collator(locale);
@@ -82,6 +83,13 @@ export function Sidebar(props: SidebarProps): JSX.Element {
   useLayoutEffect(() => {
     if (dialog === 'administration' && !mayAdminister) setDialog(null);
   }, [dialog, mayAdminister]);
+
+  const startSearch = (text: string): void => {
+    onSearch(text);
+    // On a narrow screen, the field is shown only with the results.
+    requestAnimationFrame(() => searchField.current?.focus());
+  };
+  useSidebarActions({ showAll: setDialog, search: startSearch });
 
   return (
     <>
@@ -141,7 +149,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
           dialog={dialog}
           setDialog={setDialog}
           visited={visited}
-          searchField={searchField}
+          startSearch={startSearch}
         />
       )}
     </>
@@ -152,12 +160,12 @@ interface OpenDialogProps extends SidebarProps {
   readonly dialog: SidebarDialog;
   readonly setDialog: Dispatch<StateUpdater<SidebarDialog | null>>;
   readonly visited: readonly string[];
-  readonly searchField: RefObject<HTMLInputElement | null>;
+  readonly startSearch: (text: string) => void;
 }
 
 /** The dialog that one of the sidebar's buttons has opened. */
 function OpenDialog(props: OpenDialogProps): JSX.Element {
-  const { state, tab, open, drafts, query, onSearch, dialog, setDialog, visited, searchField } = props;
+  const { state, tab, open, drafts, query, onSearch, dialog, setDialog, visited, startSearch } = props;
   const common = { state, session: tab.session, onClose: () => setDialog(null) };
 
   switch (dialog) {
@@ -169,11 +177,7 @@ function OpenDialog(props: OpenDialogProps): JSX.Element {
           {...common}
           visited={visited}
           open={open}
-          onSearch={(words) => {
-            onSearch(words);
-            // On a narrow screen, the field is shown only with the results.
-            requestAnimationFrame(() => searchField.current?.focus());
-          }}
+          onSearch={startSearch}
           onShortcuts={() => setDialog('shortcuts')}
           // The list of shortcuts may already have replaced the switcher, and must stay open.
           onClose={() => setDialog((now) => (now === 'switcher' ? null : now))}

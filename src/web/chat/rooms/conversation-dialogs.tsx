@@ -10,13 +10,12 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import type { NotifyLevel, Room } from '../../../client/rooms.ts';
-import { Button } from '../../shared/controls.tsx';
 import { say } from '../i18n/say.ts';
 import { aboutPerson } from '../messages/author.tsx';
 import type { ChatState } from '../model/chat-state.ts';
 import { isRoom, keyOf, conversationAddress, type Conversation } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
-import { isRoomOperator } from '../model/membership.ts';
+import { isRoomOperator, maySetTopic } from '../model/membership.ts';
 import { roomTitle, shownName, conversationName } from '../model/names.ts';
 import { NewMessageDialog } from '../navigation/new-message.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
@@ -110,11 +109,10 @@ function RoomAbout({ room, conversation, session, state, onClose }: RoomAboutPro
     onClose();
   };
 
-  const maySetTopic = (room.topics === 'all' && room.mayWrite) || isRoomOperator(room);
   const isGroup = room.talk !== null;
   return (
     <>
-      {maySetTopic ? (
+      {maySetTopic(room) ? (
         <FieldForm
           label={say('topic')}
           button={say('set')}
@@ -288,9 +286,9 @@ export function PersonDialog({ conversation, state, session, onClose }: PersonDi
         {say(isBlocked ? 'blockedNow' : 'blockHelp', { name: shown })}
       </p>
       <Problem text={problem} />
-      <Button variant={isBlocked ? 'plain' : 'danger'} onClick={() => void toggleBlock()}>
+      <button class="as-link" type="button" onClick={() => void toggleBlock()}>
         {say(isBlocked ? 'unblock' : 'block', { name: shown })}
-      </Button>
+      </button>
     </Dialog>
   );
 }
@@ -329,7 +327,7 @@ interface NotifyChoiceProps {
 }
 
 /** Sets the notification level of a conversation, for all of the user's devices. */
-function NotifyChoice({ conversation, session }: NotifyChoiceProps): JSX.Element {
+export function NotifyChoice({ conversation, session }: NotifyChoiceProps): JSX.Element {
   const [problem, setProblem] = useState('');
   const choose = async (level: NotifyLevel): Promise<void> => {
     const outcome = await session.command(`notify|${conversation.name}|${level}`);

@@ -17,6 +17,7 @@ import { ConfirmButton } from '../ui/dialog-parts.tsx';
 import { Avatar, Problem, InputField } from '../ui/elements.tsx';
 import { NamesContext } from '../ui/names-context.ts';
 import { PersonForm } from './person-field.tsx';
+import { useWebhookBots } from './webhook-bots.ts';
 
 /** A search field is shown if the room has more members than this. */
 const SEARCH_ABOVE_MEMBERS = 15;
@@ -31,7 +32,7 @@ interface RoomPeopleProps {
   readonly onClose: () => void;
 }
 
-/** Bots count as members, as they do in the header and in the list of rooms. */
+/** Bots that can read the room count as members, as they do in the header. */
 function memberCountText(members: readonly Member[], isBot: (name: string) => boolean): string {
   const bots = members.filter(({ name }) => isBot(name)).length;
   const all = say('members', { n: members.length });
@@ -64,9 +65,22 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
   };
 
   const [query, setQuery] = useState('');
-  const listed = findNames(members ?? [], query.trim(), MAX_SHOWN);
+  const { bots, memberCount } = useWebhookBots(room, session);
+  const readers = (members ?? []).filter((one) => !bots.has(keyOf(one.name)));
+  const listed = findNames(readers, query.trim(), MAX_SHOWN);
   // In a large chat, not all profiles are loaded in advance.
   useEffect(() => void session.people.ensure(listed.map((one) => one.name)), [session, members, query]);
+
+  const renderMember = (member: Member): JSX.Element => (
+    <MemberRow
+      key={member.name}
+      member={member}
+      room={room}
+      me={me}
+      onChange={(line) => void run(line)}
+      onOpen={onClose}
+    />
+  );
 
   return (
     <>
@@ -85,22 +99,17 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
         />
       )}
       <Problem text={problem} />
-      <h3>{members === null ? say('loading') : memberCountText(members, isBot)}</h3>
+      <h3>{members === null || memberCount === null ? say('loading') : memberCountText(readers, isBot)}</h3>
       {(members?.length ?? 0) > SEARCH_ABOVE_MEMBERS && (
         <InputField label={say('findMember')} type="search" value={query} onText={setQuery} />
       )}
-      <ul class="members">
-        {listed.map((member) => (
-          <MemberRow
-            key={member.name}
-            member={member}
-            room={room}
-            me={me}
-            onChange={(line) => void run(line)}
-            onOpen={onClose}
-          />
-        ))}
-      </ul>
+      <ul class="members">{listed.map(renderMember)}</ul>
+      {bots.size > 0 && (
+        <>
+          <h3>{say('Webhooks that post here')}</h3>
+          <ul class="members">{members?.filter((one) => bots.has(keyOf(one.name))).map(renderMember)}</ul>
+        </>
+      )}
       {outsiders.length > 0 && <h3>{say('notInRoom')}</h3>}
       <ul class="members">
         {outsiders.map((outsider) => (

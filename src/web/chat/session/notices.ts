@@ -48,7 +48,7 @@ export function connectionAfter(connection: ConnectionState, status: ClientStatu
     case 'lost':
       // A node that still responds has lost its leader, and the connection to it was fine.
       if (status.isUp === true) return { kind: 'held', node: status.node.id, trouble: { kind: 'electing' } };
-      return { kind: 'moving', from: status.node.id };
+      return { kind: 'moving' };
     case 'waiting':
       // `NOT_REACHED` means that no node was reached. Any other reason comes from a node.
       return status.why.endsWith(NOT_REACHED)

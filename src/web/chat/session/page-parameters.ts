@@ -9,8 +9,13 @@ import { Store } from './store.ts';
  * Reads a setting that the server put into a `<meta>` element of the page, or null if it is absent. `company`
  * is the server's name for the display name of the single sign-on provider.
  */
-export const pageSetting = (name: 'registration' | 'invitations' | 'company' | 'mail'): string | null =>
+export const pageSetting = (
+  name: 'registration' | 'invitations' | 'company' | 'mail' | 'started-by',
+): string | null =>
   globalThis.document?.querySelector(`meta[name="conclave-${name}"]`)?.getAttribute('content') ?? null;
+
+/** Whether the page came from a loopback address, which other people cannot open. */
+export const isLoopback = (): boolean => /^(localhost|127(\.\d+){3}|\[::1\])$/.test(location.hostname);
 
 /** The display name of the single sign-on provider; null if there is none. */
 export const ssoProviderName = (): string | null => pageSetting('company');

@@ -12,7 +12,7 @@ import {
   type RefObject,
 } from 'preact';
 import { useContext, useLayoutEffect, useRef } from 'preact/hooks';
-import { initialOf } from '../model/names.ts';
+import { initialsOf } from '../model/initials.ts';
 import { isRoom, keyOf } from '../model/conversation.ts';
 import { say } from '../i18n/say.ts';
 import { addLog } from './announce.ts';
@@ -87,10 +87,10 @@ export const Problem = ({ text }: { readonly text: string }): JSX.Element => (
   </p>
 );
 
-const TINTS = 8;
+const TINTS = 16;
 
 /**
- * Hashes a name to one of the colours in `messages.css`. 31 and 9973 are just primes that spread the names.
+ * Hashes a name to one of the colours in `avatar.css`. 31 and 9973 are just primes that spread the names.
  */
 export function tintOf(name: string): number {
   let sum = 0;
@@ -114,7 +114,7 @@ export const IsBotContext = createContext<(name: string) => boolean>(() => false
 export const PortraitContext = createContext<(name: string) => JSX.Element | null>(() => null);
 
 /**
- * An account's picture, or its initial on a coloured background. It is round for a person and square for a
+ * An account's picture, or its initials on a coloured background. It is round for a person and square for a
  * bot. Screen readers skip it.
  */
 export function Avatar({ name, shown = name, letters = '', presence = 'offline' }: AvatarProps): JSX.Element {
@@ -124,7 +124,7 @@ export function Avatar({ name, shown = name, letters = '', presence = 'offline' 
   const shape = isRoom(name) ? 'room' : accountShape;
   return (
     <span class={`avatar tint-${tintOf(name)} ${shape}`} aria-hidden="true">
-      {letters || (isRoom(name) ? '#' : initialOf(shown))}
+      <span class="letters">{letters || (isRoom(name) ? '#' : initialsOf(shown))}</span>
       {portrait(name)}
       {presence === 'online' && <span class="presence" />}
     </span>

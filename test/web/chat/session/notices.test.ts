@@ -54,5 +54,5 @@ it('reports an election, not a lost connection, when the page leaves a node that
     kind: 'held',
     trouble: { kind: 'electing' },
   });
-  expect(connectionAfter(connected, { kind: 'lost', node, why: '' })).toEqual({ kind: 'moving', from: 'n2' });
+  expect(connectionAfter(connected, { kind: 'lost', node, why: '' })).toEqual({ kind: 'moving' });
 });

@@ -1,0 +1,41 @@
+/*
+ * Tells a room's webhooks from its people. The cluster lists each webhook's bot as a member, although it only
+ * posts and reads nothing. The page counts and names them separately.
+ */
+
+import { createContext } from 'preact';
+import { useState } from 'preact/hooks';
+import { readHook, type Room } from '../../../client/rooms.ts';
+import { keyOf } from '../model/conversation.ts';
+import { supports } from '../model/features.ts';
+import { isMemberOf } from '../model/membership.ts';
+import type { ChatSession } from '../session/chat-session.ts';
+import { useAsyncEffect } from '../ui/async-effect.ts';
+
+export interface WebhookBots {
+  /** The lower-case account names of the room's webhooks. */
+  readonly bots: ReadonlySet<string>;
+  /** The number of the other members; null until the webhooks are known. */
+  readonly memberCount: number | null;
+}
+
+const NO_BOTS: ReadonlySet<string> = new Set();
+
+/** Provides `bots` to the messages of a room. */
+export const WebhookBotsContext = createContext(NO_BOTS);
+
+/** Loads the webhooks of a room. Only members may list them, so for others they count as members. */
+export function useWebhookBots(room: Room | undefined, session: ChatSession): WebhookBots {
+  const [loaded, setLoaded] = useState<WebhookBots>({ bots: NO_BOTS, memberCount: null });
+  const canList = room?.talk === null && isMemberOf(room) && supports(session.state.value, 'webhooks');
+
+  // The count is stored with the list, so that a new webhook is not briefly counted as a person.
+  useAsyncEffect([room, canList, session], async (isCurrent) => {
+    if (!canList) return;
+    const lines = (await session.linesOf(`hooks|${room.name}`)) ?? [];
+    const bots = lines.length === 0 ? NO_BOTS : new Set(lines.map((line) => keyOf(readHook(line).bot)));
+    if (isCurrent()) setLoaded({ bots, memberCount: room.members - bots.size });
+  });
+
+  return canList ? loaded : { bots: NO_BOTS, memberCount: room?.members ?? null };
+}
