@@ -57,7 +57,7 @@ export function renderPage(
 <header><h1>${escaped(title)}</h1>${paragraphs(violations, ' class="banner bad"')}${paragraphs(unverified, ' class="banner warn"')}
 <details><summary>How to read this</summary><p>One node, the leader, writes the log that all nodes copy. An entry is <i>committed</i> once a majority has stored it. Without a leader, the nodes elect one for the next <i>term</i>, a numbered period of office.</p>
 <p>Time runs downward. Each line is a node, and each arrow a message. The thick blue line is the leader, and a dashed amber one wants to lead.</p></details>
-<label><input type="checkbox"> Show the node’s state and the rule at each step</label></header>
+<label><input type="checkbox"> Show each step’s state and rule</label></header>
 <main style="--lanes:${lanes.length}"><div class="names"><time></time><div class="lanes">${lanes.map(({ id }) => `<b>${escaped(id)}</b>`).join('')}</div></div>
 ${rows.map((row, index) => renderRow(row, lanes[row.lane]?.id ?? '', rows[index - 1])).join('\n')}<svg aria-hidden="true"></svg></main>
 <footer>${paragraphs(notes)}</footer>

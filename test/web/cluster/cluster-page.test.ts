@@ -205,7 +205,8 @@ describe.skipIf(chromium === null)('cluster page in Chromium', () => {
       const before = await bottomOfButtons();
 
       await press('Kill', oldLeader);
-      await page.getByRole('article').getByText(`${oldLeader} died`).waitFor();
+      await untilLeader(page, oldLeader);
+      await page.locator('.failover').waitFor();
       expect(await bottomOfButtons()).toBe(before);
       expect(before).toBeLessThan(800);
 

@@ -666,6 +666,7 @@ export const texts: Language['texts'] = {
   '{name} is ambiguous. Enter one of these in quotation marks: {names}.': '{name} ist mehrdeutig. Schreib einen dieser Namen in Anführungszeichen: {names}.',
   'Earlier messages may be hidden from you.': 'Frühere Nachrichten sind für dich möglicherweise ausgeblendet.',
   'Set a topic': 'Thema festlegen',
+  'This is your conversation with {name}.': 'Das ist dein Gespräch mit {name}.',
   'Keep drafts, links and files here.': 'Hier ist Platz für Entwürfe, Links und Dateien.',
   'Browse rooms': 'Räume ansehen',
   'Find a colleague': 'Leute finden',

@@ -666,6 +666,7 @@ export const texts: Language['texts'] = {
   '{name} is ambiguous. Enter one of these in quotation marks: {names}.': '{name} es ambiguo. Escribe uno de estos nombres entre comillas: {names}.',
   'Earlier messages may be hidden from you.': 'Puede que haya mensajes anteriores ocultos para ti.',
   'Set a topic': 'Poner un tema',
+  'This is your conversation with {name}.': 'Esta es tu conversación con {name}.',
   'Keep drafts, links and files here.': 'Guarda aquí borradores, enlaces y archivos.',
   'Browse rooms': 'Explorar salas',
   'Find a colleague': 'Buscar a alguien',

@@ -666,6 +666,7 @@ export const texts: Language['texts'] = {
   '{name} is ambiguous. Enter one of these in quotation marks: {names}.': '{name} est ambigu. Écrivez l’un de ces noms entre guillemets : {names}.',
   'Earlier messages may be hidden from you.': 'Des messages plus anciens vous sont peut-être masqués.',
   'Set a topic': 'Définir un sujet',
+  'This is your conversation with {name}.': 'Voici votre conversation avec {name}.',
   'Keep drafts, links and files here.': 'Gardez ici vos brouillons, liens et fichiers.',
   'Browse rooms': 'Parcourir les salons',
   'Find a colleague': 'Trouver un collègue',

@@ -76,7 +76,8 @@ function introText(conversation: Conversation, state: ChatState): ComponentChild
 
   const { name, excerpt } = conversation;
   if (isNotes(conversation, state)) return say('Keep drafts, links and files here.');
-  if (!isRoom(name)) return say('historyBegins');
+  if (!isRoom(name))
+    return say('This is your conversation with {name}.', { name: conversationName(state, name) });
 
   // Earlier lines may exist but be hidden, if the room does not show its history to new members.
   if (state.rooms.get(keyOf(name))?.past !== 'shown') return say('historySinceJoining');

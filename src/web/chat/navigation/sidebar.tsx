@@ -97,7 +97,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
         <header>
           <Logo size={28} />
           <h1>Conclave</h1>
-          <button class="account" type="button" onClick={onAccount}>
+          <button class="account" type="button" title={shownName(state.people, me)} onClick={onAccount}>
             <Avatar name={me} shown={shownName(state.people, me)} />
             <span class="for-readers">{say('yourAccount')} </span>
             <span class="name">{shownName(state.people, me)}</span>

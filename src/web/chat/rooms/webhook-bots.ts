@@ -10,7 +10,7 @@ import { keyOf } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import { isMemberOf } from '../model/membership.ts';
 import type { ChatSession } from '../session/chat-session.ts';
-import { useAsyncEffect } from '../ui/async-effect.ts';
+import { useDebouncedEffect } from '../ui/async-effect.ts';
 
 export interface WebhookBots {
   /** The lower-case account names of the room's webhooks. */
@@ -20,22 +20,25 @@ export interface WebhookBots {
 }
 
 const NO_BOTS: ReadonlySet<string> = new Set();
+/** Each join changes the room. A burst of them causes one request. */
+const RELOAD_DELAY_MS = 200;
 
 /** Provides `bots` to the messages of a room. */
 export const WebhookBotsContext = createContext(NO_BOTS);
 
 /** Loads the webhooks of a room. Only members may list them, so for others they count as members. */
 export function useWebhookBots(room: Room | undefined, session: ChatSession): WebhookBots {
-  const [loaded, setLoaded] = useState<WebhookBots>({ bots: NO_BOTS, memberCount: null });
+  const [loaded, setLoaded] = useState<ReadonlySet<string> | null>(null);
   const canList = room?.talk === null && isMemberOf(room) && supports(session.state.value, 'webhooks');
 
-  // The count is stored with the list, so that a new webhook is not briefly counted as a person.
-  useAsyncEffect([room, canList, session], async (isCurrent) => {
+  useDebouncedEffect([room, canList, session], loaded === null ? 0 : RELOAD_DELAY_MS, async (isCurrent) => {
     if (!canList) return;
     const lines = (await session.linesOf(`hooks|${room.name}`)) ?? [];
     const bots = lines.length === 0 ? NO_BOTS : new Set(lines.map((line) => keyOf(readHook(line).bot)));
-    if (isCurrent()) setLoaded({ bots, memberCount: room.members - bots.size });
+    if (isCurrent()) setLoaded(bots);
   });
 
-  return canList ? loaded : { bots: NO_BOTS, memberCount: room?.members ?? null };
+  const bots = canList ? loaded : NO_BOTS;
+  if (room === undefined || bots === null) return { bots: NO_BOTS, memberCount: null };
+  return { bots, memberCount: room.members - bots.size };
 }
