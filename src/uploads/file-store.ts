@@ -80,7 +80,7 @@ export class FileStore {
   /** Callbacks that wait for a file to reach a majority, by file ID. */
   readonly #replicationWaiters = new Map<string, ((outcome: 'safe' | 'failed') => void)[]>();
   readonly #uploaders = new Uploaders(() => this.#options.referencedFiles());
-  readonly #unsent = new UnsentUploads(this.#uploaders.ownerOf);
+  readonly #unsent = new UnsentUploads(this.#uploaders.shareOf);
   readonly #throttle = new Throttle(BYTES_PER_SECOND);
   readonly #waiters = new FileWaiters();
   readonly #checks = new WorkLimit(CHECKS_IN_PROGRESS);

@@ -38,10 +38,7 @@ interface CountedUpload {
 
 /** The uploads of one account. */
 interface Uploader {
-  /**
-   * The account whose limit they count against: the creator for the bot of a user's webhook, and otherwise
-   * the account itself.
-   */
+  /** Whose limit they count against. */
   owner: number;
   bytes: number;
   count: number;
@@ -51,8 +48,8 @@ interface Uploader {
 
 /**
  * Counts uploads that no message refers to yet. Without a limit, one account could fill the disk with them.
- * An account's uploads count against its *owner*. That is the creator of a user's webhook for its bot, and
- * otherwise the account itself.
+ * An account's uploads count against its *owner*, which is usually the account itself. The bots of one user's
+ * webhooks have the same owner (`Uploaders.shareOf`).
  */
 export class UnsentUploads {
   readonly #ownerOf: (account: number) => number;

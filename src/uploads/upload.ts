@@ -135,6 +135,11 @@ export interface Uploader {
   readonly isDeleted: boolean;
   /** The user who created its webhook; null unless it is the bot of a user's webhook. */
   readonly creator: number | null;
+  /**
+   * Identifies the share of all the creator's webhooks, and differs from every account. Missing if there is
+   * no creator, or the rules have no such shares yet.
+   */
+  readonly share?: number;
   /** Null unless it is a webhook's bot. */
   readonly webhook: WebhookKeys | null;
 }

@@ -14,6 +14,12 @@ export class Uploaders {
   /** The account whose limits apply to this one's uploads. */
   readonly ownerOf = (account: number): number => this.#find(account)?.creator ?? account;
 
+  /**
+   * What this account's unsent uploads count against. If a user's webhooks have a share of their own, they
+   * cannot keep that user from uploading.
+   */
+  readonly shareOf = (account: number): number => this.#find(account)?.share ?? this.ownerOf(account);
+
   isDeleted(account: number): boolean {
     return this.#find(account)?.isDeleted === true;
   }

@@ -12,6 +12,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { VERSION_WITH } from '../../src/chat/version-table.ts';
 import { RawClient } from '../support/raw-client.ts';
 import { IS_DEEP } from '../support/test-depth.ts';
 import { LOOPBACK } from './clients.ts';
@@ -115,18 +116,21 @@ describe(`floods with the seed ${SEED}`, () => {
   });
 });
 
-describe("a flood through one member's webhooks", () => {
+const WITH_SHARES = VERSION_WITH.sharesByCreator;
+const SHARE_VERSIONS = IS_DEEP ? [WITH_SHARES - 1, WITH_SHARES] : [WITH_SHARES - 1];
+
+describe.each(SHARE_VERSIONS)("a flood through one member's webhooks, under version %i", (version) => {
   let stage: Stage;
   let shares: WebhookShares;
   beforeAll(async () => {
-    stage = await Stage.open(program);
+    stage = await Stage.open(program, version);
     shares = new WebhookShares(stage);
     await shares.prepare();
   });
   afterAll(() => stage.close());
 
-  // It takes far fewer files than texts to exceed a share.
-  it.each(IS_DEEP ? CONTENT_KINDS : (['files'] as const))(
+  // It takes far fewer files than texts to exceed a share. The node limits texts alike under both versions.
+  it.each(IS_DEEP && version < WITH_SHARES ? CONTENT_KINDS : (['files'] as const))(
     "displaces no other user's messages or files with %s",
     async (content) => {
       // Each run leaves its posts behind, so a failure cannot be shrunk.

@@ -96,6 +96,7 @@ export class Stage {
     services: Services,
     reserved: ReservedPorts,
     ports: readonly number[],
+    version: number,
   ) {
     this.services = services;
     this.#reserved = reserved;
@@ -112,11 +113,15 @@ export class Stage {
       strangers: { commandsPerSecond: COMMANDS_PER_SECOND },
     });
     const configFile = join(this.#folder, 'cluster.config.json');
-    this.node = new MeteredNode(program, { config, configFile, ca: services.push.ca });
+    this.node = new MeteredNode(program, { config, configFile, ca: services.push.ca, version });
   }
 
-  /** Starts a node with an empty chat. @param program the file that `buildNode` has returned. */
-  static async open(program: string): Promise<Stage> {
+  /**
+   * Starts a node with an empty chat.
+   * @param program the file that `buildNode` has returned.
+   * @param version the version of the rules.
+   */
+  static async open(program: string, version = NEWEST): Promise<Stage> {
     const services = {
       push: await PushService.open(),
       otherPush: await PushService.open(),
@@ -124,13 +129,13 @@ export class Stage {
       provider: await ConfigurableProvider.open(),
     };
     const reserved = new ReservedPorts();
-    const stage = new Stage(program, services, reserved, await reserved.take(PORTS.length));
+    const stage = new Stage(program, services, reserved, await reserved.take(PORTS.length), version);
 
     try {
       stage.routes = await stage.node.call('routes');
       await until('the node runs the newest rules', async () => {
         await stage.node.pass(START_STEP_MS);
-        return (await stage.status()).versions.behaviour === NEWEST;
+        return (await stage.status()).versions.behaviour === version;
       });
       await stage.#untilUploadsWork();
       return stage;

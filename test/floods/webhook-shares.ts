@@ -1,6 +1,7 @@
 /*
- * Whose data survives a flood through one member's webhooks. Each webhook is an account of its own, and the
- * chat's shares are per account, so only the node's limits for their creator protect everybody else.
+ * Whose data survives a flood through one member's webhooks. Before version 8 of the rules, each webhook has
+ * a share of its own, so only the node's limits for their creator protect everybody else. From then on, the
+ * node accepts any number of files, and the rules keep them within one share.
  */
 
 import fc from 'fast-check';

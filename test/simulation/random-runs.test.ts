@@ -82,6 +82,19 @@ describe('simulated cluster under versions 7 and 8 of the chat rules', () => {
     expectNoFailure(1, randomRuns(6), 'within', theme);
   });
 
+  it.runIf(IS_DEEP)("holds all invariants while users' webhooks flood a full history", () => {
+    // Not every run has a flood, so this adds runs until one has had one.
+    let trimmedLines = 0;
+    for (let seed = 1; seed <= 4 || (trimmedLines === 0 && seed <= 40); seed += 1) {
+      const outcome = run(
+        drawPlan(seed, { nodes: 1, steps: STEPS, budget: 'within', theme: 'webhook floods' }),
+      );
+      expect(outcome.failure, failureReport(outcome, REPORTED_EVENTS)).toBeNull();
+      trimmedLines += outcome.counts['trimmedWebhookLines'] ?? 0;
+    }
+    expect(trimmedLines).toBeGreaterThan(0);
+  });
+
   // The second upgrade begins after `afterMs`, unless the faults and the load have ended by then. They end
   // after 600 ms. `NEXT` is the version of the rules that is in development.
   it.each([

@@ -55,6 +55,7 @@ export function run(plan: Plan, listener: Listener | null = null): Outcome {
       entries: checker.history.committed.length,
       executed: checker.reference.ordinal,
       rulesVersion: checker.reference.behaviour,
+      trimmedWebhookLines: checker.reference.chat?.state.conversations?.trimmedWebhookLines ?? 0,
       terms: checker.history.leaderOfTerm.size,
       lost: world.hosts.filter(({ health }) => health.lost !== null || health.isForeign).length,
       voters: world.operator.voterIds.length,

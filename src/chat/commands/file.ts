@@ -95,7 +95,7 @@ function withFile(
       ...changes,
       ...claim,
       { kind: 'setMetadata', metadata },
-      { kind: 'evictFiles', sender: caller.index },
+      { kind: 'evictFiles', share: caller.index },
     ],
   };
 }

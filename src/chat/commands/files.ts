@@ -16,6 +16,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import { MessageMetadata, storedFile } from '../state/message-metadata.ts';
 import { FLAG } from '../state/messages/message-codec.ts';
 import type { Account } from '../state/records.ts';
+import { shareOfNewLine } from '../state/settings-and-hooks.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import { FILE_ID, claimFiles, sendTo } from './file.ts';
 import { replyTo } from './reply.ts';
@@ -131,7 +132,7 @@ export function fileLines(
   });
 
   // The new files may exceed a limit, in which case the oldest ones are removed.
-  return [...lines, ...claim, { kind: 'evictFiles', sender: line.sender }];
+  return [...lines, ...claim, { kind: 'evictFiles', share: shareOfNewLine(state, line.sender) }];
 }
 
 /** Decides the message as if it had only its first line, and no file. */

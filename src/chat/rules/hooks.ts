@@ -8,9 +8,11 @@
  */
 
 import type { AccountIndex } from '../ids.ts';
+import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 import type { Room } from '../state/conversation.ts';
+import { newWebhookLimit, newWebhooksOf } from '../state/new-webhooks.ts';
 import { Person, findAccount, isTaken } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
 import {
@@ -23,7 +25,7 @@ import {
   servesRoom,
 } from '../state/settings-and-hooks.ts';
 import { VERSION_WITH } from '../version-table.ts';
-import { changeNothing, refuse, type Decision } from './command.ts';
+import { changeNothing, isRefusal, refuse, type Decision } from './command.ts';
 import { refuseIfFull } from './limits.ts';
 import { NO_LINE_MS, addMember, deleteHookChanges, doneInRoom, latestLineMs, roomLine } from './rooms.ts';
 
@@ -94,6 +96,8 @@ function createHook(
   const bot = { index: state.nextAccount, name: botOf(name) };
   const refusal = refuseNewBot(state, room, bot.name);
   if (refusal !== null) return refusal;
+  const claim = claimNewAccount(state, caller);
+  if (isRefusal(claim)) return claim;
 
   const hook = Hook.create({ ...codeFields(state, caller, key), account: bot.index, room: room.index });
   const person = { ...Person.create({ account: bot.index }), createdMs: hook.createdMs, isBot: true };
@@ -101,9 +105,21 @@ function createHook(
     { kind: 'createAccount', name: bot.name, passwordHash: NO_PASSWORD },
     { kind: 'setPerson', person },
     addMember(state, room.index, bot.index),
-    roomLine(room.index, bot, 'joined', ''),
+    // The webhook precedes the line, which counts against its creator.
     { kind: 'setHook', hook },
+    roomLine(room.index, bot, 'joined', ''),
+    ...claim,
   ]);
+}
+
+/** Returns the changes that count a new bot against its creator's new accounts, or else a refusal. */
+function claimNewAccount(state: ChatState, { index }: HookActor): readonly Change[] | Decision<never> {
+  if (index === CLUSTER_OPERATOR || state.rules < VERSION_WITH.sharesByCreator) return [];
+
+  const limit = newWebhookLimit(state);
+  if (limit === 0) return refuse('hooks-by-operators', '');
+  if (newWebhooksOf(state, index).count >= limit) return refuse('too-many-new-hooks', '', limit);
+  return [{ kind: 'countNewWebhook', creator: index }];
 }
 
 /** Gives a webhook of this room a new code. The caller counts as its creator from then on. */

@@ -260,7 +260,7 @@ export class MessageBuilder {
       const line = checkMessage(record);
       this.#register(record.id, line);
       hash.add(fact);
-      if (line !== null) this.#state.conversations.history.add(line.conversation, line.sender, fact.bytes);
+      if (line !== null) this.#state.conversations.history.add(line.conversation, line.share, fact.bytes);
       this.#conversations.metadata.message(record.id, record);
     });
   }
@@ -301,7 +301,7 @@ export class MessageBuilder {
 
       const head = messages.isWaiting(id) ? messages.lineHead(id) : undefined;
       if (head !== undefined) {
-        conversations.history.remove(head.conversation, head.sender, messages.factOf(id)?.bytes ?? 0);
+        conversations.history.remove(head.conversation, head.share, messages.factOf(id)?.bytes ?? 0);
         countAsUnread(this.#state, id);
       }
 

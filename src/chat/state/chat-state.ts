@@ -59,6 +59,7 @@ import {
 import { FileIndex, MessageMetadata, Pins, newReactionCache } from './message-metadata.ts';
 import { ActivityMarks, Picture } from './activity-marks-and-pictures.ts';
 import { MAX_EXEMPT_FACTOR } from './retention.ts';
+import { NewWebhooks } from './new-webhooks.ts';
 import { SpentUploads } from './spent-uploads.ts';
 import { Hook, HookRoom, Setting, Subscription, hookRoomKey } from './settings-and-hooks.ts';
 import { Level, blockFact, conversationFact, levelKey, membershipFact } from './conversation.ts';
@@ -149,6 +150,8 @@ export class ChatState {
   readonly hookRooms = this.tables.of(HookRoom, (it) => hookRoomKey(it));
   readonly hookRoomsOf = this.hookRooms.indexedByOwner((it) => it.account);
   readonly hookRoomsIn = this.hookRooms.indexedBy((it) => it.room);
+  /** How many webhooks each user has created lately. */
+  readonly newWebhooks = this.tables.ownedByAccount(NewWebhooks);
   /** Browsers' subscriptions to push notifications. */
   readonly subscriptions = this.tables.of(Subscription, (it) => it.address);
   readonly subscriptionsOf = this.subscriptions.indexedByOwner((it) => it.account);

@@ -35,6 +35,7 @@ import {
 } from './conversation.ts';
 import { LineIndex } from './containers/message-lists.ts';
 import { HistoryUsage } from './history-usage.ts';
+import { accountOfShare, isWebhookShare, type Share } from './shares.ts';
 import type { ChatState } from './chat-state.ts';
 import { copyIntoLarger } from '../../base/memory.ts';
 import { lookKeys } from '../text/look-alikes.ts';
@@ -74,9 +75,9 @@ const MAX_LOOK_ALIKES = 32;
 const NONE: readonly never[] = [];
 
 /**
- * A "flooder" is an account that wrote more than a quarter of all history. When space runs out, its oldest
- * lines are removed before anyone else's. The mark records the progress: that account's lines are removed up
- * to the message `trimmedTo`.
+ * A "flooder" is a share (`shares.ts`) that has more than a quarter of all history. When space runs out, its
+ * oldest lines are removed before anyone else's. The mark records the progress: the lines of that account, or
+ * of its webhooks, are removed up to the message `trimmedTo`.
  */
 export type FloodMark = ValueOf<typeof floodMark>;
 const floodMark = group('floodMark', { account, trimmedTo: whole });
@@ -108,6 +109,8 @@ export const ConversationScalars = record(
     metadataFrom: addedWithDefault(0, messageOrNone),
     /** The marks of the most recent flooders, the newest last. Unset until the first flood. */
     floodMarks: added(list(floodMark)),
+    /** Such marks for the shares of users' webhooks. With a list of their own, they push out no account's. */
+    webhookFloodMarks: added(list(floodMark)),
   },
 );
 
@@ -123,6 +126,7 @@ export class ConversationTables implements ConversationScalars {
   offsetMs = 0;
   metadataFrom: MessageIdOrNone = NO_MESSAGE;
   floodMarks: readonly FloodMark[] | undefined = undefined;
+  webhookFloodMarks: readonly FloodMark[] | undefined = undefined;
   /** How far each node's wall clock is ahead of cluster time, as last reported. */
   clocks: ReadonlyMap<NodeId, number> = new Map();
   /** The first message of each hour, ascending. */
@@ -200,14 +204,13 @@ export class ConversationTables implements ConversationScalars {
   }
 
   /**
-   * The message up to which this sender's history is removed, by the chat's retention or as a flooder's.
+   * The message up to which this share's history is removed, by the chat's retention or as a flooder's.
    * Earlier lines stay only while they are pinned, or wait for their recipient.
    */
-  trimmedToOf(sender: AccountIndex): number {
-    return Math.max(
-      this.trimmedTo,
-      this.floodMarks?.find((it) => it.account === sender)?.trimmedTo ?? NO_MESSAGE,
-    );
+  trimmedToOf(share: Share): number {
+    const marks = isWebhookShare(share) ? this.webhookFloodMarks : this.floodMarks;
+    const mark = marks?.find((it) => it.account === accountOfShare(share));
+    return Math.max(this.trimmedTo, mark?.trimmedTo ?? NO_MESSAGE);
   }
 
   /** The number of rooms, excluding group conversations. */
@@ -603,20 +606,20 @@ export function setClock(
 export function countAsHistory(
   { conversations: { history }, messages }: ChatState,
   conversation: ConversationIndex,
-  sender: AccountIndex,
+  share: Share,
   id: MessageId,
 ): void {
   const fact = messages.factOf(id);
-  if (fact !== undefined) history.add(conversation, sender, fact.bytes);
+  if (fact !== undefined) history.add(conversation, share, fact.bytes);
 }
 
 /** Removes a line from the history's counts. Call this before the line changes. */
 export function uncountAsHistory(
   { conversations: { history }, messages }: ChatState,
   conversation: ConversationIndex,
-  sender: AccountIndex,
+  share: Share,
   id: MessageId,
 ): void {
   const fact = messages.factOf(id);
-  if (fact !== undefined) history.remove(conversation, sender, fact.bytes);
+  if (fact !== undefined) history.remove(conversation, share, fact.bytes);
 }

@@ -1,21 +1,22 @@
 import { copyIntoLarger } from '../../base/memory.ts';
-import type { AccountIndex, ConversationIndex } from '../ids.ts';
-import { SenderUsage } from './sender-usage.ts';
+import type { ConversationIndex } from '../ids.ts';
+import { ShareUsage } from './share-usage.ts';
+import type { Share } from './shares.ts';
 
 const INITIAL_CAPACITY = 4_096;
 
 /**
- * Counts the messages and bytes of history, in total, per conversation and per sender, so that retention can
+ * Counts the messages and bytes of history, in total, per conversation and per share, so that retention can
  * enforce its limits. History is every stored line (message or event) that is not waiting for its recipient.
  * Derived from the messages.
  */
 export class HistoryUsage {
-  readonly linesBySender = new SenderUsage();
+  readonly linesByShare = new ShareUsage();
   /**
    * Excludes the messages' metadata. Otherwise other users' reactions could make an author count as a
    * flooder, whose lines are removed first.
    */
-  readonly bytesBySender = new SenderUsage();
+  readonly bytesByShare = new ShareUsage();
   #messages = 0;
   #bytes = 0;
   #lineBytes = 0;
@@ -45,7 +46,7 @@ export class HistoryUsage {
     this.#bytes += bytes;
   }
 
-  add(conversation: ConversationIndex, sender: AccountIndex, bytes: number): void {
+  add(conversation: ConversationIndex, share: Share, bytes: number): void {
     if (conversation >= this.#messagesOf.length) this.#grow(2 * conversation);
 
     const before = this.#messagesOf[conversation] ?? 0;
@@ -57,11 +58,11 @@ export class HistoryUsage {
     this.#bytes += bytes;
     this.#lineBytes += bytes;
 
-    this.linesBySender.add(sender, 1);
-    this.bytesBySender.add(sender, bytes);
+    this.linesByShare.add(share, 1);
+    this.bytesByShare.add(share, bytes);
   }
 
-  remove(conversation: ConversationIndex, sender: AccountIndex, bytes: number): void {
+  remove(conversation: ConversationIndex, share: Share, bytes: number): void {
     const left = (this.#messagesOf[conversation] ?? 0) - 1;
     if (left === 0) this.#conversationCount -= 1;
     this.#messagesOf[conversation] = left;
@@ -71,8 +72,8 @@ export class HistoryUsage {
     this.#bytes -= bytes;
     this.#lineBytes -= bytes;
 
-    this.linesBySender.add(sender, -1);
-    this.bytesBySender.add(sender, -bytes);
+    this.linesByShare.add(share, -1);
+    this.bytesByShare.add(share, -bytes);
   }
 
   /** Whether this conversation takes more than the average of all conversations with history. */

@@ -23,9 +23,12 @@ import { group } from '../schema/group.ts';
 import { initially, record } from '../schema/record.ts';
 import { NO_MESSAGE, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
 import { BoundedCache } from '../../base/caches.ts';
+import { countCopy } from '../../base/work.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import type { BytesInPlace } from '../bytes/byte-writer.ts';
 import { decodeLineHead } from './messages/message-codec.ts';
 import type { ChatState } from './chat-state.ts';
+import type { Share } from './shares.ts';
 import { markStale } from './stale-lines.ts';
 import { IdList } from './containers/message-lists.ts';
 
@@ -139,8 +142,8 @@ export function setMetadata(state: ChatState, { metadata }: { metadata: MessageM
   conversations.history.changeBy(line.conversation, hash.bytes - bytesBefore);
 
   if (metadata.file !== before?.file) {
-    if (before !== undefined && before.file !== null) files.remove(before.message, line.sender, before.file);
-    if (metadata.file !== null) files.add(metadata.message, line.sender, metadata.file);
+    if (before !== undefined && before.file !== null) files.remove(before.message, line.share, before.file);
+    if (metadata.file !== null) files.add(metadata.message, line.share, metadata.file);
   }
 
   if (metadata.reactions !== before?.reactions) state.pendingChanges.reactions(metadata.message);
@@ -158,12 +161,12 @@ const isEmpty = ({ edit, reactions, file }: MessageMetadata): boolean =>
 
 /**
  * Rebuilds the index of files and the history's byte counts from the metadata in a snapshot. That needs each
- * message's conversation and sender, so it is done while the messages are loaded. Afterwards, each message
+ * message's conversation and share, so it is done while the messages are loaded. Afterwards, each message
  * would have to be read back from the disk.
  */
 export class RestoredMetadata {
   readonly #state: ChatState;
-  readonly #files: (readonly [MessageId, AccountIndex, StoredFile])[] = [];
+  readonly #files: (readonly [MessageId, Share, StoredFile])[] = [];
   /** How many of the messages that were read have metadata. */
   #matchedCount = 0;
 
@@ -180,7 +183,7 @@ export class RestoredMetadata {
 
     this.#matchedCount += 1;
     conversations.history.changeBy(line.conversation, MessageMetadata.fact(metadata).bytes);
-    if (metadata.file !== null) this.#files.push([id, line.sender, metadata.file]);
+    if (metadata.file !== null) this.#files.push([id, line.share, metadata.file]);
   }
 
   /**
@@ -223,7 +226,7 @@ export interface FileLimits {
   readonly file: number;
   /** The limit for all files together. */
   readonly inAll: number;
-  /** The limit for all files that one account has sent. */
+  /** The limit for all files of one share: an account, or the webhooks of one user (`shares.ts`). */
   readonly ofSender: number;
 }
 
@@ -257,27 +260,40 @@ export const hasTooManyFiles = (state: ChatState): boolean =>
   state.files.bytes > 0 && state.files.bytes > fileLimits(state).inAll;
 
 /**
- * Removes the oldest files until all files together, and those of `sender`, are within their limits. Their
- * messages stay. A sender that exceeds its quota only displaces its own files.
- * @param sender the account that has just sent a file; null to enforce only the limit for all files.
+ * Removes the oldest files until all files together, and those of `share`, are within their limits. Their
+ * messages stay. A share that exceeds its quota only displaces its own files.
+ * @param share the share that has just gained a file; null to enforce only the limit for all files.
  */
-export function evictFiles(state: ChatState, { sender }: { sender: AccountIndex | null }): void {
-  const { files, messageMetadata } = state;
-  const { inAll, ofSender } = fileLimits(state);
+export function evictFiles(state: ChatState, { share }: { share: Share | null }): void {
+  const limits = fileLimits(state);
   for (let drops = 0; drops < MAX_EVICTIONS; drops++) {
-    const isOverQuota = sender !== null && files.bytesOf(sender) > ofSender;
-    if (!isOverQuota && files.bytes <= inAll) return;
-
-    const oldest: MessageId | undefined = isOverQuota ? files.oldestOf(sender) : files.oldest;
-    const metadata = oldest === undefined ? undefined : messageMetadata.get(oldest);
+    const oldest = nextToEvict(state, share, limits);
+    const metadata = oldest === undefined ? undefined : state.messageMetadata.get(oldest);
     if (metadata === undefined) return;
+
     setMetadata(state, { metadata: { ...metadata, file: null } });
     markStale(state, metadata.message, state.messages.lineHead(metadata.message));
   }
 }
 
-/** The files of one sender. */
-interface SenderFiles {
+/** The message whose file `evictFiles` removes next; undefined if the limits hold. */
+function nextToEvict(
+  { files, rules }: ChatState,
+  share: Share | null,
+  { inAll, ofSender }: FileLimits,
+): MessageId | undefined {
+  if (share !== null && files.bytesOf(share) > ofSender) return files.oldestOf(share);
+  if (files.bytes <= inAll) return undefined;
+  if (rules < VERSION_WITH.sharesByCreator) return files.oldest;
+
+  // A share can stay above its quota, because one large file may have to replace more tiny ones than a
+  // command removes. Such a share must not displace the files of others.
+  const overQuota = files.firstShareAbove(ofSender);
+  return overQuota === undefined ? files.oldest : files.oldestOf(overQuota);
+}
+
+/** The files of one share. */
+interface ShareFiles {
   bytes: number;
   readonly messages: IdList;
 }
@@ -294,13 +310,15 @@ export type FileChanges =
 const MAX_CHANGES = 10_000;
 
 /**
- * Maps files to their messages, and counts what each account has sent. Derived from the messages' metadata.
+ * Maps files to their messages, and counts the bytes of each share. Derived from the messages' metadata.
  */
 export class FileIndex {
   #bytes = 0;
   readonly #messages = new IdList();
   readonly #byId = new Map<string, MessageId>();
-  readonly #bySender = new Map<AccountIndex, SenderFiles>();
+  readonly #byShare = new Map<Share, ShareFiles>();
+  /** The quota of the last call of `firstShareAbove`, and all shares that exceed it now. */
+  #above = { quota: Infinity, shares: new Set<Share>() };
   /** By file ID: true if it was added, false if it was removed. Null: too many changes, or no call yet. */
   #changes: Map<string, boolean> | null = null;
 
@@ -340,32 +358,50 @@ export class FileIndex {
     return this.#byId.get(id);
   }
 
-  bytesOf(sender: AccountIndex): number {
-    return this.#bySender.get(sender)?.bytes ?? 0;
+  bytesOf(share: Share): number {
+    return this.#byShare.get(share)?.bytes ?? 0;
   }
 
-  oldestOf(sender: AccountIndex): MessageId | undefined {
-    return this.#bySender.get(sender)?.messages.first;
+  oldestOf(share: Share): MessageId | undefined {
+    return this.#byShare.get(share)?.messages.first;
+  }
+
+  /** The lowest of the shares that have more than `quota` bytes. Only a new quota needs a scan of all. */
+  firstShareAbove(quota: number): Share | undefined {
+    if (quota !== this.#above.quota) {
+      countCopy(this.#byShare.size);
+      const shares = [...this.#byShare.keys()].filter((it) => this.bytesOf(it) > quota);
+      this.#above = { quota, shares: new Set(shares) };
+    }
+
+    // The order of the set differs between replicas.
+    countCopy(this.#above.shares.size);
+    let first: Share | undefined;
+    for (const share of this.#above.shares) if (first === undefined || share < first) first = share;
+    return first;
   }
 
   /** Adds a message's file. The message must be newer than all others with files. */
-  add(message: MessageId, sender: AccountIndex, { id, bytes }: StoredFile): void {
-    const senderFiles = this.#bySender.get(sender) ?? { bytes: 0, messages: new IdList() };
-    this.#bySender.set(sender, senderFiles);
-    senderFiles.bytes += bytes;
-    senderFiles.messages.add(message);
+  add(message: MessageId, share: Share, { id, bytes }: StoredFile): void {
+    const shareFiles = this.#byShare.get(share) ?? { bytes: 0, messages: new IdList() };
+    this.#byShare.set(share, shareFiles);
+    shareFiles.bytes += bytes;
+    shareFiles.messages.add(message);
+    if (shareFiles.bytes > this.#above.quota) this.#above.shares.add(share);
+
     this.#messages.add(message);
     this.#byId.set(id, message);
     this.#bytes += bytes;
     this.recordChange(id, true);
   }
 
-  remove(message: MessageId, sender: AccountIndex, { id, bytes }: StoredFile): void {
-    const senderFiles = this.#bySender.get(sender);
-    if (senderFiles === undefined) return;
-    senderFiles.bytes -= bytes;
-    senderFiles.messages.remove(message);
-    if (senderFiles.messages.size === 0) this.#bySender.delete(sender);
+  remove(message: MessageId, share: Share, { id, bytes }: StoredFile): void {
+    const shareFiles = this.#byShare.get(share);
+    if (shareFiles === undefined) return;
+    shareFiles.bytes -= bytes;
+    shareFiles.messages.remove(message);
+    if (shareFiles.bytes <= this.#above.quota) this.#above.shares.delete(share);
+    if (shareFiles.messages.size === 0) this.#byShare.delete(share);
 
     this.#messages.remove(message);
     this.#byId.delete(id);

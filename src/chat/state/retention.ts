@@ -8,25 +8,19 @@
  * received. Pinned messages stay until they are unpinned. A message's age is derived from the recorded first
  * message of each hour.
  *
- * A "flooder" is an account with more than a quarter of history (`sender-usage.ts`). It has a `trimmedTo` of
- * its own, so finding its oldest lines needs no index.
+ * A "flooder" is an account, or all webhooks of one user, with more than a quarter of history (`shares.ts`).
+ * It has a `trimmedTo` of its own, so finding its oldest lines needs no index.
  */
 
 import { Hour } from './conversation-tables.ts';
 import { dropExpired, dropLine, trimToLineLimit } from './changes/lines.ts';
 import { dropPin, hasTooManyFiles, evictFiles } from './message-metadata.ts';
 import { isProtected, linesPinnedWith } from './pinned-lines.ts';
-import {
-  NO_MESSAGE,
-  conversationIndex,
-  messageId,
-  type AccountIndex,
-  type ConversationIndex,
-  type MessageId,
-} from '../ids.ts';
+import { NO_MESSAGE, conversationIndex, messageId, type ConversationIndex, type MessageId } from '../ids.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import type { ChatState } from './chat-state.ts';
-import type { SenderUsage } from './sender-usage.ts';
+import type { ShareUsage } from './share-usage.ts';
+import { accountOfShare, isWebhookShare, type Share } from './shares.ts';
 
 const HOURS_A_DAY = 24;
 const HOUR_MS = 3_600_000;
@@ -59,8 +53,8 @@ const MAX_DROPS = 64;
  */
 const GRADUAL_DROPS = 4;
 /**
- * How many flooders have their own `trimmedTo` stored, in a `FloodMark`. For one whose mark was dropped, the
- * scan begins again at the oldest kept line.
+ * How many accounts, and how many shares of webhooks, have their own `trimmedTo` stored in a `FloodMark`. For
+ * a flooder whose mark was dropped, the scan begins again at the oldest kept line.
  */
 const MAX_FLOOD_MARKS = 8;
 
@@ -86,7 +80,7 @@ export function trim(state: ChatState): void {
   // First remove what must go however much space there is.
   drainEndedConversation(state);
   enforceLineLimit(state);
-  if (hasTooManyFiles(state)) evictFiles(state, { sender: null });
+  if (hasTooManyFiles(state)) evictFiles(state, { share: null });
   expireUpTo(state, lastExpiredId(state), MAX_DROPS);
   dropOldHours(state);
   state.spentUploads.expire(state.atMs);
@@ -137,15 +131,15 @@ const isNearMessageLimit = ({ messages, limits }: ChatState): boolean =>
 const isNearByteLimit = ({ limitedBytes, limits }: ChatState): boolean =>
   limitedBytes >= limits.stateBytes * NEARLY_FULL;
 
-/** Works on the largest flooder that has lines left to examine. Returns false if there is none. */
+/** Works on the first flooder that has lines left to examine. Returns false if there is none. */
 function trimFlooders(state: ChatState, exceeded: LimitKind, maxDrops: number): boolean {
   const { history } = state.conversations;
   // Choose whether flooders are measured in bytes or in lines. Bytes matter only if the byte limit is
   // exceeded, and history has more text (`lineBytes`) than is exempt from that limit. While all text is
   // exempt, a line takes the same memory at any length.
   const isTextCounted = exceeded === 'bytes' && history.lineBytes > state.exemptBytes;
-  const usage = isTextCounted ? history.bytesBySender : history.linesBySender;
-  return usage.flooders().some((account) => trimFlooder(state, account, usage, maxDrops));
+  const usage = isTextCounted ? history.bytesByShare : history.linesByShare;
+  return usage.flooders().some((share) => trimFlooder(state, share, usage, maxDrops));
 }
 
 /**
@@ -153,14 +147,14 @@ function trimFlooders(state: ChatState, exceeded: LimitKind, maxDrops: number): 
  * more to examine. The caller then removes nothing else, so other users keep their lines while this scan is
  * still on its way to the flooder's.
  */
-function trimFlooder(state: ChatState, account: AccountIndex, usage: SenderUsage, maxDrops: number): boolean {
+function trimFlooder(state: ChatState, share: Share, usage: ShareUsage, maxDrops: number): boolean {
   const { conversations, messages } = state;
   const upTo = messages.length - 1;
-  let trimmedTo = conversations.trimmedToOf(account);
+  let trimmedTo = conversations.trimmedToOf(share);
   let scanned = 0;
   let drops = 0;
 
-  while (trimmedTo < upTo && scanned < MAX_SCANNED && drops < maxDrops && usage.isFlooder(account)) {
+  while (trimmedTo < upTo && scanned < MAX_SCANNED && drops < maxDrops && usage.isFlooder(share)) {
     // Advance to the next ID that may be stored. Only stored ones count as scanned.
     const id = messages.skipGap(messageId(trimmedTo + 1));
     trimmedTo = Math.min(id, upTo);
@@ -168,15 +162,17 @@ function trimFlooder(state: ChatState, account: AccountIndex, usage: SenderUsage
     scanned += 1;
 
     const head = messages.lineHead(id);
-    if (head?.sender !== account || messages.isWaiting(id) || isProtected(state, head.conversation, id))
+    if (head?.share !== share || messages.isWaiting(id) || isProtected(state, head.conversation, id))
       continue;
     dropLine(state, id);
     drops += 1;
   }
 
   // Record where the next command continues.
-  const others = conversations.floodMarks?.filter((it) => it.account !== account) ?? [];
-  conversations.floodMarks = [...others, { account, trimmedTo }].slice(-MAX_FLOOD_MARKS);
+  const marks = isWebhookShare(share) ? 'webhookFloodMarks' : 'floodMarks';
+  const account = accountOfShare(share);
+  const others = conversations[marks]?.filter((it) => it.account !== account) ?? [];
+  conversations[marks] = [...others, { account, trimmedTo }].slice(-MAX_FLOOD_MARKS);
   return drops > 0 || trimmedTo < upTo;
 }
 

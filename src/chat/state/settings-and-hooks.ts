@@ -16,7 +16,10 @@ import {
   type ValueOf,
 } from '../schema/field.ts';
 import { initially, record } from '../schema/record.ts';
+import type { AccountIndex } from '../ids.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import type { ChatState } from './chat-state.ts';
+import { webhookShareOf, type Share } from './shares.ts';
 
 /** A cluster-wide setting, by its name. Absent: the default. */
 export type Setting = ValueOf<typeof Setting>;
@@ -195,6 +198,13 @@ export const hooksOfRoom = (state: ChatState, room: Hook['room']): readonly Hook
 
 export const servesRoom = ({ hookRooms }: ChatState, hook: Hook, room: Hook['room']): boolean =>
   hook.room === room || hookRooms.has(hookRoomKey({ account: hook.account, room }));
+
+/** What a new line of this sender counts against. The bot of an operator's webhook has its own share. */
+export function shareOfNewLine({ rules, hooks }: ChatState, sender: AccountIndex): Share {
+  if (rules < VERSION_WITH.sharesByCreator) return sender;
+  const maker = hooks.get(sender)?.maker ?? 0;
+  return maker === 0 ? sender : webhookShareOf(maker);
+}
 
 /** The suffix that turns a webhook's name into that of its account. */
 const BOT_SUFFIX = '-bot';

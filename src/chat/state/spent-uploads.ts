@@ -34,7 +34,7 @@ type SpentIds = ValueOf<typeof SpentIds>;
 const expiryMinute = ({ files }: SpentIds): number =>
   Math.ceil(((files.at(-1)?.sentMs ?? 0) + SPENT_FOR_MS) / MINUTE_MS);
 
-/** The `SpentIds` of all accounts. A record outlives its account until it expires. */
+/** The `SpentIds` of all accounts. Without `forget`, a record outlives its account until it expires. */
 export class SpentUploads {
   readonly #table;
   readonly #byExpiry;
@@ -69,6 +69,11 @@ export class SpentUploads {
     const kept = this.#filesOf(sender).filter(({ sentMs }) => sentMs > atMs - SPENT_FOR_MS);
     const files = [...kept, ...ids.map((id) => ({ id, sentMs: Math.floor(atMs) }))];
     this.#table.set({ account: sender, files: files.slice(-MAX_SPENT) });
+  }
+
+  /** Drops the record of a deleted account, whose tickets no other account can use. */
+  forget(sender: AccountIndex): void {
+    this.#table.delete(sender);
   }
 
   /** Whether any record has expired. */

@@ -212,6 +212,7 @@ export const REFUSALS = {
     'only the creator of the webhook {subject}, or an operator, can add a room or change a code of several rooms',
   ],
   'too-many-hook-rooms': ['full', 'a webhook can post to {limit} rooms at most: create another webhook'],
+  'too-many-new-hooks': ['full', 'you may create {limit} webhooks within an hour: try again later'],
 } as const satisfies Readonly<Record<string, readonly [ReplyCode, string, string?]>>;
 
 export type Refusal = keyof typeof REFUSALS;

@@ -8,6 +8,8 @@ import {
   type FileChanges,
   type StoredFile,
 } from '../state/message-metadata.ts';
+import { shareOfNewLine } from '../state/settings-and-hooks.ts';
+import { isWebhookShare, type Share } from '../state/shares.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import { creatorOf } from './hook-view.ts';
 
@@ -47,6 +49,7 @@ export class FileViews {
   uploader(account: number): {
     readonly isDeleted: boolean;
     readonly creator: AccountIndex | null;
+    readonly share?: Share;
     readonly webhook: { readonly uploadKey: string; readonly codeDigest: string } | null;
   } {
     const { accounts, hooks, nextAccount } = this.#state;
@@ -60,7 +63,9 @@ export class FileViews {
 
     const { uploadKey } = this;
     const webhook = uploadKey === null ? null : { uploadKey, codeDigest: hook.key };
-    return { isDeleted: false, creator: creatorOf(hook), webhook };
+    const bot = { isDeleted: false, creator: creatorOf(hook), webhook };
+    const share = shareOfNewLine(this.#state, index);
+    return isWebhookShare(share) ? { ...bot, share } : bot;
   }
 
   /** The file of a message, if this account has sent it within the last day. */

@@ -7,6 +7,7 @@ import { conversationIndex } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { pinsOf } from '../state/message-metadata.ts';
 import { HISTORY_SHARE, MAX_EXEMPT_FACTOR, NEARLY_FULL } from '../state/retention.ts';
+import { webhookShareOf } from '../state/shares.ts';
 import { VERSION_WITH } from '../version-table.ts';
 
 const HOUR_MS = 3_600_000;
@@ -84,9 +85,13 @@ function* filesOverTotal({ files, messageMetadata }: ChatState, limitBytes: numb
   }
 }
 
-/** Counts the accounts over the limit, not their files, because finding a file's sender may need the disk. */
+/**
+ * Counts the accounts that are over the limit, or whose webhooks are. It does not count their files, because
+ * finding a file's share may need the disk.
+ */
 function* sendersOverQuota({ accounts, files }: ChatState, limitBytes: number): Generator<number> {
-  for (const { index } of accounts.values()) yield Number(files.bytesOf(index) > limitBytes);
+  for (const { index } of accounts.values())
+    yield Number(Math.max(files.bytesOf(index), files.bytesOf(webhookShareOf(index))) > limitBytes);
 }
 
 /**

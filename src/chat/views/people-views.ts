@@ -95,6 +95,8 @@ export interface PersonSummary extends Person {
   readonly logins: number;
   /** `to-choose` means that the account has a one-time password, and must choose its own. */
   readonly password: 'none' | 'own' | 'to-choose';
+  /** How many webhooks the user created in the last hour that had any; undefined if none is recorded. */
+  readonly newWebhooks?: number | undefined;
   /** The number of undelivered messages to the account. */
   readonly kept: number;
   /** The number of undelivered messages from the account. */
@@ -339,6 +341,7 @@ export class PeopleViews {
       isOnline: presence.online.has(index),
       logins: devices.length + (session === null ? 0 : 1),
       password,
+      newWebhooks: this.#state.newWebhooks.get(index)?.count,
       kept: mailbox.size + outstanding,
       unreadByOthers: people.unreadBySender.messagesOf(index),
       unreadBytes: people.unreadBySender.bytesOf(index),

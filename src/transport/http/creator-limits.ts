@@ -1,7 +1,10 @@
 /*
- * Limits what all webhooks of one user can post through this node. The chat's shares of history and files are
- * per account, and each webhook is an account, so a user with many webhooks could displace everybody's data.
- * Usage is kept by creator, so deleting a webhook resets nothing. Operators' webhooks are exempt.
+ * Limits how fast all webhooks of one user can post through this node. Usage is kept by creator, so deleting
+ * a webhook resets nothing. Operators' webhooks are exempt.
+ *
+ * Before version 8 of the rules, each webhook has a share of history and files to itself, so a user with many
+ * webhooks could displace everybody's data. These limits slow that down. From version 8 on, the rules bound
+ * the total, and files need no limit here. The other limits still bound the load on the cluster.
  */
 
 import { BoundedCache } from '../../base/caches.ts';
@@ -27,7 +30,7 @@ const MAX_BOTS = 1_000;
 const MAX_CACHE_BYTES = 4 * 2 ** 20;
 
 /** Each webhook posts as an account of its own, its `bot`. `creator` is null if an operator created it. */
-type Webhook = Pick<HookView, 'bot' | 'creator'>;
+type Webhook = Pick<HookView, 'bot' | 'creator' | 'hasCreatorShares'>;
 
 /** The size of a post. */
 export interface PostSize {
@@ -64,8 +67,9 @@ export class CreatorLimits {
    * checked.
    * @throws {HookError}
    */
-  checkUpload({ bot, creator }: Webhook, bytes: number): void {
-    if (creator !== null) this.#check(this.#usageOf(creator), bot.index, Math.max(bytes, 1));
+  checkUpload({ bot, creator, hasCreatorShares }: Webhook, bytes: number): void {
+    const fileBytes = hasCreatorShares ? 0 : Math.max(bytes, 1);
+    if (creator !== null) this.#check(this.#usageOf(creator), bot.index, fileBytes);
   }
 
   /**
@@ -73,8 +77,9 @@ export class CreatorLimits {
    * function that takes it back, for a post that the chat refuses.
    * @throws {HookError}
    */
-  charge({ bot, creator }: Webhook, { textBytes, fileBytes }: PostSize): () => void {
+  charge({ bot, creator, hasCreatorShares }: Webhook, size: PostSize): () => void {
     if (creator === null) return () => undefined;
+    const fileBytes = hasCreatorShares ? 0 : size.fileBytes;
     const usage = this.#usageOf(creator);
     this.#check(usage, bot.index, fileBytes);
 
@@ -84,7 +89,7 @@ export class CreatorLimits {
 
     // The URLs of files can make a post longer than the longest text. A post is charged at most the bytes
     // that the bucket regains in a second, so that one webhook can still post once a second.
-    const countedTextBytes = Math.min(textBytes, TEXT_BYTES.perSecond);
+    const countedTextBytes = Math.min(size.textBytes, TEXT_BYTES.perSecond);
 
     /** Charges the post with 1, and refunds it with -1. */
     const count = (sign: 1 | -1): void => {

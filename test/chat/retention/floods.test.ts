@@ -13,7 +13,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { workDone } from '../../../src/base/work.ts';
 import { accountIndex, type MessageId } from '../../../src/chat/ids.ts';
-import { SenderUsage } from '../../../src/chat/state/sender-usage.ts';
+import { ShareUsage } from '../../../src/chat/state/share-usage.ts';
 import { NEWEST } from '../../../src/chat/version-table.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 import { RetentionChat } from './retention-chat.ts';
@@ -243,13 +243,13 @@ describe("a flood deletes the flooder's own messages first", () => {
   });
 });
 
-describe('SenderUsage', () => {
+describe('ShareUsage', () => {
   it('finds exactly the senders above a quarter, the largest first', () => {
     // A change sets the amount of history that one sender has. `roll` chooses how it is played.
     const change = fc.tuple(fc.nat(100), fc.constantFrom(0, 1, 5, 1_000, 100_000), fc.nat(9));
     fc.assert(
       fc.property(fc.array(change, { maxLength: 400, size: 'max' }), (changes) => {
-        const usage = new SenderUsage();
+        const usage = new ShareUsage();
         const amounts = new Map<number, number>();
         for (const [number, amount, roll] of changes) {
           // Half of the changes go to four senders. The others spread over account numbers up to 3,000.
@@ -273,7 +273,7 @@ describe('SenderUsage', () => {
   });
 
   it('finds a flooder among more candidates than it remembers', () => {
-    const usage = new SenderUsage();
+    const usage = new ShareUsage();
     expect(usage.flooders()).toEqual([]);
     for (let sender = 1; sender <= 200; sender++) usage.add(accountIndex(sender), sender === 150 ? 500 : 1);
     expect(usage.flooders()).toEqual([150]);

@@ -19,6 +19,7 @@ import { resolveConfig } from '../../../src/config/load-config.ts';
 import { THIS_RELEASE } from '../../../src/node/release.ts';
 import { startNode } from '../../../src/node/start-node.ts';
 import { routesOf } from '../../../src/transport/http/http-server.ts';
+import { NEXT_RULES } from '../../support/next-rules.ts';
 import { installClock, installHeadersTimeout, jump, realPause } from './clock.ts';
 import { $register, censusBytes, countComponents, takeCensus } from './counters.ts';
 import { installMachine, openFilesIn, setDisk } from './machine.ts';
@@ -32,9 +33,11 @@ export interface NodeOptions {
   readonly configFile: string;
   /** The authority of the outside services' certificates. */
   readonly ca: string;
+  /** The newest version of the rules that the node has, which may be the unreleased one. */
+  readonly version: number;
 }
 
-const { config, configFile, ca, port } = workerData as NodeOptions & { readonly port: MessagePort };
+const { config, configFile, ca, version, port } = workerData as NodeOptions & { readonly port: MessagePort };
 
 installClock();
 await installMachine();
@@ -103,7 +106,11 @@ const node = await startNode({
   config: resolveConfig(config, configFile),
   nodeId: nodeId('n1'),
   logger: pino({}, { write: onLogLine }),
-  release: THIS_RELEASE,
+  release: {
+    ...THIS_RELEASE,
+    program: { ...THIS_RELEASE.program, reads: { lowest: 1, highest: version }, behaviour: version },
+    rules: NEXT_RULES.slice(0, version),
+  },
 });
 void node.failed.then((error) => events.errors.push(`the node halted: ${error.stack}`));
 const takeLongestTurn = watchTurns();

@@ -36,6 +36,7 @@ import { repairBugs } from './repair.ts';
 import { replicationBugs } from './replication.ts';
 import { resourceLimitBugs } from './resource-limits.ts';
 import { retentionBugs } from './retention.ts';
+import { webhookShareBugs } from './webhook-shares.ts';
 import { serverIdentityBugs } from './server-identity.ts';
 import { sessionBugs } from './sessions.ts';
 import { snapshotBugs } from './snapshots.ts';
@@ -72,6 +73,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...messageMetadataBugs,
   ...historyBugs,
   ...retentionBugs,
+  ...webhookShareBugs,
   ...cacheBugs,
   ...activityBuildBugs,
   ...queueBugs,

@@ -58,8 +58,8 @@ export const messageMetadataBugs: readonly Mutant[] = [
     breaks:
       "Eviction ignores each sender's share, so a user who uploads many files evicts the files of all others.",
     file: 'src/chat/state/message-metadata.ts',
-    find: 'isOverQuota ? files.oldestOf(sender) : files.oldest;',
-    replace: 'files.oldest;',
+    find: 'return files.oldestOf(share);',
+    replace: 'return files.oldest;',
     heldBy: METADATA_TEST,
   },
 ];

@@ -15,7 +15,7 @@ export const retentionBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: "A flood deletes the oldest lines of all users, and not the flooder's own.",
     file: 'src/chat/state/retention.ts',
-    find: 'head?.sender !== account ||',
+    find: 'head?.share !== share ||',
     replace: 'head === undefined ||',
   },
   {

@@ -10,8 +10,8 @@ export const threadRoomAndProfileBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Editing a comment clears its flags, so it becomes an ordinary reply.',
     file: 'src/chat/state/messages/message-codec.ts',
-    find: 'sender, about, flags, from, wallTimeMs',
-    replace: 'sender, about, flags: flags & 0, from, wallTimeMs',
+    find: 'sender, about, flags, share, from, wallTimeMs',
+    replace: 'sender, about, flags: flags & 0, share, from, wallTimeMs',
     heldBy: 'test/transport/pipe/comments.test.ts',
   },
   {

@@ -224,8 +224,9 @@ export class HelloClient {
   /** Sends a line that is chosen from the model's state. That is current only if no command is pending. */
   #sendGuided(): void {
     if (this.#world.guided === undefined || this.#machine?.unanswered !== 0) return;
-    const { guided, model, texts } = this.#world;
-    if (guided === 'webhooks' && this.#stream.chance(0.3)) return this.#post();
+    const { guided, model, texts, plan } = this.#world;
+    // With `retention`, history is small, and the posts flood it.
+    if (guided === 'webhooks' && this.#stream.chance(plan.retention ? 0.6 : 0.3)) return this.#post();
     const client = model.clients.get(clientKeyOf(this.#machine.savedState().clientId));
     const choose = guided === 'webhooks' ? webhookLine : administrationLine;
     this.#send(choose(this.#stream, model, `w${this.#number % WILD_ACCOUNTS}`, client, texts), null);

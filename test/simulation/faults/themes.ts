@@ -458,6 +458,7 @@ export const THEMES: readonly Theme[] = [
   },
   { name: 'administrators', ...GUIDED, guided: 'administrators' },
   { name: 'webhooks', ...GUIDED, guided: 'webhooks' },
+  { name: 'webhook floods', ...GUIDED, guided: 'webhooks', retention: true },
   {
     name: 'retention',
     kinds: [leaderDies, gone],

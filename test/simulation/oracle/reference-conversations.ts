@@ -18,6 +18,8 @@ export interface RefLine {
   readonly kind: string;
   readonly about: number;
   readonly text: string;
+  /** What it counts against in a flood: its sender, or the negated creator of a user's webhook. */
+  readonly share: number;
 }
 
 export type RefConversation = RefPair | RefRoom;
@@ -141,6 +143,8 @@ export class ReferenceConversations {
   readonly ever = new Map<number, { readonly wordings: Set<string>; readonly readers: Set<number> }>();
   /** By device, the line after which it must receive everything since its login. */
   readonly beginnings = new Map<string, number>();
+  /** How many lines the webhooks of users have lost as flooders. */
+  trimmedWebhookLines = 0;
   readonly #state: ReferenceState;
   /** By node, the offset of its wall clock from cluster time. */
   readonly #clocks = new Map<string, number>();
@@ -148,7 +152,7 @@ export class ReferenceConversations {
   readonly #hours = new Map<number, number>();
   /** Lines up to this ID are trimmed, unless they are pinned or undelivered. */
   #forgottenTo: number;
-  /** By flooder, the message up to which its own lines are trimmed. Has the latest eight. */
+  /** By flooder, the message up to which its own lines are trimmed. Has the latest eight of each kind. */
   readonly #floodsForgottenTo = new Map<number, number>();
   /** The number of the next conversation to check against the length limit; 0 if none. */
   #thinning = 0;
@@ -225,7 +229,10 @@ export class ReferenceConversations {
     atMs = this.timeIn(conversation),
   ): RefLine {
     const id = (this.#state.messages.length + 1) as MessageId;
-    const added = { ...line, id, conversation, wallTimeMs: atMs };
+    // The line that announces a deletion counts against the same share as its message.
+    const deleted = line.kind === 'deletion' ? this.lines.get(line.about) : undefined;
+    const share = deleted?.share ?? this.hooks.shareOf(line.sender);
+    const added = { ...line, id, conversation, wallTimeMs: atMs, share };
     const { from, wallTimeMs, text } = added;
     this.#state.messages.push({ id, from, wallTimeMs, text, account: waitsFor });
     if (waitsFor !== 0) this.#state.stored.add(id);
@@ -289,12 +296,12 @@ export class ReferenceConversations {
     return this.#partsOf(id).some((it) => this.pins.includes(it));
   }
 
-  #forgottenToOf(sender: number): number {
-    return Math.max(this.#forgottenTo, this.#floodsForgottenTo.get(sender) ?? 0);
+  #forgottenToOf(share: number): number {
+    return Math.max(this.#forgottenTo, this.#floodsForgottenTo.get(share) ?? 0);
   }
 
   #isExpired(id: number): boolean {
-    return id <= this.#forgottenToOf(this.lines.get(id)?.sender ?? 0) && !this.#isPinned(id);
+    return id <= this.#forgottenToOf(this.lines.get(id)?.share ?? 0) && !this.#isPinned(id);
   }
 
   #dropExpired(ids: readonly number[]): void {
@@ -391,34 +398,36 @@ export class ReferenceConversations {
     if (!this.#trimBusiestConversation(maxDrops)) this.#forget(this.#state.messages.length, maxDrops);
   }
 
-  /** The accounts that wrote more than a quarter of the history, the largest first. */
+  /** The shares with more than a quarter of the history: users' webhooks first, and then the largest. */
   #flooders(): readonly number[] {
     const counts = new Map<number, number>();
-    for (const { id, sender } of this.lines.values())
-      if (!this.#state.stored.has(id)) counts.set(sender, (counts.get(sender) ?? 0) + 1);
+    for (const { id, share } of this.lines.values())
+      if (!this.#state.stored.has(id)) counts.set(share, (counts.get(share) ?? 0) + 1);
     const { history } = this;
     return [...counts]
-      .filter(([sender, count]) => sender !== 0 && count > history / 4)
-      .sort((a, b) => b[1] - a[1] || a[0] - b[0])
-      .map(([sender]) => sender);
+      .filter(([share, count]) => share !== 0 && count > history / 4)
+      .sort((a, b) => Math.sign(a[0]) - Math.sign(b[0]) || b[1] - a[1] || a[0] - b[0])
+      .map(([share]) => share);
   }
 
   /** Trims a flooder's oldest lines. Returns whether any were, or may follow. The newest line stays. */
-  #trimFlooder(sender: number, maxDrops: number): boolean {
+  #trimFlooder(share: number, maxDrops: number): boolean {
     const upTo = this.#state.messages.length - 1;
-    let [id, looks, drops] = [this.#forgottenToOf(sender), 0, 0];
+    let [id, looks, drops] = [this.#forgottenToOf(share), 0, 0];
     while (id < upTo && looks < TRIM_LIMITS.looks) {
       id += 1;
       if (this.lines.has(id)) looks += 1;
-      if (this.lines.get(id)?.sender !== sender || this.#state.stored.has(id) || this.#isPinned(id)) continue;
+      if (this.lines.get(id)?.share !== share || this.#state.stored.has(id) || this.#isPinned(id)) continue;
       this.#drop(id);
       drops += 1;
-      if (drops === maxDrops || !this.#flooders().includes(sender)) break;
+      if (share < 0) this.trimmedWebhookLines += 1;
+      if (drops === maxDrops || !this.#flooders().includes(share)) break;
     }
     const marks = this.#floodsForgottenTo;
-    marks.delete(sender);
-    marks.set(sender, id);
-    if (marks.size > 8) marks.delete([...marks.keys()][0]!);
+    marks.delete(share);
+    marks.set(share, id);
+    const ofSameKind = [...marks.keys()].filter((it) => Math.sign(it) === Math.sign(share));
+    if (ofSameKind.length > 8) marks.delete(ofSameKind[0]!);
     return drops > 0 || id < upTo;
   }
 

@@ -41,6 +41,12 @@ export class ReferenceHooks {
     return this.hooks.some(({ bot }) => bot.index === account);
   }
 
+  /** What a new line of this sender counts against. The webhooks of one user count together. */
+  shareOf(sender: number): number {
+    const creator = this.hooks.find(({ bot }) => bot.index === sender)?.creator ?? 0;
+    return this.#conversations.hasVersion8 && creator !== 0 ? -creator : sender;
+  }
+
   in(room: RefRoom): readonly RefHook[] {
     return this.hooks.filter(({ rooms }) => rooms.includes(room));
   }

@@ -34,6 +34,20 @@ const hookOf = (creator: number | null, bot: number): HookView => ({
   creator: creator === null ? null : accountIndex(creator),
 });
 
+it('CreatorLimits leaves files to rules that have one share for each creator', () => {
+  const limits = new CreatorLimits(() => QUOTA);
+  const postThroughNewBots = (hasCreatorShares: boolean) => (): void => {
+    for (let bot = 100; bot < 110; bot++) {
+      const hook = { ...hookOf(ANN, bot), hasCreatorShares };
+      limits.checkUpload(hook, FILE.fileBytes);
+      limits.charge(hook, FILE);
+    }
+  };
+
+  expect(postThroughNewBots(false)).toThrow('daily limit for files');
+  expect(postThroughNewBots(true)).not.toThrow();
+});
+
 function createLimits() {
   const clock = { nowMs: 0 };
   const limits = new CreatorLimits(

@@ -20,6 +20,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import { textInPlace } from '../../../src/chat/bytes/byte-writer.ts';
 import { accountIndex, conversationIndex, messageId } from '../../../src/chat/ids.ts';
 import { MessageStore } from '../../../src/chat/state/messages/message-store.ts';
+import { webhookShareOf } from '../../../src/chat/state/shares.ts';
 import { RecordTable } from '../../../src/chat/state/containers/copy-on-write.ts';
 import { IdList } from '../../../src/chat/state/containers/message-lists.ts';
 import { ConversationViews } from '../../../src/chat/views/conversation-views.ts';
@@ -208,6 +209,7 @@ it('lineHead reads only one page of a long message in the history file', () => {
     sender: accountIndex(2 ** 52),
     about: messageId(2 ** 52),
     flags: 0,
+    share: webhookShareOf(accountIndex(2 ** 52)),
   } as const;
   for (let at = 0; at < 3; at += 1) store.appendLine(head, 'ann', 0, textInPlace(LONG), 'received');
   history.raw.settle();

@@ -47,6 +47,7 @@ import type { ChatState } from '../chat-state.ts';
 import { currentClient, loginOf, unreceivedBy } from '../presence.ts';
 import { appKey, nameKey, type AppPassword } from '../people.ts';
 import { setPicture } from '../activity-marks-and-pictures.ts';
+import { VERSION_WITH } from '../../version-table.ts';
 import { nodeId } from '../../../base/ordered-log.ts';
 
 /** Creates the account with the next index. */
@@ -128,6 +129,9 @@ export function removeHookBot(
     if (state.conversations.table.get(index)?.kind === 'room')
       setMembership(state, { room: index, account: bot, membership: null });
   deleteAccount(state, { account: bot, by: NO_CONNECTION });
+
+  // Otherwise a user could fill the memory for a day, with webhooks that post files and are then deleted.
+  if (state.rules >= VERSION_WITH.sharesByCreator) state.spentUploads.forget(bot);
 }
 
 /**

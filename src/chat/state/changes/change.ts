@@ -75,6 +75,7 @@ import {
   dropSubscription,
 } from './settings.ts';
 import { setMetadata, setFileLimits, evictFiles, setPins } from '../message-metadata.ts';
+import { countNewWebhook } from '../new-webhooks.ts';
 import { spendUploads } from '../spent-uploads.ts';
 import { setLevel } from '../conversation.ts';
 import { setClock } from '../conversation-tables.ts';
@@ -165,6 +166,7 @@ const CHANGES = {
   setFileLimits,
   evictFiles,
   spendUploads,
+  countNewWebhook,
   setPins,
   setLevel,
   setClock,

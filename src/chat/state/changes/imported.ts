@@ -120,7 +120,7 @@ export function importLines(
     const flags = flagsOf(state, conversation, about, line.isComment);
 
     // `addLine` would give the line the current time, so it is stored here.
-    const head = { kind, conversation, sender, about, flags };
+    const head = { kind, conversation, sender, about, flags, share: sender };
     hash.add(messages.appendLine(head, from, wallTimeMs, textInPlace(text), 'received'));
     countAsHistory(state, conversation, sender, id);
     lines.add(conversation, id, wallTimeMs);

@@ -13,6 +13,8 @@ import { Hour, countAsHistory, uncountAsHistory } from '../conversation-tables.t
 import { conversationFact, dropNotificationLevel, otherSide, type Conversation } from '../conversation.ts';
 import { textInPlace, type TextInPlace } from '../../bytes/byte-writer.ts';
 import { dropMetadata, dropPin, pinsOf } from '../message-metadata.ts';
+import { shareOfNewLine } from '../settings-and-hooks.ts';
+import type { Share } from '../shares.ts';
 import { markStale } from '../stale-lines.ts';
 import { isProtected, linesPinnedWith, protectedLines } from '../pinned-lines.ts';
 import {
@@ -41,6 +43,7 @@ const head: { -readonly [Key in keyof LineHead]: LineHead[Key] } = {
   sender: accountIndex(0),
   about: NO_MESSAGE,
   flags: 0,
+  share: accountIndex(0),
 };
 
 /** A line as it is about to be added to a conversation. */
@@ -54,6 +57,8 @@ export interface NewLine {
   readonly text: string | TextInPlace;
   /** Bits of `FLAG`. */
   readonly flags?: number;
+  /** What it counts against, if that is not the sender's present share. */
+  readonly share?: Share;
 }
 
 /**
@@ -73,7 +78,7 @@ export const timeOfLine = (
 export function addLine(
   state: ChatState,
   index: ConversationIndex,
-  { kind, sender, from, about, text, flags = 0 }: NewLine,
+  { kind, sender, from, about, text, flags = 0, share }: NewLine,
   status: 'waiting' | 'received' = 'received',
 ): MessageId | null {
   const { conversations, messages } = state;
@@ -88,9 +93,10 @@ export function addLine(
   head.sender = sender;
   head.about = about;
   head.flags = flags;
+  head.share = share ?? shareOfNewLine(state, sender);
   state.hash.add(messages.appendLine(head, from, wallTimeMs, textInPlace(text), status));
 
-  if (status === 'received') countAsHistory(state, index, sender, id);
+  if (status === 'received') countAsHistory(state, index, head.share, id);
   lines.add(index, id, wallTimeMs);
   recordHour(state, id);
 
@@ -142,11 +148,11 @@ export function rewrite(
 
   // The line's size changes, so it leaves its counters before the change, and enters them again afterwards.
   const isHistory = !state.messages.isWaiting(message);
-  if (isHistory) uncountAsHistory(state, line.conversation, line.sender, message);
+  if (isHistory) uncountAsHistory(state, line.conversation, line.share, message);
   else uncountAsUnread(state, message);
   state.hash.remove(oldFact);
   state.hash.add(state.messages.rewrite({ ...line, kind: newKind }, textInPlace(text)));
-  if (isHistory) countAsHistory(state, line.conversation, line.sender, message);
+  if (isHistory) countAsHistory(state, line.conversation, line.share, message);
   else countAsUnread(state, message);
 
   if (newKind === 'deleted') dropMetadata(state, message);
@@ -168,11 +174,11 @@ export function dropLines(state: ChatState, { messages }: { messages: readonly M
 }
 
 /**
- * Whether the line is due for removal: retention has already removed its sender's history up to this ID, and
+ * Whether the line is due for removal: retention has already removed its share's history up to this ID, and
  * no pin protects it. Such a line still exists only because it was waiting or pinned at the time.
  */
-export const isExpired = (state: ChatState, id: MessageId, { conversation, sender }: LineHead): boolean =>
-  id <= state.conversations.trimmedToOf(sender) && !isProtected(state, conversation, id);
+export const isExpired = (state: ChatState, id: MessageId, { conversation, share }: LineHead): boolean =>
+  id <= state.conversations.trimmedToOf(share) && !isProtected(state, conversation, id);
 
 /** Removes those of these lines that have expired and are not waiting. Call it after they have lost a pin. */
 export function dropExpired(state: ChatState, ids: readonly MessageId[]): void {
@@ -205,7 +211,7 @@ function removeLine(state: ChatState, id: MessageId, line: LineHead | undefined)
 
   const index = line?.conversation;
   if (line !== undefined && !state.messages.isWaiting(id))
-    uncountAsHistory(state, line.conversation, line.sender, id);
+    uncountAsHistory(state, line.conversation, line.share, id);
   if (index !== undefined) {
     dropMetadata(state, id);
     dropPin(state, index, id);

@@ -309,7 +309,7 @@ function onLineReceived(state: ChatState, recipient: AccountIndex, id: MessageId
   }
 
   state.messages.mark(id, 'received');
-  state.conversations.history.add(head.conversation, head.sender, bytes);
+  state.conversations.history.add(head.conversation, head.share, bytes);
 }
 
 /** Lets the sender's online devices show that the message was received. */

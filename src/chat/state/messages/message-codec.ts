@@ -19,6 +19,7 @@ import {
 import { NO_MAIL, type Mail, type Message } from '../result.ts';
 import type { MessageStore } from './message-store.ts';
 import type { HeldMessages } from '../records.ts';
+import { accountOfShare, isWebhookShare, webhookShareOf, type Share } from '../shares.ts';
 
 /**
  * The kinds of line, indexed by their stored code. Append new ones at the end. Clients skip lines of an
@@ -68,6 +69,11 @@ export const FLAG = {
 } as const;
 /** The mask of all flag bits. */
 const FLAG_MASK = FLAG.thread | FLAG.continued;
+/**
+ * This bit in the byte of the kind says that the head ends with the creator of the sender's webhook. It is
+ * set from version 8 of the rules on.
+ */
+const HAS_CREATOR = 0x20;
 
 /** The first fields of a message in a conversation, before its sender's name, time and text. */
 export interface LineHead {
@@ -78,6 +84,8 @@ export interface LineHead {
   readonly about: MessageIdOrNone;
   /** Bits of `FLAG`. */
   readonly flags: number;
+  /** What the line and its file count against. It equals `sender`, unless that is a user's webhook. */
+  readonly share: Share;
 }
 
 /** Where and by whom a text was written. Together with its ID, this decides who may read it. */
@@ -97,17 +105,20 @@ const isLine = ({ view, start, end }: BytesInPlace): boolean =>
   view.getUint8(start) === LINE_MARKER[0] &&
   view.getUint8(start + 1) === LINE_MARKER[1];
 
-/** The marker (2 bytes), the kind (1), and three numbers of at most 8 bytes each. */
-export const MAX_LINE_HEAD_BYTES = 27;
+/** The marker (2 bytes), the kind (1), and up to four numbers of at most 8 bytes each. */
+export const MAX_LINE_HEAD_BYTES = 35;
 
 /** Writes the head at this offset, and returns its end offset. */
 export function putLineHead(bytes: Uint8Array, start: number, head: LineHead): number {
+  const hasCreator = isWebhookShare(head.share);
   bytes[start] = LINE_MARKER[0];
   bytes[start + 1] = LINE_MARKER[1];
-  bytes[start + 2] = LINE_KINDS.indexOf(head.kind) | head.flags;
+  bytes[start + 2] = LINE_KINDS.indexOf(head.kind) | head.flags | (hasCreator ? HAS_CREATOR : 0);
+
   let at = putVarint(bytes, start + 3, head.conversation);
   at = putVarint(bytes, at, head.sender);
-  return putVarint(bytes, at, head.about);
+  at = putVarint(bytes, at, head.about);
+  return hasCreator ? putVarint(bytes, at, accountOfShare(head.share)) : at;
 }
 
 /** Reads what `putLineHead` wrote. Throws an `UnreadableBytesError`. */
@@ -116,11 +127,14 @@ function readLineHead(reader: ByteReader): LineHead {
   reader.byte();
   reader.byte();
   const code = reader.byte();
-  const kind = LINE_KINDS[code & ~FLAG_MASK];
+  const kind = LINE_KINDS[code & ~(FLAG_MASK | HAS_CREATOR)];
   if (kind === undefined) throw new UnreadableBytesError(`A line is of the unknown kind ${code}.`);
+
   const conversation = conversationIndex(reader.whole());
   const sender = accountIndex(reader.whole());
-  return { kind, conversation, sender, about: messageId(reader.whole()), flags: code & FLAG_MASK };
+  const about = messageId(reader.whole());
+  const share = (code & HAS_CREATOR) === 0 ? sender : webhookShareOf(accountIndex(reader.whole()));
+  return { kind, conversation, sender, about, flags: code & FLAG_MASK, share };
 }
 
 /**
@@ -139,7 +153,7 @@ export function encodeMessage({ from, wallTimeMs, text }: Omit<Message, 'id'>): 
 }
 
 /** The fields of a line that the indexes of history need. */
-export interface CheckedLine extends TextOrigin {
+export interface CheckedLine extends Pick<LineHead, 'conversation' | 'share'> {
   readonly wallTimeMs: number;
 }
 
@@ -153,7 +167,7 @@ export function checkMessage(bytes: BytesInPlace): CheckedLine | null {
   const wallTimeMs = reader.whole();
   reader.skipText();
   reader.end();
-  return head === null ? null : { conversation: head.conversation, sender: head.sender, wallTimeMs };
+  return head === null ? null : { conversation: head.conversation, share: head.share, wallTimeMs };
 }
 
 /** A fully decoded message of a conversation. */
@@ -163,10 +177,10 @@ export interface StoredLine extends LineHead, Message {}
 export function decodeLine(id: MessageId, bytes: BytesInPlace): StoredLine | null {
   if (!isLine(bytes)) return null;
   reader.open(bytes.view, bytes.start, bytes.end);
-  const { kind, conversation, sender, about, flags } = readLineHead(reader);
+  const { kind, conversation, sender, about, flags, share } = readLineHead(reader);
   const from = reader.storedName();
   const wallTimeMs = reader.whole();
-  return { id, kind, conversation, sender, about, flags, from, wallTimeMs, text: reader.storedText() };
+  return { id, kind, conversation, sender, about, flags, share, from, wallTimeMs, text: reader.storedText() };
 }
 
 /** Decodes only the head of a line; null for a message outside any conversation. */

@@ -107,7 +107,7 @@ export async function* streamPage({ records, ...rest }: ExportPage): AsyncGenera
 
 /** Returns the records of the user's push subscriptions and webhooks. */
 const browserAndWebhookRecords = (
-  { browsers }: PersonSummary,
+  { browsers, newWebhooks }: PersonSummary,
   webhooks: readonly WebhookSummary[],
 ): readonly object[] => [
   ...browsers.map(({ address, renewedMs }) => ({
@@ -121,6 +121,7 @@ const browserAndWebhookRecords = (
     name,
     created: new Date(createdMs).toISOString(),
   })),
+  ...(newWebhooks === undefined ? [] : [{ kind: 'new-webhooks', count: newWebhooks }]),
 ];
 
 function* accountRecords(

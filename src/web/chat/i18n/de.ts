@@ -739,6 +739,7 @@ export const answers: Language['answers'] = {
   'hook-of-another': 'Nur wer {subject} angelegt hat oder diesen Server betreibt, kann einen Raum hinzufügen oder die gemeinsame Adresse der Räume ersetzen.',
   'too-many-hook-rooms': 'Ein Webhook kann in höchstens {limit} Räume schreiben. Lege einen weiteren an.',
   'too-many-hooks': '{subject} kann höchstens {limit} Webhooks haben. Lösche zuerst einen.',
+  'too-many-new-hooks': 'Du kannst höchstens {limit} Webhooks pro Stunde erstellen. Versuche es später noch einmal.',
   'hooks-by-operators': 'Nur die Betreiber dieses Servers können Webhooks anlegen.',
   'push-off': 'Push-Mitteilungen sind auf diesem Server ausgeschaltet.',
   'operators-write': 'In {subject} schreiben nur Moderatoren, und wem sie es erlauben.',

@@ -723,6 +723,7 @@ export const answers = {
   'hook-of-another': 'Only the creator of {subject} or an operator of this server can add a room to it, or replace the URL that its rooms share.',
   'too-many-hook-rooms': 'A webhook can post in at most {limit} rooms. Create another webhook.',
   'too-many-hooks': '{subject} can have at most {limit} webhooks. Delete one first.',
+  'too-many-new-hooks': 'You can create at most {limit} webhooks per hour. Try again later.',
   'hooks-by-operators': 'Only operators of this server can create webhooks.',
   'push-off': 'Push notifications are turned off on this server.',
   'operators-write': 'Only moderators and the people they allow can post in {subject}.',

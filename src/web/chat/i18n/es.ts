@@ -739,6 +739,7 @@ export const answers: Language['answers'] = {
   'hook-of-another': 'Solo quien creó {subject} o un operador de este servidor puede añadirle una sala o sustituir la dirección que comparten sus salas.',
   'too-many-hook-rooms': 'Un webhook puede escribir en {limit} salas como máximo. Crea otro.',
   'too-many-hooks': '{subject} puede tener {limit} webhooks como máximo. Elimina antes uno.',
+  'too-many-new-hooks': 'Puedes crear como máximo {limit} webhooks por hora. Inténtalo de nuevo más tarde.',
   'hooks-by-operators': 'Solo los operadores de este servidor pueden crear webhooks.',
   'push-off': 'Las notificaciones push están desactivadas en este servidor.',
   'operators-write': 'En {subject} solo pueden escribir los moderadores y las personas que ellos autoricen.',

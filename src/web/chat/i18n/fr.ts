@@ -739,6 +739,7 @@ export const answers: Language['answers'] = {
   'hook-of-another': 'Seule la personne qui a créé {subject}, ou un opérateur de ce serveur, peut lui ajouter un salon ou remplacer l’adresse commune à ses salons.',
   'too-many-hook-rooms': 'Un webhook peut écrire dans {limit} salons au plus. Créez-en un autre.',
   'too-many-hooks': '{subject} peut avoir {limit} webhooks au plus. Supprimez-en d’abord un.',
+  'too-many-new-hooks': 'Vous pouvez créer au plus {limit} webhooks par heure. Réessayez plus tard.',
   'hooks-by-operators': 'Seuls les opérateurs de ce serveur peuvent créer des webhooks.',
   'push-off': 'Les notifications push sont désactivées sur ce serveur.',
   'operators-write': 'Seuls les modérateurs et les personnes qu’ils autorisent peuvent écrire dans {subject}.',

@@ -1,0 +1,87 @@
+import { plantedByUs, type Mutant } from '../mutant.ts';
+
+const heldBy = 'test/chat/retention/webhook-shares.test.ts';
+
+/** Planted bugs in the share that all webhooks of one user have from version 8 of the rules on. */
+export const webhookShareBugs: readonly Mutant[] = [
+  {
+    name: 'share-for-each-webhook',
+    origin: plantedByUs,
+    breaks: "Each webhook has a share of its own, so one user's webhooks displace everybody's history.",
+    file: 'src/chat/state/settings-and-hooks.ts',
+    find: 'return maker === 0 ? sender : webhookShareOf(maker);',
+    replace: 'return sender;',
+  },
+  {
+    name: 'share-of-the-creator',
+    origin: plantedByUs,
+    breaks: "Webhooks use their creator's own share, and so displace that user's messages and files.",
+    file: 'src/chat/state/settings-and-hooks.ts',
+    find: 'sender : webhookShareOf(maker);',
+    replace: 'sender : maker;',
+    heldBy,
+  },
+  {
+    name: 'share-lost-in-snapshots',
+    origin: plantedByUs,
+    breaks: 'A restored node counts each post against its bot.',
+    file: 'src/chat/state/messages/message-codec.ts',
+    find: 'share: head.share, wallTimeMs',
+    replace: 'share: head.sender, wallTimeMs',
+    heldBy,
+  },
+  {
+    name: 'share-lost-by-deletions',
+    origin: plantedByUs,
+    breaks: "Deleting the posts of deleted webhooks adds lines that count against none of the user's shares.",
+    file: 'src/chat/commands/erase.ts',
+    find: 'text: caller.name, share }',
+    replace: 'text: caller.name }',
+    heldBy,
+  },
+  {
+    name: 'share-grows-beside-a-busy-user',
+    origin: plantedByUs,
+    breaks: 'Webhooks take more than a quarter of history from a user who has more than they do.',
+    file: 'src/chat/state/share-usage.ts',
+    find: '[...flooders.filter(isWebhookShare), ...flooders.filter((it) => !isWebhookShare(it))]',
+    replace: 'flooders',
+    heldBy,
+  },
+  {
+    name: 'share-exceeded-behind-tiny-files',
+    origin: plantedByUs,
+    breaks: 'A share that is above its quota displaces the files of others.',
+    file: 'src/chat/state/message-metadata.ts',
+    find: 'overQuota === undefined ? files.oldest : files.oldestOf(overQuota)',
+    replace: 'files.oldest',
+    heldBy,
+  },
+  {
+    name: 'share-of-new-accounts-unused',
+    origin: plantedByUs,
+    breaks: 'A user can create any number of webhooks within an hour.',
+    file: 'src/chat/rules/hooks.ts',
+    find: '    ...claim,\n',
+    replace: '',
+    heldBy,
+  },
+  {
+    name: 'share-of-unsent-uploads-with-creator',
+    origin: plantedByUs,
+    breaks: "The unsent uploads of a user's webhooks keep that user from uploading.",
+    file: 'src/uploads/uploaders.ts',
+    find: 'this.#find(account)?.share ?? this.ownerOf(account)',
+    replace: 'this.ownerOf(account)',
+    heldBy,
+  },
+  {
+    name: 'share-leaves-upload-records',
+    origin: plantedByUs,
+    breaks: 'The records of the uploads of deleted webhooks take memory for a day.',
+    file: 'src/chat/state/changes/accounts.ts',
+    find: 'state.spentUploads.forget(bot);',
+    replace: 'void 0;',
+    heldBy,
+  },
+];
