@@ -21,6 +21,7 @@ import {
 } from './requests.ts';
 import {
   parseFields,
+  readAddition,
   readChat,
   readHook,
   readMember,
@@ -67,6 +68,11 @@ export interface RoomClient {
   changeRoom(room: string, changes: RoomChanges): Promise<void>;
   /** Invites a user. Any member can. */
   invite(room: string, name: string, options?: CommandOptions): Promise<void>;
+  /**
+   * Adds a user to a room without their accepting. Any member can. Resolves with `invited` if the user only
+   * got an invitation, as one who has left the room does. Needs version 8 of the rules.
+   */
+  addMember(room: string, name: string, options?: CommandOptions): Promise<'added' | 'invited'>;
   /** Removes a member, who can be invited again. For room operators. */
   remove(room: string, name: string, options?: CommandOptions): Promise<void>;
   /**
@@ -257,6 +263,11 @@ export function roomMethods({ runCommand, escapeField }: CommandSender): RoomCli
     },
     async invite(room, name, options = {}) {
       await sendForUser('invite', room, name, '', options);
+    },
+    async addMember(room, name, options = {}) {
+      assertRoom(room);
+      assertAccount('name', name);
+      return readAddition((await runCommand(`add|${room}|${name}`, options)).text);
     },
     async remove(room, name, options = {}) {
       await sendForUser('remove', room, name, '', options);

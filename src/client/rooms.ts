@@ -14,6 +14,10 @@ export interface Room {
   readonly displayName?: string;
   /** The user who sent the account's pending invitation. From version 6 of the rules on. */
   readonly invitedBy?: string;
+  /** The user who added the account to the room. From version 8 of the rules on. */
+  readonly addedBy?: string;
+  /** Set if the account was added, and has neither marked the room as read nor written there. */
+  readonly isUnopened?: true;
   /** `open`: anyone may join. `invited`: people need an invitation. */
   readonly entry: 'open' | 'invited';
   /** How many people are in it. */
@@ -129,6 +133,8 @@ export function readRoom(fields: string): Room {
     name,
     ...optional('displayName', decodeURIComponent(attribute('display'))),
     ...optional('invitedBy', attribute('by')),
+    ...optional('addedBy', attribute('added')),
+    ...(attribute('opened') === 'no' && { isUnopened: true }),
     entry: attribute('entry') === 'invited' ? 'invited' : 'open',
     members: Number(attribute('members')),
     role,
@@ -142,6 +148,10 @@ export function readRoom(fields: string): Room {
     talk: participantsIn(attributes),
   };
 }
+
+/** Reads from the text of a successful reply to `add` whether the user was added, or only invited. */
+export const readAddition = (text: string): 'added' | 'invited' =>
+  text.startsWith('[you added ') ? 'added' : 'invited';
 
 /** Parses `ann|role=owner;online=yes|Anna Müller`. */
 export function readMember(fields: string): Member {

@@ -345,6 +345,7 @@ export class AllCommands {
       leave: room,
       topic: () => ({ ...room(), topic: pick('', this.#pools.text?.() ?? 'tea') }),
       invite: inRoom,
+      add: inRoom,
       remove: inRoom,
       'hand-on': inRoom,
       rank: () => ({ ...inRoom(), rank: pick('operator', 'speaker', 'member', 'banned', 'none') }),

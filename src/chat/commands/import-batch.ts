@@ -16,7 +16,7 @@ import {
   type Decision,
 } from '../rules/command.ts';
 import { GROUPS_PER_ROOM, refuseIfNoSpaceForLine, withTrim } from '../rules/limits.ts';
-import { findRoom, roomLine } from '../rules/rooms.ts';
+import { findRoom, isPassedOver, roomLine } from '../rules/rooms.ts';
 import { roomEventText } from '../text/room-events.ts';
 import {
   account,
@@ -77,8 +77,8 @@ const line = group('importedLine', {
 });
 
 /**
- * The members and settings that a room gets when its import is complete. The first member owns it. A room
- * whose import was completed earlier only gains the members who have no membership record there yet.
+ * The members and settings that a room gets when its import is complete. The first active member owns it.
+ * A room whose import was completed earlier only gains the members who have no membership record there yet.
  */
 const roomSetupField = group('roomSetup', {
   members: list(group('importedMember', { account, rank: word('member', 'speaker', 'operator') })),
@@ -405,8 +405,8 @@ function completeRoom(
     room !== undefined && membershipIn(state, room, account) !== undefined;
   const ranks = new Map(members.map((it) => [it.account, it.rank]));
   const newMembers = [...ranks].filter(([it]) => state.accounts.get(it) !== undefined && !hasStatus(it));
-  const owner = newMembers[0]?.[0];
-  if (owner === undefined) return [];
+  const firstMember = newMembers[0]?.[0];
+  if (firstMember === undefined) return [];
 
   // The members join as of the last imported line. This command gives its `lineCount` lines the IDs from
   // `nextMessage` on, and no ID is below 1. If the room hides earlier history from new members, the first
@@ -414,7 +414,8 @@ function completeRoom(
   const lastMessage = messageId(Math.max(1, state.nextMessage + lineCount - 1));
   const readsFrom = wasCompleted || settings.shows === 'all' ? NO_EXCEPTION : FIRST_MESSAGE;
   const freePlaces = Math.max(0, state.conversations.limits.roomMembers - (room?.members ?? 0));
-  const changes = newMembers.slice(0, freePlaces).map(([account, rank]): Change => ({
+  const admitted = newMembers.slice(0, freePlaces);
+  const changes = admitted.map(([account, rank]): Change => ({
     kind: 'setMembership',
     room: index,
     account,
@@ -423,6 +424,7 @@ function completeRoom(
   // No line reports the new members.
   if (wasCompleted) return changes.length === 0 ? [] : [...changes, { kind: 'notifyMembers', room: index }];
 
+  const owner = admitted.find(([it]) => !isPassedOver(state, it))?.[0] ?? firstMember;
   if (!isGroup) changes.push({ kind: 'setOwner', room: index, owner });
   changes.push({ kind: 'setRoom', room: index, to: settings });
   return changes;

@@ -9,6 +9,7 @@ import type { ConnectionNumber } from '../ids.ts';
 import { acknowledge } from './acknowledge.ts';
 import { activity, threads } from './activity.ts';
 import { activityRead, mute } from './activity-marks.ts';
+import { add } from './add.ts';
 import { administer } from './administer.ts';
 import { administration } from './administration.ts';
 import { app, apps, logInApp, unapp } from './app.ts';
@@ -125,6 +126,7 @@ export const PROTOCOL_REQUESTS = [
   members,
   topic,
   invite,
+  add,
   remove,
   transferOwnership,
   room,

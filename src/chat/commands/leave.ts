@@ -1,5 +1,13 @@
 import { defineCommand, done, isRefusal, type Decision } from '../rules/command.ts';
-import { doneInRoom, latestLineMs, leaveChanges, findRoom, roomOfMember } from '../rules/rooms.ts';
+import {
+  doneInRoom,
+  latestLineMs,
+  leaveChanges,
+  findRoom,
+  roomOfMember,
+  afterInvitation,
+  rememberLeaving,
+} from '../rules/rooms.ts';
 import { text } from '../schema/field.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { membershipIn } from '../state/conversation.ts';
@@ -14,11 +22,17 @@ export const leave = defineCommand('leave', {
   sinceVersion: VERSION_WITH.declinedInvitations,
   decide(state, caller, body) {
     const room = findRoom(state, body.room);
-    const isInvited = room !== null && membershipIn(state, room, caller.index)?.kind === 'invited';
-    if (!isInvited) return leaveRoom(state, caller, body);
+    const status = room === null ? undefined : membershipIn(state, room, caller.index);
+    if (room === null || status?.kind !== 'invited') return leaveRoom(state, caller, body);
 
     return done('declined', { subject: room.name }, [
-      { kind: 'setMembership', room: room.index, account: caller.index, membership: null },
+      {
+        kind: 'setMembership',
+        room: room.index,
+        account: caller.index,
+        membership: afterInvitation(state, status),
+      },
+      ...rememberLeaving(state, room, caller.index),
     ]);
   },
   // The rules that `decide` replaced, keyed by the first version that used each.
@@ -38,6 +52,6 @@ function leaveRoom(
   const room = roomOfMember(state, caller, name);
   if (isRefusal(room)) return room;
 
-  const changes = leaveChanges(state, room, caller);
+  const changes = [...leaveChanges(state, room, caller), ...rememberLeaving(state, room, caller.index)];
   return doneInRoom(state, latestLineMs(state, room), 'left', room.name, '', changes);
 }

@@ -7,7 +7,9 @@
 
 import { defineCommand, done, isRefusal, refuse, type Decision } from '../rules/command.ts';
 import {
+  afterInvitation,
   doneInRoom,
+  refuseDeactivated,
   refuseUnprivileged,
   refuseRemoval,
   latestLineMs,
@@ -180,6 +182,10 @@ function setRank(
   if (botRefusal !== null) return botRefusal;
   if (room.owner === target.index) return refuse('owns-the-room', target.name);
 
+  // A deactivated member can lose a right, but gains none.
+  const deactivated = requested === 'member' ? null : refuseDeactivated(state, target);
+  if (deactivated !== null) return deactivated;
+
   // Making an operator a speaker changes nothing, because an operator may write anyway.
   const speaks = requested === 'speaker' && membership.rank !== 'operator';
   const rank = requested === 'speaker' ? membership.rank : requested;
@@ -247,9 +253,10 @@ function clearMembership(
   if (membership.kind !== 'invited' && !isOperatorOf(room, caller.index))
     return refuse('not-an-operator', room.name);
 
+  const remaining = membership.kind === 'invited' ? afterInvitation(state, membership) : null;
   return done(
     membership.kind === 'invited' ? 'invitation-withdrawn' : 'unbanned',
     { subject: room.name, name: target.name },
-    [{ kind: 'setMembership', room: room.index, account: target.index, membership: null }],
+    [{ kind: 'setMembership', room: room.index, account: target.index, membership: remaining }],
   );
 }

@@ -4,7 +4,13 @@
  */
 
 import { changeNothing, defineInternalCommand } from '../rules/command.ts';
-import { roomLine, withdrawInvitations } from '../rules/rooms.ts';
+import {
+  afterInvitation,
+  isPassedOver,
+  rememberLeaving,
+  roomLine,
+  withdrawInvitations,
+} from '../rules/rooms.ts';
 import { account, flag, list, text, word, type ValueOf } from '../schema/field.ts';
 import { group } from '../schema/group.ts';
 import { accountIndex, type AccountIndex } from '../ids.ts';
@@ -131,7 +137,7 @@ function lowerRanks(
     const membership = membershipIn(state, room, member);
     if (person === undefined || membership === undefined) continue;
 
-    const changes = revocationChanges(room, person, membership, maxRank);
+    const changes = revocationChanges(state, room, person, membership, maxRank);
     memberChanges.push(...changes);
     if (changes.length > 0) changedNames.push(person.name);
     if (membership.kind === 'member' && maxRank === 'none') removed.add(member);
@@ -142,23 +148,41 @@ function lowerRanks(
 
 /** The changes that take from one account what exceeds `maxRank`. Empty if nothing does. */
 function revocationChanges(
+  state: ChatState,
   room: Readonly<Room>,
   person: { readonly index: AccountIndex; readonly name: string },
   membership: RoomMembership,
   maxRank: MaxRank,
 ): readonly Change[] {
   const removal = { kind: 'revokeMembership', room: room.index, account: person.index } as const;
-  if (membership.kind === 'invited') return maxRank === 'none' ? [removal] : [];
+  if (membership.kind === 'invited') {
+    if (maxRank !== 'none') return [];
+
+    // An earlier removal is stored again.
+    const remaining = afterInvitation(state, membership);
+    if (remaining === null) return [removal];
+    return [
+      removal,
+      { kind: 'setMembership', room: room.index, account: person.index, membership: remaining },
+    ];
+  }
+
   // A removed or banned user has no right to lose.
   if (membership.kind !== 'member') return [];
 
-  if (maxRank === 'none') return [roomLine(room.index, person, 'left', EVENT_AUTHOR.name), removal];
+  if (maxRank === 'none')
+    return [
+      roomLine(room.index, person, 'left', EVENT_AUTHOR.name),
+      removal,
+      ...rememberLeaving(state, room, person.index),
+    ];
   return demotionChanges(room, person, membership, maxRank === 'speaker');
 }
 
 /**
- * Returns the owner, or else the room operator or member who has been there longest and stays. If nobody
- * stays, the owner is kept, because a room is deleted when its last member leaves.
+ * Returns the owner, or else the room operator or member who has been there longest and stays.
+ * Deactivated members come last. If nobody stays, the owner is kept, because a room is deleted when its last
+ * member leaves.
  */
 function chooseOwner(
   state: ChatState,
@@ -176,9 +200,10 @@ function chooseOwner(
 
   // The account index breaks ties, because imported members share `since`, and the order of `memberships`
   // differs after a snapshot.
-  const [best] = candidates.toSorted(
+  const sorted = candidates.toSorted(
     (a, b) => a.priority - b.priority || a.since - b.since || a.index - b.index,
   );
+  const best = sorted.find(({ index }) => !isPassedOver(state, index)) ?? sorted[0];
   return best?.index ?? room.owner;
 }
 

@@ -7,6 +7,7 @@ import { defineCommand, isRefusal, refuse, type Decision } from '../rules/comman
 import {
   NO_LINE_MS,
   doneInRoom,
+  isPassedOver,
   latestLineMs,
   refuseHookBot,
   roomLine,
@@ -32,7 +33,7 @@ const MAX_NAME_LENGTH = 32;
 
 /**
  * Finds or creates the group conversation of these users and the caller. Adds the participants who are not
- * members, unless they block the caller.
+ * members, unless they block the caller or are deactivated.
  */
 export const openGroup = defineCommand('talk', {
   code: 71,
@@ -47,9 +48,17 @@ export const openGroup = defineCommand('talk', {
     // The same people always get the same conversation, in whatever order they are named.
     const participants = people.map(({ index }) => index).toSorted((a, b) => a - b);
     const existing = findGroup(state, participants);
+
+    // A conversation from before a deactivation still opens.
+    const deactivated = people.filter(({ index }) => isPassedOver(state, index));
+    if (existing === null && deactivated[0] !== undefined)
+      return refuse('is-deactivated', deactivated[0].name);
+
     const isMember = ({ index }: ReadonlyAccount): boolean =>
       existing !== null && memberOf(existing, index) !== null;
-    const toAdd = people.filter((it) => !isMember(it) && !isBlocked(state, it.index, caller.index));
+    const toAdd = people.filter(
+      (it) => !isMember(it) && !deactivated.includes(it) && !isBlocked(state, it.index, caller.index),
+    );
 
     // A new conversation is refused if only the caller is left to add, because all the other users block the
     // caller. The refusal names the first of them.

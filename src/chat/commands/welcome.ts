@@ -31,7 +31,7 @@ export const welcome = defineCommand('welcome', {
     const seenRooms = new Set<string | number>();
 
     for (const name of names) {
-      const roomCount = state.conversations.membershipsOf(caller.index, 'rooms') + joinedNames.length;
+      const roomCount = state.conversations.countChosenRooms(caller.index) + joinedNames.length;
       if (roomCount >= state.conversations.limits.roomsOfAccount) break;
 
       // Two names may resolve to the same room.

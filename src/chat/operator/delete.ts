@@ -23,11 +23,15 @@ export const deletePerson = defineOperatorCommand('delete', {
   toFields: ({ name }) => ({ name }),
   formatReply: ({ subject, webhooks, ownedRooms }) =>
     `Deleted the account ${subject}. Recipients keep its messages.` +
-    listOwnedRooms(`${subject} owned these rooms:`, ownedRooms, ({ address, owner, hasEnded }) => {
-      if (hasEnded) return `${address} is deleted, because it had no other members`;
-      return owner === null
-        ? `${address} passes to another member shortly, if it has one`
-        : `${address} now belongs to ${owner}`;
-    }) +
+    listOwnedRooms(
+      `${subject} owned these rooms:`,
+      ownedRooms,
+      ({ address, owner, ownerActive, hasEnded }) => {
+        if (hasEnded) return `${address} is deleted, because it had no other members`;
+        if (owner === null) return `${address} passes to another member shortly, if it has one`;
+        if (ownerActive) return `${address} now belongs to ${owner}`;
+        return `${address} now belongs to ${owner}, who is deactivated. To choose an active member: npx --no conclave rooms owner ${address.slice(1)} NAME`;
+      },
+    ) +
     webhookReminder(subject, webhooks),
 });

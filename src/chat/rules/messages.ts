@@ -10,6 +10,7 @@ import {
   isBlocked,
   memberOf,
   otherSide,
+  sideOf,
   type Block,
   type Conversation,
 } from '../state/conversation.ts';
@@ -108,7 +109,9 @@ export function rewrite<const Action extends string>(
 
   // Announce the change. A deleted direct message that still waits in a mailbox is not delivered any more.
   const line = { kind: announcement, sender: caller.index, from: caller.name, about: id, text: '' };
-  if (conversation.kind === 'pair') {
+  if (isThirdAuthor(state, conversation, caller.index)) {
+    changes.push({ kind: 'sendToBothSides', conversation: conversation.index, line });
+  } else if (conversation.kind === 'pair') {
     const other = otherSide(conversation, caller.index);
     changes.push({ kind: 'sendToDevices', to: other.account, line });
     if (newKind === 'deleted') changes.push({ kind: 'removeFromMailbox', from: other.account, message: id });
@@ -119,6 +122,17 @@ export function rewrite<const Action extends string>(
   const wallTimeMs = timeOfLine(state, state.conversations.lines.latestMs(conversation.index));
   return done(action, { subject: `${id}`, id: messageId(state.nextMessage), wallTimeMs }, changes);
 }
+
+/**
+ * Whether this is a direct conversation of two other accounts. An import can put a third account's lines
+ * there. Before version 8, that author is mistaken for the second side.
+ */
+const isThirdAuthor = (
+  { rules }: ChatState,
+  conversation: Readonly<Conversation>,
+  author: AccountIndex,
+): boolean =>
+  rules >= VERSION_WITH.editsInPlace && conversation.kind === 'pair' && sideOf(conversation, author) === null;
 
 /** Looks up a message that the caller wrote and that still has its text, or returns a refusal. */
 function findOwnMessage(
@@ -135,6 +149,10 @@ function findOwnMessage(
   const conversation = state.conversations.table.get(original.conversation);
   const isRoomGone = conversation?.kind === 'room' && conversation.members === 0;
   if (conversation === undefined || isRoomGone) return noMessage;
+
+  // A direct conversation ends in the same way, when both sides are deleted.
+  const isThird = isThirdAuthor(state, conversation, caller.index);
+  if (isThird && state.conversations.ended.includes(conversation.index)) return noMessage;
 
   // To an account that may not read it, the message does not exist.
   if (original.sender !== caller.index)
@@ -158,8 +176,11 @@ function refuseRewrite(
 ): Decision<never> | null {
   const isEdit = newKind === 'edited';
   if (conversation.kind === 'pair') {
-    const other = otherSide(conversation, caller.index);
-    return isEdit && isBlocked(state, other.account, caller.index) ? refuse('blocked-by', other.name) : null;
+    const readers = isThirdAuthor(state, conversation, caller.index)
+      ? [conversation.first, conversation.second]
+      : [otherSide(conversation, caller.index)];
+    const blocker = readers.find(({ account }) => isBlocked(state, account, caller.index));
+    return isEdit && blocker !== undefined ? refuse('blocked-by', blocker.name) : null;
   }
 
   if (memberOf(conversation, caller.index) === null) return refuse('not-a-member', conversation.name);

@@ -24,6 +24,8 @@ import {
   type Member,
   type Rank,
   type Room,
+  type RoomInvitation,
+  type RoomMembership,
 } from '../state/conversation.ts';
 import type { LineKind } from '../state/messages/message-codec.ts';
 import { findAccount } from '../state/people.ts';
@@ -127,6 +129,24 @@ export function leaveChanges(
   return changes;
 }
 
+/** The changes that record that a user has left a room, was removed, or has declined an invitation to it. */
+export const rememberLeaving = (
+  { rules }: ChatState,
+  room: Readonly<Room>,
+  account: AccountIndex,
+): readonly Change[] =>
+  // Nobody can be added to a group conversation.
+  rules >= VERSION_WITH.addedMembers && room.groupAccounts === null
+    ? [{ kind: 'addLeftRoom', account, room: room.index }]
+    : [];
+
+/**
+ * The invitee's record after the invitation is declined or withdrawn by hand; null for none. Before version
+ * 8, that also lifts an earlier removal.
+ */
+export const afterInvitation = ({ rules }: ChatState, invitation: RoomInvitation): RoomMembership | null =>
+  rules >= VERSION_WITH.lastingRemovals ? (withoutInvitation(invitation) ?? null) : null;
+
 /** The change that removes a webhook from a room. */
 export const removalOf = ({ account, room }: Pick<Hook, 'account' | 'room'>): Change => ({
   kind: 'removeHookBot',
@@ -197,6 +217,7 @@ export const removeMember = (
     : [
         ...withdrawInvitations(state, room, new Set([person.index])),
         ...leaveChanges(state, room, person, membership, caller.name),
+        ...rememberLeaving(state, room, person.index),
         // The user no longer receives the room's lines, so their devices are notified directly.
         {
           kind: 'sendToDevices',
@@ -219,6 +240,17 @@ export const refuseHookBot = (state: ChatState, { index, name }: ReadonlyAccount
   state.hooks.has(index) ? refuse('only-posts', name) : null;
 
 /**
+ * Whether the rules must neither choose nor accept this account where an active one is meant, because it is
+ * banned ("deactivated"). Before version 8, they treat it like any other.
+ */
+export const isPassedOver = ({ rules, people }: ChatState, account: AccountIndex): boolean =>
+  rules >= VERSION_WITH.activeAccountsOnly && people.personOf(account).ban !== null;
+
+/** The refusal for such an account; null for all others. */
+export const refuseDeactivated = (state: ChatState, account: ReadonlyAccount): Decision<never> | null =>
+  isPassedOver(state, account.index) ? refuse('is-deactivated', account.name) : null;
+
+/**
  * The refusal if the account cannot become the room's owner; null if it can. It must be a member, and neither
  * banned ("deactivated") nor a webhook's bot.
  */
@@ -233,14 +265,18 @@ export function refuseAsOwner(
 }
 
 /**
- * Chooses the next owner of the room. A deleted account leaves its rooms over several commands, and is listed
+ * Chooses the next owner of the room. A deactivated member inherits it only if no active one remains.
+ *
+ * A deleted account leaves its rooms over several commands, and is listed
  * in `departures` until then. Such an account is the last resort: when it leaves in turn, it can pass the
  * room on to a user who has joined meanwhile.
  */
 function nextOwnerOf(state: ChatState, room: Readonly<Room>): AccountIndex | null {
   const isDeleted = (account: AccountIndex): boolean => state.people.departures.has(account);
+  const isActive = (account: AccountIndex): boolean => !isDeleted(account) && !isPassedOver(state, account);
   return (
-    longestMember(state, room, (account, rank) => rank === 'operator' && !isDeleted(account)) ??
+    longestMember(state, room, (account, rank) => rank === 'operator' && isActive(account)) ??
+    longestMember(state, room, isActive) ??
     longestMember(state, room, (account) => !isDeleted(account)) ??
     longestMember(state, room, isDeleted)
   );
@@ -362,7 +398,7 @@ export function memberForOwner(
   const person = findAccount(state, name);
   if (person === undefined) return refuse('no-person', name);
   if (memberOf(room, person.index) === null) return refuse('no-member', person.name);
-  return refuseHookBot(state, person) ?? { room, person };
+  return refuseHookBot(state, person) ?? refuseDeactivated(state, person) ?? { room, person };
 }
 
 /** The refusal if the account cannot be in another room, or in another group conversation; null if it can. */
@@ -377,9 +413,14 @@ export function refuseIfTooManyRooms(
   if (kind === 'groups' && state.rules >= VERSION_WITH.groupLimitByCreator) return null;
 
   // Group conversations are counted apart from rooms, and have a higher limit.
-  const { roomsOfAccount } = state.conversations.limits;
+  const { conversations } = state;
+  const { roomsOfAccount } = conversations.limits;
   const limit = kind === 'rooms' ? roomsOfAccount : GROUPS_PER_ROOM * roomsOfAccount;
-  if (state.conversations.membershipsOf(caller.index, kind) < limit) return null;
+  const count =
+    kind === 'rooms'
+      ? conversations.countChosenRooms(caller.index)
+      : conversations.countGroupsOf(caller.index);
+  if (count < limit) return null;
   return refuse(kind === 'rooms' ? 'too-many-rooms-of-yours' : 'too-many-talks-of-yours', room, limit);
 }
 

@@ -113,6 +113,7 @@ export class ConversationBuilder {
     if (room.memberships.has(account)) throw new SnapshotError(`account ${account} is in ${room.name} twice`);
     room.memberships.set(account, membership);
     if (membership.kind === 'member') this.#state.conversations.countMember(room, account, 1);
+    this.#state.conversations.added.count(account, membership, 1);
     this.#state.hash.add(membershipFact(room.index, account, membership));
     this.#state.conversations.addForAccount(account, room.index);
   }

@@ -58,6 +58,7 @@ import {
 } from './containers/copy-on-write.ts';
 import { FileIndex, MessageMetadata, Pins, newReactionCache } from './message-metadata.ts';
 import { ActivityMarks, Picture } from './activity-marks-and-pictures.ts';
+import { LeftRooms } from './left-rooms.ts';
 import { MAX_EXEMPT_FACTOR } from './retention.ts';
 import { NewWebhooks } from './new-webhooks.ts';
 import { SpentUploads } from './spent-uploads.ts';
@@ -162,6 +163,7 @@ export class ChatState {
   readonly activityMarks = this.tables.ownedByAccount(ActivityMarks);
   readonly pictures = this.tables.ownedByAccount(Picture);
   readonly picturesByFile = this.pictures.indexedBy((it) => it.file.id);
+  readonly leftRooms = this.tables.ownedByAccount(LeftRooms);
   readonly spentUploads = new SpentUploads(this.tables);
   /** Derived: who is online. */
   readonly presence = new Presence();

@@ -33,6 +33,8 @@ import {
   type Conversation,
   type Room,
 } from './conversation.ts';
+import { AddedRooms } from './added-rooms.ts';
+import { addTo } from './containers/counts.ts';
 import { LineIndex } from './containers/message-lists.ts';
 import { HistoryUsage } from './history-usage.ts';
 import { accountOfShare, isWebhookShare, type Share } from './shares.ts';
@@ -136,6 +138,7 @@ export class ConversationTables implements ConversationScalars {
 
   readonly lines = new LineIndex();
   readonly history = new HistoryUsage();
+  readonly added = new AddedRooms();
   /** The cache of `protectedLines`, by a conversation's list of pins. An entry is freed with that list. */
   readonly protectedByPins = new WeakMap<readonly MessageId[], readonly MessageId[]>();
   readonly #pairs = new Map<number | string, ConversationIndex>();
@@ -233,9 +236,14 @@ export class ConversationTables implements ConversationScalars {
     return this.#groupsByCreator.get(account) ?? 0;
   }
 
-  /** The number of rooms, or of group conversations, that the account is a member of. */
-  membershipsOf(account: AccountIndex, kind: 'rooms' | 'groups'): number {
-    return kind === 'rooms' ? this.joinedRooms(account).length : (this.#joinedGroups.get(account) ?? 0);
+  /** The number of group conversations that the account is a member of. */
+  countGroupsOf(account: AccountIndex): number {
+    return this.#joinedGroups.get(account) ?? 0;
+  }
+
+  /** How many rooms count against `limits.roomsOfAccount`. Those that others added the account to do not. */
+  countChosenRooms(account: AccountIndex): number {
+    return this.joinedRooms(account).length - this.added.countOf(account);
   }
 
   /** The rooms that the account is a member of, without group conversations. In no particular order. */
@@ -309,10 +317,15 @@ export class ConversationTables implements ConversationScalars {
     return this.#owners[conversation] === PAIR;
   }
 
-  /** How many of the account's rooms it owns. */
+  /**
+   * How many rooms count against the account's quota as their owner. A room whose owner has not opened it
+   * counts against the user who added that owner. Otherwise one user could pass rooms on to others, and so
+   * use up their quotas and evade their own.
+   */
   countOwnedBy(account: AccountIndex): number {
-    let owned = 0;
-    for (const index of this.of(account)) if (this.#owners[index] === account) owned += 1;
+    let owned = this.added.countPassedOnBy(account);
+    for (const index of this.of(account))
+      if (this.#owners[index] === account && !this.added.hasUnawareOwner(index)) owned += 1;
     return owned;
   }
 
@@ -321,6 +334,7 @@ export class ConversationTables implements ConversationScalars {
     if (it.index >= this.#owners.length)
       this.#owners = copyIntoLarger(this.#owners, new Float64Array(2 * it.index));
     this.#owners[it.index] = it.kind === 'room' ? it.owner : PAIR;
+    if (it.kind === 'room') this.added.indexOwner(it);
   }
 
   /** Adds the conversation to the lookup indexes. */
@@ -482,12 +496,6 @@ function scanFor(list: readonly ConversationIndex[], conversation: ConversationI
 function counted(list: readonly ConversationIndex[]): readonly ConversationIndex[] {
   countCopy(list.length);
   return list;
-}
-
-function addTo<Key>(counts: Map<Key, number>, key: Key, delta: number): void {
-  const count = (counts.get(key) ?? 0) + delta;
-  if (count === 0) counts.delete(key);
-  else counts.set(key, count);
 }
 
 /**

@@ -117,8 +117,10 @@ export const membershipField = oneOf('membership', {
     speaks: addedWithDefault(false, flag),
     /** From this message on, other users' messages are marked unread again; 0: only `readUpTo` applies. */
     unreadFrom: addedWithDefault(0, messageOrNone),
-    /** The user whose invitation the member accepted. */
+    /** The user whose invitation the member accepted, or who added the member. */
     invitedBy: added(account),
+    /** Set if the member was added. The room is `unopened` until the member reads it or writes there. */
+    addition: added(word('unopened', 'opened')),
   },
   invited: {
     by: added(account),
@@ -290,11 +292,15 @@ export function inviterOf(membership: RoomMembership | undefined): AccountIndex 
   return membership?.kind === 'invited' ? membership.by : undefined;
 }
 
-type RoomInvitation = Extract<RoomMembership, { readonly kind: 'invited' }>;
+export type RoomInvitation = Extract<RoomMembership, { readonly kind: 'invited' }>;
 
 /** The invitee's status once the invitation is withdrawn; undefined for none. */
 export const withoutInvitation = ({ wasBarred }: RoomInvitation): RoomMembership | undefined =>
   wasBarred === true ? { kind: 'barred' } : undefined;
+
+/** Whether the account was removed from the room, and has not been a member since. It may be invited. */
+export const isBarred = (membership: RoomMembership | undefined): boolean =>
+  membership?.kind === 'invited' ? membership.wasBarred === true : membership?.kind === 'barred';
 
 /**
  * The account's status in the room. An invitation is void if its sender has been banned or deleted since.
@@ -492,7 +498,7 @@ export const conversationLimits = group('conversationLimits', {
   rooms: whole,
   /** Members of one room. The same number of further accounts may be invited or barred. */
   roomMembers: whole,
-  /** Rooms that one account is in. */
+  /** Rooms that one account has joined. It can be added to the same number of further rooms. */
   roomsOfAccount: whole,
   /** Accounts that one account blocks. */
   blocked: whole,

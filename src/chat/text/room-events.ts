@@ -4,6 +4,7 @@
  */
 const SENTENCES = {
   renamed: 'renamed {from} to {to}',
+  added: 'added {name} to the room',
   'made-operator': 'made {name} an operator',
   'made-member': 'made {name} a member like others',
   opened: 'opened the room to everybody',

@@ -101,6 +101,10 @@ export interface RoomSummary {
   readonly displayName?: string | undefined;
   /** Who sent the caller's open invitation, if that is known. */
   readonly invitedBy?: string | undefined;
+  /** Who added the caller to the room, if that account still exists. */
+  readonly addedBy?: string | undefined;
+  /** Set if the caller was added to the room, and has neither read it nor written there. */
+  readonly isUnopened?: true | undefined;
   /** Whether the room is open to everyone, or by invitation only. */
   readonly entry: RoomEntry;
   /** Whether new members see the room's earlier history. */

@@ -40,6 +40,7 @@ import { searchPage, type SearchPage, type SearchQuery } from './search-views.ts
 import {
   accessByName,
   hooksIn,
+  leftRoomsOf,
   lookAlikeRoom,
   memberByName,
   membersOf,
@@ -339,6 +340,11 @@ export class ConversationViews {
   /** The names of the rooms that the account is a member of, in no particular order. */
   roomNamesOf(account: AccountIndex): readonly string[] {
     return roomNamesOf(this.#state, account);
+  }
+
+  /** The names of the visible rooms that the account has left, and to which it can only be invited. */
+  leftRooms(account: AccountIndex): Pausing<readonly string[]> {
+    return leftRoomsOf(this.#state, account);
   }
 
   /** One room, by its current or previous name. Null if it does not exist or is hidden from the account. */

@@ -196,6 +196,8 @@ function roomLineForProgram(room: RoomSummary): string {
   if (topics !== 'all') fields += `;topics=${topics}`;
   if (speaks) fields += ';speaks=yes';
   fields += participantsField(room) + displayField(room) + fieldIf('by', room.invitedBy);
+  fields += fieldIf('added', room.addedBy);
+  if (room.isUnopened) fields += ';opened=no';
 
   return `${name}|${fields}|${encodeDeviceText(topic)}`;
 }
@@ -208,6 +210,7 @@ function roomLineForPerson(room: RoomSummary): string {
   let words = `${kindText}, ${members} in it`;
   words += rank === null ? OWN_ROLE[role] : OWN_RANK[rank];
   if (invitedBy !== undefined) words += ` by ${invitedBy}`;
+  if (room.addedBy !== undefined) words += `, added by ${room.addedBy}`;
   words += WRITERS[writes];
   if (writes === 'operators' && speaks) words += ', and you';
   if (topic !== '') words += `: ${singleLineText(topic)}`;

@@ -72,7 +72,9 @@ export interface RoomListing {
 /** How many rooms a user owned, and what has become of the first ones. */
 export interface OwnedRooms {
   readonly count: number;
-  readonly first: readonly (Pick<RoomListing, 'address' | 'owner'> & { readonly hasEnded: boolean })[];
+  readonly first: readonly (Pick<RoomListing, 'address' | 'owner' | 'ownerActive'> & {
+    readonly hasEnded: boolean;
+  })[];
 }
 
 /** How many accounts have no single sign-on identity, and the names of the oldest ones. */
@@ -290,7 +292,12 @@ export class PeopleViews {
     const first = addresses.slice(0, MAX_NAMED).map((address) => {
       const index = this.#state.conversations.findRoom(address);
       const room = index === undefined ? null : this.roomAt(index);
-      return { address, owner: room?.owner ?? null, hasEnded: room === null };
+      return {
+        address,
+        owner: room?.owner ?? null,
+        ownerActive: room?.ownerActive ?? false,
+        hasEnded: room === null,
+      };
     });
     return { count: addresses.length, first };
   }

@@ -13,6 +13,7 @@ import {
   isOperatorOf,
   memberOf,
   membershipIn,
+  type Member,
   type RoomMembership,
   type Room,
 } from '../state/conversation.ts';
@@ -154,13 +155,16 @@ function summaryFor(state: ChatState, room: Readonly<Room>, account: AccountInde
   if (role === 'none' && entry === 'invited') return null;
 
   countEntries(SUMMARY_UNITS);
-  const speaks = memberOf(room, account)?.speaks ?? false;
+  const member = memberOf(room, account);
+  const speaks = member?.speaks ?? false;
   const rank = rankIn(room, account);
 
   const summary = {
     name,
     displayName: room.displayName === '' ? undefined : room.displayName,
     invitedBy: inviterOf(state, membershipIn(state, room, account)),
+    addedBy: adderOf(state, member),
+    isUnopened: member?.addition === 'unopened' || undefined,
     entry,
     shows,
     members,
@@ -195,6 +199,23 @@ const inviterOf = ({ accounts }: ChatState, membership: RoomMembership | undefin
   membership?.kind === 'invited' && membership.by !== undefined
     ? accounts.get(membership.by)?.name
     : undefined;
+
+const adderOf = ({ accounts }: ChatState, member: Member | null): string | undefined =>
+  member?.addition !== undefined && member.invitedBy !== undefined
+    ? accounts.get(member.invitedBy)?.name
+    : undefined;
+
+/**
+ * The names of the recorded rooms that the account has left, declined or was removed from. Those that are
+ * hidden from it now are omitted, because they may have been renamed since.
+ */
+export const leftRoomsOf = (state: ChatState, account: AccountIndex): Pausing<readonly string[]> =>
+  mapInSteps(state.leftRooms.get(account)?.rooms ?? [], (index) => {
+    const room = state.conversations.table.get(index);
+    return room?.kind === 'room' && room.members > 0
+      ? (summaryFor(state, room, account)?.name ?? null)
+      : null;
+  });
 
 /** The other participants of a group conversation who still have an account. Null for an ordinary room. */
 export const participantsIn = (

@@ -10,6 +10,7 @@
 
 import type { Pausing } from '../../base/cold-store.ts';
 import type { MessageId } from '../../chat/ids.ts';
+import { roomEventIn } from '../../chat/text/room-events.ts';
 import type { Line } from '../../chat/views/conversation-types.ts';
 import { readView } from './commands/command.ts';
 import type { IrcSession } from './session.ts';
@@ -35,6 +36,7 @@ export interface Range {
 class MissedLines {
   /** The IDs of the messages, oldest first, by the name of their conversation. */
   readonly byConversation = new Map<string, MessageId[]>();
+  /** The IDs of the lines that invite the user to a room, or report who added them to one. */
   readonly invitations: MessageId[] = [];
   readonly #mailbox: ReadonlySet<MessageId>;
   readonly #isWholeRangeScanned: boolean;
@@ -90,11 +92,13 @@ export function* findMissedLines(session: IrcSession, { after, upTo }: Range): P
     const { lines } = yield* views.loadLines(account, from, { max: PAGE, of: 'all', scanBudget: Infinity });
     session.chargeWork(WORK_PER_LINE * lines.length);
 
-    for (const { id, conversation, kind, about } of lines) {
+    for (const { id, conversation, kind, about, text } of lines) {
       if (id > upTo) continue;
       // A scanned message already has its edited text, so only edits of older messages (`about`) are shown.
       const editsOlderMessage = kind === 'edit' && about <= scanAfter;
-      if (kind === 'invitation') missed.invitations.push(id);
+      const event = kind === 'room' ? roomEventIn(text) : null;
+      const addsUser = event?.kind === 'added' && session.isMe(event.name);
+      if (kind === 'invitation' || addsUser) missed.invitations.push(id);
       else if (isMessage(kind) || editsOlderMessage) missed.addMessage(conversation, id);
     }
 

@@ -113,6 +113,11 @@ const ACTIONS = {
     const target = { room: to, name: chat.person(at) };
     chat.eve(at % 2 === 0 ? { kind: 'invite', ...target } : { kind: 'rank', ...target, rank: 'banned' });
   },
+  'additions and removals'({ chat, to, at }) {
+    const target = { room: to, name: chat.person(at) };
+    chat.eve({ kind: 'add', ...target });
+    if (at % 2 === 1) chat.eve({ kind: 'remove', ...target });
+  },
   'a crowd that joins and reacts'({ chat, to, text, at }) {
     chat.write(to, text);
     const message = chat.oldMessage(to, Math.floor(at / REACTIONS_PER_MESSAGE));

@@ -61,6 +61,7 @@ const CONVERSATION_VIEWS = {
     views.page(account, place, { direction: 'before', from: id, max: PAGE }, PAGE),
   roomCount: ({ views, account }) => views.roomCount(account),
   roomNamesOf: ({ views, account }) => views.roomNamesOf(account),
+  leftRooms: ({ views, account }) => views.leftRooms(account),
   roomIndex: ({ views, account, place }) => views.roomIndex(account, place),
   readUpTo: ({ views, account, place }) => views.readUpTo(account, place),
   originOf: ({ views, account, id }) => views.originOf(account, id),

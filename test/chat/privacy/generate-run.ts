@@ -8,6 +8,7 @@ import { LOGGED_COMMANDS, type CommandBody } from '../../../src/chat/commands/in
 import { messageId, type AccountIndex, type MessageId } from '../../../src/chat/ids.ts';
 import { DEFAULT_CONVERSATION_LIMITS, type Room } from '../../../src/chat/state/conversation.ts';
 import { botOf } from '../../../src/chat/state/settings-and-hooks.ts';
+import { VERSION_WITH } from '../../../src/chat/version-table.ts';
 import { ADMINISTRATION_LISTS } from '../../../src/chat/views/administration.ts';
 import { NEXT } from '../../support/next-rules.ts';
 import { AllCommands } from '../all-commands.ts';
@@ -435,7 +436,10 @@ class Script {
     if (change !== 'join' && change !== 'invite') return;
     if (target.memberships.get(this.#accountOf(name))?.kind === 'banned')
       this.#command(owner, { kind: 'rank', room, name, rank: 'none' });
-    this.#command(owner, { kind: 'invite', room, name });
+    // An observer who has left the room is only invited by `add`.
+    const isAdded =
+      change === 'join' && this.#chat.machine.rulesVersion >= VERSION_WITH.addedMembers && dice.oneIn(2);
+    this.#command(owner, { kind: isAdded ? 'add' : 'invite', room, name });
     if (change === 'join') this.#command(name, { kind: 'join', room });
   }
 

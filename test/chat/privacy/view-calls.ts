@@ -128,6 +128,7 @@ const CONVERSATION_CALLS: Calls<ConversationViews> = {
     indexes.map((it) => finish(views.loadMarks(account, it))),
   membersInSteps: (views, { account, room, finish }) => finish(views.membersInSteps(account, room)),
   outsidersInSteps: (views, { account, room, finish }) => finish(views.outsidersInSteps(account, room)),
+  leftRooms: (views, { account, finish }) => finish(views.leftRooms(account)),
   blockedInSteps: (views, { account, finish }) => finish(views.blockedInSteps(account)),
   onlineInSteps: (views, { finish }) => finish(views.onlineInSteps()),
   accountName: (views, { other }) => views.accountName(other),

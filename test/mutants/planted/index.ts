@@ -1,6 +1,7 @@
 import type { Mutant } from '../mutant.ts';
 import { accountBugs } from './accounts.ts';
 import { activityBuildBugs } from './activity-build.ts';
+import { addedMemberBugs } from './added-members.ts';
 import { administratorBugs } from './administrators.ts';
 import { bootstrapBugs } from './bootstrap.ts';
 import { cacheBugs } from './caches.ts';
@@ -79,6 +80,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...queueBugs,
   ...connectionBugs,
   ...rankBugs,
+  ...addedMemberBugs,
   ...moderationAndImportBugs,
   ...threadRoomAndProfileBugs,
   ...webhookAndPushBugs,

@@ -88,6 +88,15 @@ function roomLine(stream: Stream, state: ReferenceState, sender: RefAccount, nam
   const roll = stream.next();
   if (roll < 0.15) return `leave|${name}`;
   if (roll < 0.18) return `hook|${name}|alerts|${HOOK_CODES[0]}`;
+  if (state.conversations?.hasVersion8 === true && stream.chance(0.3)) {
+    const hasLeft = ({ index }: RefAccount): boolean => room.leavers.has(index);
+    return stream.pick([
+      `add|${name}|${where((it) => !isMember(room, it))}`,
+      `add|${name}|${where((it) => !isMember(room, it) && !hasLeft(it))}`,
+      `rank|${name}|${where((it) => statusOf(it) === 'invited' && hasLeft(it))}|none`,
+      `${stream.pick(['add', 'invite', 'owner'])}|${name}|${where(isBanned)}`,
+    ]);
+  }
   if (roll < 0.5 || room.owner !== sender.index)
     return `invite|${name}|${where((it) => statusOf(it) === undefined || statusOf(it) === 'barred')}`;
   const inviter = where((it) => it !== sender && isMember(room, it) && hasInvited(room, it));

@@ -19,6 +19,7 @@ import { administrationLine } from './administration-workload.ts';
 import { richPost, webhookLine } from './webhook-workload.ts';
 import {
   certainAccount,
+  additionLine,
   certainLine,
   deviceAccount,
   deviceLine,
@@ -211,6 +212,7 @@ export class HelloClient {
     if (this.kind === 'certain') return certainLine(stream, plan.certainClients, texts);
 
     if (this.kind === 'device') {
+      if (this.#world.hasVersion8 && stream.chance(0.05)) return additionLine(stream);
       if (hasVersion5 && stream.chance(0.3)) return version5Line(stream, texts, this.#own, this.#seen);
       if (hasVersion4 && stream.chance(0.4)) return version4Line(stream, texts, this.#own, this.#seen);
       return deviceLine(stream, plan.certainClients, texts, this.#own);

@@ -276,6 +276,10 @@ export function version6Line(
   return personalLine(stream);
 }
 
+/** A device adds the other devices' account or a shared one to a room, as version 8 allows. */
+export const additionLine = (stream: Stream): string =>
+  `add|${stream.pick(['#hall', '#den'])}|${stream.chance(0.7) ? deviceAccount(stream.below(2)) : wildAccount(stream)}`;
+
 /** A random ID of an uploaded file. */
 export const newFile = (stream: Stream): string => Buffer.from(stream.bytes(16)).toString('hex');
 

@@ -55,7 +55,7 @@ export class AccountRecordChecks {
   }
 }
 
-/** The feature of version 6 or 7 that a command uses, or null. */
+/** The feature of version 6 or later that a command uses, or null. */
 function featureOf(body: CommandBody): string | null {
   if (body.kind === 'administer') return `admin-${body.action.kind}`;
   if (body.kind === 'post' && body.parts !== undefined) return 'post-files';
@@ -65,7 +65,7 @@ function featureOf(body: CommandBody): string | null {
   if (body.kind === 'profile') return /^(until|hours)$/.test(body.part) ? body.part : null;
   if (body.kind === 'room') return body.setting === 'display' ? 'display' : null;
   if (body.kind === 'found') return body.displayName === undefined ? null : 'found-as';
-  return /^(comment|files|activity-read|mute|picture|invitation|depart|revoke-imported)$/.test(body.kind)
+  return /^(comment|files|activity-read|mute|picture|invitation|depart|revoke-imported|add)$/.test(body.kind)
     ? body.kind
     : null;
 }

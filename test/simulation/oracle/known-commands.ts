@@ -28,6 +28,7 @@ const SINCE_VERSION = {
   ...introducedIn(5, ['bring', 'bring-people', 'unbring', 'rest']),
   ...introducedIn(6, ['comment', 'files', 'depart', 'revoke-imported']),
   ...introducedIn(7, ['administer', 'delete-before']),
+  ...introducedIn(8, ['add']),
 };
 type Known = Extract<CommandBody, { readonly kind: keyof typeof SINCE_VERSION }>;
 

@@ -7,7 +7,7 @@ import { devicesOf, emptyFor } from './reference-mailboxes.ts';
 import { isOnline } from './reference-reading.ts';
 import { endPairs, leaveAllRooms } from './reference-rooms.ts';
 import { clientOf, endSession } from './reference-sessions.ts';
-import type { ReferenceConversations } from './reference-conversations.ts';
+import { additionOf, type ReferenceConversations } from './reference-conversations.ts';
 
 type Of<Kind> = Extract<CommandBody, { readonly kind: Kind }>;
 
@@ -58,7 +58,11 @@ export class ReferenceQuotas {
 
   /** The refusal if the account owns too many rooms. The quota shrinks as the room limit nears. */
   tooManyRooms(account: number, name: string): ChatResult | null {
-    const owned = this.#conversations.rooms.filter(({ owner }) => owner === account).length;
+    // A room that its owner has not opened counts against the user who added that owner.
+    const owned = this.#conversations.rooms.filter((room) => {
+      const addition = additionOf(room, room.owner);
+      return (addition?.isOpened === false ? addition.by : room.owner) === account;
+    }).length;
     const left =
       this.#conversations.limits.rooms - this.#conversations.rooms.filter(({ of }) => of === null).length;
     return owned > 0 && owned >= left ** 2 / 4 / this.#conversations.limits.rooms

@@ -67,6 +67,8 @@ export interface RefRoom extends Common {
    * leave the room.
    */
   readonly voided: Map<number, number>;
+  /** The accounts that have left, declined or were removed, from version 8 of the rules on. */
+  readonly leavers: Set<number>;
 }
 
 export type RefMembership =
@@ -81,6 +83,8 @@ export type RefMembership =
       rank: 'member' | 'operator';
       /** Whether the member may write in a room where only operators write. */
       speaks: boolean;
+      /** Set if the member was added, from version 8 of the rules on. */
+      readonly addition?: { readonly by: number; isOpened: boolean };
     }
   /** `by`: who sent the invitation, from version 6 of the rules on. */
   | { readonly kind: 'invited'; readonly by?: number; readonly wasBarred?: boolean }
@@ -102,6 +106,18 @@ const CLOCK_TOLERANCE_MS = 5_000;
 
 /** Names fold only the letters A to Z. */
 const folded = (name: string): string => name.replaceAll(/[A-Z]/g, (it) => it.toLowerCase());
+
+/** Who added the account to the room, and whether it has opened the room; undefined if it was not added. */
+export function additionOf(conversation: RefConversation, account: number) {
+  const membership = conversation.kind === 'room' ? conversation.memberships.get(account) : undefined;
+  return membership?.kind === 'member' ? membership.addition : undefined;
+}
+
+/** An added member opens a room by reading it, or by writing there. */
+export function markOpened(conversation: RefConversation, account: number): void {
+  const addition = additionOf(conversation, account);
+  if (addition !== undefined) addition.isOpened = true;
+}
 
 export type NewRefLine = Pick<RefLine, 'sender' | 'from' | 'kind' | 'about' | 'text'>;
 
@@ -184,6 +200,11 @@ export class ReferenceConversations {
     return this.all.filter((it) => it.kind === 'room' && it.status === 'living') as RefRoom[];
   }
 
+  /** Whether the rules pass over this account, because it is deactivated. They do from version 8 on. */
+  isPassedOver(account: number): boolean {
+    return this.hasVersion8 && (this.#state.accounts.get(account)?.bannedBy ?? null) !== null;
+  }
+
   /** The ID of the next line. */
   get nextLine(): number {
     return this.#state.messages.length + 1;
@@ -224,10 +245,12 @@ export class ReferenceConversations {
   /** `waitsFor`: the account whose mailbox it belongs in; 0 for none. */
   add(
     conversation: RefConversation,
-    line: NewRefLine,
+    { isImported = false, ...line }: NewRefLine & { readonly isImported?: boolean },
     waitsFor = 0,
     atMs = this.timeIn(conversation),
   ): RefLine {
+    if (!isImported && ['text', 'notice'].includes(line.kind)) markOpened(conversation, line.sender);
+
     const id = (this.#state.messages.length + 1) as MessageId;
     // The line that announces a deletion counts against the same share as its message.
     const deleted = line.kind === 'deletion' ? this.lines.get(line.about) : undefined;

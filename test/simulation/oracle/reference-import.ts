@@ -6,7 +6,7 @@ import { plainText } from '../../../src/chat/bytes/byte-writer.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { noteReader } from './reference-reading.ts';
-import { newRoom, addRoomLine, withdrawInvitations } from './reference-rooms.ts';
+import { newRoom, addRoomLine, endInvitation, noteLeaver, withdrawInvitations } from './reference-rooms.ts';
 import type { ReferenceState } from './reference-state.ts';
 import type { RefConversation, RefRoom, ReferenceConversations } from './reference-conversations.ts';
 
@@ -56,7 +56,8 @@ export function importLines(
   const lineOf = ({ by, kind, text }: ImportCommand['lines'][number]) => {
     const { account = 0, name = '' } = authors[by] ?? {};
     const author = state.accounts.get(account);
-    return { kind, sender: author?.index ?? 0, from: author?.name ?? name, about: 0, text: plainText(text) };
+    const line = { kind, sender: author?.index ?? 0, from: author?.name ?? name, about: 0 };
+    return { ...line, text: plainText(text), isImported: true };
   };
 
   // Lines of a newer export are appended at the end, after whatever was written here.
@@ -149,8 +150,9 @@ export function revokeImported(
     if (room.memberships.get(person.index)?.kind === 'member') {
       addRoomLine(conversations, room, person, 'left', OPERATOR);
       withdrawInvitations(conversations, room, person.index);
-    }
-    room.memberships.delete(person.index);
+      noteLeaver(conversations, room, person.index);
+      room.memberships.delete(person.index);
+    } else endInvitation(conversations, room, person.index);
   }
 
   // If the owner was removed, the longest-serving room operator takes over, or else a member.
@@ -161,7 +163,9 @@ export function revokeImported(
         : [],
     );
     const byAge = people.sort((a, b) => a.since - b.since || a.account - b.account);
-    room.owner = (byAge.find(({ rank }) => rank === 'operator') ?? byAge[0])?.account ?? 0;
+    const active = byAge.filter(({ account }) => !conversations.isPassedOver(account));
+    const heirs = active.length > 0 ? active : byAge;
+    room.owner = (heirs.find(({ rank }) => rank === 'operator') ?? heirs[0])?.account ?? 0;
   }
 
   if (closes && room.entry === 'open') {
@@ -203,5 +207,6 @@ function open(
     room.memberships.set(account, { kind: 'member', ...marks, rank: 'member', speaks: false });
     noteReader(conversations, account);
   }
-  if (!isOpen) Object.assign(room, { owner: coming[0]?.account, entry, writes });
+  const owner = coming.find(({ account }) => !conversations.isPassedOver(account)) ?? coming[0];
+  if (!isOpen) Object.assign(room, { owner: owner?.account, entry, writes });
 }

@@ -4,6 +4,7 @@ import { refused } from './reference-accounts.ts';
 import { noteReader } from './reference-reading.ts';
 import {
   done,
+  endInvitation,
   enter,
   rankRefusal,
   createRoom,
@@ -166,6 +167,8 @@ function rank(
     if (membership?.kind !== 'member') return refused('no-member', person.name);
     if (conversations.hooks.has(person.index)) return refused('only-posts', person.name);
     if (room.owner === person.index) return refused('owns-the-room', person.name);
+    if (wanted !== 'member' && conversations.isPassedOver(person.index))
+      return refused('is-deactivated', person.name);
 
     const action = `made-${wanted}`;
     const announce = (words: string): ChatResult =>
@@ -189,7 +192,8 @@ function rank(
     if (membership.kind === 'member') return refused('member-already', person.name);
     const isInvited = membership.kind === 'invited';
     if (!isInvited && !isOperatorOf(room, sender.index)) return refused('not-an-operator', room.name);
-    room.memberships.delete(person.index);
+    if (isInvited) endInvitation(conversations, room, person.index);
+    else room.memberships.delete(person.index);
     return done(isInvited ? 'invitation-withdrawn' : 'unbanned', room.name, person.name, null);
   }
 
@@ -231,8 +235,11 @@ function openGroupConversation(
   const people = [sender, ...others];
   const of = people.map(({ index }) => index).sort((a, b) => a - b);
   const known = conversations.rooms.find((it) => it.of?.join() === of.join());
+  const deactivated = people.find(({ index }) => conversations.isPassedOver(index));
+  if (known === undefined && deactivated !== undefined) return refused('is-deactivated', deactivated.name);
   const missing = people.filter(
     (it) =>
+      !conversations.isPassedOver(it.index) &&
       known?.memberships.get(it.index)?.kind !== 'member' &&
       !isBlockedBy(conversations, it.index, sender.index),
   );

@@ -252,12 +252,15 @@ export function roomsFor(
       const { name, entry, shows, topic, writes, topics } = it;
       const membership = it.memberships.get(account);
       const speaks = membership?.kind === 'member' && membership.speaks;
+      const addition = membership?.kind === 'member' ? membership.addition : undefined;
       const rights = { writes, topics, speaks, talk: otherParticipants(state, it, account) };
       const members = [...it.memberships.values()].filter(({ kind }) => kind === 'member').length;
       return {
         name,
         displayName: it.displayName || undefined,
         invitedBy: membership?.kind === 'invited' ? state.accounts.get(membership.by ?? 0)?.name : undefined,
+        addedBy: state.accounts.get(addition?.by ?? 0)?.name,
+        isUnopened: addition?.isOpened === false || undefined,
         entry,
         shows,
         members,

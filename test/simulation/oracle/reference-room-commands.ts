@@ -1,6 +1,7 @@
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { MessageId } from '../../../src/chat/ids.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
+import { add } from './reference-additions.ts';
 import { takeBack } from './reference-mailboxes.ts';
 import { conversationCalled, knowsOf, messageFor, otherSide } from './reference-reading.ts';
 import {
@@ -8,8 +9,11 @@ import {
   asRoomOperator,
   done,
   createRoom,
+  endInvitation,
   inRoom,
   invite,
+  noteLeaver,
+  withInvitee,
   isBlockedBy,
   storeFullRefusal,
   isOperatorOf,
@@ -21,7 +25,7 @@ import {
   writeRefusal,
 } from './reference-rooms.ts';
 import type { RefAccount, ReferenceState } from './reference-state.ts';
-import type { RefLine, ReferenceConversations } from './reference-conversations.ts';
+import { markOpened, type RefLine, type ReferenceConversations } from './reference-conversations.ts';
 
 type RoomCommand = Extract<
   CommandBody,
@@ -32,6 +36,7 @@ type RoomCommand = Extract<
       | 'leave'
       | 'topic'
       | 'invite'
+      | 'add'
       | 'remove'
       | 'hand-on'
       | 'edit'
@@ -61,7 +66,8 @@ export function executeRoomCommand(
     case 'leave': {
       const room = !conversations.hasVersion4 ? undefined : conversations.roomCalled(body.room);
       if (room?.memberships.get(sender.index)?.kind === 'invited') {
-        room.memberships.delete(sender.index);
+        endInvitation(conversations, room, sender.index);
+        noteLeaver(conversations, room, sender.index);
         return done('declined', room.name, '', null);
       }
       return inRoom(conversations, sender, body.room, (room) =>
@@ -86,10 +92,13 @@ export function executeRoomCommand(
         })
       );
     case 'invite':
+    case 'add':
       return (
         full ??
         inRoom(conversations, sender, body.room, (room) =>
-          invite(state, conversations, room, sender, body.name),
+          withInvitee(state, conversations, room, sender, body.name, (person) =>
+            (body.kind === 'add' ? add : invite)(conversations, room, sender, person),
+          ),
         )
       );
     case 'remove':
@@ -124,6 +133,7 @@ export function executeRoomCommand(
       const mark =
         there.kind === 'pair' ? there.people.get(sender.index) : there.memberships.get(sender.index);
       if (mark === undefined || !('read' in mark)) return refused('not-a-member', body.conversation);
+      markOpened(there, sender.index);
       const upTo = Math.min(body.message, last);
       if (upTo > mark.read || body.seen) mark.unread = 0;
       mark.read = Math.max(mark.read, upTo);
@@ -168,8 +178,13 @@ function rewrite(
   const silence = conversation.kind === 'room' && as === 'edited' ? writeRefusal(conversation, sender) : null;
   if (silence !== null) return silence;
   if (conversation.kind === 'pair' && as === 'edited') {
-    const [other, { name }] = otherSide(conversation, sender.index);
-    if (isBlockedBy(conversations, other, sender.index)) return refused('blocked-by', name);
+    // An import can put lines of a third account into a direct conversation. Both sides then read its edits.
+    const isThird = conversations.hasVersion8 && !conversation.people.has(sender.index);
+    const readers = isThird
+      ? [...conversation.people].sort(([a], [b]) => a - b)
+      : [otherSide(conversation, sender.index)];
+    for (const [other, { name }] of readers)
+      if (isBlockedBy(conversations, other, sender.index)) return refused('blocked-by', name);
   }
 
   // An edited notice stays a notice.

@@ -4,7 +4,13 @@ import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { ChatResult, Refusal } from '../../../src/chat/state/result.ts';
 import type { RefAccount, ReferenceState } from './reference-state.ts';
 import { noteReader } from './reference-reading.ts';
-import type { RefLine, RefMembership, RefRoom, ReferenceConversations } from './reference-conversations.ts';
+import {
+  additionOf,
+  type RefLine,
+  type RefMembership,
+  type RefRoom,
+  type ReferenceConversations,
+} from './reference-conversations.ts';
 
 export const refused = (why: Refusal, subject: string, limit = 0): ChatResult => ({
   kind: 'refused',
@@ -110,6 +116,19 @@ export function withdrawInvitations(
   return strangers;
 }
 
+/** Ends an invitation that is declined or withdrawn by hand. From version 8 on, an earlier removal stays. */
+export function endInvitation({ hasVersion8 }: ReferenceConversations, room: RefRoom, invitee: number): void {
+  const it = room.memberships.get(invitee);
+  if (hasVersion8 && it?.kind === 'invited' && it.wasBarred === true)
+    room.memberships.set(invitee, { kind: 'barred' });
+  else room.memberships.delete(invitee);
+}
+
+/** The model remembers every leaver. The real machine does the same for an account's first 256 rooms. */
+export function noteLeaver({ hasVersion8 }: ReferenceConversations, room: RefRoom, account: number): void {
+  if (hasVersion8) room.leavers.add(account);
+}
+
 /** Voids the invitations of a banned or deleted account. */
 export function voidInvitations(conversations: ReferenceConversations, inviter: number): void {
   for (const room of conversations.rooms)
@@ -162,7 +181,7 @@ function notifyRemoved(
   });
 }
 
-const membersOf = (room: RefRoom) =>
+export const membersOf = (room: RefRoom) =>
   [...room.memberships].flatMap(([account, membership]) =>
     membership.kind === 'member' ? [{ account, ...membership }] : [],
   );
@@ -224,6 +243,7 @@ export function asOwner(
     if (person === undefined) return refused('no-person', name);
     if (room.memberships.get(person.index)?.kind !== 'member') return refused('no-member', person.name);
     if (conversations.hooks.has(person.index)) return refused('only-posts', person.name);
+    if (conversations.isPassedOver(person.index)) return refused('is-deactivated', person.name);
     return then(room, person);
   });
 }
@@ -243,7 +263,10 @@ function tooManyRooms(
 ): ChatResult | null {
   const limit = conversations.limits.roomsOfAccount;
   const joinedRooms = conversations.rooms.filter(
-    (it) => it.of === null && it.memberships.get(sender.index)?.kind === 'member',
+    (it) =>
+      it.of === null &&
+      it.memberships.get(sender.index)?.kind === 'member' &&
+      additionOf(it, sender.index) === undefined,
   );
   return joinedRooms.length >= limit ? refused('too-many-rooms-of-yours', name, limit) : null;
 }
@@ -291,6 +314,7 @@ export function newRoom(
     displayName: '',
     memberships: new Map(),
     voided: new Map(),
+    leavers: new Set(),
   };
   conversations.all.push(room);
   return room;
@@ -332,8 +356,8 @@ export function join(conversations: ReferenceConversations, sender: RefAccount, 
 }
 
 /**
- * An owner's room passes to the longest-serving room operator, or else member. A room ends with its last
- * member.
+ * An owner's room passes to the longest-serving room operator, or else member. Deactivated and deleted
+ * members come last. A room ends with its last member.
  */
 export function leaveRoom(
   conversations: ReferenceConversations,
@@ -345,13 +369,15 @@ export function leaveRoom(
   const line = addRoomLine(conversations, room, who, 'left', removedBy);
   if (membership === null) room.memberships.delete(who.index);
   else room.memberships.set(who.index, membership);
+  noteLeaver(conversations, room, who.index);
 
   const bots = conversations.hooks.in(room);
   const byAge = membersOf(room)
     .filter(({ account }) => !bots.some(({ bot }) => bot.index === account))
     .sort((a, b) => a.since - b.since);
   const users = byAge.filter(({ account }) => conversations.departing?.has(account) !== true);
-  const heir = users.find(({ rank }) => rank === 'operator') ?? users[0] ?? byAge[0];
+  const active = users.filter(({ account }) => !conversations.isPassedOver(account));
+  const heir = active.find(({ rank }) => rank === 'operator') ?? active[0] ?? users[0] ?? byAge[0];
   if (heir === undefined) {
     for (const hook of bots) if (hook.bot !== who) conversations.hooks.leave(hook, room);
     conversations.end(room);
@@ -359,12 +385,14 @@ export function leaveRoom(
   return line;
 }
 
-export function invite(
+/** Calls `then` with the named user, if the sender may invite them to the room. */
+export function withInvitee(
   state: ReferenceState,
   conversations: ReferenceConversations,
   room: RefRoom,
   sender: RefAccount,
   name: string,
+  then: (person: RefAccount) => ChatResult,
 ): ChatResult {
   if (room.of !== null) return refused('talk-stays', room.name);
   const person = state.accountCalled(name);
@@ -372,8 +400,19 @@ export function invite(
   const membership = room.memberships.get(person.index)?.kind;
   if (membership === 'member') return refused('member-already', person.name);
   if (conversations.hooks.has(person.index)) return refused('only-posts', person.name);
+  if (conversations.isPassedOver(person.index)) return refused('is-deactivated', person.name);
   if (membership === 'banned') return refused('banned-there', person.name);
   if (isBlockedBy(conversations, person.index, sender.index)) return refused('blocked-by', person.name);
+  return then(person);
+}
+
+export function invite(
+  conversations: ReferenceConversations,
+  room: RefRoom,
+  sender: RefAccount,
+  person: RefAccount,
+): ChatResult {
+  const membership = room.memberships.get(person.index)?.kind;
   const limit = conversations.limits.roomMembers;
   if (membership === undefined && !hasSpaceForOutsider(conversations, room))
     return refused('room-full', room.name, limit);

@@ -47,6 +47,7 @@ import {
 import {
   sendDirect,
   sendToDevices,
+  sendToBothSides,
   addRoomLine,
   addClearingLine,
   markRead,
@@ -77,6 +78,7 @@ import {
 import { setMetadata, setFileLimits, evictFiles, setPins } from '../message-metadata.ts';
 import { countNewWebhook } from '../new-webhooks.ts';
 import { spendUploads } from '../spent-uploads.ts';
+import { addLeftRoom } from '../left-rooms.ts';
 import { setLevel } from '../conversation.ts';
 import { setClock } from '../conversation-tables.ts';
 import { setPicture } from '../activity-marks-and-pictures.ts';
@@ -133,6 +135,7 @@ const CHANGES = {
   removeFromMailbox,
   sendDirect,
   sendToDevices,
+  sendToBothSides,
   addRoomLine,
   addClearingLine,
   markRead,
@@ -140,6 +143,7 @@ const CHANGES = {
   setBlocks,
   addRoom,
   setMembership,
+  addLeftRoom,
   openPair,
   setOwner,
   setTopic,

@@ -42,6 +42,7 @@ import {
 import { deliverNew } from './mailbox.ts';
 import type { ChatState } from '../chat-state.ts';
 import { addLine, alterConversation, endConversation, countLatestAsUnread, type NewLine } from './lines.ts';
+import { isText } from '../messages/message-codec.ts';
 import type { ConnectionRef } from '../records.ts';
 import { markDevicesDirty, markReaderDirty } from '../presence.ts';
 
@@ -64,6 +65,18 @@ export function sendDirect(
 /** Adds a line to a direct conversation without putting it in a mailbox, so that only devices receive it. */
 export function sendToDevices(state: ChatState, { to, line }: { to: AccountIndex; line: NewLine }): void {
   addPairLine(state, to, line, 'received');
+}
+
+/** Like `sendToDevices`, for a sender who is neither side of this direct conversation. */
+export function sendToBothSides(
+  state: ChatState,
+  { conversation: index, line }: { conversation: ConversationIndex; line: NewLine },
+): void {
+  const pair = state.conversations.table.get(index);
+  if (pair?.kind !== 'pair') return;
+
+  addLine(state, index, line);
+  for (const { account } of [pair.first, pair.second]) markDevicesDirty(state, account);
 }
 
 /** Adds a line to the direct conversation of sender and recipient, which is created if needed. */
@@ -124,6 +137,7 @@ export function markRead(
 ): void {
   const before = marksIn(state.conversations.table.get(conversation), account);
   if (before === null) return;
+  markOpened(state, conversation, account);
 
   const isAdvancing = before.readUpTo < upTo;
   const readUpTo = isAdvancing ? upTo : before.readUpTo;
@@ -135,6 +149,18 @@ export function markRead(
   if (clearsUnreadMark) state.pendingChanges.listChanged(account);
   if (isAdvancing || state.conversations.table.get(conversation)?.kind === 'pair')
     state.pendingChanges.marks(account, conversation);
+}
+
+/** If the account was added to this room, records that it has opened the room, and updates its devices. */
+function markOpened(state: ChatState, index: ConversationIndex, account: AccountIndex): void {
+  const { table, added } = state.conversations;
+  const stored = added.hasUnopened ? table.get(index) : undefined;
+  const member = stored?.kind === 'room' ? memberOf(stored, account) : null;
+  if (member?.addition !== 'unopened') return;
+
+  const room = table.write(index);
+  if (room?.kind === 'room') storeMembership(state, room, account, { ...member, addition: 'opened' });
+  state.pendingChanges.listChanged(account);
 }
 
 /** Marks other users' messages as unread again, from this message on. */
@@ -179,25 +205,30 @@ function setMarks(state: ChatState, index: ConversationIndex, account: AccountIn
 }
 
 /**
- * Writes or removes an account's entry in a writable room, and updates the hash. It updates no index, so only
- * `setMembership` may use it to change the kind of an entry.
+ * Writes or removes an account's entry in a writable room, and updates the hash and the counts of added
+ * rooms. It updates no other index, so only `setMembership` may use it to change the kind of an entry.
  */
 export function storeMembership(
-  { hash }: ChatState,
+  { hash, conversations: { added } }: ChatState,
   room: Room,
   account: AccountIndex,
   membership: RoomMembership | null,
 ): void {
   const before = room.memberships.get(account);
-  if (before !== undefined) hash.remove(membershipFact(room.index, account, before));
+  if (before !== undefined) {
+    hash.remove(membershipFact(room.index, account, before));
+    added.count(account, before, -1);
+  }
 
   if (membership === null) {
     room.memberships.delete(account);
-    return;
+  } else {
+    room.memberships.set(account, membership);
+    hash.add(membershipFact(room.index, account, membership));
+    added.count(account, membership, 1);
   }
 
-  room.memberships.set(account, membership);
-  hash.add(membershipFact(room.index, account, membership));
+  if (account === room.owner) added.indexOwner(room);
 }
 
 /** Replaces the account's list of blocks against other accounts. */
@@ -272,6 +303,8 @@ export function addRoomLine(
 ): void {
   addLine(state, room, line);
   state.roomsWithNewLines.add(room);
+  // Bots and many IRC clients never send a read mark.
+  if (isText(line.kind)) markOpened(state, room, line.sender);
 
   // Members who block the sender do not get the line, so they need a notice instead. Blocks are rare.
   if (state.conversations.blocks.size > 0 && ROOM_EVENTS.has(line.kind))

@@ -135,6 +135,7 @@ function* accountRecords(
     const room = conversations.room(person.account, name);
     if (room?.role === 'owner' || room?.role === 'member') rooms.push({ kind: 'room', ...room });
   }
+  for (const name of yield* conversations.leftRooms(person.account)) rooms.push({ kind: 'left-room', name });
   yield;
 
   return [

@@ -51,6 +51,7 @@ const ACTIVITY: Partial<Record<Kind, number>> = {
   remove: 2,
   leave: 2,
   invite: 3,
+  add: 3,
 };
 /** The commands that can have a reason on IRC. */
 const WITH_REASON: readonly Kind[] = ['erase', 'room', 'remove', 'leave'];
@@ -100,7 +101,7 @@ export function* signUp(stage: Stage, name: string): Steps {
 
 function* admit(stage: Stage, name: string): Steps {
   const room = stage.address;
-  yield* act(stage, stage.owner, { kind: 'invite', room, name });
+  yield* act(stage, stage.owner, { kind: stage.dice.pick('invite', 'invite', 'add'), room, name });
   if (name === OBSERVER || !stage.dice.oneIn(5)) yield commandOf(stage, name, { kind: 'join', room });
 }
 

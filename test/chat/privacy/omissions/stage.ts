@@ -135,12 +135,13 @@ export class Stage {
   }
 
   /**
-   * Usually one of the other users. Only the moves invite the observer, because an invitation makes both
+   * Usually one of the other users. Only the moves invite or add the observer, because that makes both
    * twins have the room so far, and the observer's earlier requests about it would then prove nothing.
    */
   #name(): string {
     const { dice } = this;
-    const isInvitation = !this.#isGuessing && this.#drawing?.kind === 'invite';
+    const isInvitation =
+      !this.#isGuessing && (this.#drawing?.kind === 'invite' || this.#drawing?.kind === 'add');
     if (dice.oneIn(15) && !isInvitation) return OBSERVER;
     return dice.oneIn(2) ? this.member() : dice.pick(...OTHERS);
   }

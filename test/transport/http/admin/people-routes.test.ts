@@ -139,6 +139,16 @@ describe('the reply to a deletion', () => {
     ]);
   });
 
+  it('warns if a room has passed to a deactivated member', async () => {
+    const { request, createRoom, ann, eve } = startNode(7);
+    createRoom(eve, '#sales', ann);
+    await request('POST', '/people/ann/ban');
+
+    expect((await request('DELETE', '/people/eve')).message.split('\n').at(-1)).toBe(
+      '  #sales now belongs to ann, who is deactivated. To choose an active member: npx --no conclave rooms owner sales NAME',
+    );
+  });
+
   it('names no owner for a room that the account leaves in a later step', async () => {
     const { request, createRoom, ann, eve } = startNode(6);
     // One step leaves 100 rooms.
