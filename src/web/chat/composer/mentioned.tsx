@@ -10,7 +10,10 @@ import { say, formatList } from '../i18n/say.ts';
 import { keyOf } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
 import { displayName } from '../model/names.ts';
+import { isDeactivated } from '../model/roles.ts';
 import { resolveMentions, wordsToSearch, type ResolvedText } from '../model/typed-mentions.ts';
+import { addOrInvite } from '../rooms/add-people.ts';
+import { sentenceOf } from '../rooms/person-field.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { Drafts } from '../session/drafts.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
@@ -145,28 +148,41 @@ interface Missed {
 
 const NONE_MISSED: Missed = { unknown: [], invited: [], outsiders: [] };
 
-/** Lists the mentions that notified nobody, and offers to invite the people who are not in the room. */
+/**
+ * Lists the mentions that notified nobody, and offers to add or invite the people who are not in the room.
+ */
 export function NotNotified({ room, sent, session }: NotNotifiedProps): JSX.Element | null {
   const { shown } = useContext(NamesContext);
   const [missed, setMissed] = useState(NONE_MISSED);
-  const [problem, setProblem] = useState('');
+  /** What became of the people whom the user has added or invited. It replaces the list of names. */
+  const [report, setReport] = useState('');
   const { unknown, invited, outsiders } = missed;
 
   useAsyncEffect([room, sent, session], async (isCurrent) => {
     const found = await missedIn(sent, room, session);
     if (!isCurrent()) return;
     setMissed(found);
-    setProblem('');
+    setReport('');
   });
 
-  const invite = async (): Promise<void> => {
-    const outcomes = await Promise.all(outsiders.map((name) => session.command(`invite|${room}|${name}`)));
-    setProblem(outcomes.flatMap((outcome) => (outcome.kind === 'refused' ? outcome.why : [])).join(' '));
-    // Only the people whose invitation was refused stay listed.
-    setMissed({ ...NONE_MISSED, outsiders: outsiders.filter((_, at) => outcomes[at]?.kind === 'refused') });
+  // People with an open invitation can still be added.
+  const state = session.state.value;
+  const canAdd = supports(state, 'addedMembers');
+  const absent = [...outsiders, ...invited];
+  const offered = (canAdd ? absent : outsiders).filter((name) => !isDeactivated(state.people, name));
+
+  const bringIn = async (): Promise<void> => {
+    const outcomes = await Promise.all(offered.map((name) => addOrInvite(session, room, name)));
+    setReport(outcomes.map(sentenceOf).filter(Boolean).join(' '));
+    // Only the people who were refused can be tried again.
+    setMissed({ ...NONE_MISSED, outsiders: offered.filter((_, at) => outcomes[at]?.kind === 'refused') });
   };
 
-  const absent = [...outsiders, ...invited];
+  const close = (): void => {
+    setMissed(NONE_MISSED);
+    setReport('');
+  };
+
   const sentences = [
     absent.length > 0 && say('notInThisRoom', { n: absent.length, names: formatList(absent.map(shown)) }),
     invited.length > 0 && say('Already invited: {names}.', { names: formatList(invited.map(shown)) }),
@@ -175,17 +191,17 @@ export function NotNotified({ room, sent, session }: NotNotifiedProps): JSX.Elem
         names: formatList(unknown.map((word) => `@${word}`)),
       }),
   ].filter(Boolean);
-  if (sentences.length === 0) return null;
+  if (sentences.length === 0 && report === '') return null;
 
   return (
     <div class="editing" role="status">
-      <span>{problem || sentences.join(' ')}</span>
-      {outsiders.length > 0 && (
-        <button type="button" onClick={() => void invite()}>
-          {say('invite')}
+      <span>{report || sentences.join(' ')}</span>
+      {offered.length > 0 && (
+        <button type="button" onClick={() => void bringIn()}>
+          {say(canAdd ? 'add' : 'invite')}
         </button>
       )}
-      <button type="button" data-closes onClick={() => setMissed(NONE_MISSED)}>
+      <button type="button" data-closes onClick={close}>
         {say('close')}
       </button>
     </div>

@@ -235,7 +235,7 @@ function Row(props: RowProps): JSX.Element {
           <RepliesButton id={rootless.rootId} opens={rootless.replyId} />
         </li>
       )}
-      {!isTiled && !rootless && first.kind !== 'joined' && renderMessages(content)}
+      {!isTiled && !rootless && joinSentence === undefined && renderMessages(content)}
       {joinSentence && (
         <li class="event" data-time={first.time}>
           {joinSentence}

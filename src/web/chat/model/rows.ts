@@ -6,6 +6,7 @@
  * that appears only in its thread.
  */
 
+import { roomEventIn } from '../../../chat/text/room-events.ts';
 import { parseFileText } from '../../../chat/text/file-address.ts';
 import { messageAround, type WholeMessage } from '../../../chat/text/whole-message.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
@@ -130,8 +131,9 @@ export const continuesGroup = (before: ConversationLine | undefined, from: strin
 const MAX_NAMED = 3;
 
 /**
- * Merges consecutive joins on one day into one sentence, such as `ann, ben and carla joined`. Returns the
- * sentences by the ID of each group's last line. The other joins map to null.
+ * Merges consecutive joins on one day into one sentence, such as `ann, ben and carla joined`, or
+ * `dan added ann and ben` if one user added them. Returns the sentences by the ID of each group's last line.
+ * The group's other lines map to null.
  * @param shown returns an account's display name.
  */
 export function joinTexts(
@@ -143,18 +145,35 @@ export function joinTexts(
   for (const [index, { id, kind, from, time }] of lines.entries()) {
     if (kind !== 'joined') continue;
     names.push(shown(from));
-    const next = lines[index + 1];
-    const isLast = next?.kind !== 'joined' || !isSameDay(next.time, time);
-    texts.set(id, isLast ? joinSentence(names) : null);
+
+    // An addition has two lines.
+    const addition = additionAt(lines, index);
+    const nextIndex = index + (addition === undefined ? 1 : 2);
+    const next = lines[nextIndex];
+    const isLast =
+      next?.kind !== 'joined' ||
+      !isSameDay(next.time, time) ||
+      additionAt(lines, nextIndex)?.from !== addition?.from;
+
+    texts.set(id, null);
+    texts.set(addition?.id ?? id, isLast ? joinSentence(names, addition && shown(addition.from)) : null);
     if (isLast) names = [];
   }
   return texts;
 }
 
-function joinSentence(names: readonly string[]): string {
+/** The line that names who added the user of the join at `index`; undefined if nobody did. */
+function additionAt(lines: readonly ConversationLine[], index: number): ConversationLine | undefined {
+  const next = lines[index + 1];
+  const event = next?.kind === 'room' ? roomEventIn(next.text) : null;
+  return event?.kind === 'added' && event.name === lines[index]?.from ? next : undefined;
+}
+
+function joinSentence(names: readonly string[], adder: string | undefined): string {
   const unique = [...new Set(names)];
   const unnamedCount = unique.length - MAX_NAMED;
   const shown =
     unnamedCount > 1 ? [...unique.slice(0, MAX_NAMED), say('others', { n: unnamedCount })] : unique;
+  if (adder !== undefined) return say('addedOthers', { name: adder, other: formatList(shown) });
   return say('joined', { n: unique.length, names: formatList(shown) });
 }

@@ -251,7 +251,11 @@ function ConversationSections({ state, open, drafts, onDialog }: ConversationSec
             people={state.people}
           />
         ) : (
-          <RoomLink {...link} isPrivate={state.rooms.get(keyOf(name))?.entry === 'invited'} />
+          <RoomLink
+            {...link}
+            isPrivate={state.rooms.get(keyOf(name))?.entry === 'invited'}
+            addition={additionText(state, name)}
+          />
         )}
       </li>
     );
@@ -269,6 +273,7 @@ function ConversationSections({ state, open, drafts, onDialog }: ConversationSec
         name="Rooms"
         title={say('rooms')}
         conversations={rooms}
+        isNew={({ name }) => additionText(state, name) !== ''}
         isOpen={isOpen}
         renderLink={renderLink}
       >
@@ -348,6 +353,8 @@ interface ConversationListProps {
   readonly title: string;
   readonly conversations: readonly Conversation[];
   readonly isOpen: (conversation: Conversation) => boolean;
+  /** Whether a conversation counts as unread even without a message. */
+  readonly isNew?: (conversation: Conversation) => boolean;
   readonly renderLink: (conversation: Conversation) => JSX.Element;
   /** Buttons beside the title. */
   readonly children?: ComponentChildren;
@@ -362,6 +369,7 @@ function ConversationList({
   title,
   conversations,
   isOpen,
+  isNew,
   renderLink,
   children,
 }: ConversationListProps): JSX.Element {
@@ -376,7 +384,9 @@ function ConversationList({
 
   const hasUnread = ({ unread, notify }: Conversation): boolean => unread > 0 && notify !== 'none';
   const shown = isCollapsed
-    ? conversations.filter((conversation) => isOpen(conversation) || hasUnread(conversation))
+    ? conversations.filter(
+        (conversation) => isOpen(conversation) || hasUnread(conversation) || isNew?.(conversation),
+      )
     : conversations;
 
   return (
@@ -404,26 +414,40 @@ interface RoomLinkProps {
   readonly hasDraft: boolean;
 }
 
-/** A room in the list. It takes only one line, so that many rooms fit on the screen. */
+/** Who added the user to a room that they have not opened yet; empty for other rooms. */
+function additionText({ rooms, people }: ChatState, name: string): string {
+  const { isUnopened, addedBy } = rooms.get(keyOf(name)) ?? {};
+  if (!isUnopened) return '';
+  return addedBy === undefined ? say('youWereAdded') : say('addedBy', { name: shownName(people, addedBy) });
+}
+
+/**
+ * A room in the list. It takes only one line, so that many rooms fit on the screen. An unopened room has its
+ * `addition` as a second one.
+ */
 const RoomLink = memo(
   ({
     conversation,
     shown,
     isPrivate,
+    addition,
     isOpen,
     hasDraft,
-  }: RoomLinkProps & { readonly isPrivate: boolean }): JSX.Element => {
+  }: RoomLinkProps & { readonly isPrivate: boolean; readonly addition: string }): JSX.Element => {
     const { name } = conversation;
     return (
       <a
-        class={`entry room ${unreadClass(conversation)}`}
+        class={`entry room ${unreadClass(conversation) || (addition && 'unread')}`}
         href={`./${conversationAddress(name)}`}
         aria-current={isOpen ? 'page' : undefined}
       >
         <span class="sign" aria-hidden="true">
           {isPrivate ? <Icon name="lock" /> : '#'}
         </span>
-        <span class="name">{shown.slice(1)}</span>
+        <span class="name">
+          {shown.slice(1)}
+          {addition !== '' && <span class="preview"> {addition}</span>}
+        </span>
         {isPrivate && <span class="for-readers">, {say('private')}</span>}
         {hasDraft && <DraftSign />}
         <UnreadCount conversation={conversation} />

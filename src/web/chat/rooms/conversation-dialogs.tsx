@@ -17,6 +17,7 @@ import { isRoom, keyOf, conversationAddress, type Conversation } from '../model/
 import { supports } from '../model/features.ts';
 import { isRoomOperator, maySetTopic } from '../model/membership.ts';
 import { roomTitle, shownName, conversationName } from '../model/names.ts';
+import { isDeactivated } from '../model/roles.ts';
 import { NewMessageDialog } from '../navigation/new-message.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { Drafts } from '../session/drafts.ts';
@@ -44,9 +45,11 @@ export function RoomDialog(props: RoomDialogProps): JSX.Element {
   const { room, conversation, state, session, drafts, section, onClose } = props;
   const [isAdding, setIsAdding] = useState(false);
 
-  // Adding people to a group conversation starts a new one.
-  if (isAdding)
-    return <NewMessageDialog {...{ state, session, drafts, onClose }} members={room.talk ?? []} />;
+  // Adding people to a group conversation starts a new one, without its deactivated participants.
+  if (isAdding) {
+    const members = (room.talk ?? []).filter((name) => !isDeactivated(state.people, name));
+    return <NewMessageDialog {...{ state, session, drafts, onClose, members }} />;
+  }
 
   const me = state.account?.name ?? '';
   const sections: Section[] = [

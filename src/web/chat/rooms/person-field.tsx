@@ -12,7 +12,7 @@ import { findNames, resolverFor, type Mentionable } from '../model/names.ts';
 import { isDeactivated } from '../model/roles.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import { useDebouncedEffect } from '../ui/async-effect.ts';
-import { useDraftText, outcomeText } from '../ui/dialog-parts.tsx';
+import { useDraftText } from '../ui/dialog-parts.tsx';
 import { Avatar, isImeKey } from '../ui/elements.tsx';
 
 const MAX_SHOWN = 6;
@@ -201,6 +201,15 @@ export async function resolvePerson(session: ChatSession, typed: string): Promis
   };
 }
 
+/** The outcome of a command for one person. A success may have a sentence of its own. */
+export type PersonOutcome = Outcome | { readonly kind: 'done'; readonly text: string };
+
+/** The sentence for an outcome; empty for a success that has none. */
+export function sentenceOf(outcome: PersonOutcome): string {
+  if (outcome.kind === 'refused') return outcome.why;
+  return 'text' in outcome ? outcome.text : '';
+}
+
 interface PersonFormProps extends Pick<PersonFieldProps, 'label' | 'session' | 'exclude'> {
   readonly button: string;
   /** The room's name, which is part of the key for the field's unsent text. */
@@ -208,20 +217,20 @@ interface PersonFormProps extends Pick<PersonFieldProps, 'label' | 'session' | '
   /** Whether the field accepts one name, or several separated by commas. */
   readonly accepts: 'one' | 'several';
   /** Called with the account name of each person. */
-  readonly onSubmit: (name: string) => Promise<Outcome>;
+  readonly onSubmit: (name: string) => Promise<PersonOutcome>;
   /** Called after all names have been processed. */
   readonly onDone: () => void;
 }
 
 /**
- * A form that runs a command for each person named in its field. Refused names stay in the field. A partial
- * name is completed, and must be submitted again.
+ * A form that runs a command for each person named in its field, and lists the outcomes. Refused names stay
+ * in the field. A partial name is completed, and must be submitted again.
  */
 export function PersonForm(props: PersonFormProps): JSX.Element {
   const { label, button, scope, accepts, session, exclude, onSubmit, onDone } = props;
 
   const [typed, setTyped] = useDraftText(`${scope} ${label}`, '');
-  const [result, setResult] = useState<Outcome | null>(null);
+  const [results, setResults] = useState<readonly PersonOutcome[]>([]);
   /** Mutable state, which `submit` reads again after it has waited. */
   const { current: form } = useRef({ typed, isBusy: false });
   form.typed = typed;
@@ -237,7 +246,7 @@ export function PersonForm(props: PersonFormProps): JSX.Element {
     form.isBusy = true;
 
     const remaining: string[] = [];
-    const problems: string[] = [];
+    const outcomes: PersonOutcome[] = [];
     for (const part of wanted) {
       const person = await resolvePerson(session, part);
       if (person.kind === 'perhaps') {
@@ -246,10 +255,10 @@ export function PersonForm(props: PersonFormProps): JSX.Element {
         continue;
       }
 
-      const outcome = person.kind === 'unclear' ? person : await onSubmit(person.name);
-      if (outcome.kind === 'done') continue;
-      remaining.push(part);
-      problems.push(outcome.why);
+      const outcome: PersonOutcome =
+        person.kind === 'unclear' ? { kind: 'refused', why: person.why } : await onSubmit(person.name);
+      if (outcome.kind === 'refused') remaining.push(part);
+      if (sentenceOf(outcome) !== '') outcomes.push(outcome);
     }
     form.isBusy = false;
 
@@ -257,8 +266,8 @@ export function PersonForm(props: PersonFormProps): JSX.Element {
     const typedSince = form.typed.startsWith(typed) ? form.typed.slice(typed.length) : form.typed;
     setTyped([...remaining, typedSince].filter((part) => part !== '').join(', '));
 
-    if (problems.length > 0) setResult({ kind: 'refused', why: problems.join(' ') });
-    else setResult(remaining.length === 0 ? { kind: 'done' } : null);
+    const isPlainSuccess = outcomes.length === 0 && remaining.length === 0;
+    setResults(isPlainSuccess ? [{ kind: 'done', text: say('done') }] : outcomes);
     onDone();
   };
 
@@ -276,15 +285,20 @@ export function PersonForm(props: PersonFormProps): JSX.Element {
         current={parts.at(-1) ?? ''}
         onType={(next) => {
           setTyped(next);
-          setResult(null);
+          setResults([]);
         }}
         session={session}
         exclude={exclude}
         onChoose={complete}
       />
       <Button type="submit">{button}</Button>
-      <p class={result?.kind === 'refused' ? 'problem' : 'soft'} role="status">
-        {outcomeText(result)}
+      <p role="status">
+        {results.map((outcome, at) => (
+          <span key={at} class={outcome.kind === 'refused' ? 'problem' : 'soft'}>
+            {at > 0 && <br />}
+            {sentenceOf(outcome)}
+          </span>
+        ))}
       </p>
     </form>
   );

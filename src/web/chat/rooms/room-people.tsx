@@ -10,12 +10,15 @@ import type { Member, Outsider, Room } from '../../../client/rooms.ts';
 import { Button } from '../../shared/controls.tsx';
 import { say } from '../i18n/say.ts';
 import { keyOf, conversationAddress } from '../model/conversation.ts';
+import { supports } from '../model/features.ts';
 import { isRoomOperator } from '../model/membership.ts';
 import { findNames } from '../model/names.ts';
+import { isDeactivated } from '../model/roles.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { ConfirmButton } from '../ui/dialog-parts.tsx';
 import { Avatar, Problem, InputField } from '../ui/elements.tsx';
 import { NamesContext } from '../ui/names-context.ts';
+import { addOrInvite } from './add-people.ts';
 import { PersonForm } from './person-field.tsx';
 import { useWebhookBots } from './webhook-bots.ts';
 
@@ -47,6 +50,8 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
   const { name } = room;
   const isOperator = isRoomOperator(room);
   const { isBot } = useContext(NamesContext);
+  const state = session.state.value;
+  const canAdd = supports(state, 'addedMembers');
 
   const [members, setMembers] = useState<readonly Member[] | null>(null);
   const [outsiders, setOutsiders] = useState<readonly Outsider[]>([]);
@@ -75,6 +80,7 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
     <MemberRow
       key={member.name}
       member={member}
+      isActive={!isDeactivated(state.people, member.name)}
       room={room}
       me={me}
       onChange={(line) => void run(line)}
@@ -89,12 +95,12 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
       ) : (
         <PersonForm
           accepts="several"
-          label={say('invitePerson')}
-          button={say('invite')}
+          label={say(canAdd ? 'addPerson' : 'invitePerson')}
+          button={say(canAdd ? 'add' : 'invite')}
           scope={name}
           session={session}
           exclude={[me, ...(members ?? []).map((member) => member.name)]}
-          onSubmit={(account) => session.command(`invite|${name}|${account}`)}
+          onSubmit={(account) => addOrInvite(session, name, account)}
           onDone={() => void load()}
         />
       )}
@@ -172,6 +178,8 @@ function OutsiderRow({ outsider, isOperator, onClear }: OutsiderRowProps): JSX.E
 
 interface MemberRowProps {
   readonly member: Member;
+  /** A deactivated member can lose rights, but is offered none. */
+  readonly isActive: boolean;
   readonly room: Room;
   readonly me: string;
   /** Sends a command that concerns this member. */
@@ -180,7 +188,7 @@ interface MemberRowProps {
 }
 
 /** A member of a room, with the actions for its owner and operators. */
-function MemberRow({ member, room, me, onChange, onOpen }: MemberRowProps): JSX.Element {
+function MemberRow({ member, isActive, room, me, onChange, onOpen }: MemberRowProps): JSX.Element {
   const { name, displayName, rank, isOnline } = member;
   const [isOpen, setIsOpen] = useState(false);
 
@@ -213,7 +221,7 @@ function MemberRow({ member, room, me, onChange, onOpen }: MemberRowProps): JSX.
           </button>
         </span>
       )}
-      {isOpen && <MemberActions member={member} room={room} onChange={onChange} />}
+      {isOpen && <MemberActions member={member} isActive={isActive} room={room} onChange={onChange} />}
     </li>
   );
 }
@@ -224,9 +232,10 @@ function MemberRow({ member, room, me, onChange, onOpen }: MemberRowProps): JSX.
  */
 function MemberActions({
   member,
+  isActive,
   room,
   onChange,
-}: Pick<MemberRowProps, 'member' | 'room' | 'onChange'>): JSX.Element {
+}: Pick<MemberRowProps, 'member' | 'isActive' | 'room' | 'onChange'>): JSX.Element {
   const { name, rank } = member;
   const names = useContext(NamesContext);
   const shown = names.shown(name);
@@ -234,7 +243,7 @@ function MemberActions({
 
   return (
     <div class="actions member-actions">
-      {room.writes === 'operators' && rank === 'member' && (
+      {room.writes === 'operators' && rank === 'member' && (isActive || member.isSpeaker) && (
         <button
           type="button"
           onClick={() => onChange(`rank|${room.name}|${name}|${member.isSpeaker ? 'member' : 'speaker'}`)}
@@ -242,25 +251,23 @@ function MemberActions({
           {say(member.isSpeaker ? 'disallowPosting' : 'allowPosting')}
         </button>
       )}
-      {room.rank === 'owner' && (
-        <>
-          <button
-            type="button"
-            onClick={() =>
-              onChange(`rank|${room.name}|${name}|${rank === 'operator' ? 'member' : 'operator'}`)
-            }
-          >
-            {say(rank === 'operator' ? 'makeMember' : 'makeOperator')}
-          </button>
-          <ConfirmButton
-            variant=""
-            question={say('confirmMakeOwner', { name: shown, room: title })}
-            yes={say('makeOwner')}
-            onYes={() => onChange(`owner|${room.name}|${name}`)}
-          >
-            {say('makeOwner')}
-          </ConfirmButton>
-        </>
+      {room.rank === 'owner' && (isActive || rank === 'operator') && (
+        <button
+          type="button"
+          onClick={() => onChange(`rank|${room.name}|${name}|${rank === 'operator' ? 'member' : 'operator'}`)}
+        >
+          {say(rank === 'operator' ? 'makeMember' : 'makeOperator')}
+        </button>
+      )}
+      {room.rank === 'owner' && isActive && (
+        <ConfirmButton
+          variant=""
+          question={say('confirmMakeOwner', { name: shown, room: title })}
+          yes={say('makeOwner')}
+          onYes={() => onChange(`owner|${room.name}|${name}`)}
+        >
+          {say('makeOwner')}
+        </ConfirmButton>
       )}
       <ConfirmButton
         question={say('confirmRemove', { name: shown, room: title })}

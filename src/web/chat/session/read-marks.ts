@@ -75,6 +75,7 @@ export class ReadMarks {
   markRead(name: string, { from, last }: VisibleRange): void {
     const conversation = this.#conversation(name);
     if (conversation === undefined || !this.#state.value.isLoaded) return;
+    this.#markOpened(name);
 
     const staysUnread = conversation.unreadFrom > 0 && this.#reopened !== keyOf(name);
     if (staysUnread || last <= conversation.readUpTo || hasUnreadBefore(conversation, from, this.#me)) return;
@@ -96,6 +97,7 @@ export class ReadMarks {
 
   /** Marks the whole conversation as read, unless it is already. */
   readAll(name: string): void {
+    this.#markOpened(name);
     const conversation = this.#conversation(name);
     if (conversation !== undefined && (conversation.unread > 0 || conversation.unreadFrom > 0))
       this.#moveMark(conversation, conversation.last, `read|${name}|${conversation.last}|seen`);
@@ -160,6 +162,19 @@ export class ReadMarks {
         withMentionCounts(withConversation(state, name, () => ({ ...conversation, unread, mentions }))),
       );
     return true;
+  }
+
+  /**
+   * Tells the cluster that the user has opened a room to which they were added. Any `read` does that. This
+   * one names the first of all messages, so it moves no mark.
+   */
+  #markOpened(name: string): void {
+    const room = this.#state.value.rooms.get(keyOf(name));
+    if (room?.isUnopened !== true) return;
+
+    const { isUnopened: _, ...opened } = room;
+    this.#state.change((state) => ({ ...state, rooms: new Map(state.rooms).set(keyOf(name), opened) }));
+    void this.#request(`read|${name}|1`);
   }
 
   /**

@@ -31,3 +31,34 @@ it('joinTexts merges consecutive joins into one sentence', () => {
   );
   expect(joinSentences('ann', 'ann').at(-1)).toBe('ann joined');
 });
+
+it('joinTexts merges consecutive additions by one user, and keeps them apart from joins', () => {
+  const line = (from: string, kind: string, text = '') => ({
+    conversation: '#lobby',
+    time: '2026-01-31T12:00:00.000Z',
+    about: 0,
+    from,
+    kind,
+    text,
+  });
+  const addition = (adder: string, name: string) => [
+    line(name, 'joined'),
+    line(adder, 'room', `added ${name} to the room`),
+  ];
+  const lines = [
+    line('ann', 'joined'),
+    ...addition('ann', 'ben'),
+    ...addition('ann', 'carla'),
+    ...addition('ben', 'dora'),
+  ];
+
+  expect([...joinTexts(lines.map((it, id) => ({ ...it, id }))).values()]).toEqual([
+    'ann joined',
+    null,
+    null,
+    null,
+    'ann added ben and carla',
+    null,
+    'ben added dora',
+  ]);
+});

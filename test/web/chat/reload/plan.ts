@@ -58,6 +58,7 @@ const WEIGHTS: Readonly<Partial<Record<StepKind, number>>> = {
   profile: 5,
   found: 2,
   invite: 4,
+  add: 5,
   bring: 2,
   'import in batches': 3,
   'change a shown message': 6,

@@ -80,9 +80,11 @@ export function sidebarOf({ state }: Page, entriesFrom: number): readonly string
     ({ name, last }) => last > 0 || isMemberOf(state.rooms.get(keyOf(name))),
   );
   const invitations = [...state.rooms.values()].filter(({ role }) => role === 'invited');
+  const unopened = [...state.rooms.values()].filter((room) => room.isUnopened && isMemberOf(room));
   return [
     ...listed.map((conversation) => entryText(state, conversation, entriesFrom)),
     ...invitations.map(roomText).sort(),
+    ...unopened.map(({ name, addedBy }) => `unopened ${name}, added by ${addedBy}`).sort(),
     `Activity new=${newActivity(state).filter(({ id }) => id >= entriesFrom).length}`,
     `muted threads: ${state.activity?.muted.toSorted().join()}`,
     `online: ${[...state.online.values()].sort().join()}`,
@@ -103,7 +105,8 @@ export function chatText(chat: Chat | Conversation): string {
 export function roomText(room: Room): string {
   const { name, displayName = '', entry, past, rank, mayWrite, writes, topics, talk, members, topic } = room;
   if (room.role === 'invited') return `invited to ${name} "${displayName}" by ${room.invitedBy}`;
-  return `room ${name} "${displayName}" ${entry} ${past} ${rank} ${mayWrite} ${writes} ${topics} ${talk?.join()} members=${members} topic=${topic}`;
+  const addition = room.isUnopened ? ` added by ${room.addedBy}` : '';
+  return `room ${name}${addition} "${displayName}" ${entry} ${past} ${rank} ${mayWrite} ${writes} ${topics} ${talk?.join()} members=${members} topic=${topic}`;
 }
 
 /** A profile. The page takes who is online, and the user's own quiet hours, from elsewhere. */
