@@ -61,8 +61,11 @@ export function EmojiPicker({ anchor, recentEmoji, onPick, onClose }: EmojiPicke
           placeholder={say('searchEmoji')}
           value={query}
           onInput={({ currentTarget }) => setQuery(currentTarget.value)}
-          onKeyDown={({ key }) => {
-            if (key === 'Enter' && query !== '' && firstEmoji !== undefined) pick(firstEmoji);
+          onKeyDown={(event) => {
+            if (event.key !== 'Enter' || query === '' || firstEmoji === undefined) return;
+            // The key would go on to press the button to which the focus returns.
+            event.preventDefault();
+            pick(firstEmoji);
           }}
         />
         <div class="all">

@@ -6,7 +6,7 @@ import { parseAllFiles } from '../../../chat/text/file-address.ts';
 import type { SentFile } from '../../../client/messages.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { say } from '../i18n/say.ts';
-import { useModal } from '../ui/elements.tsx';
+import { useModal } from '../ui/modal.ts';
 import { GalleryContext, isPicture, sizeText, useSource } from './files.tsx';
 
 interface GalleryProps {
@@ -45,7 +45,8 @@ interface LightboxProps {
 
 /** A full-size picture above the page. The arrow keys show the previous and next one. */
 function Lightbox({ shown: picture, pictures, onShow, onClose }: LightboxProps): JSX.Element {
-  const dialog = useModal(onClose);
+  // A click anywhere but on the picture, a control or a text closes it.
+  const dialog = useModal(onClose, (target) => target.closest('img, a, button, .name, p') === null);
 
   const index = pictures.findIndex(({ id }) => id === picture.id);
   const previous = pictures[index - 1];
@@ -63,11 +64,6 @@ function Lightbox({ shown: picture, pictures, onShow, onClose }: LightboxProps):
       onKeyDown={({ key }) => {
         if (key === 'ArrowLeft') show(previous);
         else if (key === 'ArrowRight') show(next);
-      }}
-      onClick={({ target }) => {
-        // A click anywhere but on the picture or a control closes it.
-        if (!(target instanceof Element) || target.closest('img, a, button') === null)
-          dialog.current?.close();
       }}
     >
       <header>

@@ -3,6 +3,7 @@
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { formatDateTime } from '../i18n/dates.ts';
 import { hasKeyboard } from '../ui/elements.tsx';
+import { precedes } from '../ui/focus.ts';
 
 /**
  * Copies a selection of several messages with their authors and times. A selection within one message is left
@@ -14,9 +15,7 @@ export function copyMessages(
   me: string,
 ): void {
   const selection = getSelection();
-  const rows = [...event.currentTarget.querySelectorAll<HTMLElement>('.message[data-id]')].filter(
-    (row) => selection?.containsNode(row, true) === true,
-  );
+  const rows = rowsIn(event.currentTarget).filter((row) => selection?.containsNode(row, true) === true);
   if (rows.length < 2) return;
 
   const texts = rows.map((row) => rowAsText(row, me));
@@ -55,15 +54,59 @@ export function moveAmongMessages(
   if (key === 'Escape') currentTarget.closest('.conversation')?.querySelector('textarea')?.focus();
   if (key !== 'ArrowUp' && key !== 'ArrowDown') return;
 
-  // From the list itself, Up goes to the newest message, and Down is left to scrolling.
-  if (row === null && key === 'ArrowDown') return;
-  const rows = [...currentTarget.querySelectorAll<HTMLElement>('.message[data-id]')];
+  // The user may have scrolled away from the focused message.
+  const rows = rowsIn(currentTarget);
   const step = key === 'ArrowUp' ? -1 : 1;
-  const next = row === null ? rows.at(-1) : rows[rows.indexOf(row) + step];
+  const next = row !== null && isOnScreen(row) ? rows[rows.indexOf(row) + step] : startRow(currentTarget);
   if (next === undefined) return;
 
   event.preventDefault();
   next.focus();
+}
+
+/** Returns the rendered messages of a list, oldest first. */
+export const rowsIn = (list: Element): HTMLElement[] => [
+  ...list.querySelectorAll<HTMLElement>('.message[data-id]'),
+];
+
+/** Whether a part of a row is within the visible part of its list. */
+export function isOnScreen(row: Element): boolean {
+  const list = row.closest('.scroller')?.getBoundingClientRect();
+  const { top, bottom } = row.getBoundingClientRect();
+  return list !== undefined && bottom > list.top && top < list.bottom;
+}
+
+/** The ID of the message that a link led to, by list, until the arrow keys have started there. */
+const linkedIds = new WeakMap<Element, string | undefined>();
+/** The first unread messages at which the arrow keys have already started. */
+const usedStarts = new WeakSet<Element>();
+
+/** Makes the arrow keys start at this row, to which a link has led. */
+export function startArrowKeysAt(row: Element): void {
+  const list = row.closest('.scroller');
+  if (list !== null) linkedIds.set(list, rowOf(row)?.dataset['id']);
+}
+
+/**
+ * Returns the message at which the arrow keys enter a list: the linked one, the first unread one, or else the
+ * last visible one. It is always on the screen, because a jump would pass messages and mark them as read.
+ */
+function startRow(list: HTMLElement): HTMLElement | undefined {
+  const visible = rowsIn(list).filter(isOnScreen);
+
+  const linked = visible.find((row) => row.dataset['id'] === linkedIds.get(list));
+  linkedIds.delete(list);
+  if (linked !== undefined) return linked;
+
+  // The divider "New" stays after the user has caught up, so it counts once, and not after they have written.
+  const divider = list.querySelector('.day.unread');
+  const unread = divider === null ? [] : rowsIn(list).filter((row) => precedes(divider, row));
+  const [first] = unread;
+  const isCaughtUp = first === undefined || usedStarts.has(first) || unread.some((row) => row.matches('.me'));
+  if (isCaughtUp || !visible.includes(first)) return visible.at(-1);
+
+  usedStarts.add(first);
+  return first;
 }
 
 /** Opens the menu of the message in a row, unless the message was deleted. */

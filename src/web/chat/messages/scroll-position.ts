@@ -15,6 +15,7 @@ import { lastId, type Page } from '../model/history.ts';
 import type { Outgoing } from '../model/outgoing.ts';
 import { NOTHING_VISIBLE, hasUnreadBefore, type VisibleRange } from '../model/reading.ts';
 import type { ReadPosition } from './read-position.ts';
+import { startArrowKeysAt } from './row-events.ts';
 import { useVisibleRows, type VisibleRows } from './visible-rows.ts';
 
 /** Within this distance of the bottom, the view counts as scrolled to the end. */
@@ -280,10 +281,14 @@ function useScrollAnchor(scroller: Scroller, isExcerpt: boolean, pages: readonly
   }, [isExcerpt, pages]);
 }
 
-/** Scrolls to a row, and highlights it briefly. */
+/** Scrolls to a row, highlights it briefly, and makes the arrow keys start there. */
 export function highlight(row: Element): void {
   row.scrollIntoView({ block: 'center', behavior: 'instant' });
   row.animate({ backgroundColor: ['var(--mark)', 'var(--mark)', 'transparent'] }, HIGHLIGHT_MS);
+  // Forced colors show no backgrounds.
+  if (matchMedia('(forced-colors: active)').matches)
+    row.animate({ outline: ['2px dashed', '2px dashed'] }, HIGHLIGHT_MS);
+  startArrowKeysAt(row);
 }
 
 /** Scrolls back to the first unread message, if it is above the visible part. */

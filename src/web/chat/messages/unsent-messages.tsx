@@ -64,7 +64,7 @@ export function RefusedMessages({ refusals }: { readonly refusals: Refusals }): 
           <span class="gutter" />
           <div class="body">
             <Text text={message.text} />
-            <p class="problem">
+            <p class="problem" role="alert">
               {say(message.changes === undefined ? 'notSent' : 'notEdited', { why: message.why })}
             </p>
             <span class="actions">

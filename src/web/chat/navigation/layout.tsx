@@ -19,11 +19,9 @@ import {
   conversationAddress,
   type Route,
 } from '../model/conversation.ts';
-import { plainTextWithNames } from '../model/mentions.ts';
 import { NOTHING_VISIBLE, type VisibleRange } from '../model/reading.ts';
 import { nextStatusEnd, withoutEndedStatuses } from '../model/schedules.ts';
 import type { ChatSession } from '../session/chat-session.ts';
-import { useStore } from '../session/store.ts';
 import type { Tab } from '../session/tab.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
 import { IsBotContext, isImeKey, PortraitContext } from '../ui/elements.tsx';
@@ -32,6 +30,7 @@ import { ActivityView } from './activity.tsx';
 import { ConnectionBanner } from './connection-banner.tsx';
 import { EmptyState } from './empty-state.tsx';
 import { RoomByDisplayName } from './join-room.tsx';
+import { SkipLink } from './regions.tsx';
 import { SearchResults } from './search-results.tsx';
 import { Sidebar } from './sidebar.tsx';
 import { listenForShortcuts } from './switcher.tsx';
@@ -45,8 +44,6 @@ export interface LayoutProps {
 export function Layout({ tab, state }: LayoutProps): JSX.Element {
   const { session } = tab;
   useEffect(listenForShortcuts, []);
-  /** The incoming message to announce to screen readers. */
-  const announcement = useStore(tab.announced);
   const [showsAccount, setShowsAccount] = useState(false);
   const accountName = state.account?.name ?? '';
   const drafts = useMemo(() => tab.draftsOf(accountName), [tab, accountName]);
@@ -118,6 +115,7 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
   const routeClass = showsList ? 'shows-list' : 'shows-conversation';
   const app = (
     <div class={`app ${search.isShown ? 'shows-results' : routeClass}`} onKeyDown={moveInList}>
+      <SkipLink />
       <ConnectionBanner connection={state.connection} waiting={state.outgoing.length} />
       <Sidebar
         state={state}
@@ -129,7 +127,7 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
         onSearch={search.show}
         onAccount={() => setShowsAccount(true)}
       />
-      <main>
+      <main tabIndex={-1}>
         {search.query.trim() !== '' && (
           <SearchResults
             query={search.query.trim()}
@@ -142,17 +140,6 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
         )}
         {!search.isShown && renderMainPanel()}
       </main>
-      <p class="for-readers" aria-live="polite">
-        {announcement !== null && (
-          // A new key makes screen readers announce the same text again.
-          <span key={announcement.id}>
-            {say('someoneSaid', {
-              name: names.shown(announcement.from),
-              text: plainTextWithNames(announcement.text, names.shown),
-            })}
-          </span>
-        )}
-      </p>
       {showsAccount && (
         <SettingsDialog
           state={state}

@@ -123,6 +123,9 @@ export function Switcher(props: SwitcherProps): JSX.Element {
     // The page behind an open dialog cannot take the focus.
     list.current?.closest('dialog')?.close();
     onClose();
+
+    // The focus must arrive in the main panel, even if that has no composer to take it.
+    if (name !== undefined) document.querySelector('main')?.focus();
     if (name !== undefined) openConversation(name);
     else if (query !== '') onSearch(query);
   };
@@ -203,13 +206,14 @@ const SHORTCUTS = [
   ['goTo', 'Ctrl+K'],
   ['keyNextConversation', 'Alt+↑', 'Alt+↓'],
   ['keyNextUnread', 'Alt+Shift+↑', 'Alt+Shift+↓'],
+  ['keyRegions', 'F6', 'Shift+F6'],
   ['markRead', 'Esc'],
   ['readAll', 'Shift+Esc'],
   ['send', 'Enter'],
   ['keyNewLine', 'Shift+Enter'],
   ['keyFormat', 'Ctrl+B', 'Ctrl+I', 'Ctrl+E'],
   ['keyEditLast', '↑'],
-  ['keySelect', 'Esc', '↑', '↓'],
+  ['keySelect', 'Shift+F6', '↑', '↓'],
   ['keyMenu', 'Enter'],
   ['shortcuts', 'Ctrl+/'],
 ] as const;

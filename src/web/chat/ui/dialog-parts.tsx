@@ -9,7 +9,8 @@ import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import { Button } from '../../shared/controls.tsx';
 import { say } from '../i18n/say.ts';
 import type { Outcome } from '../session/chat-session.ts';
-import { TEXT_FIELD_SELECTOR, hasKeyboard, useModal, Problem } from './elements.tsx';
+import { TEXT_FIELD_SELECTOR, hasKeyboard, Problem } from './elements.tsx';
+import { useModal } from './modal.ts';
 
 interface ConfirmButtonProps {
   /** The content of the button before it is pressed. */
@@ -319,15 +320,7 @@ export function Popup({ label, anchor, onClose, children }: PopupProps): JSX.Ele
   }, []);
 
   return (
-    <dialog
-      ref={element}
-      class="popup"
-      aria-label={label}
-      onClick={({ target }) => {
-        // A click on the backdrop has the dialog itself as its target.
-        if (target === element.current) element.current?.close();
-      }}
-    >
+    <dialog ref={element} class="popup" aria-label={label}>
       {children}
     </dialog>
   );

@@ -9,13 +9,12 @@ import {
   type ComponentProps,
   type JSX,
   type MouseEventHandler,
-  type RefObject,
 } from 'preact';
-import { useContext, useLayoutEffect, useRef } from 'preact/hooks';
+import { useContext, useLayoutEffect } from 'preact/hooks';
 import { initialsOf } from '../model/initials.ts';
 import { isRoom, keyOf } from '../model/conversation.ts';
 import { say } from '../i18n/say.ts';
-import { addLog } from './announce.ts';
+import { useModal } from './modal.ts';
 
 /** The SVG path data of each icon. */
 const PATHS = {
@@ -164,24 +163,6 @@ interface DialogProps {
 }
 
 /**
- * Shows a `<dialog>` as a modal, and calls `onClose` as soon as it closes. The browser's `close` event comes
- * a frame later. By then the user may have opened the next dialog, which it would close.
- */
-export function useModal(onClose: () => void): RefObject<HTMLDialogElement | null> {
-  const element = useRef<HTMLDialogElement>(null);
-  const latestOnClose = useRef(onClose);
-  latestOnClose.current = onClose;
-  useLayoutEffect(() => {
-    const dialog = element.current;
-    if (dialog === null) return undefined;
-    dialog.showModal();
-    new MutationObserver(() => latestOnClose.current()).observe(dialog, { attributeFilter: ['open'] });
-    return addLog(dialog);
-  }, []);
-  return element;
-}
-
-/**
  * A modal dialog. The browser traps the focus, closes it on Escape, and restores the focus. The first field
  * gets the focus. Without one, the dialog itself does, so that no key presses a button.
  */
@@ -194,15 +175,7 @@ export function Dialog({ title, onClose, children }: DialogProps): JSX.Element {
   }, []);
 
   return (
-    <dialog
-      ref={element}
-      aria-label={title}
-      tabIndex={-1}
-      onClick={({ target }) => {
-        // A click on the backdrop has the dialog itself as its target.
-        if (target === element.current) element.current?.close();
-      }}
-    >
+    <dialog ref={element} aria-label={title} tabIndex={-1}>
       <div class="dialog">
         <header>
           <h2 dir="auto">{title}</h2>
