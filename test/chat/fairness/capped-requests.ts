@@ -63,8 +63,11 @@ const RULES: readonly Capped[] = [
   { limits: ['accounts', 'rooms', 'storedMessages'], requests: ['command trim'] },
 ];
 
-/** Rules of version 7. They scan one room's memberships for the removed user's invitations. */
-const WITHDRAWALS: Capped = { limits: ['accounts'], requests: ['command remove', 'command rank'] };
+/**
+ * From version 7 on, they scan one room's memberships for the removed user's invitations. From version 8 on,
+ * they also rewrite that user's list of left rooms, which has at most 256.
+ */
+const WITHDRAWALS: Capped = { limits: ['accounts', 'rooms'], requests: ['command remove', 'command rank'] };
 
 /** Views that need one consistent state, or whose callers cannot yield. */
 const VIEWS: readonly Capped[] = [

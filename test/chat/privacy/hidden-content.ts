@@ -11,6 +11,7 @@ import type { ChatResult } from '../../../src/chat/state/result.ts';
 import type { MessageId } from '../../../src/chat/ids.ts';
 import { ReferenceChat } from '../../simulation/oracle/reference-chat.ts';
 import type { RefLine, ReferenceConversations } from '../../simulation/oracle/reference-conversations.ts';
+import { additionOf } from '../../simulation/oracle/reference-opening.ts';
 import { knowsOf, readableBy, roomsFor, wasBlocked } from '../../simulation/oracle/reference-reading.ts';
 import { mapPieces, otherEmoji, variedContent } from './content.ts';
 import { OBSERVER, type Run, type Step } from './run.ts';
@@ -201,7 +202,12 @@ export class HiddenContent {
   /** Makes the account a member of the rooms that it may preview. Returns the functions that undo that. */
   #joinOpenRooms(account: number): readonly (() => unknown)[] {
     const { rooms, limits, nextLine: since } = this.#conversations;
-    const joined = rooms.filter((it) => it.of === null && it.memberships.get(account)?.kind === 'member');
+    const joined = rooms.filter(
+      (it) =>
+        it.of === null &&
+        it.memberships.get(account)?.kind === 'member' &&
+        additionOf(it, account) === undefined,
+    );
     return rooms.flatMap(({ entry, shows, opened, memberships }) => {
       const before = memberships.get(account);
       const members = [...memberships.values()].filter(({ kind }) => kind === 'member').length;

@@ -38,7 +38,7 @@ export const rankBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: "An invitation skips the room's ban check, so any member can let a banned user back in.",
     file: 'src/chat/commands/invite.ts',
-    find: "    if (membership?.kind === 'banned') return refuse('banned-there', invitee.name);\n",
+    find: "  if (membership?.kind === 'banned') return refuse('banned-there', invitee.name);\n",
     replace: '',
     heldBy: ROOMS_AND_PROFILES_TEST,
   },

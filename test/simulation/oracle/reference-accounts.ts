@@ -7,7 +7,8 @@ import { devicesOf, emptyFor } from './reference-mailboxes.ts';
 import { isOnline } from './reference-reading.ts';
 import { endPairs, leaveAllRooms } from './reference-rooms.ts';
 import { clientOf, endSession } from './reference-sessions.ts';
-import { additionOf, type ReferenceConversations } from './reference-conversations.ts';
+import type { ReferenceConversations } from './reference-conversations.ts';
+import { additionOf } from './reference-opening.ts';
 
 type Of<Kind> = Extract<CommandBody, { readonly kind: Kind }>;
 

@@ -1,7 +1,8 @@
 /* The reference model's command `add`, from version 8 of the rules on. */
 
 import type { ChatResult } from '../../../src/chat/state/result.ts';
-import { additionOf, type ReferenceConversations, type RefRoom } from './reference-conversations.ts';
+import type { ReferenceConversations, RefRoom } from './reference-conversations.ts';
+import { additionOf } from './reference-opening.ts';
 import { addRoomLine, done, enter, invite, isBlockedBy, membersOf, refused } from './reference-rooms.ts';
 import type { RefAccount } from './reference-state.ts';
 

@@ -6,6 +6,7 @@
 import type { ConversationLimits } from '../../../src/chat/state/conversation.ts';
 import type { MessageId } from '../../../src/chat/ids.ts';
 import { ReferenceHooks } from './reference-hooks.ts';
+import { markOpened } from './reference-opening.ts';
 import type { RefAccount, ReferenceState } from './reference-state.ts';
 
 /** One line of a conversation. `about` is the ID of the message that it replies to or changes, or 0. */
@@ -106,18 +107,6 @@ const CLOCK_TOLERANCE_MS = 5_000;
 
 /** Names fold only the letters A to Z. */
 const folded = (name: string): string => name.replaceAll(/[A-Z]/g, (it) => it.toLowerCase());
-
-/** Who added the account to the room, and whether it has opened the room; undefined if it was not added. */
-export function additionOf(conversation: RefConversation, account: number) {
-  const membership = conversation.kind === 'room' ? conversation.memberships.get(account) : undefined;
-  return membership?.kind === 'member' ? membership.addition : undefined;
-}
-
-/** An added member opens a room by reading it, or by writing there. */
-export function markOpened(conversation: RefConversation, account: number): void {
-  const addition = additionOf(conversation, account);
-  if (addition !== undefined) addition.isOpened = true;
-}
 
 export type NewRefLine = Pick<RefLine, 'sender' | 'from' | 'kind' | 'about' | 'text'>;
 

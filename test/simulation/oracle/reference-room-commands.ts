@@ -25,7 +25,8 @@ import {
   writeRefusal,
 } from './reference-rooms.ts';
 import type { RefAccount, ReferenceState } from './reference-state.ts';
-import { markOpened, type RefLine, type ReferenceConversations } from './reference-conversations.ts';
+import type { RefLine, ReferenceConversations } from './reference-conversations.ts';
+import { markOpened } from './reference-opening.ts';
 
 type RoomCommand = Extract<
   CommandBody,

@@ -4,13 +4,8 @@ import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { ChatResult, Refusal } from '../../../src/chat/state/result.ts';
 import type { RefAccount, ReferenceState } from './reference-state.ts';
 import { noteReader } from './reference-reading.ts';
-import {
-  additionOf,
-  type RefLine,
-  type RefMembership,
-  type RefRoom,
-  type ReferenceConversations,
-} from './reference-conversations.ts';
+import type { RefLine, RefMembership, RefRoom, ReferenceConversations } from './reference-conversations.ts';
+import { additionOf } from './reference-opening.ts';
 
 export const refused = (why: Refusal, subject: string, limit = 0): ChatResult => ({
   kind: 'refused',
@@ -119,8 +114,8 @@ export function withdrawInvitations(
 /** Ends an invitation that is declined or withdrawn by hand. From version 8 on, an earlier removal stays. */
 export function endInvitation({ hasVersion8 }: ReferenceConversations, room: RefRoom, invitee: number): void {
   const it = room.memberships.get(invitee);
-  if (hasVersion8 && it?.kind === 'invited' && it.wasBarred === true)
-    room.memberships.set(invitee, { kind: 'barred' });
+  const wasRemoved = it?.kind === 'barred' || (it?.kind === 'invited' && it.wasBarred === true);
+  if (hasVersion8 && wasRemoved) room.memberships.set(invitee, { kind: 'barred' });
   else room.memberships.delete(invitee);
 }
 

@@ -59,6 +59,7 @@ const SHOWN: Readonly<Record<string, RegExp>> = {
   'a list of threads': /^a list of threads/,
   'an undelivered message': /is not delivered/,
   'an invitation': /^invited to/,
+  'an unopened room': /^unopened #/,
   'a pause of notifications': /^quiet until=\d/,
   'a quote in the composer': /^the composer quotes/,
   'a quote that the composer has lost': /^the composer has lost/,
