@@ -18,12 +18,14 @@ export const administration = defineQuery<'administration', AdministrationQuery>
     // `members` needs a room, and the other lists take none.
     const hasRightFields = list === 'members' ? room !== null : room === null;
     if (list === undefined || !hasRightFields)
-      return fault('administration takes nothing, or invitations, webhooks, rooms, members|#room or audit');
+      return fault(
+        'administration takes nothing, or people, invitations, webhooks, rooms, members|#room or audit',
+      );
 
     return { list, room: room === null ? '' : withRoomPrefix(room.trim()) };
   },
   sinceVersion: VERSION_WITH.administrators,
-  help: 'list the administrators; for them also invitations, webhooks, rooms, members|#room and audit',
+  help: 'list the administrators; for them also people, invitations, webhooks, rooms, members|#room and audit',
   slashCommand: null,
   *answer({ views, account, appPassword = '' }, query) {
     const usesAppPassword = appPassword !== '';

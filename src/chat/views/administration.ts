@@ -1,15 +1,18 @@
 /*
  * The lists of the query `administration`, as lines of the pipe protocol. They are for administrators, who
- * are users that manage the team on the chat page. They show no message, topic or credential. SECURITY.md
- * lists their contents.
+ * are users that manage the team on the chat page. They show no message, topic, credential or account's
+ * email address. SECURITY.md lists their contents.
  */
 
 import type { Pausing } from '../../base/cold-store.ts';
-import type { AccountIndex, ConversationIndex } from '../ids.ts';
+import { countEntries } from '../../base/work.ts';
+import { accountIndex, type AccountIndex, type ConversationIndex } from '../ids.ts';
 import { findRoom, refuseAsOwner } from '../rules/rooms.ts';
+import { Turn } from '../state/budgets.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { lacksActiveOwner } from '../state/conversation.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
+import { isOn } from '../state/login-and-mail.ts';
 import type { AuditEntry, Invitation } from '../state/people.ts';
 import type { Refusal } from '../state/result.ts';
 import { inEachRoom, type Hook } from '../state/settings-and-hooks.ts';
@@ -18,7 +21,14 @@ import { displayField, fieldIf, hookLine, isoTime, singleLineText } from './form
 import { mapInSteps, sortInSteps } from './in-steps.ts';
 import { hookSummary } from './room-views.ts';
 
-export const ADMINISTRATION_LISTS = ['invitations', 'webhooks', 'rooms', 'members', 'audit'] as const;
+export const ADMINISTRATION_LISTS = [
+  'people',
+  'invitations',
+  'webhooks',
+  'rooms',
+  'members',
+  'audit',
+] as const;
 
 export interface AdministrationQuery {
   readonly list: 'administrators' | (typeof ADMINISTRATION_LISTS)[number];
@@ -39,6 +49,8 @@ export function* administrationList(
     case 'administrators':
       // The index has all administrators under the key 0.
       return yield* sorted(people.administrators.of(0), (it) => accounts.get(it.account)?.name ?? null);
+    case 'people':
+      return yield* accountLines(state);
     case 'invitations':
       return yield* sorted(people.invitations.values(), (it) => invitationLine(state, it), newestFirst);
     case 'webhooks':
@@ -65,6 +77,42 @@ function* sorted<Item>(
 
 /** Compares lines that begin with a sequence number. */
 const newestFirst = (a: string, b: string): number => parseInt(b) - parseInt(a);
+
+/** The lines of all accounts, the oldest first. */
+function* accountLines(state: ChatState): Pausing<readonly string[]> {
+  const turn = new Turn();
+  const lines: string[] = [];
+  for (let index = 1; index < state.nextAccount; index += 1) {
+    while (turn.isOver()) yield;
+    countEntries(1);
+    const line = accountLine(state, accountIndex(index));
+    if (line !== null) lines.push(line);
+  }
+  return lines;
+}
+
+/** `ann|bot=no;created=TIME;login=never;address=none|Anna Müller`; null if deleted, or a webhook's bot. */
+function accountLine(state: ChatState, index: AccountIndex): string | null {
+  const account = state.accounts.get(index);
+  if (account === undefined || state.hooks.has(index)) return null;
+  const person = state.people.personOf(index);
+
+  // An account without `createdMs` is older than the records of logins. Only its own user could create it
+  // then, which logged them in.
+  const hasRecords = person.createdMs > 0;
+  const canGetLink = person.mail !== '' && person.ssoIdentity === '' && isOn(state, 'mail');
+
+  const fields = [
+    `bot=${person.isBot ? 'yes' : 'no'}`,
+    hasRecords && `created=${isoTime(person.createdMs)}`,
+    person.isAdministrator && 'admin=yes',
+    person.ban !== null && 'deactivated=yes',
+    hasRecords && person.loginMs === 0 && 'login=never',
+    person.mail === '' && 'address=none',
+    canGetLink && 'link=yes',
+  ];
+  return `${account.name}|${fields.filter(Boolean).join(';')}|${person.displayName}`;
+}
 
 /** `#tea|members=3;owner=ann`; null unless the room's owner is banned or deleted. */
 function ownerlessRoomLine(state: ChatState, index: ConversationIndex): string | null {

@@ -26,7 +26,7 @@ const ACTIONS = [
   'owner|#sales|ben',
   'password-link|ben',
 ].map((it) => `admin|${it}`);
-const LISTS = ['invitations', 'webhooks', 'rooms', 'members|#sales', 'audit'].map(
+const LISTS = ['people', 'invitations', 'webhooks', 'rooms', 'members|#sales', 'audit'].map(
   (it) => `administration|${it}`,
 );
 const ONLY_ADMINISTRATORS = '[only administrators can do that]';
