@@ -23,6 +23,7 @@ export type {
   RoomChanges,
   RoomClient,
   SearchOptions,
+  FindOptions,
 } from './room-methods.ts';
 export type {
   FileClient,

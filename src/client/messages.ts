@@ -174,7 +174,7 @@ export const conversationLinesOf = ({ lines }: ClientReply): readonly Conversati
  */
 export async function fetchPages(
   fetchPage: (from: string) => Promise<ClientReply>,
-  from: number | undefined,
+  from: number | string | undefined,
   limit: number,
 ): Promise<readonly ConversationLine[]> {
   const found: ConversationLine[] = [];
@@ -182,7 +182,7 @@ export async function fetchPages(
   for (;;) {
     const reply = await fetchPage(cursor);
     found.push(...conversationLinesOf(reply));
-    const [, nextCursor] = /^more\|(\d+)$/.exec(reply.text) ?? [];
+    const [, nextCursor] = /^more\|([\d-]+)$/.exec(reply.text) ?? [];
     if (nextCursor === undefined || found.length >= limit) return found.slice(0, limit);
     cursor = nextCursor;
   }

@@ -6,6 +6,7 @@
  * which an operator upgrades.
  */
 
+import { formatPosition, positionOf } from '../chat/text/time-position.ts';
 import { messageIdOf, fetchPages, conversationLinesOf, type MessageRef } from './messages.ts';
 import {
   assertAccount,
@@ -100,11 +101,16 @@ export interface RoomClient {
    */
   history(conversation: string, options?: HistoryOptions): Promise<readonly ConversationLine[]>;
   /**
-   * Finds lines that contain all of these words or parts of words, newest first, ignoring case and accents.
-   * The words can include the filters `from:ann`, `after:2026-03-01`, `before:2026-04-01` and `has:file`. If
-   * the result is shorter than `limit`, there are no more lines.
+   * Finds lines that contain all of these words or parts of words, highest ID first, ignoring case and
+   * accents. The words can include the filters `from:ann`, `after:2026-03-01`, `before:2026-04-01` and
+   * `has:file`. If the result is shorter than `limit`, there are no more lines.
    */
   search(words: string, options?: SearchOptions): Promise<readonly ConversationLine[]>;
+  /**
+   * Like `search`, but newest first by time, also in imported history, and with the filter `has:link`. A node
+   * of 0.7 or earlier rejects it with `INVALID_COMMAND`.
+   */
+  find(words: string, options?: FindOptions): Promise<readonly ConversationLine[]>;
   /** The account's conversations, newest first. */
   chats(options?: CommandOptions): Promise<readonly Chat[]>;
   /** Marks a conversation as read up to this line, on all devices of the account. */
@@ -169,6 +175,11 @@ export interface SearchOptions extends CommandOptions {
   readonly before?: number | undefined;
   /** The maximum number of lines. Default: 50. */
   readonly limit?: number | undefined;
+}
+
+export interface FindOptions extends Omit<SearchOptions, 'before'> {
+  /** Only lines before this one, which is usually the last of the previous result. */
+  readonly before?: Pick<ConversationLine, 'time' | 'id'> | undefined;
 }
 
 /** The maximum number of lines in one reply to `history`. */
@@ -299,17 +310,17 @@ export function roomMethods({ runCommand, escapeField }: CommandSender): RoomCli
         : linesAfter(runCommand, conversation, after, before ?? Infinity, limit, options);
     },
     async search(words, options = {}) {
-      assertText('words', words);
-      const { in: conversation, before, limit = SEARCH_LIMIT } = options;
-      if (conversation !== undefined) assertConversation(conversation);
+      const { before } = options;
       if (before !== undefined) assertWholeNumber('before', before, 1);
-      assertWholeNumber('limit', limit, 1);
-
-      // A `|` would end the field.
-      const query = words.replaceAll(/[|\r\n]/g, ' ');
-      const fetchPage = (cursor: string) =>
-        runCommand(`search|${query}|${conversation ?? ''}|${cursor}`, options);
-      return fetchPages(fetchPage, before, limit);
+      return searchPages(runCommand, 'search', words, before, options);
+    },
+    async find(words, options = {}) {
+      const before = options.before === undefined ? undefined : positionOf(options.before);
+      if (before !== undefined) {
+        assertWholeNumber('before.id', before.id, 1);
+        assertWholeNumber('before.time, in milliseconds,', before.wallTimeMs, 0);
+      }
+      return searchPages(runCommand, 'find', words, before && formatPosition(before), options);
     },
     async chats(options = {}) {
       return (await runCommand('chats', options)).lines.map(readChat);
@@ -361,6 +372,26 @@ async function linesBefore(
     from = page[0]?.id;
     if (reply.text !== 'more' || from === undefined || remaining <= 0) return pages.flat();
   }
+}
+
+/** Pages through the results of a search, beginning at the cursor `from`. */
+function searchPages(
+  runCommand: CommandSender['runCommand'],
+  verb: 'search' | 'find',
+  words: string,
+  from: number | string | undefined,
+  options: Omit<SearchOptions, 'before'>,
+): Promise<readonly ConversationLine[]> {
+  assertText('words', words);
+  const { in: conversation, limit = SEARCH_LIMIT } = options;
+  if (conversation !== undefined) assertConversation(conversation);
+  assertWholeNumber('limit', limit, 1);
+
+  // A `|` would end the field.
+  const query = words.replaceAll(/[|\r\n]/g, ' ');
+  const fetchPage = (cursor: string) =>
+    runCommand(`${verb}|${query}|${conversation ?? ''}|${cursor}`, options);
+  return fetchPages(fetchPage, from, limit);
 }
 
 /**

@@ -4,7 +4,7 @@ import type { Random } from '../../src/raft/core/random.ts';
 export type QueryKind = ParsedQuery['kind'];
 
 /** The queries that `preview` can precede. */
-export const PREVIEW_KINDS = ['history', 'search', 'show', 'thread', 'pins', 'reactions'] as const;
+export const PREVIEW_KINDS = ['history', 'search', 'find', 'show', 'thread', 'pins', 'reactions'] as const;
 
 /** The values that queries are made of. Each function draws one, and may depend on the current state. */
 export interface QueryPools {
@@ -95,7 +95,7 @@ export class AllQueries {
       administration: () =>
         line(
           'administration',
-          this.#pick('', 'invitations', 'webhooks', 'rooms', 'audit', `members|${room()}`),
+          this.#pick('', 'people', 'invitations', 'webhooks', 'rooms', 'audit', `members|${room()}`),
         ),
       rooms: () => 'rooms',
       members: () => line('members', room()),
@@ -110,6 +110,16 @@ export class AllQueries {
         )();
       },
       search: () => line('search', this.#searchTerms(), this.#maybe(3, conversation), cursor()),
+      find: () => {
+        const terms = this.#pick(
+          () => this.#searchTerms(),
+          () => this.#searchTerms(),
+          () => `${this.#searchTerms()} has:link`,
+          () => 'has:link',
+        )();
+        const position = this.#maybe(3, () => `${this.#pools.timeMs()}-${message()}`);
+        return line('find', terms, this.#maybe(3, conversation), position);
+      },
       preview: () => `preview|${this.next(this.#pick(...PREVIEW_KINDS))}`,
       chats: () => 'chats',
       activity: () => line(this.#pick('activity', 'activity|watch'), cursor()),

@@ -226,6 +226,18 @@ it('search finds words in all conversations or in one, and pages with "before"',
   expect(await codeOf(jon.search(' '))).toBe('INVALID_COMMAND');
 });
 
+it('find filters by has:link, and pages by time', async () => {
+  const finder = await newUser('finder');
+  await finder.createRoom('#links');
+  const links = Array.from({ length: 60 }, (_, n) => `https://example.com/${n}`);
+  await Promise.all([...links, 'no link'].map((text) => finder.send('#links', text)));
+
+  const found = await finder.find('has:link', { limit: 55 });
+  const rest = await finder.find('has:link', { before: found.at(-1) });
+  expect(textsOf([...found, ...rest])).toEqual(links.toReversed());
+  await expect(finder.find('x', { before: { id: 1, time: 'noon' } })).rejects.toThrow('before.time');
+});
+
 it('search fetches several pages if the limit exceeds one reply', async () => {
   const kim = await newUser('kim');
   await kim.createRoom('#many');

@@ -39,6 +39,7 @@ import { helloDevice } from './hello-device.ts';
 import { hello } from './hello.ts';
 import { hook } from './hook.ts';
 import { hooks } from './hooks.ts';
+import { find } from './find.ts';
 import { history } from './history.ts';
 import { invitation } from './invitation.ts';
 import { invite } from './invite.ts';
@@ -137,6 +138,7 @@ export const PROTOCOL_REQUESTS = [
   unhook,
   history,
   search,
+  find,
   preview,
   chats,
   activity,

@@ -1,13 +1,13 @@
 import { SCAN_COMPLETE } from '../state/budgets.ts';
 import { linesFor, defineQuery } from '../views/query.ts';
 import { fault } from '../schema/line.ts';
-import { searchTerms } from '../text/search-terms.ts';
+import { matchesEverything, searchTerms } from '../text/search-terms.ts';
 import { VERSION_WITH } from '../version-table.ts';
 
 const POSITIVE_INTEGER = /^[1-9][0-9]{0,15}$/;
 
 /**
- * Finds messages that contain all the words, newest first. It can filter by sender, time range, file and
+ * Finds messages that contain all the words, highest ID first. It can filter by sender, time range, file and
  * conversation. `below` is the paging cursor: only messages with a lower ID are searched.
  */
 export const search = defineQuery('search', {
@@ -17,9 +17,7 @@ export const search = defineQuery('search', {
       rest?.split('|').map((it) => it.trim()) ?? [];
 
     const terms = searchTerms(text);
-    const { words, from, sinceMs, untilMs, hasFile } = terms;
-    const hasNoTimeRange = sinceMs === 0 && untilMs === Infinity;
-    if (words.length === 0 && from.length === 0 && hasNoTimeRange && !hasFile)
+    if (matchesEverything(terms))
       return fault('the words to look for are missing, as in search|tea or search|tea|#room');
     if (others.length > 0 || (below !== '' && !POSITIVE_INTEGER.test(below)))
       return fault('search takes words, a conversation and a message, as in search|tea|#room|17');

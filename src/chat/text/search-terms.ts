@@ -169,6 +169,25 @@ export function searchTerms(typed: string): SearchTerms {
   return { words: [...words], from: [...from], sinceMs, untilMs, hasFile };
 }
 
+/** Whether the terms have neither a word nor a filter. */
+export const matchesEverything = ({ words, from, sinceMs, untilMs, hasFile }: SearchTerms): boolean =>
+  words.length === 0 && from.length === 0 && sinceMs === 0 && untilMs === Infinity && !hasFile;
+
+const LINK_FILTER = /(?<!\S)has:link(?!\S)/gi;
+
+/**
+ * Takes the filter `has:link` out of a query, unless it is quoted. It is not part of `searchTerms`, because
+ * the query `search` looks for it as a word.
+ */
+export function takeLinkFilter(typed: string): { readonly hasLink: boolean; readonly otherTerms: string } {
+  const parts = typed.split(PHRASE);
+  const isPhrase = (at: number): boolean => at % 2 === 1;
+
+  const hasLink = parts.some((part, at) => !isPhrase(at) && part.search(LINK_FILTER) !== -1);
+  const others = parts.map((part, at) => (isPhrase(at) ? `"${part}"` : part.replaceAll(LINK_FILTER, '')));
+  return { hasLink, otherTerms: others.join('') };
+}
+
 /** The latest time that a `Date` can hold. */
 export const MAX_DATE_MS = 8.64e15;
 

@@ -36,6 +36,7 @@ import {
 import { firstSince, marksOf, pageOf, summaryOf } from './history-views.ts';
 import { staleRangeFor, type StaleRange } from './stale-range.ts';
 import { threadOf, type Thread, type ThreadQuery } from './thread-views.ts';
+import { searchByTime, type TimeSearchPage, type TimeSearchQuery } from './search-by-time.ts';
 import { searchPage, type SearchPage, type SearchQuery } from './search-views.ts';
 import {
   accessByName,
@@ -478,10 +479,22 @@ export class ConversationViews {
     return activityMarksOf(this.#state, account);
   }
 
-  /** Finds one page of messages, newest first. */
+  /** Finds one page of messages, highest ID first. */
   *search(account: AccountIndex, query: SearchQuery, scope?: ReadScope): Pausing<SearchPage | Refusal> {
     const reader = this.#reader(account, scope);
     const page = yield* searchPage(reader, query);
+    if (typeof page === 'string') return page;
+    return { ...page, found: (yield* reader.refreshed(page.found)).filter(({ kind }) => isText(kind)) };
+  }
+
+  /** Finds one page of messages, newest first. */
+  *searchByTime(
+    account: AccountIndex,
+    query: TimeSearchQuery,
+    scope?: ReadScope,
+  ): Pausing<TimeSearchPage | Refusal> {
+    const reader = this.#reader(account, scope);
+    const page = yield* searchByTime(reader, query);
     if (typeof page === 'string') return page;
     return { ...page, found: (yield* reader.refreshed(page.found)).filter(({ kind }) => isText(kind)) };
   }

@@ -210,6 +210,11 @@ export class MessageReader {
       : firstLineSince(this.state, conversation, wallTimeMs);
   }
 
+  /** The time of a line in one of the account's conversations, even if it is hidden. No reply may show it. */
+  timeOf(id: MessageId): number | undefined {
+    return this.link(id) && this.state.messages.line(id)?.wallTimeMs;
+  }
+
   /** Loads lines from the disk, so that reading them does not block. Does not yield if they are in memory. */
   *load(ids: readonly MessageId[]): Pausing<void> {
     yield* this.state.messages.cold.load(ids);

@@ -1,6 +1,7 @@
 /*
- * Searches messages by scanning history, newest first. There is no search index. A "line" is one item of
- * history, and a `Refusal` is a string that names why the account gets no result.
+ * Searches messages by scanning history, highest ID first. There is no search index. A "line" is one item of
+ * history, and a `Refusal` is a string that names why the account gets no result. `search-by-time.ts` uses
+ * the same matching in another order.
  */
 
 import type { Pausing } from '../../base/cold-store.ts';
@@ -11,6 +12,7 @@ import { FLAG } from '../state/messages/message-codec.ts';
 import { findAccount } from '../state/people.ts';
 import type { Refusal } from '../state/result.ts';
 import { countCopy, countEntries } from '../../base/work.ts';
+import { containsLink } from '../text/has-link.ts';
 import { HAS_FILE, searchableText, type SearchTerms } from '../text/search-terms.ts';
 import { messageAround, partsOf } from '../text/whole-message.ts';
 import type { Line } from './conversation-types.ts';
@@ -36,6 +38,9 @@ export interface SearchPage {
 
 /** Towards the limit of a scan, searching this many visible characters for one word counts as one line. */
 const CHARACTERS_PER_LINE = 200;
+/** Parsing a text for links is slower, so fewer characters count as one line, and as one unit of work. */
+const PARSED_PER_LINE = 20;
+const PARSED_PER_UNIT = 4;
 
 /** Finds one page of the messages that match all terms, newest first. */
 export function* searchPage(reader: MessageReader, query: SearchQuery): Pausing<SearchPage | Refusal> {
@@ -124,7 +129,7 @@ function* linesToSearch(
 }
 
 /** The lines of a conversation that the reader may read and the query covers. Null if there are none. */
-function spanToSearch(
+export function spanToSearch(
   reader: MessageReader,
   index: ConversationIndex,
   { sinceMs, untilMs }: SearchTerms,
@@ -139,7 +144,7 @@ function spanToSearch(
 }
 
 /** Takes the next lines to check. Those on disk are preselected by one word, and loaded. */
-function* nextCandidates(
+export function* nextCandidates(
   reader: MessageReader,
   descending: Iterator<MessageId>,
   word: string,
@@ -154,7 +159,7 @@ function* nextCandidates(
 }
 
 /** Checks lines against the words and filters of a search. */
-class Matcher {
+export class Matcher {
   /** How many lines were checked. Long ones count several times, but only if they are visible. */
   scannedLines = 0;
   /** The word that selects the lines to check. It is the longest, which is usually the rarest. */
@@ -172,8 +177,10 @@ class Matcher {
    * may also have meant the literal text `from:name`, so lines that contain it pass the filter too.
    */
   readonly #unknownNames: readonly string[];
+  readonly #needsLink: boolean;
 
-  constructor(reader: MessageReader, { words, from, hasFile }: SearchTerms) {
+  constructor(reader: MessageReader, { words, from, hasFile }: SearchTerms, { hasLink = false } = {}) {
+    this.#needsLink = hasLink;
     this.#reader = reader;
     this.#words = [...words.toSorted((a, b) => b.length - a.length), ...(hasFile ? [HAS_FILE] : [])];
     this.keyWord = this.#words[0] ?? '';
@@ -219,6 +226,7 @@ class Matcher {
       return whole.includes(word);
     };
     if (!this.#words.slice(1).every(has)) return null;
+    if (this.#needsLink && !(yield* this.#hasLink([id, ...others]))) return null;
 
     const line = yield* readWithoutBlocking(this.#reader.state, () => this.#reader.line(id));
     if (line === null) return null;
@@ -227,6 +235,20 @@ class Matcher {
     const names = line.isAuthorGone ? this.#unknownNames : this.#from;
     const isFromSender = this.#from.length === 0 || names.includes(line.from.toLowerCase());
     return isFromSender || this.#unknownNames.some((name) => has(`from:${name}`)) ? line : null;
+  }
+
+  /** Whether one of these lines has a link that the reader may read. */
+  *#hasLink(ids: readonly MessageId[]): Pausing<boolean> {
+    const reader = this.#reader;
+    for (const id of ids) {
+      while (reader.turn.isOver()) yield;
+      const text = (yield* readWithoutBlocking(reader.state, () => reader.text(id))) ?? '';
+
+      this.scannedLines += text.length / PARSED_PER_LINE;
+      countEntries(text.length / PARSED_PER_UNIT);
+      if (containsLink(text)) return true;
+    }
+    return false;
   }
 
   /** The IDs of the readable lines with the other files of this line's message. */

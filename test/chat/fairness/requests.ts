@@ -45,6 +45,7 @@ const VIEW_DRAWS = 3;
 /** These read the whole chat, and take most of a trial's time. */
 const FEWER_DRAWS: Partial<Record<RequestName, number>> = {
   'query search': 3,
+  'query find': 3,
   'query preview': 6,
   'query activity': 2,
   'query threads': 2,

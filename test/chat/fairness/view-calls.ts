@@ -101,6 +101,7 @@ const CONVERSATION_VIEWS = {
   thread: 'in a query',
   activity: 'in a query',
   search: 'in a query',
+  searchByTime: 'in a query',
   reactions: 'in a query',
   pins: 'in a query',
   blockedInSteps: 'in a query',

@@ -12,6 +12,8 @@ import { OBSERVER, type Variation } from './run.ts';
 
 export const WORDS = ['cake', 'safe', '6543', 'tür'] as const;
 const MENTIONS = [`@${OBSERVER}`, `@${OBSERVER}`, `@${OBSERVER}`, '@all', '@ann', HERE, `\`@${OBSERVER}\``];
+/** What `has:link` finds. */
+const LINK = 'www.a.de';
 /** These have the same length in bytes. */
 const FILE_NAMES = ['cake.jpg', 'safe.jpg', '6543.pdf'] as const;
 /** Occurs only in blank content. It has two bytes, so twins also differ in their numbers of characters. */
@@ -46,7 +48,8 @@ export function mapPieces(body: CommandBody, replace: (piece: Piece, number: num
   return visit(body) as CommandBody;
 }
 
-const drawToken = (dice: Dice): string => (dice.oneIn(3) ? dice.pick(...MENTIONS) : dice.pick(...WORDS));
+const drawToken = (dice: Dice): string =>
+  dice.oneIn(3) ? dice.pick(...MENTIONS, LINK) : dice.pick(...WORDS);
 
 /** Draws a text of a few words and mentions. Some are long, because long texts count as more work. */
 export function drawText(dice: Dice): string {
@@ -78,7 +81,7 @@ export function variedContent({ text, file }: Piece, variation: Variation): Piec
   return withFile(variedText(parseFileText(text)!.caption, variation), { ...file, name });
 }
 
-const LOUD = [`@${OBSERVER}`, ...WORDS, '@all'];
+const LOUD = [`@${OBSERVER}`, ...WORDS, '@all', LINK];
 
 function variedText(text: string, variation: Variation): string {
   const bytes = Buffer.byteLength(text);

@@ -57,7 +57,7 @@ const REQUIRED = [
   ...QUERIES.filter(({ kind }) => kind !== 'preview' && kind !== 'administration').map(
     ({ kind }) => `results of ${kind}`,
   ),
-  ...['search', 'activity', 'threads', 'thread', 'history'].map((kind) => `cursor of ${kind}`),
+  ...['search', 'find', 'activity', 'threads', 'thread', 'history'].map((kind) => `cursor of ${kind}`),
   'reply to a command',
   'plain connection',
   'device line',

@@ -49,6 +49,7 @@ type NextPage = (fields: readonly string[], cursor: string, ids: readonly string
 
 const NEXT_PAGE: Partial<Record<QueryKind, NextPage>> = {
   search: ([word, terms, conversation = ''], cursor) => [word, terms, conversation, cursor],
+  find: ([word, terms, conversation = ''], cursor) => [word, terms, conversation, cursor],
   preview: ([word, ...fields], cursor, ids) => [
     word,
     ...NEXT_PAGE[queryKindOf(fields.join('|'))]!(fields, cursor, ids),

@@ -74,6 +74,10 @@ const CONVERSATION_CALLS: Calls<ConversationViews> = {
   thread: (views, { account, message, finish }) => finish(views.thread(account, { message, after: 0 })),
   search: (views, { account, word, conversation, finish }) =>
     finish(views.search(account, { terms: searchTerms(word), conversation, below: Infinity, isLate: late })),
+  searchByTime: (views, { account, word, conversation, finish }) => {
+    const query = { terms: searchTerms(word), hasLink: false, conversation, before: null, isLate: late };
+    return finish(views.searchByTime(account, query));
+  },
 
   conversationsOf: (views, { account }) => views.conversationsOf(account),
   chats: (views, { account }) => views.chats(account),

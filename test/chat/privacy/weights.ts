@@ -43,6 +43,7 @@ export const OWN_COMMANDS: Weights<Kind> = {
 export const QUERY_WEIGHTS: Weights<QueryKind> = {
   ...Object.fromEntries(QUERIES.filter(({ kind }) => kind !== 'preview').map(({ kind }) => [kind, 4])),
   search: 36,
+  find: 18,
   activity: 15,
   history: 9,
   thread: 9,

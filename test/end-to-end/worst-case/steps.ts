@@ -157,6 +157,7 @@ export const PIPE_STEPS: Readonly<Record<string, Step>> = {
     'search|x after:2020-01-01 has:file',
     `search|${'x '.repeat(1_500)}|#big`,
   ]),
+  find: asDevice(1, () => ['find|nowhere', 'find|has:link', `find|x|#big|${Date.now()}-1`]),
   people: asDevice(FEW, () => ['people|nobody', 'people|ünï', `people|${'é'.repeat(60)}`]),
   who: asDevice(FEW, () => 'who'),
   blocked: asDevice(FEW, () => 'blocked'),

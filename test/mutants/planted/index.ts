@@ -38,6 +38,7 @@ import { replicationBugs } from './replication.ts';
 import { resourceLimitBugs } from './resource-limits.ts';
 import { retentionBugs } from './retention.ts';
 import { webhookShareBugs } from './webhook-shares.ts';
+import { searchBugs } from './search.ts';
 import { serverIdentityBugs } from './server-identity.ts';
 import { sessionBugs } from './sessions.ts';
 import { snapshotBugs } from './snapshots.ts';
@@ -94,6 +95,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...clientBugs,
   ...receiptBugs,
   ...ircBugs,
+  ...searchBugs,
   ...privacyBugs,
   ...observerBugs,
   ...fairnessBugs,

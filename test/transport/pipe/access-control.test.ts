@@ -125,6 +125,7 @@ describe('private room', () => {
     'members|ROOM',
     'history|ROOM',
     'search|x|ROOM',
+    'find|x|ROOM',
     'topic|ROOM|x',
     'invite|ROOM|bob',
     'remove|ROOM|ann',

@@ -204,7 +204,7 @@ describe('basic pipe protocol commands', () => {
     expect(commandNames(helpV1)).toEqual(['1', '0', '2', '3', '4', '5', 'bye']);
 
     // Version 2 adds its commands before `bye`.
-    const roomCommands = ['create', 'members', 'topic', 'history', 'search', 'edit', 'block', 'who'];
+    const roomCommands = ['create', 'members', 'topic', 'history', 'search', 'find', 'edit', 'block', 'who'];
     expect(commandNames(helpV2)).toEqual([...commandNames(helpV1).slice(0, -1), ...roomCommands, 'bye']);
 
     // A message looks like `name: text`.

@@ -52,6 +52,7 @@ describe('queries on messages in the history file', () => {
   it.each([
     ['history', (first: number) => `history|#tea|after|${first - 1}|50`],
     ['search', () => 'search|needle'],
+    ['find', () => 'find|needle'],
     ['thread', (first: number) => `thread|${first}`],
   ])('%s waits for the disk without delaying other users', (_, query) => {
     const history = new SmallHistory({ slabBytes: 2_000, cachedPages: 512 });

@@ -1,0 +1,21 @@
+/* The search filter `has:link`. Nodes apply it, and so does the chat page if its node is too old for that. */
+
+import { parseAllFiles } from './file-address.ts';
+import type { Markup } from './inline-markup.ts';
+import { ME, markup } from './markup.ts';
+
+/**
+ * Whether the chat page shows a link in this message: a web address, an email address or a phone number. An
+ * address in code is no link, and neither is a file.
+ */
+export function containsLink(text: string): boolean {
+  const { caption } = parseAllFiles(text);
+  return markup(caption.startsWith(ME) ? caption.slice(ME.length) : caption).some(isOrHasLink);
+}
+
+function isOrHasLink(part: Markup): boolean {
+  if (part.type === 'link') return true;
+  if (part.type === 'list') return part.items.some(({ content }) => content.some(isOrHasLink));
+  if (part.type === 'table') return part.rows.some((row) => row.some((cell) => cell.some(isOrHasLink)));
+  return 'content' in part && part.content.some(isOrHasLink);
+}

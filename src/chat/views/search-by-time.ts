@@ -1,0 +1,184 @@
+/*
+ * Searches messages in the order of their times, newest first, for the query `find`.
+ *
+ * It works in rounds. Each takes the next lines from `NewestLines`, and checks them in the order of their
+ * IDs, in which the history file is fastest. A match is "settled" once every newer line has been checked, and
+ * only settled matches are returned.
+ *
+ * The cursor is a time and an ID, and the next page has the matches before it. A line's time and ID never
+ * change, so no page skips or repeats a match, whatever is written, imported or removed between them.
+ */
+
+import type { Pausing } from '../../base/cold-store.ts';
+import { countEntries } from '../../base/work.ts';
+import { messageId, type ConversationIndex } from '../ids.ts';
+import { SCAN_COMPLETE, budgets } from '../state/budgets.ts';
+import type { Refusal } from '../state/result.ts';
+import { isOlder, type TimePosition } from '../text/time-position.ts';
+import type { Line } from './conversation-types.ts';
+import { mergeConversationIds, type Span } from './merge-line-ids.ts';
+import { readWithoutBlocking, type MessageReader } from './message-reader.ts';
+import { NewestLines, type Round } from './newest-lines.ts';
+import { accessByName } from './room-views.ts';
+import { Matcher, nextCandidates, spanToSearch, type SearchQuery } from './search-views.ts';
+
+export interface TimeSearchQuery extends Omit<SearchQuery, 'below'> {
+  /** Whether a message must have a link. */
+  readonly hasLink: boolean;
+  /** Only lines before this position; null for all. */
+  readonly before: TimePosition | null;
+}
+
+export interface TimeSearchPage {
+  readonly found: readonly Line[];
+  /** The `before` of the next page; null after the last one. */
+  readonly next: TimePosition | null;
+}
+
+/** Rounds double, until this many of them use up the budget of a page. */
+const ROUNDS_PER_BUDGET = 4;
+/** Long texts can make a round cost far more than its lines. It ends at this multiple of the budget. */
+const MAX_OVERRUN = 2;
+const MINUTE_MS = 60_000;
+
+/** Finds one page of the messages that match all terms, newest first. */
+export function* searchByTime(
+  reader: MessageReader,
+  query: TimeSearchQuery,
+): Pausing<TimeSearchPage | Refusal> {
+  const access = query.conversation === null ? null : accessByName(reader, query.conversation);
+  if (typeof access === 'string') return access;
+  const indexes = access === null ? yield* reader.conversations() : [access.conversation.index];
+
+  // The list may change during a yield, so it is copied.
+  const spans = new Map<ConversationIndex, Span>();
+  for (const index of indexes.slice()) {
+    while (reader.turn.isOver()) yield;
+    countEntries(1);
+    const below = yield* readWithoutBlocking(reader.state, () => firstFrom(reader, index, query.before));
+    const span = yield* readWithoutBlocking(reader.state, () =>
+      spanToSearch(reader, index, query.terms, below),
+    );
+    if (span !== null) spans.set(index, span);
+  }
+
+  return yield* new TimeScan(reader, query).page(yield* NewestLines.within(reader, spans));
+}
+
+/** The ID that divides a conversation at a position. The lines below it are those before the position. */
+function firstFrom(reader: MessageReader, index: ConversationIndex, position: TimePosition | null): number {
+  if (position === null || reader.state.conversations.lines.latestMs(index) < position.wallTimeMs)
+    return Infinity;
+
+  // Times strictly increase within a conversation, so only this line can have the position's time.
+  const id = reader.firstSince(index, position.wallTimeMs);
+  const isBefore = id < position.id && reader.timeOf(messageId(id)) === position.wallTimeMs;
+  return isBefore ? id + 1 : id;
+}
+
+/** Collects one page of matches. The page ends when it is full, or when the scan has cost too much. */
+class TimeScan {
+  readonly #reader: MessageReader;
+  readonly #query: TimeSearchQuery;
+  readonly #matcher: Matcher;
+  /** The newest matches so far, newest first. One more than a page holds shows that there is another page. */
+  readonly #matches: Line[] = [];
+  /** The page if the scan stopped now. Null until it has got past a line that the reader sees. */
+  #partialPage: TimeSearchPage | null = null;
+
+  constructor(reader: MessageReader, query: TimeSearchQuery) {
+    this.#reader = reader;
+    this.#query = query;
+    this.#matcher = new Matcher(reader, query.terms, { hasLink: query.hasLink });
+  }
+
+  *page(lines: NewestLines): Pausing<TimeSearchPage> {
+    const maxRoundLines = Math.ceil(budgets.scannedLines / ROUNDS_PER_BUDGET);
+
+    for (let roundLines = budgets.foundLines + 1; ; roundLines *= 2) {
+      const { spans, reached } = yield* lines.take(Math.min(roundLines, maxRoundLines));
+      const cutShort = yield* this.#check(spans);
+      if (cutShort !== null) return cutShort;
+
+      // The page is complete if it is full, or if no lines are left.
+      const { frontier } = lines;
+      const settled = this.#matches.filter((it) => frontier === null || isOlder(frontier, it));
+      const found = settled.slice(0, budgets.foundLines);
+      if (settled.length > found.length) return { found, next: found.at(-1) ?? null };
+      if (frontier === null) return { found, next: null };
+
+      // The frontier may be a hidden line, so the cursor is the oldest visible line that is known above it.
+      const next = older(found.at(-1) ?? null, reached ?? this.#partialPage?.next ?? null);
+      if (next !== null) this.#partialPage = { found, next };
+
+      const page = this.#pageIfSpent(budgets.scannedLines) ?? this.#pageAmongHiddenLines(frontier);
+      if (page !== null) return page;
+    }
+  }
+
+  /** Checks the lines of a round. If it has to give up, it returns the page of the earlier rounds. */
+  *#check(spans: Round['spans']): Pausing<TimeSearchPage | null> {
+    const reader = this.#reader;
+    const matcher = this.#matcher;
+    const spanOf = (index: ConversationIndex): Span | null => spans.get(index) ?? null;
+    const descending = yield* mergeConversationIds(reader, [...spans.keys()], 'before', spanOf);
+
+    for (;;) {
+      while (reader.turn.isOver()) yield;
+      const { ids, downTo } = yield* nextCandidates(reader, descending, matcher.keyWord);
+      let stepEnd = matcher.scannedLines + budgets.searchStep;
+
+      for (const id of ids) {
+        while (reader.turn.isOver()) yield;
+        const text = matcher.textOf(id);
+        const line = text?.includes(matcher.keyWord) ? yield* matcher.match(id, text) : null;
+        if (line !== null) this.#add(line);
+
+        if (matcher.scannedLines < stepEnd) continue;
+        const page = this.#pageIfSpent(MAX_OVERRUN * budgets.scannedLines);
+        if (page !== null) return page;
+        stepEnd = matcher.scannedLines + budgets.searchStep;
+      }
+
+      // A batch with few candidates still counts as a step, because many lines were skipped to find them.
+      if (ids.length < budgets.searchStep) matcher.scannedLines = Math.max(matcher.scannedLines, stepEnd);
+      if (downTo === SCAN_COMPLETE) return null;
+
+      const page = this.#pageIfSpent(MAX_OVERRUN * budgets.scannedLines);
+      if (page !== null) return page;
+    }
+  }
+
+  #add(line: Line): void {
+    const place = this.#matches.findLastIndex((it) => isOlder(line, it)) + 1;
+    countEntries(this.#matches.length - place);
+    this.#matches.splice(place, 0, line);
+    this.#matches.splice(budgets.foundLines + 1);
+  }
+
+  /** Returns the partial page, if there is one, once this many lines are checked or the query is late. */
+  #pageIfSpent(maxLines: number): TimeSearchPage | null {
+    return this.#matcher.scannedLines >= maxLines || this.#isLate() ? this.#partialPage : null;
+  }
+
+  /**
+   * A scan that has met only hidden lines has no cursor, so it continues beyond its budget. If it then misses
+   * its deadline too, it ends at a whole minute. Otherwise a flood by a blocked user could make every attempt
+   * time out at the same place.
+   */
+  #pageAmongHiddenLines(frontier: TimePosition): TimeSearchPage | null {
+    if (this.#matcher.scannedLines < budgets.scannedLines || !this.#isLate()) return null;
+
+    const { before } = this.#query;
+    const next = { wallTimeMs: (Math.floor(frontier.wallTimeMs / MINUTE_MS) + 1) * MINUTE_MS, id: 0 };
+    const hasAdvanced = before === null || isOlder(next, before);
+    return hasAdvanced ? { found: [], next } : null;
+  }
+
+  #isLate(): boolean {
+    return this.#query.isLate?.() === true;
+  }
+}
+
+const older = (a: TimePosition | null, b: TimePosition | null): TimePosition | null =>
+  a === null || (b !== null && isOlder(b, a)) ? b : a;
