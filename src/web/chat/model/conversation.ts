@@ -184,7 +184,13 @@ export function listedConversations({ conversations, rooms }: ChatState): readon
   for (const [key, room] of rooms)
     if (!all.has(key) && (room.role === 'owner' || room.role === 'member'))
       all.set(key, newConversation(room.name));
-  return [...all.values()].sort((a, b) => b.last - a.last || (keyOf(a.name) < keyOf(b.name) ? -1 : 1));
+  return [...all.values()].sort(newestFirst);
+}
+
+/** Compares times before IDs, because an import assigns IDs room by room. ISO times sort as text. */
+function newestFirst(a: Conversation, b: Conversation): number {
+  if (a.time !== b.time) return a.time > b.time ? -1 : 1;
+  return b.last - a.last || (keyOf(a.name) < keyOf(b.name) ? -1 : 1);
 }
 
 /** Whether a text mentions the account by its name, or by `@all` unless it is a bot. */

@@ -187,8 +187,10 @@ function useReopenLast(tab: Tab, state: ChatState, query: string): void {
 
     // Skips conversations that the user has marked as unread, because opening one would mark it as read.
     const conversations = listedConversations(state).filter(({ unreadFrom }) => unreadFrom === 0);
-    const last =
-      conversations.find(({ name }) => keyOf(name) === keyOf(tab.lastOpen ?? '')) ?? conversations[0];
+    const named = (wanted: string) => conversations.find(({ name }) => keyOf(name) === keyOf(wanted));
+
+    // A browser that has no last conversation begins in the room that everybody shares.
+    const last = named(tab.lastOpen ?? '') ?? named('#general') ?? conversations[0];
     if (last !== undefined) location.replace(conversationAddress(last.name));
   }, [state.isLoaded]);
 }

@@ -53,6 +53,20 @@ const lines = (first: number, last: number): readonly ConversationLine[] =>
 const ids = (conversation: Conversation): readonly number[] => linesOf(conversation).map(({ id }) => id);
 const state: ChatState = { ...emptyState, account: { name: 'ann', id: 'ann123' } };
 
+it('lists conversations by the time of their last line, which after an import is not its ID', () => {
+  const imported = [
+    { ...newConversation('ben'), last: 9, time: '2025-12-01T12:00:00.000Z' },
+    { ...newConversation('#general'), last: 3, time: '2026-01-31T12:00:00.000Z' },
+    newConversation('#empty'),
+  ];
+  const conversations = new Map(imported.map((it) => [it.name, it]));
+  expect(listedConversations({ ...state, conversations }).map(({ name }) => name)).toEqual([
+    '#general',
+    'ben',
+    '#empty',
+  ]);
+});
+
 describe('conversation', () => {
   it('holds each line once and sorted, whatever the order of pushes and history', () => {
     const pushed = [line(7), line(9), line(8), line(9)].reduce(withLine, newConversation('ben'));
