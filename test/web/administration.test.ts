@@ -161,18 +161,21 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
     expect(await row(screen, 'Mia Müller').getByRole('button').count()).toBe(0);
   });
 
-  it('emails a password link, or says that only an operator can reset the password', async () => {
+  it('offers a password link only with an email address, and sends it after a question', async () => {
     await account('carla', 'profile|name|Carla Rossi');
 
     await openTab('People');
-    await button(screen, 'Send password link Carla Rossi').click();
-    await row(screen, 'Carla Rossi')
-      .getByText('Carla Rossi has no email address, so only an operator can reset this password.')
-      .waitFor();
-    await expectAccessible(mia, 'refused link');
+    await row(screen, 'Carla Rossi').getByText('carla · No email address').waitFor();
+    expect(await button(screen, 'Send password link Carla Rossi').count()).toBe(0);
 
     await operator('POST', '/people/carla/address', { mail: 'carla@example.com' });
+    await openTab('People');
     await button(screen, 'Send password link Carla Rossi').click();
+    await screen.getByText('Email Carla Rossi a link to choose a new password?').waitFor();
+    expect(await screen.innerText()).not.toContain('carla@example.com');
+    await expectAccessible(mia, 'the question about the link');
+
+    await button(screen, 'Send password link').click();
     await screen.getByText('A link to choose a new password is on its way to Carla Rossi.').waitFor();
     expect(await mailTo('carla@example.com')).toContain(`${site}/#`);
   });
@@ -229,15 +232,14 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
     expect(await post()).toBe(false);
   });
 
-  it("offers to deactivate a bot, but not a webhook's bot, even after its deletion", async () => {
+  it("offers to deactivate a bot, and lists no webhook's bot, even after its deletion", async () => {
     await account('helper-bot', 'profile|bot|yes');
     await account('nils', 'create|#builds', `hook|#builds|ci|${'c'.repeat(32)}`);
 
     await openTab('People');
     await screen.getByLabel('Find people by name').fill('-bot');
-    await row(screen, 'ci-bot').getByText('webhook (revoke it under Webhooks)').waitFor();
-    expect(await row(screen, 'ci-bot').getByRole('button').count()).toBe(0);
     await deactivate('helper-bot');
+    expect(await row(screen, 'ci-bot').count()).toBe(0);
 
     await screen.getByRole('tab', { name: 'Webhooks' }).click();
     await revoke('ci in #builds');
@@ -322,7 +324,13 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
     await screen.getByRole('button', { name: /^Revoke leads in #/ }).waitFor();
     await expectAccessible(mia, 'deactivated owner');
 
-    await screen.getByRole('tab', { name: 'Rooms 2' }).click();
+    // The warning is still there after a change of tab.
+    await screen.getByRole('tab', { name: 'Webhooks' }).click();
+    await screen.getByText('created by gus (deactivated)').waitFor();
+    await screen.getByRole('tab', { name: 'People' }).click();
+    await screen.getByText('gus may still know the URLs').waitFor();
+
+    await screen.getByRole('tab', { name: 'Ownerless rooms 2' }).click();
     await button(screen, 'Choose an owner #solo').click();
     await screen.getByText('This room has no active member whom you can choose.').waitFor();
 
@@ -334,7 +342,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
 
     await button(screen, 'Make owner').click();
     await screen.getByText('Hana Sato now owns the room').waitFor();
-    await screen.getByRole('tab', { name: 'Rooms 1', selected: true }).waitFor();
+    await screen.getByRole('tab', { name: 'Ownerless rooms 1', selected: true }).waitFor();
     expect((await hana.askAll('members|#sales')).join()).toContain('(Hana Sato), owner');
   });
 
@@ -353,13 +361,14 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
       /\(operator\) deactivated ida\.\n.*\d:\d\d.* · Again$/,
     );
 
-    const byMia = screen.getByText('mia.muller (administrator) deactivated ida.');
+    const byMia = screen.getByText('Mia Müller (administrator) deactivated ida.');
     expect(await byMia.count()).toBe(0);
     await button(screen, 'Show more').click();
     await byMia.waitFor();
+    await expect.poll(() => screen.locator('li:nth-child(51):focus').count()).toBe(1);
 
     await screen.getByLabel('Search').fill('MIA.muller');
-    await screen.getByText('(operator) made mia.muller an administrator.').waitFor();
+    await screen.getByText('(operator) made Mia Müller an administrator.').waitFor();
     expect(await screen.getByText('Again').count()).toBe(0);
     await expectAccessible(mia, 'audit log');
   });
@@ -382,6 +391,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
 
   it('fits a phone, in German and in the dark theme', async () => {
     await account('kai');
+    await operator('POST', '/people/kai/address', { mail: 'kai@example.com' });
     const phone: BrowserContextOptions = {
       locale: 'de-DE',
       colorScheme: 'dark',
@@ -399,13 +409,42 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
     await operator('POST', '/people/lea/admin');
     await button(sidebar(lea), 'Verwaltung').tap();
     await button(dialog(lea), 'Passwort-Link senden kai').tap();
-    await dialog(lea).getByText('kann nur ein Betreiber dieses Passwort zurücksetzen').waitFor();
+    await dialog(lea).getByText('kai per E-Mail einen Link').waitFor();
     await button(dialog(lea), 'Deaktivieren kai').tap();
 
     await expectAccessible(lea, 'german phone');
     // The dialog does not scroll sideways.
     expect(await dialog(lea).evaluate((it) => it.scrollWidth - it.clientWidth)).toBe(0);
     await lea.page.context().close();
+  });
+
+  it('counts and filters over 1,000 people, and keeps a row that an action takes out of the filter', async () => {
+    const filter = (name: RegExp): Locator => screen.getByRole('radio', { name });
+    const crowd = await cluster.connect('n1');
+    for (let number = 1_000; number < 2_000; number += 1) await crowd.ask(`1|zz${number}`);
+    await operator('POST', '/people', { name: 'zz-new' });
+    await operator('POST', '/people/zz1999/ban');
+
+    await openTab('People');
+    await filter(/^All 1,0\d\d$/).waitFor();
+    await filter(/^Never signed in 1$/).check();
+    await screen.getByText('Never signed in · No email address').waitFor();
+    expect(await screen.getByRole('listitem').allInnerTexts()).toEqual([expect.stringContaining('zz-new')]);
+
+    // The counts follow the search field.
+    await screen.getByLabel('Find people by name').fill('zz');
+    await filter(/^No email address 1,001$/).waitFor();
+    await filter(/^Deactivated 1$/).check();
+    await button(screen, 'Reactivate zz1999').waitFor();
+    await expectAccessible(mia, 'filters');
+
+    await filter(/^All/).check();
+    await screen.getByLabel('Find people by name').fill('zz1998');
+    await deactivate('zz1998');
+    await filter(/^Deactivated 1$/).check();
+    await button(screen, 'Reactivate zz1998').click();
+    await filter(/^Deactivated 0$/).waitFor();
+    await screen.getByText('zz1998 can sign in again.').waitFor();
   });
 
   // This test must run last, because it ends Mia's role.

@@ -12,6 +12,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
+import { accessibilityViolations } from './accessibility.ts';
 import { findChromium, startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
 
@@ -168,6 +169,27 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       expect(await results.locator('.found').count()).toBe(1);
       expect(await cleo.page.getByPlaceholder('Search').inputValue()).toBe('stove from:cleo in:#general');
       expect(cleo.errors).toEqual([]);
+    });
+
+    it('opens #general in a new browser, announces the results of has:link, and focuses the last page', async () => {
+      const client = await cluster.connect('n1');
+      const links = Array.from({ length: 52 }, (_, at) => `https://example.com/${at}`);
+      for (const line of ['1|lina', 'welcome', 'create|#links']) await client.ask(line);
+      for (const line of [...links, 'no link'].map((it) => `3|#links|${it}`)) await client.ask(line);
+
+      const lina = await Person.open(cluster, 'n1', 'lina', browser);
+      await lina.signIn();
+      await lina.page.locator('[data-conversation="#general"]').waitFor();
+
+      await lina.page.getByPlaceholder('Search').fill('has:link');
+      const results = lina.page.getByRole('region', { name: 'Search results' });
+      await results.getByRole('status').getByText('50 messages for “has:link” so far').waitFor();
+
+      await results.getByRole('button', { name: 'Search older messages' }).press('Enter');
+      await results.getByRole('status').getByText('52 messages for “has:link”').waitFor();
+      await results.locator('li:nth-child(51) > .found:focus').waitFor();
+      expect(await accessibilityViolations(lina.page)).toEqual([]);
+      expect(lina.errors).toEqual([]);
     });
   },
 );

@@ -4,11 +4,12 @@
  */
 
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
 import { say } from '../i18n/say.ts';
 import type { ChatProps } from '../session/chat-session.ts';
 import { Sections } from '../ui/dialog-parts.tsx';
 import { Dialog } from '../ui/elements.tsx';
+import { readAccount, withAccounts } from './accounts.ts';
 import { AuditLog } from './audit-log.tsx';
 import { Invitations } from './invitations.tsx';
 import { KeptState } from './kept.tsx';
@@ -23,7 +24,15 @@ export function AdministrationDialog(props: ChatProps & { readonly onClose: () =
   // An action on any tab may change the number of rooms without an owner, so each one reloads that list.
   const [changes, setChanges] = useState(0);
   const ownerless = useList(session, 'rooms', changes).lines?.length ?? 0;
-  const tab = { state, session, onChange: () => setChanges((count) => count + 1) };
+
+  // The accounts are loaded again after each action, and when a profile changes. A large chat has more of
+  // them than the page has profiles, so they also give all tabs their names.
+  const { lines, problem } = useList(session, 'people', changes, state.people);
+  const accounts = useMemo(() => lines?.map(readAccount) ?? null, [lines]);
+  const people = useMemo(() => withAccounts(state.people, accounts ?? []), [state.people, accounts]);
+  const isLoading = lines === null && problem === '';
+
+  const tab = { state: { ...state, people }, session, onChange: () => setChanges((count) => count + 1) };
 
   return (
     <Dialog title={say('administration')} onClose={onClose}>
@@ -31,11 +40,14 @@ export function AdministrationDialog(props: ChatProps & { readonly onClose: () =
         <KeptState>
           <Sections
             sections={[
-              { title: say('people'), content: <People {...tab} /> },
+              {
+                title: say('people'),
+                content: <People {...tab} accounts={accounts} isLoading={isLoading} />,
+              },
               { title: say('invitations'), content: <Invitations {...tab} /> },
               { title: say('webhooks'), content: <Webhooks {...tab} /> },
-              { title: say('rooms'), count: ownerless, content: <OwnerlessRooms {...tab} /> },
-              { title: say('auditLog'), content: <AuditLog session={session} /> },
+              { title: say('ownerlessRooms'), count: ownerless, content: <OwnerlessRooms {...tab} /> },
+              { title: say('auditLog'), content: <AuditLog {...tab} accounts={accounts} /> },
             ]}
           />
         </KeptState>

@@ -1,15 +1,16 @@
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
-import { readAuditEntry } from '../i18n/audit-entries.ts';
+import { readAuditEntry, type NameAt } from '../i18n/audit-entries.ts';
 import { formatDateTime } from '../i18n/dates.ts';
 import { say } from '../i18n/say.ts';
-import type { ChatSession } from '../session/chat-session.ts';
-import { List, Summary, useList, type Entry } from './parts.tsx';
+import { shownName } from '../model/names.ts';
+import type { Account } from './accounts.ts';
+import { List, Summary, useList, type Entry, type TabProps } from './parts.tsx';
 
 /** Turns a line of the audit log into its row, and the text by which the search field finds it. */
-function entryOf(line: string): Entry {
-  const { number, time, sentence, note } = readAuditEntry(line);
-  const details = [formatDateTime(time), note];
+function entryOf(line: string, nameAt: NameAt): Entry {
+  const { number, time, sentence, accounts, note } = readAuditEntry(line, nameAt);
+  const details = [formatDateTime(time), accounts.join(', '), note];
   const row = (
     <li key={number}>
       <Summary title={sentence} details={details} />
@@ -19,8 +20,19 @@ function entryOf(line: string): Entry {
 }
 
 /** The Audit log tab, newest entry first. */
-export function AuditLog({ session }: { readonly session: ChatSession }): JSX.Element {
+export function AuditLog(props: TabProps & { readonly accounts: readonly Account[] | null }): JSX.Element {
+  const { state, session, accounts } = props;
   const list = useList(session, 'audit');
+
   // Otherwise every incoming message would format up to 1,000 entries again.
-  return useMemo(() => <List list={list} entryOf={entryOf} empty={say('noMatches')} />, [list]);
+  return useMemo(() => {
+    // An entry from before an account was created is about an earlier holder of its name.
+    const createdAt = new Map(accounts?.map(({ name, created = '' }) => [name, created]));
+    const nameAt: NameAt = (name, time) => {
+      const created = createdAt.get(name);
+      return created !== undefined && created <= time ? shownName(state.people, name) : name;
+    };
+
+    return <List list={list} entryOf={(line) => entryOf(line, nameAt)} empty={say('noMatches')} />;
+  }, [list, accounts]);
 }

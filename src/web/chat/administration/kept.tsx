@@ -15,7 +15,7 @@ export function KeptState({ children }: { readonly children: ComponentChildren }
   return <KeptContext.Provider value={useState<Values>({})}>{children}</KeptContext.Provider>;
 }
 
-/** Like `useState`, but lasts until Administration is closed. Components with the same key share the value. */
+/** Like `useState`, but lasts until Administration closes. Components with the same key share the value. */
 export function useKept<Value>(key: string, initial: Value): readonly [Value, (value: Value) => void] {
   const [values, setValues] = useContext(KeptContext);
   const value = key in values ? (values[key] as Value) : initial;

@@ -35,7 +35,7 @@ function readRoom(line: string): OwnerlessRoom {
   return { name, title, members: Number(field('members')), owner: field('owner') };
 }
 
-/** The Rooms tab. */
+/** The tab of the rooms without an owner. */
 export function OwnerlessRooms(tab: TabProps): JSX.Element {
   const list = useList(tab.session, 'rooms');
   const entryOf = (line: string): Entry => {
@@ -54,7 +54,9 @@ export function OwnerlessRooms(tab: TabProps): JSX.Element {
 export function RoomsOwnedBy({ name, ...tab }: TabProps & { readonly name: string }): JSX.Element | null {
   const rooms = (useList(tab.session, 'rooms').lines ?? []).map(readRoom).filter((it) => it.owner === name);
   const rows = rooms.map((room) => <RoomRow key={room.name} room={room} {...tab} />);
-  return rows.length === 0 ? null : <FollowUp text={say('roomsNeedOwner', { n: rows.length })} rows={rows} />;
+  return rows.length === 0 ? null : (
+    <FollowUp text={say('roomsNeedOwner', { n: rows.length })} rows={rows} isNew />
+  );
 }
 
 /** A room, with the button that opens the form for its new owner. */

@@ -12,6 +12,7 @@ import type { ChatProps, ChatSession } from '../session/chat-session.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
 import { ConfirmButton, type StatusMessage } from '../ui/dialog-parts.tsx';
 import { hasKeyboard, InputField, Problem } from '../ui/elements.tsx';
+import { PagedList } from '../ui/paged-list.tsx';
 
 export interface TabProps extends ChatProps {
   /** Called after each action that succeeded. */
@@ -29,10 +30,10 @@ interface LoadedList {
   readonly problem: string;
 }
 
-/** Loads `administration|LIST`, and again whenever `version` changes. */
-export function useList(session: ChatSession, list: string, version = 0): LoadedList {
+/** Loads `administration|LIST`, and again whenever one of `versions` changes. */
+export function useList(session: ChatSession, list: string, ...versions: readonly unknown[]): LoadedList {
   const [loaded, setLoaded] = useState<LoadedList>({ lines: null, problem: '' });
-  useAsyncEffect([session, list, version], async (isCurrent) => {
+  useAsyncEffect([session, list, ...versions], async (isCurrent) => {
     const { code, lines, text } = await session.request(`administration|${list}`);
     if (isCurrent())
       setLoaded(code === 'ok' ? { lines, problem: '' } : { lines: null, problem: session.explain(text) });
@@ -47,27 +48,25 @@ export const NotLoaded = ({ problem }: Pick<LoadedList, 'problem'>): JSX.Element
 /** Shows rows one page at a time. */
 export function Rows({ rows }: { readonly rows: readonly JSX.Element[] }): JSX.Element {
   const [count, setCount] = useState(PAGE_SIZE);
-  return (
-    <>
-      <ul class="members">{rows.slice(0, count)}</ul>
-      {rows.length > count && <Button onClick={() => setCount(count + PAGE_SIZE)}>{say('showMore')}</Button>}
-    </>
-  );
+  const onMore = rows.length > count ? () => setCount(count + PAGE_SIZE) : null;
+  return <PagedList class="members" rows={rows.slice(0, count)} more={say('showMore')} onMore={onMore} />;
 }
 
-/**
- * The rows that need attention after an account was deactivated, such as its rooms. They may appear below the
- * edge of the screen, so the account's row is scrolled into view.
- */
+/** The rows that need attention after an account was deactivated, such as its rooms. */
 export function FollowUp(props: {
   readonly text: string;
   readonly rows: readonly JSX.Element[];
+  /** Whether the account was deactivated just now. The rows are then announced, and scrolled into view. */
+  readonly isNew: boolean;
 }): JSX.Element {
   const element = useRef<HTMLDivElement>(null);
-  useLayoutEffect(() => element.current?.closest('li')?.scrollIntoView({ block: 'nearest' }), []);
+  useLayoutEffect(() => {
+    if (props.isNew) element.current?.closest('li')?.scrollIntoView({ block: 'nearest' });
+  }, [props.isNew]);
+
   return (
     <div ref={element} class="follow-up">
-      <p role="alert">{props.text}</p>
+      <p role={props.isNew ? 'alert' : undefined}>{props.text}</p>
       <Rows rows={props.rows} />
     </div>
   );

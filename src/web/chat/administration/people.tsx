@@ -1,53 +1,81 @@
+/* The People tab: all accounts except the bots of webhooks, with their counts, filters and a search field. */
+
 import type { JSX } from 'preact';
-import { useMemo, useState } from 'preact/hooks';
-import type { Person } from '../../../client/people.ts';
+import { useId, useMemo, useState } from 'preact/hooks';
 import { locale, say } from '../i18n/say.ts';
-import { findNames, shownName } from '../model/names.ts';
-import { accountLabel } from '../model/roles.ts';
+import { findNames } from '../model/names.ts';
 import { DEBOUNCE_MS } from '../navigation/directory.tsx';
-import { useAsyncEffect, usePeopleSearch } from '../ui/async-effect.ts';
-import { Avatar, InputField } from '../ui/elements.tsx';
+import { usePeopleSearch } from '../ui/async-effect.ts';
+import { InputField } from '../ui/elements.tsx';
+import type { Account } from './accounts.ts';
 import { Invite } from './invitations.tsx';
-import { RoomsOwnedBy } from './ownerless-rooms.tsx';
-import { NoteForm, Rows, Summary, useAction, useList, type TabProps } from './parts.tsx';
-import { WebhooksCreatedBy, hookIn } from './webhooks.tsx';
+import { NotLoaded, Rows, useList, type TabProps } from './parts.tsx';
+import { PersonRow } from './person-row.tsx';
+import { hookIn } from './webhooks.tsx';
 
 const BY_NAME = new Intl.Collator(locale);
 
-/** The People tab. A large chat lists its first accounts, and the search finds the others. */
-export function People(tab: TabProps): JSX.Element {
+/** The filters, by the keys of their labels. */
+const FILTERS = {
+  allAccounts: () => true,
+  deactivatedAccounts: (it) => it.isDeactivated === true,
+  neverSignedIn: (it) => it.hasNeverSignedIn === true,
+  noEmailAddress: (it) => it.lacksAddress === true,
+} satisfies Record<string, (account: Account) => boolean>;
+
+type Filter = keyof typeof FILTERS;
+
+interface PeopleProps extends TabProps {
+  /** Null if the node has not listed them. The tab then shows the page's profiles, and has no filters. */
+  readonly accounts: readonly Account[] | null;
+  readonly isLoading: boolean;
+}
+
+export function People({ accounts, isLoading, ...tab }: PeopleProps): JSX.Element {
   const { state, session } = tab;
   const [query, setQuery] = useState('');
   const wanted = query.trim().replace(/^@/, '');
-  usePeopleSearch(session, wanted, DEBOUNCE_MS);
+  usePeopleSearch(session, accounts === null ? wanted : '', DEBOUNCE_MS);
 
-  const sorted = useMemo(
-    () =>
-      [...state.people.values()].sort((a, b) =>
-        BY_NAME.compare(a.displayName || a.name, b.displayName || b.name),
-      ),
-    [state.people],
-  );
-  const found = useMemo(() => findNames(sorted, wanted, Infinity), [sorted, wanted]);
+  // An account stays listed after an action has taken it out of the filter, because its row has the outcome.
+  const [chosenFilter, setFilter] = useState<Filter>('allAccounts');
+  const [changedNames, setChangedNames] = useState<readonly string[]>([]);
+  const filter = accounts === null ? 'allAccounts' : chosenFilter;
+  const chooseFilter = (next: Filter): void => {
+    setFilter(next);
+    setChangedNames([]);
+  };
 
-  // A webhook's bot cannot be deactivated, but other bots can. A new bot may belong to a new webhook, so the
-  // webhooks are loaded again when the number of bots changes.
-  const botCount = sorted.filter((it) => it.isBot).length;
-  const { lines } = useList(session, 'webhooks', botCount);
-  const webhookBots = useMemo(() => lines && new Set(lines.map((it) => hookIn(it).bot)), [lines]);
+  // The person who was just deactivated may have created a webhook since the tab was opened.
+  const webhooks = useList(session, 'webhooks', changedNames.length).lines;
 
+  const sorted = useMemo(() => {
+    const webhookBots = new Set(webhooks?.map((line) => hookIn(line).bot));
+    return (accounts ?? [...state.people.values()])
+      .filter(({ name }) => !webhookBots.has(name))
+      .sort((a, b) => BY_NAME.compare(a.displayName || a.name, b.displayName || b.name));
+  }, [accounts, state.people, webhooks]);
+  const named = useMemo(() => findNames(sorted, wanted, Infinity), [sorted, wanted]);
+  const found = named.filter((it) => FILTERS[filter](it) || changedNames.includes(it.name));
+
+  const rows = found.map((account) => (
+    <PersonRow
+      key={account.name}
+      {...tab}
+      account={account}
+      webhooks={webhooks ?? []}
+      onAct={() => setChangedNames([...changedNames, account.name])}
+    />
+  ));
+  const isPartial = !isLoading && accounts === null && !session.people.isComplete;
   return (
     <>
       <Invite {...tab} />
       <InputField label={say('findPeople')} type="search" value={query} onText={setQuery} />
-      {!session.people.isComplete && wanted === '' && <p class="soft">{say('searchForOthers')}</p>}
-      <Rows
-        key={wanted}
-        rows={found.map((it) => (
-          <PersonRow key={it.name} person={it} isWebhook={it.isBot && webhookBots?.has(it.name)} {...tab} />
-        ))}
-      />
-      {found.length === 0 && (
+      {accounts !== null && <Filters accounts={named} chosen={filter} onChoose={chooseFilter} />}
+      {isPartial && wanted === '' && <p class="soft">{say('searchForOthers')}</p>}
+      {isLoading ? <NotLoaded problem="" /> : <Rows key={`${filter} ${wanted}`} rows={rows} />}
+      {!isLoading && found.length === 0 && (
         <p class="soft" role="status">
           {say('noMatches')}
         </p>
@@ -56,97 +84,23 @@ export function People(tab: TabProps): JSX.Element {
   );
 }
 
-interface PersonRowProps extends TabProps {
-  readonly person: Person;
-  /** Whether the account is a webhook's bot. For a bot, it is undefined until the webhooks are loaded. */
-  readonly isWebhook: boolean | undefined;
+interface FiltersProps {
+  readonly accounts: readonly Account[];
+  readonly chosen: Filter;
+  readonly onChoose: (filter: Filter) => void;
 }
 
-/** An account, with the buttons that send a password link, and that deactivate or reactivate it. */
-function PersonRow({ person, isWebhook, ...tab }: PersonRowProps): JSX.Element | null {
-  const { name, displayName, isBot, isAdministrator, isDeactivated } = person;
-  const shown = shownName(tab.state.people, name);
-  const { run, isDone, outcome, clearOutcome } = useAction(tab);
-
-  /** Whether the form that confirms a deactivation is open. */
-  const [isAsking, setIsAsking] = useState(false);
-  const ask = (): void => {
-    clearOutcome();
-    setIsAsking(!isAsking);
-  };
-
-  /** Runs `ban` or `unban`, which are the protocol's words for deactivating and reactivating. */
-  const change = (action: string, sentence: 'nowDeactivated' | 'nowActive'): void =>
-    run(action, async () => {
-      await tab.session.people.refresh(name);
-      setIsAsking(false);
-      return say(sentence, { name: shown });
-    });
-
-  // A webhook's bot is deleted with its last room, but the page still has its profile. So for a bot without a
-  // webhook, the cluster is asked whether the account still exists.
-  const [isDeleted, setIsDeleted] = useState(false);
-  useAsyncEffect([isWebhook], async () => {
-    if (!isBot || isWebhook !== false) return;
-    const accounts = await tab.session.linesOf(`people|@${name}`);
-    setIsDeleted(accounts?.length === 0);
-  });
-  if (isDeleted) return null;
-
-  const hasActions = !isAdministrator && isWebhook === false;
-  const forReaders = <span class="for-readers"> {shown}</span>;
+/** The choice of a filter. Each shows how many of the accounts it leaves. */
+function Filters({ accounts, chosen, onChoose }: FiltersProps): JSX.Element {
+  const group = useId();
   return (
-    <li>
-      <Avatar name={name} shown={shown} />
-      <Summary
-        title={displayName || name}
-        details={[
-          displayName && name,
-          isBot && say(isWebhook === true ? 'isWebhook' : 'isBot'),
-          accountLabel(person),
-        ]}
-      />
-      {hasActions && (
-        <span class="actions">
-          {!isDeactivated && (
-            <button
-              type="button"
-              onClick={() => run(`password-link|${name}`, () => say('passwordLinkSent', { name: shown }))}
-            >
-              {say('sendPasswordLink')}
-              {forReaders}
-            </button>
-          )}
-          <button
-            type="button"
-            class={isDeactivated ? '' : 'danger'}
-            aria-expanded={isDeactivated ? undefined : isAsking}
-            onClick={() => (isDeactivated ? change(`unban|${name}`, 'nowActive') : ask())}
-          >
-            {say(isDeactivated ? 'reactivate' : 'deactivate')}
-            {forReaders}
-          </button>
-        </span>
-      )}
-      {isAsking && !isDeactivated && (
-        <div class="confirmation">
-          <NoteForm
-            question={say('confirmDeactivate', { name: shown })}
-            label={say('deactivationReason')}
-            button={say('deactivate')}
-            variant="danger"
-            onSubmit={(reason) => change(`ban|${name}|${reason}`, 'nowDeactivated')}
-            onCancel={() => setIsAsking(false)}
-          />
-        </div>
-      )}
-      {outcome}
-      {isDone && isDeactivated && (
-        <>
-          <RoomsOwnedBy name={name} {...tab} />
-          <WebhooksCreatedBy name={name} {...tab} />
-        </>
-      )}
-    </li>
+    <div class="filters" role="radiogroup" aria-label={say('filterPeople')}>
+      {(Object.keys(FILTERS) as Filter[]).map((filter) => (
+        <label key={filter}>
+          <input type="radio" name={group} checked={filter === chosen} onChange={() => onChoose(filter)} />
+          {say(filter)} <b>{accounts.filter(FILTERS[filter]).length.toLocaleString(locale)}</b>
+        </label>
+      ))}
+    </div>
   );
 }

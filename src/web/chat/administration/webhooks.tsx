@@ -8,6 +8,7 @@ import { readHook, type Hook } from '../../../client/rooms.ts';
 import { formatDateTime } from '../i18n/dates.ts';
 import { say } from '../i18n/say.ts';
 import { conversationName, shownName } from '../model/names.ts';
+import { isDeactivated } from '../model/roles.ts';
 import { FollowUp, List, RevocableRow, useList, type Entry, type TabProps } from './parts.tsx';
 
 /** Reads the webhook of a line, which follows the room and a `|`. */
@@ -17,7 +18,8 @@ export const hookIn = (line: string): Hook => readHook(line.slice(line.indexOf('
 function entryOf(line: string, tab: TabProps): Entry {
   const [room = ''] = line.split('|');
   const { name, by: creator, used } = hookIn(line);
-  const by = shownName(tab.state.people, creator);
+  const shown = shownName(tab.state.people, creator);
+  const by = isDeactivated(tab.state.people, creator) ? say('deactivatedCreator', { name: shown }) : shown;
   const names = { name, room: conversationName(tab.state, room) };
 
   const title = say('saidIn', names);
@@ -41,12 +43,22 @@ export function Webhooks(tab: TabProps): JSX.Element {
   return <List list={list} entryOf={(line) => entryOf(line, tab)} empty={say('noWebhooks')} />;
 }
 
-/** The webhooks of a person who was just deactivated. That person still knows their URLs. */
+interface WebhooksCreatedByProps extends TabProps {
+  readonly name: string;
+  /** The lines of all webhooks. */
+  readonly webhooks: readonly string[];
+  /** Whether the person was deactivated just now. */
+  readonly isNew: boolean;
+}
+
+/** The webhooks of a deactivated person, who may still know their URLs. */
 export function WebhooksCreatedBy({
   name,
+  webhooks,
+  isNew,
   ...tab
-}: TabProps & { readonly name: string }): JSX.Element | null {
-  const lines = useList(tab.session, 'webhooks').lines?.filter((line) => hookIn(line).by === name) ?? [];
+}: WebhooksCreatedByProps): JSX.Element | null {
+  const rows = webhooks.filter((line) => hookIn(line).by === name).map((line) => entryOf(line, tab).row);
   const text = say('knowsWebhooks', { name: shownName(tab.state.people, name) });
-  return lines.length === 0 ? null : <FollowUp text={text} rows={lines.map((it) => entryOf(it, tab).row)} />;
+  return rows.length === 0 ? null : <FollowUp text={text} rows={rows} isNew={isNew} />;
 }

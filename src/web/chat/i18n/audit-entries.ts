@@ -14,6 +14,8 @@ interface AuditEntry {
   readonly number: string;
   readonly time: string;
   readonly sentence: string;
+  /** The accounts that the sentence calls by their display names. Users can change those, but not these. */
+  readonly accounts: readonly string[];
   /** The reason for a ban, or the note of an invitation; otherwise empty. */
   readonly note: string;
 }
@@ -23,21 +25,54 @@ const UNNAMED_OPERATOR = 'this machine';
 
 const isAuditKey = (key: string): key is AuditKey => Object.hasOwn(texts, key);
 
-/** Entries name accounts and not display names, which their users can change. */
-export function readAuditEntry(line: string): AuditEntry {
+/** The actions whose subject is an account. */
+const ABOUT_ACCOUNT: ReadonlySet<string> = new Set([
+  'add',
+  'address',
+  'ban',
+  'clear',
+  'export',
+  'grant-admin',
+  'log-out',
+  'owner',
+  'password-link',
+  'remove-picture',
+  'reset',
+  'revoke-admin',
+  'unban',
+  'unsay',
+]);
+
+/** Returns the name to show for the account that had this name at this time. */
+export type NameAt = (account: string, time: string) => string;
+
+export function readAuditEntry(line: string, nameAt: NameAt = (account) => account): AuditEntry {
   const [number = '', fields = '', ...rest] = line.split('|');
   const field = fieldReader(fields);
   const note = rest.join('|');
   const subject = decodeURIComponent(field('subject'));
 
+  const time = field('at');
+  const accounts: string[] = [];
+  const shown = (account: string): string => {
+    const name = nameAt(account, time);
+    if (name !== account) accounts.push(account);
+    return name;
+  };
+
   const isByAdministrator = field('role') === 'administrator';
   const name = decodeURIComponent(field('by'));
   const operator = name === UNNAMED_OPERATOR ? say('anOperator') : say('namedOperator', { name });
-  const by = isByAdministrator ? say('namedAdministrator', { name }) : operator;
+  const by = isByAdministrator ? say('namedAdministrator', { name: shown(name) }) : operator;
 
   const action = auditActionOf(field('action'), subject, isByAdministrator);
   // A setting such as `off` can have its own sentence. A newer node may record an unknown action.
   const key = [`audit:${action}:${subject}`, `audit:${action}`].find(isAuditKey) ?? 'audit:other';
-  const sentence = say(key, { by, subject, note, action });
-  return { number, time: field('at'), sentence, note: action === 'ban' || action === 'invite' ? note : '' };
+  const sentence = say(key, {
+    by,
+    subject: ABOUT_ACCOUNT.has(action) ? shown(subject) : subject,
+    note,
+    action,
+  });
+  return { number, time, sentence, accounts, note: action === 'ban' || action === 'invite' ? note : '' };
 }

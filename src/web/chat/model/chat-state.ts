@@ -100,8 +100,6 @@ export interface ChatState {
   readonly ownAccount: OwnAccount;
   /** Search results, with their current text; null if there is no search, or no reply yet. */
   readonly found: readonly ConversationLine[] | null;
-  /** Older results may exist below this message ID; 0 if there are none. */
-  readonly foundDownTo: number;
   /**
    * The user's mentions and thread replies; null if not loaded yet, or if the cluster does not support them.
    */
@@ -150,7 +148,6 @@ export const emptyState: ChatState = {
   quietHours: '',
   ownAccount: { mail: '', lastSsoLogin: '', ssoExpiry: '', password: 'own' },
   found: null,
-  foundDownTo: 0,
   activity: null,
   isLoaded: false,
   outgoing: [],

@@ -7,7 +7,7 @@
 import type { JSX } from 'preact';
 import { useId, useState } from 'preact/hooks';
 import { ambiguousName, readLeadingName, type AmbiguousName } from '../../../chat/text/names.ts';
-import { parseConversationLine } from '../../../client/server-line.ts';
+import { takeLinkFilter } from '../../../chat/text/search-terms.ts';
 import { Button } from '../../shared/controls.tsx';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
@@ -16,7 +16,7 @@ import { mayPreview } from '../model/membership.ts';
 import { findNames, conversationName, knownNames, shownName } from '../model/names.ts';
 import { resolvePerson } from '../rooms/person-field.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
-import { requestWithOpenRooms } from '../session/open-rooms.ts';
+import { FIRST_PAGE, requestSearchPage, withSearchPage, type SearchCursor } from '../session/search-pages.ts';
 import { Dialog, Problem, InputField } from '../ui/elements.tsx';
 
 interface SearchDialogProps {
@@ -127,6 +127,14 @@ export function SearchDialog({
           />{' '}
           {say('onlyFiles')}
         </label>
+        <label class="check">
+          <input
+            type="checkbox"
+            checked={fields.hasLink}
+            onChange={({ currentTarget }) => set({ hasLink: currentTarget.checked })}
+          />{' '}
+          {say('onlyLinks')}
+        </label>
         <Problem text={problem} />
         <Button variant="primary" type="submit">
           {say('search')}
@@ -147,13 +155,22 @@ interface SearchFields {
   readonly after: string;
   readonly before: string;
   readonly hasFile: boolean;
+  readonly hasLink: boolean;
 }
 
 const FILTER = /^(from|in|after|before|has):(.+)$/i;
 const DAY = /^(\d{4})-(\d{1,2})-(\d{1,2})$/;
 
 /** Formats a search for the search field: `tea from:ann in:#lobby after:2026-03-01`. */
-export const formatSearch = ({ words, from, within, after, before, hasFile }: SearchFields): string =>
+export const formatSearch = ({
+  words,
+  from,
+  within,
+  after,
+  before,
+  hasFile,
+  hasLink,
+}: SearchFields): string =>
   [
     words.trim(),
     from && `from:${from}`,
@@ -161,6 +178,7 @@ export const formatSearch = ({ words, from, within, after, before, hasFile }: Se
     after && `after:${after}`,
     before && `before:${before}`,
     hasFile && 'has:file',
+    hasLink && 'has:link',
   ]
     .filter(Boolean)
     .join(' ');
@@ -169,7 +187,8 @@ export const formatSearch = ({ words, from, within, after, before, hasFile }: Se
 export function parseSearch(typed: string): SearchFields {
   const words: string[] = [];
   const filters = { from: '', in: '', after: '', before: '', has: '' };
-  for (const word of typed.split(/\s+/)) {
+  const { hasLink, otherTerms } = takeLinkFilter(typed);
+  for (const word of otherTerms.split(/\s+/)) {
     const [, name = '', value = ''] = FILTER.exec(word) ?? [];
     const key = name.toLowerCase() as keyof typeof filters;
     // Each filter counts only once. A repeated one is a search word.
@@ -179,7 +198,7 @@ export function parseSearch(typed: string): SearchFields {
   }
 
   const { from, in: within, after, before, has } = filters;
-  return { words: words.join(' ').trim(), from, within, after, before, hasFile: has !== '' };
+  return { words: words.join(' ').trim(), from, within, after, before, hasFile: has !== '', hasLink };
 }
 
 function isValidValue(filter: string, value: string): boolean {
@@ -274,7 +293,7 @@ export function searchProblem(typed: string, state: SearchState): string {
 }
 
 /**
- * Builds the arguments of the `search` request, which are `TERMS` or `TERMS|CONVERSATION`. The first `in:`
+ * Builds the arguments of the search's request, which are `TERMS` or `TERMS|CONVERSATION`. The first `in:`
  * that names a known conversation becomes the second argument. `from:` is resolved to an account, and days
  * begin in the user's time zone.
  */
@@ -306,15 +325,29 @@ export function searchArguments(typed: string, state: SearchState): string {
 /** The text of the current search. */
 let currentSearch = '';
 
+export interface SearchOutcome {
+  /** Where the search continues; null if it is complete. */
+  readonly next: SearchCursor | null;
+  /** Why the page was not loaded; empty if it was. */
+  readonly problem: string;
+}
+
 /**
- * Searches messages, and stores them in `state.found`, newest first. An empty text ends the search.
- * @param below continues the search below this message ID; 0 starts at the newest.
+ * Loads a page of a search into `state.found`, newest first. An empty text ends the search.
+ * @returns null if the search has ended, or the user has started another.
  */
-export async function search(session: ChatSession, typed: string, below = 0): Promise<void> {
+export async function search(
+  session: ChatSession,
+  typed: string,
+  cursor = FIRST_PAGE,
+): Promise<SearchOutcome | null> {
   const { state, request } = session;
   currentSearch = typed;
-  const set = (change: Partial<ChatState>): void => state.change((now) => ({ ...now, ...change }));
-  if (typed === '') return set({ found: null });
+  const setFound = (found: ChatState['found']): void => state.change((now) => ({ ...now, found }));
+  if (typed === '') {
+    setFound(null);
+    return null;
+  }
 
   // The page may not have the profiles of the people in the filters.
   for (const [, word = ''] of typed.matchAll(/(?<!\S)from:["“„«@]*([^\s"“”»]+)/gi))
@@ -322,23 +355,27 @@ export async function search(session: ChatSession, typed: string, below = 0): Pr
   await session.lists.findRenamedRooms(
     Array.from(typed.matchAll(/(?<!\S)in:#?(\S+)/gi), ([, it]) => `#${it}`),
   );
-  if (currentSearch !== typed) return;
-  if (searchProblem(typed, state.value) !== '') return set({ found: [], foundDownTo: 0 });
+  if (currentSearch !== typed) return null;
 
-  // The request is `search|words|conversation|below`, so an empty conversation field must be added before
-  // `below`.
-  const query = searchArguments(typed, state.value);
-  const withConversationField = query.includes('|') ? query : `${query}|`;
-  const fields = below === 0 ? query : `${withConversationField}|${below}`;
-  const { lines, text } = await requestWithOpenRooms(request, `search|${fields}`);
-  // Drops the reply if the user has started another search.
-  if (currentSearch !== typed) return;
+  const problem = searchProblem(typed, state.value);
+  if (problem !== '') {
+    setFound([]);
+    return { next: null, problem };
+  }
 
-  // A reply that ends in `more|ID` continues below that ID.
-  const found = lines.flatMap((line) => parseConversationLine(line) ?? []);
-  const earlierResults = below === 0 ? [] : (state.value.found ?? []);
-  const foundDownTo = Number(/^more\|(\d+)/.exec(text)?.[1] ?? 0);
-  set({ found: [...earlierResults, ...found], foundDownTo });
+  const { reply, lines, next } = await requestSearchPage(
+    request,
+    searchArguments(typed, state.value),
+    cursor,
+  );
+  if (currentSearch !== typed) return null;
+
+  const isFirstPage = cursor === FIRST_PAGE;
+  setFound(withSearchPage(isFirstPage ? [] : (state.value.found ?? []), lines));
+  if (reply.code === 'ok') return { next, problem: '' };
+
+  // A later page that has failed can be requested again.
+  return { next: isFirstPage ? null : cursor, problem: session.explain(reply.text) };
 }
 
 /** Formats local midnight of a day with its UTC offset: `2026-03-01T00:00+01:00`. */

@@ -6,7 +6,6 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { foldForSearch } from '../../../chat/text/search-terms.ts';
-import { Button } from '../../shared/controls.tsx';
 import { useEmojiCodes } from '../composer/emoji.tsx';
 import { formatDateTime, shortTime } from '../i18n/dates.ts';
 import { say, sayWith } from '../i18n/say.ts';
@@ -18,8 +17,9 @@ import { shownName, conversationName } from '../model/names.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { useDebouncedEffect } from '../ui/async-effect.ts';
 import { IconButton } from '../ui/elements.tsx';
+import { PagedList } from '../ui/paged-list.tsx';
 import { conversationsMatching, DEBOUNCE_MS, PersonEntry } from './directory.tsx';
-import { search, searchProblem } from './search-dialog.tsx';
+import { search, type SearchOutcome } from './search-dialog.tsx';
 
 /** The shortest query for which people are searched. One letter would match too many. */
 const MIN_QUERY_LENGTH = 2;
@@ -35,17 +35,27 @@ interface SearchResultsProps {
   readonly onOpenMessage: () => void;
 }
 
+type Searched = SearchOutcome & { readonly query: string };
+
+/** The sentence above the messages, which screen readers announce. */
+function summaryOf({ query, next, problem }: Searched, count: number): string {
+  if (problem !== '') return problem;
+  if (next !== null) return say('foundSoFar', { n: count, words: query });
+  return count === 0
+    ? say('nothingFound', { words: query })
+    : say('messagesFound', { n: count, words: query });
+}
+
 /** Lists the people, rooms and messages that match a query. */
 export function SearchResults(props: SearchResultsProps): JSX.Element {
   const { query, state, session, isHidden, onClose, onOpenMessage } = props;
   /** The accounts that the cluster has found, and the query for which it found them. */
   const [people, setPeople] = useState({ query, names: [] as readonly string[] });
-  /** The query of the results that are shown. They stay while the next ones are loading. */
-  const [searched, setSearched] = useState('');
+  /** The search whose results are shown. They stay while the next ones are loading. */
+  const [searched, setSearched] = useState<Searched | null>(null);
 
-  // The messages that were found; null until the first results arrive.
-  const lines = state.found?.filter(({ kind }) => kind !== 'deleted') ?? null;
-  const messages = useWholeTexts(lines ?? [], { state, session });
+  const lines = state.found?.filter(({ kind }) => kind !== 'deleted') ?? [];
+  const messages = useWholeTexts(lines, { state, session });
   const textOf = useEmojiCodes(messages);
 
   useDebouncedEffect([query, session], DEBOUNCE_MS, async (isCurrent) => {
@@ -53,9 +63,16 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
     if (!isCurrent()) return;
     setPeople({ query, names: found.map(({ name }) => name) });
 
-    await search(session, query);
-    if (isCurrent()) setSearched(query);
+    const outcome = await search(session, query);
+    if (outcome !== null) setSearched({ ...outcome, query });
   });
+
+  const searchOlder = async (): Promise<void> => {
+    // A cursor belongs to its query, and the user may have typed on.
+    if (searched?.query !== query || searched.next === null) return;
+    const outcome = await search(session, query, searched.next);
+    if (outcome !== null) setSearched({ ...outcome, query });
+  };
 
   // Closing the results ends the search.
   useEffect(() => () => void search(session, ''), [session]);
@@ -82,12 +99,17 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
           ))}
         </ul>
         <h3 class="date">{say('messages')}</h3>
-        {lines === null && <p class="soft hint">{say('searching')}</p>}
-        {lines?.length === 0 && (
-          <p class="soft hint">{searchProblem(query, state) || say('nothingFound', { words: query })}</p>
-        )}
-        <ul aria-busy={searched !== query}>
-          {messages.map((line) => (
+        <p class="soft hint" role="status">
+          {searched === null ? say('searching') : summaryOf(searched, messages.length)}
+          {searched?.query === query && conversations.length > 0 && (
+            <span class="for-readers"> {say('conversationsFound', { n: conversations.length })}</span>
+          )}
+        </p>
+        <PagedList
+          isBusy={searched?.query !== query}
+          more={say('searchOlder')}
+          onMore={searched?.next ? () => void searchOlder() : null}
+          rows={messages.map((line) => (
             <li key={line.id}>
               <a
                 class="entry found"
@@ -109,10 +131,7 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
               </a>
             </li>
           ))}
-        </ul>
-        {lines !== null && state.foundDownTo > 0 && (
-          <Button onClick={() => void search(session, query, state.foundDownTo)}>{say('searchOlder')}</Button>
-        )}
+        />
       </div>
     </section>
   );

@@ -25,6 +25,18 @@ it.each([
   expect(sentenceOf(action, subject, role)).toBe(sentence);
 });
 
+it('an entry shows the names of the administrator and of the user, and lists their accounts', () => {
+  const read = (fields: string) =>
+    readAuditEntry(`1|at=2026-01-31T12:00:00.000Z;${fields}|`, (name) => name.toUpperCase());
+
+  expect(read('role=administrator;by=ann;action=ban;subject=eve')).toMatchObject({
+    sentence: 'ANN (administrator) deactivated EVE.',
+    accounts: ['ann', 'eve'],
+  });
+  // Neither an operator nor a deleted account is the user who has that name now.
+  expect(read('role=operator;by=ann;action=delete;subject=eve').accounts).toEqual([]);
+});
+
 it('an operator without a key has no name in the audit log', () => {
   expect(sentenceOf('unban', 'eve', 'operator', LOCAL_OPERATOR_NAME)).toBe('An operator reactivated eve.');
 });

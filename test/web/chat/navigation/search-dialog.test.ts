@@ -19,7 +19,7 @@ import {
 const state = withConversation(emptyState, '#Lobby', (conversation) => conversation);
 
 it('parseSearch and formatSearch round-trip the filters, and keep invalid ones as words', () => {
-  const typed = 'green tea from:ann in:#lobby after:2026-03-01 before:2026-04-01 has:file';
+  const typed = 'green tea from:ann in:#lobby after:2026-03-01 before:2026-04-01 has:file has:link';
   const filters = parseSearch(typed);
   expect(filters).toEqual({
     words: 'green tea',
@@ -28,6 +28,7 @@ it('parseSearch and formatSearch round-trip the filters, and keep invalid ones a
     after: '2026-03-01',
     before: '2026-04-01',
     hasFile: true,
+    hasLink: true,
   });
   expect(formatSearch(filters)).toBe(typed);
 
