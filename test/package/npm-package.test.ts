@@ -91,6 +91,7 @@ describe('npm package, installed in an empty folder', () => {
     ]);
 
     expect(readFileSync(inPackage('dist/LICENSES.txt'), 'utf8')).toContain('fastify');
+    expect(readFileSync(inPackage('dist/LICENSES.txt'), 'utf8')).toContain('highlight.js');
     // `conclave up` has not stored its data inside the package.
     expect(existsSync(inPackage('data'))).toBe(false);
     for (const name of ['deploy/conclave@.service', 'monitoring/alerts.yml', 'docs/guides/monitoring.md'])

@@ -200,7 +200,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('composer of the chat page (needs
 
     // The up arrow edits the caption alone. Emptying it keeps the files.
     await composerOf(rex).press('ArrowUp');
-    expect(await composerOf(rex).inputValue()).toBe('for @rosa.b');
+    expect(await composerOf(rex).inputValue()).toBe('for @Rosa Bianchi');
     await composerOf(rex).fill('');
     await composerOf(rex).press('Enter');
     await savedMessage(rex, 'Rosa').waitFor({ state: 'detached' });

@@ -189,10 +189,10 @@ describe.runIf(IS_DEEP)('everyday use in every browser', () => {
         await ann.untilVisible(`Ben Yılmaz ${third}`, 'dialog .members');
         await ann.driver.type(fourth);
         await ann.click('Write');
-        await ann.untilVisible(`Ben Yılmaz ${fourth}`, 'dialog .members');
+        await ann.untilVisible(`Ben Yılmaz ${third} and Ben Yılmaz ${fourth}`, '.conversation header');
         await ann.driver.type('Hello');
         await ann.driver.press('Enter');
-        await ann.untilVisible(`Ben Yılmaz ${third} and Ben Yılmaz ${fourth}`, '.conversation header');
+        await ann.untilVisible('Hello', '.message[data-id]');
 
         const conversation = await ann.driver.run(() => decodeURIComponent(location.hash.slice(1)), null);
         await friend.ask(`3|${conversation}|Where is the hut?`);

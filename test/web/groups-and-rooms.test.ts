@@ -56,13 +56,12 @@ describe.skipIf(chromium === null)('group conversations and room changes (skippe
     await page.keyboard.type('Ben Yılmaz');
     await page.getByRole('dialog').getByRole('button', { name: 'Remove Zoë Quinn' }).waitFor();
     await page.getByRole('button', { name: 'Write', exact: true }).click();
-    await page.getByRole('button', { name: 'Remove Ben Yılmaz' }).waitFor();
+    await page.getByRole('heading', { name: 'Ben Yılmaz and Zoë Quinn' }).waitFor();
 
     // The conversation is created only with its first message.
     expect(JSON.stringify(await ben.ask('rooms'))).not.toContain('~');
-    await page.getByLabel('Your first message').fill('Hello');
-    await page.getByRole('dialog').getByRole('button', { name: 'Send' }).click();
-    await page.getByRole('heading', { name: 'Ben Yılmaz and Zoë Quinn' }).waitFor();
+    await ann.send('Hello');
+    await page.locator('.message[data-id]', { hasText: 'Hello' }).waitFor();
     const conversation = decodeURIComponent(await page.evaluate(() => location.hash.slice(1)));
 
     // Search must not show the conversation's internal name, which contains a ~.

@@ -293,9 +293,8 @@ describe.skipIf(chromium === null || !IS_DEEP)('finding and joining conversation
     await button(hal, 'Add people').click();
     await page.keyboard.type('dieter');
     await button(hal, 'Write').click();
-    await button(hal, 'Remove dieter').waitFor();
-    await page.keyboard.type('welcome\n');
     await page.getByRole('heading', { name: 'Ben Yılmaz, carla and dieter' }).waitFor();
+    await page.keyboard.type('welcome\n');
     await savedMessage(hal, 'welcome').waitFor();
   });
 

@@ -16,6 +16,8 @@ export interface Code {
   readonly text: string;
   /** `code` is inline, and `block` has lines of its own. */
   readonly kind: 'code' | 'block';
+  /** The word after a block's opening fence, such as `js`, if there is one. */
+  readonly language?: string;
 }
 
 /** A run of consecutive backticks. */
@@ -146,7 +148,8 @@ function blockBetween(text: string, opener: BacktickRun, closer: BacktickRun): C
   if (!fillsLine && !content.includes('\n')) return { ...whole, text: content, kind: 'code' };
 
   const code = withoutPrefixes(text, opener, content.replace(LANGUAGE, ''));
-  return { ...whole, text: code.replace(/\n$/, ''), kind: 'block' };
+  const language = LANGUAGE.exec(content)?.[0].trimEnd() ?? '';
+  return { ...whole, text: code.replace(/\n$/, ''), kind: 'block', ...(language !== '' && { language }) };
 }
 
 /** Strips the quote marker or list indentation from each line of a code block. */

@@ -15,7 +15,8 @@ import { mentionAt } from './mentions.ts';
  * appears only in `text`, and never becomes HTML.
  */
 export type Markup =
-  | { readonly type: 'words' | 'code' | 'block'; readonly text: string }
+  | { readonly type: 'words' | 'code'; readonly text: string }
+  | { readonly type: 'block'; readonly text: string; readonly language?: string }
   | { readonly type: 'bold' | 'italic' | 'struck' | 'quote' | 'heading'; readonly content: readonly Markup[] }
   | { readonly type: 'list'; readonly items: readonly ListItem[] }
   /**

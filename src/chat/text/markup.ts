@@ -134,7 +134,9 @@ class BlockParser {
     return parseInlineMarkup(text, () => {
       const { value } = this.#codes.next() as IteratorResult<Code, undefined>;
       const code = value?.text ?? '';
-      return { type: value?.kind ?? 'code', text: isCell ? code.replaceAll('\\|', '|') : code };
+      const shown = isCell ? code.replaceAll('\\|', '|') : code;
+      if (value?.language !== undefined) return { type: 'block', text: shown, language: value.language };
+      return { type: value?.kind ?? 'code', text: shown };
     });
   }
 }
@@ -225,43 +227,52 @@ function itemsOf(lines: readonly string[]): readonly Item[] {
 /** The prefix of a stored action, as in `/me waves`. IRC clients send and receive it as a CTCP ACTION. */
 export const ME = '/me ';
 
+/** Rewrites a piece of plain text that is not prose: a mention, a room, a link, code, or a file's name. */
+type UnitWriter = (unit: string, isMention: boolean) => string;
+
 /**
  * Returns a message as one line without markup, for previews and notifications. A file is shown as its name,
  * and an action begins with `*`.
  */
-export const plainText = (text: string): string =>
-  text.startsWith(ME) ? `* ${withoutMarkup(text.slice(ME.length))}` : withoutMarkup(text);
+export const plainText = (text: string, writeUnit: UnitWriter = (unit) => unit): string =>
+  text.startsWith(ME)
+    ? `* ${withoutMarkup(text.slice(ME.length), writeUnit)}`
+    : withoutMarkup(text, writeUnit);
 
-function withoutMarkup(text: string): string {
+function withoutMarkup(text: string, writeUnit: UnitWriter): string {
   const { caption, files } = parseAllFiles(text);
-  const words = inOneLine(flatten(markup(caption)));
+  const words = inOneLine(flattenParts(markup(caption), writeUnit));
   if (files.length === 0) return words;
-  const names = files.map(({ name }) => name).join(', ');
+  const names = files.map(({ name }) => writeUnit(name, false)).join(', ');
   return caption === '' ? names : `${words} (${names})`;
 }
 
 /** Collapses whitespace. U+FEFF is kept, because it is not a space although `\s` matches it. */
 const inOneLine = (text: string): string => text.replaceAll(/[^\S\ufeff]+/g, ' ').trim();
 
-const flatten = (parts: readonly Markup[]): string => parts.map(flattenPart).join('');
+const flattenParts = (parts: readonly Markup[], writeUnit: UnitWriter): string =>
+  parts.map((part) => flattenPart(part, writeUnit)).join('');
 
 /** The text of one part. A block gets spaces around it, in place of its line breaks. */
-function flattenPart(part: Markup): string {
+function flattenPart(part: Markup, writeUnit: UnitWriter): string {
+  const flatten = (parts: readonly Markup[]): string => flattenParts(parts, writeUnit);
   switch (part.type) {
     case 'words':
-    case 'code':
       return part.text;
+    case 'code':
+      return writeUnit(part.text, false);
     case 'mention':
     case 'room':
-      return part.name;
+      return writeUnit(part.name, part.type === 'mention');
+    case 'link':
+      return writeUnit(flatten(part.content), false);
     case 'bold':
     case 'italic':
     case 'struck':
-    case 'link':
       return flatten(part.content);
 
     case 'block':
-      return ` ${part.text} `;
+      return ` ${writeUnit(part.text, false)} `;
     case 'heading':
       return ` ${flatten(part.content)} `;
     case 'quote':

@@ -7,14 +7,21 @@ import { useCallback, useEffect, useMemo, useState } from 'preact/hooks';
 import { captionEdits, contentOf } from '../../../chat/text/whole-message.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { lineInHistory, linesOf, type Conversation } from '../model/conversation.ts';
+import { withShownMentions, type ShownMentions } from '../model/edited-mentions.ts';
 import { loadedMessage } from '../model/rows.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts, Edit } from '../session/drafts.ts';
 import { deleteMessage } from '../session/related-lines.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
 
-/** A message that is being edited. Its `text` is only the caption, without the addresses of its files. */
-export type EditedMessage = ConversationLine & { readonly hasFiles: boolean };
+/**
+ * A message that is being edited. Its `text` is only the caption, without the addresses of its files, and has
+ * display names in its `mentions`.
+ */
+export type EditedMessage = ConversationLine & {
+  readonly hasFiles: boolean;
+  readonly mentions: ShownMentions;
+};
 
 /** The composer's target, if any: the message being replied to, or the user's own message being edited. */
 export interface ComposerTarget {
@@ -156,7 +163,7 @@ function useCurrentVersion(line: ConversationLine | null, session: ChatSession):
 
 function asEdited(session: ChatSession, line: ConversationLine): EditedMessage {
   const { caption, files } = contentOf(loadedMessage(session.state.value, line));
-  return { ...line, text: caption, hasFiles: files.length > 0 };
+  return { ...line, ...withShownMentions(caption, session.state.value.people), hasFiles: files.length > 0 };
 }
 
 /** The composer's props for replying and editing. */

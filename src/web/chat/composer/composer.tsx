@@ -19,17 +19,19 @@ import { defaultLimits } from '../../../client/client-types.ts';
 import { FileButton, pasteFiles, type FileField } from '../files/file-field.tsx';
 import { say } from '../i18n/say.ts';
 import { Quote } from '../messages/message.tsx';
+import { withStaleMentionsRestored, type ShownMentions } from '../model/edited-mentions.ts';
 import type { Mentionable } from '../model/names.ts';
 import { resolveMentions, type ResolvedText } from '../model/typed-mentions.ts';
+import { keyLabel } from '../navigation/switcher.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { Drafts, RecentEmoji } from '../session/drafts.ts';
 import { useStore } from '../session/store.ts';
 import { ConfirmButton } from '../ui/dialog-parts.tsx';
 import { Icon, hasKeyboard, isImeKey, isHardwareKey, IconButton } from '../ui/elements.tsx';
-import { shortcutKey } from '../ui/shortcut-key.ts';
 import { useCompletion } from './completion.tsx';
 import type { TargetProps } from './composer-target.ts';
 import { expandTypedEmoji, EmojiPicker } from './emoji.tsx';
+import { FormatBar, formatByShortcut } from './format-bar.tsx';
 import {
   NotNotified,
   sendTyped,
@@ -37,8 +39,9 @@ import {
   withResolvedNames,
   type NameQuestion,
 } from './mentioned.tsx';
+import { lineBreakInFence } from './open-fence.ts';
 import { useSlashCommands } from './slash-commands.tsx';
-import { hasSlackMarkup, pasteLink, surround, typeInto } from './text-editing.ts';
+import { hasSlackMarkup, pasteLink, typeInto } from './text-editing.ts';
 
 /** Bytes of a command besides its text: the command name, the longest conversation name, and a file ID. */
 const OVERHEAD_BYTES = 96;
@@ -47,8 +50,9 @@ const MAX_BYTES = defaultLimits.maxCommandBytes - OVERHEAD_BYTES;
 const FILES_BYTES = 9 * (32 + 1);
 /** The remaining space is shown once fewer than this many bytes are left. */
 const COUNTER_BELOW_BYTES = 1_000;
-/** The markup that Ctrl or ⌘ with these keys puts around the selection. */
-const MARKUP_KEYS: Readonly<Record<string, string>> = { b: '**', i: '*', e: '`' };
+
+/** The event that bubbles from the field when a message is sent, with or without files. */
+export const SENT_EVENT = 'messagesent';
 
 type Field = RefObject<HTMLTextAreaElement | null>;
 type FieldKeyEvent = KeyboardEvent & { readonly currentTarget: HTMLTextAreaElement };
@@ -78,8 +82,8 @@ interface ComposerProps extends TargetProps {
 }
 
 /**
- * The field for writing messages. Enter sends. With Shift, or on an on-screen keyboard, it starts a new line.
- * Ctrl+Enter always sends.
+ * The field for writing messages. Enter sends. With Shift, in a block of code, or on an on-screen keyboard,
+ * it starts a new line. Ctrl+Enter always sends.
  */
 export function Composer(props: ComposerProps): JSX.Element {
   const { draftKey, conversation, room, session, label, drafts, recentEmoji, people, editing } = props;
@@ -90,17 +94,31 @@ export function Composer(props: ComposerProps): JSX.Element {
   const changeText = (typed: string): void => {
     setText(typed);
     if (editing === null) drafts.save(draftKey, typed);
-    else drafts.saveEdit(draftKey, { id: editing.id, text: typed });
+    else drafts.saveEdit(draftKey, { id: editing.id, text: typed, mentions: mentionsInEdit(props) });
   };
 
-  const question = useNameQuestion(text, session);
-  const completion = useCompletion({ field, text, caret, people, conversation, session });
+  const question = useNameQuestion(restoreMentions(text, props), session);
+  // In code, `@` and `:` begin no name, so the list is given no word to complete.
+  const isInFence = lineBreakInFence(text, caret) !== null;
+  const completion = useCompletion({
+    field,
+    text: isInFence ? '' : text,
+    caret,
+    people,
+    conversation,
+    session,
+  });
   useSavedText(props, setText, question);
   useFieldFocus(props, field);
   useLayoutEffect(() => fitHeight(field.current), [text]);
 
   // `commands.submit` runs a slash command, and passes any other text to `post`.
-  const { post, sent } = usePosting(props, { field, fieldText: text, changeText, question });
+  const { post, sent } = usePosting(props, {
+    field,
+    fieldText: restoreMentions(text, props),
+    changeText,
+    question,
+  });
   const commands = useSlashCommands({
     text,
     isEdit: editing !== null,
@@ -144,8 +162,13 @@ export function Composer(props: ComposerProps): JSX.Element {
       {commands.statusLine}
       {question.renderLine(commands.submit)}
       <TargetLines {...props} files={files} text={text} />
-      {bytesLeft >= 0 && hasSlackMarkup(text) && (
+      {bytesLeft >= 0 && !isInFence && hasSlackMarkup(text) && (
         <p class="hint">{say('Here, *one star* is italic. Type **bold** or ~~struck~~.')}</p>
+      )}
+      {isInFence && hasKeyboard() && (
+        <p class="hint" role="status">
+          {say('enterInFence', { keys: keyLabel('Ctrl+Enter') })}
+        </p>
       )}
       {files?.attached}
       <div class="row">
@@ -162,7 +185,7 @@ export function Composer(props: ComposerProps): JSX.Element {
             onInput={({ currentTarget }) => {
               changeText(currentTarget.value);
               trackCaret(currentTarget);
-              expandTypedEmoji(currentTarget);
+              if (!isInFence) expandTypedEmoji(currentTarget);
             }}
             onKeyUp={({ currentTarget }) => trackCaret(currentTarget)}
             onClick={({ currentTarget }) => trackCaret(currentTarget)}
@@ -178,6 +201,7 @@ export function Composer(props: ComposerProps): JSX.Element {
           <Icon name="send" />
           <span class="for-readers">{say('send')}</span>
         </button>
+        <FormatBar field={field} />
       </div>
       {props.children}
       {bytesLeft < COUNTER_BELOW_BYTES && (
@@ -209,6 +233,21 @@ function useSavedText(
   }, [draftKey, editing]);
 }
 
+/** The mentions with which the edit began. An edit that is resumed has them in its draft. */
+function mentionsInEdit({ draftKey, drafts, editing }: ComposerProps): ShownMentions {
+  if (editing === null) return [];
+  const savedEdit = drafts.editIn(draftKey);
+  return savedEdit?.id === editing.id ? (savedEdit.mentions ?? []) : editing.mentions;
+}
+
+/** Returns a text in which the mentions that an edit began with still mean the same people. */
+function restoreMentions(text: string, props: ComposerProps): string {
+  const mentions = mentionsInEdit(props);
+  return mentions.length === 0
+    ? text
+    : withStaleMentionsRestored(text, mentions, props.session.state.value.people);
+}
+
 /** Focuses the field when a conversation opens, and when an edit or a reply begins. */
 function useFieldFocus({ draftKey, editing, replyingTo }: ComposerProps, field: Field): void {
   useLayoutEffect(() => {
@@ -233,7 +272,7 @@ interface Posting {
    * field's text, unless a command has changed it, as `/shrug` does.
    */
   readonly post: (message: string) => void;
-  /** The last sent message with an `@`, so that `NotNotified` can list the mentions that reached nobody. */
+  /** The last sent message if it has an `@`, so that `NotNotified` can list the names that reached nobody. */
   readonly sent: ResolvedText | null;
 }
 
@@ -253,14 +292,16 @@ function usePosting(props: ComposerProps, { field, fieldText, changeText, questi
   const sendMessage = (message: string): void => {
     const send = (resolved: ResolvedText): void => {
       onSend(resolved.text);
-      if (message.includes('@')) setSent(resolved);
+      setSent(message.includes('@') ? resolved : null);
+      field.current?.dispatchEvent(new Event(SENT_EVENT, { bubbles: true }));
     };
     changeText('');
     question.askAbout(null);
     sendTyped(session, drafts, draftKey, message, { choices, send });
   };
 
-  const post = (message: string): void => {
+  const post = (typed: string): void => {
+    const message = restoreMentions(typed, props);
     const { ambiguous } = resolveMentions(message, session.state.value.people, choices);
     if (ambiguous !== null) question.askAbout(fieldText);
     else if (editing !== null) saveEdit(message);
@@ -292,12 +333,16 @@ interface KeyActions {
 
 function handleKey(event: FieldKeyEvent, { handleInList, submit, editPrevious }: KeyActions): void {
   if (isImeKey(event)) return;
-  if (handleInList(event)) return event.preventDefault();
+  const field = event.currentTarget;
+  if (handleInList(event) || formatByShortcut(event, field)) return event.preventDefault();
 
-  const marker = MARKUP_KEYS[shortcutKey(event)];
-  if (marker !== undefined) {
+  const isPlainEnter = event.key === 'Enter' && !event.ctrlKey && !event.metaKey;
+  const lineBreak = isPlainEnter ? lineBreakInFence(field.value, field.selectionStart) : null;
+  if (lineBreak !== null) {
+    // The browser inserts a plain line break itself, and scrolls to it.
+    if (lineBreak === '\n') return;
     event.preventDefault();
-    surround(event.currentTarget, marker);
+    replaceSelection(field, lineBreak);
   } else if (isSendKey(event)) {
     event.preventDefault();
     submit();

@@ -1,6 +1,6 @@
 /*
- * Keeps keystrokes from being lost while a new conversation is created and opened. The dialog shows a field
- * for the first message, and its text is sent, or becomes the draft, once the conversation exists.
+ * Keeps keystrokes from being lost while a new room is created and opened. The dialog shows a field
+ * for the first message, and its text is sent, or becomes the draft, once the room exists.
  */
 
 import type { JSX } from 'preact';
@@ -12,13 +12,17 @@ import type { Drafts } from '../session/drafts.ts';
 import { useDraftText } from '../ui/dialog-parts.tsx';
 import { isImeKey, isHardwareKey } from '../ui/elements.tsx';
 import { sendTyped } from './mentioned.tsx';
+import { lineBreakInFence } from './open-fence.ts';
 
-/** Opens a conversation synchronously, so that the next keystroke goes to its composer. */
-export function openConversation(conversation: string): void {
-  location.hash = conversationAddress(conversation);
+/** Goes to an address synchronously, so that the next keystroke goes to its composer. */
+export function openAddress(hash: string): void {
+  location.hash = hash;
   // The browser's own event comes later, and a key pressed before it would go to the previous conversation.
   dispatchEvent(new HashChangeEvent('hashchange'));
 }
+
+export const openConversation = (conversation: string): void =>
+  openAddress(conversationAddress(conversation));
 
 interface FirstMessage {
   /**
@@ -26,14 +30,11 @@ interface FirstMessage {
    * surrounding form.
    */
   readonly field: JSX.Element | null;
-  /** Marks the text typed so far as a message, to be sent when the conversation opens. */
-  readonly send: () => void;
   /**
    * Shows the field while `prepare` creates the conversation, and then opens it. `prepare` resolves with the
-   * conversation's name, or with null to keep the dialog open. It can call `hasMessage` to learn whether the
-   * user has submitted a text by then.
+   * conversation's name, or with null to keep the dialog open.
    */
-  readonly open: (prepare: (hasMessage: () => boolean) => Promise<string | null>) => Promise<void>;
+  readonly open: (prepare: () => Promise<string | null>) => Promise<void>;
 }
 
 /** Lets the user type the first message in a dialog while the cluster is still creating the conversation. */
@@ -47,10 +48,6 @@ export function useFirstMessage(session: ChatSession, drafts: Drafts, onClose: (
   // Mutable state that `open` reads after it has waited. The first `sentLength` characters were submitted
   // with Enter. The rest becomes the new conversation's draft.
   const { current: typing } = useRef({ text, sentLength: 0, isBusy: false });
-  const submittedText = (): string => typing.text.slice(0, typing.sentLength).trim();
-  const send = (): void => {
-    typing.sentLength = typing.text.length;
-  };
 
   const open: FirstMessage['open'] = async (prepare) => {
     if (typing.isBusy) return;
@@ -58,9 +55,9 @@ export function useFirstMessage(session: ChatSession, drafts: Drafts, onClose: (
     setOpenCount((now) => now + 1);
 
     // The user goes on typing during this wait, so the text is read only afterwards.
-    const conversation = await prepare(() => submittedText() !== '');
+    const conversation = await prepare();
     typing.isBusy = false;
-    const submitted = submittedText();
+    const submitted = typing.text.slice(0, typing.sentLength).trim();
     const unsubmitted = typing.text.slice(typing.sentLength);
     typing.sentLength = 0;
     if (conversation === null) return;
@@ -87,15 +84,16 @@ export function useFirstMessage(session: ChatSession, drafts: Drafts, onClose: (
         onKeyDown={(event) => {
           const isSendKey =
             event.key === 'Enter' && !event.shiftKey && isHardwareKey(event) && !isImeKey(event);
-          if (!isSendKey) return;
+          const isInFence = lineBreakInFence(typing.text, event.currentTarget.selectionStart) !== null;
+          if (!isSendKey || (isInFence && !event.ctrlKey && !event.metaKey)) return;
           if (typing.text.trim() === '') return event.preventDefault();
 
           // If the last attempt has ended without a conversation, Enter starts another.
-          send();
+          typing.sentLength = typing.text.length;
           if (!typing.isBusy) event.currentTarget.form?.requestSubmit();
         }}
       />
     </label>
   );
-  return { field: openCount === 0 ? null : field, send, open };
+  return { field: openCount === 0 ? null : field, open };
 }

@@ -11,6 +11,7 @@ import { personWordsIn, readSlashCommand, type Effect, type CommandError } from 
 import { resolverFor } from '../model/names.ts';
 import { leaveWarning } from '../rooms/conversation-dialogs.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
+import { announce } from '../ui/announce.ts';
 import { NamesContext } from '../ui/names-context.ts';
 
 const OR_LIST = new Intl.ListFormat(language, { type: 'disjunction' });
@@ -35,10 +36,7 @@ interface SlashCommandsProps {
 interface Feedback {
   readonly text: string;
   readonly button?: { readonly label: string; readonly onClick: () => void };
-  /**
-   * If set, the feedback is shown only while the field contains exactly this text. With `''`, it disappears
-   * when the user types.
-   */
+  /** If set, the feedback is shown only while the field contains exactly this text. */
   readonly forText?: string;
 }
 
@@ -100,7 +98,7 @@ export function useSlashCommands(props: SlashCommandsProps): {
 /** What a running command needs. Its `text` is the command as it was submitted. */
 interface Submission extends SlashCommandsProps {
   readonly isPerson: (name: string) => boolean;
-  readonly setFeedback: (feedback: Feedback) => void;
+  readonly setFeedback: (feedback: Feedback | null) => void;
 }
 
 /** Runs the submitted command, after the field has been cleared. */
@@ -147,7 +145,8 @@ async function sendCommands(submission: Submission, lines: readonly string[], op
 
   // Loading the lists also loads the account's own details, such as do-not-disturb.
   if (lines[0]?.startsWith('profile|') === true) void session.lists.load();
-  setFeedback({ text: say('done'), forText: '' });
+  setFeedback(null);
+  announce(say('done'));
   if (open !== undefined) location.hash = conversationAddress(open);
 }
 

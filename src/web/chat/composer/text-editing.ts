@@ -15,24 +15,6 @@ export function typeInto(field: HTMLTextAreaElement, start: number, end: number,
   field.dispatchEvent(new InputEvent('input', { bubbles: true }));
 }
 
-/** Adds or removes markup around the selection, as for `**bold**`. */
-export function surround(field: HTMLTextAreaElement, marker: string): void {
-  const { selectionStart: start, selectionEnd: end, value } = field;
-  const before = start - marker.length;
-  const after = end + marker.length;
-  const isSurrounded =
-    value.slice(Math.max(0, before), start) === marker && value.slice(end, after) === marker;
-  const selected = value.slice(start, end);
-
-  if (isSurrounded) {
-    typeInto(field, before, after, selected);
-    field.setSelectionRange(before, before + selected.length);
-  } else {
-    typeInto(field, start, end, marker + selected + marker);
-    field.setSelectionRange(start + marker.length, end + marker.length);
-  }
-}
-
 /**
  * Returns `[words](URL)` for a URL that is pasted over selected words. Returns null if the paste should
  * simply replace them, as in code or in another link.
@@ -43,7 +25,8 @@ export function linkOver(text: string, start: number, end: number, pasted: strin
   if (words === '' || !/^https?:\/\/\S+$/.test(pasted.trim())) return null;
 
   const isInLinkLabel = /^[^[\n]*\]\(http/.test(text.slice(end));
-  if (!isWithinProse(text, start, end) || isInLinkLabel) return null;
+  const isLinkAddress = text.endsWith('](', start);
+  if (!isWithinProse(text, start, end) || isInLinkLabel || isLinkAddress) return null;
 
   // A parenthesis in the URL would end the link.
   const link = `[${words}](${pasted.trim().replaceAll('(', '%28').replaceAll(')', '%29')})`;

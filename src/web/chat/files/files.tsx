@@ -8,8 +8,12 @@ import { useContext, useEffect, useRef, useState } from 'preact/hooks';
 import { parseAllFiles, fileUrlPath } from '../../../chat/text/file-address.ts';
 import type { SentFile } from '../../../client/messages.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
+import { isTextFile } from '../code/text-file.ts';
+import { TextPreview } from '../code/text-preview.tsx';
 import { connectionCount, webNodes } from '../session/connection.ts';
 import { locale, say } from '../i18n/say.ts';
+import { plainTextWithNames } from '../model/mentions.ts';
+import { NamesContext } from '../ui/names-context.ts';
 
 /** The maximum size of a picture in a conversation, in pixels. */
 const MAX_HEIGHT = 320;
@@ -25,6 +29,7 @@ export const isPicture = ({ type, width, isGone }: SentFile): boolean =>
 export function FileView({ file }: { readonly file: SentFile }): JSX.Element {
   const { address, status, onError } = useSource(file);
   const openInGallery = useContext(GalleryContext);
+  const { shown } = useContext(NamesContext);
   /** The playback position, to resume a video after its node fails. */
   const playbackTime = useRef(0);
 
@@ -44,7 +49,7 @@ export function FileView({ file }: { readonly file: SentFile }): JSX.Element {
         <img
           key={address}
           src={address}
-          alt={file.caption === '' ? file.name : file.caption}
+          alt={file.caption === '' ? file.name : plainTextWithNames(file.caption, shown)}
           width={width}
           height={height}
           loading="lazy"
@@ -55,6 +60,14 @@ export function FileView({ file }: { readonly file: SentFile }): JSX.Element {
       </button>
     );
   }
+
+  if (isTextFile(file))
+    return (
+      <>
+        <FileLink file={file} address={address} />
+        <TextPreview key={file.id} file={file} addresses={addressesOf(file)} />
+      </>
+    );
 
   if (!MEDIA.test(file.type)) return <FileLink file={file} address={address} />;
   const Player = file.type.startsWith('video/') ? 'video' : 'audio';

@@ -1,12 +1,14 @@
 /* The full-size view of the pictures in a conversation. */
 
 import type { ComponentChildren, JSX } from 'preact';
-import { useCallback, useState } from 'preact/hooks';
+import { useCallback, useContext, useState } from 'preact/hooks';
 import { parseAllFiles } from '../../../chat/text/file-address.ts';
 import type { SentFile } from '../../../client/messages.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { say } from '../i18n/say.ts';
+import { plainTextWithNames } from '../model/mentions.ts';
 import { useModal } from '../ui/modal.ts';
+import { NamesContext } from '../ui/names-context.ts';
 import { GalleryContext, isPicture, sizeText, useSource } from './files.tsx';
 
 interface GalleryProps {
@@ -47,6 +49,7 @@ interface LightboxProps {
 function Lightbox({ shown: picture, pictures, onShow, onClose }: LightboxProps): JSX.Element {
   // A click anywhere but on the picture, a control or a text closes it.
   const dialog = useModal(onClose, (target) => target.closest('img, a, button, .name, p') === null);
+  const caption = plainTextWithNames(picture.caption, useContext(NamesContext).shown);
 
   const index = pictures.findIndex(({ id }) => id === picture.id);
   const previous = pictures[index - 1];
@@ -87,7 +90,7 @@ function Lightbox({ shown: picture, pictures, onShow, onClose }: LightboxProps):
           <img
             key={address}
             src={address}
-            alt={picture.caption === '' ? picture.name : picture.caption}
+            alt={caption === '' ? picture.name : caption}
             width={picture.width ?? undefined}
             height={picture.height ?? undefined}
             crossOrigin="anonymous"
@@ -101,7 +104,7 @@ function Lightbox({ shown: picture, pictures, onShow, onClose }: LightboxProps):
           <span class="for-readers">{say('laterPicture')}</span>
         </button>
       </div>
-      {picture.caption !== '' && <p dir="auto">{picture.caption}</p>}
+      {caption !== '' && <p dir="auto">{caption}</p>}
     </dialog>
   );
 }

@@ -468,11 +468,11 @@ interface DetailsDialogProps {
 function DetailsDialog({ view, tab, onClose }: DetailsDialogProps): JSX.Element | null {
   if (tab === null) return null;
 
-  const { name, conversation, state, session, drafts } = view;
+  const { name, conversation, state, session } = view;
   const common = { conversation, state, session, onClose };
   if (isOtherPerson(view)) return <PersonDialog {...common} />;
 
   const room = state.rooms.get(keyOf(name));
   if (room === undefined) return null;
-  return <RoomDialog {...common} room={room} drafts={drafts} section={tab} />;
+  return <RoomDialog {...common} room={room} section={tab} />;
 }

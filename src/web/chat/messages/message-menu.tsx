@@ -17,6 +17,7 @@ import type { WholeLine } from '../model/rows.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { RecentEmoji } from '../session/drafts.ts';
 import { ConfirmButton, Popup, moveInGrid } from '../ui/dialog-parts.tsx';
+import { copyText } from '../ui/clipboard.ts';
 import { Icon, type IconName } from '../ui/elements.tsx';
 
 const MAX_EMOJI = 6;
@@ -175,20 +176,3 @@ const Item = ({ icon, label, onClick }: ItemProps): JSX.Element => (
     {label}
   </button>
 );
-
-/** Copies a text. The Clipboard API needs HTTPS or localhost, so this falls back to `execCommand`. */
-async function copyText(text: string): Promise<boolean> {
-  try {
-    await navigator.clipboard.writeText(text);
-    return true;
-  } catch {
-    const field = document.createElement('textarea');
-    field.value = text;
-    // An open modal dialog traps the focus, so the field must be inside it.
-    (document.querySelector('dialog[open]') ?? document.body).append(field);
-    field.select();
-    const isDone = document.execCommand('copy');
-    field.remove();
-    return isDone;
-  }
-}

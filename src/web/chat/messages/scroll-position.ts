@@ -10,6 +10,7 @@
 
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { ConversationLine } from '../../../client/server-line.ts';
+import { SENT_EVENT } from '../composer/composer.tsx';
 import type { Route, Conversation } from '../model/conversation.ts';
 import { lastId, type Page } from '../model/history.ts';
 import type { Outgoing } from '../model/outgoing.ts';
@@ -245,14 +246,30 @@ function useSeenLines(
   return visibleRows;
 }
 
-/** Scrolls to the user's own new message, unless it was written in the thread panel. */
+/**
+ * Scrolls to the user's own new message, unless it was written in the thread panel. A message with files
+ * never waits in the list, so the composer's event counts too.
+ */
 function useScrollToOwnMessage(scroller: Scroller, waitingCount: number, visibleRows: VisibleRows): void {
+  const [sentCount, setSentCount] = useState(0);
   useLayoutEffect(() => {
-    const isInThreadPanel = document.activeElement?.closest('.thread') instanceof Element;
-    if (waitingCount === 0 || isInThreadPanel) return;
+    const conversation = scroller.current?.closest('.conversation');
+    const onSent = (): void => setSentCount((count) => count + 1);
+    conversation?.addEventListener(SENT_EVENT, onSent);
+    return () => conversation?.removeEventListener(SENT_EVENT, onSent);
+  }, []);
 
+  const scrollToEnd = (): void => {
     visibleRows.onJump();
     scroller.current?.scrollTo({ top: 0, behavior: 'instant' });
+  };
+  useLayoutEffect(() => {
+    if (sentCount > 0) scrollToEnd();
+  }, [sentCount]);
+
+  useLayoutEffect(() => {
+    const isInThreadPanel = document.activeElement?.closest('.thread') instanceof Element;
+    if (waitingCount > 0 && !isInThreadPanel) scrollToEnd();
   }, [waitingCount]);
 }
 

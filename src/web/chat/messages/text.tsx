@@ -1,6 +1,9 @@
 /*
  * Renders the text of a message, with its markup, mentions and files. `markup` parses the text into a tree of
  * parts, and `Part` renders each type. `shown` returns an account's display name.
+ *
+ * Code, links and names have a `dir` of their own. In right-to-left text, `--force` would otherwise be shown
+ * as `force--`, and a mention at the start would decide the direction of the message.
  */
 
 import { Component, type ComponentChildren, type JSX } from 'preact';
@@ -10,6 +13,7 @@ import { countOnlyEmoji } from '../../../chat/text/letters.ts';
 import { HERE } from '../../../chat/text/mentions.ts';
 import type { Markup } from '../../../chat/text/inline-markup.ts';
 import { ME, markup } from '../../../chat/text/markup.ts';
+import { CodeBlock } from '../code/code-block.tsx';
 import { FileView } from '../files/files.tsx';
 import { keyOf, parseRoute, conversationAddress } from '../model/conversation.ts';
 import { clusterLinkHash } from '../session/connection.ts';
@@ -81,7 +85,11 @@ function FormattedText({ text: fullText, from }: TextProps): JSX.Element {
 /** The author's name at the start of a `/me` message. */
 function Actor({ name }: { readonly name: string | undefined }): JSX.Element {
   const { me, shown } = useContext(NamesContext);
-  return <b translate={false}>{shown(name ?? me)} </b>;
+  return (
+    <b translate={false}>
+      <bdi>{shown(name ?? me)}</bdi>{' '}
+    </b>
+  );
 }
 
 interface PartsProps {
@@ -138,14 +146,9 @@ function Part({ part }: { readonly part: Markup }): JSX.Element {
     case 'words':
       return <>{part.text}</>;
     case 'code':
-      return <code>{part.text}</code>;
+      return <code dir="auto">{part.text}</code>;
     case 'block':
-      return (
-        // It may be wider than the message, so it can be scrolled with the keyboard.
-        <pre tabIndex={0} dir="ltr">
-          {part.text}
-        </pre>
-      );
+      return <CodeBlock code={part.text} language={part.language ?? ''} />;
     case 'bold':
       return (
         <strong>
@@ -193,7 +196,7 @@ function Part({ part }: { readonly part: Markup }): JSX.Element {
       return <Table {...part} />;
     case 'link':
       return (
-        <a title={part.url} {...linkAttributes(part.url)}>
+        <a dir="auto" title={part.url} {...linkAttributes(part.url)}>
           <EachPart parts={part.content} />
         </a>
       );
@@ -249,20 +252,26 @@ function linkAttributes(url: string): {
 function Name({ name }: { readonly name: string }): JSX.Element {
   const { me, shown, isPerson, isRoom, title } = useContext(NamesContext);
   if (name.startsWith('#'))
-    return isRoom(name) ? <a href={conversationAddress(name)}>{title(name)}</a> : <>{name}</>;
+    return isRoom(name) ? (
+      <a dir="auto" href={conversationAddress(name)}>
+        {title(name)}
+      </a>
+    ) : (
+      <bdi>{name}</bdi>
+    );
 
   const person = name.slice(1);
   const includesUser = name === HERE || ['all', keyOf(me)].includes(keyOf(person));
   if (includesUser)
     return (
-      <mark class="mention" translate={false}>
+      <mark class="mention" dir="auto" translate={false}>
         @{name === HERE ? 'here' : shown(person)}
       </mark>
     );
 
-  if (!isPerson(person)) return <>{name}</>;
+  if (!isPerson(person)) return <bdi>{name}</bdi>;
   return (
-    <a class="mention" translate={false} href={conversationAddress(person)} title={person}>
+    <a class="mention" dir="auto" translate={false} href={conversationAddress(person)} title={person}>
       @{shown(person)}
     </a>
   );

@@ -10,12 +10,12 @@
  */
 
 import { mentionMatcher } from '../../../chat/text/mentions.ts';
-import { plainText } from '../../../chat/text/markup.ts';
 import { reasonText, refusalIn } from '../../../chat/text/refusals.ts';
 import type { Reaction } from '../../../client/messages.ts';
 import type { NotifyLevel } from '../../../client/rooms.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { answerText, say } from '../i18n/say.ts';
+import { plainTextWithNames } from './mentions.ts';
 import type { ChatState } from './chat-state.ts';
 import { supports } from './features.ts';
 import type { Excerpt, Page } from './history.ts';
@@ -249,6 +249,8 @@ export interface Route {
    * It is untrusted, and is only compared with the known rooms and people.
    */
   readonly displayName?: string;
+  /** The other members of a group conversation that its first message will create. */
+  readonly newGroup?: readonly string[];
 }
 
 /** Splits a hash such as `#ann/17` into the conversation and an optional line ID. */
@@ -267,6 +269,11 @@ export const ACTIVITY_ADDRESS = '#/activity';
 /** Returns the URL hash of a conversation: `#ann`, `#%23lobby`. */
 export const conversationAddress = (name: string): string => `#${encodeURIComponent(name)}`;
 
+/** Returns the URL hash of a group conversation with these people, which need not exist: `#/new/ann,ben`. */
+export const newGroupAddress = (others: readonly string[]): string =>
+  `#/new/${others.map(keyOf).sort().join()}`;
+const NEW_GROUP_ADDRESS = /^#\/new\/([\w.-]{1,32}(?:,[\w.-]{1,32}){1,50})$/;
+
 /** Returns the URL hash of a line in a conversation: `#ann/17`. */
 export const lineAddress = (name: string, id: number): string => `${conversationAddress(name)}/${id}`;
 
@@ -280,6 +287,9 @@ export const messageAddress = (id: number): string => `/#/${id}`;
  */
 export function parseRoute(hash: string): Route {
   if (hash === ACTIVITY_ADDRESS) return ACTIVITY;
+  const newGroup = NEW_GROUP_ADDRESS.exec(hash)?.[1]?.split(',');
+  if (newGroup !== undefined) return { conversation: null, line: null, newGroup };
+
   const [, address = '', id] = ADDRESS.exec(hash) ?? [];
   if (address === '' && id !== undefined) return { conversation: null, line: Number(id) };
 
@@ -339,10 +349,10 @@ export function lacksPreview(conversation: Conversation): boolean {
 }
 
 /** Returns the conversation's preview text for the sidebar. */
-export function previewOf(conversation: Conversation): string {
+export function previewOf(conversation: Conversation, shown = (name: string): string => name): string {
   const line = newestIn(conversation);
   if (line === undefined) return '';
-  return line.kind === 'deleted' ? say('deletedMessage') : plainText(line.text);
+  return line.kind === 'deleted' ? say('deletedMessage') : plainTextWithNames(line.text, shown);
 }
 
 /** Returns the time of the newest message. Later events, such as invitations and edits, do not count. */

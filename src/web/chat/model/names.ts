@@ -7,6 +7,7 @@ import type { Room } from '../../../client/rooms.ts';
 import type { ChatState } from './chat-state.ts';
 import { keyOf, groupMembersOf } from './conversation.ts';
 import { initialOf } from './initials.ts';
+import { RIGHT_TO_LEFT } from './mentions.ts';
 import { formatList, say } from '../i18n/say.ts';
 import { formerNameIn } from '../../../chat/text/former-author.ts';
 import { imitatesLatin } from '../../../chat/text/look-alikes.ts';
@@ -65,8 +66,6 @@ export function shownName(people: ChatState['people'], name: string): string {
     NON_LATIN_LETTER.test(shown) || lookAlikesIn(people).has(people.get(keyOf(name))?.name ?? '');
   return isUnclear ? `${shown} (${name})` : shown;
 }
-
-const RIGHT_TO_LEFT = /[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc]/;
 
 /**
  * `#Büro`, or the name of a room without a display name. A display name that imitates Latin letters or looks

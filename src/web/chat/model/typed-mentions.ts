@@ -133,7 +133,7 @@ export function resolveMentions(text: string, people: People, choices: readonly 
  * Calls `replace` for each `@` that can start a mention, with the text from there to the next `@` or line
  * break. It skips code, URLs, and an `@` inside a word or a path.
  */
-function replaceCandidates(text: string, replace: (typed: string) => string): string {
+export function replaceCandidates(text: string, replace: (typed: string) => string): string {
   const isProse = proseCursor(text);
   /** Where the previous candidate ended, and what replaced it. */
   let previous = { end: 0, text: '' };

@@ -9,6 +9,7 @@ import { SettingsDialog } from '../account/settings-dialog.tsx';
 import { Portrait } from '../files/files.tsx';
 import { say } from '../i18n/say.ts';
 import { ConversationView } from '../messages/conversation-view.tsx';
+import { NewGroupView } from '../messages/new-group-view.tsx';
 import { unreadTotals, type ChatState, type UnreadTotals } from '../model/chat-state.ts';
 import {
   ACTIVITY,
@@ -81,6 +82,20 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
 
   const renderMainPanel = (): JSX.Element => {
     if (showsActivity) return <ActivityView state={state} session={session} />;
+
+    if (route.newGroup !== undefined)
+      return (
+        <NamesContext.Provider value={names}>
+          <NewGroupView
+            key={route.newGroup.join()}
+            others={route.newGroup}
+            state={state}
+            session={session}
+            drafts={drafts}
+            recentEmoji={tab.recentEmoji}
+          />
+        </NamesContext.Provider>
+      );
 
     // If the address has a message ID, that ID decides, and a room's display name in it is ignored.
     const { displayName } = route;
@@ -163,7 +178,11 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
 
 /** Whether a route leads to the list of conversations, because it names nothing else. */
 const isListRoute = (route: Route): boolean =>
-  route !== ACTIVITY && route.conversation === null && route.line === null && route.displayName === undefined;
+  route !== ACTIVITY &&
+  route.conversation === null &&
+  route.line === null &&
+  route.displayName === undefined &&
+  route.newGroup === undefined;
 
 /** If the open room is renamed, the address follows. */
 function useFollowRename({ renamed }: ChatState, openName: string | null): void {

@@ -1,25 +1,20 @@
-/*
- * The "New message" dialog. The protocol calls a group conversation `talk`: the command `talk|ann,ben`
- * creates one and replies with `room=NAME`, and a room's `talk` field lists its other members.
- */
+/* The "New message" dialog, which chooses the recipients and opens the conversation with them. */
 
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import { Button } from '../../shared/controls.tsx';
-import { useFirstMessage } from '../composer/first-message.tsx';
+import { openAddress } from '../composer/first-message.tsx';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
-import { keyOf } from '../model/conversation.ts';
+import { conversationAddress, keyOf, newGroupAddress } from '../model/conversation.ts';
 import { resolverFor, shownName } from '../model/names.ts';
 import { PersonField, resolvePerson } from '../rooms/person-field.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
-import type { Drafts } from '../session/drafts.ts';
 import { Avatar, Dialog, Problem } from '../ui/elements.tsx';
 
 interface NewMessageDialogProps {
   readonly state: ChatState;
   readonly session: ChatSession;
-  readonly drafts: Drafts;
   /** The recipients that are preselected. */
   readonly members?: readonly string[];
   readonly onClose: () => void;
@@ -30,46 +25,34 @@ interface NewMessageDialogProps {
  * name, or opens the conversation if the field is empty.
  */
 export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
-  const { state, session, drafts, members = [], onClose } = props;
+  const { state, session, members = [], onClose } = props;
   const me = state.account?.name ?? '';
+  const form = useRef<HTMLFormElement>(null);
   const [problem, setProblem] = useState('');
   const { typed, setTyped, chosen, add, addTyped, remove } = useRecipients(props, setProblem);
   const isFieldEmpty = typed.trim() === '';
   const hasRecipients = chosen.length > 0 || !isFieldEmpty;
 
-  /** Lets the user type the first message in this dialog, before the conversation is open. */
-  const firstMessage = useFirstMessage(session, drafts, onClose);
-
-  /** Resolves with the name of the conversation to open; null if there is none. */
-  const prepare = async (hasMessage: () => boolean): Promise<string | null> => {
-    const recipients = await addTyped();
-    if (recipients === null) return null;
-
+  const open = (recipients: readonly string[] | null): void => {
     // One other person is a direct conversation. If the user is the only recipient, their notes open.
-    const others = recipients.filter((name) => keyOf(name) !== keyOf(me));
-    if (others.length <= 1) return others[0] ?? recipients[0] ?? null;
+    const others = recipients?.filter((name) => keyOf(name) !== keyOf(me)) ?? [];
+    const first = others[0] ?? recipients?.[0];
+    if (first === undefined) return;
 
-    // The others see a group conversation as soon as it exists, so it is created only with its first message.
-    // Until then, only an existing one opens. If there is none, the dialog stays open for that message.
-    if (!hasMessage()) return findGroupConversation(session.state.value, others);
-    const { code, lines, text } = await session.request(`talk|${others.join(',')}`);
-    if (code !== 'ok') {
-      setProblem(session.explain(text));
-      return null;
-    }
-
-    await session.lists.load();
-    return /^room=(.+)$/m.exec(lines.join('\n'))?.[1] ?? null;
+    // The page behind an open dialog cannot take the focus.
+    form.current?.closest('dialog')?.close();
+    onClose();
+    openAddress(others.length > 1 ? newGroupAddress(others) : conversationAddress(first));
   };
 
   const submit = (event: Event): void => {
     event.preventDefault();
-    if (hasRecipients) void firstMessage.open(prepare);
+    void addTyped().then(open);
   };
 
   return (
     <Dialog title={say('newMessage')} onClose={onClose}>
-      <form class="stack" onSubmit={submit}>
+      <form ref={form} class="stack" onSubmit={submit}>
         {members.length > 0 && <p class="soft">{say('addingStartsNewConversation')}</p>}
         <div class="field-form">
           <PersonField
@@ -84,22 +67,12 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
             onChoose={({ name }) => add([name])}
             onEnter={isFieldEmpty ? undefined : () => void addTyped()}
           />
-          <Button
-            variant={firstMessage.field === null ? 'primary' : 'plain'}
-            type="submit"
-            disabled={!hasRecipients}
-          >
+          <Button variant="primary" type="submit" disabled={!hasRecipients}>
             {say('startWriting')}
           </Button>
         </div>
         {chosen.length > 0 && <RecipientList names={chosen} people={state.people} onRemove={remove} />}
-        {firstMessage.field}
         <Problem text={problem} />
-        {firstMessage.field !== null && (
-          <Button variant="primary" type="submit" onClick={firstMessage.send}>
-            {say('send')}
-          </Button>
-        )}
       </form>
     </Dialog>
   );
@@ -183,12 +156,3 @@ const RecipientList = ({ names, people, onRemove }: RecipientListProps): JSX.Ele
     ))}
   </ul>
 );
-
-/** Returns the name of the user's group conversation with exactly these people; null if there is none. */
-function findGroupConversation({ rooms }: ChatState, others: readonly string[]): string | null {
-  const keysOf = (names: readonly string[]): string => names.map(keyOf).sort().join();
-  const room = [...rooms.values()].find(
-    ({ talk: members }) => members !== null && keysOf(members) === keysOf(others),
-  );
-  return room?.name ?? null;
-}

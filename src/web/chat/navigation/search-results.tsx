@@ -154,8 +154,9 @@ function HighlightedText({ text, query }: { readonly text: string; readonly quer
   const words = terms.filter((word) => word !== '' && !FILTER.test(word));
 
   // The words are searched for in the folded text, which has no case or accents, and the same offsets are
-  // marked in the original. That works only if folding has kept the length.
-  const folded = foldForSearch(text);
+  // marked in the original. That works only if folding has kept the length. It would drop the invisible
+  // characters that set the direction of a text, so spaces take their places.
+  const folded = foldForSearch(text.replaceAll(/\p{Bidi_Control}/gu, ' '));
   if (words.length === 0 || folded.length !== text.length) return <>{text}</>;
 
   const pattern = new RegExp(`(${words.map((word) => word.replaceAll(REGEX_SPECIALS, '\\$&')).join('|')})`);

@@ -22,7 +22,6 @@ import {
   type Conversation,
 } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
-import { withNames } from '../model/mentions.ts';
 import { groupInitials, shownName, conversationName } from '../model/names.ts';
 import { isAdministrator, isDeactivated } from '../model/roles.ts';
 import { NewRoomDialog } from '../rooms/room-naming.tsx';
@@ -188,7 +187,7 @@ function OpenDialog(props: OpenDialogProps): JSX.Element {
     case 'shortcuts':
       return <ShortcutList onClose={common.onClose} />;
     case 'new-message':
-      return <NewMessageDialog {...common} drafts={drafts} />;
+      return <NewMessageDialog {...common} />;
     case 'new-room':
       return <NewRoomDialog {...common} drafts={drafts} />;
     case 'rooms':
@@ -467,7 +466,7 @@ interface PersonLinkProps extends RoomLinkProps {
 const PersonLink = memo(
   ({ conversation, shown, letters, isOnline, people, isOpen, hasDraft }: PersonLinkProps): JSX.Element => {
     const { name } = conversation;
-    const preview = previewOf(conversation);
+    const preview = previewOf(conversation, (account) => shownName(people, account));
     const time = lastMessageTime(conversation);
 
     return (
@@ -486,7 +485,7 @@ const PersonLink = memo(
           {/* Reserves the space until the preview is loaded. */}
           {(preview !== '' || conversation.older === 'unknown') && (
             <span class="preview" dir="auto">
-              {withNames(preview, (name) => shownName(people, name))}
+              {preview}
             </span>
           )}
         </span>

@@ -24,7 +24,7 @@ const DEBOUNCE_MS = 200;
 const isApple = (): boolean => /Mac|iPhone|iPad/.test(navigator.userAgent);
 
 /** Rewrites key names as they are labelled on the user's keyboard. */
-const keyLabel = (text: string): string =>
+export const keyLabel = (text: string): string =>
   text
     .replaceAll('Ctrl', isApple() ? '⌘' : say('ctrlKey'))
     .replaceAll('Alt', isApple() ? '⌥' : 'Alt')
@@ -212,6 +212,11 @@ const SHORTCUTS = [
   ['send', 'Enter'],
   ['keyNewLine', 'Shift+Enter'],
   ['keyFormat', 'Ctrl+B', 'Ctrl+I', 'Ctrl+E'],
+  ['struck', 'Ctrl+Shift+X'],
+  ['codeBlock', 'Ctrl+Shift+E'],
+  ['link', 'Ctrl+Shift+U'],
+  ['quote', 'Ctrl+Shift+9'],
+  ['list', 'Ctrl+Shift+8'],
   ['keyEditLast', '↑'],
   ['keySelect', 'Shift+F6', '↑', '↓'],
   ['keyMenu', 'Enter'],

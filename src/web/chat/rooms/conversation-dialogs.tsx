@@ -20,7 +20,6 @@ import { roomTitle, shownName, conversationName } from '../model/names.ts';
 import { isDeactivated } from '../model/roles.ts';
 import { NewMessageDialog } from '../navigation/new-message.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
-import type { Drafts } from '../session/drafts.ts';
 import { FieldForm, ConfirmButton, RadioGroup, Sections, type Section } from '../ui/dialog-parts.tsx';
 import { Avatar, Dialog, Problem } from '../ui/elements.tsx';
 import { RoomNameSettings } from './room-naming.tsx';
@@ -32,7 +31,6 @@ interface RoomDialogProps {
   readonly conversation: Conversation;
   readonly state: ChatState;
   readonly session: ChatSession;
-  readonly drafts: Drafts;
   readonly onClose: () => void;
   /** Which section is shown first. */
   readonly section: 'about' | 'people';
@@ -42,13 +40,13 @@ interface RoomDialogProps {
  * The details dialog of a room or group conversation. Room operators also get tabs for settings and webhooks.
  */
 export function RoomDialog(props: RoomDialogProps): JSX.Element {
-  const { room, conversation, state, session, drafts, section, onClose } = props;
+  const { room, conversation, state, session, section, onClose } = props;
   const [isAdding, setIsAdding] = useState(false);
 
   // Adding people to a group conversation starts a new one, without its deactivated participants.
   if (isAdding) {
     const members = (room.talk ?? []).filter((name) => !isDeactivated(state.people, name));
-    return <NewMessageDialog {...{ state, session, drafts, onClose, members }} />;
+    return <NewMessageDialog {...{ state, session, onClose, members }} />;
   }
 
   const me = state.account?.name ?? '';

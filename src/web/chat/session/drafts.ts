@@ -6,6 +6,7 @@
  */
 
 import { keyOf } from '../model/conversation.ts';
+import type { ShownMentions } from '../model/edited-mentions.ts';
 import type { Refused } from '../model/outgoing.ts';
 import type { BrowserStorage } from './device-storage.ts';
 import { Store } from './store.ts';
@@ -20,6 +21,8 @@ const EDIT_SUFFIX = '|edit';
 export interface Edit {
   readonly id: number;
   readonly text: string;
+  /** The mentions that the text shows with display names. */
+  readonly mentions?: ShownMentions;
 }
 
 /** A text that is held back until its file is uploaded. */

@@ -8,6 +8,7 @@ import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import { Button } from '../../shared/controls.tsx';
 import { say } from '../i18n/say.ts';
+import { copyText } from './clipboard.ts';
 import type { Outcome } from '../session/chat-session.ts';
 import { TEXT_FIELD_SELECTOR, hasKeyboard, Problem } from './elements.tsx';
 import { useModal } from './modal.ts';
@@ -166,12 +167,9 @@ export function Copyable({ label, text }: { readonly label: string; readonly tex
         {label}
         <input readOnly value={text} onFocus={({ currentTarget }) => currentTarget.select()} />
       </label>
-      {/* The Clipboard API is only available over HTTPS or from localhost. */}
-      {'clipboard' in navigator && (
-        <Button onClick={() => void navigator.clipboard.writeText(text).then(() => setCopied(text))}>
-          {say(copied === text ? 'copied' : 'copy')}
-        </Button>
-      )}
+      <Button onClick={() => void copyText(text).then((isDone) => setCopied(isDone ? text : ''))}>
+        {say(copied === text ? 'copied' : 'copy')}
+      </Button>
     </>
   );
 }

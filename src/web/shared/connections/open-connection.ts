@@ -153,7 +153,9 @@ interface TrustedTypesPolicy {
  * Returns the URL of one of our scripts as a Trusted Types value, which the page's Content Security Policy
  * requires.
  */
-export function trustedScriptUrl(address: '/service-worker.js' | '/connections.js'): string {
+export function trustedScriptUrl(
+  address: '/service-worker.js' | '/connections.js' | `/assets/${string}`,
+): string {
   const { trustedTypes } = globalThis as {
     trustedTypes?: { createPolicy(name: string, rules: TrustedTypesPolicy): TrustedTypesPolicy };
   };

@@ -1,0 +1,79 @@
+/*
+ * Shows the beginning of a text file in its message. The file is read when the preview comes into view. The
+ * preview has its height from the start, so that the list does not shift then.
+ */
+
+import type { JSX } from 'preact';
+import { useRef, useState } from 'preact/hooks';
+import type { FileAddress } from '../../../chat/text/file-address.ts';
+import { say } from '../i18n/say.ts';
+import { connectionCount } from '../session/connection.ts';
+import { useStore } from '../session/store.ts';
+import { useAsyncEffect } from '../ui/async-effect.ts';
+import { Code, CopyButton, FoldButton } from './code-block.tsx';
+import { measureCode, useFolding } from './folding.ts';
+import { useHasBeenInView } from './in-view.ts';
+import { extensionOf, readBeginning, type Beginning } from './text-file.ts';
+
+const MAX_ROWS = 6;
+/** A small file gets one row for each of this many bytes, because its lines are not known yet. */
+const BYTES_PER_ROW = 20;
+
+const NOTICES = { loading: 'loading', binary: 'notText', unreachable: 'textNotReachable' } as const;
+
+interface TextPreviewProps {
+  readonly file: FileAddress;
+  /** The file's URL on every node. */
+  readonly addresses: readonly string[];
+}
+
+export function TextPreview({ file, addresses }: TextPreviewProps): JSX.Element {
+  const block = useRef<HTMLDivElement>(null);
+  const beginning = useBeginning(addresses, useHasBeenInView(block));
+  const [isUnfolded, toggle] = useFolding(block, file.id);
+  const rows = Math.min(MAX_ROWS, Math.ceil(file.bytes / BYTES_PER_ROW));
+
+  const renderContent = (): JSX.Element => {
+    if (beginning?.kind !== 'text') return <p dir="auto">{say(NOTICES[beginning?.kind ?? 'loading'])}</p>;
+
+    const { text, isWhole } = beginning;
+    const code = text.trimEnd();
+    const size = measureCode(code);
+    const isLong = !isWhole || size.wraps || size.rows > rows;
+    const unfoldLabel = say(isWhole ? 'showAll' : 'showMore');
+    return (
+      <>
+        <Code code={code} language={extensionOf(file.name)} />
+        {isWhole && <CopyButton text={text} />}
+        {!isWhole && isUnfolded && <p dir="auto">{say('fileGoesOn')}</p>}
+        {isLong && <FoldButton label={isUnfolded ? say('showLess') : unfoldLabel} onClick={toggle} />}
+      </>
+    );
+  };
+
+  return (
+    <div
+      ref={block}
+      class={`code-block file-text ${isUnfolded ? '' : 'folded'}`}
+      style={{ '--rows': rows }}
+      dir="ltr"
+    >
+      {renderContent()}
+    </div>
+  );
+}
+
+/** Returns null until the file is read. An unreachable file is tried again whenever the page reconnects. */
+function useBeginning(addresses: readonly string[], isWanted: boolean): Beginning | null {
+  const [beginning, setBeginning] = useState<Beginning | null>(null);
+  const connections = useStore(connectionCount);
+
+  useAsyncEffect([isWanted, connections], async (isCurrent) => {
+    const isRead = beginning !== null && beginning.kind !== 'unreachable';
+    if (!isWanted || isRead) return;
+
+    const found = await readBeginning(addresses);
+    if (isCurrent()) setBeginning(found);
+  });
+  return beginning;
+}

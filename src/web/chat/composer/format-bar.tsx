@@ -1,0 +1,84 @@
+/* The composer's row of buttons for markup, and their shortcuts. */
+
+import type { JSX, RefObject } from 'preact';
+import { useState } from 'preact/hooks';
+import { say } from '../i18n/say.ts';
+import { keyLabel } from '../navigation/switcher.tsx';
+import { Icon } from '../ui/elements.tsx';
+import { shortcutKey } from '../ui/shortcut-key.ts';
+import { toggleBlock, toggleLink, toggleMark, togglePrefix, type Selected } from './formatting.ts';
+import { typeInto } from './text-editing.ts';
+
+/** Each format. Its name is also that of its icon and its text. `keys` are pressed with Ctrl or ⌘. */
+const FORMATS = [
+  { name: 'bold', keys: 'B', edit: (selected: Selected) => toggleMark(selected, '**') },
+  { name: 'italic', keys: 'I', edit: (selected: Selected) => toggleMark(selected, '*') },
+  { name: 'struck', keys: 'Shift+X', edit: (selected: Selected) => toggleMark(selected, '~~') },
+  { name: 'inlineCode', keys: 'E', edit: (selected: Selected) => toggleMark(selected, '`') },
+  { name: 'codeBlock', keys: 'Shift+E', edit: toggleBlock },
+  { name: 'link', keys: 'Shift+U', edit: toggleLink },
+  { name: 'quote', keys: 'Shift+9', edit: (selected: Selected) => togglePrefix(selected, '> ') },
+  { name: 'list', keys: 'Shift+8', edit: (selected: Selected) => togglePrefix(selected, '- ') },
+] as const;
+
+type Format = (typeof FORMATS)[number];
+
+/** Applies a format as one step that undo can revert. */
+function applyFormat(field: HTMLTextAreaElement, { edit }: Format): void {
+  const { start, end, parts } = edit({
+    text: field.value,
+    start: field.selectionStart,
+    end: field.selectionEnd,
+  });
+  typeInto(field, start, end, parts.join(''));
+
+  const [before, selected] = parts;
+  field.setSelectionRange(start + before.length, start + before.length + selected.length);
+}
+
+/** Applies the format whose shortcut was pressed in the field. Returns whether there is one. */
+export function formatByShortcut(event: KeyboardEvent, field: HTMLTextAreaElement): boolean {
+  // With Shift, the key of a digit types a sign that differs among layouts, so its place counts.
+  const { code, ctrlKey, metaKey, altKey, shiftKey } = event;
+  const key = /^Digit(\d)$/.exec(code)?.[1] ?? event.key;
+  const character = shortcutKey({ key, code, ctrlKey, metaKey, altKey, shiftKey: false }).toUpperCase();
+
+  const format = FORMATS.find(({ keys }) => keys === (shiftKey ? `Shift+${character}` : character));
+  if (format !== undefined) applyFormat(field, format);
+  return format !== undefined;
+}
+
+/** The row of buttons. It is one tab stop, within which the arrow keys move. */
+export function FormatBar({ field }: { readonly field: RefObject<HTMLTextAreaElement | null> }): JSX.Element {
+  const [tabStop, setTabStop] = useState(0);
+
+  const onKeyDown = (event: KeyboardEvent & { readonly currentTarget: HTMLElement }): void => {
+    const buttons = [...event.currentTarget.querySelectorAll('button')];
+    const at = buttons.findIndex((button) => button === event.target);
+    const next = { ArrowLeft: at - 1, ArrowRight: (at + 1) % buttons.length, Home: 0, End: -1 }[event.key];
+    if (next === undefined && event.key !== 'Escape') return;
+
+    event.preventDefault();
+    (next === undefined ? field.current : buttons.at(next))?.focus();
+  };
+
+  return (
+    <div class="format-bar" role="toolbar" aria-label={say('formatting')} onKeyDown={onKeyDown}>
+      {FORMATS.map((format, index) => (
+        <button
+          key={format.name}
+          type="button"
+          tabIndex={index === tabStop ? 0 : -1}
+          title={`${say(format.name)} (${keyLabel(`Ctrl+${format.keys}`)})`}
+          onFocus={() => setTabStop(index)}
+          // The field keeps the focus, and a phone keeps its keyboard open.
+          onMouseDown={(event) => event.preventDefault()}
+          onClick={() => field.current !== null && applyFormat(field.current, format)}
+        >
+          <Icon name={format.name} />
+          <span class="for-readers">{say(format.name)}</span>
+        </button>
+      ))}
+    </div>
+  );
+}

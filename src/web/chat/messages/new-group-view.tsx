@@ -1,0 +1,160 @@
+/*
+ * The view of a group conversation that does not exist yet. The others see a conversation as soon as it
+ * exists, so it is created only with its first message. The protocol calls it `talk`: the command
+ * `talk|ann,ben` creates one, and replies with `room=NAME`.
+ */
+
+import type { JSX } from 'preact';
+import { useContext, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import type { TargetProps } from '../composer/composer-target.ts';
+import { Composer } from '../composer/composer.tsx';
+import { formatList, say } from '../i18n/say.ts';
+import type { ChatState } from '../model/chat-state.ts';
+import { conversationAddress, newGroupAddress } from '../model/conversation.ts';
+import { displayName } from '../model/names.ts';
+import type { ChatSession } from '../session/chat-session.ts';
+import type { Drafts, HeldText, RecentEmoji } from '../session/drafts.ts';
+import { Icon, Problem } from '../ui/elements.tsx';
+import { NamesContext } from '../ui/names-context.ts';
+import { WaitingMessage } from './unsent-messages.tsx';
+
+interface NewGroupViewProps {
+  /** The accounts of the other members. */
+  readonly others: readonly string[];
+  readonly state: ChatState;
+  readonly session: ChatSession;
+  readonly drafts: Drafts;
+  readonly recentEmoji: RecentEmoji;
+}
+
+const doNothing = (): void => undefined;
+
+/** Without messages, there is nothing to reply to or to edit. */
+const NO_TARGET: Omit<TargetProps, 'conversation'> = {
+  replyingTo: null,
+  editing: null,
+  onResumeEdit: null,
+  onCancelReply: doNothing,
+  onSaveEdit: doNothing,
+  onDelete: doNothing,
+  onStopEditing: doNothing,
+};
+
+export function NewGroupView(props: NewGroupViewProps): JSX.Element {
+  const { others, state, session, drafts, recentEmoji } = props;
+  const { shown } = useContext(NamesContext);
+  const title = formatList(others.map(shown));
+  const { draftKey, waiting, problem, send } = useFirstMessages(props);
+
+  return (
+    <section class="conversation" aria-label={say('conversationWith', { name: title })}>
+      <header>
+        <a class="back" href="#" aria-label={say('allConversations')}>
+          <Icon name="back" />
+        </a>
+        <div class="who">
+          <h2 dir="auto">{title}</h2>
+        </div>
+      </header>
+      <div class="messages">
+        <div class="scroller">
+          <div class="content">
+            <p class="top">{say('groupStartsWithMessage')}</p>
+            <ol class="lines">
+              {waiting.map((text, at) => (
+                <WaitingMessage
+                  key={at}
+                  text={text}
+                  quoted={undefined}
+                  repeatsQuote={false}
+                  follows={at > 0}
+                />
+              ))}
+            </ol>
+          </div>
+        </div>
+      </div>
+      <Problem text={problem} />
+      <Composer
+        {...NO_TARGET}
+        conversation={draftKey}
+        draftKey={draftKey}
+        room={null}
+        session={session}
+        label={say('messageTo', { name: title })}
+        drafts={drafts}
+        recentEmoji={recentEmoji}
+        people={async () => others.map((name) => ({ name, displayName: displayName(state.people, name) }))}
+        files={null}
+        onSend={send}
+        onEditPrevious={doNothing}
+      />
+    </section>
+  );
+}
+
+interface FirstMessages {
+  readonly draftKey: string;
+  /** The messages that wait for the conversation to be created. */
+  readonly waiting: readonly string[];
+  readonly problem: string;
+  readonly send: (text: string) => void;
+}
+
+/** Creates the conversation when a message is sent, and then moves on to it with the draft. */
+function useFirstMessages({ others, state, session, drafts }: NewGroupViewProps): FirstMessages {
+  const address = newGroupAddress(others);
+  const draftKey = address.slice(1);
+  const [problem, setProblem] = useState('');
+  const [waiting, setWaiting] = useState<readonly string[]>([]);
+  // A waiting message stays in the stored draft, so that a reload cannot lose it.
+  const { current: queue } = useRef<{ readonly text: string; readonly held: HeldText }[]>([]);
+
+  const moveOnTo = (room: string): void => {
+    drafts.move(draftKey, room);
+    if (location.hash !== address) return;
+
+    // The browser's own event comes later, and a key pressed before it would go to the old draft.
+    location.replace(conversationAddress(room));
+    dispatchEvent(new HashChangeEvent('hashchange'));
+  };
+
+  // Another member or device may have created the conversation.
+  const existing = findGroupConversation(state, others);
+  useLayoutEffect(() => {
+    if (existing !== null && queue.length === 0) moveOnTo(existing);
+  }, [existing]);
+
+  const create = async (): Promise<void> => {
+    const { code, lines, text: refusal } = await session.request(`talk|${others.join(',')}`);
+    const room = code === 'ok' ? /^room=(.+)$/m.exec(lines.join('\n'))?.[1] : undefined;
+    if (room === undefined) {
+      // Each text returns above the later ones.
+      for (const { held } of queue.splice(0).toReversed()) held.restore(draftKey);
+      setWaiting([]);
+      return setProblem(session.explain(refusal));
+    }
+
+    await session.lists.load();
+    for (const { text, held } of queue.splice(0)) {
+      held.release();
+      session.send({ to: room, text, about: 0 });
+    }
+    moveOnTo(room);
+  };
+
+  const send = (text: string): void => {
+    queue.push({ text, held: drafts.hold(draftKey, text) });
+    setWaiting(queue.map((message) => message.text));
+    setProblem('');
+    if (queue.length === 1) void create();
+  };
+  return { draftKey, waiting, problem, send };
+}
+
+/** Returns the name of the user's group conversation with exactly these people; null if there is none. */
+function findGroupConversation({ rooms }: ChatState, others: readonly string[]): string | null {
+  const address = newGroupAddress(others);
+  const room = [...rooms.values()].find(({ talk }) => talk !== null && newGroupAddress(talk) === address);
+  return room?.name ?? null;
+}

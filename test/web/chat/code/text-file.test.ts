@@ -1,0 +1,50 @@
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { isTextFile, readBeginning } from '../../../../src/web/chat/code/text-file.ts';
+
+const FILE = { id: '', name: 'a.log', bytes: 9, type: 'application/octet-stream', width: null, height: null };
+
+it.each([
+  [{}, true],
+  [{ name: 'app.LOG.1' }, true],
+  [{ name: 'Dockerfile' }, true],
+  [{ name: 'a.zip' }, false],
+  [{ name: 'a.ts', type: 'video/mp2t' }, false],
+  [{ bytes: 0 }, false],
+  [{ isGone: true }, false],
+])('isTextFile for a log with %j is %s', (change, expected) => {
+  expect(isTextFile({ ...FILE, isGone: false, ...change })).toBe(expected);
+});
+
+describe('readBeginning', () => {
+  afterEach(() => void vi.unstubAllGlobals());
+
+  it.each([
+    ['UTF-8', Buffer.from('\ufeffGrüße')],
+    ['UTF-16LE', Buffer.from('\ufeffGrüße', 'utf16le')],
+    ['UTF-16BE', Buffer.from('\ufeffGrüße', 'utf16le').swap16()],
+    ['Windows-1252', Buffer.from('Grüße', 'latin1')],
+  ])('decodes %s', async (_, bytes) => {
+    vi.stubGlobal('fetch', async () => new Response(bytes));
+    expect(await readBeginning(['n1'])).toEqual({ kind: 'text', text: 'Grüße', isWhole: true });
+  });
+
+  it('recognizes binary content', async () => {
+    vi.stubGlobal('fetch', async () => new Response('a\0b'));
+    expect(await readBeginning(['n1'])).toEqual({ kind: 'binary' });
+  });
+
+  it('stops reading an endless response, and drops the character at the cut', async () => {
+    const body = new ReadableStream({ pull: (stream) => stream.enqueue(Buffer.from('€'.repeat(1_000))) });
+    vi.stubGlobal('fetch', async () => new Response(body));
+    expect(await readBeginning(['n1'])).toEqual({ kind: 'text', text: '€'.repeat(5_461), isWhole: false });
+  });
+
+  it('tries the next node after a failure or a refusal', async () => {
+    vi.stubGlobal('fetch', async (node: string) => {
+      if (node === 'n1') throw new TypeError('Failed to fetch');
+      return new Response(node, { status: node === 'n2' ? 503 : 206 });
+    });
+    expect(await readBeginning(['n1', 'n2', 'n3'])).toMatchObject({ text: 'n3' });
+    expect(await readBeginning(['n1', 'n2'])).toEqual({ kind: 'unreachable' });
+  });
+});
