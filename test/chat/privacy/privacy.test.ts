@@ -78,8 +78,11 @@ const REQUIRED_IN_DEEP_RUN = [
   'device !reload',
 ];
 
-/** Plays the runs of these scenarios, and returns what they have covered. */
-async function expectTwinsToAgree(scenarios: typeof SCENARIOS): Promise<Coverage> {
+/** If this many further runs miss a situation, the generator no longer produces it. */
+const MAX_FURTHER_RUNS = 20;
+
+/** Plays the runs of these scenarios, which must cover the `required` situations. */
+async function expectTwinsToAgree(scenarios: typeof SCENARIOS, required: readonly string[]): Promise<void> {
   const coverage = new Coverage();
   const twinsAgree = async (run: Run): Promise<void> => {
     const comparison = await compareTwins(run);
@@ -87,45 +90,48 @@ async function expectTwinsToAgree(scenarios: typeof SCENARIOS): Promise<Coverage
     if (comparison.leak !== null) throw new Error(comparison.leak);
   };
 
-  for (const [at, { count, ...scenario }] of scenarios.entries())
-    await fc.assert(fc.asyncProperty(runs(scenario), twinsAgree), {
-      seed: SEED * scenarios.length + at,
-      numRuns: count * ROUNDS,
+  const play = (scenario: Scenario, seed: number, numRuns: number): Promise<void> =>
+    fc.assert(fc.asyncProperty(runs(scenario), twinsAgree), {
+      seed,
+      numRuns,
       includeErrorInReport: true,
       // Shrinking takes minutes, and `npm run mutants` needs only the verdict.
       endOnFailure: process.env['TEST_SHRINKING'] === 'off',
     });
 
-  return coverage;
-}
+  for (const [at, { count, ...scenario }] of scenarios.entries())
+    await play(scenario, SEED * scenarios.length + at, count * ROUNDS);
 
-function expectCovered(coverage: Coverage, required: readonly string[]): void {
-  const missing = required.filter((label) => !coverage.has(label));
-  expect(missing, 'no run covers these').toEqual([]);
+  // Each new command changes what the seeds draw, so a rare situation may need further runs.
+  const missing = (): readonly string[] => required.filter((label) => !coverage.has(label));
+  for (let further = 0; further < MAX_FURTHER_RUNS && missing().length > 0; further += 1)
+    await play(scenarios[further % scenarios.length]!, (SEED + 1) * scenarios.length + further, 1);
+
+  expect(missing(), 'no run covers these').toEqual([]);
 }
 
 describe('privacy', () => {
   it('content that a user may not read has no effect on what they receive', async () => {
-    const coverage = await expectTwinsToAgree(SCENARIOS);
     const required = IS_DEEP ? [...REQUIRED, ...REQUIRED_IN_DEEP_RUN] : REQUIRED;
-    expectCovered(coverage, required);
+    await expectTwinsToAgree(SCENARIOS, required);
   });
 
   it('content that joining would not show has no effect on what a user receives with preview', async () => {
-    const coverage = await expectTwinsToAgree(PREVIEW_SCENARIOS);
     const required = ['results of preview', 'cursor of preview', 'visitor', 'banned member', ...STORAGES];
-    expectCovered(coverage, required);
+    await expectTwinsToAgree(PREVIEW_SCENARIOS, required);
   });
 
   it('an administrator receives nothing that depends on content which a member may not read', async () => {
-    const coverage = await expectTwinsToAgree(ADMINISTRATOR_SCENARIOS);
     const required = ['results of administration', 'hidden send', 'hidden topic'];
-    expectCovered(coverage, required);
+    await expectTwinsToAgree(ADMINISTRATOR_SCENARIOS, required);
   });
 
   it('hidden content has no effect while deletions are unfinished, even on a user who guesses it', async () => {
-    const coverage = await expectTwinsToAgree(SLOW_DELETION_SCENARIOS);
-    expectCovered(coverage, ['unfinished departure', 'successor of a name', 'former reader']);
+    await expectTwinsToAgree(SLOW_DELETION_SCENARIOS, [
+      'unfinished departure',
+      'successor of a name',
+      'former reader',
+    ]);
   });
 
   it('every method of the views is compared between twins, or has an exemption', () => {
