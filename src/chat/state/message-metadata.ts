@@ -28,6 +28,7 @@ import { VERSION_WITH } from '../version-table.ts';
 import type { BytesInPlace } from '../bytes/byte-writer.ts';
 import { decodeLineHead } from './messages/message-codec.ts';
 import type { ChatState } from './chat-state.ts';
+import { FileCopies } from './file-copies.ts';
 import type { Share } from './shares.ts';
 import { markStale } from './stale-lines.ts';
 import { IdList } from './containers/message-lists.ts';
@@ -142,15 +143,21 @@ export function setMetadata(state: ChatState, { metadata }: { metadata: MessageM
   conversations.history.changeBy(line.conversation, hash.bytes - bytesBefore);
 
   if (metadata.file !== before?.file) {
-    if (before !== undefined && before.file !== null) files.remove(before.message, line.share, before.file);
+    if (before !== undefined && before.file !== null) {
+      files.remove(before.message, line.share, before.file);
+      for (const [copy, head] of files.copies.of(before.message)) markStale(state, copy, head);
+    }
     if (metadata.file !== null) files.add(metadata.message, line.share, metadata.file);
   }
 
+  if (metadata.edit !== (before?.edit ?? NO_MESSAGE)) files.copies.forget(metadata.message);
   if (metadata.reactions !== before?.reactions) state.pendingChanges.reactions(metadata.message);
 }
 
 /** Removes the metadata of a message that is about to be removed, or was deleted. */
 export function dropMetadata(state: ChatState, message: MessageId): void {
+  state.files.copies.forget(message);
+
   // Few messages have metadata.
   if (state.messageMetadata.size === 0 || !state.messageMetadata.has(message)) return;
   setMetadata(state, { metadata: MessageMetadata.create({ message }) });
@@ -313,6 +320,7 @@ const MAX_CHANGES = 10_000;
  * Maps files to their messages, and counts the bytes of each share. Derived from the messages' metadata.
  */
 export class FileIndex {
+  readonly copies = new FileCopies();
   #bytes = 0;
   readonly #messages = new IdList();
   readonly #byId = new Map<string, MessageId>();

@@ -51,10 +51,6 @@ export function formatFileAddress({ id, name, bytes, type, width, height, isGone
   return `${fileUrlPath({ id, name })}?bytes=${bytes}&type=${type}${size}${isGone ? '&gone=yes' : ''}`;
 }
 
-/** The text as it is shown once its file has been removed. */
-export const withFileGone = (text: string, file: FileAddress): string =>
-  `${text.slice(0, text.lastIndexOf('/files/'))}${formatFileAddress({ ...file, isGone: true })}`;
-
 /** Where a node serves the file. */
 export const fileUrlPath = ({ id, name }: Pick<FileAddress, 'id' | 'name'>): string =>
   `/files/${id}/${encodeURIComponent(name)}`;
@@ -105,6 +101,26 @@ export function parseAllFiles(text: string): {
     caption = found.caption;
   }
   return { caption, files };
+}
+
+/** Marks those of a text's files as gone for which `exists` is false. */
+export function withFilesGone(text: string, exists: (id: string) => boolean): string {
+  // The addresses are read from the end. `start` is the text before them, and `end` is finished.
+  let start = text;
+  let end = '';
+  for (let count = 0; count < MAX_FILES; count += 1) {
+    const found = parseFileText(start);
+    if (found === null) break;
+
+    // `address` includes the space and the origin before the path.
+    const { caption, file } = found;
+    const address = start.slice(caption.length);
+    const beforePath = address.slice(0, address.lastIndexOf(`/files/${file.id}/`));
+    const isCurrent = file.isGone || exists(file.id);
+    end = (isCurrent ? address : beforePath + formatFileAddress({ ...file, isGone: true })) + end;
+    start = caption;
+  }
+  return start + end;
 }
 
 /** Makes the file address in a text absolute, with the origin `site`. */

@@ -154,7 +154,8 @@ export class MessageReader {
   /** Only the text of a message. Null unless `seesText`. */
   text(id: MessageId): string | null {
     const bytes = this.seesText(id) ? this.state.messages.bytesOf(id) : undefined;
-    return bytes === undefined ? null : withFileStatus(this.state, decodeText(bytes));
+    const head = this.#storedHead(id);
+    return bytes && head ? withFileStatus(this.state, id, head, decodeText(bytes)) : null;
   }
 
   /** The stored reactions to a message. Null unless `seesText`. */

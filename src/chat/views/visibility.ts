@@ -19,7 +19,7 @@ import {
   type MessageIdOrNone,
 } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { parseFileText, withFileGone } from '../text/file-address.ts';
+import { withFilesGone } from '../text/file-address.ts';
 import type { LastEdits } from './last-edits.ts';
 
 /**
@@ -191,7 +191,7 @@ export function visibleLine(viewer: Viewer, id: MessageId): Line | null {
     case 'edited':
     case 'notice':
       return visibilityOf(viewer, id, sender) === 'whole'
-        ? lineAs(line.kind, withFileStatus(state, line.text))
+        ? lineAs(line.kind, withFileStatus(state, id, line, line.text))
         : lineAs('deleted', '');
     case 'edit': {
       if (about === NO_MESSAGE) return null;
@@ -199,22 +199,29 @@ export function visibleLine(viewer: Viewer, id: MessageId): Line | null {
       // An edit during a block hides the message, so it looks like a deletion. Any other edit line shows the
       // message's current text, unless a later edit has hidden that.
       if (isHidden(blocks, sender, id)) return lineAs('deletion', '');
-      const currentText =
-        visibilityOf(viewer, about, sender) === 'whole' ? state.messages.line(about)?.text : '';
-      return lineAs('edit', withFileStatus(state, currentText ?? ''));
+      const edited = visibilityOf(viewer, about, sender) === 'whole' ? state.messages.line(about) : undefined;
+      return lineAs('edit', edited === undefined ? '' : withFileStatus(state, about, edited, edited.text));
     }
     default:
       return lineAs(line.kind, line.text);
   }
 }
 
-/** Marks the file address in a text as gone if the file was removed to free space. */
-export function withFileStatus(state: ChatState, text: string): string {
+/**
+ * Marks the files in a message's text as gone if they were deleted. If it has the files of other messages,
+ * this notes it as their copy, so that its readers learn of a later deletion.
+ */
+export function withFileStatus({ files }: ChatState, id: MessageId, line: LineHead, text: string): string {
   // Few texts have a file.
   if (!text.includes('/files/')) return text;
-  const found = parseFileText(text);
-  // The address may have been copied from another message, so look the file up by its ID.
-  if (found === null || found.file.isGone || state.files.messageWith(found.file.id) !== undefined)
-    return text;
-  return withFileGone(text, found.file);
+
+  const originals: MessageId[] = [];
+  const marked = withFilesGone(text, (file) => {
+    const owner = files.messageWith(file);
+    if (owner !== undefined && owner !== id) originals.push(owner);
+    return owner !== undefined;
+  });
+
+  if (originals.length > 0) files.copies.note(id, line, originals);
+  return marked;
 }

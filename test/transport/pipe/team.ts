@@ -2,7 +2,7 @@ import type { Upload } from '../../../src/uploads/upload.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import type { FileService } from '../../../src/transport/pipe/files.ts';
 import { copyOf } from '../../chat/snapshot/snapshot-helpers.ts';
-import { RULES } from '../../../src/chat/versions.ts';
+import { NEXT_RULES } from '../../support/next-rules.ts';
 import { PipeHarness, type SimulatedConnection } from './pipe-harness.ts';
 
 /** A test chat under a given version of the rules, with ann, ben and cleo in #hall on plain connections. */
@@ -26,7 +26,7 @@ export class Team {
         this.#pendingCallbacks.push(() => done(upload?.account === account ? upload : null));
       },
     };
-    this.chat = new PipeHarness({}, limits, RULES.slice(0, version), undefined, [], { files });
+    this.chat = new PipeHarness({}, limits, NEXT_RULES.slice(0, version), undefined, [], { files });
     [this.ann, this.ben, this.cleo] = [
       this.chat.createUser('ann'),
       this.chat.createUser('ben'),
@@ -107,6 +107,6 @@ export class Team {
 
   /** Returns a state machine restored from a snapshot of the current state. */
   restored() {
-    return copyOf(this.machine, RULES);
+    return copyOf(this.machine, NEXT_RULES);
   }
 }
