@@ -54,6 +54,12 @@ export interface MessageClient {
   /** Mutes the thread that starts with this message, or unmutes it. Needs version 6 of the rules. */
   muteThread(message: MessageRef, isMuted: boolean, options?: CommandOptions): Promise<void>;
   /**
+   * Follows the thread that starts with this message in a room, or unfollows it. Its later replies then reach
+   * this account as if it had written there. Beyond 200 threads, the oldest is unfollowed. Following unmutes
+   * a thread, and muting unfollows it. Needs version 8 of the rules.
+   */
+  followThread(message: MessageRef, follows: boolean, options?: CommandOptions): Promise<void>;
+  /**
    * Marks the account's Activity (its list of mentions and thread replies) as read on all devices, up to this
    * message. With `only`, marks just this one entry. Needs version 6 of the rules.
    */
@@ -275,6 +281,9 @@ export function messageMethods({ runCommand, escapeField }: CommandSender): Mess
     },
     async muteThread(message, isMuted, options = {}) {
       await sendForMessage('mute', message, isMuted ? '|yes' : '|no', options);
+    },
+    async followThread(message, follows, options = {}) {
+      await sendForMessage('follow', message, follows ? '|yes' : '|no', options);
     },
     async markActivityRead(message, options = {}) {
       await sendForMessage('activity-read', message, options.only === true ? '|only' : '', options);

@@ -44,7 +44,14 @@ export type Change =
       readonly readUpTo: number;
       readonly opened: readonly number[];
       readonly muted: readonly number[];
+      /**
+       * The first messages of followed threads, each with the ID after which its replies count. Present if
+       * there are any, which needs version 8 of the rules.
+       */
+      readonly followed?: readonly { readonly message: number; readonly after: number }[] | undefined;
     }
+  /** This person's notifications are paused now, or no longer. Sent from version 8 of the rules on. */
+  | { readonly kind: 'paused'; readonly name: string; readonly isPaused: boolean }
   /** The results of `client.chats()` and `client.rooms()` may have changed, so reload them. */
   | { readonly kind: 'chats' }
   /** This person came online, went offline, or changed their profile, which `client.profile()` loads. */
@@ -52,9 +59,15 @@ export type Change =
 
 const idsIn = (field: string): readonly number[] => (field === '' ? [] : field.split(',').map(Number));
 
+/** Parses `17:40`. */
+function readFollow(field: string): { readonly message: number; readonly after: number } {
+  const [message, after] = field.split(':');
+  return { message: Number(message), after: Number(after) };
+}
+
 /** Parses a notice such as `!pins|#lobby|17,20` into a change; null for other notices. */
 export function readChange(name: string, text: string): Change | null {
-  const [first = '', second = '', third = ''] = text.split('|', 3);
+  const [first = '', second = '', third = '', fourth = ''] = text.split('|', 4);
   switch (name) {
     case 'reactions': {
       // The reactions contain `|` themselves, so take everything after two fields and their separators.
@@ -64,7 +77,15 @@ export function readChange(name: string, text: string): Change | null {
     case 'pins':
       return { kind: 'pins', conversation: first, messages: idsIn(second) };
     case 'activity-marks':
-      return { kind: name, readUpTo: Number(first), opened: idsIn(second), muted: idsIn(third) };
+      return {
+        kind: name,
+        readUpTo: Number(first),
+        opened: idsIn(second),
+        muted: idsIn(third),
+        ...(fourth !== '' && { followed: fourth.split(',').map(readFollow) }),
+      };
+    case 'paused':
+      return { kind: name, name: first, isPaused: second === 'yes' };
     case 'read':
     case 'received':
       return { kind: name, conversation: first, upTo: Number(second) };

@@ -104,6 +104,8 @@ export interface Person {
   readonly isDeactivated?: true;
   /** Present if they are an administrator. Needs version 7 of the rules. */
   readonly isAdministrator?: true;
+  /** Present while their notifications are paused, by hand or by quiet hours. Needs version 8 of the rules. */
+  readonly isPaused?: true;
 }
 
 /** Parses `ann|online=yes;bot=no|Anna Müller|status|away`. */
@@ -119,6 +121,7 @@ export function readPerson(fields: string): Person {
     isBot: attribute('bot') === 'yes',
     ...(attribute('deactivated') === 'yes' && { isDeactivated: true }),
     ...(attribute('admin') === 'yes' && { isAdministrator: true }),
+    ...(attribute('paused') === 'yes' && { isPaused: true }),
     ...optional('statusUntil', attribute('until')),
     ...optional('picture', attribute('picture')),
     ...optional('quietHours', attribute('hours')),

@@ -312,6 +312,7 @@ export class AllCommands {
       comment: messageAndText,
       'activity-read': () => ({ ...this.#messageField(), only: this.#oneIn(2) }),
       mute: () => ({ ...this.#messageField(), muted: !this.#oneIn(3) }),
+      follow: () => ({ ...this.#messageField(), follows: !this.#oneIn(4) }),
       picture: () => ({ file: this.#oneIn(4) ? null : this.#file() }),
       files: () => ({
         target: pick(

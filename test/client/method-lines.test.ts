@@ -52,6 +52,7 @@ it('sends valid lines for comments, Activity, display names and quiet hours', as
   const client = { ...roomMethods(parts), ...messageMethods(parts), ...peopleMethods(parts, () => 'ann123') };
   await client.comment({ id: 17 }, 'yes');
   await client.muteThread(17, true);
+  await client.followThread(17, false);
   await client.markActivityRead(18, { only: true });
   await client.changeRoom('#den', { name: '#buro', displayName: 'Büro' });
   await client.setStatusEnd('2026-12-21T18:00Z');
@@ -60,6 +61,7 @@ it('sends valid lines for comments, Activity, display names and quiet hours', as
   expect(lines).toEqual([
     'comment|17|yes',
     'mute|17|yes',
+    'follow|17|no',
     'activity-read|18|only',
     'room|#den|name|#buro',
     'room|#buro|display|Büro',

@@ -1,14 +1,14 @@
 /*
  * Activity is a user's list of mentions and thread replies. These two commands change the user's "marks" on
  * it: `readUpTo` (everything up to this message is read), `opened` (later entries that were read one by one),
- * and `muted` (the first messages of muted threads).
+ * and `muted` (the first messages of muted threads). `follow.ts` has the command for followed threads.
  */
 
 import { defineCommand, done, isRefusal } from '../rules/command.ts';
 import { flag, message } from '../schema/field.ts';
 import { fault, isFault, lineReader } from '../schema/line.ts';
 import { messageId, type MessageId } from '../ids.ts';
-import { activityMarksOf } from '../state/activity-marks-and-pictures.ts';
+import { activityMarksOf, withoutFollow } from '../state/activity-marks-and-pictures.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import { findVisibleMessage } from './visible-message.ts';
 
@@ -18,7 +18,7 @@ import { findVisibleMessage } from './visible-message.ts';
 const MAX_MARKS = 200;
 
 /** Returns a parser for a message ID followed by one of `words`, as in `17|yes`. */
-function messageAndWordParser(line: string, words: readonly string[], usage: string) {
+export function messageAndWordParser(line: string, words: readonly string[], usage: string) {
   const parseMessage = lineReader(line);
   return (rest: string | null) => {
     const parsed = parseMessage(rest);
@@ -96,7 +96,9 @@ export const mute = defineCommand('mute', {
     const visible = isMuted ? findVisibleMessage(state, caller, id) : null;
     if (visible !== null && isRefusal(visible)) return visible;
 
-    const marks = activityMarksOf(state, caller.index);
+    // Muting a followed thread unfollows it.
+    const before = activityMarksOf(state, caller.index);
+    const marks = isMuted ? withoutFollow(before, id) : before;
     const muted = [...marks.muted.filter((it) => it !== id), ...(isMuted ? [id] : [])].slice(-MAX_MARKS);
     return done(isMuted ? 'thread-muted' : 'thread-unmuted', { subject: `${id}` }, [
       { kind: 'setActivityMarks', marks: { ...marks, muted } },

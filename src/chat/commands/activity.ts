@@ -63,8 +63,8 @@ function* listPage(
 }
 
 /**
- * Lists the account's mentions in its rooms, and new replies in threads that it has written in. With `watch`,
- * the node also pushes each later entry to the device.
+ * Lists the account's mentions in its rooms, and new replies in threads that it has written in or follows.
+ * With `watch`, the node also pushes each later entry to the device.
  */
 export const activity = defineQuery<'activity', PageArgs & { readonly watch: boolean }>('activity', {
   syntax: 'activity',
@@ -88,7 +88,7 @@ export const activity = defineQuery<'activity', PageArgs & { readonly watch: boo
   },
 });
 
-/** Lists the threads in which the account has written, the one with the latest reply first. */
+/** Lists the threads that the account has written in or follows, the one with the latest reply first. */
 export const threads = defineQuery<'threads', PageArgs>('threads', {
   syntax: 'threads',
   parse(rest) {

@@ -33,6 +33,7 @@ import { enter } from './enter.ts';
 import { endPush } from './end-push.ts';
 import { erase } from './erase.ts';
 import { files } from './files.ts';
+import { follow } from './follow.ts';
 import { createRoom } from './create-room.ts';
 import { transferOwnership } from './transfer-ownership.ts';
 import { helloDevice } from './hello-device.ts';
@@ -145,6 +146,7 @@ export const PROTOCOL_REQUESTS = [
   threads,
   activityRead,
   mute,
+  follow,
   edit,
   erase,
   reply,

@@ -37,15 +37,16 @@ export const people = defineQuery<'people', PeopleQuery>('people', {
     help: 'find users by a part of their name',
     helpPage: 'people',
   },
-  *answer({ views, account, reader }, query) {
+  *answer({ views, account, reader, isPaused }, query) {
     const { people, next } = yield* views.findPeople(query);
 
     const ownName = views.accountName(account);
     const summary = counted(people.length, 'person', 'people');
     return {
-      lines: formatLazily(people, (it) =>
-        personLine(it, reader, it.name === ownName ? views.privateProfile(account) : null),
-      ),
+      lines: formatLazily(people, (it) => {
+        const own = it.name === ownName ? views.privateProfile(account) : null;
+        return personLine({ ...it, isPaused: isPaused?.(it.name) === true }, reader, own);
+      }),
       end: next === SCAN_COMPLETE ? 'end' : `more|${next}`,
       // The reply's last line for people. Programs get `end` instead.
       words: next === SCAN_COMPLETE ? summary : `${summary}; more: people|${query.words}|${next}`,

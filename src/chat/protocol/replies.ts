@@ -383,10 +383,12 @@ export const statusNotices = (account: AccountIndex, views: ConversationViews): 
     : `!rules|${views.rules}\n${activityMarksNotice(views.activityMarks(account))}`;
 /**
  * Reports to a device what its account has read in Activity (the list of mentions and replies), and which
- * threads it has muted.
+ * threads it has muted. A fourth field lists the threads that it follows, if there are any.
  */
-export const activityMarksNotice = ({ readUpTo, opened, muted }: ActivityMarks): string =>
-  `!activity-marks|${readUpTo}|${opened.join()}|${muted.join()}\n`;
+export function activityMarksNotice({ readUpTo, opened, muted, followed }: ActivityMarks): string {
+  const follows = followed?.map(({ message, after }) => `${message}:${after}`).join();
+  return `!activity-marks|${readUpTo}|${opened.join()}|${muted.join()}${follows ? `|${follows}` : ''}\n`;
+}
 /** Reports to a device that its list of conversations may have changed, and should be fetched again. */
 export const CHANGED_NOTICE = '!changed|\n';
 /** Reports to a device how far its account has read a conversation, and how far others have received it. */
@@ -411,6 +413,9 @@ export const presenceNotice = (name: string, isOnline: boolean): string =>
   `!${isOnline ? 'online' : 'offline'}|${name}\n`;
 /** Reports to connections that watch `people` that a profile has changed, and should be fetched again. */
 export const profileNotice = (name: string): string => `!profile|${name}\n`;
+/** Reports to clients that watch `people` whether a user's notifications are paused now. */
+export const pausedNotice = (name: string, isPaused: boolean): string =>
+  `!paused|${name}|${isPaused ? 'yes' : 'no'}\n`;
 /** The human-readable form of `presenceNotice`. */
 export const presenceLine = (name: string, isOnline: boolean): string =>
   `[${name} is ${isOnline ? 'online' : 'offline'}]\n`;

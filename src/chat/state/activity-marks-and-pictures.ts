@@ -1,20 +1,42 @@
 /*
- * Two optional records of an account: its read marks in Activity, and its profile picture. Both are deleted
+ * Two optional records of an account: its marks in Activity, and its profile picture. Both are deleted
  * with the account. In `record`, `item` and `fact` are the type's codes in snapshots and in the state's hash,
  * and `bytes` estimates its memory use.
  */
 
-import { account, list, message, messageOrNone, withMemoryCost, type ValueOf } from '../schema/field.ts';
+import {
+  account,
+  conversation,
+  list,
+  message,
+  messageOrNone,
+  withMemoryCost,
+  type ValueOf,
+} from '../schema/field.ts';
+import { added, group } from '../schema/group.ts';
 import { initially, record } from '../schema/record.ts';
-import type { AccountIndex, MessageId } from '../ids.ts';
+import type { AccountIndex, ConversationIndex, MessageId, MessageIdOrNone } from '../ids.ts';
 import type { ChatState } from './chat-state.ts';
 import { storedFile, type StoredFile } from './message-metadata.ts';
 
 const messageIdList = initially<readonly MessageId[]>([], list(withMemoryCost(8, message)));
 
+const follow = withMemoryCost(
+  60,
+  group('follow', {
+    /** The thread's first message. */
+    message,
+    room: conversation,
+    /** The chat's last line when the account began to follow. Only later replies are in its Activity. */
+    after: message,
+  }),
+);
+/** A thread that an account follows. */
+export type Follow = ValueOf<typeof follow>;
+
 /**
- * What an account has read in Activity, its list of mentions and thread replies. All of its devices share
- * these marks.
+ * What an account has read in Activity, its list of mentions and thread replies, and which threads it has
+ * muted or follows. All of its devices share these marks.
  */
 export type ActivityMarks = ValueOf<typeof ActivityMarks>;
 export const ActivityMarks = record(
@@ -27,11 +49,46 @@ export const ActivityMarks = record(
     opened: messageIdList,
     /** The first messages of muted threads, in the order of muting. */
     muted: messageIdList,
+    /** Sorted by `message`, and unset instead of empty. No thread is both muted and followed. */
+    followed: added(list(follow)),
   },
 );
 
 export const activityMarksOf = ({ activityMarks }: ChatState, account: AccountIndex): ActivityMarks =>
   activityMarks.get(account) ?? ActivityMarks.create({ account });
+
+/** Finds a followed thread by its first message. It is a binary search, because scans ask for each reply. */
+export function findFollow({ followed }: ActivityMarks, thread: MessageIdOrNone): Follow | undefined {
+  let low = 0;
+  let high = followed?.length ?? 0;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    const found = followed?.[middle];
+    if (found === undefined || found.message === thread) return found;
+    if (found.message < thread) low = middle + 1;
+    else high = middle;
+  }
+  return undefined;
+}
+
+export const withFollows = (marks: ActivityMarks, followed: readonly Follow[]): ActivityMarks => ({
+  ...marks,
+  followed: followed.length === 0 ? undefined : followed,
+});
+
+export const withoutFollow = (marks: ActivityMarks, thread: MessageId): ActivityMarks =>
+  withFollows(marks, marks.followed?.filter((it) => it.message !== thread) ?? []);
+
+/** Ends the account's follows in a room that it is no longer in. */
+export function dropFollows(state: ChatState, room: ConversationIndex, account: AccountIndex): void {
+  const marks = state.activityMarks.get(account);
+  if (marks?.followed === undefined) return;
+
+  const kept = marks.followed.filter((it) => it.room !== room);
+  if (kept.length === marks.followed.length) return;
+  state.activityMarks.set(withFollows(marks, kept));
+  state.pendingChanges.activityMarks(account);
+}
 
 /** A user's picture. Unlike the file of a message, it is never deleted to free space. */
 export type Picture = ValueOf<typeof Picture>;

@@ -285,7 +285,7 @@ interface MutableChangeSet extends ChangeSet {
   history: boolean;
 }
 
-const emptyChangeSet = (): MutableChangeSet => ({
+export const emptyChangeSet = (): MutableChangeSet => ({
   presence: new Set(),
   marks: new Map(),
   listChanged: new Set(),

@@ -213,6 +213,7 @@ export const REFUSALS = {
   ],
   'too-many-hook-rooms': ['full', 'a webhook can post to {limit} rooms at most: create another webhook'],
   'too-many-new-hooks': ['full', 'you may create {limit} webhooks within an hour: try again later'],
+  'not-a-thread': ['denied', 'message {subject} starts no thread in a room: follow the first message of one'],
 } as const satisfies Readonly<Record<string, readonly [ReplyCode, string, string?]>>;
 
 export type Refusal = keyof typeof REFUSALS;

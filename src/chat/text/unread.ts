@@ -10,6 +10,9 @@ import { NO_MESSAGE } from '../ids.ts';
 /** The cluster keeps this many individually read entries for an account, the newest ones. */
 export const MAX_READ_ENTRIES = 200;
 
+/** The most threads that an account follows. */
+export const MAX_FOLLOWED = 200;
+
 /** Which entries of Activity the account has read. */
 export interface ReadEntries {
   /** All entries up to this message ID are read. */

@@ -18,10 +18,11 @@ import {
   type MessageId,
   type MessageIdOrNone,
 } from '../ids.ts';
+import { activityMarksOf, findFollow, type ActivityMarks } from '../state/activity-marks-and-pictures.ts';
 import { SCAN_COMPLETE, Turn, budgets } from '../state/budgets.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { Column, PairIndex, type MemoryMeter } from '../state/containers/columns.ts';
-import { isText, type LineHead } from '../state/messages/message-codec.ts';
+import { isText, type LineHead, type TextOrigin } from '../state/messages/message-codec.ts';
 import { nameKey } from '../state/people.ts';
 import { mentionedNames } from '../text/mentions.ts';
 import { loadWithParents, type MessageReader } from './message-reader.ts';
@@ -198,7 +199,8 @@ function idsAfter({ messages }: ChatState, after: number): readonly MessageId[] 
  * key, or pair of keys, a number from 1, which indexes the columns declared below it.
  *
  * The mentioned names are a Bloom filter of 64 bits, so callers must check each candidate's text. Rights are
- * checked during a scan, because people who join a room later may read its earlier lines.
+ * checked during a scan, because people who join a room later may read its earlier lines. Followed threads
+ * are looked up then too, so following changes nothing in the index.
  */
 export class ActivityIndex {
   /** All lines up to this ID are indexed. */
@@ -264,19 +266,32 @@ export class ActivityIndex {
 
   /** Yields the candidates for the reader's Activity whose IDs are less than `below`. */
   entriesFor(reader: MessageReader, below: number): Generator<Candidates> {
+    const marks = activityMarksOf(reader.state, reader.account);
     const isOwnThread = (row: number): boolean => this.#isReplyInOwnThread(reader.account, row);
-    return this.#scan(this.#rowBelow(below), 0, null, this.#readableMatches(reader, isOwnThread));
+    const isOwnEntry = this.#readableMatches(reader, isOwnThread);
+    if (marks.followed === undefined) return this.#scan(this.#rowBelow(below), 0, null, isOwnEntry);
+
+    // The filter of a row knows only its thread's writers, so followed threads need a test of their own.
+    const isFollowedEntry = (row: number): boolean => {
+      if (!this.#isReplyInFollowedThread(marks, row)) return false;
+      const id = messageId(this.#ids.get(row));
+      return reader.mayRead(id, this.#originOf(row)) && reader.isStored(id);
+    };
+    return this.#scan(this.#rowBelow(below), 0, null, (row) => isOwnEntry(row) || isFollowedEntry(row));
   }
 
   /**
-   * Yields the last reply of each thread in which the account has written, if its ID is less than `below`.
-   * That depends on no text.
+   * Yields the last reply of each thread that the account has written in or follows, if its ID is less than
+   * `below`. That depends on no text.
    */
-  lastRepliesFor(account: AccountIndex, below: number): Generator<Candidates> {
+  lastRepliesFor({ state, account }: MessageReader, below: number): Generator<Candidates> {
+    const marks = activityMarksOf(state, account);
     return this.#scan(this.#rowBelow(below), 0, null, (row) => {
       const thread = this.#threadOfRow.get(row);
+      if (thread === 0 || this.#lastReplies.get(thread) !== row) return false;
       return (
-        thread !== 0 && this.#lastReplies.get(thread) === row && this.#writers.find(thread, account) !== 0
+        this.#writers.find(thread, account) !== 0 ||
+        findFollow(marks, this.#firstMessageOf(row)) !== undefined
       );
     });
   }
@@ -301,16 +316,20 @@ export class ActivityIndex {
     return this.#ids.get(lastOwnReplyRow) > id;
   }
 
-  /** Returns `answer` for a reply in one of the account's threads, and `naming` for a likely mention. */
-  relevanceTo(account: AccountIndex, id: MessageId): 'answer' | 'naming' | 'no' {
+  /**
+   * Returns `answer` for a reply in a thread that the account had written in or was following, and `naming`
+   * for a likely mention.
+   */
+  relevanceTo({ state, account }: MessageReader, id: MessageId): 'answer' | 'naming' | 'no' {
     const row = this.#rowOf(id);
     if (this.#isReplyInOwnThread(account, row)) return 'answer';
+    if (this.#isReplyInFollowedThread(activityMarksOf(state, account), row)) return 'answer';
     return this.#mayMention(account, row) ? 'naming' : 'no';
   }
 
   /** The first message of a reply's thread; 0 for any other line. */
   threadOf(id: MessageId): MessageIdOrNone {
-    return messageId(this.#threads.keys.get(this.#threadOfRow.get(this.#rowOf(id))));
+    return this.#firstMessageOf(this.#rowOf(id));
   }
 
   /** Up to `max` replies of a thread that end with this one, oldest first. */
@@ -353,14 +372,19 @@ export class ActivityIndex {
     const bits = bitsOf(reader.account);
     return (row) => {
       const id = messageId(this.#ids.get(row));
-      const conversation = this.#rooms.get(row) as ConversationIndex;
-      const sender = this.#senders.get(row) as AccountIndex;
       return (
-        reader.mayRead(id, { conversation, sender }) &&
+        reader.mayRead(id, this.#originOf(row)) &&
         hasAll(this.#scanFilter.get(row), bits) &&
         (this.#mayMention(reader.account, row) || isReplyToReader(row)) &&
         reader.isStored(id)
       );
+    };
+  }
+
+  #originOf(row: number): TextOrigin {
+    return {
+      conversation: this.#rooms.get(row) as ConversationIndex,
+      sender: this.#senders.get(row) as AccountIndex,
     };
   }
 
@@ -375,6 +399,18 @@ export class ActivityIndex {
   #isReplyInOwnThread(account: AccountIndex, row: number): boolean {
     const writer = this.#writers.find(this.#threadOfRow.get(row), account);
     return writer !== 0 && this.#writersSince.get(writer) < row;
+  }
+
+  /** Whether a row is a reply in a thread that was followed by then. */
+  #isReplyInFollowedThread(marks: ActivityMarks, row: number): boolean {
+    if (this.#threadOfRow.get(row) === 0) return false;
+    const follow = findFollow(marks, this.#firstMessageOf(row));
+    return follow !== undefined && follow.after < this.#ids.get(row);
+  }
+
+  /** The first message of the thread in which a row is a reply; 0 for any other row. */
+  #firstMessageOf(row: number): MessageIdOrNone {
+    return messageId(this.#threads.keys.get(this.#threadOfRow.get(row)));
   }
 
   /** The last row whose ID is below this one, by binary search; 0 if there is none. */

@@ -38,8 +38,8 @@ export interface Activity {
 
 export interface ActivityQuery {
   /**
-   * `entries`: mentions, and replies in threads in which the account had written. `threads`: those threads,
-   * each with its first and its last lines.
+   * `entries`: mentions, and replies in threads that the account had written in or was following.
+   * `threads`: those threads, each with its first and its last lines.
    */
   readonly of: 'entries' | 'threads';
   /** Only lines below this ID. */
@@ -67,8 +67,7 @@ export function* activityOf(
   let stopAt = NO_MESSAGE;
   const rounded = (id: number): number => id - (id % budgets.cursorStep);
 
-  const batches =
-    of === 'entries' ? index.entriesFor(reader, below) : index.lastRepliesFor(reader.account, below);
+  const batches = of === 'entries' ? index.entriesFor(reader, below) : index.lastRepliesFor(reader, below);
 
   for (const { ids, downTo } of batches) {
     if (of === 'entries') yield* reader.load(ids);
@@ -97,7 +96,7 @@ export function* activityOf(
 /** Whether a line is in an account's Activity, and which thread it is in. */
 export interface ActivityMatch {
   readonly isEntry: boolean;
-  /** Whether the line is a reply in a thread that the account had written in. */
+  /** Whether the line is a reply in a thread that the account had written in or was following. */
   readonly isAnswer?: boolean;
   readonly thread: MessageIdOrNone;
   /** Whether the line needs no read mark, because the account has joined, posted or replied since. */
@@ -128,7 +127,7 @@ export function* activityMatchOf(
   const isEntry = new CandidateChecker(reader, index).entry(id).length > 0;
   return {
     isEntry,
-    isAnswer: index.relevanceTo(reader.account, id) === 'answer',
+    isAnswer: index.relevanceTo(reader, id) === 'answer',
     thread: index.threadOf(id),
     isSettled: isSettled(reader, index, id),
   };
@@ -193,7 +192,7 @@ class CandidateChecker {
    */
   entry(id: MessageId): readonly ActivityEntry[] {
     // `answer` is a reply in one of the account's threads, and `no` is neither that nor a mention.
-    const relevance = this.#index.relevanceTo(this.#reader.account, id);
+    const relevance = this.#index.relevanceTo(this.#reader, id);
     if (relevance === 'no' || this.#reader.head(id)?.sender === this.#reader.account) {
       this.scannedLines += 1;
       return [];

@@ -267,6 +267,7 @@ function profileForProgram(profile: PublicProfile, own: PrivateProfile): string 
   const fields = [`online=${yesOrNo(profile.isOnline)}`, `bot=${yesOrNo(profile.isBot)}`];
   if (profile.isAdministrator === true) fields.push('admin=yes');
   if (profile.isDeactivated === true) fields.push('deactivated=yes');
+  if (profile.isPaused === true) fields.push('paused=yes');
   if (statusUntilMs !== undefined) fields.push(`until=${isoTime(statusUntilMs)}`);
   if (picture !== undefined) fields.push(`picture=${picture}`);
 
@@ -289,6 +290,7 @@ function profileForPerson(profile: PublicProfile, own: PrivateProfile): string {
   if (profile.isAdministrator === true) details.push('administrator');
   if (profile.isDeactivated === true) details.push('deactivated');
   if (profile.isOnline) details.push('online');
+  if (profile.isPaused === true) details.push('notifications paused');
   if (away !== '') details.push(`away: ${away}`);
   if (statusUntilMs !== undefined) details.push(`${status} until ${isoTime(statusUntilMs)}`);
   else if (status !== '') details.push(status);

@@ -390,6 +390,8 @@ export interface PublicProfile {
   readonly isAdministrator?: true;
   /** Set if the account is banned. */
   readonly isDeactivated?: true;
+  /** Whether their notifications are paused now. It depends on a node's clock, so the query adds it. */
+  readonly isPaused?: boolean;
 }
 
 /** The details that only an account's owner sees. Times are wall-clock times, and 0 if not set. */

@@ -31,6 +31,8 @@ export interface QueryContext {
   readonly readable: (line: Line) => Line;
   /** Whether the request is about to time out. An answer that can be continued then returns what it has. */
   readonly isLate: () => boolean;
+  /** Whether this user's notifications are paused now, by the node's clock. */
+  readonly isPaused?: (name: string) => boolean;
   /** Turns presence updates for the connection on or off. */
   readonly watchPeople: (wanted: 'on' | 'off') => void;
   /** Subscribes the connection to new entries in its Activity (mentions and thread replies). */

@@ -309,6 +309,7 @@ export class Answers {
       wantsFlags: connection.wantsFlags,
       readable: (line) => withFileUrl(line, files, reader),
       isLate: () => clock.nowMs() >= lateAtMs,
+      isPaused: (name) => this.#service.notices.pauses.has(name),
       watchPeople: (wanted) => (connection.watchesPeople = wanted === 'on'),
       watchActivity: () => (connection.watchesActivity = true),
     };

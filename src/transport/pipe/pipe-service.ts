@@ -248,7 +248,9 @@ export class PipeService implements LogListener<ChatResult> {
     this.logouts.tick();
     this.reads.tick();
     this.nodeCommands.tick();
-    return this.deliveries.areWaiting || this.logouts.areWaiting ? 'usual' : pace;
+    this.notices.checkPauses();
+    const isWaiting = this.deliveries.areWaiting || this.logouts.areWaiting || this.notices.pauses.areWaiting;
+    return isWaiting ? 'usual' : pace;
   }
 
   /** Whether answers, notices or pushes wait for the next turn's time budget. */
@@ -422,7 +424,7 @@ export class PipeService implements LogListener<ChatResult> {
       if (connection !== undefined) this.pushes.markStale(connection);
     }
 
-    this.notices.queueChanges(this.#byNumber.values());
+    this.notices.queueChanges();
     this.deliveries.resumeTakeovers();
   }
 

@@ -27,6 +27,7 @@ import {
   loggedOutNotice,
   marksNotices,
   oneLine,
+  pausedNotice,
   pinsNotice,
   presenceLine,
   presenceNotice,
@@ -38,7 +39,7 @@ import {
   type Reply,
 } from '../../chat/protocol/replies.ts';
 import type { Request } from '../../chat/protocol/requests.ts';
-import type { ChangeSet } from '../../chat/state/presence.ts';
+import { emptyChangeSet, type ChangeSet } from '../../chat/state/presence.ts';
 import type { ConnectionView } from '../../chat/views/chat-views.ts';
 import type { ConversationViews } from '../../chat/views/conversation-views.ts';
 import type { Connection } from './connection.ts';
@@ -46,6 +47,7 @@ import { Feeds } from './feeds.ts';
 import { withFileUrl } from './files.ts';
 import type { PipeService } from './pipe-service.ts';
 import { TimeBudget, type Turn } from './request-flow.ts';
+import { VisiblePauses } from './visible-pauses.ts';
 import type { InFlight } from '../../chat/views/message-reader.ts';
 
 /** How many messages are read from the state at a time. */
@@ -328,6 +330,7 @@ const NOTICES_PER_STEP = 16;
  * several turns.
  */
 export class ChangeNotices {
+  readonly pauses: VisiblePauses;
   readonly #service: PipeService;
   readonly #pending = new WeakMap<Connection, PendingNotices>();
   /** Connections with pending notices that can be written now. A reply must not be interrupted. */
@@ -338,16 +341,28 @@ export class ChangeNotices {
 
   constructor(service: PipeService) {
     this.#service = service;
+    this.pauses = new VisiblePauses(service.context);
     this.#budget = new TimeBudget(service.context.clock, TURN_MS, CONNECTIONS_PER_TURN);
   }
 
-  /** Queues the latest changes. Called once a turn, with all connections of the node. */
-  queueChanges(connections: Iterable<Connection>): void {
+  /** Queues the latest changes. Called once a turn. */
+  queueChanges(): void {
     const { node, views } = this.#service.context;
     const changes = views.conversations()?.takeChanges(node) ?? null;
     if (changes === null) return;
 
-    for (const connection of connections) {
+    this.pauses.note(changes);
+    this.#queue({ ...changes, pauses: this.pauses.check() });
+  }
+
+  /** Queues notices of the pauses that have begun or ended by the clock. Called at each tick. */
+  checkPauses(): void {
+    const pauses = this.pauses.check();
+    if (pauses.length > 0) this.#queue({ ...emptyChangeSet(), pauses });
+  }
+
+  #queue(changes: NodeChanges): void {
+    for (const connection of this.#service.all) {
       if (connection.phase.kind !== 'open' || !isListening(connection)) continue;
       this.#add(connection, changes);
       if (!connection.isMidReply) this.#ready.add(connection);
@@ -422,14 +437,14 @@ export class ChangeNotices {
    * Queues a change set. If too many are queued, replaces them with one that says that everything may have
    * changed.
    */
-  #add(connection: Connection, changes: ChangeSet): void {
+  #add(connection: Connection, changes: NodeChanges): void {
     const pending = this.#pending.get(connection);
     if (pending === undefined) this.#pending.set(connection, { changeSets: [changes], notices: null });
     else if (pending.changeSets.length < MAX_QUEUED_CHANGE_SETS) pending.changeSets.push(changes);
     else pending.changeSets.splice(0, pending.changeSets.length, { ...changes, everything: true });
   }
 
-  *#noticesOf(connection: Connection, changes: ChangeSet): Generator<string> {
+  *#noticesOf(connection: Connection, changes: NodeChanges): Generator<string> {
     const views = this.#service.context.views.conversations();
     if (views === null) return;
 
@@ -449,8 +464,8 @@ export class ChangeNotices {
     return (views.connection(node, number)?.account ?? null) !== null;
   }
 
-  /** Yields presence notices, and for clients also notices of profile changes. */
-  *#presenceFor(connection: Connection, changes: ChangeSet, views: ConversationViews): Generator<string> {
+  /** Yields presence notices, and for clients also notices of profile changes and pauses. */
+  *#presenceFor(connection: Connection, changes: NodeChanges, views: ConversationViews): Generator<string> {
     const isProgram = connection.role.kind === 'client';
     for (const [account, parts] of isProgram ? changes.profiles : []) {
       const name = views.accountName(account);
@@ -458,6 +473,7 @@ export class ChangeNotices {
       const changedParts = connection.listener.by === 'irc' ? `|${[...parts].join(',')}` : '';
       if (name !== null) yield profileNotice(`${name}${changedParts}`);
     }
+    for (const name of isProgram ? changes.pauses : []) yield pausedNotice(name, this.pauses.has(name));
 
     // The text is built once for each change set and format, and then shared by all connections.
     const format = isProgram ? presenceNotice : presenceLine;
@@ -477,9 +493,14 @@ export class ChangeNotices {
   }
 }
 
+/** A change set, and the names of the users whose pause has begun or ended meanwhile. */
+interface NodeChanges extends ChangeSet {
+  readonly pauses: readonly string[];
+}
+
 /** The changes that have not been sent to a connection yet. */
 interface PendingNotices {
-  readonly changeSets: ChangeSet[];
+  readonly changeSets: NodeChanges[];
   /** The remaining notices of the change set that is being sent. */
   notices: Generator<string> | null;
 }

@@ -103,6 +103,10 @@ const ACTIONS = {
     // Twice, so that even a small chat reaches the most threads that an account can mute.
     for (const _ of [1, 2]) chat.eve({ kind: 'mute', message: chat.write(to, text), muted: true });
   },
+  'followed threads'({ chat, to, text }) {
+    // Twice, so that even a small chat reaches the most threads that an account can follow.
+    for (const _ of [1, 2]) chat.eve({ kind: 'follow', message: chat.write(to, text), follows: true });
+  },
   blocks: ({ chat, at }) => chat.eve({ kind: 'block', name: chat.person(at) }),
   'lifted blocks'({ chat }) {
     chat.eve({ kind: 'block', name: BYSTANDER });
@@ -245,6 +249,12 @@ export class HostileChat {
     // Some views follow chains of replies only for an account that has muted a thread.
     const muted = this.chat.machine.conversations()!.last;
     for (const name of [BYSTANDER, HOSTILE]) this.do(name, { kind: 'mute', message: muted, muted: true });
+
+    // Activity tests each reply once more for an account that follows a thread.
+    this.do('ann', send(COMMON_ROOM, 'tea'));
+    const followed = this.chat.machine.conversations()!.last;
+    for (const name of [BYSTANDER, HOSTILE])
+      this.do(name, { kind: 'follow', message: followed, follows: true });
 
     // Open eve's conversations, and give each a first message. A refused one has an empty name.
     const { isMany, open } = PLACES[shape.place];

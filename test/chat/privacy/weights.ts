@@ -36,6 +36,7 @@ export const OWN_COMMANDS: Weights<Kind> = {
   unread: 3,
   read: 1,
   mute: 1,
+  follow: 3,
   notify: 1,
   'activity-read': 1,
 };

@@ -17,6 +17,7 @@ import type { ChatState } from '../../../src/chat/state/chat-state.ts';
 import { Column, PairIndex } from '../../../src/chat/state/containers/columns.ts';
 import { IdList } from '../../../src/chat/state/containers/message-lists.ts';
 import { ActivityIndexer } from '../../../src/chat/views/activity-index.ts';
+import { MessageReader } from '../../../src/chat/views/message-reader.ts';
 import { QueryChat } from './query-chat.ts';
 import { MessageStore } from '../../../src/chat/state/messages/message-store.ts';
 
@@ -82,7 +83,7 @@ describe('the Activity index', () => {
     const index = (await runView(indexer.current(state)))!;
     expect(index.indexedCount).toBe(10);
     expect(index.memory.bytes).toBeLessThan(250_000);
-    expect(index.relevanceTo(chat.account('ann'), messageId(last))).toBe('naming');
+    expect(index.relevanceTo(new MessageReader(state, chat.account('ann')), messageId(last))).toBe('naming');
   });
 
   it('yields between the passes over all messages that find its first line', () => {

@@ -13,6 +13,7 @@ import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { messageId } from '../../../src/chat/ids.ts';
 import type { ActivityQuery } from '../../../src/chat/views/activity.ts';
 import { ActivityIndexer } from '../../../src/chat/views/activity-index.ts';
+import { MessageReader } from '../../../src/chat/views/message-reader.ts';
 import { runView } from '../../../src/base/run-view.ts';
 import { send } from '../harness.ts';
 import { NamedUsers } from '../conversations/named-users.ts';
@@ -203,7 +204,9 @@ describe('ActivityIndexer', () => {
     const indexer = new ActivityIndexer(10);
     const coveredIds = async (): Promise<readonly number[]> => {
       const index = await runView(indexer.current(state));
-      return ids.filter((id) => index?.relevanceTo(hall.account('ann'), id) !== 'no');
+      return ids.filter(
+        (id) => index?.relevanceTo(new MessageReader(state, hall.account('ann')), id) !== 'no',
+      );
     };
     expect(await coveredIds()).toEqual(ids.slice(-10));
 

@@ -14,6 +14,7 @@ import { durabilityBugs } from './durability.ts';
 import { electionBugs } from './election.ts';
 import { fairnessBugs } from './fairness.ts';
 import { floodBugs } from './floods.ts';
+import { followAndPauseBugs } from './follows-and-pauses.ts';
 import { historyBugs } from './history.ts';
 import { integrationBugs } from './integrations.ts';
 import { ircBugs } from './irc.ts';
@@ -84,6 +85,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...addedMemberBugs,
   ...moderationAndImportBugs,
   ...threadRoomAndProfileBugs,
+  ...followAndPauseBugs,
   ...webhookAndPushBugs,
   ...uploadBugs,
   ...operatingBugs,

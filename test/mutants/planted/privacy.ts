@@ -54,7 +54,7 @@ export const privacyBugs: readonly Mutant[] = [
     name: 'leak-activity-filter-before-rights',
     breaks: 'Hidden rows that pass the Bloom filter fill batches of the Activity index, which moves cursors.',
     file: `${VIEWS}/activity-index.ts`,
-    find: 'reader.mayRead(id, { conversation, sender }) &&',
+    find: '        reader.mayRead(id, this.#originOf(row)) &&',
     replace: '',
   }),
   leak({

@@ -236,7 +236,8 @@ export class HelloClient {
 
   #version6Line(): string {
     const stream = this.#version6;
-    if (this.kind === 'device') return version6Line(stream, this.#world.texts, this.#own, this.#seen);
+    if (this.kind === 'device')
+      return version6Line(stream, this.#world.texts, this.#own, this.#seen, this.#world.hasVersion8);
     return stream.chance(0.2) ? invitedLine(stream) : personalLine(stream);
   }
 

@@ -255,6 +255,7 @@ export function version6Line(
   texts: Texts,
   own: readonly number[],
   seen: readonly number[],
+  mayFollow: boolean,
 ): string {
   const room = stream.pick(['#hall', '#den', '#hall', '#den', '#Höhle']);
   const line = seen.length === 0 ? 'none' : stream.pick(seen.slice(-8));
@@ -268,7 +269,8 @@ export function version6Line(
     return `files|${to}|${[...ids, ...(stream.chance(0.1) ? ids : [])].join()}|${texts.next()}`;
   }
   if (roll < 0.4) return `comment|${line}|${texts.next()}`;
-  if (roll < 0.5) return `mute|${line}|${stream.pick(['yes', 'yes', 'no'])}`;
+  const threadCommand = mayFollow && roll >= 0.45 ? 'follow' : 'mute';
+  if (roll < 0.5) return `${threadCommand}|${line}|${stream.pick(['yes', 'yes', 'no'])}`;
   // `Hall` collides with the name of a room, and `Dén` gets the name `#den` unless that is taken.
   if (roll < 0.65) return `room|${room}|display|${stream.pick(['Höhle', 'Höhle', 'HÖHLE', 'Hall', ''])}`;
   if (roll < 0.7) return `create|#${stream.pick(['Höhle', 'Dén'])}${stream.pick(['', '|invited'])}`;

@@ -4,7 +4,7 @@ import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { BrokenInvariant } from '../invariants/invariant.ts';
 
 /** Commands that can change what is checked here. */
-const CHECKED = /^(files?|post|answer|picture|activity-read|mute|invitation|register|delete|operate)$/;
+const CHECKED = /^(files?|post|answer|picture|activity-read|mute|follow|invitation|register|delete|operate)$/;
 
 /**
  * Checks the records of accounts that the reference model leaves to the machine: pictures, marks in
@@ -39,6 +39,9 @@ export class AccountRecordChecks {
       if (now < before)
         throw new BrokenInvariant('Activity Stays Read', `the mark of ${name} fell from ${before} to ${now}`);
       this.#readMarks.set(account, now);
+
+      if (activityMarks?.followed?.some(({ message }) => activityMarks.muted.includes(message)) === true)
+        throw new BrokenInvariant('Followed Or Muted', `${name} follows a muted thread`);
     }
     const stored = [...files.all()];
     if (new Set(stored.map(({ id }) => id)).size < stored.length)
@@ -65,7 +68,9 @@ function featureOf(body: CommandBody): string | null {
   if (body.kind === 'profile') return /^(until|hours)$/.test(body.part) ? body.part : null;
   if (body.kind === 'room') return body.setting === 'display' ? 'display' : null;
   if (body.kind === 'found') return body.displayName === undefined ? null : 'found-as';
-  return /^(comment|files|activity-read|mute|picture|invitation|depart|revoke-imported|add)$/.test(body.kind)
+  return /^(comment|files|activity-read|mute|picture|invitation|depart|revoke-imported|add|follow)$/.test(
+    body.kind,
+  )
     ? body.kind
     : null;
 }

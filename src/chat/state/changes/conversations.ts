@@ -40,6 +40,7 @@ import {
   type MessageId,
 } from '../../ids.ts';
 import { deliverNew } from './mailbox.ts';
+import { dropFollows } from '../activity-marks-and-pictures.ts';
 import type { ChatState } from '../chat-state.ts';
 import { addLine, alterConversation, endConversation, countLatestAsUnread, type NewLine } from './lines.ts';
 import { isText } from '../messages/message-codec.ts';
@@ -378,8 +379,9 @@ export function setMembership(
   if (hasEntry && !hadEntry) state.conversations.addForAccount(account, index);
   if (hadEntry && !hasEntry) state.conversations.removeForAccount(account, index);
 
-  // Only members have a notification level.
+  // Only members have a notification level, and follow threads.
   if (!isMember) dropNotificationLevel(state, index, account);
+  if (!isMember) dropFollows(state, index, account);
 
   // Update the account's connections. The room's new lines mark only those of its members as dirty, which no
   // longer covers a user who has just left.

@@ -159,8 +159,10 @@ function ownSettings({
   activityMarks,
 }: PersonSummary): object {
   const { readUpTo = NO_MESSAGE, opened = [], muted = [] } = activityMarks ?? {};
+  // Without followed threads this is undefined, and so is left out of the JSON.
+  const followed = activityMarks?.followed?.map(({ message }) => message);
   const times = { statusUntil: isoTimeOrNull(statusUntilMs), quietUntil: isoTimeOrNull(quietUntilMs) };
-  return { displayName, status, away, quietHours, ...times, activity: { readUpTo, opened, muted } };
+  return { displayName, status, away, quietHours, ...times, activity: { readUpTo, opened, muted, followed } };
 }
 
 /** The state uses the time 0 for "never" or "not set". */

@@ -32,6 +32,7 @@ const PERSONAL: ReadonlySet<CommandBody['kind']> = new Set([
   'unread',
   'activity-read',
   'mute',
+  'follow',
   'notify',
   'star',
   'push',
