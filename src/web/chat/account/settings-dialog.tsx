@@ -238,6 +238,7 @@ function DoNotDisturbSettings({ state, session }: ChatProps): JSX.Element {
   return (
     <>
       <h3>{say('quiet')}</h3>
+      {supports(state, 'visiblePauses') && <p class="soft">{say('pauseIsVisible')}</p>}
       {isQuiet(state) ? (
         <>
           <p role="status">{say('quietUntil', { time: expiryText(state.quietUntil) })}</p>

@@ -1,6 +1,7 @@
 /*
  * Shows the files in messages, and profile pictures. Every node (server) of the cluster serves every file, so
- * `useSource` tries the next node when one fails. A file that `isGone` was removed to free storage space.
+ * `useSource` tries the next node when one fails. A file that `isGone` was deleted, with its original
+ * message or to free space. The page is not told which.
  */
 
 import { createContext, type JSX } from 'preact';
@@ -127,7 +128,7 @@ function FileLink({ file, address, status = 'shown' }: FileLinkProps): JSX.Eleme
         {name}
       </span>
       <small>
-        {isGone ? say('deletedToFreeSpace') : sizeText(bytes)}
+        {isGone ? say('fileDeleted') : sizeText(bytes)}
         {status !== 'shown' && `, ${say(WHY_NOT_SHOWN[status])}`}
       </small>
     </>

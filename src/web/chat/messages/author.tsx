@@ -10,6 +10,7 @@ import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { conversationAddress, keyOf } from '../model/conversation.ts';
 import { accountLabel } from '../model/roles.ts';
+import { pauseText } from '../model/schedules.ts';
 import { Popup } from '../ui/dialog-parts.tsx';
 import { Avatar } from '../ui/elements.tsx';
 import { NamesContext } from '../ui/names-context.ts';
@@ -60,6 +61,7 @@ export const aboutPerson = (person: Person): string =>
     say('accountIs', { name: person.name }),
     person.isBot ? say('aBot') : '',
     accountLabel(person),
+    pauseText(person),
     ...(person.isDeactivated ? [] : [person.away && say('awayAs', { why: person.away }), statusText(person)]),
   ]
     .filter(Boolean)

@@ -12,6 +12,7 @@ import { sidebarActions } from '../navigation/sidebar-actions.ts';
 import { NotifyChoice } from '../rooms/conversation-dialogs.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
+import { pauseText } from '../model/schedules.ts';
 import { Lock } from '../ui/badges.tsx';
 import { Popup } from '../ui/dialog-parts.tsx';
 import { Avatar, Icon, IconButton } from '../ui/elements.tsx';
@@ -145,7 +146,9 @@ function subtitleOf(name: string, { account, rooms, people, online, blocked }: C
 
   const { away = '', status = '' } = people.get(key) ?? {};
   const presence = say(online.has(key) ? 'online' : 'offlineDeliveredLater');
-  return [away === '' ? presence : say('away', { why: away }), status].filter(Boolean).join(' · ');
+  return [away === '' ? presence : say('away', { why: away }), pauseText(people.get(key)), status]
+    .filter(Boolean)
+    .join(' · ');
 }
 
 /**

@@ -37,7 +37,6 @@ import {
   type Conversation,
 } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
-import { summarizeReplies } from '../model/history.ts';
 import { isMemberOf, isRoomOperator } from '../model/membership.ts';
 import { conversationName } from '../model/names.ts';
 import type { VisibleRange } from '../model/reading.ts';
@@ -57,10 +56,11 @@ import { ConversationIntro } from './conversation-intro.tsx';
 import { useDetailsOfLines } from './line-details.ts';
 import { useMessageSheets } from './message-sheets.tsx';
 import { MessageActionsContext, type MessageActions } from './message-actions.ts';
-import { LastSentContext, RepliesContext } from './message.tsx';
+import { LastSentContext } from './message.tsx';
 import { Messages } from './messages.tsx';
 import { useOpenThread, type OpenThread } from './open-thread.ts';
 import { Pinned } from './pinned.tsx';
+import { RepliesProvider } from './reply-summary.tsx';
 import { useReadPosition, type ReadPosition } from './read-position.ts';
 import { ThreadView } from './thread-view.tsx';
 import type { Refusals } from './unsent-messages.tsx';
@@ -361,8 +361,6 @@ interface HistoryProps {
 function History({ view, route, readPosition, refusals, onMenu, onDetails }: HistoryProps): JSX.Element {
   const { name, conversation, me, state, session, onSeen } = view;
   const { history } = session;
-  const { pages } = conversation.excerpt ?? conversation;
-  const replies = useMemo(() => summarizeReplies(pages), [pages]);
   const edits = useMemo(() => pendingEdits(state), [state.outgoing]);
   const lastSentId = linesOf(conversation).findLast((line) => isSentBy(me, line))?.id ?? 0;
 
@@ -377,7 +375,7 @@ function History({ view, route, readPosition, refusals, onMenu, onDetails }: His
 
   return (
     <Gallery lines={linesOf(conversation).filter(({ isComment }) => isComment !== true)}>
-      <RepliesContext.Provider value={replies}>
+      <RepliesProvider conversation={conversation} state={state}>
         <LastSentContext.Provider value={lastSentId}>
           <Messages
             conversation={conversation}
@@ -398,7 +396,7 @@ function History({ view, route, readPosition, refusals, onMenu, onDetails }: His
             onReadAll={() => session.marks.readAll(name)}
           />
         </LastSentContext.Provider>
-      </RepliesContext.Provider>
+      </RepliesProvider>
     </Gallery>
   );
 }

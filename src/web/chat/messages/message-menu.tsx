@@ -12,6 +12,7 @@ import type { Reaction } from '../../../client/messages.ts';
 import { say } from '../i18n/say.ts';
 import { hasReacted, messageAddress } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
+import type { FollowAction } from '../model/following.ts';
 import { forwardedTexts } from '../model/forward.ts';
 import type { WholeLine } from '../model/rows.ts';
 import type { ChatSession } from '../session/chat-session.ts';
@@ -45,6 +46,8 @@ interface MessageMenuProps {
    * open.
    */
   readonly onThread: (() => void) | null;
+  /** Follows or unfollows the message's thread; null if the user cannot. */
+  readonly follow: FollowAction | null;
   readonly onEdit: (() => void) | null;
   readonly onForward: () => void;
   readonly onDelete: () => void;
@@ -61,6 +64,7 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
   const { line, anchor, isMine, mayDelete, me, recentEmoji, reactions, pin, onReact, onPickEmoji } = props;
   const { onReply, onThread, onEdit, onForward, onDelete, onUnread, onCommand, session, onClose } = props;
   const hasRepliesAndReactions = supports(session.state.value, 'repliesAndReactions');
+  const { follow } = props;
   const { origin } = location;
   const [notice, setNotice] = useState('');
 
@@ -116,6 +120,13 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
         )}
         {onThread !== null && (
           <Item icon="list" label={say('showAllReplies')} onClick={closeAndRun(onThread)} />
+        )}
+        {follow !== null && (
+          <Item
+            icon={follow.label === 'unfollowThread' ? 'muted' : 'bell'}
+            label={say(follow.label)}
+            onClick={closeAndRun(() => onCommand(follow.command))}
+          />
         )}
         <Item
           icon="copy"

@@ -29,7 +29,8 @@ import type { RootlessThread } from '../model/threads.ts';
 import { WebhookBotsContext } from '../rooms/webhook-bots.ts';
 import { NamesContext } from '../ui/names-context.ts';
 import { MessageHeader } from './author.tsx';
-import { Gutter, Message, Quote, RepliesButton, RepliesContext, quotedBy } from './message.tsx';
+import { Gutter, Message, Quote, quotedBy } from './message.tsx';
+import { RepliesButton, RepliesContext } from './reply-summary.tsx';
 import { Text } from './text.tsx';
 
 /** Observes whether an element is near the viewport. Returns a function that stops observing. */

@@ -18,6 +18,7 @@ import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { RecentEmoji } from '../session/drafts.ts';
 import { deleteMessage, threadRootOf } from '../session/related-lines.ts';
 import { AuthorCard } from './author.tsx';
+import { useFollowAction } from './follow-thread.ts';
 import { ForwardDialog } from './forward.tsx';
 import type { MessageActions } from './message-actions.ts';
 import { MessageMenu } from './message-menu.tsx';
@@ -140,6 +141,7 @@ function MenuSheet(props: MenuSheetProps): JSX.Element {
   const mayPin = supports(state, 'pins') && (isDirectOrGroup(state, conversation.name) || isOperator);
   const mayMarkUnread = supports(state, 'markAsUnread') && line.isComment !== true && !isPreview;
 
+  const follow = useFollowAction(props, line);
   const runCommand = (command: string): void => void session.command(command).then(onOutcome);
   const openThread =
     line.about > 0 && onThread !== null
@@ -160,6 +162,7 @@ function MenuSheet(props: MenuSheetProps): JSX.Element {
       onPickEmoji={() => onOpen('emoji')}
       onReply={mayWrite ? () => onReply(line) : null}
       onThread={openThread}
+      follow={follow}
       onEdit={mayWrite ? () => onEdit(line) : null}
       onForward={() => onOpen('forward')}
       onDelete={() => void deleteMessage(session, line).then(onOutcome)}

@@ -14,11 +14,10 @@ import type { Reaction } from '../../../client/messages.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { useEmojiCodes } from '../composer/emoji.tsx';
 import { FileTiles } from '../files/files.tsx';
-import { formatDateTime, formatTime, isSameDay, shortDay } from '../i18n/dates.ts';
+import { formatDateTime, formatTime } from '../i18n/dates.ts';
 import { formatList, say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { hasReacted, isRoom, isText, keyOf, lineAddress, type Conversation } from '../model/conversation.ts';
-import type { ReplySummaries } from '../model/history.ts';
 import { plainTextWithNames } from '../model/mentions.ts';
 import { shownText, type WholeLine } from '../model/rows.ts';
 import { Avatar, Icon, tintOf } from '../ui/elements.tsx';
@@ -26,6 +25,7 @@ import { NamesContext, type Names } from '../ui/names-context.ts';
 import { MessageHeader } from './author.tsx';
 import { EventText } from './event-text.tsx';
 import { MessageActionsContext } from './message-actions.ts';
+import { RepliesButton } from './reply-summary.tsx';
 import { RawText, ErrorBoundary, Text } from './text.tsx';
 
 /** False on touch screens, where each message always shows the button for its menu. */
@@ -228,34 +228,6 @@ function reactorNames({ by, count }: Reaction, { me, shown }: Names): string {
   const names = by.map((name) => (keyOf(name) === keyOf(me) ? say('you') : shown(name)));
   const others = count - names.length;
   return formatList(others > 0 ? [...names, say('others', { n: others })] : names);
-}
-
-/** The reply summaries of the messages that are shown. */
-export const RepliesContext = createContext<ReplySummaries>(new Map());
-
-/**
- * The button that counts the replies to the message `id`, and opens their thread. If that message is gone,
- * `opens` is the reply at which the thread opens instead.
- */
-export function RepliesButton({
-  id,
-  opens = id,
-}: {
-  readonly id: number;
-  readonly opens?: number;
-}): JSX.Element | null {
-  const replies = useContext(RepliesContext).get(id);
-  const { onThread } = useContext(MessageActionsContext);
-  if (replies === undefined) return null;
-
-  const { count, time } = replies;
-  return (
-    <button class="reply-count" type="button" onClick={() => onThread(opens)}>
-      {isSameDay(time, new Date().toISOString())
-        ? say('repliesToday', { n: count, time: formatTime(time) })
-        : say('repliesOn', { n: count, day: shortDay(time) })}
-    </button>
-  );
 }
 
 /**

@@ -7,6 +7,7 @@
 import type { JSX, RefObject } from 'preact';
 import { useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { ConversationLine } from '../../../client/server-line.ts';
+import { Button } from '../../shared/controls.tsx';
 import { useComposerTarget, useTargetProps } from '../composer/composer-target.ts';
 import { Composer } from '../composer/composer.tsx';
 import { useFiles } from '../files/file-field.tsx';
@@ -22,6 +23,7 @@ import {
   type Conversation,
 } from '../model/conversation.ts';
 import { supports } from '../model/features.ts';
+import { followActionFor } from '../model/following.ts';
 import { mayPreview } from '../model/membership.ts';
 import { conversationName } from '../model/names.ts';
 import { sharesQuote, continuesGroup } from '../model/rows.ts';
@@ -36,8 +38,8 @@ import { NamesContext } from '../ui/names-context.ts';
 import { MessageActionsContext, type MessageActions } from './message-actions.ts';
 import { MessagePage } from './message-page.tsx';
 import { useMessageSheets } from './message-sheets.tsx';
-import { RepliesContext } from './message.tsx';
 import { threadEntry, type ThreadPurpose } from './open-thread.ts';
+import { RepliesContext } from './reply-summary.tsx';
 import { moveAmongMessages, openRowMenu, onLongPress } from './row-events.ts';
 import { highlight } from './scroll-position.ts';
 import { StickyDay } from './sticky-day.tsx';
@@ -161,7 +163,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
       data-drop={say('dropFiles')}
       {...files.dropping}
     >
-      <ThreadHeader {...props} author={author} isPreview={isPreview} />
+      <ThreadHeader {...props} lines={lines} author={author} isPreview={isPreview} onOutcome={showOutcome} />
       <MessageActionsContext.Provider value={actions}>
         <RepliesContext.Provider value={NO_REPLIES}>
           <Gallery lines={lines}>
@@ -199,10 +201,17 @@ interface ThreadHeaderProps extends ThreadViewProps {
   readonly author: string;
   /** Whether the user is reading the room without having joined it. */
   readonly isPreview: boolean;
+  readonly lines: readonly ConversationLine[];
+  readonly onOutcome: (outcome: Outcome) => void;
 }
 
 function ThreadHeader(props: ThreadHeaderProps): JSX.Element {
-  const { rootId, conversation, state, session, author, isPreview, onClose } = props;
+  const { rootId, conversation, state, session, author, isPreview, lines, onOutcome, onClose } = props;
+  const follow = followActionFor(state, lines);
+  // Unfollowing is enough, unless the room notifies of all messages, which includes replies sent to it.
+  const offersMute =
+    isRoom(conversation.name) && !isPreview && (follow === null || conversation.notify === 'all');
+
   return (
     <header>
       <div class="who">
@@ -212,9 +221,12 @@ function ThreadHeader(props: ThreadHeaderProps): JSX.Element {
           {say('toPerson', { name: author })}
         </p>
       </div>
-      {isRoom(conversation.name) && !isPreview && (
-        <MuteThread first={rootId} state={state} session={session} />
+      {follow !== null && (
+        <Button onClick={() => void session.command(follow.command).then(onOutcome)}>
+          {say(follow.label)}
+        </Button>
       )}
+      {offersMute && <MuteThread first={rootId} state={state} session={session} />}
       <IconButton icon="close" label={say('closeReplies')} onClick={onClose} />
     </header>
   );
@@ -331,12 +343,18 @@ function AlsoSendToRoom({ room, isChecked, panel, onChange }: AlsoSendToRoomProp
  * the room, which stores only the last line read. Returns the handler for scroll events.
  */
 function useReadInActivity(
-  { state, session }: ThreadViewProps,
+  { conversation, state, session }: ThreadViewProps,
   { lines, ids }: Thread,
   scroller: RefObject<HTMLElement | null>,
 ): () => void {
   const visibleRows = useVisibleRows(scroller, true, ({ first, last }) => {
-    if (hasUserFocus()) session.activity.markRead(({ id }) => ids.has(id) && id >= first && id <= last);
+    if (!hasUserFocus()) return;
+    session.activity.markRead(({ id }) => ids.has(id) && id >= first && id <= last);
+
+    // This clears the room's mark for new replies, also in a thread that has no entries.
+    const lastReply = lines.findLast((line) => isText(line) && line.isContinued !== true);
+    const isMember = !mayPreview(state, conversation.name);
+    if (isMember && lastReply !== undefined && lastReply.id <= last) session.activity.markOpened(lastReply);
   });
 
   useEffect(() => {

@@ -28,7 +28,7 @@ export function readEntry(fields: string): Entry | undefined {
 
 /** The loaded mentions and thread replies of the user, from all rooms. */
 export interface Activity {
-  /** Texts that mention the user, and replies in threads in which the user has written. Newest first. */
+  /** Texts that mention the user, and replies in threads that the user wrote in or follows. Newest first. */
   readonly lines: readonly Entry[];
   /** Older entries may exist below this message ID; 0 if there are none. */
   readonly downTo: number;
@@ -36,6 +36,15 @@ export interface Activity {
   readonly done: ReadEntries;
   /** The first messages of muted threads, the latest last. */
   readonly muted: readonly number[];
+  /** The threads that the user follows, if there are any. */
+  readonly followed?: readonly Follow[] | undefined;
+}
+
+/** A followed thread. Its replies above the ID `after` are entries. */
+export interface Follow {
+  /** The thread's first message. */
+  readonly message: number;
+  readonly after: number;
 }
 
 /** Merges two sets of read entries, such as those of two browsers. */

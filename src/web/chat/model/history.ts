@@ -361,9 +361,12 @@ export const lastId = (pages: readonly Page[]): number | undefined => pages.at(-
 export interface ReplySummary {
   /** The number of replies. */
   readonly count: number;
-  /** The time of the last reply. */
-  readonly time: string;
+  readonly last: ConversationLine;
+  /** The authors of the latest replies, at most `MAX_REPLIERS`, the most recent last. */
+  readonly repliers: readonly string[];
 }
+
+const MAX_REPLIERS = 4;
 
 /** A deleted reply stays in its thread, because others may have replied to it. */
 export const isReply = (line: ConversationLine): boolean =>
@@ -393,8 +396,10 @@ export function summarizeReplies(pages: readonly Page[]): ReplySummaries {
 
     const isShownInRoom = line.isComment !== true;
     if (line.about > 0) {
-      const count = (summaries.get(rootId)?.count ?? 0) + 1;
-      summaries.set(rootId, { count, time: line.time });
+      const before = summaries.get(rootId);
+      const count = (before?.count ?? 0) + 1;
+      const others = before?.repliers.filter((name) => name !== line.from) ?? [];
+      summaries.set(rootId, { count, last: line, repliers: [...others, line.from].slice(-MAX_REPLIERS) });
 
       // A file without a caption, directly after the same author's reply, is part of that reply.
       const adjacentReply = adjacentReplies.get(rootId);

@@ -17,6 +17,7 @@ import { say, sayWith, formatList } from '../i18n/say.ts';
 import { type Group, entriesOf, unreadEntries, newActivity, type Entry } from '../model/activity.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { ACTIVITY_ADDRESS, keyOf, lineAddress, conversationAddress } from '../model/conversation.ts';
+import { supports } from '../model/features.ts';
 import { plainTextWithNames } from '../model/mentions.ts';
 import { shownName, conversationName } from '../model/names.ts';
 import type { ChatProps } from '../session/chat-session.ts';
@@ -72,6 +73,7 @@ export function ActivityView({ state, session }: ChatProps): JSX.Element {
   const { activity } = state;
   const [view, setView] = useState<'activity' | 'threads'>('activity');
   const { groups, quoteOf, hasThreads, showsThreads, loadOlder } = useActivityRows({ state, session }, view);
+  const threadsSubtitle = supports(state, 'followedThreads') ? 'followedSubtitle' : 'threadsSubtitle';
 
   return (
     <section class="conversation" aria-label={say('activity')}>
@@ -81,7 +83,7 @@ export function ActivityView({ state, session }: ChatProps): JSX.Element {
         </a>
         <div class="who">
           <h2>{say('activity')}</h2>
-          <p class="soft">{say(showsThreads ? 'threadsSubtitle' : 'activitySubtitle')}</p>
+          <p class="soft">{say(showsThreads ? threadsSubtitle : 'activitySubtitle')}</p>
         </div>
         {newActivity(state).length > 0 && (
           <button class="as-link read-all" type="button" onClick={() => session.activity.readAll()}>

@@ -24,7 +24,7 @@ import {
 import { displayName, findNames, groupInitials, roomTitle, conversationName } from '../model/names.ts';
 import { accountLabel, administratorNames, isDeactivated } from '../model/roles.ts';
 import type { ChatSession } from '../session/chat-session.ts';
-import { Lock } from '../ui/badges.tsx';
+import { Lock, PausedSign } from '../ui/badges.tsx';
 import { Avatar, Dialog, InputField } from '../ui/elements.tsx';
 
 export const DEBOUNCE_MS = 200;
@@ -282,6 +282,7 @@ export function PersonEntry({ name, state, fallbackText = '', onOpen }: PersonEn
           {shown}
           {shown !== name && !isRoom(name) && <span class="soft"> {name}</span>}
           {isOnline && <span class="for-readers">, {say('online')}</span>}
+          <PausedSign person={person} />
         </span>
         <span class="preview" dir="auto">
           {details === '' ? fallbackText : details}

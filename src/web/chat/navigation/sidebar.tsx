@@ -29,7 +29,7 @@ import { browserStorage } from '../session/device-storage.ts';
 import type { Drafts } from '../session/drafts.ts';
 import { useStore } from '../session/store.ts';
 import type { Tab } from '../session/tab.ts';
-import { UnreadCount, QuietSign } from '../ui/badges.tsx';
+import { UnreadCount, PausedSign, QuietSign } from '../ui/badges.tsx';
 import { Avatar, Icon, hasKeyboard, IconButton } from '../ui/elements.tsx';
 import { memo } from '../ui/memo.ts';
 import { ActivityEntry } from './activity.tsx';
@@ -480,6 +480,7 @@ const PersonLink = memo(
           <span class="name">
             {shown}
             {isDeactivated(people, name) && <small class="soft"> {say('deactivated')}</small>}
+            <PausedSign person={people.get(keyOf(name))} />
           </span>
           {isOnline && <span class="for-readers">, {say('online')}</span>}
           {/* Reserves the space until the preview is loaded. */}

@@ -196,7 +196,7 @@ function MemberRow({ member, isActive, room, me, onChange, onOpen }: MemberRowPr
   const outranksMember = room.rank === 'owner' || (room.rank === 'operator' && rank === 'member');
   const mayManage = keyOf(name) !== keyOf(me) && outranksMember;
 
-  const { isBot, label } = useContext(NamesContext);
+  const { isBot, label, pause } = useContext(NamesContext);
   const labels = [
     isBot(name) ? say('bot') : '',
     displayName === '' ? '' : name,
@@ -204,6 +204,7 @@ function MemberRow({ member, isActive, room, me, onChange, onOpen }: MemberRowPr
     rank === 'member' ? '' : say(rank),
     rank === 'member' && member.isSpeaker && room.writes === 'operators' ? say('speaker') : '',
     isOnline ? say('online').toLowerCase() : '',
+    pause(name),
   ];
 
   return (

@@ -18,9 +18,11 @@ import {
   withEntryRead,
   type Activity,
   type Entry,
+  type Follow,
 } from '../model/activity.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { isRoom, isText, keyOf } from '../model/conversation.ts';
+import { isUnopenedComment } from '../model/new-replies.ts';
 import { MAX_MARKS, MarkStorage, isMarksKey, type Marks } from './activity-marks.ts';
 import { browserStorage } from './device-storage.ts';
 import { queryWhenIndexed } from './index-queries.ts';
@@ -62,6 +64,8 @@ export class ActivityLoader {
   #isSignedOut = false;
   /** The marks of the last `!activity-marks` notice; null before the first. */
   #reportedMarks: Marks | null = null;
+  /** The followed threads of that notice. The page does not change them ahead of the cluster. */
+  #followed: readonly Follow[] = [];
   readonly #loading = new QueuedTask(() => this.#reload());
   /** The next load continues until it has covered this message ID. */
   #staleFrom = Infinity;
@@ -182,12 +186,13 @@ export class ActivityLoader {
    * Handles an `!activity-marks` notice. The first one moves the marks that the browser has stored to the
    * cluster.
    */
-  onMarks({ readUpTo, opened, muted }: Extract<Change, { kind: 'activity-marks' }>): void {
+  onMarks({ readUpTo, opened, muted, followed = [] }: Extract<Change, { kind: 'activity-marks' }>): void {
     const isFirstNotice = !this.#markStorage.isShared;
     this.#reportedMarks = { done: { upTo: readUpTo, also: opened }, muted };
     this.#markStorage.onNotice(this.#reportedMarks);
     this.#mergeStoredMarks();
     if (isFirstNotice) this.#updateMarks(noChange);
+    this.#setFollowed(followed);
   }
 
   /** Marks the matching entries as read, because they are on screen in their room or thread. */
@@ -198,6 +203,13 @@ export class ActivityLoader {
     this.#updateMarks(({ downTo, done }) => ({
       done: seen.reduce((readSoFar, { id }) => withEntryRead({ lines, downTo, done: readSoFar }, id), done),
     }));
+  }
+
+  /** Records that the user has seen a thread's last reply, even if that is not an entry. */
+  markOpened(reply: ConversationLine): void {
+    const { activity } = this.#state.value;
+    if (activity === null || !isUnopenedComment(reply, this.#account, activity.done)) return;
+    this.#updateMarks(({ done }) => ({ done: mergeReadEntries(done, { upTo: 0, also: [reply.id] }) }));
   }
 
   /** Mutes or unmutes the thread that starts with this message. */
@@ -262,7 +274,10 @@ export class ActivityLoader {
     this.#state.change((state) => {
       const { lines, downTo } = withPage(state.activity ?? NO_ENTRIES, loaded);
       const { done, muted } = state.activity ?? this.#markStorage.load(this.#account);
-      return withMentionCounts({ ...state, activity: { lines, downTo, done, muted } });
+      return withMentionCounts({
+        ...state,
+        activity: { lines, downTo, done, muted, followed: this.#followed },
+      });
     });
 
     // Moves the marks that the browser has stored to the cluster.
@@ -292,6 +307,18 @@ export class ActivityLoader {
     if (code === 'ok' || this.#reportedMarks === null) return;
     this.#markStorage.onNotice(this.#reportedMarks);
     this.#mergeStoredMarks();
+  }
+
+  /** Applies the cluster's list of followed threads, and loads the entries of the changed ones again. */
+  #setFollowed(followed: readonly Follow[]): void {
+    const before = this.#followed;
+    const changed = [...followsNotIn(before, followed), ...followsNotIn(followed, before)];
+    if (changed.length === 0) return;
+
+    this.#followed = followed;
+    this.#changeActivity((activity) => ({ ...activity, followed }));
+    this.markThreadsStale();
+    if (isReady(this.#state.value)) void this.load(Math.min(...changed.map(({ after }) => after)));
   }
 
   /** Merges the marks that another tab or device has changed. */
@@ -370,6 +397,9 @@ function shouldPreloadOlder(state: ChatState): boolean {
   const endsUnread = activity.downTo > 0 && unreadEntries(state).at(-1) === activity.lines.at(-1);
   return endsUnread || [...conversations.values()].some((room) => hasUnloadedMentions(activity, room));
 }
+
+const followsNotIn = (list: readonly Follow[], follows: readonly Follow[]): readonly Follow[] =>
+  follows.filter(({ message, after }) => !list.some((it) => it.message === message && it.after === after));
 
 /** Makes `#updateMarks` save the marks as they are. */
 const noChange = (): Partial<Marks> => ({});

@@ -532,6 +532,8 @@ export class ProfileLoader {
    * even if they have no profile. Other cached profiles may be stale.
    */
   readonly #current = new Set<string>();
+  /** The last `!paused` notice for each name. A profile that is applied after it may be older. */
+  readonly #pauses = new Map<string, boolean>();
   /** Once loaded, profiles are kept current by notices while the page is connected. */
   #isLoaded = false;
   /** Incremented with each connection, to detect stale replies from an earlier one. */
@@ -586,6 +588,18 @@ export class ProfileLoader {
     this.#isLoaded = false;
     this.#generation += 1;
     this.#current.clear();
+    this.#pauses.clear();
+  }
+
+  /** Handles a `!paused` notice. It needs no request, because many quiet hours begin in the same minute. */
+  onPaused(name: string, isPaused: boolean): void {
+    this.#pauses.set(keyOf(name), isPaused);
+    this.#state.change((state) => {
+      const person = state.people.get(keyOf(name));
+      return person
+        ? { ...state, people: new Map(state.people).set(keyOf(name), this.#withPause(person)) }
+        : state;
+    });
   }
 
   /** Lets `ensure` look a name up again, because an account has it now. */
@@ -595,6 +609,7 @@ export class ProfileLoader {
 
   /** Drops the profile of a deleted account. */
   forget(name: string): void {
+    this.#pauses.delete(keyOf(name));
     this.#current.delete(keyOf(name));
     this.#drop(new Set([keyOf(name)]));
   }
@@ -630,6 +645,11 @@ export class ProfileLoader {
     }
   }
 
+  #withPause({ isPaused: wasPaused, ...person }: Person): Person {
+    const isPaused = this.#pauses.get(keyOf(person.name)) ?? wasPaused;
+    return isPaused === true ? { ...person, isPaused } : person;
+  }
+
   #drop(keys: ReadonlySet<string>): void {
     this.#state.change((state) => {
       const kept = [...state.people].filter(([key]) => !keys.has(key));
@@ -641,7 +661,7 @@ export class ProfileLoader {
     for (const { name } of found) this.#current.add(keyOf(name));
     this.#state.change((state) => {
       const people = new Map(state.people);
-      for (const person of found) people.set(keyOf(person.name), person);
+      for (const person of found) people.set(keyOf(person.name), this.#withPause(person));
       return withSupportFor({ ...state, people }, 'profiles');
     });
   }

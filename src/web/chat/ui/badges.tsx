@@ -2,11 +2,12 @@
 
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
+import type { Person } from '../../../client/people.ts';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import type { Conversation } from '../model/conversation.ts';
 import { notifiedCount } from '../model/history.ts';
-import { isSilenced } from '../model/schedules.ts';
+import { isSilenced, pauseText } from '../model/schedules.ts';
 import { Icon } from './elements.tsx';
 
 /** The lock icon after the name of a private room. */
@@ -33,6 +34,18 @@ export function UnreadCount({ conversation }: { readonly conversation: Conversat
         {' '}
         {say(alertCount > 0 && alertCount < unread ? 'forYouCounted' : 'unreadCounted')}
       </span>
+    </span>
+  );
+}
+
+/** The moon icon after the name of another user whose notifications are paused. */
+export function PausedSign({ person }: { readonly person: Person | undefined }): JSX.Element | null {
+  const text = pauseText(person);
+  if (text === '') return null;
+  return (
+    <span class="paused" title={text}>
+      <Icon name="moon" />
+      <span class="for-readers">, {text}</span>
     </span>
   );
 }

@@ -9,6 +9,7 @@ import { keyOf } from '../model/conversation.ts';
 import { roomTitle, shownName, type Mentionable } from '../model/names.ts';
 import { accountLabel } from '../model/roles.ts';
 import { roomLinker, type RoomLinker } from '../model/room-links.ts';
+import { pauseText } from '../model/schedules.ts';
 
 /** The name lookups that rendering a message needs. */
 export interface Names {
@@ -20,6 +21,8 @@ export interface Names {
   readonly isBot: (name: string) => boolean;
   /** See `accountLabel`. */
   readonly label: (name: string) => string;
+  /** See `pauseText`. */
+  readonly pause: (name: string) => string;
   readonly isRoom: (name: string) => boolean;
   /** The display name of a room, with its `#`. */
   readonly title: (room: string) => string;
@@ -37,6 +40,7 @@ export const namesOf = ({ account, people, online, conversations, rooms }: ChatS
   isPerson: (name) => people.has(keyOf(name)) || online.has(keyOf(name)) || conversations.has(keyOf(name)),
   isBot: (name) => people.get(keyOf(name))?.isBot === true,
   label: (name) => accountLabel(people.get(keyOf(name))),
+  pause: (name) => pauseText(people.get(keyOf(name))),
   isRoom: (name) => rooms.has(keyOf(name)),
   title: (name) => roomTitle(rooms.get(keyOf(name)) ?? { name }, rooms),
   linkRooms: roomLinker(rooms),
@@ -52,6 +56,7 @@ export const NamesContext = createContext<Names>({
   isPerson: () => false,
   isBot: () => false,
   label: () => '',
+  pause: () => '',
   isRoom: () => false,
   title: (name) => name,
   linkRooms: (parts) => parts,

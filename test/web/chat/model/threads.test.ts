@@ -28,12 +28,11 @@ const pages = (...lines: readonly ConversationLine[]): readonly Page[] =>
 it('summarizeReplies counts nested replies for the first message of the thread', () => {
   const all = pages(line(11), line(12, 11), line(13), line(14, 12), line(15, 14, 'edited'), line(16, 13));
 
-  // The replies 12, 14 and 15 form a chain below 11, and 16 replies to 13. `time` is that of the last reply.
-  expect([...summarizeReplies(all)]).toEqual(
-    [[11, { count: 3, time: '2026-12-21T02:00:15.000Z' }]].concat([
-      [13, { count: 1, time: '2026-12-21T02:00:16.000Z' }],
-    ]),
-  );
+  // The replies 12, 14 and 15 form a chain below 11, and 16 replies to 13.
+  expect([...summarizeReplies(all)]).toMatchObject([
+    [11, { count: 3, last: { time: '2026-12-21T02:00:15.000Z' } }],
+    [13, { count: 1, last: { time: '2026-12-21T02:00:16.000Z' } }],
+  ]);
 });
 
 it('summarizeReplies skips a single reply directly below its message, and deleted replies', () => {

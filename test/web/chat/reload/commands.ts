@@ -22,7 +22,7 @@ export const ROOMS = ['#hall', '#Den', '#nook'] as const;
 /** Every text has this word, so that a search finds it. */
 export const COMMON_WORD = 'cake';
 /** Begins each text that has the address of another message's file. */
-export const FORWARDED = 'forwarded';
+const FORWARDED = 'forwarded';
 
 /** The pipe harness hashes a password by putting this before it. */
 export const HASH_PREFIX = 'hash of ';

@@ -52,6 +52,7 @@ const WEIGHTS: Readonly<Partial<Record<StepKind, number>>> = {
   star: 3,
   notify: 3,
   mute: 2,
+  follow: 4,
   'activity-read': 2,
   block: 3,
   unblock: 3,

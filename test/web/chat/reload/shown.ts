@@ -21,7 +21,6 @@ import {
 import { notifiedCount } from '../../../../src/web/chat/model/history.ts';
 import { isMemberOf } from '../../../../src/web/chat/model/membership.ts';
 import type { IdRange } from '../../../../src/web/chat/model/reloading.ts';
-import { FORWARDED } from './commands.ts';
 import type { Page } from './page.ts';
 
 /** Where the details of a line come from. Undefined means that a quote has not been loaded. */
@@ -39,11 +38,7 @@ export function lineText(line: ConversationLine): string {
   const flags = `${isComment ? '+comment' : ''}${isContinued ? '+continued' : ''}`;
   const head = `${id} ${conversation} ${from} ${time} ${kind}${flags} about=${about}`;
   const shownFile = file === undefined ? '' : ` [file ${file.name}${file.isGone ? ' gone' : ''}]`;
-  const content = `${kind === 'deleted' ? '' : text}${shownFile}`;
-
-  // Exempt: whether the file of a forwarded message is gone. The chat keeps no list of a file's copies, so a
-  // node cannot know whom to tell. The open page offers a link that fails.
-  return `${head} ${text.includes(FORWARDED) ? content.replaceAll(/&gone=yes| gone/g, '') : content}`;
+  return `${head} ${kind === 'deleted' ? '' : text}${shownFile}`;
 }
 
 function quoteText(quote: ConversationLine | null | undefined): string {
@@ -87,6 +82,7 @@ export function sidebarOf({ state }: Page, entriesFrom: number): readonly string
     ...unopened.map(({ name, addedBy }) => `unopened ${name}, added by ${addedBy}`).sort(),
     `Activity new=${newActivity(state).filter(({ id }) => id >= entriesFrom).length}`,
     `muted threads: ${state.activity?.muted.toSorted().join()}`,
+    `followed threads: ${state.activity?.followed?.map(({ message }) => message).join() ?? ''}`,
     `online: ${[...state.online.values()].sort().join()}`,
     `blocked: ${[...state.blocked.values()].sort().join()}`,
     `quiet until=${state.quietUntil} hours=${state.quietHours}`,
@@ -119,10 +115,7 @@ function entryText(state: ChatState, conversation: Conversation, entriesFrom: nu
   const alerts = hasUnloadedEntries ? '?' : Math.min(notifiedCount(conversation), MAX_COUNTED);
   const badge = `${chatText(conversation)} alerts=${alerts}`;
   if (!isDirectOrGroup(state, name)) return badge;
-
-  // Exempt as in `lineText`: a preview has the address of a forwarded file as text.
-  const preview = previewOf(conversation);
-  return `${badge} ${lastMessageTime(conversation)} "${preview.startsWith(FORWARDED) ? FORWARDED : preview}"`;
+  return `${badge} ${lastMessageTime(conversation)} "${previewOf(conversation)}"`;
 }
 
 /** The lines that the open conversation has loaded, oldest first. */

@@ -29,6 +29,7 @@ const OWN_SETTINGS: ReadonlySet<string> = new Set([
   'unread',
   'activity-read',
   'mute',
+  'follow',
   'star',
   'notify',
   'block',

@@ -1,0 +1,96 @@
+/*
+ * The summary of a thread below its first message: who replied, how many replies there are, and whether any
+ * are new. It is computed from the loaded lines, so it shows only replies that the user may read.
+ */
+
+import { createContext, type ComponentChildren, type JSX } from 'preact';
+import { useContext, useMemo, useRef } from 'preact/hooks';
+import { formatTime, isSameDay, shortDay } from '../i18n/dates.ts';
+import { formatList, say } from '../i18n/say.ts';
+import type { ChatState } from '../model/chat-state.ts';
+import type { Conversation } from '../model/conversation.ts';
+import { summarizeReplies, type ReplySummaries, type ReplySummary } from '../model/history.ts';
+import { threadsWithNewReplies } from '../model/new-replies.ts';
+import { Avatar } from '../ui/elements.tsx';
+import { NamesContext } from '../ui/names-context.ts';
+import { MessageActionsContext } from './message-actions.ts';
+
+/** The reply summaries of the messages that are shown. */
+export const RepliesContext = createContext<ReplySummaries>(new Map());
+
+/** The first messages of the threads with new replies. A change of it renders only the buttons again. */
+const NewRepliesContext = createContext<ReadonlySet<number>>(new Set());
+
+interface RepliesProviderProps {
+  readonly conversation: Conversation;
+  readonly state: ChatState;
+  readonly children: ComponentChildren;
+}
+
+/** Summarizes the threads of the open conversation for the `RepliesButton`s inside it. */
+export function RepliesProvider({ conversation, state, children }: RepliesProviderProps): JSX.Element {
+  const { pages } = conversation.excerpt ?? conversation;
+  const replies = useMemo(() => summarizeReplies(pages), [pages]);
+
+  // The room's read mark soon passes replies that the user has not opened, so its first value is kept.
+  const readAtOpening = useRef(Infinity);
+  const hasReadMark = state.isLoaded && conversation.isPreview !== true && conversation.readUpTo > 0;
+  if (hasReadMark && readAtOpening.current === Infinity) readAtOpening.current = conversation.readUpTo;
+
+  const withNewReplies = useMemo(
+    () => threadsWithNewReplies(state, replies, readAtOpening.current),
+    [replies, state.activity, conversation.readUpTo, conversation.unreadFrom, readAtOpening.current],
+  );
+
+  return (
+    <RepliesContext.Provider value={replies}>
+      <NewRepliesContext.Provider value={withNewReplies}>{children}</NewRepliesContext.Provider>
+    </RepliesContext.Provider>
+  );
+}
+
+interface RepliesButtonProps {
+  /** The thread's first message. */
+  readonly id: number;
+  /** The reply at which the thread opens, if its first message is gone. */
+  readonly opens?: number;
+}
+
+/** The button that summarizes the replies to a message, and opens their thread. */
+export function RepliesButton({ id, opens = id }: RepliesButtonProps): JSX.Element | null {
+  const replies = useContext(RepliesContext).get(id);
+  return replies === undefined ? null : <Summary id={id} opens={opens} replies={replies} />;
+}
+
+/** Only messages with replies render this, so the others do not depend on its contexts. */
+function Summary({
+  id,
+  opens,
+  replies,
+}: Required<RepliesButtonProps> & { readonly replies: ReplySummary }): JSX.Element {
+  const isNew = useContext(NewRepliesContext).has(id);
+  const { shown } = useContext(NamesContext);
+  const { onThread } = useContext(MessageActionsContext);
+
+  const { count, last, repliers } = replies;
+  const names = formatList(repliers.map(shown));
+  return (
+    <button class={isNew ? 'reply-count new' : 'reply-count'} type="button" onClick={() => onThread(opens)}>
+      <span class="faces" title={names} aria-hidden="true">
+        {repliers.map((name) => (
+          <Avatar key={name} name={name} shown={shown(name)} />
+        ))}
+      </span>
+      <span class="summary">
+        {isSameDay(last.time, new Date().toISOString())
+          ? say('repliesToday', { n: count, time: formatTime(last.time) })
+          : say('repliesOn', { n: count, day: shortDay(last.time) })}
+      </span>
+      <span class="for-readers">
+        , {names}
+        {isNew && ', '}
+      </span>
+      {isNew && <span class="new-mark">{say('newReplies')}</span>}
+    </button>
+  );
+}

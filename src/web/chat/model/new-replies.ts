@@ -1,0 +1,39 @@
+/*
+ * Decides which threads a room marks as having new replies. A thread is known by its first message, and a
+ * comment is a reply that appears only in its thread.
+ *
+ * Activity (the user's list of mentions and replies) knows exactly which replies are unread in the user's own
+ * and followed threads. For other threads the cluster stores no more than that their last reply was opened.
+ */
+
+import type { ReadEntries } from '../../../chat/text/unread.ts';
+import type { ConversationLine } from '../../../client/server-line.ts';
+import { unreadEntries } from './activity.ts';
+import type { ChatState } from './chat-state.ts';
+import { keyOf } from './conversation.ts';
+import type { ReplySummaries } from './history.ts';
+
+/** Whether a line is another user's comment that the user has not seen in its thread. */
+export const isUnopenedComment = (line: ConversationLine, me: string, { upTo, also }: ReadEntries): boolean =>
+  line.isComment === true && keyOf(line.from) !== keyOf(me) && line.id > upTo && !also.includes(line.id);
+
+/**
+ * Returns the threads with an unread entry in Activity, and the unmuted ones that end with an unopened
+ * comment from after the user's last visit.
+ * @param readAtOpening the room's read mark when the user opened it.
+ */
+export function threadsWithNewReplies(
+  state: ChatState,
+  summaries: ReplySummaries,
+  readAtOpening: number,
+): ReadonlySet<number> {
+  const { activity, account } = state;
+  if (activity === null) return new Set();
+
+  const threads = new Set(unreadEntries(state).map(({ thread }) => thread));
+  for (const [thread, { last }] of summaries) {
+    const isNew = last.id > readAtOpening && isUnopenedComment(last, account?.name ?? '', activity.done);
+    if (isNew && !activity.muted.includes(thread)) threads.add(thread);
+  }
+  return threads;
+}

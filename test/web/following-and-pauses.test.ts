@@ -1,0 +1,153 @@
+/*
+ * Browser tests of followed threads, of the mark for new replies, of other users' paused notifications, and
+ * of deleted files in a saved message.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, and `3|TO|TEXT` sends a message. The reply to a command
+ * with a tag, such as `#t|`, has the message's ID.
+ */
+
+import type { Browser } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { RealCluster } from '../support/real-cluster.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
+import { accessibilityViolations } from './accessibility.ts';
+import { findChromium, startChromium } from './browsers/installed-browsers.ts';
+import { Person } from './person.ts';
+
+const chromium = findChromium();
+
+describe.skipIf(chromium === null || !IS_DEEP)('threads, pauses and deleted files (needs Chromium)', () => {
+  let cluster: RealCluster;
+  let browser: Browser;
+  let roomCount = 0;
+
+  beforeAll(async () => {
+    [cluster, browser] = await Promise.all([
+      RealCluster.launch({ nodes: 1, nextRules: true }),
+      startChromium(chromium ?? ''),
+    ]);
+  });
+  afterAll(async () => {
+    await browser?.close();
+    await cluster?.remove();
+  });
+
+  /** Opens the page for a new user, in a new room in which another user has asked a question. */
+  async function setUpRoom() {
+    roomCount += 1;
+    const [room, other] = [`#room${roomCount}`, `ben${roomCount}x`];
+    const client = await cluster.connect('n1');
+    onTestFinished(() => client.destroy());
+    /** Sends a command as the other user, and returns the ID in its reply. */
+    const asOther = async (command: string): Promise<string> => {
+      client.write(`#t|${command}\n`);
+      for (;;) {
+        const line = await client.nextLine();
+        if (!line.startsWith('#t|')) continue;
+        expect(line).toMatch(/^#t\|ok\|/);
+        return /id=(\d+)/.exec(line)?.[1] ?? '';
+      }
+    };
+    await asOther(`1|${other}`);
+    await asOther(`create|${room}|all`);
+    const question = await asOther(`3|${room}|Who has the stove?`);
+
+    const ann = await Person.open(cluster, 'n1', `ann${roomCount}x`, browser);
+    const { page } = ann;
+    onTestFinished(() => page.context().close());
+    await ann.createAccount();
+    await page.locator('[data-conversation="#general"]').waitFor();
+    await ann.openConversation(room);
+    await page.getByRole('button', { name: /^Join/ }).click();
+    await page.getByRole('textbox', { name: /^Message to/ }).waitFor();
+
+    const choose = async (id: string, item: string): Promise<void> => {
+      await page.locator(`.message[data-id="${id}"]`).first().press('Enter');
+      await page.getByRole('dialog').getByRole('button', { name: item, exact: true }).click();
+    };
+    return { ann, page, room, other, asOther, question, choose };
+  }
+
+  it('a thread that is followed before its first reply is marked as new until it is opened', async () => {
+    const { ann, page, other, asOther, question, choose } = await setUpRoom();
+    await choose(question, 'Follow thread');
+
+    // The panel shows when the cluster has stored it.
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    await choose(question, 'Reply');
+    const thread = page.locator('.thread');
+    await thread.getByRole('button', { name: 'Unfollow thread' }).waitFor();
+    await thread.getByRole('button', { name: 'Close the replies' }).click();
+    await thread.waitFor({ state: 'detached' });
+
+    await asOther(`comment|${question}|I do`);
+    const newReply = page.getByRole('button', { name: new RegExp(`^1 reply.*${other}.*New$`) });
+    await newReply.waitFor();
+    await page.reload();
+    await newReply.waitFor();
+    expect(await accessibilityViolations(page)).toEqual([]);
+
+    await newReply.click();
+    await page.locator('.reply-count:not(.new)').waitFor();
+    await thread.getByRole('button', { name: 'Unfollow thread' }).click();
+    await thread.getByRole('button', { name: 'Follow thread', exact: true }).waitFor();
+    expect(ann.errors).toEqual([]);
+  });
+
+  it('a thread that the user does not follow is marked as new until it is opened', async () => {
+    const { page, asOther, question } = await setUpRoom();
+    await asOther(`comment|${question}|I do`);
+
+    await page.locator('.reply-count.new').click();
+    await page.locator('.reply-count:not(.new)').waitFor();
+  });
+
+  it("an open page shows when another user's notifications are paused and resumed", async () => {
+    const { ann, page, other, asOther } = await setUpRoom();
+    await asOther(`3|${ann.name}|hello`);
+    await page.getByRole('navigation').getByRole('link', { name: other }).click();
+
+    await asOther('profile|quiet|2100-01-01');
+    const header = page.locator('main header').getByText('Notifications paused');
+    await header.waitFor();
+    await page
+      .getByRole('navigation')
+      .getByRole('link', { name: /Notifications paused/ })
+      .waitFor();
+    expect(await accessibilityViolations(page)).toEqual([]);
+
+    await asOther('profile|quiet|');
+    await header.waitFor({ state: 'detached' });
+  });
+
+  it('a saved message says that its files were deleted with the original, on an open page', async () => {
+    const { ann, page, room, choose } = await setUpRoom();
+    const files = ['a.bin', 'b.bin'].map((name) => ({
+      name,
+      mimeType: 'application/zip',
+      buffer: Buffer.from([0, 1]),
+    }));
+    await page.locator('input[type=file]').first().setInputFiles(files);
+    await page.getByRole('button', { name: 'Send', exact: true }).click();
+    const sent = page.locator('.message[data-id]', { has: page.locator('a.file') });
+    const id = (await sent.getAttribute('data-id')) ?? '';
+
+    await choose(id, 'Save to your notes');
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    await ann.openConversation(ann.name);
+    await page.locator('a.file').nth(1).waitFor();
+
+    // Another tab deletes the original.
+    const second = await Person.open(cluster, 'n1', ann.name, page.context());
+    await second.page.locator('nav').waitFor();
+    await second.openConversation(room);
+    await second.page.locator(`.message[data-id="${id}"]`).press('Enter');
+    const remove = second.page.getByRole('dialog').getByRole('button', { name: 'Delete', exact: true });
+    await remove.click();
+    await second.page.getByRole('dialog').getByRole('button', { name: 'Keep it' }).waitFor();
+    await remove.click();
+
+    await page.getByText('This file was deleted').nth(1).waitFor();
+    expect(await page.locator('a.file').count()).toBe(0);
+  });
+});
