@@ -146,8 +146,11 @@ function decideCreateRoom(
 
 /** Appends the new room's index to a name that is in use, so that `#buro` becomes `#buro-17`. */
 function withSuffixIfTaken({ conversations }: ChatState, name: string): string {
-  if (conversations.findRoom(name) === undefined) return name;
+  return conversations.findRoom(name) === undefined ? name : numberedRoomName(name, conversations.next);
+}
 
-  const suffix = `-${conversations.next}`;
+/** Appends a number to a room's name, and shortens the name if that is necessary. */
+export function numberedRoomName(name: string, number: number): string {
+  const suffix = `-${number}`;
   return `${name.slice(0, MAX_NAME_LENGTH - suffix.length)}${suffix}`;
 }

@@ -40,7 +40,7 @@ import { HistoryUsage } from './history-usage.ts';
 import { accountOfShare, isWebhookShare, type Share } from './shares.ts';
 import type { ChatState } from './chat-state.ts';
 import { copyIntoLarger } from '../../base/memory.ts';
-import { lookKeys } from '../text/look-alikes.ts';
+import { MAX_PER_KEY, lookKeys } from '../text/look-alikes.ts';
 import { countCopy } from '../../base/work.ts';
 
 /** The first message of an hour of cluster time. Hours without messages have no record. */
@@ -69,11 +69,6 @@ const LONG_LIST = 1_024;
 const SCANS_PER_INDEX = 512;
 /** The entry in `#owners` for a direct conversation, which has no owner. */
 const PAIR = -1;
-/**
- * The most rooms that are indexed as looking alike. It limits the work for one name, because imports and
- * older versions allow any number of look-alikes.
- */
-const MAX_LOOK_ALIKES = 32;
 const NONE: readonly never[] = [];
 
 /**
@@ -283,7 +278,7 @@ export class ConversationTables implements ConversationScalars {
     return this.#rooms.get(key) ?? this.#formerRooms.get(key) ?? this.#displayedRooms.get(key);
   }
 
-  /** The rooms whose present, previous or display name looks like this one, which includes `#`. */
+  /** The rooms whose present, previous or display name may look like this one, which includes `#`. */
   roomsLike(name: string): readonly ConversationIndex[] {
     return [...new Set(lookKeys(name).flatMap((key) => this.#roomsByLook.get(key) ?? NONE))];
   }
@@ -382,7 +377,10 @@ export class ConversationTables implements ConversationScalars {
     this.removeForAccount(second.account, index);
   }
 
-  /** Adds the room to `#roomsByLook` under each of its names, or removes it. A key keeps its newest rooms. */
+  /**
+   * Adds the room to `#roomsByLook` under each of its names, or removes it. Imports and older versions allow
+   * any number of rooms with one key. The key keeps the first ones, so that no later room can push one out.
+   */
   #updateLookAlikes(room: Readonly<Room>, change: 'add' | 'remove'): void {
     if (room.groupAccounts !== null) return;
 
@@ -392,7 +390,7 @@ export class ConversationTables implements ConversationScalars {
       if (change === 'add') rooms.push(room.index);
 
       if (rooms.length === 0) this.#roomsByLook.delete(key);
-      else this.#roomsByLook.set(key, rooms.slice(-MAX_LOOK_ALIKES));
+      else this.#roomsByLook.set(key, rooms.slice(0, MAX_PER_KEY));
     }
   }
 

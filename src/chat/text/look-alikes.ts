@@ -1,4 +1,10 @@
-/* Decides whether two names of rooms or people look alike. */
+/*
+ * Decides whether two names of rooms or people look alike. That is not transitive: a capital I looks like a
+ * small l, which is a capital L in another case, but `IT` does not look like `LT`. So no key can decide it.
+ * An index finds candidates by their `keys`, and `areAlike` compares each pair.
+ *
+ * No replicated rule or stored value depends on this comparison, so it can change in any release.
+ */
 
 import { limitCombiningMarks } from './search-terms.ts';
 
@@ -48,12 +54,6 @@ export function toLatin(name: string): string {
 }
 
 /**
- * Returns a key that is equal for confusable names, such as `mal`, `maI` and `ma1`. The case of other letters
- * is ignored.
- */
-export const skeleton = (name: string): string => normalizeConfusables(toLatin(name), 'l');
-
-/**
  * Replaces look-alike ASCII characters with one form each. `digitOneAs` is the letter that the digit 1 is
  * read as.
  */
@@ -71,12 +71,60 @@ export const normalizeConfusables = (name: string, digitOneAs: 'l' | 'i'): strin
   return normalized === '' ? name : normalized;
 };
 
+/** A key that is equal for all names of the same shape, such as `mal`, `maI` and `ma1`, and for some others. */
+export const skeleton = (name: string): string =>
+  normalizeConfusables(toLatin(name), 'l').replaceAll('i', 'l');
+
+/** The glyphs that `skeleton` merges although not all of them look alike. */
+const MERGED_GLYPHS = /[il1m]|rn/gi;
+/** The pairs of them that a reader can tell apart. */
+const DISTINCT_GLYPHS: ReadonlySet<string> = new Set(
+  ['i l', 'i L', 'i 1', 'I L', 'RN m', 'RN M', 'Rn m', 'Rn M', 'rN m', 'rN M'].flatMap((pair) => [
+    pair,
+    pair.split(' ').reverse().join(' '),
+  ]),
+);
+
+/** What `areAlike` needs of a name, first as it is written, and then in lower case. */
+export interface Look {
+  /** The skeletons. Names that look alike have one in common. */
+  readonly keys: readonly [written: string, folded: string];
+  /** The `MERGED_GLYPHS`, in their order. */
+  readonly glyphs: readonly [written: readonly string[], folded: readonly string[]];
+}
+
+/** A room's `#` is ignored. */
+export function lookOf(name: string): Look {
+  const bare = name.replace(/^#/, '');
+  const [written, folded] = [toLatin(bare), toLatin(foldName(bare))];
+  return {
+    keys: [skeleton(written), skeleton(folded)],
+    glyphs: [written.match(MERGED_GLYPHS) ?? [], folded.match(MERGED_GLYPHS) ?? []],
+  };
+}
+
+export const lookKeys = (name: string): readonly string[] => lookOf(name).keys;
+
+/** Whether a reader could take one name for the other. */
+export function areAlike(a: Look, b: Look): boolean {
+  // As written, each glyph must resemble its counterpart, as in `generaI` and `general`.
+  const isDistinct = (glyph: string, at: number): boolean =>
+    DISTINCT_GLYPHS.has(`${glyph} ${b.glyphs[0][at]}`);
+  if (a.keys[0] === b.keys[0] && !a.glyphs[0].some(isDistinct)) return true;
+
+  // Letters of other scripts may have a homoglyph in only one case, as in `ОТДЕЛ` and `отдел`. Lower case
+  // changes the shapes of the merged glyphs, so here they must be equal.
+  return a.keys[1] === b.keys[1] && a.glyphs[1].join() === b.glyphs[1].join();
+}
+
+export const looksAlike = (a: string, b: string): boolean => areAlike(lookOf(a), lookOf(b));
+
 /**
- * Two names look alike if they share one of these keys. The first covers shapes (`generaI` and `general`),
- * and the second covers case (`MAIL` and `mail`). A room's `#` is ignored.
+ * The most names with one key that are compared in pairs. Names such as `lili` and `illi` share a key without
+ * looking alike, so there can be very many. A key with this many is "crowded", and every name with it counts
+ * as a look-alike. That bounds the work, and nobody can hide a name behind others.
  */
-export const lookKeys = (name: string): readonly string[] =>
-  [name, foldName(name)].map((it) => skeleton(it.replace(/^#/, '')));
+export const MAX_PER_KEY = 32;
 
 /** Whether a name reads as ASCII but has other letters, such as Cyrillic ones. The Turkish ı is ordinary. */
 export function imitatesLatin(name: string): boolean {

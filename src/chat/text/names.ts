@@ -3,7 +3,7 @@
  * name. The replicated state machine knows fewer spellings, so callers resolve a name before they submit it.
  */
 
-import { foldName, lookKeys } from './look-alikes.ts';
+import { foldName } from './look-alikes.ts';
 import { foldForSearch } from './search-terms.ts';
 import { nameFault, normalText, quoteInput } from './visible-text.ts';
 
@@ -85,16 +85,6 @@ function indexBy(all: readonly Named[], keysOf: (it: Named) => readonly string[]
   for (const it of all)
     for (const key of keysOf(it)) index.set(key, (index.get(key) ?? new Set()).add(it.name));
   return index;
-}
-
-/** Returns the addresses of those whose display name looks like any name of another one. */
-export function lookAlikes(known: Iterable<Named>): ReadonlySet<string> {
-  const all = [...known];
-  const index = indexBy(all, ({ name, displayName }) => [name, displayName || name].flatMap(lookKeys));
-  const isShared = (key: string): boolean => (index.get(key)?.size ?? 0) > 1;
-  return new Set(
-    all.filter((it) => it.displayName && lookKeys(it.displayName).some(isShared)).map((it) => it.name),
-  );
 }
 
 /** A name at the start of a text. */

@@ -239,6 +239,8 @@ const NODE_REFUSALS = {
   'password-common': 'this password is among the first that anybody tries, choose another one',
   // taken
   'name-confusable': 'Username {subject} looks like that of somebody else. Please try a different username.',
+  'display-name-confusable': '{subject} looks like the name of another account',
+  'room-confusable': 'there is already a room {subject}, and the names look alike',
   // full
   'mailbox-full': 'The mailbox of {subject} is full ({limit} messages), nothing was sent',
   'service-full': 'The service is full ({limit} {subject}), nothing was done',

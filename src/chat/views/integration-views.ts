@@ -19,7 +19,7 @@ import {
   type SuspendedFeatures,
 } from '../state/settings-and-hooks.ts';
 import { levelOf, marksIn, type Conversation, type Level } from '../state/conversation.ts';
-import { nameFor } from '../state/conversation-tables.ts';
+import { findConversation, nameFor } from '../state/conversation-tables.ts';
 import { plainText } from '../text/markup.ts';
 import { endOfQuietHours } from '../text/quiet-hours.ts';
 import { FLAG, isText } from '../state/messages/message-codec.ts';
@@ -33,6 +33,7 @@ import { NO_ACTIVITY_MATCH, asReceived, readEntriesOf, type ActivityMatch } from
 import { isMention } from './unread-texts.ts';
 import { hookView, type HookView } from './hook-view.ts';
 import { MessageReader } from './message-reader.ts';
+import { roomTitleFor } from './room-views.ts';
 import { Subscribers, pushCandidates, pushSource, type PushSource } from './push-subscribers.ts';
 
 /** Read-only access to the current state, for serving webhooks and sending push notifications. */
@@ -107,6 +108,13 @@ export class IntegrationViews {
     return buildNotification(new MessageReader(this.#state, account), id, activityMatch);
   }
 
+  /** How an email names one of the account's rooms: by its display name, or else by its address. */
+  roomTitle(account: AccountIndex, address: string): string {
+    const room = findConversation(this.#state, account, address);
+    if (typeof room === 'string' || room.kind !== 'room') return address;
+    return roomTitleFor(this.#state, account, room) ?? address;
+  }
+
   /** When the account's notification pause or quiet hours end, in wall-clock time. 0 if it has neither. */
   quietUntilMs(account: AccountIndex, wallTimeMs: number): number {
     const { quietUntilMs, quietHours } = this.#state.people.personOf(account);
@@ -124,7 +132,7 @@ export interface PushNotice {
   readonly account: string;
   /** The conversation's name for that account. */
   readonly conversation: string;
-  /** The room's display name with a `#`, if it has one. */
+  /** The room's display name with a `#`, if it has one. The address follows an unclear one. */
   readonly room?: string;
   readonly from: string;
   readonly id: MessageId;
@@ -157,9 +165,9 @@ function buildNotification(
 
   const { from } = line;
   const text = plainText(safeLines(line.text));
-  const displayName = conversation.kind === 'room' ? conversation.displayName : '';
+  const title = conversation.kind === 'room' ? roomTitleFor(state, account, conversation) : null;
   const name = nameFor(state, account, conversation);
-  const room = displayName === '' ? {} : { room: `#${displayName}` };
+  const room = title === null ? {} : { room: title };
   return { account: person.name, conversation: name, ...room, from, id, text };
 }
 

@@ -18,6 +18,8 @@ import {
   type Room,
 } from '../state/conversation.ts';
 import { findConversation, isRoomVisible, nameFor } from '../state/conversation-tables.ts';
+import { MAX_PER_KEY, areAlike, lookOf } from '../text/look-alikes.ts';
+import { isUnclear, lookAlikes } from '../text/unclear-names.ts';
 import { findAccount } from '../state/people.ts';
 import type { Refusal } from '../state/result.ts';
 import { hookOf, hooksOfRoom, type Hook } from '../state/settings-and-hooks.ts';
@@ -93,8 +95,8 @@ export function resolveRoom(state: ChatState, account: AccountIndex, typed: stri
 
 /**
  * Returns the name of an existing room that looks like the new name `name`, or null. If that room is hidden
- * from the account, `name` itself is returned, so that the real name stays secret. A name that is taken
- * exactly gives null, because the state machine deals with it.
+ * from the account, `name` itself is returned, so that the real name stays secret. A name that another
+ * room has exactly gives null, because the state machine deals with it.
  * @param own the room that is being renamed, which does not count; empty for a new room.
  */
 export function lookAlikeRoom(
@@ -103,14 +105,42 @@ export function lookAlikeRoom(
   name: string,
   own = '',
 ): string | null {
-  if (roomNamed(state, name) !== null) return null;
   const renamed = roomNamed(state, own);
   // For a non-member, the result must not show whether `own` is the room that looks alike.
   const ownIndex = renamed !== null && memberOf(renamed, account) !== null ? renamed.index : undefined;
-  const other = roomsLike(state, name).find(({ index }) => index !== ownIndex);
+
+  // A room's own name in another case is compared too, because `#paypai` could become `#paypaI`.
+  const exact = roomNamed(state, name);
+  if (exact !== null && (exact.index !== ownIndex || namesOf(exact).includes(name))) return null;
+
+  const look = lookOf(name);
+  const candidates = roomsLike(state, name);
+  const others = candidates.filter(({ index }) => index !== ownIndex);
+  const isAlike = (room: Readonly<Room>): boolean => namesOf(room).some((it) => areAlike(look, lookOf(it)));
+  const isCrowded = candidates.length >= MAX_PER_KEY;
+  const other = others.find(isAlike) ?? (isCrowded ? others[0] : undefined);
   if (other === undefined) return null;
   return summaryFor(state, other, account) === null ? name : other.name;
 }
+
+/**
+ * A room's display name with `#`, followed by its address if that name is unclear; null if it has none. Only
+ * open rooms and the account's own count as look-alikes.
+ */
+export function roomTitleFor(state: ChatState, account: AccountIndex, room: Readonly<Room>): string | null {
+  if (room.displayName === '') return null;
+
+  const isKnown = (it: Readonly<Room>): boolean => it.entry === 'open' || memberOf(it, account) !== null;
+  const others = roomsLike(state, `#${room.displayName}`).filter(
+    (it) => it.index !== room.index && isKnown(it),
+  );
+  const title = `#${room.displayName}`;
+  return isUnclear(room, lookAlikes([room, ...others])) ? `${title} (${room.name})` : title;
+}
+
+/** The room's present, previous and display name, each with `#`, as far as it has them. */
+const namesOf = ({ name, formerName, displayName }: Readonly<Room>): readonly string[] =>
+  [name, formerName, displayName && `#${displayName}`].filter((it) => it !== '');
 
 const roomsLike = ({ conversations }: ChatState, name: string): readonly Readonly<Room>[] =>
   conversations.roomsLike(name).flatMap((index) => {

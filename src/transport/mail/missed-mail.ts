@@ -16,7 +16,8 @@ import type { ConversationViews } from '../../chat/views/conversation-views.ts';
 import { newestFirst, type ChatSummary } from '../../chat/views/conversation-types.ts';
 import type { PeopleViews, PersonSummary } from '../../chat/views/people-views.ts';
 import type { TaskDone } from '../pipe/submissions.ts';
-import { preventAutolink, type Email, type Outcome } from './mail.ts';
+import type { Email, Outcome } from './mail.ts';
+import { inEmail, shownNames } from './shown-names.ts';
 
 /** What `MissedMail` needs from the node. */
 export interface MissedParts {
@@ -202,7 +203,7 @@ export class MissedMail {
     conversations: ConversationViews,
     people: PeopleViews,
   ): Pausing<void> {
-    const { nowMs } = this.#parts;
+    const { nowMs, site } = this.#parts;
     if (people.at(account)?.isOnline !== false) return;
 
     // With `unseen`, a summary leaves out the messages that the user has read and marked as unread again.
@@ -216,7 +217,7 @@ export class MissedMail {
     // The user may have returned meanwhile.
     const person = people.at(account);
     if (person === null || person.isOnline) return;
-    const missed = summarizeMissed(account, chats.sort(newestFirst), conversations, people);
+    const missed = summarizeMissed(account, chats.sort(newestFirst), conversations);
     if (missed === null) {
       this.#absent.delete(account);
       return;
@@ -233,21 +234,47 @@ export class MissedMail {
     this.#absent.set(account, absent);
 
     // A finished email that the log still lacks is recorded again, and not sent again.
-    if (absent.mailedUpTo === null) this.#queueIfDue(absent, account, person, missed);
-    else this.#recordMailed(absent, account, absent.mailedUpTo);
+    if (absent.mailedUpTo !== null) return this.#recordMailed(absent, account, absent.mailedUpTo);
+    if (nowMs() < absent.mailAtMs || this.#freeLane() === null || site() === null) return;
+
+    // Names are compared with those of all accounts, which can take several steps.
+    const names = yield* shownNames(
+      people,
+      missed.listed.flatMap(({ chat }) => writersIn(chat)),
+    );
+    if (people.at(account)?.isOnline === false) this.#queue(absent, person, missed, names);
+  }
+
+  /** The shortest queue; null if it is full. */
+  #freeLane(): (() => Promise<void>)[] | null {
+    const lane = this.#lanes.reduce((a, b) => (b.length < a.length ? b : a));
+    return lane.length * MAX_CONCURRENT >= MAX_QUEUED ? null : lane;
   }
 
   /** Puts the reminder into the shortest queue. If it cannot be sent now, a later scan tries again. */
-  #queueIfDue(absent: AbsentUser, account: AccountIndex, person: PersonSummary, missed: Missed): void {
-    const { unsubscribeUrlOf, site, nowMs } = this.#parts;
+  #queue(
+    absent: AbsentUser,
+    person: PersonSummary,
+    missed: Missed,
+    names: ReadonlyMap<string, string>,
+  ): void {
+    const { unsubscribeUrlOf, site, views } = this.#parts;
+    const { account } = person;
     const siteUrl = site();
     const unsubscribeUrl = unsubscribeUrlOf(account);
-    const lane = this.#lanes.reduce((a, b) => (b.length < a.length ? b : a));
-    const isFull = lane.length * MAX_CONCURRENT >= MAX_QUEUED;
-    if (nowMs() < absent.mailAtMs || isFull || siteUrl === null || unsubscribeUrl === null) return;
+    const lane = this.#freeLane();
+    if (lane === null || siteUrl === null || unsubscribeUrl === null) return;
+
+    const lines = linesOf(missed, {
+      ofUser: (name) => names.get(name) ?? inEmail(name),
+      ofRoom: (name) => inEmail(views.integrations()?.roomTitle(account, name) ?? name),
+    });
 
     absent.mailAtMs = Number.POSITIVE_INFINITY;
-    const email = { ...reminderFor(person, missed, siteUrl, unsubscribeUrl), id: absent.id };
+    const email = {
+      ...reminderFor(person, { lines, count: missed.count }, siteUrl, unsubscribeUrl),
+      id: absent.id,
+    };
     const wasIdle = lane.length === 0;
     lane.push(() => this.#send(absent, account, missed.upTo, email));
     if (wasIdle) void drain(lane);
@@ -313,21 +340,14 @@ async function drain(jobs: (() => Promise<void>)[]): Promise<void> {
 
 /** A summary of missed messages for an email. */
 interface Missed {
-  /** Such as `bob wrote you 3 messages`. */
-  readonly lines: readonly string[];
+  /** The conversations that the email names, each with its number of missed messages. */
+  readonly listed: readonly { readonly chat: ChatSummary; readonly count: number }[];
+  /** The missed messages in all other conversations. */
+  readonly unnamedCount: number;
   readonly count: number;
   /** The ID of the newest message in the conversations that it covers. */
   readonly upTo: MessageId;
 }
-
-/**
- * The name that other users see. Left-to-right marks (U+200E) keep an Arabic or Hebrew name from reordering
- * the line.
- */
-const shownName = (person: Pick<PersonSummary, 'displayName'> | null, name: string): string => {
-  const shown = preventAutolink(person?.displayName || name);
-  return /[\u0590-\u08ff\ufb1d-\ufefc]/.test(shown) ? `\u200e${shown}\u200e` : shown;
-};
 
 /**
  * Summarizes unread messages to the account, and its mentions in rooms. Returns null if its notification
@@ -337,9 +357,8 @@ function summarizeMissed(
   account: AccountIndex,
   chats: readonly ChatSummary[],
   conversations: ConversationViews,
-  people: PeopleViews,
 ): Missed | null {
-  const lines: string[] = [];
+  const listed: Missed['listed'][number][] = [];
   let count = 0;
   let unnamedCount = 0;
   let upTo: MessageIdOrNone = NO_MESSAGE;
@@ -352,14 +371,24 @@ function summarizeMissed(
 
     // Rooms that are not open, and conversations beyond the limit, are counted but not named.
     const isPrivateRoom = isRoom(chat) && conversations.room(account, chat.name)?.entry !== 'open';
-    if (isPrivateRoom || lines.length >= MAX_LISTED_CONVERSATIONS) unnamedCount += missed;
-    else lines.push(describeMissed(chat, missed, people));
+    if (isPrivateRoom || listed.length >= MAX_LISTED_CONVERSATIONS) unnamedCount += missed;
+    else listed.push({ chat, count: missed });
   }
-  if (upTo === NO_MESSAGE) return null;
+  return upTo === NO_MESSAGE ? null : { listed, unnamedCount, count, upTo };
+}
 
+/** Turns the name of an account, or the address of a room, into the name that the email shows. */
+interface ShownNames {
+  readonly ofUser: (name: string) => string;
+  readonly ofRoom: (name: string) => string;
+}
+
+/** The email's list, with lines such as `bob wrote to you twice`. */
+function linesOf({ listed, unnamedCount }: Missed, names: ShownNames): readonly string[] {
+  const lines = listed.map(({ chat, count }) => describeMissed(chat, count, names));
   if (unnamedCount > 0)
     lines.push(`${lines.length === 0 ? '' : 'and '}${unnamedCount} more in other conversations`);
-  return { lines, count, upTo };
+  return lines;
 }
 
 /** `talk` lists the participants of a group conversation, whose name begins with `#` too. */
@@ -372,18 +401,16 @@ function missedIn(chat: ChatSummary): number {
   return isRoom(chat) || notifications.notify === 'mentions' ? notifications.mentions : unread;
 }
 
-/** The email's line about one conversation. */
-function describeMissed(chat: ChatSummary, missed: number, people: PeopleViews): string {
-  const { name, displayName, talk: participants } = chat;
-  const times = formatTimes(missed);
-  if (isRoom(chat)) {
-    const room = displayName ? shownName({ displayName: `#${displayName}` }, name) : preventAutolink(name);
-    return `You were mentioned ${times} in ${room}`;
-  }
+/** The users whom the email's line about a conversation names. */
+const writersIn = (chat: ChatSummary): readonly string[] => (isRoom(chat) ? [] : (chat.talk ?? [chat.name]));
 
-  const nameOfUser = (user: string): string => shownName(people.byName(user), user);
-  if (participants === null) return `${nameOfUser(name)} wrote to you ${times}`;
-  return `${formatNames(participants.map(nameOfUser))} wrote ${times} in your group conversation`;
+/** The email's line about one conversation. */
+function describeMissed(chat: ChatSummary, missed: number, { ofUser, ofRoom }: ShownNames): string {
+  const { name, talk: participants } = chat;
+  const times = formatTimes(missed);
+  if (isRoom(chat)) return `You were mentioned ${times} in ${ofRoom(name)}`;
+  if (participants === null) return `${ofUser(name)} wrote to you ${times}`;
+  return `${formatNames(participants.map(ofUser))} wrote ${times} in your group conversation`;
 }
 
 const MAX_LISTED_NAMES = 4;
@@ -404,12 +431,12 @@ function formatTimes(count: number): string {
 
 const reminderFor = (
   person: PersonSummary,
-  { lines, count }: Missed,
+  { lines, count }: { readonly lines: readonly string[]; readonly count: number },
   siteUrl: string,
   unsubscribeUrl: string,
 ): Email => ({
   to: person.mail,
   subject: count === 1 ? 'You have an unread message in the chat' : 'You have unread messages in the chat',
-  text: `${shownName(person, person.name)}, while you were away:\n\n${lines.map((line) => `- ${line}`).join('\n')}\n\nRead them: ${siteUrl}\n\nYou won’t get another reminder until your next visit. Unsubscribe: ${unsubscribeUrl}`,
+  text: `${inEmail(person.displayName || person.name)}, while you were away:\n\n${lines.map((line) => `- ${line}`).join('\n')}\n\nRead them: ${siteUrl}\n\nYou won’t get another reminder until your next visit. Unsubscribe: ${unsubscribeUrl}`,
   unsubscribeUrl,
 });

@@ -1,11 +1,14 @@
 import { meterFor } from '../../base/caches.ts';
-import { skeleton } from '../../chat/text/look-alikes.ts';
+import { MAX_PER_KEY, areAlike, lookOf, skeleton } from '../../chat/text/look-alikes.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 
 /** How many names are indexed in one turn of the event loop. That takes one or two milliseconds. */
 const NAMES_PER_TURN = 2_000;
 /** The memory of an indexed name, at most. */
 const NAME_BYTES = 150;
+
+/** The key of a skeleton's slot. No account's name has a space. */
+const slotOf = (key: string, position: number): string => (position === 0 ? key : `${key} ${position}`);
 
 /**
  * Finds accounts whose names look like a new name. Indexes all names once, over several turns, and after that
@@ -14,10 +17,10 @@ const NAME_BYTES = 150;
 export class ConfusableNames {
   readonly #views: ChatViews;
   /**
-   * Maps a name's skeleton to the name's index in creation order. Names that look alike have the same
-   * skeleton.
+   * Maps a slot to a name's index in creation order. Names that look alike have the same skeleton, and each
+   * skeleton has `MAX_PER_KEY` slots, which are filled in order.
    */
-  readonly #indexBySkeleton = new Map<string, number>();
+  readonly #indexBySlot = new Map<string, number>();
   readonly #meter = meterFor(this, 'look-alike names', 0);
   #indexedCount = 0;
 
@@ -33,8 +36,8 @@ export class ConfusableNames {
     this.#meter.limitBytes = NAME_BYTES * (maxSize + NAMES_PER_TURN);
 
     // The list is shorter if the state was replaced by an older one.
-    if (names.length < this.#indexedCount || this.#indexBySkeleton.size > maxSize) {
-      this.#indexBySkeleton.clear();
+    if (names.length < this.#indexedCount || this.#indexBySlot.size > maxSize) {
+      this.#indexBySlot.clear();
       this.#indexedCount = 0;
       this.#meter.bytes = 0;
     }
@@ -45,20 +48,41 @@ export class ConfusableNames {
       const existing = names.at(this.#indexedCount);
       if (existing === undefined) continue;
 
-      const nameSkeleton = skeleton(existing);
-      const earlierIndex = this.#indexBySkeleton.get(nameSkeleton);
-      // The oldest name with a skeleton stays in the index, unless its account was deleted.
-      if (earlierIndex === undefined || names.at(earlierIndex) === undefined)
-        this.#indexBySkeleton.set(nameSkeleton, this.#indexedCount);
-      this.#meter.bytes = NAME_BYTES * this.#indexBySkeleton.size;
+      // The name takes the first slot that is empty, or whose account was deleted.
+      const key = skeleton(existing);
+      for (let position = 0; position < MAX_PER_KEY; position++) {
+        const earlierIndex = this.#indexBySlot.get(slotOf(key, position));
+        if (earlierIndex !== undefined && names.at(earlierIndex) !== undefined) continue;
+        this.#indexBySlot.set(slotOf(key, position), this.#indexedCount);
+        break;
+      }
+      this.#meter.bytes = NAME_BYTES * this.#indexBySlot.size;
     }
 
     return 'ready';
   }
 
-  /** Returns the existing account name that looks like `name`; undefined if there is none. */
-  find(name: string): string | undefined {
-    const index = this.#indexBySkeleton.get(skeleton(name));
-    return index === undefined ? undefined : this.#views.freezeNames().at(index);
+  /** Returns the names of the existing accounts that look like `name`. With a crowded skeleton, all do. */
+  find(name: string): readonly string[] {
+    const look = lookOf(name);
+    return [...new Set(look.keys)].flatMap((key) => {
+      const candidates = this.#namesWith(key);
+      return candidates.length === MAX_PER_KEY
+        ? candidates
+        : candidates.filter((it) => areAlike(look, lookOf(it)));
+    });
+  }
+
+  #namesWith(key: string): readonly string[] {
+    const names = this.#views.freezeNames();
+    const found: string[] = [];
+    for (let position = 0; position < MAX_PER_KEY; position++) {
+      const index = this.#indexBySlot.get(slotOf(key, position));
+      if (index === undefined) break;
+
+      const existing = names.at(index);
+      if (existing !== undefined) found.push(existing);
+    }
+    return found;
   }
 }

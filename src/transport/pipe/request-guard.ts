@@ -4,6 +4,7 @@
  * cannot change, because all replicas must decide alike.
  */
 
+import { numberedRoomName } from '../../chat/commands/create-room.ts';
 import {
   NOT_LOGGED_IN,
   conversationReply,
@@ -13,8 +14,10 @@ import {
 } from '../../chat/protocol/replies.ts';
 import type { Request } from '../../chat/protocol/requests.ts';
 import { endsInServ, isService, looksOfficial } from '../../chat/protocol/names-and-passwords.ts';
-import { lookKeys, skeleton } from '../../chat/text/look-alikes.ts';
+import { lookKeys, looksAlike } from '../../chat/text/look-alikes.ts';
 import { ambiguityText, ambiguousName } from '../../chat/text/names.ts';
+import { inBrackets } from '../../chat/text/read-replies.ts';
+import { roomNameFor, safeLine } from '../../chat/text/visible-text.ts';
 import { refused } from '../../chat/state/result.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { Connection, PendingRequest } from './connection.ts';
@@ -82,14 +85,21 @@ function refuseMisleadingDisplayName(
   if (isOpenToNetwork(connection, options) && looksOfficial(displayName))
     return reservedNameReply(displayName);
 
-  // Names that look alike have the same skeleton. A display name may look like the account's own name.
+  // A display name may look like the account's own name, and so like the accounts that resemble it anyway.
   const ownName = views.connection(node, connection.number)?.account?.name ?? '';
-  if (skeleton(ownName) === skeleton(displayName)) return null;
+  const others = confusableNames.find(displayName).filter((it) => !looksAlike(it, ownName));
+  if (others.length === 0) return null;
 
-  // The rules only refuse an exact match with another account's name.
-  if (confusableNames.find(displayName) === undefined) return null;
-  return conversationReply(refused('name-of-another', displayName));
+  return others.some((it) => isSameName(it, displayName))
+    ? conversationReply(refused('name-of-another', displayName))
+    : lookAlikeReply('display-name-confusable', displayName);
 }
+
+const isSameName = (a: string, b: string): boolean => a.toLowerCase() === b.toLowerCase();
+
+/** These replies have brackets, like those with which the rules refuse a name that is taken. */
+const lookAlikeReply = (reason: 'room-confusable' | 'display-name-confusable', subject: string): Reply =>
+  oneLine('taken', inBrackets(refusalText(reason, { subject: safeLine(subject) })));
 
 /** Refuses a room's new address or display name if it looks like that of another room. */
 function refuseLookAlikeRoom(
@@ -102,10 +112,36 @@ function refuseLookAlikeRoom(
 
   // A room that is being renamed is not compared with itself.
   const renamedRoom = request.kind === 'room' ? request.room : '';
-  const [lookAlike] = newRoomNames(request).flatMap(
-    (name) => views.conversations()?.lookAlikeRoom(account, name, renamedRoom) ?? [],
-  );
-  return lookAlike === undefined ? null : conversationReply(refused('room-taken', lookAlike));
+  for (const name of newRoomNames(request)) {
+    const lookAlike = views.conversations()?.lookAlikeRoom(account, name, renamedRoom) ?? null;
+    if (lookAlike === null) continue;
+
+    // For a hidden room, the view returns the typed name. The reply is then the one for a name that is taken,
+    // so that guesses do not reveal the exact spelling.
+    const isHidden = lookAlike === name;
+    return isHidden
+      ? conversationReply(refused('room-taken', name))
+      : lookAlikeReply('room-confusable', lookAlike);
+  }
+  return null;
+}
+
+/**
+ * Adds a number to a new room's address if it was derived from the display name, and looks like another room.
+ * The rules do the same for an address that is taken.
+ */
+function withDistinctAddress(
+  { node, views }: PipeContext,
+  connection: Connection,
+  request: Extract<Request, { readonly kind: 'found' }>,
+): Request {
+  const { room, displayName } = request;
+  const account = views.connection(node, connection.number)?.account?.index;
+  if (account === undefined || !displayName || room !== roomNameFor(displayName)) return request;
+  if ((views.conversations()?.lookAlikeRoom(account, room) ?? null) === null) return request;
+
+  const nextIndex = (views.people()?.lastConversationIndex ?? 0) + 1;
+  return { ...request, room: numberedRoomName(room, nextIndex) };
 }
 
 /** The address and display name, each with `#`, that a request gives to a room. */
@@ -118,7 +154,7 @@ function newRoomNames(request: Request): readonly string[] {
 }
 
 /**
- * Caches the `lookKeys` of each request's new room names. Two names look alike if they share such a key. The
+ * Caches the `lookKeys` of each request's new room names. Names that look alike share such a key. The
  * cache helps because a pending request is compared with every later one of its connection.
  */
 const lookKeysByRequest = new WeakMap<Request, readonly string[]>();
@@ -130,7 +166,7 @@ function lookKeysOf(request: Request): readonly string[] {
   return lookKeysByRequest.get(request) ?? [];
 }
 
-/** Whether the request must wait, because an earlier one is about to give a room a name that looks alike. */
+/** Whether the request must wait, because an earlier one is about to give a room a name that may look alike. */
 export function awaitsLookAlike({ queue }: Connection, pending: PendingRequest): boolean {
   const keys = lookKeysOf(pending.request);
   if (keys.length === 0) return false;
@@ -152,10 +188,14 @@ const ROOM_FIELDS = ['room', 'conversation', 'to', 'args', 'query', 'target'];
  * stays, and the second result is a refusal.
  */
 export function withRoomAddress(
-  { node, views }: PipeContext,
+  context: PipeContext,
   connection: Connection,
   request: Request,
 ): readonly [Request, Reply | null] {
+  // `found` creates a room, so its name refers to no existing one.
+  if (request.kind === 'found') return [withDistinctAddress(context, connection, request), null];
+
+  const { node, views } = context;
   let refusal: Reply | null = null;
 
   // Descends through `ROOM_FIELDS` to the room's name, and copies each object on the way if the name changes.
@@ -175,8 +215,7 @@ export function withRoomAddress(
     return after === before ? value : { ...value, [field]: after };
   };
 
-  // `found` creates a room, so its name refers to no existing one.
-  return [request.kind === 'found' ? request : (resolved(request) as Request), refusal];
+  return [resolved(request) as Request, refusal];
 }
 
 /**
@@ -186,9 +225,9 @@ export function withRoomAddress(
 function refuseMisleadingName(confusableNames: ConfusableNames, name: string): Reply | null {
   if (looksOfficial(name) || isService(name)) return reservedNameReply(name);
 
-  const lookAlike = confusableNames.find(name);
+  const others = confusableNames.find(name);
   // An exact match is left to the rules, which refuse it as taken.
-  return lookAlike !== undefined && lookAlike.toLowerCase() !== name.toLowerCase()
+  return others.length > 0 && !others.some((it) => isSameName(it, name))
     ? oneLine('taken', refusalText('name-confusable', { subject: name }))
     : null;
 }

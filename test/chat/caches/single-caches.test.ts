@@ -68,7 +68,7 @@ describe('the index of look-alike names', () => {
     expect(peakBytes).toBeGreaterThan(meter.limitBytes / 3);
     expect(peakBytes).toBeLessThanOrEqual(meter.limitBytes);
     // The name has a capital I in place of the l.
-    expect(names.find('aIice')).toBe('alice');
+    expect(names.find('aIice')).toEqual(['alice']);
   });
 });
 

@@ -125,6 +125,7 @@ const INTEGRATION_VIEWS = {
     const hook = integrations.hook('k1');
     return [hook?.findRoom(place, index), hook?.findMessage(index, id)];
   },
+  roomTitle: ({ integrations, account, place }) => integrations.roomTitle(account, place),
   hasAccount: ({ integrations, name }) => integrations.hasAccount(name),
   pushCandidates: ({ integrations, id }) => integrations.pushCandidates(id),
   pushSource: ({ integrations, id }) => integrations.pushSource(id),

@@ -149,6 +149,7 @@ const INTEGRATION_CALLS: Calls<IntegrationViews> = {
   services: 'getter',
   // The other fields are for the holder of the secret code.
   hook: (views) => views.hook('k1') !== null,
+  roomTitle: (views, { account, room }) => views.roomTitle(account, room),
   hasAccount: (views, { name }) => views.hasAccount(name),
   pushCandidates: { exempt: 'It only preselects accounts for `noticeFor`.' },
   pushSource: { exempt: 'It only orders the queue of notifications, and no user gets it.' },

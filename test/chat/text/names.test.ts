@@ -6,7 +6,8 @@
 
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { lookAlikes, namePrefixes, nameResolver, readLeadingName } from '../../../src/chat/text/names.ts';
+import { namePrefixes, nameResolver, readLeadingName } from '../../../src/chat/text/names.ts';
+import { lookAlikes } from '../../../src/chat/text/unclear-names.ts';
 import { randomRuns } from '../../support/test-depth.ts';
 
 const resolve = nameResolver([

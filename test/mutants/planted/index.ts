@@ -38,6 +38,7 @@ import { repairBugs } from './repair.ts';
 import { replicationBugs } from './replication.ts';
 import { resourceLimitBugs } from './resource-limits.ts';
 import { retentionBugs } from './retention.ts';
+import { lookAlikeBugs } from './look-alikes.ts';
 import { webhookShareBugs } from './webhook-shares.ts';
 import { searchBugs } from './search.ts';
 import { serverIdentityBugs } from './server-identity.ts';
@@ -77,6 +78,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...historyBugs,
   ...retentionBugs,
   ...webhookShareBugs,
+  ...lookAlikeBugs,
   ...cacheBugs,
   ...activityBuildBugs,
   ...queueBugs,

@@ -71,7 +71,9 @@ it('JOIN does not create a room that looks like another, and names that room', a
   const ben = await chat.logIn('ben');
   // The last letter is a capital i.
   ben.send('JOIN #generaI');
-  expect(await ben.until(/ (366|4\d\d) /)).toMatch(/403 ben #generaI :there is already a room #general$/);
+  expect(await ben.until(/ (366|4\d\d) /)).toMatch(
+    /403 ben #generaI :there is already a room #general, and the names look alike$/,
+  );
 });
 
 it('INVITE takes a display name', async () => {

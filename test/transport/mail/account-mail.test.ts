@@ -573,7 +573,7 @@ test('sends one reminder after an hour, with senders, rooms and counts but no me
   // private room #secret is not named, and is the "1 more".
   const unlinkedName = 'https:/\u2060/\u2060evil.\u2060example/\u2060x';
   expect(emails[0]?.text).toContain(
-    `ann, while you were away:\n\n- ${unlinkedName} and \u200eإيف\u200e wrote once in your group conversation\n- You were mentioned once in #Büro\n- ${unlinkedName} wrote to you twice\n- and 1 more in other conversations\n`,
+    `ann, while you were away:\n\n- ${unlinkedName} and \u200eإيف\u200e (eve) wrote once in your group conversation\n- You were mentioned once in #Büro\n- ${unlinkedName} wrote to you twice\n- and 1 more in other conversations\n`,
   );
   expect(emails[0]?.text).not.toMatch(/thing|look|lunch|secret/);
 

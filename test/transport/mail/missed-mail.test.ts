@@ -72,6 +72,40 @@ function startReminders(
   };
 }
 
+describe('the names in a reminder', () => {
+  /** The list in ann's reminder. */
+  async function listInReminder(): Promise<readonly string[]> {
+    const texts: string[] = [];
+    await startReminders(async ({ text }) => {
+      texts.push(text);
+      return 'taken';
+    })(62);
+    return texts.flatMap((text) => text.split('\n').filter((line) => line.startsWith('- ')));
+  }
+
+  it('are followed by the account if another person has the same name, even one who has not written', async () => {
+    chat.createUser('anna2').send('profile|name|Anna Müller', '3|ann|hello');
+    chat.createUser('bob').send('profile|name|Bob Lee', '3|ann|hello');
+    // The other Anna is beyond the first step of the comparison.
+    for (let at = 0; at < 70; at++) chat.createUser(`user${at}x`);
+    chat.createUser('muller').send('profile|name|ANNA MÜLLER');
+
+    expect(await listInReminder()).toEqual([
+      '- Bob Lee wrote to you once',
+      '- Anna Müller (anna2) wrote to you once',
+    ]);
+  });
+
+  it('are followed by the address if a room imitates Latin letters', async () => {
+    const bob = chat.createUser('bob');
+    bob.send('create|#S\u0430les|name=#x');
+    chat.connect().send('0|ann123|secret', 'join|#x', 'bye');
+    bob.send('3|#x|@ann hello');
+
+    expect(await listInReminder()).toEqual(['- You were mentioned once in #S\u0430les (#x)']);
+  });
+});
+
 describe('MissedMail with quiet hours', () => {
   it('retries a temporarily rejected reminder after quiet hours that began meanwhile', async () => {
     chat.connect().send('0|ann123|secret', 'profile|hours|13:05-15:00 UTC', 'bye');

@@ -115,7 +115,9 @@ describe('display names', () => {
     'wanda\u{2800}',
     'Wanda.',
   ])("rejects %s, which looks like another account's name", (name) => {
-    expect(setDisplayName(name)).toContain('is the name of another account');
+    expect(setDisplayName(name)).toContain(
+      `${name === 'Wanda' ? 'is' : 'looks like'} the name of another account`,
+    );
   });
 
   it.each([

@@ -107,7 +107,9 @@ describe('a new room name', () => {
   it('is refused if the address looks like another, in a rename or beside a display name', () => {
     const team = teamWith('#general');
     for (const line of ['room|#hall|name|#generaI', 'create|#Über|name=#generaI'])
-      expect(team.outcome(team.ann, line)).toBe('taken|[there is already a room #general]');
+      expect(team.outcome(team.ann, line)).toBe(
+        'taken|[there is already a room #general, and the names look alike]',
+      );
   });
 
   it('does not show a stranger which private room it looks like', () => {

@@ -814,6 +814,8 @@ export const answers: Language['answers'] = {
   'bad-name': 'Ein Name hat 1 bis 32 Zeichen: a bis z, Ziffern, _ - und Punkte.',
   'bad-room-name': 'Ein Raumname hat 1 bis 32 Zeichen: a bis z ohne Umlaute, Ziffern, _ - und Punkte.',
   'name-reserved': 'Der Name {subject} ist reserviert.',
+  'display-name-confusable': '{subject} sieht aus wie der Name eines anderen Kontos. Wähle einen anderen Namen.',
+  'room-confusable': 'Dieser Name sieht aus wie der des Raums {subject}. Wähle einen anderen Namen.',
   'name-confusable': '{subject} ist einem vorhandenen Namen zu ähnlich. Wähle einen anderen.',
   'profile-bar': 'Das Zeichen | ist hier nicht erlaubt.',
   'profile-invisible': 'Unsichtbare Zeichen sind hier nicht erlaubt.',

@@ -798,6 +798,8 @@ export const answers = {
   'bad-name': 'A name has 1 to 32 characters: a to z, digits, _ - and dots.',
   'bad-room-name': 'A room name has 1 to 32 characters: a to z without accents, digits, _ - and dots.',
   'name-reserved': 'The name {subject} is reserved.',
+  'display-name-confusable': '{subject} looks like the name of another account. Choose another name.',
+  'room-confusable': 'This name looks like that of the room {subject}. Choose another name.',
   'name-confusable': '{subject} is too similar to an existing name. Choose another one.',
   'profile-bar': 'The character | is not allowed here.',
   'profile-invisible': 'Invisible characters are not allowed here.',

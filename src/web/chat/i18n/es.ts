@@ -814,6 +814,8 @@ export const answers: Language['answers'] = {
   'bad-name': 'Un nombre tiene de 1 a 32 caracteres: a-z, cifras, _ - y puntos.',
   'bad-room-name': 'El nombre de una sala tiene de 1 a 32 caracteres: a-z sin tildes, cifras, _ - y puntos.',
   'name-reserved': 'El nombre {subject} está reservado.',
+  'display-name-confusable': '{subject} se parece al nombre de otra cuenta. Elige otro nombre.',
+  'room-confusable': 'Este nombre se parece al de la sala {subject}. Elige otro nombre.',
   'name-confusable': '{subject} se parece demasiado a un nombre existente. Elige otro.',
   'profile-bar': 'El carácter | no está permitido aquí.',
   'profile-invisible': 'Los caracteres invisibles no están permitidos aquí.',

@@ -814,6 +814,8 @@ export const answers: Language['answers'] = {
   'bad-name': 'Un nom a 1 à 32 caractères : a à z, chiffres, _ - et points.',
   'bad-room-name': 'Le nom d’un salon a 1 à 32 caractères : a à z sans accents, chiffres, _ - et points.',
   'name-reserved': 'Le nom {subject} est réservé.',
+  'display-name-confusable': '{subject} ressemble au nom d’un autre compte. Choisissez un autre nom.',
+  'room-confusable': 'Ce nom ressemble à celui du salon {subject}. Choisissez un autre nom.',
   'name-confusable': '{subject} ressemble trop à un nom existant. Choisissez-en un autre.',
   'profile-bar': 'Le caractère | n’est pas autorisé ici.',
   'profile-invisible': 'Les caractères invisibles ne sont pas autorisés ici.',

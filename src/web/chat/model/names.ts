@@ -10,9 +10,9 @@ import { initialOf } from './initials.ts';
 import { RIGHT_TO_LEFT } from './mentions.ts';
 import { formatList, say } from '../i18n/say.ts';
 import { formerNameIn } from '../../../chat/text/former-author.ts';
-import { imitatesLatin } from '../../../chat/text/look-alikes.ts';
-import { lookAlikes, nameResolver, type Named, type NameResolver } from '../../../chat/text/names.ts';
+import { nameResolver, type Named, type NameResolver } from '../../../chat/text/names.ts';
 import { foldForSearch } from '../../../chat/text/search-terms.ts';
+import { isUnclear, lookAlikes } from '../../../chat/text/unclear-names.ts';
 import { nameFault } from '../../../chat/text/visible-text.ts';
 
 /** The rooms or the people of the page's state. A change replaces the map. */
@@ -44,9 +44,6 @@ export const knownNames =
   (typed) =>
     resolverFor(typed.startsWith('#') ? rooms : people)(typed);
 
-/** Non-Latin letters. Account names cannot contain them, and some look like Latin ones. */
-const NON_LATIN_LETTER = /(?!\p{Script=Latin})\p{L}/u;
-
 /**
  * Returns a person's display name, or else the account name. Use it only where the account name is shown too,
  * and `shownName` elsewhere.
@@ -62,9 +59,8 @@ export function shownName(people: ChatState['people'], name: string): string {
   const formerName = formerNameIn(name);
   if (formerName !== null) return say('{name} (former user)', { name: formerName });
   const shown = displayName(people, name);
-  const isUnclear =
-    NON_LATIN_LETTER.test(shown) || lookAlikesIn(people).has(people.get(keyOf(name))?.name ?? '');
-  return isUnclear ? `${shown} (${name})` : shown;
+  const person = people.get(keyOf(name));
+  return person !== undefined && isUnclear(person, lookAlikesIn(people)) ? `${shown} (${name})` : shown;
 }
 
 /**
@@ -78,8 +74,8 @@ export function roomTitle(
   if (!displayName) return name;
   // Unicode isolate characters keep a right-to-left name from reordering the sentence around it.
   const title = RIGHT_TO_LEFT.test(displayName) ? `#\u2068${displayName}\u2069` : `#${displayName}`;
-  const isUnclear = imitatesLatin(displayName) || (rooms !== undefined && lookAlikesIn(rooms).has(name));
-  return isUnclear ? `${title} (${name})` : title;
+  const alike = rooms === undefined ? new Set<string>() : lookAlikesIn(rooms);
+  return isUnclear({ name, displayName }, alike) ? `${title} (${name})` : title;
 }
 
 /** A conversation's title. A group conversation is named after its other members. */
