@@ -118,7 +118,7 @@ export type Notice =
   | { readonly kind: 'reload-all' }
   /** The account was deleted. Lines above the ID `upTo` are by a later holder of its name. */
   | { readonly kind: 'deleted'; readonly name: string; readonly upTo: number }
-  | { readonly kind: 'activity' | 'nodes' | 'replaced' | 'shutdown'; readonly text: string };
+  | { readonly kind: 'activity' | 'nodes' | 'replaced' | 'shutdown' | 'team'; readonly text: string };
 
 /** Parses any notice; null for one that a newer node has added. */
 export function readNotice(name: string, text: string): Notice | null {
@@ -139,6 +139,7 @@ export function readNotice(name: string, text: string): Notice | null {
     case 'nodes':
     case 'replaced':
     case 'shutdown':
+    case 'team':
       return { kind: name, text };
     default:
       return readChange(name, text);

@@ -9,9 +9,11 @@
  */
 
 import { parse } from 'jsonc-parser';
-import type { z } from 'zod';
+import { z } from 'zod';
 import { shellQuote } from '../base/shell-quote.ts';
 import { MAX_SHARED_CHARACTERS } from '../chat/state/settings-and-hooks.ts';
+import { MAX_TEAM_NAME_LENGTH, TEAM_NAME, isTeamName } from '../chat/state/team-name.ts';
+import { NEWEST, VERSION_WITH } from '../chat/version-table.ts';
 import { longestFrame, nearestKey } from './check-cluster.ts';
 import type { ClusterConfig } from './cluster-config.ts';
 import { ClusterFileSchema, NODE_ID_PATTERN, NodeSchema } from './cluster-schema.ts';
@@ -34,6 +36,12 @@ const InvitationsPerUserSchema = wholeNumber({
   description: 'Unused invitations to sign up that each user may have. With 0, users cannot create any.',
 }).default(0);
 
+const TeamNameSchema = z
+  .string({ error: 'must be a text' })
+  .refine(isTeamName, { error: `must be one line of 1 to ${MAX_TEAM_NAME_LENGTH} visible characters` })
+  .optional()
+  .describe("The team's name, which the chat page and all emails show.");
+
 const nameAndSchema = ({ name, schema }: DeclaredSetting): [string, z.ZodType] => [name, schema];
 
 /** The shared settings by name, in the order in which they are printed: those without a group first. */
@@ -42,6 +50,7 @@ export const SHARED_SCHEMAS: ReadonlyMap<string, z.ZodType> = new Map<string, z.
   ...SHARED_IN_FILE.filter(({ group }) => group === null).map(nameAndSchema),
   // Only the replicated chat logic reads this setting, so it has no key in the file.
   ['invitationsPerUser', InvitationsPerUserSchema],
+  ...(NEWEST >= VERSION_WITH.teamName ? [[TEAM_NAME, TeamNameSchema] as const] : []),
   ...SHARED_IN_FILE.filter(({ group }) => group !== null).map(nameAndSchema),
 ]);
 
@@ -52,8 +61,11 @@ export function nodeInSettingName(name: string): string | null {
   return name === `${node}.${PUBLIC_URL}` && NODE_ID_PATTERN.test(node) ? node : null;
 }
 
-const schemaOf = (name: string): z.ZodType | undefined =>
-  SHARED_SCHEMAS.get(nodeInSettingName(name) === null ? name : PUBLIC_URL);
+function schemaOf(name: string): z.ZodType | undefined {
+  // This setting is listed only once its version is released. Its route checks the cluster's version.
+  if (name === TEAM_NAME) return TeamNameSchema;
+  return SHARED_SCHEMAS.get(nodeInSettingName(name) === null ? name : PUBLIC_URL);
+}
 
 export const isShared = (name: string): boolean => schemaOf(name) !== undefined;
 
@@ -66,6 +78,8 @@ export const valueText = (value: unknown): string =>
 /** Parses a value from the command line. An empty text returns null, which resets the setting. */
 export function valueOfText(name: string, text: string): unknown {
   if (text === '') return null;
+  // A team may be called `1860`, which must not become a number.
+  if (name === TEAM_NAME) return text;
   const isList = schemaOf(name)?.safeParse([]).success === true;
   if (isList) return text.split(',').map((item) => item.trim());
   return /^-?\d{1,15}$/.test(text) ? Number(text) : text;

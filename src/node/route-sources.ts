@@ -87,6 +87,10 @@ export function adminSource(parts: NodeParts, folder: RaftFolder, backupNotes: B
       page: site,
       pages: () => [...new Set(nodesOfSite().map(({ url }) => url))],
       mail: (to, subject, text) => replication.ssoAndMail.accountMail.send({ to, subject, text }),
+      invitationServices: {
+        accountMail: replication.ssoAndMail.accountMail,
+        submit: (body, done) => service.nodeCommands.submit(body, done),
+      },
       operatorKeyOf: parts.operatorKeyOf,
       views: () => replication.machine.people(),
       conversations: () => replication.machine.conversations(),

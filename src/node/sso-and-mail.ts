@@ -10,9 +10,9 @@ import { NO_MESSAGE } from '../chat/ids.ts';
 import type { ChatViews } from '../chat/views/chat-views.ts';
 import { SingleSignOn } from '../transport/sso/single-sign-on.ts';
 import { ProviderClient } from '../transport/sso/provider.ts';
-import { AccountMail, preventAutolink } from '../transport/mail/mail.ts';
+import { AccountMail } from '../transport/mail/mail.ts';
 import { CHECK_MS, Mailer, type Email } from '../transport/mail/mailer.ts';
-import { fillPlaceholders, type MailTexts } from '../transport/mail/mail-texts.ts';
+import { fillPlaceholders, preventAutolink, type MailTexts } from '../transport/mail/mail-texts.ts';
 import { MissedMail } from '../transport/mail/missed-mail.ts';
 import type { ResetPeers } from '../transport/mail/pending-resets.ts';
 import type { ExternalCommand, TaskDone } from '../transport/pipe/submissions.ts';
@@ -58,7 +58,7 @@ export class SsoAndMail {
 
     // The `undefined` arguments here and for `ProviderClient` are for tests, which pass their own certificate
     // authority or monotonic clock.
-    this.#mailer = new Mailer(undefined, site);
+    this.#mailer = new Mailer(undefined, site, () => views.people()?.teamName ?? '');
     this.logins = new SingleSignOn({
       provider: () => views.people()?.provider ?? null,
       key: signingKey,

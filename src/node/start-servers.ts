@@ -253,6 +253,7 @@ async function openHttpServer(
     findOperator: (keys ?? folderKey)?.findOperator,
     operatorKeySource: keys === null ? 'folder' : 'secret',
     maxConnections: connectionLimits().http,
+    openAccounts: () => config.openAccounts,
     nodes: nodesOfSite,
     isStartedByUp: isStartedByUp(),
     origins: () => [

@@ -148,6 +148,11 @@ export class AllCommands {
     this.#pools.text?.() ??
     this.#pick('x', '@ann and @all', 'ünï ✓ 𝒳', 'a somewhat longer text', '/files/f1/cake.jpg');
   #address = (): string => this.#pick('a@example.com', 'A@example.com', 'b@example.com');
+  /** Administrators see these addresses. In the privacy tests, the observer's account has the last one. */
+  #invitees = () =>
+    ['x@example.net', this.#pick('y@example.net', 'Y@example.net'), 'eve@example.org']
+      .filter(() => !this.#oneIn(3))
+      .map((mail) => ({ mail, key: this.#key() }));
   #push = () => ({ address: `https://push.example/${this.#random.below(9)}` });
   #wallTime = () => ({ wallTimeMs: START_MS + this.#chat.nowMs + this.#pick(0, 0, 0, 9_000) });
 
@@ -300,7 +305,8 @@ export class AllCommands {
       app: () => ({ name: pick('irssi', 'Irssi', 'bot'), key: this.#key() }),
       invitation: () => ({ key: this.#key() }),
       administer: () => {
-        const kind = pick(...ADMINISTRATOR_COMMANDS, 'password-link');
+        const kind = pick(...ADMINISTRATOR_COMMANDS, 'password-link', 'invite-team');
+        if (kind === 'invite-team') return { action: { kind, invitees: this.#invitees() } };
         const fields = kind === 'password-link' ? named() : this.#operatorCommands[kind]();
         return { action: { kind, ...fields } as Fields<CommandBody, 'administer'>['action'] };
       },
@@ -418,6 +424,11 @@ export class AllCommands {
       'sign-uploads': () => ({ key: pick('s1', 's2') }),
       'set-mail': () => ({ account: this.#account(), mail: this.#address() }),
       mailed: () => ({ account: this.#account(), upTo: this.#pick<MessageId | 0>(0, this.#message()) }),
+      'invitation-email': () => ({
+        invitation: pick(1, 2, 3, 4),
+        sending: pick('s1', 's1', 's2'),
+        step: pick('claim', 'claim', 'sent', 'release'),
+      }),
       bring: () => this.#importBatch(),
       unbring: () => ({ operator: 'root', from: 'slack', origins: this.#listOf(3, this.#origin) }),
       'revoke-imported': () => ({
@@ -480,6 +491,7 @@ export class AllCommands {
         note: '',
         inviter: pick(undefined, this.#account()),
       }),
+      'invite-team': () => ({ invitees: this.#invitees(), ...forMs(), note: '' }),
       revoke: () => ({ invitation: pick(1, 2, 3) }),
       welcome: () => ({ rooms: pick('', '#general', '#hall #nook') }),
       hook: () => ({ ...hook(), key: this.#key() }),
@@ -506,7 +518,10 @@ export class AllCommands {
       address: () => ({ ...named(), mail: pick('', this.#address()) }),
       settings: () => ({
         values: [
-          { name: pick('movedFrom', 'publicUrl', 'invitationsPerUser'), value: pick(null, '"n1"', '2') },
+          {
+            name: pick('movedFrom', 'publicUrl', 'invitationsPerUser', 'teamName'),
+            value: pick(null, '"n1"', '2'),
+          },
         ],
       }),
     };

@@ -80,6 +80,7 @@ export class StepFitter {
       case 'rest':
       case 'set-mail':
       case 'mailed':
+      case 'invitation-email':
         return { connection: { ...connection, number: 0 }, number: null, body };
       case 'attach':
         return { connection, number: this.#number(connection, number ?? 1), body };

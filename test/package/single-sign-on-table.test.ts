@@ -43,7 +43,7 @@ beforeEach(async () => {
     accountMail: {
       confirm: (account, mail) => accountMail.confirm(account, mail),
       requestPasswordReset: (mail, addressKey) => accountMail.requestPasswordReset(mail, addressKey),
-      invite: (mail, code) => accountMail.invite(mail, code),
+      invite: (...all) => accountMail.invite(...all),
       verifyResetTicket: (resetTicket) => accountMail.verifyResetTicket(resetTicket),
     },
   });

@@ -197,6 +197,16 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
     const emailed = await invite('dan@example.com', 'The invitation is on its way to dan@example.com.');
     expect(await mailTo('dan@example.com')).toContain(emailed);
 
+    // The link outlasts a change of tab.
+    await screen.getByRole('tab', { name: 'Invitations' }).click();
+    await row(screen, 'dan@example.com').waitFor();
+    expect(await screen.getByLabel(/^This link works once/).inputValue()).toBe(emailed);
+
+    // Version 7 has no action for several addresses.
+    await button(screen, 'Invite a colleague').click();
+    await screen.getByLabel('Email address or note').fill('a@example.com, b@example.com');
+    await screen.getByText('Enter one address at a time.').waitFor();
+
     await openTab('Invitations');
     const copied = await invite('the new intern', 'No email was sent');
     await row(screen, 'the new intern').getByText('Invited by Mia Müller · for 1 person').waitFor();

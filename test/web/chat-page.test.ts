@@ -23,6 +23,7 @@ import { fillRoom } from './fill-room.ts';
 import { findChromium, startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
 import { scrollToText } from './scroll-to-text.ts';
+import { titleWithoutPlace } from './page-title.ts';
 
 const chromium = findChromium();
 
@@ -294,14 +295,17 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
       await nora.page.getByRole('button', { name: 'Delete', exact: true }).click();
       await until('one notification is left', async () => (await notifications()).join() === 'hello');
       expect(await otto.page.content()).not.toContain('hunter2');
-      expect(await otto.page.title()).toBe('(1) Conclave');
+      expect(await titleWithoutPlace(otto.page)).toBe('(1) Conclave');
 
       // Otto reads the other message on a second device.
       const phone = await Person.open(cluster, 'n3', otto.name, browser);
       await phone.signIn();
       await phone.openConversation(nora.name);
       await until('no notification is left', async () => (await notifications()).length === 0);
-      await until('the title shows no count', async () => (await otto.page.title()) === 'Conclave');
+      await until(
+        'the title shows no count',
+        async () => (await titleWithoutPlace(otto.page)) === 'Conclave',
+      );
     },
   );
 

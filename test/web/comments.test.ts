@@ -19,6 +19,7 @@ import { until } from '../support/until.ts';
 import { findChromium, startChromium } from './browsers/installed-browsers.ts';
 import { picture } from './media-bytes.ts';
 import { Person } from './person.ts';
+import { titleWithoutPlace } from './page-title.ts';
 
 const chromium = findChromium();
 const PHONE = { viewport: { width: 390, height: 760 }, hasTouch: true, isMobile: true };
@@ -194,7 +195,7 @@ describe.skipIf(chromium === null || !IS_DEEP)(
       await page.getByRole('link', { name: /^Activity 1\b/ }).click();
       await page.locator('.activity .entry').click();
       await savedMessage(thread, 'anybody?').waitFor();
-      await until('the mention is read', async () => (await page.title()) === 'Conclave');
+      await until('the mention is read', async () => (await titleWithoutPlace(page)) === 'Conclave');
       await until('the notification is withdrawn', async () => (await notifications()) === '');
       expect(user.errors).toEqual([]);
     });

@@ -17,6 +17,7 @@ import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { findChromium, startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
+import { titleWithoutPlace } from './page-title.ts';
 
 const chromium = findChromium();
 const composerOf = ({ page }: Person) => page.getByRole('textbox', { name: /^Message to/ });
@@ -227,7 +228,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('finding and joining conversation
     await vic.openConversation('#general');
 
     await ben.ask(`comment|${id}|@vic look`);
-    await until('the mention counts', async () => (await page.title()) === '(1) Conclave');
+    await until('the mention counts', async () => (await titleWithoutPlace(page)) === '(1) Conclave');
 
     await ben.ask('remove|#pit|vic');
     await until('the mention is gone', async () => !(await page.title()).includes('('));

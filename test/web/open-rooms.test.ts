@@ -15,6 +15,7 @@ import { IS_DEEP } from '../support/test-depth.ts';
 import { until } from '../support/until.ts';
 import { findChromium, startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
+import { titleWithoutPlace } from './page-title.ts';
 
 const chromium = findChromium();
 const PHONE = { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true };
@@ -133,7 +134,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('open rooms before joining (needs
     await row('Found it').waitFor();
     await row('Who has the pot?').waitFor();
     expect(await page.locator('main textarea').count()).toBe(0);
-    expect([await sidebarEntry.count(), await page.title()]).toEqual([0, 'Conclave']);
+    expect([await sidebarEntry.count(), await titleWithoutPlace(page)]).toEqual([0, 'Conclave']);
 
     await user.openConversation('#general');
     expect(await sidebarEntry.count()).toBe(0);

@@ -18,6 +18,7 @@ import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { findChromium, startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
+import { titleWithoutPlace } from './page-title.ts';
 
 const chromium = findChromium();
 const PHONE = { viewport: { width: 390, height: 760 }, hasTouch: true, isMobile: true };
@@ -122,7 +123,10 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     const recent = await write(...lines(130));
     const before = await stored();
     await page.reload();
-    await until('the title counts the mention', async () => (await page.title()) === '(1) Conclave');
+    await until(
+      'the title counts the mention',
+      async () => (await titleWithoutPlace(page)) === '(1) Conclave',
+    );
 
     // The reader visits a message far above the unread ones, and then the newest.
     await open(old);
@@ -149,7 +153,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     await page.locator('.day.unread').waitFor();
     await page.mouse.move(700, 300);
     await page.mouse.wheel(0, -30);
-    await until('the mention is read', async () => (await page.title()) === '• Conclave');
+    await until('the mention is read', async () => (await titleWithoutPlace(page)) === '• Conclave');
     await page.getByRole('link', { name: 'Activity', exact: true }).waitFor();
     await until('some messages are read', async () => (await stored()).unread < 91);
     expect((await stored()).unread).toBeGreaterThan(40);
@@ -188,7 +192,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     await page.reload();
     await page.getByRole('button', { name: 'Your threads' }).click();
     await page.getByRole('button', { name: 'Unmute this thread' }).waitFor();
-    expect(await page.title()).toBe('• Conclave');
+    expect(await titleWithoutPlace(page)).toBe('• Conclave');
     await row.click();
     await page.locator('.thread').getByText('or is it?').waitFor();
     expect(reader.errors).toEqual([]);
@@ -217,7 +221,10 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     // The page holds the read mark of this message.
     await page.locator(`.message[data-id="${await write('plain')}"]`).waitFor();
     await asReader(`unread|${first}`);
-    await until('the title shows unread messages', async () => (await page.title()) !== 'Conclave');
+    await until(
+      'the title shows unread messages',
+      async () => (await titleWithoutPlace(page)) !== 'Conclave',
+    );
 
     await leave();
     expect(await stored()).toMatchObject({ unreadFrom: first, unread: 2 });
@@ -310,7 +317,10 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     await write(...lines(3));
     await page.getByRole('button', { name: 'Send', exact: true }).tap();
     await page.locator('.thread .message[data-id]', { hasText: 'I do' }).waitFor();
-    await until('the title shows unread messages', async () => (await page.title()) === '• Conclave');
+    await until(
+      'the title shows unread messages',
+      async () => (await titleWithoutPlace(page)) === '• Conclave',
+    );
     expect((await stored()).unread).toBe(3);
 
     await page.goBack();
@@ -322,7 +332,10 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     const first = await write('from here');
     const last = await write(...lines(70));
     await asReader(`read|${room}|${last}`, `unread|${first}`);
-    await until('the title shows unread messages', async () => (await page.title()) === '• Conclave');
+    await until(
+      'the title shows unread messages',
+      async () => (await titleWithoutPlace(page)) === '• Conclave',
+    );
 
     // Seeing only the newest messages leaves all 71 unread.
     await open(last);
@@ -356,7 +369,10 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     await writer(`comment|${(await chats())[0]?.last}|and in a thread, @${name}`);
 
     await page.goto(address);
-    await until('the title counts the mentions', async () => (await page.title()) === '(13) Conclave');
+    await until(
+      'the title counts the mentions',
+      async () => (await titleWithoutPlace(page)) === '(13) Conclave',
+    );
     await page.getByRole('link', { name: /^Activity.*13/ }).waitFor();
 
     // Alt+Shift+Down opens the next unread conversation, and Escape marks it as read.
@@ -374,7 +390,10 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     }
 
     // Reading the rooms has left the mention in the thread.
-    await until('the title counts one mention', async () => (await page.title()) === '(1) Conclave');
+    await until(
+      'the title counts one mention',
+      async () => (await titleWithoutPlace(page)) === '(1) Conclave',
+    );
     await page.keyboard.press('Alt+Shift+ArrowDown');
     await page.locator('.activity .entry.unread', { hasText: 'in a thread' }).waitFor();
     await page.keyboard.press('Escape');
@@ -385,7 +404,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
   async function untilAllRead(reader: Person, asReader: Awaited<ReturnType<typeof connectRaw>>) {
     const { page } = reader;
     const counts = page.locator('.sidebar :is(.count, .unread)');
-    await until('the title is plain', async () => (await page.title()) === 'Conclave');
+    await until('the title is plain', async () => (await titleWithoutPlace(page)) === 'Conclave');
     expect(await counts.count()).toBe(0);
     await until(
       'the cluster has the marks',
@@ -397,7 +416,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     await page.locator('.message[data-id]', { hasText: 'caught up' }).waitFor();
     await page.reload();
     await page.getByRole('link', { name: /^Activity/ }).waitFor();
-    expect([await page.title(), await counts.count(), reader.errors]).toEqual(['Conclave', 0, []]);
+    expect([await titleWithoutPlace(page), await counts.count(), reader.errors]).toEqual(['Conclave', 0, []]);
   }
 
   it('Shift+Esc in the composer marks rooms, direct messages and threads as read, and keeps the draft', async () => {
@@ -405,7 +424,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     const first = await write(...lines(120, `@${name}`));
     await writer(`comment|${first}|@${name} too`, `3|${name}|hello`);
     // 120 mentions in the room, one in a thread, and one direct message.
-    await until('the title counts all', async () => (await page.title()) === '(122) Conclave');
+    await until('the title counts all', async () => (await titleWithoutPlace(page)) === '(122) Conclave');
 
     const field = page.getByRole('textbox', { name: /^Message to/ });
     await field.fill('a draft');
@@ -427,7 +446,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
       await page.locator(selector).waitFor();
       await page.keyboard.press('Escape');
       await page.locator(selector).waitFor({ state: 'detached' });
-      expect(await page.title(), selector).toBe('• Conclave');
+      expect(await titleWithoutPlace(page), selector).toBe('• Conclave');
     };
 
     // The list of shortcuts, and a message's menu.
@@ -458,7 +477,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     await search.fill('x');
     await search.press('Escape');
     await field.waitFor();
-    expect([await search.inputValue(), await page.title()]).toEqual(['', '• Conclave']);
+    expect([await search.inputValue(), await titleWithoutPlace(page)]).toEqual(['', '• Conclave']);
 
     // Nothing is left to close.
     await field.press('Escape');
@@ -473,10 +492,13 @@ describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (need
     const { last } = await stored();
     await asReader(`read|${room}|${last}`);
     await page.reload();
-    await until('the title counts the mention', async () => (await page.title()) === '(1) Conclave');
+    await until(
+      'the title counts the mention',
+      async () => (await titleWithoutPlace(page)) === '(1) Conclave',
+    );
 
     await asReader(`comment|${last}|yes`);
-    await until('the title is plain', async () => (await page.title()) === 'Conclave');
+    await until('the title is plain', async () => (await titleWithoutPlace(page)) === 'Conclave');
     await page.reload();
     await page.getByRole('link', { name: 'Activity', exact: true }).waitFor();
   });

@@ -238,4 +238,24 @@ describe.skipIf(chromium === null || !IS_DEEP)('single sign-on and password rese
     const client = await cluster.connect('n1');
     expect(await client.ask('0|bob123|a new one')).toBe('user : bob is now logged in');
   });
+
+  it('warns that a password cannot be used under required single sign-on', async () => {
+    // The provider's only user becomes free to be linked to bob, who is signed in on the shared page.
+    await runConclave('users', 'delete', 'ann');
+    await runConclave('sso', 'require', 'on');
+    await until('the page knows that single sign-on is required', async () => {
+      await page.reload();
+      return (await page.locator('meta[name="conclave-sso"]').count()) > 0;
+    });
+
+    await openAccount();
+    await page.getByText('Sign in with Example Ltd').first().click();
+    await page.getByText('you can no longer sign in with your password').waitFor();
+    await button('Sign in with Example Ltd').click();
+    await page.getByText('You have signed in with Example Ltd').first().waitFor();
+
+    await openAccount();
+    await page.getByText('Change your password').click();
+    await page.getByText('a new password won’t work either').waitFor();
+  });
 });

@@ -19,7 +19,8 @@ import {
 import { refuseIfFull } from '../rules/limits.ts';
 import { refuseIfAppPassword } from '../rules/logins.ts';
 import { findRoom, refuseHookBot } from '../rules/rooms.ts';
-import { text, type Codec } from '../schema/field.ts';
+import { MAX_USER_INVITATIONS, inviteAll, invitees } from '../rules/team-invitations.ts';
+import { text, type Codec, type ValueOf } from '../schema/field.ts';
 import { oneOf } from '../schema/group.ts';
 import { fault, firstField, type Fault } from '../schema/line.ts';
 import type { Change } from '../state/changes/change.ts';
@@ -30,30 +31,43 @@ import { isOn } from '../state/login-and-mail.ts';
 import { findAccount } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
 import { operatorResult } from '../state/result.ts';
+import { MAX_INVITEES, addressCandidatesIn, addressesIn, isMailAddress } from '../text/mail-addresses.ts';
 import { refusalText } from '../text/refusals.ts';
 import { VERSION_WITH } from '../version-table.ts';
-import { CODE_PATTERN, MAX_USER_INVITATIONS, VALID_MS, invitationsOfUsers } from './invitation.ts';
+import { CODE_PATTERN, VALID_MS, invitationsOfUsers } from './invitation.ts';
 
 /** The operator commands that an administrator may send. Their order is stored. */
 export const ADMINISTRATOR_COMMANDS = ['invite', 'revoke', 'ban', 'unban', 'unhook', 'owner'] as const;
 
 type AllowedCommand = Extract<OperatorCommand, { readonly kind: (typeof ADMINISTRATOR_COMMANDS)[number] }>;
-/** What an administrator can do. `password-link` has no operator command, and is decided in this file. */
-type Action = AllowedCommand | { readonly kind: 'password-link'; readonly name: string };
+/** What an administrator can do. The last two run no operator command, and are decided in this file. */
+type Action =
+  | AllowedCommand
+  | { readonly kind: 'password-link'; readonly name: string }
+  | { readonly kind: 'invite-team'; readonly invitees: ValueOf<typeof invitees> };
 
-/** An action as it was typed. The node replaces an invitation's code with its digest. */
+/**
+ * An action as it was typed. The node replaces an invitation's code with its digest. From `seed`, it derives
+ * a code for each address.
+ */
 type TypedAction =
-  | Exclude<Action, { readonly kind: 'invite' }>
-  | { readonly kind: 'invite'; readonly code: string; readonly note: string };
+  | Exclude<Action, { readonly kind: 'invite' | 'invite-team' }>
+  | { readonly kind: 'invite'; readonly code: string; readonly note: string }
+  | { readonly kind: 'invite-team'; readonly seed: string; readonly addresses: readonly string[] };
 
 const actionCodec = oneOf('administratorAction', {
   ...Object.fromEntries(ADMINISTRATOR_COMMANDS.map((kind) => [kind, OPERATOR_COMMANDS[kind].fields])),
   'password-link': { name: text },
+  'invite-team': { invitees },
 }) as unknown as Codec<Action>;
 
 /** Limits one administrator's audit entries, so that they cannot push earlier ones out of the log. */
 const MAX_ACTIONS_PER_DAY = 100;
 const MAX_NOTE_LENGTH = 200;
+
+const USAGE =
+  'admin takes invite|CODE|note, revoke|7, ban|name|reason, unban|name, unhook|#room|name, owner|#room|name ' +
+  'or password-link|name; CODE is 16 to 128 random letters and digits';
 
 /** Runs an action for an administrator. The result's `subject` is that of the audit entry. */
 export const administer = defineCommand('administer', {
@@ -67,15 +81,18 @@ export const administer = defineCommand('administer', {
       refuseIfAppPassword(source) ?? refuseOverDailyLimit(state, caller) ?? refuseAction(state, action);
     if (refusal !== null) return refusal;
 
-    const decision =
-      action.kind === 'password-link'
-        ? recordPasswordLink(state, caller, action.name)
-        : runAsAdministrator(state, caller, action, source);
+    const decision = decideAction(state, caller, action, source);
 
     // `ordered` is the result kind of a successful operator command. It becomes a reply for the user.
     const { result, changes } = decision;
     const hasSucceeded = result.kind === 'ordered';
     return hasSucceeded ? done(`admin-${action.kind}`, { subject: result.subject }, changes) : decision;
+  },
+  extensions: {
+    sinceVersion: VERSION_WITH.teamInvitations,
+    isUsedBy: ({ action }) => action.kind === 'invite-team',
+    ifUnsupported: USAGE,
+    helpRow: { line: 'admin|invite-team|SEED|addresses', help: 'invite up to 100 people by email' },
   },
 
   syntax: 'admin|ban|name|reason',
@@ -89,6 +106,7 @@ export const administer = defineCommand('administer', {
     'admin-invite': 'one person can sign up with invitation {subject} within 7 days',
     // The node sends this instead of `admin-invite` if it emails the invitation.
     'admin-invite-emailed': 'invitation {subject} is on its way by email, and is valid for 7 days',
+    'admin-invite-team': 'new invitations, each valid for 7 days: {subject}',
     'admin-revoke': 'invitation {subject} is revoked',
     'admin-ban': '{subject} is deactivated',
     'admin-unban': '{subject} can log in again',
@@ -115,6 +133,8 @@ function refuseAction(state: ChatState, action: Action): Decision<never> | null 
       return null;
     case 'invite':
       return refuseInvitation(state);
+    case 'invite-team':
+      return state.people.registration === 'closed' ? refuse('registration-closed', '') : refuseIfFull(state);
     case 'owner':
       return refuseUnlessOwnerless(state, action.room) ?? refuseUnlessActiveUser(state, action.name);
     case 'ban':
@@ -170,6 +190,17 @@ function findTarget(state: ChatState, name: string): Readonly<Account> | Decisio
   return target;
 }
 
+function decideAction(
+  state: ChatState,
+  caller: Readonly<Account>,
+  action: Action,
+  source: CommandSource,
+): Decision<never> {
+  if (action.kind === 'password-link') return recordPasswordLink(state, caller, action.name);
+  if (action.kind === 'invite-team') return inviteTeam(state, caller, action.invitees);
+  return runAsAdministrator(state, caller, action, source);
+}
+
 /** Decides the operator command, with the administrator in the operator's place in the audit entry. */
 function runAsAdministrator(
   state: ChatState,
@@ -210,12 +241,30 @@ function recordPasswordLink(state: ChatState, caller: Readonly<Account>, name: s
   };
 }
 
+/**
+ * Invites a list of addresses. It is audited even if nobody needs an invitation, because the administrator
+ * learns which of the addresses belong to an account.
+ */
+function inviteTeam(
+  state: ChatState,
+  { index, name }: Readonly<Account>,
+  listed: ValueOf<typeof invitees>,
+): Decision<never> {
+  const invited = inviteAll(state, listed, { forMs: VALID_MS, note: '', inviter: index });
+  if (isRefusal(invited)) return invited;
+
+  const { subject, note, count, changes } = invited;
+  const audit = auditChange(state, { by: name, administrator: index, what: 'invite-team', subject, note });
+  return { result: operatorResult(subject, count), changes: [...changes, audit] };
+}
+
 /** Parses an action's word and its one or two arguments, as in `ban|ann|spam`. */
 function parseAction(rest: string | null): TypedAction | Fault {
   const [word, fields] = firstField(rest);
   const [first, remainder] = firstField(fields);
   const second = remainder?.trim() ?? '';
   const kind = word.toLowerCase();
+  if (kind === 'invite-team') return parseInviteTeam(first, second);
   if (second.length > MAX_NOTE_LENGTH)
     return fault(refusalText('too-long', { subject: 'the text', limit: MAX_NOTE_LENGTH }));
 
@@ -226,8 +275,16 @@ function parseAction(rest: string | null): TypedAction | Fault {
   if ((kind === 'unhook' || kind === 'owner') && first !== '' && second !== '')
     return { kind, room: withRoomPrefix(first), name: second };
 
-  return fault(
-    'admin takes invite|CODE|note, revoke|7, ban|name|reason, unban|name, unhook|#room|name, owner|#room|name ' +
-      'or password-link|name; CODE is 16 to 128 random letters and digits',
-  );
+  return fault(USAGE);
+}
+
+/** One invalid address fails the whole list, so that nobody is left out unnoticed. */
+function parseInviteTeam(seed: string, list: string): TypedAction | Fault {
+  const addresses = addressesIn(list);
+  const hasRightCount = addresses.length > 0 && addresses.length <= MAX_INVITEES;
+  if (CODE_PATTERN.test(seed) && hasRightCount && addressCandidatesIn(list).every(isMailAddress))
+    return { kind: 'invite-team', seed, addresses };
+
+  const usage = `admin|invite-team takes 16 to 128 random letters and digits, and 1 to ${MAX_INVITEES} valid email addresses`;
+  return { ...fault(usage), newer: { sinceVersion: VERSION_WITH.teamInvitations, ifUnsupported: USAGE } };
 }

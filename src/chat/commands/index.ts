@@ -43,6 +43,7 @@ import { hooks } from './hooks.ts';
 import { find } from './find.ts';
 import { history } from './history.ts';
 import { invitation } from './invitation.ts';
+import { invitationEmail } from './invitation-email.ts';
 import { invite } from './invite.ts';
 import { join } from './join.ts';
 import { leave } from './leave.ts';
@@ -207,6 +208,7 @@ const INTERNAL = [
   expireSsoLogins,
   setMail,
   mailed,
+  invitationEmail,
   clock,
   trim,
   depart,

@@ -1,19 +1,19 @@
 import { defineCommand, done, isRefusal, refuse } from '../rules/command.ts';
 import { refuseIfFull } from '../rules/limits.ts';
 import { refuseIfAppPassword } from '../rules/logins.ts';
+import { MAX_USER_INVITATIONS } from '../rules/team-invitations.ts';
 import { digest } from '../schema/field.ts';
 import { fault } from '../schema/line.ts';
 import { createInvitation } from '../operator/invite.ts';
 import { DAY_MS } from '../operator/operator-command.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { MAX_INVITATIONS, type Invitation } from '../state/people.ts';
+import type { Invitation } from '../state/people.ts';
 import { invitationsPerUser } from '../state/settings-and-hooks.ts';
 import { VERSION_WITH } from '../version-table.ts';
 
 export const CODE_PATTERN = /^[A-Za-z0-9]{16,128}$/;
-export const VALID_MS = 7 * DAY_MS;
-/** Users may create only half of all invitations. The other half is reserved for operators. */
-export const MAX_USER_INVITATIONS = MAX_INVITATIONS / 2;
+export const VALID_DAYS = 7;
+export const VALID_MS = VALID_DAYS * DAY_MS;
 
 /** The usable invitations from users. An operator's invitation has the inviter 0. */
 export const invitationsOfUsers = ({ people, atMs }: ChatState): readonly Invitation[] =>

@@ -74,10 +74,13 @@ export const setMail = defineInternalCommand('set-mail', {
     const name = state.accounts.get(account)?.name;
     if (name === undefined) return refuse('link-used', '');
 
+    // The node has checked the link against its own replica, which may not have had the ban yet.
+    const person = state.people.personOf(account);
+    if (person.ban !== null && state.rules >= VERSION_WITH.activeAccountsOnly) return refuse('link-used', '');
+
     const otherOwners = state.people.byMail.of(mailKey(mail)).filter((it) => it.account !== account);
     if (otherOwners.length > 0) return refuse('mail-taken', mail);
 
-    const person = state.people.personOf(account);
     const changed = {
       mail,
       isMailFromOperator: false,

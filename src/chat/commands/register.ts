@@ -1,3 +1,4 @@
+import { auditChange } from '../rules/audit.ts';
 import { defineCommand, refuse, type Decision, type CommandSource } from '../rules/command.ts';
 import { createPerson, refuseNameAll, type NewAccount } from '../rules/logins.ts';
 import { digest, optional, text } from '../schema/field.ts';
@@ -54,17 +55,30 @@ function registerInvited(
   const decision = createPerson(state, source, { name, passwordHash });
   if (decision.result.kind !== 'created') return decision;
 
-  const useInvitation: Change = {
-    kind: 'setInvitation',
-    invitation: { ...invitation, uses: invitation.uses - 1 },
-  };
   // Records the inviter in the new account.
   const changes = decision.changes.map((it): Change =>
     it.kind === 'setPerson' && it.person.account === state.nextAccount
       ? { ...it, person: { ...it.person, invitedBy: invitation.inviter } }
       : it,
   );
-  return { result: decision.result, changes: [...changes, useInvitation] };
+  return { result: decision.result, changes: [...changes, ...recordUse(state, invitation, name)] };
+}
+
+/**
+ * The changes that count a use of the invitation. The new account does not get the invitation's address,
+ * because whoever created the invitation knows its code too.
+ */
+function recordUse(state: ChatState, invitation: Invitation, name: string): readonly Change[] {
+  const { number, mail } = invitation;
+  // An invitation with an address has one use. It is dropped at once, so that the address is not kept.
+  const use: Change =
+    mail === undefined
+      ? { kind: 'setInvitation', invitation: { ...invitation, uses: invitation.uses - 1 } }
+      : { kind: 'dropInvitation', number };
+  if (state.rules < VERSION_WITH.teamInvitations) return [use];
+
+  const entry = { by: name, what: 'invite', subject: `${number}`, note: '', isSignUp: true } as const;
+  return [use, auditChange(state, entry)];
 }
 
 /**

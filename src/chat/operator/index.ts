@@ -26,6 +26,7 @@ import { deleteMessages } from './delete-messages.ts';
 import { exportPerson } from './export.ts';
 import { hook } from './hook.ts';
 import { invite } from './invite.ts';
+import { inviteTeam } from './invite-team.ts';
 import { address, login, mail, requireSso } from './login.ts';
 import { logOut } from './log-out.ts';
 import type { OperatorOutcome, DeclaredOperatorCommand } from './operator-command.ts';
@@ -76,6 +77,7 @@ export const OPERATOR_COMMANDS = {
   owner,
   'require-sso': requireSso,
   'delete-messages': deleteMessages,
+  'invite-team': inviteTeam,
 } as const satisfies { readonly [Kind in AuditKind]: DeclaredOperatorCommand<Kind> };
 
 type Declarations = typeof OPERATOR_COMMANDS;

@@ -374,13 +374,15 @@ export const gapNotice = (after: number, upTo: number): string => `!gap|${after}
 export const historyNotice = ({ historyDays, historyLines }: ConversationLimits): string =>
   `!history|days=${historyDays};lines=${historyLines}\n`;
 /**
- * Reports the version of the rules and the state of Activity (see below) to a device, from version 6 on. Sent
- * at login, and when the device may have missed a change.
+ * Reports the version of the rules, the team's name and the state of Activity (see below) to a device, from
+ * version 6 on. Sent at login, and when the device may have missed a change.
  */
 export const statusNotices = (account: AccountIndex, views: ConversationViews): string =>
   views.rules < VERSION_WITH.reportedVersion
     ? ''
-    : `!rules|${views.rules}\n${activityMarksNotice(views.activityMarks(account))}`;
+    : `!rules|${views.rules}\n${teamNotice(views.teamName)}${activityMarksNotice(views.activityMarks(account))}`;
+/** A `!rules` that no `!team` follows means that the team has no name. */
+const teamNotice = (name: string): string => (name === '' ? '' : `!team|${name}\n`);
 /**
  * Reports to a device what its account has read in Activity (the list of mentions and replies), and which
  * threads it has muted. A fourth field lists the threads that it follows, if there are any.

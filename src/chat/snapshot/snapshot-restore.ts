@@ -17,6 +17,7 @@ import { ConversationBuilder, MessageBuilder } from './restored-conversations.ts
 import { Level, memberOf } from '../state/conversation.ts';
 import { Hook, HookRoom } from '../state/settings-and-hooks.ts';
 import { AuditEntry, Departure, Invitation, MAX_AUDIT_ENTRIES, PeopleScalars } from '../state/people.ts';
+import { VERSION_WITH } from '../version-table.ts';
 
 /**
  * Builds a new state from the pieces of a snapshot, next to the live one. All the work is done in small
@@ -316,8 +317,10 @@ const RECORD_CHECKS: Readonly<Record<number, (state: ChatState, record: never) =
   // A departure is an account that is deleted, but has not left all its rooms yet.
   [Departure.item]: ({ accounts }, { account }: Departure) => accounts.get(account) === undefined,
   [Invitation.item]: ({ people }, { number }: Invitation) => number <= people.invitationsEver,
-  [AuditEntry.item]: ({ people }, { number }: AuditEntry) =>
-    number <= people.auditEntryCount && people.auditLog.size <= MAX_AUDIT_ENTRIES,
+  // Where the log records sign-ups, they have a limit of their own beside the actions.
+  [AuditEntry.item]: ({ people, rules }, { number }: AuditEntry) =>
+    number <= people.auditEntryCount &&
+    people.auditLog.size <= MAX_AUDIT_ENTRIES * (rules < VERSION_WITH.teamInvitations ? 1 : 2),
   // A deleted account keeps its notification level in a room until it has left that room.
   [Level.item]: ({ accounts, people, conversations }, { account, conversation }: Level) =>
     (accounts.get(account) !== undefined || people.departures.has(account)) &&

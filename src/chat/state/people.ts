@@ -195,6 +195,12 @@ export const Invitation = record(
     note: text,
     /** The user who created it; 0: an operator. */
     inviter: addedWithDefault<AccountIndex | 0>(0, accountOrNone),
+    /** The one address for which `invite-team` created it. */
+    mail: added(text),
+    /** The ID of the sending that has claimed its email. No other sending may deliver that. */
+    emailClaim: added(text),
+    /** Set once the mail server has accepted its email. */
+    isEmailed: added(flag),
   },
 );
 
@@ -230,10 +236,11 @@ export const AUDIT_KINDS = [
   'owner',
   'require-sso',
   'delete-messages',
+  'invite-team',
 ] as const;
 export type AuditKind = (typeof AUDIT_KINDS)[number];
 
-/** An entry of the audit log, which records what operators and administrators did. */
+/** An entry of the audit log, which records what operators and administrators did, and used invitations. */
 export type AuditEntry = ValueOf<typeof AuditEntry>;
 export const AuditEntry = record(
   'auditEntry',
@@ -252,11 +259,14 @@ export const AuditEntry = record(
     note: text,
     /** The administrator's account; undefined for an operator. */
     administrator: added(account),
+    /** Set for a sign-up. `by` is then the new account, and `subject` the invitation's number. */
+    isSignUp: added(flag),
   },
 );
 
-/** How many audit entries, and how many invitations, are kept. */
+/** How many audit entries are kept of actions, and again how many of sign-ups. */
 export const MAX_AUDIT_ENTRIES = 1_000;
+/** How many invitations are kept. */
 export const MAX_INVITATIONS = 1_000;
 
 /** The tables of users, invitations and the audit log, and the data derived from them. */
@@ -313,9 +323,15 @@ export class PeopleTables implements PeopleScalars {
     return found.sort((a, b) => a.account - b.account);
   }
 
-  /** Appends an entry to the audit log, and drops the oldest one beyond the limit. */
+  /**
+   * Appends an entry to the audit log, and drops the oldest one beyond the limit. Sign-ups and actions have a
+   * limit each, so that a flood of sign-ups cannot push an action out of the log.
+   */
   appendAudit(entry: AuditEntry): void {
-    this.auditLog.delete(entry.number - MAX_AUDIT_ENTRIES);
+    const isAlike = (it: AuditEntry): boolean => (it.isSignUp === true) === (entry.isSignUp === true);
+    const alike = [...this.auditLog.values()].filter(isAlike).map(({ number }) => number);
+    if (alike.length >= MAX_AUDIT_ENTRIES) this.auditLog.delete(Math.min(...alike));
+
     this.auditLog.set(entry);
     this.auditEntryCount = entry.number;
   }

@@ -214,6 +214,11 @@ export const REFUSALS = {
   'too-many-hook-rooms': ['full', 'a webhook can post to {limit} rooms at most: create another webhook'],
   'too-many-new-hooks': ['full', 'you may create {limit} webhooks within an hour: try again later'],
   'not-a-thread': ['denied', 'message {subject} starts no thread in a room: follow the first message of one'],
+  /** `subject`: how many invitations still fit. */
+  'too-many-invitees': [
+    'full',
+    'nobody was invited, because only {subject} more invitations fit: revoke some, or shorten the list',
+  ],
 } as const satisfies Readonly<Record<string, readonly [ReplyCode, string, string?]>>;
 
 export type Refusal = keyof typeof REFUSALS;

@@ -16,6 +16,7 @@ import { isOn } from '../state/login-and-mail.ts';
 import type { AuditEntry, Invitation } from '../state/people.ts';
 import type { Refusal } from '../state/result.ts';
 import { inEachRoom, type Hook } from '../state/settings-and-hooks.ts';
+import { emailStatusOf } from '../rules/team-invitations.ts';
 import { shownAuditEntry } from './audit-entries.ts';
 import { displayField, fieldIf, hookLine, isoTime, singleLineText } from './format-lines.ts';
 import { mapInSteps, sortInSteps } from './in-steps.ts';
@@ -137,17 +138,15 @@ function* ownerCandidates(state: ChatState, name: string): Pausing<readonly stri
 }
 
 /** `7|left=1;until=2026-01-31T12:00:00.000Z;by=ann|note`; null if the invitation is used up or expired. */
-function invitationLine(
-  state: ChatState,
-  { number, uses, untilMs, inviter, note }: Invitation,
-): string | null {
+function invitationLine(state: ChatState, invitation: Invitation): string | null {
+  const { number, uses, untilMs, inviter, note } = invitation;
   if (uses === 0 || untilMs < state.atMs) return null;
 
   // `untilMs` is in cluster time, so the time that is left is added to the wall clock.
   const until = isoTime(wallTimeNow(state) + untilMs - state.atMs);
   // An operator's invitation has the inviter 0.
   const by = inviter === 0 ? undefined : state.accounts.get(inviter)?.name;
-  return `${number}|left=${uses};until=${until}${fieldIf('by', by)}|${singleLineText(note)}`;
+  return `${number}|left=${uses};until=${until}${fieldIf('by', by)}${fieldIf('email', emailStatusOf(invitation))}|${singleLineText(note)}`;
 }
 
 /** Yields each webhook once for each of its rooms. */
@@ -171,7 +170,8 @@ const ACTIONS_WITH_SHOWN_NOTES: ReadonlySet<string> = new Set(['invite', 'ban', 
 /** `12|at=…;role=operator;by=ann;action=ban;subject=eve|note`. `by` and `subject` are percent-encoded. */
 function auditLine(entry: AuditEntry): string {
   const { number, atMs, by, what, subject, note, administrator } = shownAuditEntry(entry);
-  const role = administrator === undefined ? 'operator' : 'administrator';
+  const officialRole = administrator === undefined ? 'operator' : 'administrator';
+  const role = what === 'sign-up' ? 'user' : officialRole;
 
   const actor = `role=${role};by=${encodeURIComponent(by)}`;
   const action = `action=${what};subject=${encodeURIComponent(subject)}`;

@@ -18,7 +18,9 @@ export type EncodedAction = 'backup' | 'limits';
 /** Converts an audit entry for display. In an entry, `by` is the operator and `what` is the action. */
 export function shownAuditEntry(
   entry: AuditEntry,
-): Omit<AuditEntry, 'what'> & { readonly what: AuditEntry['what'] | EncodedAction } {
+): Omit<AuditEntry, 'what'> & { readonly what: AuditEntry['what'] | EncodedAction | 'sign-up' } {
+  if (entry.isSignUp === true) return { ...entry, what: 'sign-up' };
+
   const [, by, action] = SUFFIXED_OPERATOR.exec(entry.by) ?? [];
   if (entry.what !== 'invite' || by === undefined) return entry;
 

@@ -8,6 +8,7 @@ import {
   type ConversationLimits,
 } from '../state/conversation.ts';
 import type { ChatState } from '../state/chat-state.ts';
+import { teamNameOf } from '../state/team-name.ts';
 import { findConversation, isRoomVisible } from '../state/conversation-tables.ts';
 import type { AppPassword } from '../state/people.ts';
 import { activityMarksOf, type ActivityMarks } from '../state/activity-marks-and-pictures.ts';
@@ -110,6 +111,11 @@ export class ConversationViews {
   /** The cluster's current version of the rules, the code that decides commands. */
   get rules(): number {
     return this.#state.rules;
+  }
+
+  /** Empty if the team has no name. */
+  get teamName(): string {
+    return teamNameOf(this.#state);
   }
 
   get limits(): ConversationLimits {

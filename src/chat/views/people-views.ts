@@ -38,6 +38,7 @@ import {
   type Hook,
   type Subscription,
 } from '../state/settings-and-hooks.ts';
+import { teamNameOf } from '../state/team-name.ts';
 import type { HookSummary } from './conversation-types.ts';
 import { hookSummary } from './room-views.ts';
 import { endOfQuietHours } from '../text/quiet-hours.ts';
@@ -137,6 +138,16 @@ export class PeopleViews {
 
   get registration(): Registration {
     return this.#state.people.registration;
+  }
+
+  /** Empty if the team has no name. */
+  get teamName(): string {
+    return teamNameOf(this.#state);
+  }
+
+  /** Whether accounts with a single sign-on identity cannot log in by password. */
+  get isSsoRequired(): boolean {
+    return isSsoRequired(this.#state);
   }
 
   /** Whether users may create invitations to sign up. */

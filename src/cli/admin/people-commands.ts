@@ -5,7 +5,7 @@
  * generated from the declarations of operator commands, which are the changes that an operator can make.
  */
 
-import { type Command, Argument } from 'commander';
+import { type Command, Argument, Option } from 'commander';
 import type { DeclaredOperatorCommand } from '../../chat/operator/operator-command.ts';
 import type { ClusterOptions } from '../api/query-cluster.ts';
 import type { CommandArguments } from './people.ts';
@@ -30,6 +30,7 @@ const NOUNS: Readonly<Record<string, string>> = {
 
 /** `people` has the operator commands up to this version of the rules, and gets no new ones. */
 const LAST_VERSION_OF_PEOPLE = 6;
+const EACH_HELP = 'give each of up to 100 addresses its own code, and skip those that need no invitation';
 const JSON_OPTION = ['--json', 'print one JSON object per line'] as const;
 
 /** Whether this word of a command line may select a command that is generated from a declaration. */
@@ -66,6 +67,13 @@ export function addPeople(
   for (const declaration of operatorCommands.filter(({ usage }) => usage !== ''))
     addSpellings(add, declaration, finish);
   addWebhookSwitches(add, finish);
+
+  // With this option, `invitations create` runs the operator command `invite-team`.
+  if (operatorCommands.some(({ kind }) => kind === 'invite-team'))
+    groups
+      .get('invitations')
+      ?.commands.find((command) => command.name() === 'create')
+      ?.addOption(new Option('--each', EACH_HELP).conflicts('uses'));
 
   for (const command of [program, ...groups.values()]) suggestSpellings(command, nouns, operatorCommands);
 }

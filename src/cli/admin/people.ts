@@ -161,6 +161,9 @@ export async function showHooks(options: ListOptions): Promise<number> {
   return EXIT.ok;
 }
 
+/** What follows the note of an invitation for one address, by the state of its email. */
+const EMAIL_NOTES = { none: ': not emailed', unsure: ': perhaps emailed', sent: ': emailed' } as const;
+
 /**
  * `conclave invitations list`: lists the valid ones, each with its number (NO) and remaining uses (LEFT).
  */
@@ -170,9 +173,14 @@ export async function showInvitations(options: ClusterOptions): Promise<number> 
       readonly number: number;
       readonly uses: number;
       readonly note: string;
+      readonly email?: keyof typeof EMAIL_NOTES;
     }[];
   }>(options, '/invitations');
-  const rows = invitations.map(({ number, uses, note }) => [`${number}`, `${uses}`, visibleText(note)]);
+  const rows = invitations.map(({ number, uses, note, email }) => [
+    `${number}`,
+    `${uses}`,
+    visibleText(note) + (email === undefined ? '' : EMAIL_NOTES[email]),
+  ]);
   print(alignTable(['NO', 'LEFT', 'NOTE'], rows, NUMERIC_COLUMNS));
   return EXIT.ok;
 }
@@ -268,7 +276,10 @@ export async function runOperatorCommand(
   if (declaration.kind === 'export') return printUserData(String(values['name']), options);
   if (declaration.kind === 'registration' && values['registration'] === undefined)
     return showRegistration(options);
-  const request = await buildRequest(declaration, values);
+
+  // `invitations create --each` has a route of its own, with the same parameters.
+  const path = values['each'] === undefined ? declaration.path : '/invitations/each';
+  const request = await buildRequest({ ...declaration, path }, values);
   return declaration.kind === 'clear'
     ? clearMailbox(request, values, options)
     : printReply(await sendOperatorCommand(options, request));

@@ -14,6 +14,7 @@ const spellingOf = ({ usage }: DeclaredOperatorCommand): string => usage.replace
 /** The commands behind the audit log's actions that no usage declares. */
 const UNDECLARED_SPELLINGS: ReadonlyMap<string, string> = new Map([
   ['delete-messages', 'messages delete'],
+  ['invite-team', 'invitations create --each'],
   ['add-imported', 'import'],
   ['revoke-imported', 'import'],
   ['delete-imported', 'import --undo'],

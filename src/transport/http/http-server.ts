@@ -36,7 +36,7 @@ import type { HookSource } from './webhook-poster.ts';
 import { addHookRoutes, isHookRequest } from './webhooks.ts';
 import type { SingleSignOn } from '../sso/single-sign-on.ts';
 import { addLoginRoutes, addMailRoutes, type MailSource } from './login-routes.ts';
-import { ClientAddresses, HttpGate, type ProxyRules, type SiteNode } from './http-gate.ts';
+import { ClientAddresses, HttpGate, senderOf, type ProxyRules, type SiteNode } from './http-gate.ts';
 import type { StatusSource } from '../../status/node-status.ts';
 import { addRestartRoutes } from './admin/restart-routes.ts';
 import type { IrcServer } from '../irc/irc-server.ts';
@@ -72,6 +72,10 @@ export interface HttpServerOptions {
    * been opened there before that URL was set.
    */
   readonly origins?: () => readonly string[];
+  /** Where accounts may be created without a password. */
+  readonly openAccounts?: () => 'everywhere' | 'loopback' | 'nowhere';
+  /** Who can reach the server. `startHttpServer` provides it. */
+  readonly reach?: () => 'loopback' | 'network';
   /** The operators' keys. */
   readonly findOperator?: FindOperator | undefined;
   /**
@@ -144,12 +148,16 @@ const HEALTH_PATHS = new Set(['/healthz', '/readyz']);
  * @throws {ListenError} if the address cannot be listened on.
  */
 export async function startHttpServer(options: HttpServerOptions): Promise<HttpServer> {
-  const { address, findOperator, listenHosts = [address.host] } = options;
+  const { address, findOperator, listenHosts = [address.host], extraHosts = [] } = options;
+  const isLoopbackOnly = [...listenHosts, ...extraHosts].every(isLoopback);
+  // Who can reach the server: only programs on this machine, or also others, directly or through a proxy.
+  const reach = () => (isLoopbackOnly && !hasProxy(options.proxies) ? 'loopback' : 'network');
+
   const queues = createQueues(options, options.maxConnections);
-  const app = buildHttpApp(options, queues);
+  const app = buildHttpApp({ ...options, reach }, queues);
   const closePendingHandshakes = findOperator && enableKeyAuth(app.server, findOperator, REQUEST_TIMEOUT_MS);
   const slots = new HttpSlots(app.server, options.maxConnections);
-  const { eventSockets, controlFrames, unfinished } = addWebSockets(app.server, options, listenHosts);
+  const { eventSockets, controlFrames, unfinished } = addWebSockets(app.server, options, reach);
 
   const meters = (): HttpMeters => ({
     connections: slots.meter,
@@ -192,12 +200,9 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
 function addWebSockets(
   server: FastifyInstance['server'],
   options: HttpServerOptions,
-  listenHosts: readonly string[],
+  reach: () => 'loopback' | 'network',
 ): WebSocketQueues & { readonly eventSockets: EventSockets | undefined } {
-  const { pipe, irc, events, proxies, extraHosts = [] } = options;
-  const isLoopbackOnly = [...listenHosts, ...extraHosts].every(isLoopback);
-  // Who can reach the server: only programs on this machine, or also others, directly or through a proxy.
-  const reach = () => (isLoopbackOnly && !hasProxy(proxies) ? 'loopback' : 'network');
+  const { pipe, irc, events, proxies } = options;
   const addresses = new ClientAddresses(proxies);
 
   const handlers = new Map<string, SocketHandler>();
@@ -436,8 +441,10 @@ function addServiceRoutes(
 /** Adds the web pages. What a page is told about the cluster is read anew for each request. */
 function addPageRoutes(app: FastifyInstance, options: HttpAppOptions): void {
   const { admin, nodes = () => [], isStartedByUp = false } = options;
-  addWebRoutes(app, createSiteLoader(), () => {
+  addWebRoutes(app, createSiteLoader(), (request) => {
     const people = admin.people?.views();
+    const openAccounts = options.openAccounts?.();
+    const isLocal = options.reach?.() === 'loopback' && !senderOf(request.raw).isThroughProxy;
     return {
       nodes: nodes(),
       isStartedByUp,
@@ -445,6 +452,9 @@ function addPageRoutes(app: FastifyInstance, options: HttpAppOptions): void {
       mayUsersInvite: people?.mayUsersInvite === true,
       providerName: people?.provider?.name ?? null,
       mail: (people?.mailServer ?? null) === null ? 'none' : 'sent',
+      teamName: people?.teamName ?? '',
+      isPasswordOptional: openAccounts === 'everywhere' || (openAccounts === 'loopback' && isLocal),
+      isSsoRequired: people?.isSsoRequired === true,
     };
   });
 }

@@ -17,9 +17,12 @@ const en = {
   passwordSubject: 'Reset your chat password',
   passwordText:
     'To choose a new password for {name}, open this link within an hour:\n\n{link}\n\nIf you did not request this, ignore this email. Your password stays the same.',
-  invitationSubject: 'An invitation to the chat',
+  invitationSubject: '{sender} invites you to the chat',
   invitationText:
-    'You are invited to the chat. To create your account, open this link within 7 days:\n\n{link}',
+    '{sender} invites you to the chat of {team}. To create your account, open this link within {time}:\n\n{link}\n\nIf you don’t expect this invitation, ignore this email.',
+  anOperator: 'An operator',
+  oneDay: 'a day',
+  days: '{days} days',
   unsubscribePrompt: 'Unsubscribe from emails about missed messages?',
   unsubscribeButton: 'Unsubscribe',
   unsubscribeDone: 'You will no longer get emails about missed messages.',
@@ -47,9 +50,12 @@ const de: MailTexts = {
   passwordSubject: 'Dein Chat-Passwort zurücksetzen',
   passwordText:
     'Wähle innerhalb einer Stunde ein neues Passwort für {name}:\n\n{link}\n\nWenn du das nicht angefordert hast, musst du nichts tun: Dein Passwort bleibt, wie es ist.',
-  invitationSubject: 'Eine Einladung zum Chat',
+  invitationSubject: '{sender} lädt dich zum Chat ein',
   invitationText:
-    'Du bist zum Chat eingeladen. Um dein Konto zu erstellen, öffne diesen Link innerhalb von 7 Tagen:\n\n{link}',
+    '{sender} lädt dich zum Chat von {team} ein. Um dein Konto zu erstellen, öffne diesen Link innerhalb von {time}:\n\n{link}\n\nWenn du diese Einladung nicht erwartest, musst du nichts tun.',
+  anOperator: 'Ein Betreiber',
+  oneDay: 'einem Tag',
+  days: '{days} Tagen',
   unsubscribePrompt: 'Mails über verpasste Nachrichten abbestellen?',
   unsubscribeButton: 'Abbestellen',
   unsubscribeDone: 'Du bekommst keine Mails mehr darüber, was du verpasst hast.',
@@ -75,9 +81,12 @@ const fr: MailTexts = {
   passwordSubject: 'Réinitialisez votre mot de passe',
   passwordText:
     'Choisissez un nouveau mot de passe pour {name} dans l’heure :\n\n{link}\n\nSi vous n’avez rien demandé, ne faites rien : votre mot de passe reste le même.',
-  invitationSubject: 'Une invitation à la messagerie',
+  invitationSubject: '{sender} vous invite à la messagerie',
   invitationText:
-    'Vous avez reçu une invitation à la messagerie. Pour créer votre compte, ouvrez ce lien dans les 7 jours :\n\n{link}',
+    '{sender} vous invite à la messagerie de {team}. Pour créer votre compte, ouvrez ce lien dans les {time} :\n\n{link}\n\nSi vous n’attendiez pas cette invitation, ne faites rien.',
+  anOperator: 'Un opérateur',
+  oneDay: '24 heures',
+  days: '{days} jours',
   unsubscribePrompt: 'Se désabonner des e-mails sur les messages manqués ?',
   unsubscribeButton: 'Se désabonner',
   unsubscribeDone: 'Vous ne recevez plus d’e-mails sur ce que vous avez manqué.',
@@ -103,9 +112,12 @@ const es: MailTexts = {
   passwordSubject: 'Restablece tu contraseña del chat',
   passwordText:
     'Elige una contraseña nueva para {name} antes de una hora:\n\n{link}\n\nSi no la has pedido, no hagas nada: tu contraseña sigue igual.',
-  invitationSubject: 'Una invitación al chat',
+  invitationSubject: '{sender} te invita al chat',
   invitationText:
-    'Tienes una invitación al chat. Para crear tu cuenta, abre este enlace en un plazo de 7 días:\n\n{link}',
+    '{sender} te invita al chat de {team}. Para crear tu cuenta, abre este enlace en un plazo de {time}:\n\n{link}\n\nSi no esperas esta invitación, no hagas nada.',
+  anOperator: 'Un operador',
+  oneDay: 'un día',
+  days: '{days} días',
   unsubscribePrompt: '¿Dejar de recibir correos sobre mensajes perdidos?',
   unsubscribeButton: 'Darse de baja',
   unsubscribeDone: 'Ya no recibes correos sobre lo que te has perdido.',
@@ -142,3 +154,6 @@ export const mailTextsFor = (accepted?: string): MailTexts => MAIL_TEXTS[languag
 /** Replaces the placeholders in a text. Placeholders inside the values are not expanded. */
 export const fillPlaceholders = (text: string, values: Readonly<Record<string, string>>): string =>
   text.replaceAll(/\{([a-z]+)\}/g, (braced, name: string) => values[name] ?? braced);
+
+/** Inserts invisible word joiners (U+2060) into a name, so that mail programs do not turn it into a link. */
+export const preventAutolink = (text: string): string => text.replaceAll(/[./@]/g, '$&\u2060');

@@ -10,11 +10,14 @@ import type { QueueMeter } from '../../base/meters.ts';
 import type { MailServer } from '../../chat/state/login-and-mail.ts';
 import type { AccountIndex } from '../../chat/ids.ts';
 import { idOfName } from '../../chat/text/account-ids.ts';
+import { invitationUrl } from '../../chat/text/invitation-link.ts';
+import { VERSION_WITH } from '../../chat/version-table.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { PersonSummary } from '../../chat/views/people-views.ts';
 import { KeyedRateLimiter } from '../http/http-limits.ts';
 import { sign, verifySigned } from '../sso/single-sign-on.ts';
-import { fillPlaceholders, mailTextsFor } from './mail-texts.ts';
+import { invitationEmail, type InvitationFacts } from './invitation-email.ts';
+import { fillPlaceholders, mailTextsFor, preventAutolink } from './mail-texts.ts';
 import { failureOf, type Email, type Mailer, type SendOptions } from './mailer.ts';
 import { PendingResets, type ResetPeers, type ResetRequest } from './pending-resets.ts';
 
@@ -63,22 +66,26 @@ const EMAILS_PER_SECOND = 1 / 1_200;
 const RESET_BURST = 20;
 const RESETS_PER_SECOND = 1 / 60;
 
+/** A link that acts for an account. A ban voids it, also after the ban is lifted. */
+interface AccountTicket {
+  readonly account: AccountIndex;
+  /** How often a ban of the account had been lifted. Nodes of release 0.7 leave it out. */
+  readonly liftedBans?: number | undefined;
+  readonly untilMs: number;
+}
+
 /**
  * Confirms an email address. It is valid only until the password changes, because an attacker with the old
  * password may have requested it.
  */
-interface AddressConfirmationTicket {
-  readonly account: AccountIndex;
+interface AddressConfirmationTicket extends AccountTicket {
   readonly mail: string;
   readonly credentialVersion: number | null;
-  readonly untilMs: number;
 }
 
 /** Allows a password reset. It is valid only until the password changes, so it works only once. */
-interface PasswordResetTicket {
-  readonly account: number;
+interface PasswordResetTicket extends AccountTicket {
   readonly credentialVersion: number;
-  readonly untilMs: number;
 }
 
 interface UnsubscribeTicket {
@@ -103,7 +110,25 @@ const PASSWORD_RETRY_AFTER_MS = [60_000, 120_000, 300_000, 600_000, 600_000, 600
  */
 export type Outcome = 'taken' | 'refused' | 'not-now';
 
-/** An email that is sent at least once: it is retried even if the server may already have it. */
+/** Records the sending of an email where all nodes see it, so that only one of them sends it. */
+export interface SendingRecord {
+  /** Equal for all sendings of the same email. */
+  readonly name: string;
+  /** Runs just before the text is sent. With `unknown`, the cluster has not answered. */
+  claim(): Promise<'claimed' | 'not-needed' | 'unknown'>;
+  /** Records that the server has accepted the email, or gives up the claim because it certainly has not. */
+  finish(step: 'sent' | 'release'): void;
+}
+
+/** An invitation's facts. Only an invitation for one address has a `record`. */
+export interface InvitationToSend extends InvitationFacts {
+  readonly record?: SendingRecord;
+}
+
+/**
+ * Without a `record`, an email is sent at least once: it is retried even if the server may already have it.
+ * With one, it is sent at most once.
+ */
 interface QueuedEmail {
   readonly email: Email;
   /** The pauses before the remaining retries. */
@@ -112,6 +137,7 @@ interface QueuedEmail {
   retryTimer?: NodeJS.Timeout;
   /** Only for a password reset link. The ID of its request in `PendingResets`. */
   readonly reset?: string;
+  readonly record?: SendingRecord | undefined;
 }
 
 /** A character takes up to two bytes. */
@@ -146,6 +172,8 @@ export class AccountMail {
       this.#parts.warn('an email was dropped: too many others are waiting for the mail server', 'lost');
     },
   });
+  /** The names of the unsent emails that have a record. */
+  readonly #recorded = new Set<string>();
   #inFlight = 0;
   #givenUpCount = 0;
 
@@ -177,7 +205,13 @@ export class AccountMail {
     const owner = this.#parts.views.people()?.withMail(mail) ?? null;
     const untilMs = this.#parts.nowMs() + ADDRESS_LINK_TTL_MS;
     const credentialVersion = this.#credentialVersionOf(account.index);
-    const payload: AddressConfirmationTicket = { account: account.index, mail, credentialVersion, untilMs };
+    const validity = { liftedBans: this.#parts.views.people()?.at(account.index)?.liftedBans, untilMs };
+    const payload: AddressConfirmationTicket = {
+      account: account.index,
+      mail,
+      credentialVersion,
+      ...validity,
+    };
     const ticket = sign(key, ADDRESS_PURPOSE, payload);
 
     // If another account has the address, the email says so instead of offering the link.
@@ -192,15 +226,23 @@ export class AccountMail {
     return this.send({ to: mail, subject: texts.addressSubject, text }, requester);
   }
 
-  /** Emails the link of an administrator's invitation. @param languages the browser's `accept-language`. */
-  invite(mail: string, code: string, languages?: string): Sent {
+  /** Emails the link of an invitation. @param languages the browser's `accept-language`. */
+  invite(mail: string, code: string, languages: string | undefined, invitation: InvitationToSend): Sent {
+    // A repeated command must not use up the recipient's rate limit.
+    const { sender, record } = invitation;
+    if (record !== undefined && this.#recorded.has(record.name)) return 'sent';
+
     const keyOrRefusal = this.#checkAndCharge(mail, this.#emailLimits, `invitation ${code}`);
     if (typeof keyOrRefusal === 'string') return keyOrRefusal;
 
-    const texts = mailTextsFor(languages);
-    const link = `${keyOrRefusal.site}/#invitation=${code}`;
-    const text = fillPlaceholders(texts.invitationText, { link });
-    return this.send({ to: mail, subject: texts.invitationSubject, text }, 'invitations');
+    // The pages of release 0.7 and earlier read only a link with nothing but the code.
+    const { rules = 0, teamName = '' } = this.#parts.views.people() ?? {};
+    const details =
+      rules < VERSION_WITH.teamInvitations ? { mail: '', by: '' } : { mail, by: sender?.name ?? '' };
+    const link = invitationUrl(keyOrRefusal.site, { code, ...details });
+
+    const email = invitationEmail(mail, { ...invitation, link, teamName }, languages);
+    return this.#queue({ email, retryAfterMs: RETRY_AFTER_MS, record }, 'invitations') ? 'sent' : 'too-many';
   }
 
   /**
@@ -252,7 +294,12 @@ export class AccountMail {
     const texts = mailTextsFor(languages);
     const { account, credentialVersion } = credential;
     const untilMs = this.#parts.nowMs() + PASSWORD_LINK_TTL_MS;
-    const payload: PasswordResetTicket = { account, credentialVersion, untilMs };
+    const payload: PasswordResetTicket = {
+      account,
+      credentialVersion,
+      liftedBans: owner.liftedBans,
+      untilMs,
+    };
     const ticket = sign(key, PASSWORD_PURPOSE, payload);
 
     // `%7C` is an escaped `|`. Mail programs on Android end a link at an unescaped one.
@@ -265,10 +312,11 @@ export class AccountMail {
   /** Returns the account and address of a confirmation link; null if the link is invalid or expired. */
   verifyAddressTicket(ticket: string): { readonly account: AccountIndex; readonly mail: string } | null {
     const payload = this.#verify(ADDRESS_PURPOSE, ticket) as AddressConfirmationTicket | null;
-    if (payload === null) return null;
+    if (payload === null || this.#isFromBeforeLiftedBan(payload)) return null;
 
+    const isActive = this.#parts.views.people()?.at(payload.account)?.ban === null;
     const isPasswordUnchanged = payload.credentialVersion === this.#credentialVersionOf(payload.account);
-    return isPasswordUnchanged ? payload : null;
+    return isActive && isPasswordUnchanged ? payload : null;
   }
 
   /**
@@ -276,9 +324,15 @@ export class AccountMail {
    * one. A signed ticket always contains a dot.
    */
   verifyResetTicket(ticket: string): Pick<PasswordResetTicket, 'account' | 'credentialVersion'> | null {
-    return ticket.includes('.')
-      ? (this.#verify(PASSWORD_PURPOSE, ticket) as PasswordResetTicket | null)
-      : null;
+    if (!ticket.includes('.')) return null;
+
+    // During a ban the ticket passes, so that the rules can refuse it with the ban's reason.
+    const payload = this.#verify(PASSWORD_PURPOSE, ticket) as PasswordResetTicket | null;
+    return payload === null || this.#isFromBeforeLiftedBan(payload) ? null : payload;
+  }
+
+  #isFromBeforeLiftedBan({ account, liftedBans = Infinity }: AccountTicket): boolean {
+    return liftedBans < (this.#parts.views.people()?.at(account)?.liftedBans ?? 0);
   }
 
   /** Returns the account's URL for unsubscribing from reminders of missed messages. */
@@ -306,6 +360,7 @@ export class AccountMail {
     const queued = { ...request, email: { id: randomUUID(), ...request.email } };
     if (!this.#unsent.add(queued, { owner: requester }, bytesOf(queued.email))) return false;
 
+    if (queued.record !== undefined) this.#recorded.add(queued.record.name);
     this.#enqueueAttempt(queued);
     return true;
   }
@@ -358,6 +413,7 @@ export class AccountMail {
     this.#unsent.delete(queued);
     clearTimeout(queued.retryTimer);
     if (queued.reset !== undefined) this.resets.forget(queued.reset);
+    if (queued.record !== undefined) this.#recorded.delete(queued.record.name);
   }
 
   #scheduleRetry(queued: QueuedEmail, delayMs: number): void {
@@ -366,14 +422,15 @@ export class AccountMail {
   }
 
   /** Makes one delivery attempt. @returns the delay before a retry; null if there will be none. */
-  async #attempt({ email, retryAfterMs, reset }: QueuedEmail): Promise<number | null> {
+  async #attempt({ email, retryAfterMs, reset, record }: QueuedEmail): Promise<number | null> {
     const server = this.#parts.server();
     // A reset is no longer pending here once another node has reported it as finished.
     const isSentElsewhere = reset !== undefined && !this.resets.has(reset);
     if (server === null || isSentElsewhere) return null;
 
     try {
-      await this.#parts.mailer.send(server, email);
+      if (record === undefined) await this.#parts.mailer.send(server, email);
+      else await this.#sendAtMostOnce(server, email, record);
       if (reset !== undefined) this.resets.finish(reset);
       return null;
     } catch (error) {
@@ -390,6 +447,24 @@ export class AccountMail {
         retryDelayMs === null ? 'lost' : 'waits',
       );
       return retryDelayMs;
+    }
+  }
+
+  /** Makes one attempt to send an email with a record. Throws only if the email has certainly not left. */
+  async #sendAtMostOnce(server: MailServer, email: Email, record: SendingRecord): Promise<void> {
+    let answer: Awaited<ReturnType<SendingRecord['claim']>> | undefined;
+    const claim = async (): Promise<boolean> => (answer = await record.claim()) === 'claimed';
+
+    try {
+      await this.#parts.mailer.send(server, email, { claim });
+      record.finish('sent');
+    } catch (error) {
+      if (answer === 'not-needed') return;
+      if (failureOf(error as Error) === 'in-doubt')
+        return this.#parts.warn(`an email may not have been sent: ${describeFailure(server, error)}`, 'lost');
+
+      record.finish('release');
+      throw error;
     }
   }
 
@@ -438,9 +513,6 @@ const REMINDER_FAILURES = {
 
 const describeFailure = ({ server }: MailServer, error: unknown): string =>
   `${new URL(server).host} reported: ${(error as Error).message}`;
-
-/** Inserts invisible word joiners (U+2060) into a name, so that mail programs do not turn it into a link. */
-export const preventAutolink = (text: string): string => text.replaceAll(/[./@]/g, '$&\u2060');
 
 /** Single sign-on users have no password, and a new password would not help a banned user. */
 const mayHavePassword = ({ ssoIdentity, ban }: PersonSummary): boolean => ssoIdentity === '' && ban === null;

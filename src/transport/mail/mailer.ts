@@ -47,19 +47,22 @@ export const CHECK_MS = 25_000;
 export class Mailer {
   readonly #ca: string | undefined;
   readonly #site: () => string | null;
+  readonly #teamName: () => string;
 
   /**
    * @param ca the authority of the server's certificate, in tests.
    * @param site this node's `publicUrl`.
+   * @param teamName the team's name, or an empty text. Every email has it as its sender and in its subject.
    */
-  constructor(ca?: string, site: () => string | null = () => null) {
+  constructor(ca?: string, site: () => string | null = () => null, teamName: () => string = () => '') {
     this.#ca = ca;
     this.#site = site;
+    this.#teamName = teamName;
   }
 
   /** Resolves when the server has accepted the email. `failureOf` classifies the error. */
   async send(server: MailServer, email: Email, { claim, withinMs }: SendOptions = {}): Promise<void> {
-    const message = await compose(server.from, email);
+    const message = await compose(server.from, this.#teamName(), email);
 
     // `failureOf` needs to know whether an error came after the text had left.
     let isTransmitted = false;
@@ -201,7 +204,9 @@ function greetingName(site: string | null, from: string): string {
   return host.includes('.') && isIP(host) === 0 ? host : domainOf(from);
 }
 
-async function compose(from: string, { to, subject, text, id, unsubscribeUrl }: Email): Promise<Buffer> {
+/** The library quotes or encodes the sender's name and the subject, so neither can add a header. */
+async function compose(from: string, teamName: string, email: Email): Promise<Buffer> {
+  const { to, subject, text, id, unsubscribeUrl } = email;
   const { default: Composer } = await import('nodemailer/lib/mail-composer');
 
   const headers = {
@@ -215,10 +220,10 @@ async function compose(from: string, { to, subject, text, id, unsubscribeUrl }: 
   };
 
   return new Composer({
-    from: { name: 'Conclave', address: from },
+    from: { name: teamName || 'Conclave', address: from },
     to: { name: '', address: to },
     ...(id !== undefined && { messageId: `<${id}@${domainOf(from)}>` }),
-    subject,
+    subject: teamName === '' ? subject : `[${teamName}] ${subject}`,
     text,
     headers,
     disableFileAccess: true,

@@ -6,7 +6,7 @@ import { MAX_PER_KEY } from '../../chat/text/look-alikes.ts';
 import type { Named } from '../../chat/text/names.ts';
 import { isUnclear, lookAlikes, looksOf } from '../../chat/text/unclear-names.ts';
 import type { PeopleViews } from '../../chat/views/people-views.ts';
-import { preventAutolink } from './mail.ts';
+import { preventAutolink } from './mail-texts.ts';
 
 const ACCOUNTS_PER_STEP = 64;
 /** The work of finding the keys of one account's names, in the units of `base/work.ts`. */

@@ -1,33 +1,34 @@
-import { oneLine } from '../../chat/protocol/replies.ts';
+import { VALID_DAYS } from '../../chat/commands/invitation.ts';
+import { conversationReply, oneLine } from '../../chat/protocol/replies.ts';
 import type { Request } from '../../chat/protocol/requests.ts';
 import { asciiAddress, isMailAddress } from '../../chat/text/mail-addresses.ts';
 import { refused } from '../../chat/state/result.ts';
 import { refusalText } from '../../chat/text/refusals.ts';
+import type { PersonSummary } from '../../chat/views/people-views.ts';
+import { emailInvitees, inviteesOf } from '../mail/team-invitations.ts';
 import type { Connection, PendingRequest, Steps } from './connection.ts';
 import type { PipeContext } from './pipe-context.ts';
 import type { PipeService } from './pipe-service.ts';
 import { invitationKeyOf } from './secret-hashes.ts';
 
+type AdminRequest = Extract<Request, { readonly kind: 'administer' }>;
+
 /**
- * Submits an administrator's action, and then sends its email, if it has one. An invitation is emailed if its
- * note is an email address. A retry sends the email again, because the first node may have died before that.
+ * Submits an administrator's action, and then sends its emails, if it has any. A single invitation is emailed
+ * if its note is an email address. A retry sends an email again, because the first node may have died before
+ * that. Only the emails of `invite-team` are recorded in the log, and so are never sent twice.
  */
 export function* administer(
-  { context, runner }: PipeService,
+  { context, runner, nodeCommands }: PipeService,
   pending: PendingRequest,
-  { action: typed }: Extract<Request, { readonly kind: 'administer' }>,
+  { action: typed }: AdminRequest,
 ): Steps {
-  // An invitation's secret code enters the log only as a hash. The zeros are placeholders, because the state
-  // machine decides how often and how long an administrator's invitation can be used.
-  const action =
-    typed.kind === 'invite'
-      ? { kind: typed.kind, key: invitationKeyOf(typed.code), uses: 0, forMs: 0, note: typed.note }
-      : typed;
-  const result = yield* runner.submitAndWait(pending, { kind: 'administer', action });
+  const result = yield* runner.submitAndWait(pending, { kind: 'administer', action: forLog(typed) });
 
   // The retry of a command gets the stored result even if the account is no administrator any more. So the
   // result alone does not show that an email may be sent now.
-  if (result.kind !== 'done' || !isAdministrator(context, pending.connection)) return result;
+  const sender = administratorOf(context, pending.connection);
+  if (result.kind !== 'done' || sender === null) return result;
 
   const { accountMail, views } = context;
   const { addressKey, listener } = pending.connection;
@@ -40,8 +41,17 @@ export function* administer(
     if (outcome === 'too-many') return oneLine('full', `[${refusalText('too-many-links')}]`);
   }
 
+  const facts = { sender, days: VALID_DAYS };
+  const people = views.people();
+  if (typed.kind === 'invite-team' && people !== null) {
+    const services = { accountMail, submit: nodeCommands.submit.bind(nodeCommands) };
+    const reports = emailInvitees(people, services, { ...typed, ...facts, languages: listener.languages });
+    const before = reports.map(({ mail, outcome, code }) => `${mail}|${outcome}|${code}`);
+    return { ...conversationReply(result), before };
+  }
+
   if (typed.kind === 'invite' && isMailAddress(asciiAddress(typed.note))) {
-    const outcome = accountMail?.invite(asciiAddress(typed.note), typed.code, listener.languages);
+    const outcome = accountMail?.invite(asciiAddress(typed.note), typed.code, listener.languages, facts);
     // The result's `action` selects the text of the reply.
     if (outcome === 'sent') return { ...result, action: 'admin-invite-emailed' };
   }
@@ -49,11 +59,23 @@ export function* administer(
   return result;
 }
 
-/** Whether the connection is logged in as an administrator. A login by app password never has that role. */
-function isAdministrator({ views, node }: PipeContext, { number }: Connection): boolean {
+/** Returns the action as the log stores it. Secret codes enter the log only as a hash. */
+function forLog(typed: AdminRequest['action']) {
+  if (typed.kind === 'invite-team')
+    return { kind: typed.kind, invitees: inviteesOf(typed.seed, typed.addresses) };
+  if (typed.kind !== 'invite') return typed;
+
+  // The zeros are placeholders, because the state machine decides how often and how long an administrator's
+  // invitation can be used.
+  return { kind: typed.kind, key: invitationKeyOf(typed.code), uses: 0, forMs: 0, note: typed.note };
+}
+
+/** The administrator as whom the connection is logged in, or null. An app password never has that role. */
+function administratorOf({ views, node }: PipeContext, { number }: Connection): PersonSummary | null {
   const login = views.connection(node, number);
-  if (login === undefined || login.account === null) return false;
+  if (login === undefined || login.account === null) return null;
 
   const usesAppPassword = login.app !== '';
-  return !usesAppPassword && views.people()?.at(login.account.index)?.isAdministrator === true;
+  const person = views.people()?.at(login.account.index);
+  return !usesAppPassword && person?.isAdministrator === true ? person : null;
 }

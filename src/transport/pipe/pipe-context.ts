@@ -11,6 +11,7 @@ import type { NodeId, OrderedLog } from '../../base/ordered-log.ts';
 import type { FileService } from './files.ts';
 import type { Reporter } from './rate-limits.ts';
 import type { ReachableNode } from './redirect.ts';
+import type { AccountMail } from '../mail/mail.ts';
 
 /** The service's clock. It is injected, so that a simulator can supply its own. */
 export interface PipeClock {
@@ -49,7 +50,7 @@ interface AccountMailService {
     languages?: string,
   ): 'sent' | 'off' | 'too-many';
   requestPasswordReset(mail: string, addressKey: string, languages?: string): 'sent' | 'off' | 'too-many';
-  invite(mail: string, code: string, languages?: string): 'sent' | 'off' | 'too-many';
+  invite: AccountMail['invite'];
   /** Verifies the signed token in a password reset link. Null if it is invalid. */
   verifyResetTicket(ticket: string): { readonly account: number; readonly credentialVersion: number } | null;
 }

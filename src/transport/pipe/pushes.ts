@@ -509,9 +509,9 @@ const isListening = ({ watchesPeople, isDevice, feed }: Connection): boolean =>
   watchesPeople || (isDevice && feed !== null);
 
 /**
- * Yields the notices for a device of this account. In `changes`, `history` means that the history limits or
- * the version of the rules have changed, and `everything` that the details are unknown. `CHANGED_NOTICE`
- * tells the device to fetch its list of conversations again.
+ * Yields the notices for a device of this account. In `changes`, `history` means that the history limits,
+ * the version of the rules or the team's name have changed, and `everything` that the details are unknown.
+ * `CHANGED_NOTICE` tells the device to fetch its list of conversations again.
  */
 function* noticesFor(account: AccountIndex, changes: ChangeSet, views: ConversationViews): Generator<string> {
   if (changes.history) yield historyNotice(views.limits);

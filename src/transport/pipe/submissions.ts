@@ -188,6 +188,7 @@ export type ExternalCommand = Extract<
       | 'delete-before'
       | 'rest'
       | 'set-mail'
+      | 'invitation-email'
       | 'mailed';
   }
 >;

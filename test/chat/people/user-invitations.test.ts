@@ -75,7 +75,9 @@ it("users' invitations never push operators' entries out of the audit log", () =
   const before = chat.machine.people()?.auditLog;
   invite('a');
   register('a', 'ben');
-  expect(chat.machine.people()?.auditLog).toEqual(before);
+
+  // Sign-ups are audited, within a limit of their own.
+  expect(chat.machine.people()?.auditLog.filter((it) => it.isSignUp !== true)).toEqual(before);
   expect(chat.machine.people()?.byName('ben')?.inviter).toBe('ann');
 });
 

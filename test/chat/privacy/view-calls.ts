@@ -45,6 +45,7 @@ const CONVERSATION_CALLS: Calls<ConversationViews> = {
   isInvitedTo: (views, { account, indexes }) => indexes.map((index) => views.isInvitedTo(account, index)),
   read: { exempt: 'It returns the result of other methods.' },
   rules: 'getter',
+  teamName: 'getter',
   limits: 'getter',
   activityBacklog: 'getter',
   indexActivity: { exempt: 'It returns nothing.' },

@@ -46,6 +46,7 @@ import { sessionBugs } from './sessions.ts';
 import { snapshotBugs } from './snapshots.ts';
 import { snapshotFileBugs } from './snapshots-on-disk.ts';
 import { threadRoomAndProfileBugs } from './threads-rooms-and-profiles.ts';
+import { teamBugs } from './team.ts';
 import { transferBugs } from './transfer.ts';
 import { uploadBugs } from './uploads.ts';
 import { versionBugs } from './versions.ts';
@@ -94,6 +95,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...accountBugs,
   ...loginBugs,
   ...administratorBugs,
+  ...teamBugs,
   ...integrationBugs,
   ...pipeBugs,
   ...clientBugs,

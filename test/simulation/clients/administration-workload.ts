@@ -68,6 +68,8 @@ function action(stream: Stream, state: ReferenceState, name: string): string {
   if (roll < 0.2) return `ban|${where((it) => hasInvited(room, it) || it.index === room?.owner)}|left`;
   if (roll < 0.5) return `unban|${where(isBanned)}`;
   if (roll < 0.8) return `owner|${name}|${where((it) => isMember(room, it) && !it.isAdministrator)}`;
+  if (state.conversations?.hasVersion8 === true && roll < 0.87)
+    return `invite-team|${stream.pick(USER_CODES)}|new@example.com,${wildAccount(stream)}@example.com`;
   return stream.pick([
     `invite|${stream.pick(USER_CODES)}`,
     `revoke|${stream.between(1, 4)}`,

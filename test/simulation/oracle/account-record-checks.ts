@@ -4,7 +4,8 @@ import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { BrokenInvariant } from '../invariants/invariant.ts';
 
 /** Commands that can change what is checked here. */
-const CHECKED = /^(files?|post|answer|picture|activity-read|mute|follow|invitation|register|delete|operate)$/;
+const CHECKED =
+  /^(files?|post|answer|picture|activity-read|mute|follow|invitation|administer|register|delete|operate)$/;
 
 /**
  * Checks the records of accounts that the reference model leaves to the machine: pictures, marks in
@@ -54,6 +55,13 @@ export class AccountRecordChecks {
       throw new BrokenInvariant(
         'Nothing Outlives Its Account',
         `invitation ${orphan.number} is of a deleted account`,
+      );
+
+    const invited = people.invitations.flatMap(({ mail }) => mail?.toLowerCase() ?? []);
+    if (new Set(invited).size < invited.length)
+      throw new BrokenInvariant(
+        'An Address Has One Invitation',
+        `there are invitations for ${invited.join()}`,
       );
   }
 }

@@ -25,6 +25,7 @@ export function administratorRefusal(
 ): ChatResult | null {
   if (!sender.isAdministrator) return refused('not-an-administrator', '');
   if (app !== '') return refused('only-logs-in', app);
+  if (action.kind === 'invite-team') return null;
   if (action.kind === 'invite' || action.kind === 'revoke' || action.kind === 'unhook') return null;
   if (action.kind === 'owner') {
     const owner = state.accounts.get(conversations.roomCalled(action.room)?.owner ?? 0);

@@ -440,7 +440,8 @@ export class ReferenceChat {
         if (machineResult.kind !== 'done' && sender.isAdministrator) return machineResult;
         const app = (clientOf(state, here) ?? here)?.app ?? '';
         const refusal = administratorRefusal(state, conversations, sender, app, action);
-        if (refusal !== null || action.kind === 'password-link') return refusal ?? machineResult;
+        if (refusal !== null) return refusal;
+        if (action.kind === 'password-link' || action.kind === 'invite-team') return machineResult;
         const operation = { kind: 'operate', operator: sender.name, command: action } as const;
         const success = { kind: 'ordered', subject: '', count: 0 } as const;
         const result = applyOperatorCommand(state, conversations, operation, success, 'administrator');

@@ -43,6 +43,20 @@ test('delivers an email over TLS, with login and unsubscribe headers', async () 
   expect(mail?.headers.get('auto-submitted')).toBe('auto-generated');
 });
 
+test("has the team's name as the sender and in the subject, where no name can add a header", async () => {
+  const server = await serverWith(null);
+  for (const name of ['Acme, "Inc" <x@example.org>', 'Acme\r\nBcc: x@example.org'])
+    await new Mailer(server.ca, undefined, () => name).send(settingsWithoutLogin(server), {
+      ...email,
+      subject: 'Hello',
+    });
+
+  const [quoted, broken] = server.mails;
+  expect(quoted?.headers.get('from')).toBe('"Acme, \\"Inc\\" <x@example.org>" <chat@example.com>');
+  expect(broken?.headers.get('subject')).toMatch(/^\[Acme +Bcc: x@example.org\] Hello$/);
+  expect([broken?.to, broken?.headers.has('bcc')]).toEqual([[email.to], false]);
+});
+
 test('delivers to a server that needs no password', async () => {
   const server = await serverWith();
   await new Mailer(server.ca).send({ server: server.address, from, user: '', password: '' }, email);

@@ -1,7 +1,7 @@
 import type { OperatorCommand } from '../../../src/chat/operator/index.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { RULES, type Rules } from '../../../src/chat/versions.ts';
-import { AccountMail, type Email } from '../../../src/transport/mail/mail.ts';
+import { AccountMail, type Email, type MailParts } from '../../../src/transport/mail/mail.ts';
 import { PipeHarness } from './pipe-harness.ts';
 
 export const APP_PASSWORD = 'a-code-that-nobody-can-guess';
@@ -14,21 +14,11 @@ export const SITE = 'https://chat.example.com';
 export class AdministeredChat {
   readonly harness: PipeHarness;
   readonly emails: Email[] = [];
+  readonly accountMail: AccountMail;
   readonly #connections = new Map<string, ReturnType<PipeHarness['connect']>>();
 
   constructor(names: readonly string[], rules: readonly Rules[] = RULES) {
-    const views = () => this.harness.cluster.machine;
-    const accountMail = new AccountMail({
-      views: { people: () => views().people(), credentialById: (id) => views().credentialById(id) },
-      server: () => views().people()?.mailServer ?? null,
-      key: () => 'a key of all nodes',
-      site: () => SITE,
-      mailer: { send: async (_server, email) => void this.emails.push(email) },
-      nowMs: () => 1.7e12,
-      warn: (why) => {
-        throw new Error(why);
-      },
-    });
+    this.accountMail = this.newAccountMail();
 
     const sso = {
       verifyLoginTicket: (name: string) => ({
@@ -39,9 +29,31 @@ export class AdministeredChat {
       }),
     };
 
-    const extras = { accountMail, sso };
+    const extras = { accountMail: this.accountMail, sso };
     this.harness = new PipeHarness({ freeGuesses: Infinity }, {}, rules, undefined, undefined, extras);
     for (const name of names) this.open(name, `1|${name}|secret`);
+  }
+
+  /** The email service of one node. By default, its mail server accepts everything into `emails`. */
+  newAccountMail(parts: Partial<MailParts> = {}): AccountMail {
+    const views = () => this.harness.cluster.machine;
+    return new AccountMail({
+      views: { people: () => views().people(), credentialById: (id) => views().credentialById(id) },
+      server: () => views().people()?.mailServer ?? null,
+      key: () => 'a key of all nodes',
+      site: () => SITE,
+      mailer: {
+        send: async (_server, email, options) => {
+          if (options?.claim !== undefined && !(await options.claim())) throw new Error('canceled before sending');
+          this.emails.push(email);
+        },
+      },
+      nowMs: () => 1.7e12,
+      warn: (why) => {
+        throw new Error(why);
+      },
+      ...parts,
+    });
   }
 
   /** Gives the user a new connection, and returns the reply to its first line. */

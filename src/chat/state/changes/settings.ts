@@ -7,7 +7,8 @@ import { NO_MESSAGE } from '../../ids.ts';
 import type { ChatState } from '../chat-state.ts';
 import type { ConversationLimits } from '../conversation.ts';
 import type { ChatLimits } from '../records.ts';
-import type { Hook, HookRoom, Setting, Subscription } from '../settings-and-hooks.ts';
+import { SHARED, type Hook, type HookRoom, type Setting, type Subscription } from '../settings-and-hooks.ts';
+import { TEAM_NAME } from '../team-name.ts';
 import { VERSION_WITH } from '../../version-table.ts';
 
 /**
@@ -49,12 +50,19 @@ export function setLimits(state: ChatState, { limits }: { limits: ChatLimits }):
   state.limits = limits;
 }
 
-export function setSetting({ settings }: ChatState, { setting }: { setting: Setting }): void {
-  settings.set(setting);
+export function setSetting(state: ChatState, { setting }: { setting: Setting }): void {
+  state.settings.set(setting);
+  reportIfTeamName(state, setting.name);
 }
 
-export function dropSetting({ settings }: ChatState, { name }: { name: string }): void {
-  settings.delete(name);
+export function dropSetting(state: ChatState, { name }: { name: string }): void {
+  state.settings.delete(name);
+  reportIfTeamName(state, name);
+}
+
+/** Devices are sent the team's name along with the history limits and the version of the rules. */
+function reportIfTeamName({ rules, pendingChanges }: ChatState, setting: string): void {
+  if (setting === SHARED + TEAM_NAME && rules >= VERSION_WITH.teamName) pendingChanges.historyLimits();
 }
 
 export function setHook({ hooks }: ChatState, { hook }: { hook: Hook }): void {

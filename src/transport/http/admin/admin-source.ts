@@ -15,6 +15,7 @@ import type { ConversationViews } from '../../../chat/views/conversation-views.t
 import type { OperatorCommand } from '../../../chat/operator/index.ts';
 import type { PeopleViews } from '../../../chat/views/people-views.ts';
 import type { ImportSource } from './import-routes.ts';
+import type { InvitationServices } from '../../mail/team-invitations.ts';
 
 /** What the admin routes need from the node. `node/route-sources.ts` implements it. */
 export interface AdminSource {
@@ -91,6 +92,8 @@ export interface PeopleSource {
   pages?(): readonly string[];
   /** Sends an email. Returns `off` if the cluster has no mail server, and `too-many` if its queue is full. */
   mail?(to: string, subject: string, text: string): 'sent' | 'off' | 'too-many';
+  /** For the emails of invitations that each have one address. */
+  readonly invitationServices?: InvitationServices;
   /** Returns the name of the operator key that has the same name as this account, if there is one. */
   operatorKeyOf?(account: string): string | undefined;
   /** Submits an operator command to the cluster, in the name of `operator`. Calls back once. */

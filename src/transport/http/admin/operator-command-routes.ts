@@ -122,11 +122,13 @@ class CommandCall {
     const keyAdvice = operatorKey === undefined ? '' : revokeKeyAdvice(operatorKey);
     const message = formatReply(details as never, args) + keyAdvice;
 
-    // Only invitations have recipients (in `to`). For other commands no email is sent. Without the URL of a
-    // chat page to link to, the email has the same text as the response.
+    // Only invitations have recipients (in `to`). For other commands no email is sent.
     const { page } = details;
-    const emailText = page === null ? message : invitationTo(`${page}/#invitation=${secret}`, args);
-    const emailReport = this.#requests.emailInvitation(args, emailText);
+    const emailReport = this.#requests.emailInvitation(
+      args,
+      page === null ? null : `${page}/#invitation=${secret}`,
+      message,
+    );
 
     return done(message + emailReport, {
       ...(secretKind !== undefined && { secret }),
@@ -159,9 +161,6 @@ class CommandCall {
   }
 }
 
-const invitationTo = (address: string, { days }: { readonly days: number }): string =>
-  `You are invited to the chat. To create your account, open this within ${days === 1 ? 'a day' : `${days} days`}:\n\n${address}`;
-
 const revokeKeyAdvice = (key: string): string =>
   `\nThe operator key ${key} still works. If it is this user's, run on a machine of the cluster: npx --no conclave keys revoke ${key}`;
 
@@ -183,7 +182,7 @@ async function hashSecret(secret: string, kind: DeclaredOperatorCommand['secret'
 }
 
 /** Builds the schema of a request body from an operator command's declared parameters. */
-const bodySchema = (parameters: Readonly<Record<string, Parameter<unknown>>>): z.ZodType =>
+export const bodySchema = (parameters: Readonly<Record<string, Parameter<unknown>>>): z.ZodType =>
   z.strictObject(
     Object.fromEntries(Object.entries(parameters).map(([name, spec]) => [name, parameterSchema(spec)])),
   );

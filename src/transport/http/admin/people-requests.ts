@@ -13,6 +13,7 @@ import type { DeclaredOperatorCommand } from '../../../chat/operator/operator-co
 import { addressesIn } from '../../../chat/text/mail-addresses.ts';
 import type { ChatResult } from '../../../chat/state/result.ts';
 import type { PeopleViews, WebhookSummary } from '../../../chat/views/people-views.ts';
+import { invitationEmail } from '../../mail/invitation-email.ts';
 import { ADMIN_TIMEOUT_MS, outcomeWithin, withKeepAlive } from '../timeouts.ts';
 import { badRequest } from './admin-bodies.ts';
 import { NO_MAJORITY, OUTCOME_UNKNOWN, refusalOf, send, type AdminReply } from './admin-replies.ts';
@@ -111,14 +112,26 @@ export class PeopleRequests {
     return this.#source.views()?.webhooksBy(name) ?? [];
   }
 
-  /** Emails an invitation to the addresses in `to`. @returns text to append to the operator's message. */
-  emailInvitation({ to = '' }: { readonly to?: string }, invitation: string): string {
+  /**
+   * Emails an invitation to the addresses in `to`. Without a `link` to a chat page, the email's text is the
+   * operator's `message`.
+   * @returns text to append to that message.
+   */
+  emailInvitation(
+    { to = '', days }: { readonly to?: string; readonly days: number },
+    link: string | null,
+    message: string,
+  ): string {
     const addresses = addressesIn(to);
     if (addresses.length === 0) return '';
 
-    const outcomes = addresses.map(
-      (address) => this.#source.mail?.(address, 'An invitation to the chat', invitation) ?? 'off',
-    );
+    const teamName = this.#source.views()?.teamName ?? '';
+    const { subject, text } =
+      link === null
+        ? { subject: 'An invitation to the chat', text: message }
+        : invitationEmail(to, { sender: null, days, link, teamName });
+
+    const outcomes = addresses.map((address) => this.#source.mail?.(address, subject, text) ?? 'off');
     if (outcomes.includes('off'))
       return '\nIt was not emailed, because no mail server is configured. Set one with npx --no conclave email setup.';
 

@@ -7,6 +7,7 @@
 import type { FastifyInstance } from 'fastify';
 import { z } from 'zod';
 import { runView } from '../../../base/run-view.ts';
+import { emailStatusOf } from '../../../chat/rules/team-invitations.ts';
 import { NEWEST, VERSION_WITH } from '../../../chat/version-table.ts';
 import { shownAuditEntry } from '../../../chat/views/audit-entries.ts';
 import { badRequest } from './admin-bodies.ts';
@@ -17,6 +18,7 @@ import { addOperatorCommandRoutes } from './operator-command-routes.ts';
 import { PeopleRequests, done, type PeopleDone } from './people-requests.ts';
 import { bodyOf } from './json-stream.ts';
 import { ExportPages, exportPage, streamPage, toApiUser, type ExportPage } from './person-export.ts';
+import { addTeamInvitationRoute } from './team-invitation-route.ts';
 
 /** The most accounts or conversations scanned for one page. A search with few matches takes several pages. */
 const MAX_SCANNED = 20_000;
@@ -34,6 +36,8 @@ export function addPeopleRoutes(
 ): void {
   const requests = new PeopleRequests(source, admin);
   addOperatorCommandRoutes(app, requests, source);
+  if ((source.newestRules ?? NEWEST) >= VERSION_WITH.teamInvitations)
+    addTeamInvitationRoute(app, requests, source);
   addShortReads(app, requests);
   addListRoutes(app, requests);
   addAccountReads(app, requests, source);
@@ -47,7 +51,12 @@ function addShortReads(app: FastifyInstance, requests: PeopleRequests): void {
   );
   app.get('/invitations', admits('operators'), (_request, reply) =>
     requests.handleRead(reply, ({ invitations }) => ({
-      invitations: invitations.map(({ number, uses, note }) => ({ number, uses, note })),
+      invitations: invitations.map((it) => ({
+        number: it.number,
+        uses: it.uses,
+        note: it.note,
+        email: emailStatusOf(it),
+      })),
     })),
   );
   app.get('/webhooks', admits('operators'), (_request, reply) =>

@@ -1,6 +1,7 @@
 import type { FastifyInstance } from 'fastify';
 import { z } from 'zod';
 import { MAX_SHARED } from '../../../chat/state/settings-and-hooks.ts';
+import { TEAM_NAME } from '../../../chat/state/team-name.ts';
 import { visibleText } from '../../../chat/text/visible-text.ts';
 import {
   nodeInSettingName,
@@ -23,6 +24,11 @@ const UPGRADE_NEEDED: AdminReply = {
   message: `The nodes still take these settings from their files. Once all nodes support version ${VERSION_WITH.sharedSettings} of the chat rules, run npx --no conclave upgrade.`,
 };
 
+const TEAM_NAME_NEEDS_UPGRADE: AdminReply = {
+  code: 'refused',
+  message: `${TEAM_NAME} needs version ${VERSION_WITH.teamName} of the chat rules. Once all nodes support it, run npx --no conclave upgrade.`,
+};
+
 /**
  * Adds `POST /settings`, which atomically changes shared settings (those stored in the log for all nodes). A
  * value of null resets one. No shared setting restricts requests with an operator key, so an operator can
@@ -36,6 +42,10 @@ export function addSettingsRoute(app: FastifyInstance, source: AdminSource): voi
     const changes = Object.entries(SettingsBody.safeParse(request.body).data ?? {});
     const error = errorIn(changes, nodes);
     if (error !== null) return send(reply, { code: 'bad-request', message: visibleText(error) });
+
+    const namesTeam = changes.some(([name]) => name === TEAM_NAME);
+    if (namesTeam && (source.people.views()?.rules ?? 0) < VERSION_WITH.teamName)
+      return send(reply, TEAM_NAME_NEEDS_UPGRADE);
 
     source.logRequest(request.operator, `${request.method} ${request.url}`);
     const values = changes.map(([name, value]) => ({

@@ -4,16 +4,18 @@
  */
 
 import { useEffect, useState } from 'preact/hooks';
+import { readInvitationLink } from '../../../chat/text/invitation-link.ts';
 import { nameFault } from '../../../chat/text/visible-text.ts';
 import { say } from '../i18n/say.ts';
 import { conversationAddress } from '../model/conversation.ts';
 import { nextAccountName, deriveAccountName } from '../model/names.ts';
 import { useHasLastedLong } from '../navigation/connection-banner.tsx';
 import type { SignInOutcome } from '../session/chat-session.ts';
-import { pageSetting, resetLink, hasSsoTicket } from '../session/page-parameters.ts';
+import { fetchPageSetting, pageSetting, resetLink, hasSsoTicket } from '../session/page-parameters.ts';
 import { completeSsoLogin } from '../session/sso-login.ts';
 import { useStore } from '../session/store.ts';
 import type { Tab } from '../session/tab.ts';
+import { confirmAddress } from './address-reminder.tsx';
 
 /**
  * The form that the card shows.
@@ -34,6 +36,8 @@ interface Typed {
   readonly name: string;
   /** The account name, in an extra field if none can be derived from `name`, or if that one is taken. */
   readonly account: string;
+  /** The email address of a new account; it may stay empty. */
+  readonly mail: string;
   readonly password: string;
   readonly newPassword: string;
 }
@@ -44,6 +48,10 @@ export interface SignInState {
   readonly registration: Registration;
   /** The account whose password reset link was opened, if any. */
   readonly resetName: string | undefined;
+  /** The account name that the invitation's link gives as its sender; empty if there is none. */
+  readonly invitedBy: string;
+  /** Whether the form asks for the new account's email address. */
+  readonly asksForMail: boolean;
 
   readonly typed: Typed;
   readonly type: (change: Partial<Typed>) => void;
@@ -65,10 +73,12 @@ export interface SignInState {
 export function useSignIn(tab: Tab): SignInState {
   const { session, lastAccountName, signedInTab } = tab;
   const reset = useStore(resetLink);
+  const [link] = useState(() => readInvitationLink(location.hash));
   const [typed, setTyped] = useState<Typed>(() => ({
-    invitation: invitationFromUrl(),
+    invitation: link?.code ?? '',
     name: reset?.name ?? lastAccountName ?? '',
     account: '',
+    mail: link?.mail ?? '',
     password: '',
     newPassword: '',
   }));
@@ -78,9 +88,11 @@ export function useSignIn(tab: Tab): SignInState {
   const isSlow = useHasLastedLong(isBusy);
   const [problem, setProblem] = useState('');
 
-  const [registration, setRegistration] = useState(registrationFromPage);
+  const [registration, setRegistration] = useState(() => asRegistration(pageSetting('registration')));
   useEffect(() => {
-    if (registration !== 'open') void fetchRegistration().then(setRegistration);
+    // The browser may be showing a cached page.
+    if (registration !== 'open')
+      void fetchPageSetting('registration').then(asRegistration).then(setRegistration);
   }, []);
 
   const start: Start = { isReset: reset !== null, isInvited: typed.invitation !== '', registration };
@@ -135,10 +147,20 @@ export function useSignIn(tab: Tab): SignInState {
     showOutcome(outcome);
   };
 
+  const asksForMail = mode === 'create' && typed.invitation !== '' && pageSetting('mail') !== null;
+  const createAccount = async (): Promise<SignInOutcome> => {
+    const outcome = await session.createAccount(newName, typed.password, typed.invitation.trim());
+
+    const mail = asksForMail ? typed.mail.trim() : '';
+    const isCreated = outcome.kind === 'done' || outcome.kind === 'welcomed';
+    if (isCreated && mail !== '') void confirmAddress(session, mail);
+    return outcome;
+  };
+
   /** To set a new password while signing in, the password that is sent is `OLD|NEW` or `RESET_TOKEN|NEW`. */
   const sendForm = (): Promise<SignInOutcome> => {
-    const { invitation, password, newPassword } = typed;
-    if (mode === 'create') return session.createAccount(newName, password, invitation.trim());
+    const { password, newPassword } = typed;
+    if (mode === 'create') return createAccount();
     if (mode === 'reset-password' && reset !== null)
       return session.signIn(reset.name, `${reset.ticket}|${newPassword}`);
     if (mode === 'replace-password') return session.signIn(parsedName.account, `${password}|${newPassword}`);
@@ -146,8 +168,9 @@ export function useSignIn(tab: Tab): SignInState {
   };
   const submit = (event: Event): void => {
     event.preventDefault();
-    if (mode === 'reset-password' || nameFault(newName.account) === null) void attempt(sendForm);
-    else setProblem(say('nameRule'));
+    const nameProblem = mode === 'reset-password' ? null : problemWithName(typed.name, newName.account);
+    if (nameProblem === null) void attempt(sendForm);
+    else setProblem(nameProblem);
   };
 
   // If an automatic sign-in fails, the form appears with the problem.
@@ -164,6 +187,8 @@ export function useSignIn(tab: Tab): SignInState {
     switchMode,
     registration,
     resetName: reset?.name,
+    invitedBy: link?.by ?? '',
+    asksForMail,
     typed,
     type,
     parsedName,
@@ -176,6 +201,15 @@ export function useSignIn(tab: Tab): SignInState {
     attempt,
   };
 }
+
+/** Returns why the form cannot be sent with this name, or null. `account` is derived from `typed`. */
+function problemWithName(typed: string, account: string): string | null {
+  // Other chats sign in by email address. Here it would name the wrong account, or become a public name.
+  if (looksLikeAddress(typed)) return say('nameNotAddress');
+  return nameFault(account) === null ? null : say('nameRule');
+}
+
+const looksLikeAddress = (text: string): boolean => /\S@\S/.test(text);
 
 /** How the screen was opened. */
 interface Start {
@@ -201,34 +235,10 @@ function automaticSignIn(tab: Tab, { isReset, isInvited }: Start): SignInState['
   return tab.shouldShareLogin && !isInvited && !isReset ? 'shared-login' : null;
 }
 
-const TIMEOUT_MS = 5_000;
-
-function registrationFromPage(): Registration {
-  const status = pageSetting('registration');
-  return status === 'invited' || status === 'closed' ? status : 'open';
-}
-
-/**
- * Fetches the page again and reads the registration mode from its `<meta>` tag, because the browser may be
- * showing a cached page.
- */
-async function fetchRegistration(): Promise<Registration> {
-  try {
-    const page = await (await fetch('/', { signal: AbortSignal.timeout(TIMEOUT_MS) })).text();
-    return (/"conclave-registration" content="(invited|closed|open)"/.exec(page)?.[1] ??
-      registrationFromPage()) as Registration;
-  } catch {
-    return registrationFromPage();
-  }
-}
-
-/** Matches a URL fragment with an invitation code, such as `#invitation=w3nd-8kfa-m2xq`. */
-const INVITATION = /^#invitation=([\w-]+)$/;
-
-/** The invitation in the page's address; empty if there is none. */
-const invitationFromUrl = (): string => INVITATION.exec(location.hash)?.[1] ?? '';
+const asRegistration = (setting: string | null): Registration =>
+  setting === 'invited' || setting === 'closed' ? setting : 'open';
 
 /** Removes a used invitation from the page's address. */
 function forgetInvitation(): void {
-  if (INVITATION.test(location.hash)) history.replaceState(null, '', location.pathname);
+  if (readInvitationLink(location.hash) !== null) history.replaceState(null, '', location.pathname);
 }

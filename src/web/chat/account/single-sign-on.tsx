@@ -10,7 +10,7 @@ import { daysAgo } from '../i18n/dates.ts';
 import { say, locale } from '../i18n/say.ts';
 import type { OwnAccount } from '../model/chat-state.ts';
 import type { ChatProps } from '../session/chat-session.ts';
-import { hasSsoTicket, ssoProviderName } from '../session/page-parameters.ts';
+import { hasSsoTicket, pageSetting, ssoProviderName } from '../session/page-parameters.ts';
 import { redirectToProvider, completeSsoLogin } from '../session/sso-login.ts';
 import type { StatusMessage } from '../ui/dialog-parts.tsx';
 import { Icon } from '../ui/elements.tsx';
@@ -62,6 +62,9 @@ export function SsoSettings({ provider, expiry }: SsoSettingsProps): JSX.Element
         <p class="soft">
           {expiry === '' ? say('ssoOffer', { name: provider }) : say('ssoUntil', { name: provider, day })}
         </p>
+        {expiry === '' && pageSetting('sso') === 'required' && (
+          <p class="notice">{say('linkEndsPassword')}</p>
+        )}
         <SsoButton provider={provider} variant="plain" />
       </div>
     </details>

@@ -5,69 +5,42 @@ import { Button } from '../../shared/controls.tsx';
 import { formatDateTime } from '../i18n/dates.ts';
 import { say } from '../i18n/say.ts';
 import { shownName } from '../model/names.ts';
-import { randomName } from '../session/connection.ts';
 import { pageSetting } from '../session/page-parameters.ts';
-import { Copyable } from '../ui/dialog-parts.tsx';
-import { List, NoteForm, RevocableRow, useAction, useList, type Entry, type TabProps } from './parts.tsx';
+import { Invite } from './invite.tsx';
+import { List, RevocableRow, useList, type Entry, type TabProps } from './parts.tsx';
 
-/** Creates an invitation, and shows its link. The node emails the link if the note is an email address. */
-export function Invite(tab: TabProps): JSX.Element {
-  const [isOpen, setIsOpen] = useState(false);
-  const [link, setLink] = useState('');
-  const { run, outcome } = useAction(tab);
-  const canSendEmail = pageSetting('mail') !== null;
+/** The text for each state of an invitation's email. */
+const EMAIL_TEXTS = new Map<string, 'emailNotSent' | 'emailUnsure' | 'emailSent'>([
+  ['none', 'emailNotSent'],
+  ['unsure', 'emailUnsure'],
+  ['sent', 'emailSent'],
+]);
 
-  const invite = (note: string): void => {
-    const code = randomName();
-    setLink('');
-    run(`invite|${code}|${note}`, (reply) => {
-      setIsOpen(false);
-      setLink(`${location.origin}/#invitation=${code}`);
-      return reply.includes('by email')
-        ? say('invitationEmailed', { mail: note })
-        : say('invitationNotEmailed');
-    });
-  };
-
-  return (
-    <div class="stack">
-      <Button onClick={() => setIsOpen(!isOpen)}>{say('inviteColleague')}</Button>
-      {isOpen && (
-        <NoteForm
-          question={say(canSendEmail ? 'inviteByEmail' : 'inviteByLink')}
-          label={say(canSendEmail ? 'invitationAddress' : 'invitationNote')}
-          button={say('invite')}
-          variant="primary"
-          onSubmit={invite}
-          onCancel={() => setIsOpen(false)}
-        />
-      )}
-      {outcome}
-      {link !== '' && (
-        <div class="new-address">
-          <Copyable label={say('oneTimeSignUpLink')} text={link} />
-        </div>
-      )}
-    </div>
-  );
-}
-
-/** The Invitations tab. A line is `7|left=1;until=TIME;by=ann|note`, and has no `by` for an operator. */
+/**
+ * The Invitations tab. A line is `7|left=1;until=TIME;by=ann;email=sent|note`. It has no `by` for an
+ * operator, and no `email` unless it is for one address.
+ */
 export function Invitations(tab: TabProps): JSX.Element {
-  // Only a new invitation reloads the list. A revoked one stays in it, to show the outcome.
-  const [created, setCreated] = useState(0);
-  const list = useList(tab.session, 'invitations', created);
+  // A revocation does not reload the list. The invitation stays in it, to show the outcome.
+  const [reloads, setReloads] = useState(0);
+  const reload = (): void => setReloads((count) => count + 1);
+  const list = useList(tab.session, 'invitations', reloads);
+
+  const canSendEmail = pageSetting('mail') !== null;
+  const unsent = (list.lines ?? []).filter((line) => line.split('|')[1]?.includes('email=none')).length;
 
   const entryOf = (line: string): Entry => {
     const [number = '', fields = '', ...note] = line.split('|');
     const field = fieldReader(fields);
 
     const title = [say('invitationNumber', { number }), note.join('|')].filter(Boolean).join(': ');
+    const emailText = EMAIL_TEXTS.get(field('email'));
     const details = [
       field('by') === ''
         ? say('byOperator')
         : say('invitedBy', { name: shownName(tab.state.people, field('by')) }),
       say('usesLeft', { n: Number(field('left')), time: formatDateTime(field('until')) }),
+      ...(emailText !== undefined && canSendEmail ? [say(emailText)] : []),
     ];
 
     const row = { title, details, question: say('confirmRevokeInvitation'), action: `revoke|${number}` };
@@ -76,7 +49,12 @@ export function Invitations(tab: TabProps): JSX.Element {
 
   return (
     <>
-      <Invite {...tab} onChange={() => setCreated((count) => count + 1)} />
+      <Invite {...tab} onChange={reload} />
+      {canSendEmail && unsent > 0 && (
+        <p class="notice">
+          {say('emailsNotSent', { n: unsent })} <Button onClick={reload}>{say('checkAgain')}</Button>
+        </p>
+      )}
       <List list={list} entryOf={entryOf} empty={say('noInvitations')} />
     </>
   );

@@ -113,8 +113,8 @@ export function List({ list, entryOf, empty }: ListProps): JSX.Element {
   );
 }
 
-/** Gets the text of the cluster's reply to a successful action, and returns the sentence to show. */
-type OnDone = (reply: string) => string | Promise<string>;
+/** Gets the cluster's reply to a successful action, and returns the sentence to show. */
+type OnDone = (reply: string, lines: readonly string[]) => string | Promise<string>;
 
 interface Action {
   /** Sends `admin|ACTION`, unless another action is pending. */
@@ -145,8 +145,8 @@ export function useAction({ session, onChange }: TabProps): Action {
     isBusy.current = true;
     setMessage(null);
 
-    const { code, text } = await session.request(`admin|${action}`);
-    if (code === 'ok') setMessage({ kind: 'done', text: await onDone(text) });
+    const { code, text, lines } = await session.request(`admin|${action}`);
+    if (code === 'ok') setMessage({ kind: 'done', text: await onDone(text, lines) });
     else setMessage({ kind: 'refused', text: session.explain(text) });
 
     isBusy.current = false;

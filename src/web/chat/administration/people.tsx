@@ -8,7 +8,7 @@ import { DEBOUNCE_MS } from '../navigation/directory.tsx';
 import { usePeopleSearch } from '../ui/async-effect.ts';
 import { InputField } from '../ui/elements.tsx';
 import type { Account } from './accounts.ts';
-import { Invite } from './invitations.tsx';
+import { Invite } from './invite.tsx';
 import { NotLoaded, Rows, useList, type TabProps } from './parts.tsx';
 import { PersonRow } from './person-row.tsx';
 import { hookIn } from './webhooks.tsx';

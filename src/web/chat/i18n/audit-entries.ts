@@ -63,7 +63,9 @@ export function readAuditEntry(line: string, nameAt: NameAt = (account) => accou
   const isByAdministrator = field('role') === 'administrator';
   const name = decodeURIComponent(field('by'));
   const operator = name === UNNAMED_OPERATOR ? say('anOperator') : say('namedOperator', { name });
-  const by = isByAdministrator ? say('namedAdministrator', { name: shown(name) }) : operator;
+  const official = isByAdministrator ? say('namedAdministrator', { name: shown(name) }) : operator;
+  // The entry of a sign-up is by the new user.
+  const by = field('role') === 'user' ? shown(name) : official;
 
   const action = auditActionOf(field('action'), subject, isByAdministrator);
   // A setting such as `off` can have its own sentence. A newer node may record an unknown action.

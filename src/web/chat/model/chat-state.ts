@@ -93,6 +93,8 @@ export interface ChatState {
    * unknown. It determines the available features, which `supports` tests.
    */
   readonly rules: number;
+  /** Empty if the team has no name. */
+  readonly teamName: string;
   /** The end of do-not-disturb, as an ISO-8601 time; empty if it is off. */
   readonly quietUntil: string;
   /** The daily quiet hours, such as `22:00-07:00 Europe/Berlin`; empty if there are none. */
@@ -144,6 +146,7 @@ export const emptyState: ChatState = {
   reloads: 0,
   renamed: new Map(),
   rules: 0,
+  teamName: '',
   quietUntil: '',
   quietHours: '',
   ownAccount: { mail: '', lastSsoLogin: '', ssoExpiry: '', password: 'own' },

@@ -20,8 +20,10 @@ import {
   conversationAddress,
   type Route,
 } from '../model/conversation.ts';
+import { conversationName } from '../model/names.ts';
 import { NOTHING_VISIBLE, type VisibleRange } from '../model/reading.ts';
 import { nextStatusEnd, withoutEndedStatuses } from '../model/schedules.ts';
+import { tabTitle } from '../model/titles.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { Tab } from '../session/tab.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
@@ -67,7 +69,6 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
   );
 
   useStatusExpiry(state.people, session);
-  useUnreadBadge(unreadTotals(state));
   useFollowRename(state, openName);
   useReopenLast(tab, state, search.query);
 
@@ -78,6 +79,12 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
   const onSeen = useCallback(
     (seen: VisibleRange) => tab.setView(openName, seen),
     [tab, openName, state.isLoaded],
+  );
+
+  const shownConversation = onScreen === null ? null : conversationName(state, onScreen);
+  useUnreadBadge(
+    unreadTotals(state),
+    tabTitle(state, showsActivity && !search.isShown ? say('activity') : shownConversation),
   );
 
   const renderMainPanel = (): JSX.Element => {
@@ -313,16 +320,16 @@ function useMessageLink(
 }
 
 /** Shows the number of unread messages in the tab's title and icon, and on the icon of an installed page. */
-function useUnreadBadge({ alerts, others }: UnreadTotals): void {
+function useUnreadBadge({ alerts, others }: UnreadTotals, title: string): void {
   useEffect(() => {
-    const plainTitle = others > 0 ? '• Conclave' : 'Conclave';
-    document.title = alerts > 0 ? `(${alerts}) Conclave` : plainTitle;
+    const plainTitle = others > 0 ? `• ${title}` : title;
+    document.title = alerts > 0 ? `(${alerts}) ${title}` : plainTitle;
 
     const icon = document.querySelector<HTMLLinkElement>('link[rel="icon"]');
     icon?.setAttribute('href', alerts > 0 ? '/icon-new.svg' : '/icon.svg');
     // Not all browsers support app badges, and some reject the call in private windows.
     if ('setAppBadge' in navigator) navigator.setAppBadge(alerts).catch(() => undefined);
-  }, [alerts, others]);
+  }, [alerts, others, title]);
 }
 
 /**

@@ -6,6 +6,7 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState, type Dispatch, type StateUpdater } from 'preact/hooks';
 import { Logo } from '../../shared/logo.tsx';
+import { AddressReminder } from '../account/address-reminder.tsx';
 import { NotificationOffer } from '../account/notification-offer.tsx';
 import { SsoReminder } from '../account/single-sign-on.tsx';
 import { AdministrationDialog } from '../administration/administration-dialog.tsx';
@@ -24,6 +25,7 @@ import {
 import { supports } from '../model/features.ts';
 import { groupInitials, shownName, conversationName } from '../model/names.ts';
 import { isAdministrator, isDeactivated } from '../model/roles.ts';
+import { chatName } from '../model/titles.ts';
 import { NewRoomDialog } from '../rooms/room-naming.tsx';
 import { browserStorage } from '../session/device-storage.ts';
 import type { Drafts } from '../session/drafts.ts';
@@ -95,7 +97,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
       <nav class="sidebar" aria-label={say('conversations')}>
         <header>
           <Logo size={28} />
-          <h1>Conclave</h1>
+          <h1 dir="auto">{chatName(state)}</h1>
           <button class="account" type="button" title={shownName(state.people, me)} onClick={onAccount}>
             <Avatar name={me} shown={shownName(state.people, me)} />
             <span class="for-readers">{say('yourAccount')} </span>
@@ -138,6 +140,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
           )}
           <NotificationOffer tab={tab} account={me} />
           <SsoReminder state={state} session={tab.session} />
+          <AddressReminder state={state} />
           <Invitations state={state} />
           <ConversationSections {...props} onDialog={setDialog} />
         </div>

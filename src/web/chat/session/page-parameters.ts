@@ -5,17 +5,37 @@
 
 import { Store } from './store.ts';
 
+type SettingName =
+  'registration' | 'invitations' | 'company' | 'mail' | 'started-by' | 'team' | 'password' | 'sso';
+
 /**
  * Reads a setting that the server put into a `<meta>` element of the page, or null if it is absent. `company`
  * is the server's name for the display name of the single sign-on provider.
  */
-export const pageSetting = (
-  name: 'registration' | 'invitations' | 'company' | 'mail' | 'started-by',
-): string | null =>
+export const pageSetting = (name: SettingName): string | null =>
   globalThis.document?.querySelector(`meta[name="conclave-${name}"]`)?.getAttribute('content') ?? null;
 
 /** Whether the page came from a loopback address, which other people cannot open. */
 export const isLoopback = (): boolean => /^(localhost|127(\.\d+){3}|\[::1\])$/.test(location.hostname);
+
+const FETCH_TIMEOUT_MS = 5_000;
+
+/**
+ * Fetches the page again, and reads a setting as it is now. If the node does not answer, the result is the
+ * setting of the open page.
+ */
+export async function fetchPageSetting(name: SettingName): Promise<string | null> {
+  try {
+    const response = await fetch('/', { signal: AbortSignal.timeout(FETCH_TIMEOUT_MS) });
+    if (!response.ok) return pageSetting(name);
+
+    // The node writes the special characters of HTML as numbers, such as `&#38;`.
+    const [, escaped] = new RegExp(`"conclave-${name}" content="([^"]*)"`).exec(await response.text()) ?? [];
+    return escaped?.replaceAll(/&#(\d\d);/g, (_, code: string) => String.fromCharCode(Number(code))) ?? null;
+  } catch {
+    return pageSetting(name);
+  }
+}
 
 /** The display name of the single sign-on provider; null if there is none. */
 export const ssoProviderName = (): string | null => pageSetting('company');

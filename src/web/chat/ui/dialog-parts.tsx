@@ -165,7 +165,17 @@ export function Copyable({ label, text }: { readonly label: string; readonly tex
     <>
       <label class="field">
         {label}
-        <input readOnly value={text} onFocus={({ currentTarget }) => currentTarget.select()} />
+        {text.includes('\n') ? (
+          <textarea
+            readOnly
+            rows={5}
+            wrap="off"
+            value={text}
+            onFocus={({ currentTarget }) => currentTarget.select()}
+          />
+        ) : (
+          <input readOnly value={text} onFocus={({ currentTarget }) => currentTarget.select()} />
+        )}
       </label>
       <Button onClick={() => void copyText(text).then((isDone) => setCopied(isDone ? text : ''))}>
         {say(copied === text ? 'copied' : 'copy')}

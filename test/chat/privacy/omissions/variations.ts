@@ -18,7 +18,7 @@ export function withOtherSpelling(body: CommandBody): CommandBody {
 
 /** Only administrators may read the note of an invitation to sign up. */
 export const withOtherNote = (body: CommandBody): CommandBody =>
-  body.kind === 'operate' && body.command.kind === 'invite'
+  body.kind === 'operate' && (body.command.kind === 'invite' || body.command.kind === 'invite-team')
     ? { ...body, command: { ...body.command, note: `${body.command.note} too` } }
     : body;
 

@@ -164,6 +164,11 @@ export const ACTIONS = {
 
   'purge an account': (world, dice) => world.applyAll(world.draw(dice).purge('an account'), dice),
 
+  'name the team': (world, dice) => {
+    const values = [{ name: 'teamName', value: dice.pick('"Acme"', '"Acme | Sons"', null) }];
+    world.applyAll([{ kind: 'operate', operator: 'root', command: { kind: 'settings', values } }], dice);
+  },
+
   'delete an account': (world, dice) => {
     const name = dice.pick(...NAMES);
     world.applyAll([{ kind: 'operate', operator: 'root', command: { kind: 'delete', name } }], dice);

@@ -87,6 +87,7 @@ export function sidebarOf({ state }: Page, entriesFrom: number): readonly string
     `blocked: ${[...state.blocked.values()].sort().join()}`,
     `quiet until=${state.quietUntil} hours=${state.quietHours}`,
     `email: ${state.ownAccount.mail}`,
+    `team: ${state.teamName}`,
   ];
 }
 

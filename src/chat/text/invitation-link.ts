@@ -1,0 +1,31 @@
+/*
+ * The link of an invitation to sign up, such as `/#invitation=CODE&by=mia&mail=eve%40example.com`. Browsers
+ * send no fragment to a server. So only somebody with the link learns the address and the sender, and nodes
+ * need not answer questions about codes. Anybody can write such a link, so the page only suggests its values.
+ */
+
+export interface InvitationLink {
+  readonly code: string;
+  /** The invited address; empty if there is none. */
+  readonly mail: string;
+  /** The account name of the user who invites; empty if it is not known. */
+  readonly by: string;
+}
+
+/** @param site the URL of the chat page, without a slash at its end. */
+export function invitationUrl(site: string, { code, mail, by }: InvitationLink): string {
+  // Mail programs leave a period at the end out of a link, and a name may end in one. So the address is last.
+  const fields = Object.entries({ invitation: code, by, mail }).filter(([, value]) => value !== '');
+  return `${site}/#${new URLSearchParams(fields).toString()}`;
+}
+
+/** Reads the fragment of such a link, with its `#`. Returns null for any other fragment. */
+export function readInvitationLink(hash: string): InvitationLink | null {
+  if (!hash.startsWith('#invitation=')) return null;
+
+  const fields = new URLSearchParams(hash.slice(1));
+  const matching = (name: string, pattern: RegExp): string => pattern.exec(fields.get(name) ?? '')?.[0] ?? '';
+  const code = matching('invitation', /^[\w-]+$/);
+  if (code === '') return null;
+  return { code, mail: matching('mail', /^[!-~]{3,254}$/), by: matching('by', /^[\w.-]{1,32}$/) };
+}

@@ -1,0 +1,82 @@
+/* The form with which an administrator invites people. It shows which addresses it has found in the text. */
+
+import type { JSX } from 'preact';
+import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
+import { MAX_INVITEES } from '../../../chat/text/mail-addresses.ts';
+import { Button } from '../../shared/controls.tsx';
+import { say } from '../i18n/say.ts';
+import { MAX_PASTED_LENGTH, readPastedAddresses, type PastedAddresses } from '../model/pasted-addresses.ts';
+import { pageSetting } from '../session/page-parameters.ts';
+import { hasKeyboard, Problem } from '../ui/elements.tsx';
+
+interface InviteFormProps {
+  /** Whether the cluster can invite several addresses in one action. */
+  readonly takesList: boolean;
+  readonly text: string;
+  readonly onText: (text: string) => void;
+  readonly onSubmit: (pasted: PastedAddresses) => void;
+  readonly onCancel: () => void;
+}
+
+const MAX_NOTE_LENGTH = 200;
+
+export function InviteForm({ takesList, text, onText, onSubmit, onCancel }: InviteFormProps): JSX.Element {
+  const pasted = useMemo(() => readPastedAddresses(text), [text]);
+  const { addresses, skipped } = pasted;
+  const problem = problemWith(text, addresses.length, takesList);
+
+  const form = useRef<HTMLFormElement>(null);
+  useLayoutEffect(
+    () => form.current?.querySelector<HTMLElement>(hasKeyboard() ? 'textarea, input' : '.plain')?.focus(),
+    [],
+  );
+
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    if (problem === '') onSubmit(pasted);
+  };
+
+  const canSendEmail = pageSetting('mail') !== null;
+  const singleHelp = say(canSendEmail ? 'inviteByEmail' : 'inviteByLink');
+  const singleLabel = say(canSendEmail ? 'invitationAddress' : 'invitationNote');
+  const help = takesList ? say(canSendEmail ? 'inviteListByEmail' : 'inviteListByLink') : singleHelp;
+  const field = {
+    dir: 'auto',
+    maxLength: MAX_PASTED_LENGTH,
+    value: text,
+    onInput: (event: { readonly currentTarget: { readonly value: string } }) =>
+      onText(event.currentTarget.value),
+  } as const;
+
+  return (
+    <form ref={form} class="stack" aria-label={help} onSubmit={submit}>
+      <p>{help}</p>
+      <label class="field">
+        {takesList ? say('invitationAddresses') : singleLabel}
+        {takesList ? <textarea rows={4} spellcheck={false} {...field} /> : <input {...field} />}
+      </label>
+      {takesList && addresses.length > 0 && (
+        <p class="soft found">{say('addressesFound', { n: addresses.length, list: addresses.join(', ') })}</p>
+      )}
+      {addresses.length > 0 && skipped.length > 0 && (
+        <p class="notice found">{say('addressesSkipped', { list: skipped.join(' · ') })}</p>
+      )}
+      <Problem text={problem} />
+      <div class="buttons">
+        <Button variant="primary" type="submit">
+          {say('invite')}
+        </Button>
+        <Button onClick={onCancel}>{say('cancel')}</Button>
+      </div>
+    </form>
+  );
+}
+
+/** Returns why a text with `count` valid addresses cannot be sent, or an empty string. */
+function problemWith(text: string, count: number, takesList: boolean): string {
+  if (count > 1 && !takesList) return say('oneAddressOnly');
+  if (count > MAX_INVITEES) return say('tooManyAddresses', { limit: MAX_INVITEES });
+
+  // A text without an address is the note of a single invitation.
+  return count === 0 && text.length > MAX_NOTE_LENGTH ? say('noAddressFound') : '';
+}

@@ -1,0 +1,129 @@
+/*
+ * "Invite a colleague" in Administration. A list of addresses becomes `admin|invite-team`, whose reply has a
+ * line `ADDRESS|OUTCOME|CODE` for each. A text without an address becomes the note of a single invitation.
+ */
+
+import type { JSX } from 'preact';
+import { useRef } from 'preact/hooks';
+import { invitationUrl } from '../../../chat/text/invitation-link.ts';
+import { Button } from '../../shared/controls.tsx';
+import { say } from '../i18n/say.ts';
+import { supports } from '../model/features.ts';
+import type { PastedAddresses } from '../model/pasted-addresses.ts';
+import { randomName } from '../session/connection.ts';
+import { Copyable } from '../ui/dialog-parts.tsx';
+import { InviteForm } from './invite-form.tsx';
+import { useKept } from './kept.tsx';
+import { useAction, type TabProps } from './parts.tsx';
+
+/** The text for each outcome of an address, with those first that leave something to do. */
+const OUTCOME_TEXTS = {
+  skipped: 'inviteeSkipped',
+  'not-emailed': 'inviteeNotEmailed',
+  gone: 'inviteeGone',
+  'already-invited': 'inviteeInvitedBefore',
+  member: 'inviteeIsMember',
+  emailed: 'inviteeEmailed',
+} as const;
+
+interface Invitee {
+  /** Empty for an invitation that has only a note. */
+  readonly mail: string;
+  /** A key of `OUTCOME_TEXTS`; empty for a single invitation, whose outcome is a sentence. */
+  readonly outcome: string;
+  /** Empty if no invitation was created. */
+  readonly link: string;
+}
+
+export function Invite(tab: TabProps): JSX.Element {
+  // Links cannot be loaded again, so they outlast a change of tab, as does the text. Null is a closed form.
+  const [text, setText] = useKept<string | null>('invitation-text', null);
+  const [invitees, setInvitees] = useKept<readonly Invitee[]>('invitees', []);
+  const { run, outcome } = useAction(tab);
+  const takesList = supports(tab.state, 'teamInvitations');
+
+  const inviteOne = (note: string): void => {
+    const code = randomName();
+    run(`invite|${code}|${note}`, (reply) => {
+      setText(null);
+      setInvitees([{ mail: '', outcome: '', link: `${location.origin}/#invitation=${code}` }]);
+      return reply.includes('by email')
+        ? say('invitationEmailed', { mail: note })
+        : say('invitationNotEmailed');
+    });
+  };
+
+  const inviteList = ({ addresses, skipped }: PastedAddresses): void =>
+    run(`invite-team|${randomName()}|${addresses.join()}`, (_reply, lines) => {
+      const listed = lines.map((line) => readInvitee(line, tab.state.account?.name ?? ''));
+      setText(null);
+      setInvitees([...listed, ...skipped.map((mail) => ({ mail, outcome: 'skipped', link: '' }))]);
+      return say('invitationsCreated', { n: listed.filter(({ link }) => link !== '').length });
+    });
+
+  const submit = (pasted: PastedAddresses): void => {
+    const [address] = pasted.addresses;
+    if (address === undefined) inviteOne((text ?? '').trim().replaceAll('\n', ' '));
+    else if (takesList) inviteList(pasted);
+    else inviteOne(address);
+  };
+
+  const element = useRef<HTMLDivElement>(null);
+  const cancel = (): void => {
+    element.current?.querySelector('button')?.focus();
+    setText(null);
+  };
+
+  return (
+    <div ref={element} class="stack">
+      <Button onClick={() => setText(text === null ? '' : null)}>{say('inviteColleague')}</Button>
+      {text !== null && (
+        <InviteForm {...{ takesList, text, onText: setText, onSubmit: submit, onCancel: cancel }} />
+      )}
+      {outcome}
+      <Outcomes invitees={invitees} />
+      <Links invitees={invitees.filter(({ link }) => link !== '')} />
+    </div>
+  );
+}
+
+function readInvitee(line: string, by: string): Invitee {
+  const [mail = '', outcome = '', code = ''] = line.split('|');
+  return { mail, outcome, link: code === '' ? '' : invitationUrl(location.origin, { code, mail, by }) };
+}
+
+interface InviteesProps {
+  readonly invitees: readonly Invitee[];
+}
+
+/** Lists the addresses below their outcomes. */
+function Outcomes({ invitees }: InviteesProps): JSX.Element | null {
+  const groups = Object.entries(OUTCOME_TEXTS).flatMap(([outcome, key]) => {
+    const addresses = invitees.filter((it) => it.outcome === outcome).map(({ mail }) => mail);
+    if (addresses.length === 0) return [];
+    return (
+      <div key={outcome}>
+        <dt>{`${say(key)} (${addresses.length})`}</dt>
+        <dd class="soft found">{addresses.join(', ')}</dd>
+      </div>
+    );
+  });
+  return groups.length === 0 ? null : <dl class="stack invitees">{groups}</dl>;
+}
+
+/** The links of the new invitations. Several are two columns, for a spreadsheet or a mail merge. */
+function Links({ invitees }: InviteesProps): JSX.Element | null {
+  const [first] = invitees;
+  if (first === undefined) return null;
+
+  const table = invitees.map(({ mail, link }) => `${mail}\t${link}`).join('\n');
+  return (
+    <div class="new-address">
+      {invitees.length === 1 ? (
+        <Copyable label={say('oneTimeSignUpLink')} text={first.link} />
+      ) : (
+        <Copyable label={say('oneTimeSignUpLinks')} text={table} />
+      )}
+    </div>
+  );
+}
