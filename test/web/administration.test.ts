@@ -420,6 +420,8 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
     await button(sidebar(lea), 'Verwaltung').tap();
     await button(dialog(lea), 'Passwort-Link senden kai').tap();
     await dialog(lea).getByText('kai per E-Mail einen Link').waitFor();
+    await expectAccessible(lea, 'german question');
+    await button(dialog(lea), 'Abbrechen').tap();
     await button(dialog(lea), 'Deaktivieren kai').tap();
 
     await expectAccessible(lea, 'german phone');
@@ -430,22 +432,29 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
 
   it('counts and filters over 1,000 people, and keeps a row that an action takes out of the filter', async () => {
     const filter = (name: RegExp): Locator => screen.getByRole('radio', { name });
-    const crowd = await cluster.connect('n1');
-    for (let number = 1_000; number < 2_000; number += 1) await crowd.ask(`1|zz${number}`);
-    await operator('POST', '/people', { name: 'zz-new' });
+    // An import takes 500 people at once. All but the last have an address.
+    const people = Array.from({ length: 1_000 }, (_, at) => {
+      const name = `zz${1_000 + at}`;
+      const address = at < 999 ? `${name}@example.com` : '';
+      return { origin: name, account: 0, name, displayName: '', mail: address, passwordHash: 'x', forMs: 1 };
+    });
+    for (const half of [people.slice(0, 500), people.slice(500)])
+      await operator('POST', '/import/people', { from: 'Slack', people: half });
+    await account('zz-active');
     await operator('POST', '/people/zz1999/ban');
 
     await openTab('People');
     await filter(/^All 1,0\d\d$/).waitFor();
-    await filter(/^Never signed in 1$/).check();
-    await screen.getByText('Never signed in · No email address').waitFor();
-    expect(await screen.getByRole('listitem').allInnerTexts()).toEqual([expect.stringContaining('zz-new')]);
+    await filter(/^Never signed in 1,000$/).check();
+    await screen.locator('li:first-child', { hasText: 'zz1000' }).waitFor();
 
     // The counts follow the search field.
     await screen.getByLabel('Find people by name').fill('zz');
-    await filter(/^No email address 1,001$/).waitFor();
+    await filter(/^No email address 2$/).check();
+    await row(screen, 'zz-active').waitFor();
+    await row(screen, 'zz1999').getByText('Deactivated · Never signed in · No email address').waitFor();
     await filter(/^Deactivated 1$/).check();
-    await button(screen, 'Reactivate zz1999').waitFor();
+    await row(screen, 'zz-active').waitFor({ state: 'detached' });
     await expectAccessible(mia, 'filters');
 
     await filter(/^All/).check();

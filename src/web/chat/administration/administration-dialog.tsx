@@ -7,6 +7,7 @@ import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { say } from '../i18n/say.ts';
 import type { ChatProps } from '../session/chat-session.ts';
+import { useDebouncedEffect } from '../ui/async-effect.ts';
 import { Sections } from '../ui/dialog-parts.tsx';
 import { Dialog } from '../ui/elements.tsx';
 import { readAccount, withAccounts } from './accounts.ts';
@@ -18,21 +19,25 @@ import { useList } from './parts.tsx';
 import { People } from './people.tsx';
 import { Webhooks } from './webhooks.tsx';
 
+const PROFILES_SETTLE_MS = 1_000;
+
 export function AdministrationDialog(props: ChatProps & { readonly onClose: () => void }): JSX.Element {
   const { state, session, onClose } = props;
 
-  // An action on any tab may change the number of rooms without an owner, so each one reloads that list.
+  // An action on any tab may change the accounts or the rooms without an owner, so each one reloads both
+  // lists. So does a change of the profiles, which can come in bursts.
   const [changes, setChanges] = useState(0);
+  const onChange = (): void => setChanges((count) => count + 1);
+  useDebouncedEffect([state.people], PROFILES_SETTLE_MS, async () => onChange());
   const ownerless = useList(session, 'rooms', changes).lines?.length ?? 0;
 
-  // The accounts are loaded again after each action, and when a profile changes. A large chat has more of
-  // them than the page has profiles, so they also give all tabs their names.
-  const { lines, problem } = useList(session, 'people', changes, state.people);
+  // A large chat has more accounts than the page has profiles, so this list also gives all tabs their names.
+  const { lines, problem } = useList(session, 'people', changes);
   const accounts = useMemo(() => lines?.map(readAccount) ?? null, [lines]);
   const people = useMemo(() => withAccounts(state.people, accounts ?? []), [state.people, accounts]);
   const isLoading = lines === null && problem === '';
 
-  const tab = { state: { ...state, people }, session, onChange: () => setChanges((count) => count + 1) };
+  const tab = { state: { ...state, people }, session, onChange };
 
   return (
     <Dialog title={say('administration')} onClose={onClose}>

@@ -30,10 +30,10 @@ interface LoadedList {
   readonly problem: string;
 }
 
-/** Loads `administration|LIST`, and again whenever one of `versions` changes. */
-export function useList(session: ChatSession, list: string, ...versions: readonly unknown[]): LoadedList {
+/** Loads `administration|LIST`, and again whenever `version` changes. */
+export function useList(session: ChatSession, list: string, version = 0): LoadedList {
   const [loaded, setLoaded] = useState<LoadedList>({ lines: null, problem: '' });
-  useAsyncEffect([session, list, ...versions], async (isCurrent) => {
+  useAsyncEffect([session, list, version], async (isCurrent) => {
     const { code, lines, text } = await session.request(`administration|${list}`);
     if (isCurrent())
       setLoaded(code === 'ok' ? { lines, problem: '' } : { lines: null, problem: session.explain(text) });
@@ -131,11 +131,14 @@ export function useAction({ session, onChange }: TabProps): Action {
   const [message, setMessage] = useState<StatusMessage | null>(null);
 
   const element = useRef<HTMLParagraphElement>(null);
+  /** The element that had the focus when the last action began. */
+  const trigger = useRef<Element | null>(null);
   useLayoutEffect(() => {
     if (message === null) return;
 
-    // The focused button may have been removed, which would send keyboard users back to the top.
-    if (document.activeElement === document.body) element.current?.focus();
+    // The outcome takes the place of a button or a form that the action has removed.
+    if (trigger.current?.isConnected === false || document.activeElement === document.body)
+      element.current?.focus();
     element.current?.scrollIntoView({ block: 'nearest' });
   }, [message]);
 
@@ -143,6 +146,7 @@ export function useAction({ session, onChange }: TabProps): Action {
   const send = async (action: string, onDone: OnDone): Promise<void> => {
     if (isBusy.current) return;
     isBusy.current = true;
+    trigger.current = document.activeElement;
     setMessage(null);
 
     const { code, text, lines } = await session.request(`admin|${action}`);

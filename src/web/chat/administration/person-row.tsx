@@ -58,7 +58,7 @@ export function PersonRow({ account, webhooks, onAct, ...tab }: PersonRowProps):
         ]}
       />
       {!isAdministrator && (
-        <span class="actions">
+        <span class="actions of-person">
           {offersLink && (
             <ConfirmButton
               question={say('confirmPasswordLink', { name: shown })}

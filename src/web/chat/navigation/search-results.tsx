@@ -99,7 +99,7 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
           ))}
         </ul>
         <h3 class="date">{say('messages')}</h3>
-        <p class="soft hint" role="status">
+        <p class="soft summary" role="status">
           {searched === null ? say('searching') : summaryOf(searched, messages.length)}
           {searched?.query === query && conversations.length > 0 && (
             <span class="for-readers"> {say('conversationsFound', { n: conversations.length })}</span>
