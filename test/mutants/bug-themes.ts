@@ -69,6 +69,7 @@ const BUGS_OF_THEME: Readonly<Record<string, readonly string[]>> = {
     'hook-posts-upload-of-another',
     'hook-posts-too-many-files',
   ],
+  'webhook floods': ['share-for-each-webhook'],
   retention: [
     'retention-pin-protects-one-file',
     'retention-flood-deletes-others',

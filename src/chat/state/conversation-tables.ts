@@ -149,8 +149,8 @@ export class ConversationTables implements ConversationScalars {
   /** Rooms by `#` and their display name. No other room can take that as a name. */
   readonly #displayedRooms = new Map<string, ConversationIndex>();
   /**
-   * Rooms by the `lookKeys` of their names, which are equal for names that look alike, such as `#general` and
-   * `#generaI`. Nodes check it before they submit a command; no decision depends on it.
+   * Rooms by the `lookKeys` of their names, of which look-alikes such as `#general` and `#generaI` share
+   * one. Nodes check it before they submit a command; no decision depends on it.
    */
   readonly #roomsByLook = new Map<string, readonly ConversationIndex[]>();
   /** Imported conversations by their origin, which is their identity in the export. */

@@ -71,7 +71,7 @@ export const normalizeConfusables = (name: string, digitOneAs: 'l' | 'i'): strin
   return normalized === '' ? name : normalized;
 };
 
-/** A key that is equal for all names of the same shape, such as `mal`, `maI` and `ma1`, and for some others. */
+/** A key that is equal for names of the same shape, such as `mal`, `maI` and `ma1`, and for some others. */
 export const skeleton = (name: string): string =>
   normalizeConfusables(toLatin(name), 'l').replaceAll('i', 'l');
 
@@ -81,7 +81,7 @@ const MERGED_GLYPHS = /[il1m]|rn/gi;
 const DISTINCT_GLYPHS: ReadonlySet<string> = new Set(
   ['i l', 'i L', 'i 1', 'I L', 'RN m', 'RN M', 'Rn m', 'Rn M', 'rN m', 'rN M'].flatMap((pair) => [
     pair,
-    pair.split(' ').reverse().join(' '),
+    pair.split(' ').toReversed().join(' '),
   ]),
 );
 

@@ -234,7 +234,11 @@ export class MissedMail {
     this.#absent.set(account, absent);
 
     // A finished email that the log still lacks is recorded again, and not sent again.
-    if (absent.mailedUpTo !== null) return this.#recordMailed(absent, account, absent.mailedUpTo);
+    if (absent.mailedUpTo !== null) {
+      this.#recordMailed(absent, account, absent.mailedUpTo);
+      return;
+    }
+
     if (nowMs() < absent.mailAtMs || this.#freeLane() === null || site() === null) return;
 
     // Names are compared with those of all accounts, which can take several steps.

@@ -166,7 +166,7 @@ function lookKeysOf(request: Request): readonly string[] {
   return lookKeysByRequest.get(request) ?? [];
 }
 
-/** Whether the request must wait, because an earlier one is about to give a room a name that may look alike. */
+/** Whether the request must wait, because an earlier one is about to give a room a similar name. */
 export function awaitsLookAlike({ queue }: Connection, pending: PendingRequest): boolean {
   const keys = lookKeysOf(pending.request);
   if (keys.length === 0) return false;

@@ -37,7 +37,11 @@ describe('looksAlike', () => {
   });
 
   it('is symmetric, holds for any case of a name, and implies a common key', () => {
-    const name = fc.string({ unit: fc.constantFrom(...'iIlL1rRnNmM.Тт'), minLength: 1, maxLength: 3 });
+    const name = fc.string({
+      unit: fc.constantFrom(...Array.from('iIlL1rRnNmM.Тт')),
+      minLength: 1,
+      maxLength: 3,
+    });
     fc.assert(
       fc.property(name, name, (a, b) => {
         expect(looksAlike(a, b)).toBe(looksAlike(b, a));
