@@ -16,9 +16,14 @@ export function StickyDay({ scroller }: { readonly scroller: RefObject<HTMLEleme
 
     const update = (): void => {
       const rows = element.querySelectorAll<HTMLElement>('[data-time]');
-      const rowsAbove = countRowsAbove(rows, 'top', element.getBoundingClientRect().top);
-      const time = rows[rowsAbove - 1]?.dataset['time'];
-      setDay(time === undefined ? '' : dayName(time));
+      const { top } = element.getBoundingClientRect();
+      const row = rows[countRowsAbove(rows, 'top', top) - 1];
+      const time = row?.dataset['time'];
+
+      // The row may be the day's own divider, whose label is still in view.
+      const label = row?.matches('.day') ? row.firstElementChild : null;
+      const isLabelInView = label !== null && label.getBoundingClientRect().top >= top;
+      setDay(time === undefined || isLabelInView ? '' : dayName(time));
     };
 
     // New lines move the rows without a scroll event, because the position is measured from the bottom.
