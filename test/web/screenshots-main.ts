@@ -68,7 +68,7 @@ async function takeAll(cluster: RealCluster, browser: Browser, shoot: Shoot): Pr
   await ann.openConversation('ben');
   await ann.send('Are you coming on Saturday? The hut is free: https://example.com/hut?from=12');
   await ben.openConversation('ann');
-  await ben.page.getByText('Are you coming').first().waitFor();
+  await ben.page.locator('.message', { hasText: 'Are you coming' }).waitFor();
   await ben.send('Yes! I take the early train.\nShall I bring the stove?');
   await ben.send('And the maps');
   await ann.send('Please do. I have the rope.');
