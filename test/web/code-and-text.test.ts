@@ -217,6 +217,22 @@ describe.skipIf(chromium === null || !IS_DEEP)('code and text on the chat page (
     await page.setViewportSize({ width: 1_280, height: 720 });
   });
 
+  it("colors a text file with a worker from the page's own node, which may connect nowhere", async () => {
+    const ben = await Person.open(cluster, 'n2', 'ben', browser, { serviceWorkers: 'block' });
+    await ben.createAccount();
+    await ben.openConversation('ben');
+    const file = { name: 'a.py', mimeType: '', buffer: Buffer.from('import os') };
+    await ben.page.getByRole('textbox', { name: /^Message to/ }).waitFor();
+    await ben.page.locator('input[type=file]').setInputFiles(file);
+    await ben.page.locator('.attached li.ready').waitFor();
+    await ben.send('the script');
+    await ben.page.locator('.file-text .code-keyword', { hasText: 'import' }).waitFor();
+
+    const worker = ben.page.workers().find((it) => it.url().includes('highlighter'));
+    const { headers } = await fetch(worker?.url() ?? '', { method: 'HEAD' });
+    expect(headers.get('content-security-policy')).toBe("default-src 'none'");
+  });
+
   it('loads the colors of code on demand from another node if its own is dead, with enough contrast', async () => {
     await ann.openConversation('ann');
     await page.waitForFunction(() => navigator.serviceWorker.controller !== null);
@@ -228,8 +244,12 @@ describe.skipIf(chromium === null || !IS_DEEP)('code and text on the chat page (
     await saved('Note').locator('.code-removed').waitFor();
     expect(await saved('Note').locator('pre').first().textContent()).toBe('// Note\nconst a = f("<b>", 12);');
 
+    await until('the page has moved on', async () => (await ann.connectionState()) === 'connected');
     for (const colorScheme of ['light', 'dark'] as const) {
-      await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' });
+      await page.emulateMedia({ colorScheme });
+      await until('the colors have settled', () =>
+        page.evaluate(() => !document.getAnimations().some((it) => it instanceof CSSTransition)),
+      );
       expect(await accessibilityViolations(page)).toEqual([]);
     }
     expect(ann.errors).toEqual([]);

@@ -28,7 +28,7 @@ export function toggleMark(selected: Selected, mark: string): Replacement {
   // At the end of marked words, as after typing them, the caret steps out of the mark.
   const isAtClosingMark =
     selected.start === selected.end &&
-    text.startsWith(mark, selected.end) &&
+    isMarkAmong(signsAt(text, selected.end, sign), mark) &&
     ![sign, ''].includes(text.charAt(selected.end - 1).trim());
   if (isAtClosingMark) return { start: selected.end, end: selected.end + mark.length, parts: [mark, '', ''] };
 
@@ -86,11 +86,19 @@ function signsAround(words: string, sign: string): number {
   return count;
 }
 
-/** One star is italic, two are bold, and three are both. */
-function hasMark(words: string, mark: string): boolean {
-  const count = signsAround(words, mark.charAt(0));
-  return mark === '*' ? count % 2 === 1 : count >= mark.length;
+/** Counts the signs that follow an offset. */
+function signsAt(text: string, offset: number, sign: string): number {
+  let count = 0;
+  while (text[offset + count] === sign) count += 1;
+  return count;
 }
+
+/** Whether a run of this many signs includes a mark. One star is italic, two are bold, and three are both. */
+const isMarkAmong = (count: number, mark: string): boolean =>
+  mark === '*' ? count % 2 === 1 : count >= mark.length;
+
+const hasMark = (words: string, mark: string): boolean =>
+  isMarkAmong(signsAround(words, mark.charAt(0)), mark);
 
 /** Removes a mark from both ends, and from between several marked spans, as in `**a** and **b**`. */
 const withoutMark = (words: string, mark: string): string =>

@@ -39,6 +39,10 @@ describe('formatting', () => {
     expect(applied(before, (selected) => toggleMark(selected, '**'))).toBe(after);
   });
 
+  it('italic does not step between the two stars that end bold text', () => {
+    expect(applied('**a‹›**', (selected) => toggleMark(selected, '*'))).toBe('**a*‹›***');
+  });
+
   it.each([
     ['‹›', '> ‹›'],
     ['a\nb‹b\nc\n›d', 'a\n‹> bb\n> c›\nd'],
