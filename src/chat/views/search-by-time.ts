@@ -11,7 +11,7 @@
 
 import type { Pausing } from '../../base/cold-store.ts';
 import { countEntries } from '../../base/work.ts';
-import { messageId, type ConversationIndex } from '../ids.ts';
+import { messageId, type ConversationIndex, type MessageId } from '../ids.ts';
 import { SCAN_COMPLETE, budgets } from '../state/budgets.ts';
 import type { Refusal } from '../state/result.ts';
 import { isOlder, type TimePosition } from '../text/time-position.ts';
@@ -76,6 +76,18 @@ function firstFrom(reader: MessageReader, index: ConversationIndex, position: Ti
   return isBefore ? id + 1 : id;
 }
 
+/** The IDs of a round, descending. They are merged in steps, because a round may have many conversations. */
+function* idsIn(reader: MessageReader, spans: Round['spans']): Pausing<readonly MessageId[]> {
+  const spanOf = (index: ConversationIndex): Span | null => spans.get(index) ?? null;
+  const ids: MessageId[] = [];
+  for (const id of yield* mergeConversationIds(reader, [...spans.keys()], 'before', spanOf)) {
+    while (reader.turn.isOver()) yield;
+    countEntries(1);
+    ids.push(id);
+  }
+  return ids;
+}
+
 /** Collects one page of matches. The page ends when it is full, or when the scan has cost too much. */
 class TimeScan {
   readonly #reader: MessageReader;
@@ -120,8 +132,9 @@ class TimeScan {
   *#check(spans: Round['spans']): Pausing<TimeSearchPage | null> {
     const reader = this.#reader;
     const matcher = this.#matcher;
-    const spanOf = (index: ConversationIndex): Span | null => spans.get(index) ?? null;
-    const descending = yield* mergeConversationIds(reader, [...spans.keys()], 'before', spanOf);
+    const descending = (yield* idsIn(reader, spans)).values();
+    /** The conversations whose remaining lines are too old for this page. */
+    const passed = new Set<ConversationIndex>();
 
     for (;;) {
       while (reader.turn.isOver()) yield;
@@ -130,6 +143,11 @@ class TimeScan {
 
       for (const id of ids) {
         while (reader.turn.isOver()) yield;
+        if (this.#isTooOld(id, passed)) {
+          if (passed.size === spans.size) return null;
+          continue;
+        }
+
         const text = matcher.textOf(id);
         const line = text?.includes(matcher.keyWord) ? yield* matcher.match(id, text) : null;
         if (line !== null) this.#add(line);
@@ -147,6 +165,21 @@ class TimeScan {
       const page = this.#pageIfSpent(MAX_OVERRUN * budgets.scannedLines);
       if (page !== null) return page;
     }
+  }
+
+  /**
+   * Whether more than a page of newer matches is known. The rest of the line's conversation is older still,
+   * so it is added to `passed`.
+   */
+  #isTooOld(id: MessageId, passed: Set<ConversationIndex>): boolean {
+    const oldestKept = this.#matches[budgets.foundLines];
+    const conversation = oldestKept && this.#reader.head(id)?.conversation;
+    if (oldestKept === undefined || conversation === undefined) return false;
+    if (passed.has(conversation)) return true;
+
+    const isTooOld = isOlder({ wallTimeMs: this.#reader.timeOf(id) ?? 0, id }, oldestKept);
+    if (isTooOld) passed.add(conversation);
+    return isTooOld;
   }
 
   #add(line: Line): void {
