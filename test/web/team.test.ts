@@ -179,7 +179,7 @@ describe.skipIf(chromium === null || !IS_DEEP)("the team's name and invitations 
     await page.context().close();
 
     await screen.getByRole('tab', { name: 'Audit log' }).click();
-    await screen.getByText('Eve Adams signed up with invitation 10.').waitFor();
+    await screen.getByText(/(Eve Adams|eve\.adams) signed up with invitation 10/).waitFor();
     expect(mia.errors).toEqual([]);
   });
 

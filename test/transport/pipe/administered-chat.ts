@@ -44,7 +44,8 @@ export class AdministeredChat {
       site: () => SITE,
       mailer: {
         send: async (_server, email, options) => {
-          if (options?.claim !== undefined && !(await options.claim())) throw new Error('canceled before sending');
+          if (options?.claim !== undefined && !(await options.claim()))
+            throw new Error('canceled before sending');
           this.emails.push(email);
         },
       },

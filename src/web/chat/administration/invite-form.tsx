@@ -55,9 +55,7 @@ export function InviteForm({ takesList, text, onText, onSubmit, onCancel }: Invi
         {takesList ? say('invitationAddresses') : singleLabel}
         {takesList ? <textarea rows={4} spellcheck={false} {...field} /> : <input {...field} />}
       </label>
-      {takesList && addresses.length > 0 && (
-        <p class="soft found">{say('addressesFound', { n: addresses.length, list: addresses.join(', ') })}</p>
-      )}
+      {takesList && <AddressList label={say('addressesFound')} addresses={addresses} />}
       {addresses.length > 0 && skipped.length > 0 && (
         <p class="notice found">{say('addressesSkipped', { list: skipped.join(' · ') })}</p>
       )}
@@ -71,6 +69,23 @@ export function InviteForm({ takesList, text, onText, onSubmit, onCancel }: Invi
     </form>
   );
 }
+
+/** A longer list is folded at first. */
+const MAX_UNFOLDED = 10;
+
+interface AddressListProps {
+  readonly label: string;
+  readonly addresses: readonly string[];
+}
+
+/** Shows addresses below their label and count, if there are any. */
+export const AddressList = ({ label, addresses }: AddressListProps): JSX.Element | null =>
+  addresses.length === 0 ? null : (
+    <details open={addresses.length <= MAX_UNFOLDED}>
+      <summary>{`${label} (${addresses.length})`}</summary>
+      <p class="soft found">{addresses.join(', ')}</p>
+    </details>
+  );
 
 /** Returns why a text with `count` valid addresses cannot be sent, or an empty string. */
 function problemWith(text: string, count: number, takesList: boolean): string {

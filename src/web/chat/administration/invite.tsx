@@ -12,7 +12,7 @@ import { supports } from '../model/features.ts';
 import type { PastedAddresses } from '../model/pasted-addresses.ts';
 import { randomName } from '../session/connection.ts';
 import { Copyable } from '../ui/dialog-parts.tsx';
-import { InviteForm } from './invite-form.tsx';
+import { AddressList, InviteForm } from './invite-form.tsx';
 import { useKept } from './kept.tsx';
 import { useAction, type TabProps } from './parts.tsx';
 
@@ -81,7 +81,13 @@ export function Invite(tab: TabProps): JSX.Element {
         <InviteForm {...{ takesList, text, onText: setText, onSubmit: submit, onCancel: cancel }} />
       )}
       {outcome}
-      <Outcomes invitees={invitees} />
+      {Object.entries(OUTCOME_TEXTS).map(([kind, key]) => (
+        <AddressList
+          key={kind}
+          label={say(key)}
+          addresses={invitees.filter((it) => it.outcome === kind).map(({ mail }) => mail)}
+        />
+      ))}
       <Links invitees={invitees.filter(({ link }) => link !== '')} />
     </div>
   );
@@ -92,27 +98,8 @@ function readInvitee(line: string, by: string): Invitee {
   return { mail, outcome, link: code === '' ? '' : invitationUrl(location.origin, { code, mail, by }) };
 }
 
-interface InviteesProps {
-  readonly invitees: readonly Invitee[];
-}
-
-/** Lists the addresses below their outcomes. */
-function Outcomes({ invitees }: InviteesProps): JSX.Element | null {
-  const groups = Object.entries(OUTCOME_TEXTS).flatMap(([outcome, key]) => {
-    const addresses = invitees.filter((it) => it.outcome === outcome).map(({ mail }) => mail);
-    if (addresses.length === 0) return [];
-    return (
-      <div key={outcome}>
-        <dt>{`${say(key)} (${addresses.length})`}</dt>
-        <dd class="soft found">{addresses.join(', ')}</dd>
-      </div>
-    );
-  });
-  return groups.length === 0 ? null : <dl class="stack invitees">{groups}</dl>;
-}
-
 /** The links of the new invitations. Several are two columns, for a spreadsheet or a mail merge. */
-function Links({ invitees }: InviteesProps): JSX.Element | null {
+function Links({ invitees }: { readonly invitees: readonly Invitee[] }): JSX.Element | null {
   const [first] = invitees;
   if (first === undefined) return null;
 

@@ -648,7 +648,7 @@ export const texts: Language['texts'] = {
   inviteListByEmail: 'Füge bis zu 100 Adressen ein. Jede bekommt eine Mail mit eigenem Link. Ohne Adresse bekommst du einen Link zum Weitergeben.',
   inviteListByLink: 'Füge bis zu 100 Adressen ein oder schreib eine Notiz. Dieser Server sendet keine Mails, daher bekommst du die Links zum Weitergeben. Ein neuer Link für eine Adresse ersetzt den alten.',
   invitationAddresses: 'Mailadressen oder eine Notiz',
-  addressesFound: 'Gefundene Adressen ({n}): {list}',
+  addressesFound: 'Gefundene Adressen',
   addressesSkipped: 'Keine Adresse, daher ausgelassen: {list}',
   noAddressFound: 'Das enthält keine Mailadresse und ist für eine Notiz zu lang.',
   oneAddressOnly: 'Eine Einladung gilt für eine Person. Gib die Adressen einzeln ein.',

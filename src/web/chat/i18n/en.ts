@@ -655,7 +655,7 @@ export const texts = {
   inviteListByEmail: 'Paste up to 100 addresses. Each gets an email with its own link. Without an address, you get one link to pass on.',
   inviteListByLink: 'Paste up to 100 addresses, or enter a note. This server sends no email, so you get the links to pass on. A new link for an address replaces the old one.',
   invitationAddresses: 'Email addresses or a note',
-  addressesFound: 'Addresses found ({n}): {list}',
+  addressesFound: 'Addresses found',
   addressesSkipped: 'Not an address, so left out: {list}',
   noAddressFound: 'This has no email address, and is too long for a note.',
   oneAddressOnly: 'An invitation is for one person. Enter one address at a time.',

@@ -648,7 +648,7 @@ export const texts: Language['texts'] = {
   inviteListByEmail: 'Pega hasta 100 direcciones. Cada una recibe un correo con su propio enlace. Sin dirección, obtienes un enlace para compartir.',
   inviteListByLink: 'Pega hasta 100 direcciones o escribe una nota. Este servidor no envía correos, así que obtienes los enlaces para compartirlos. Un enlace nuevo para una dirección sustituye al anterior.',
   invitationAddresses: 'Direcciones de correo o una nota',
-  addressesFound: 'Direcciones encontradas ({n}): {list}',
+  addressesFound: 'Direcciones encontradas',
   addressesSkipped: 'Se omite por no ser una dirección: {list}',
   noAddressFound: 'Esto no contiene ninguna dirección de correo y es demasiado largo para una nota.',
   oneAddressOnly: 'Una invitación es para una persona. Escribe las direcciones de una en una.',

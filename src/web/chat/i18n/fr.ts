@@ -648,7 +648,7 @@ export const texts: Language['texts'] = {
   inviteListByEmail: 'Collez jusqu’à 100 adresses. Chacune reçoit un e-mail avec son propre lien. Sans adresse, vous obtenez un lien à transmettre.',
   inviteListByLink: 'Collez jusqu’à 100 adresses, ou saisissez une note. Ce serveur n’envoie pas d’e-mails, vous obtenez donc les liens à transmettre. Un nouveau lien pour une adresse remplace l’ancien.',
   invitationAddresses: 'Adresses e-mail ou une note',
-  addressesFound: 'Adresses trouvées ({n}) : {list}',
+  addressesFound: 'Adresses trouvées',
   addressesSkipped: 'Ignoré, car ce n’est pas une adresse : {list}',
   noAddressFound: 'Ce texte ne contient aucune adresse e-mail, et est trop long pour une note.',
   oneAddressOnly: 'Une invitation vaut pour une personne. Saisissez une adresse à la fois.',
