@@ -169,7 +169,7 @@ describe.skipIf(chromium === null || !IS_DEEP)("the team's name and invitations 
     await page.getByLabel('Email address').fill('eve@example.com');
     await page.getByLabel('Password').fill(PASSWORD);
     await button(page, 'Create account').click();
-    const reminder = page.getByText('open the link that was sent to eve@example.com');
+    const reminder = page.locator('nav').getByText('open the link that was sent to eve@example.com');
     await reminder.waitFor();
     await expectAccessible(page, 'reminder');
     expect(await conclave('users', 'show', 'eve.adams')).not.toContain('@example.com');
