@@ -53,10 +53,11 @@ function removeStaleFiles(files) {
  * The web pages in the form that `src/transport/http/web-routes.ts` reads. Their index, `site.json`, is
  * written last.
  */
-function siteOf({ pages, files }) {
+function siteOf({ pages, files, brotli }) {
   const made = [...files].map(([address, bytes]) => [`dist/web${address}`, bytes]);
-  const site = { pages: Object.fromEntries(pages), files: [...files.keys()] };
-  return [...made, ['dist/web/site.json', Buffer.from(JSON.stringify(site))]];
+  const compressed = [...brotli].map(([address, bytes]) => [`dist/web${address}.br`, bytes]);
+  const site = { pages: Object.fromEntries(pages), files: [...files.keys()], brotli: [...brotli.keys()] };
+  return [...made, ...compressed, ['dist/web/site.json', Buffer.from(JSON.stringify(site))]];
 }
 
 /**

@@ -42,6 +42,7 @@ it('the first visit downloads less than 160 kB after compression, in every langu
     addWithImports(site, address, loaded);
   for (const address of EXTRA_FILES) loaded.add(address);
   const compressed = new CompressionCache();
+  compressed.adopt(site);
   const sizes = await Promise.all(
     [
       Buffer.from(html),

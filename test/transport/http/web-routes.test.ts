@@ -3,7 +3,7 @@
  * page connect to every node, so that it can fail over.
  */
 
-import { brotliDecompressSync, gunzipSync } from 'node:zlib';
+import { brotliCompressSync, brotliDecompressSync, constants, gunzipSync } from 'node:zlib';
 import fastify from 'fastify';
 import { expect, it } from 'vitest';
 import type { Registration } from '../../../src/chat/state/people.ts';
@@ -91,6 +91,23 @@ it.each([
     expect(decompress(rawPayload)).toEqual(script);
   },
 );
+
+it('serves a file as the build has compressed it, instead of compressing it again', async () => {
+  // A node would choose another level for this file.
+  const built = brotliCompressSync(script, { params: { [constants.BROTLI_PARAM_QUALITY]: 0 } });
+  const url = '/assets/a-1.js';
+  const site = { pages: new Map(), files: new Map([[url, script]]), brotli: new Map([[url, built]]) };
+  const app = fastify();
+  addWebRoutes(
+    app,
+    () => Promise.resolve(site),
+    () => ({ nodes, registration: 'open' }),
+  );
+
+  const { rawPayload } = await app.inject({ url, headers: { 'accept-encoding': 'br' } });
+  expect(rawPayload).toEqual(built);
+  expect(built).not.toEqual(brotliCompressSync(script));
+});
 
 it('answers 404 to unknown assets and path traversal', async () => {
   const app = appWith();
