@@ -22,16 +22,11 @@ function addWithImports({ files }: Site, address: string, known: Set<string>): v
     addWithImports({ files, pages: new Map() }, posix.join(posix.dirname(address), file), known);
 }
 
-/** The largest of the translation files. */
-function largestTranslation({ files }: Site): Buffer {
-  const jsonFiles = [...files].flatMap(([address, bytes]) =>
-    /\/(?:de|es|fr)-\w+\.json$/.test(address) ? bytes : [],
-  );
-  const translations = jsonFiles.filter(
-    (bytes) => 'slogan' in (JSON.parse(String(bytes)) as { texts: object }).texts,
-  );
-  expect(translations).toHaveLength(3);
-  return translations.reduce((longest, bytes) => (bytes.length > longest.length ? bytes : longest));
+/** The file of each language's texts. English is a script, and the translations are JSON. */
+function languageFiles({ files }: Site): readonly Buffer[] {
+  const found = [...files.values()].filter((bytes) => /\bdeletedBy"?:"/.test(String(bytes)));
+  expect(found).toHaveLength(4);
+  return found;
 }
 
 it('the first visit downloads less than 160 kB after compression, in every language', async () => {
@@ -43,14 +38,12 @@ it('the first visit downloads less than 160 kB after compression, in every langu
   for (const address of EXTRA_FILES) loaded.add(address);
   const compressed = new CompressionCache();
   compressed.adopt(site);
-  const sizes = await Promise.all(
-    [
-      Buffer.from(html),
-      largestTranslation(site),
-      ...[...loaded].map((address) => site.files.get(address) ?? Buffer.alloc(MAX_BYTES)),
-    ].map(async (file) => (await compressed.bytes(file, 'br')).bytes.length),
-  );
+  const sizeOf = async (file: Buffer): Promise<number> => (await compressed.bytes(file, 'br')).bytes.length;
+
+  const files = [...loaded].map((address) => site.files.get(address) ?? Buffer.alloc(MAX_BYTES));
+  const sizes = await Promise.all([Buffer.from(html), ...files].map(sizeOf));
+  const largestLanguage = Math.max(...(await Promise.all(languageFiles(site).map(sizeOf))));
+
   expect(loaded.size).toBeGreaterThan(5);
-  const sum = sizes.reduce((all, size) => all + size, 0);
-  expect(sum).toBeLessThan(MAX_BYTES);
+  expect(sizes.reduce((sum, size) => sum + size, largestLanguage)).toBeLessThan(MAX_BYTES);
 });

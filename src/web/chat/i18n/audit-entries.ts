@@ -5,8 +5,8 @@
 
 import { auditActionOf } from '../../../chat/text/audit-actions.ts';
 import { fieldReader } from '../../../client/rooms.ts';
-import { texts } from './en.ts';
-import { say } from './say.ts';
+import type { texts } from './en.ts';
+import { hasText, say } from './say.ts';
 
 type AuditKey = Extract<keyof typeof texts, `audit:${string}`>;
 
@@ -23,7 +23,7 @@ interface AuditEntry {
 /** What nodes record for an operator who has no key. */
 const UNNAMED_OPERATOR = 'this machine';
 
-const isAuditKey = (key: string): key is AuditKey => Object.hasOwn(texts, key);
+const isAuditKey = (key: string): key is AuditKey => hasText(key);
 
 /** The actions whose subject is an account. */
 const ABOUT_ACCOUNT: ReadonlySet<string> = new Set([

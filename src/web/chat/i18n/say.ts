@@ -6,7 +6,7 @@
 
 import type { ComponentChildren } from 'preact';
 import { fetchJsonFromAnyNode } from '../../shared/connections/open-connection.ts';
-import { answers, texts } from './en.ts';
+import type { answers, texts } from './en.ts';
 
 /** A text with a number. It has one form for each plural category of the language. */
 type PluralForms = Readonly<Partial<Record<Intl.LDMLPluralRule, string>>> & { readonly other: string };
@@ -76,23 +76,28 @@ export const locale = browserTags.find((tag) => languageOfTag(tag) === language)
 const pluralRules = new Intl.PluralRules(language);
 const numberFormat = new Intl.NumberFormat(locale);
 
-/** The texts in the user's language. English is the fallback. */
-let localTexts: Texts = texts;
-let answerTexts: Readonly<Record<string, string>> = answers;
+/** The URLs of the translations. `bin/build/web.js` defines this constant, which tests lack. */
+declare const WORDS: Readonly<Record<string, string>> | undefined;
 
-/** The URLs of the translations. `bin/build/web.js` defines this constant. */
-declare const WORDS: Readonly<Record<string, string>>;
+interface Tables {
+  readonly texts: Texts;
+  readonly answers: Readonly<Record<string, string>>;
+}
 
 /**
- * Loads the texts of the user's language from any node that is up. If that fails, the page stays in English.
+ * Loads the texts of the user's language, so that a browser downloads only one language. A translation comes
+ * from any node that is up. If none has it, the page is in English.
  */
-export async function loadTranslations(): Promise<void> {
-  const address = language === 'en' ? undefined : WORDS[language];
-  if (address === undefined) return;
-  const found = (await fetchJsonFromAnyNode(address)) as Language | null;
-  localTexts = { ...texts, ...found?.texts };
-  answerTexts = { ...answers, ...found?.answers };
+async function loadTables(): Promise<Tables> {
+  const address = typeof WORDS === 'undefined' ? undefined : WORDS[language];
+  const translation = address === undefined ? null : await fetchJsonFromAnyNode(address);
+  return (translation as Tables | null) ?? import('./en.ts');
 }
+
+const { texts: localTexts, answers: answerTexts } = await loadTables();
+
+/** Whether the page has a text with this key. */
+export const hasText = (key: string): boolean => Object.hasOwn(localTexts, key);
 
 /** The union of the placeholder names in a text, such as `'name'` for `'Hello {name}'`. */
 type PlaceholdersIn<Text> = Text extends `${string}{${infer Placeholder}}${infer Rest}`
