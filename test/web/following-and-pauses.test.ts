@@ -41,12 +41,12 @@ describe.skipIf(chromium === null || !IS_DEEP)('threads, pauses and deleted file
     /** Sends a command as the other user, and returns the ID in its reply. */
     const asOther = async (command: string): Promise<string> => {
       client.write(`#t|${command}\n`);
-      for (;;) {
-        const line = await client.nextLine();
-        if (!line.startsWith('#t|')) continue;
-        expect(line).toMatch(/^#t\|ok\|/);
-        return /id=(\d+)/.exec(line)?.[1] ?? '';
-      }
+
+      // A reply consists of `#t|+|…` lines and a last one with its code. Other lines are pushed.
+      const reply: string[] = [];
+      while (!/^#t\|[^+]/.test(reply.at(-1) ?? '')) reply.push(await client.nextLine());
+      expect(reply.at(-1)).toMatch(/^#t\|ok\|/);
+      return /#t\|\+\|id=(\d+)/.exec(reply.join())?.[1] ?? '';
     };
     await asOther(`1|${other}`);
     await asOther(`create|${room}|all`);

@@ -163,8 +163,8 @@ export const fairnessBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A line with a file is checked against all stored files.',
     file: 'src/chat/views/visibility.ts',
-    find: 'state.files.messageWith(found.file.id) !== undefined)',
-    replace: 'Array.from(state.files.entries()).some(([id]) => id === found.file.id))',
+    find: 'files.messageWith(file);',
+    replace: 'Array.from(files.entries()).find(([it]) => it === file)?.[1];',
     heldBy,
   },
   {

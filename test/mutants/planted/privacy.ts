@@ -150,8 +150,8 @@ export const privacyBugs: readonly Mutant[] = [
     name: 'leak-old-edit-line-shows-hidden-edit',
     breaks: 'The line of an earlier edit shows the text that its author wrote later, while blocked.',
     file: `${VIEWS}/visibility.ts`,
-    find: "visibilityOf(viewer, about, sender) === 'whole' ? state.messages.line(about)?.text : '';",
-    replace: 'state.messages.line(about)?.text;',
+    find: "visibilityOf(viewer, about, sender) === 'whole' ? state.messages.line(about) : undefined;",
+    replace: 'state.messages.line(about);',
   }),
   leak({
     name: 'leak-edits-before-version-4',
