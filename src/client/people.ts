@@ -104,7 +104,7 @@ export interface Person {
   readonly isDeactivated?: true;
   /** Present if they are an administrator. Needs version 7 of the rules. */
   readonly isAdministrator?: true;
-  /** Present while their notifications are paused, by hand or by quiet hours. Needs version 8 of the rules. */
+  /** Present while their notifications are paused, also by quiet hours. Needs version 8 of the rules. */
   readonly isPaused?: true;
 }
 

@@ -19,7 +19,7 @@ const chromium = findChromium();
 describe.skipIf(chromium === null || !IS_DEEP)('threads, pauses and deleted files (needs Chromium)', () => {
   let cluster: RealCluster;
   let browser: Browser;
-  let roomCount = 0;
+  let userCount = 0;
 
   beforeAll(async () => {
     [cluster, browser] = await Promise.all([
@@ -32,10 +32,10 @@ describe.skipIf(chromium === null || !IS_DEEP)('threads, pauses and deleted file
     await cluster?.remove();
   });
 
-  /** Opens the page for a new user, in a new room in which another user has asked a question. */
+  /** Opens the page for a new user, in #general, where another new user then asks a question. */
   async function setUpRoom() {
-    roomCount += 1;
-    const [room, other] = [`#room${roomCount}`, `ben${roomCount}x`];
+    userCount += 1;
+    const other = `ben${userCount}x`;
     const client = await cluster.connect('n1');
     onTestFinished(() => client.destroy());
     /** Sends a command as the other user, and returns the ID in its reply. */
@@ -49,27 +49,25 @@ describe.skipIf(chromium === null || !IS_DEEP)('threads, pauses and deleted file
       return /#t\|\+\|id=(\d+)/.exec(reply.join())?.[1] ?? '';
     };
     await asOther(`1|${other}`);
-    await asOther(`create|${room}|all`);
-    const question = await asOther(`3|${room}|Who has the stove?`);
+    await asOther('welcome');
 
-    const ann = await Person.open(cluster, 'n1', `ann${roomCount}x`, browser);
+    const ann = await Person.open(cluster, 'n1', `ann${userCount}x`, browser);
     const { page } = ann;
     onTestFinished(() => page.context().close());
     await ann.createAccount();
     await page.locator('[data-conversation="#general"]').waitFor();
-    await ann.openConversation(room);
-    await page.getByRole('button', { name: /^Join/ }).click();
-    await page.getByRole('textbox', { name: /^Message to/ }).waitFor();
+    const question = await asOther('3|#general|Who has the stove?');
+    const summary = `.message[data-id="${question}"] .reply-count`;
 
     const choose = async (id: string, item: string): Promise<void> => {
       await page.locator(`.message[data-id="${id}"]`).first().press('Enter');
       await page.getByRole('dialog').getByRole('button', { name: item, exact: true }).click();
     };
-    return { ann, page, room, other, asOther, question, choose };
+    return { ann, page, other, asOther, question, summary, choose };
   }
 
   it('a thread that is followed before its first reply is marked as new until it is opened', async () => {
-    const { ann, page, other, asOther, question, choose } = await setUpRoom();
+    const { ann, page, other, asOther, question, summary, choose } = await setUpRoom();
     await choose(question, 'Follow thread');
 
     // The panel shows when the cluster has stored it.
@@ -88,18 +86,18 @@ describe.skipIf(chromium === null || !IS_DEEP)('threads, pauses and deleted file
     expect(await accessibilityViolations(page)).toEqual([]);
 
     await newReply.click();
-    await page.locator('.reply-count:not(.new)').waitFor();
+    await page.locator(`${summary}:not(.new)`).waitFor();
     await thread.getByRole('button', { name: 'Unfollow thread' }).click();
     await thread.getByRole('button', { name: 'Follow thread', exact: true }).waitFor();
     expect(ann.errors).toEqual([]);
   });
 
   it('a thread that the user does not follow is marked as new until it is opened', async () => {
-    const { page, asOther, question } = await setUpRoom();
+    const { page, asOther, question, summary } = await setUpRoom();
     await asOther(`comment|${question}|I do`);
 
-    await page.locator('.reply-count.new').click();
-    await page.locator('.reply-count:not(.new)').waitFor();
+    await page.locator(`${summary}.new`).click();
+    await page.locator(`${summary}:not(.new)`).waitFor();
   });
 
   it("an open page shows when another user's notifications are paused and resumed", async () => {
@@ -108,7 +106,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('threads, pauses and deleted file
     await page.getByRole('navigation').getByRole('link', { name: other }).click();
 
     await asOther('profile|quiet|2100-01-01');
-    const header = page.locator('main header').getByText('Notifications paused');
+    const header = page.locator('main header p').getByText('Notifications paused');
     await header.waitFor();
     await page
       .getByRole('navigation')
@@ -121,7 +119,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('threads, pauses and deleted file
   });
 
   it('a saved message says that its files were deleted with the original, on an open page', async () => {
-    const { ann, page, room, choose } = await setUpRoom();
+    const { ann, page, choose } = await setUpRoom();
     const files = ['a.bin', 'b.bin'].map((name) => ({
       name,
       mimeType: 'application/zip',
@@ -140,7 +138,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('threads, pauses and deleted file
     // Another tab deletes the original.
     const second = await Person.open(cluster, 'n1', ann.name, page.context());
     await second.page.locator('nav').waitFor();
-    await second.openConversation(room);
+    await second.openConversation('#general');
     await second.page.locator(`.message[data-id="${id}"]`).press('Enter');
     const remove = second.page.getByRole('dialog').getByRole('button', { name: 'Delete', exact: true });
     await remove.click();

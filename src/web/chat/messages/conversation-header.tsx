@@ -13,7 +13,7 @@ import { NotifyChoice } from '../rooms/conversation-dialogs.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
 import { pauseText } from '../model/schedules.ts';
-import { Lock } from '../ui/badges.tsx';
+import { Lock, PausedSign } from '../ui/badges.tsx';
 import { Popup } from '../ui/dialog-parts.tsx';
 import { Avatar, Icon, IconButton } from '../ui/elements.tsx';
 
@@ -67,6 +67,10 @@ export function ConversationHeader({
         <h2 dir="auto">
           {title}
           {!isGroup && room?.entry === 'invited' && <Lock />}
+          {/* A narrow screen cuts off the subtitle, which says the same to screen readers. */}
+          <span aria-hidden="true">
+            <PausedSign person={state.people.get(keyOf(name))} />
+          </span>
           {title !== name && !isRoom(name) && <span class="soft"> {name}</span>}
         </h2>
         <p class="soft" dir="auto">
