@@ -172,7 +172,7 @@ export function readableBy(
     });
   const lines = [...conversations.lines.values()].flatMap((line): Line[] => {
     const seen = seenOf(conversations, account, line);
-    const { sender, conversation, ...rest } = line;
+    const { sender, conversation, share: _share, ...rest } = line;
     const { kind, text } = seen ?? line;
     const gone = kind !== 'clearing' && !state.accounts.has(sender) && { isAuthorGone: true };
     return seen === null
