@@ -18,6 +18,8 @@ import { Person } from './person.ts';
 const chromium = findChromium();
 /** More messages than fit on the screen. */
 const UNREAD_COUNT = 45;
+/** One line of code that is long enough to be folded. */
+const LONG_LOG = ['```', 'retrying '.repeat(300), '```'].join('');
 
 /** Returns the parts of the page that the tests name. */
 function partsOf(page: Page) {
@@ -134,6 +136,17 @@ describe.runIf(IS_DEEP && chromium !== null)('the chat page by keyboard (needs C
     await send('e', composer('#plans'));
     await message('three').waitFor();
 
+    // She adds a colleague, and uses the other buttons of the header.
+    await user.choose(button('1 member'), dialog.getByRole('combobox'), 'Shift+Tab');
+    await send('carla', dialog.getByRole('combobox'));
+    await dialog.getByRole('status').getByText('carla was added.').waitFor();
+    await user.press('Escape', button('2 members'));
+    await user.choose(button('Notifications'), dialog.getByRole('radio', { checked: true }));
+    await user.press('ArrowUp', dialog.getByRole('radio', { name: 'Every message', checked: true }));
+    await user.press('Escape', button('Notifications'));
+    await user.choose(button('Search in #plans'), page.getByRole('searchbox'), 'Shift+Tab');
+    await user.press('Escape', composer('#plans'));
+
     // She reacts, in the menu and in the picker, and takes a reaction back.
     await user.press('Escape', list);
     await user.press('ArrowUp', message('three'));
@@ -160,6 +173,22 @@ describe.runIf(IS_DEEP && chromium !== null)('the chat page by keyboard (needs C
     await user.choose(item('Delete'), message('three'), 'Shift+Tab');
     await chooseInMenu('Forward', dialog.getByLabel('To a room or a person'));
     await send('zoo', composer('#zoo'));
+
+    // She reads a folded log, follows its thread, and answers with the formatting row.
+    await ben.askAll(`3|#zoo|${LONG_LOG}`);
+    const log = page.locator('.message', { has: page.locator('.code-block') });
+    await log.waitFor();
+    await user.press('Shift+F6', list);
+    await user.moveTo(log, 'ArrowDown');
+    await chooseInMenu('Follow thread', log);
+    await user.choose(button('Copy'), log.locator('.copy'));
+    await user.choose(button('Show all'), button('Show less'));
+    await user.press('Enter', button('Show all'));
+    await user.press('F6', composer('#zoo'));
+    await user.moveTo(button('Bold'));
+    await user.choose(button('Italic'), composer('#zoo'), 'ArrowRight');
+    await send('thanks', composer('#zoo'));
+    await page.locator('.message[data-id] em', { hasText: 'thanks' }).waitFor();
 
     // She finds a message. The arrow keys start there, and she replies in its thread.
     await user.press('F6', entry('zoo'));

@@ -113,14 +113,18 @@ describe.runIf(IS_DEEP && chromium !== null)('the live regions of the chat page 
     await expectLog('New message from Ben Ito');
     await page.keyboard.press('Escape');
     await page.getByRole('dialog').waitFor({ state: 'detached' });
-    log.length = 0;
+
+    // A dialog that closes right after a line passes it on to the page, so that line may be heard again here.
     await benSends('invite|#den|ann');
     await expect.poll(() => log).toContain('Ben Ito invited you to #den');
     log.length = 0;
+    await benSends('create|#attic|invited', 'add|#attic|ann');
+    await expectLog('Ben Ito added you to #attic');
 
     // During a pause, only the open conversation is announced.
     await command('/dnd 60');
     await page.locator('.account .icon-moon').waitFor();
+    await expectLog('Done.');
     await benSends('3|ann|are you there?', '3|#general|@ann hello?', '3|#zoo|feeding time');
     await expectLog('Ben Ito: feeding time');
 
@@ -140,7 +144,8 @@ describe.runIf(IS_DEEP && chromium !== null)('the live regions of the chat page 
     // Loading the page again repeats nothing.
     await page.reload();
     await message(`missed ${MISSED_COUNT}`).waitFor();
-    await page.locator('nav a.entry', { hasText: 'general' }).waitFor();
+    // The sign of the pause is the last thing that the page loads.
+    await page.locator('.account .icon-moon').waitFor();
     await benSends('3|#zoo|good night');
     await expectLog('Ben Ito: good night');
     expect(ann.errors).toEqual([]);

@@ -588,7 +588,8 @@ export const texts: Language['texts'] = {
   messageFrom: 'Neue Nachricht von {name}',
   newMessages: { one: '1 neue Nachricht', other: '{n} neue Nachrichten' },
   newElsewhere: { one: '1 neue Nachricht in anderen Gesprächen', other: '{n} neue Nachrichten in anderen Gesprächen' },
-  newRooms: { one: 'Du wurdest in 1 Raum eingeladen oder aufgenommen', other: 'Du wurdest in {n} Räume eingeladen oder aufgenommen' },
+  addedYou: '{name} hat dich zu {room} hinzugefügt',
+  newRooms: { one: 'Du wurdest zu 1 Raum eingeladen oder hinzugefügt', other: 'Du wurdest zu {n} Räumen eingeladen oder hinzugefügt' },
   // Files that are being sent
   beingPrepared: 'wird vorbereitet …',
   beingSaved: 'wird gespeichert …',

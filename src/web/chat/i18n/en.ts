@@ -595,6 +595,7 @@ export const texts = {
   messageFrom: 'New message from {name}',
   newMessages: { one: '1 new message', other: '{n} new messages' },
   newElsewhere: { one: '1 new message in other conversations', other: '{n} new messages in other conversations' },
+  addedYou: '{name} added you to {room}',
   newRooms: { one: 'You were invited or added to 1 room', other: 'You were invited or added to {n} rooms' },
   // Files that are being sent
   beingPrepared: 'preparing…',

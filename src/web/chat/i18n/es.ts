@@ -588,6 +588,7 @@ export const texts: Language['texts'] = {
   messageFrom: 'Mensaje nuevo de {name}',
   newMessages: { one: '1 mensaje nuevo', other: '{n} mensajes nuevos' },
   newElsewhere: { one: '1 mensaje nuevo en otras conversaciones', other: '{n} mensajes nuevos en otras conversaciones' },
+  addedYou: '{name} te ha añadido a {room}',
   newRooms: { one: 'Te han invitado o añadido a 1 sala', other: 'Te han invitado o añadido a {n} salas' },
   // Files that are being sent
   beingPrepared: 'preparándose…',

@@ -588,6 +588,7 @@ export const texts: Language['texts'] = {
   messageFrom: 'Nouveau message de {name}',
   newMessages: { one: '{n} nouveau message', other: '{n} nouveaux messages' },
   newElsewhere: { one: '{n} nouveau message dans d’autres conversations', other: '{n} nouveaux messages dans d’autres conversations' },
+  addedYou: '{name} vous a ajouté à {room}',
   newRooms: { one: 'On vous a invité ou ajouté dans {n} salon', other: 'On vous a invité ou ajouté dans {n} salons' },
   // Files that are being sent
   beingPrepared: 'en préparation…',

@@ -7,6 +7,7 @@
  */
 
 import { firstGraphemes } from '../../../chat/text/letters.ts';
+import { roomEventIn } from '../../../chat/text/room-events.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { say } from '../i18n/say.ts';
 import type { ChatState } from '../model/chat-state.ts';
@@ -114,12 +115,16 @@ function sentencesFor(state: ChatState, arrivals: readonly Arrival[]): readonly 
   const invitations: string[] = [];
 
   for (const { line: arrived, view } of arrivals) {
+    if (!isText(arrived)) {
+      invitations.push(...invitationIn(state, arrived));
+      continue;
+    }
+
     // The message may have been edited, deleted or purged since. A further file is not a new message.
     const line = lineInHistory(state, arrived.conversation, arrived.id);
-    if (line === undefined || line.isContinued === true) continue;
+    if (line === undefined || !isText(line) || line.isContinued === true) continue;
 
-    if (!isText(line)) invitations.push(...invitationIn(state, line));
-    else if (isInView(state, line, view)) onScreen.push(fullSentence(state, line));
+    if (isInView(state, line, view)) onScreen.push(fullSentence(state, line));
     else if (deservesNotice(state, line, view)) elsewhere.push(shortSentence(state, line));
   }
 
@@ -179,11 +184,15 @@ function shortSentence(state: ChatState, { from, conversation, text, about }: Co
   return say('messageFrom', { name: titleOf(state, from, conversation) });
 }
 
-/** Returns the sentence for an event that invites the user to a room, and nothing for other events. */
+/** Returns the sentence for an event that invites or adds the user to a room, and nothing for other events. */
 function invitationIn(state: ChatState, { kind, from, conversation, text }: ConversationLine): string[] {
   if (state.conversations.get(keyOf(conversation))?.notify === 'none') return [];
 
+  // An invitation is a line of the direct conversation, and its text is the room.
   const name = shownName(state.people, from);
   if (kind === 'invitation') return [say('invitedYou', { name, room: conversationName(state, text) })];
-  return [];
+
+  const event = kind === 'room' ? roomEventIn(text) : null;
+  const addsUser = event?.kind === 'added' && keyOf(event.name) === keyOf(state.account?.name ?? '');
+  return addsUser ? [say('addedYou', { name, room: conversationName(state, conversation) })] : [];
 }

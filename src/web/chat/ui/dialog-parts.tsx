@@ -325,6 +325,8 @@ export function Popup({ label, anchor, onClose, children }: PopupProps): JSX.Ele
   const element = useModal(onClose);
   useEffect(() => {
     if (element.current !== null) placeBeside(element.current, anchor);
+    // The browser focuses the first radio button, but the arrow keys must start at the chosen one.
+    element.current?.querySelector<HTMLElement>('[type=radio]:checked')?.focus();
   }, []);
 
   return (

@@ -75,6 +75,13 @@ describe('Announcer', () => {
     ]);
   });
 
+  it('says who added the user to a room, and nothing when others are added', () => {
+    const { receive, heard } = openPage();
+    receive(ELSEWHERE, { kind: 'room', from: 'eve', text: 'added carla to the room' });
+    receive(ELSEWHERE, { kind: 'room', text: 'added Ann to the room' });
+    expect(heard()).toEqual(['ben added you to #den']);
+  });
+
   it.each([
     ['they are muted', ['notify|#den|none', 'notify|ben|none'], {}],
     ['notifications are paused', [], { quietUntil: '2999-01-01T00:00:00.000Z' }],
