@@ -182,8 +182,8 @@ describe.runIf(IS_DEEP && chromium !== null)('the chat page by keyboard (needs C
     await user.moveTo(log, 'ArrowDown');
     await chooseInMenu('Follow thread', log);
     await user.choose(button('Copy'), log.locator('.copy'));
-    await user.choose(button('Show all'), button('Show less'));
-    await user.press('Enter', button('Show all'));
+    await user.choose(button('Show all'), log.locator('pre'));
+    await user.choose(button('Show less'), button('Show all'));
     await user.press('F6', composer('#zoo'));
     await user.moveTo(button('Bold'));
     await user.choose(button('Italic'), composer('#zoo'), 'ArrowRight');
