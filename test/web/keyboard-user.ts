@@ -1,4 +1,4 @@
-/* Drives a page with key presses alone, and checks after each one that the user can see where the focus is. */
+/* Drives a page with key presses alone, and checks after each one that the focus can be seen. */
 
 import type { Locator, Page } from 'playwright-core';
 import { expect } from 'vitest';

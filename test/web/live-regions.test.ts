@@ -72,8 +72,8 @@ describe.runIf(IS_DEEP && chromium !== null)('the live regions of the chat page 
     let isCut = false;
     const sockets: WebSocketRoute[] = [];
     await context.routeWebSocket(/pipe/, (socket) => {
-      if (isCut) return void socket.close();
-      sockets.push(socket, socket.connectToServer());
+      if (isCut) void socket.close();
+      else sockets.push(socket, socket.connectToServer());
     });
 
     const ann = await Person.open(cluster, 'n1', 'ann', context);

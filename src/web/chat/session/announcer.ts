@@ -184,7 +184,7 @@ function shortSentence(state: ChatState, { from, conversation, text, about }: Co
   return say('messageFrom', { name: titleOf(state, from, conversation) });
 }
 
-/** Returns the sentence for an event that invites or adds the user to a room, and nothing for other events. */
+/** Returns the sentence for an event that invites or adds the user to a room; none for other events. */
 function invitationIn(state: ChatState, { kind, from, conversation, text }: ConversationLine): string[] {
   if (state.conversations.get(keyOf(conversation))?.notify === 'none') return [];
 
