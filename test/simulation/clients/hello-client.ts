@@ -16,6 +16,7 @@ import { MS } from '../world/settings.ts';
 import type { ClientSocket } from '../world/sockets.ts';
 import type { World } from '../world/world.ts';
 import { administrationLine } from './administration-workload.ts';
+import { floodLine, floodPost } from './webhook-flood.ts';
 import { richPost, webhookLine } from './webhook-workload.ts';
 import {
   certainAccount,
@@ -170,6 +171,17 @@ export class HelloClient {
     process.service.nodeCommands.submit(post, () => undefined);
   }
 
+  /** Returns false if there is no webhook to flood with, or the chosen node is down. */
+  #tryFloodPost(): boolean {
+    const { hosts, model, texts } = this.#world;
+    const { process } = this.#stream.pick(hosts);
+    const post = floodPost(this.#stream, model, texts);
+    if (process === null || post === null) return false;
+
+    process.service.nodeCommands.submit(post, () => undefined);
+    return true;
+  }
+
   #sendRandomCommand(): void {
     const { texts, plan } = this.#world;
     if (this.kind === 'wild' && plan.guided !== undefined) return this.#sendGuided();
@@ -227,10 +239,13 @@ export class HelloClient {
   #sendGuided(): void {
     if (this.#world.guided === undefined || this.#machine?.unanswered !== 0) return;
     const { guided, model, texts, plan } = this.#world;
-    // With `retention`, history is small, and the posts flood it.
-    if (guided === 'webhooks' && this.#stream.chance(plan.retention ? 0.6 : 0.3)) return this.#post();
+    // With `retention`, history is small, and webhooks flood it.
+    const floods = guided === 'webhooks' && plan.retention === true;
+    if (floods && this.#stream.chance(0.6) && this.#tryFloodPost()) return;
+    if (guided === 'webhooks' && !floods && this.#stream.chance(0.3)) return this.#post();
     const client = model.clients.get(clientKeyOf(this.#machine.savedState().clientId));
-    const choose = guided === 'webhooks' ? webhookLine : administrationLine;
+    const usualLine = guided === 'webhooks' ? webhookLine : administrationLine;
+    const choose = floods ? floodLine : usualLine;
     this.#send(choose(this.#stream, model, `w${this.#number % WILD_ACCOUNTS}`, client, texts), null);
   }
 
