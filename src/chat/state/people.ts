@@ -328,12 +328,15 @@ export class PeopleTables implements PeopleScalars {
    * limit each, so that a flood of sign-ups cannot push an action out of the log.
    */
   appendAudit(entry: AuditEntry): void {
+    if (this.auditLog.size >= MAX_AUDIT_ENTRIES) this.#makeSpaceFor(entry);
+    this.auditLog.set(entry);
+    this.auditEntryCount = entry.number;
+  }
+
+  #makeSpaceFor(entry: AuditEntry): void {
     const isAlike = (it: AuditEntry): boolean => (it.isSignUp === true) === (entry.isSignUp === true);
     const alike = [...this.auditLog.values()].filter(isAlike).map(({ number }) => number);
     if (alike.length >= MAX_AUDIT_ENTRIES) this.auditLog.delete(Math.min(...alike));
-
-    this.auditLog.set(entry);
-    this.auditEntryCount = entry.number;
   }
 
   freeze(): PeopleScalars {
