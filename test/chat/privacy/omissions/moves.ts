@@ -9,6 +9,7 @@ import {
   type HistoryVisibility,
   type RoomEntry,
 } from '../../../../src/chat/state/conversation.ts';
+import { VERSION_WITH } from '../../../../src/chat/version-table.ts';
 import { hookKeyOf } from '../../../../src/transport/pipe/secret-hashes.ts';
 import { PREVIEW_KINDS } from '../../all-queries.ts';
 import { drawFile } from '../content.ts';
@@ -101,7 +102,8 @@ export function* signUp(stage: Stage, name: string): Steps {
 
 function* admit(stage: Stage, name: string): Steps {
   const room = stage.address;
-  yield* act(stage, stage.owner, { kind: stage.dice.pick('invite', 'invite', 'add'), room, name });
+  const isAdded = stage.twin.machine.rulesVersion >= VERSION_WITH.addedMembers && stage.dice.oneIn(3);
+  yield* act(stage, stage.owner, { kind: isAdded ? 'add' : 'invite', room, name });
   if (name === OBSERVER || !stage.dice.oneIn(5)) yield commandOf(stage, name, { kind: 'join', room });
 }
 
