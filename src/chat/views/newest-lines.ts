@@ -9,11 +9,10 @@
  */
 
 import type { Pausing } from '../../base/cold-store.ts';
-import { countCopy, countEntries } from '../../base/work.ts';
+import { countEntries } from '../../base/work.ts';
 import type { ConversationIndex } from '../ids.ts';
 import { budgets } from '../state/budgets.ts';
-import { isOlder, oldestFirst, type TimePosition } from '../text/time-position.ts';
-import { sortInSteps } from './in-steps.ts';
+import { isOlder, type TimePosition } from '../text/time-position.ts';
 import type { Span } from './merge-line-ids.ts';
 import { readWithoutBlocking, type MessageReader } from './message-reader.ts';
 
@@ -36,12 +35,12 @@ export interface Round {
 
 export class NewestLines {
   readonly #reader: MessageReader;
-  /** One for each conversation that has lines left. The newest is last. */
+  /** A heap with one head for each conversation that has lines left. The newest is first. */
   readonly #heads: Head[];
 
-  private constructor(reader: MessageReader, heads: readonly Head[]) {
+  private constructor(reader: MessageReader, heads: Head[]) {
     this.#reader = reader;
-    this.#heads = heads.slice();
+    this.#heads = heads;
   }
 
   /** Begins a walk through these lines. */
@@ -52,12 +51,19 @@ export class NewestLines {
       const head = yield* headOf(reader, conversation, span, 1);
       if (head !== null) heads.push(head);
     }
-    return new NewestLines(reader, yield* sortInSteps(heads, oldestFirst));
+
+    // Only the first half of a heap's positions has children.
+    for (let at = heads.length >> 1; at >= 0; at -= 1) {
+      while (reader.turn.isOver()) yield;
+      const head = heads[at];
+      if (head !== undefined) siftDown(heads, head, at);
+    }
+    return new NewestLines(reader, heads);
   }
 
   /** The newest line that is not taken yet; null at the end. It may be hidden, so no reply may show it. */
   get frontier(): TimePosition | null {
-    return this.#heads.at(-1) ?? null;
+    return this.#heads[0] ?? null;
   }
 
   /** Takes at least `count` lines, or all that are left. Some may be older than the new `frontier`. */
@@ -68,7 +74,7 @@ export class NewestLines {
 
     for (let taken = 0; taken < count;) {
       while (reader.turn.isOver()) yield;
-      const head = this.#heads.pop();
+      const [head] = this.#heads;
       if (head === undefined) break;
       const { conversation, id, first, chunkLines } = head;
       if (head.isVisible) reached = head;
@@ -81,24 +87,33 @@ export class NewestLines {
 
       const nextChunkLines = Math.min(2 * chunkLines, budgets.searchStep);
       const next = yield* headOf(reader, conversation, { first, below: lowest }, nextChunkLines);
-      if (next !== null) this.#insert(next);
+      this.#replaceNewest(next);
     }
     return { spans, reached };
   }
 
-  /** Inserts a head at its place, which a binary search finds. */
-  #insert(head: Head): void {
-    let low = 0;
-    for (let high = this.#heads.length; low < high;) {
-      countEntries(1);
-      const middle = (low + high) >>> 1;
-      if (isOlder(this.#heads[middle] ?? head, head)) low = middle + 1;
-      else high = middle;
-    }
-
-    countCopy(this.#heads.length - low);
-    this.#heads.splice(low, 0, head);
+  /** Replaces the newest head. Null removes it, and the heap's last head takes its place. */
+  #replaceNewest(next: Head | null): void {
+    const head = next ?? this.#heads.pop();
+    if (head !== undefined && this.#heads.length > 0) siftDown(this.#heads, head, 0);
   }
+}
+
+/** Puts a head at this position of the heap, and moves it down while one of its children is newer. */
+function siftDown(heap: Head[], head: Head, start: number): void {
+  let at = start;
+  for (;;) {
+    countEntries(1);
+    const left = heap[2 * at + 1];
+    const right = heap[2 * at + 2];
+    const isRight = left !== undefined && right !== undefined && isOlder(left, right);
+    const child = isRight ? right : left;
+    if (child === undefined || isOlder(child, head)) break;
+
+    heap[at] = child;
+    at = 2 * at + (isRight ? 2 : 1);
+  }
+  heap[at] = head;
 }
 
 /** Reads the newest line of a span. Null if it has none, or if the reader has lost the conversation. */

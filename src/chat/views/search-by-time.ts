@@ -35,6 +35,8 @@ export interface TimeSearchPage {
   readonly next: TimePosition | null;
 }
 
+/** The first round has the lines of this many pages, so that it usually settles a page for a common word. */
+const FIRST_ROUND_PAGES = 4;
 /** Rounds double, until this many of them use up the budget of a page. */
 const ROUNDS_PER_BUDGET = 4;
 /** Long texts can make a round cost far more than its lines. It ends at this multiple of the budget. */
@@ -107,7 +109,7 @@ class TimeScan {
   *page(lines: NewestLines): Pausing<TimeSearchPage> {
     const maxRoundLines = Math.ceil(budgets.scannedLines / ROUNDS_PER_BUDGET);
 
-    for (let roundLines = budgets.foundLines + 1; ; roundLines *= 2) {
+    for (let roundLines = FIRST_ROUND_PAGES * budgets.foundLines; ; roundLines *= 2) {
       const { spans, reached } = yield* lines.take(Math.min(roundLines, maxRoundLines));
       const cutShort = yield* this.#check(spans);
       if (cutShort !== null) return cutShort;
