@@ -41,6 +41,8 @@ const FIRST_ROUND_PAGES = 4;
 const ROUNDS_PER_BUDGET = 4;
 /** Long texts can make a round cost far more than its lines. It ends at this multiple of the budget. */
 const MAX_OVERRUN = 2;
+/** A round's lines lie on more pages of the history file than consecutive ones, so batches are smaller. */
+const BATCHES_PER_SHORTLIST = 4;
 const MINUTE_MS = 60_000;
 
 /** Finds one page of the messages that match all terms, newest first. */
@@ -134,13 +136,18 @@ class TimeScan {
   *#check(spans: Round['spans']): Pausing<TimeSearchPage | null> {
     const reader = this.#reader;
     const matcher = this.#matcher;
-    const descending = (yield* idsIn(reader, spans)).values();
+    const roundIds = yield* idsIn(reader, spans);
+    const batchLines = Math.ceil(budgets.shortlistLines / BATCHES_PER_SHORTLIST);
     /** The conversations whose remaining lines are too old for this page. */
     const passed = new Set<ConversationIndex>();
 
-    for (;;) {
+    for (let at = 0; at < roundIds.length;) {
       while (reader.turn.isOver()) yield;
-      const { ids, downTo } = yield* nextCandidates(reader, descending, matcher.keyWord);
+
+      // The candidates may cover only a part of the batch, which ends with `downTo`.
+      const batch = roundIds.slice(at, at + batchLines);
+      const { ids, downTo } = yield* nextCandidates(reader, batch.values(), matcher.keyWord);
+      at += downTo === SCAN_COMPLETE ? batch.length : batch.indexOf(messageId(downTo)) + 1;
       let stepEnd = matcher.scannedLines + budgets.searchStep;
 
       for (const id of ids) {
@@ -162,11 +169,12 @@ class TimeScan {
 
       // A batch with few candidates still counts as a step, because many lines were skipped to find them.
       if (ids.length < budgets.searchStep) matcher.scannedLines = Math.max(matcher.scannedLines, stepEnd);
-      if (downTo === SCAN_COMPLETE) return null;
+      if (at === roundIds.length) break;
 
       const page = this.#pageIfSpent(MAX_OVERRUN * budgets.scannedLines);
       if (page !== null) return page;
     }
+    return null;
   }
 
   /**
