@@ -128,6 +128,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('threads, pauses and deleted file
     await page.locator('input[type=file]').first().setInputFiles(files);
     await page.getByRole('button', { name: 'Send', exact: true }).click();
     const sent = page.locator('.message[data-id]', { has: page.locator('a.file') });
+    await sent.locator('a.file').nth(1).waitFor();
     const id = (await sent.getAttribute('data-id')) ?? '';
 
     await choose(id, 'Save to your notes');

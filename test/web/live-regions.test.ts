@@ -62,6 +62,8 @@ describe.runIf(IS_DEEP && chromium !== null)('the live regions of the chat page 
       (role === 'log' ? log : statuses).push(text),
     );
     await context.addInitScript(recordLiveRegions);
+    // The text for a lost connection depends on whether the machine has a network.
+    await context.addInitScript(() => void Object.defineProperty(navigator, 'onLine', { value: true }));
     /** Expects that the log has said exactly this since the last call. */
     const expectLog = async (...lines: readonly string[]): Promise<void> => {
       await expect.poll(() => log).toEqual(lines);
@@ -131,7 +133,7 @@ describe.runIf(IS_DEEP && chromium !== null)('the live regions of the chat page 
     // A lost connection is announced, and what she missed is summed up.
     isCut = true;
     await Promise.all(sockets.map((socket) => socket.close()));
-    await expect.poll(() => statuses.join()).toContain('You are offline');
+    await expect.poll(() => statuses.join()).toContain('Reconnecting…');
     await benSends(...Array.from({ length: MISSED_COUNT }, (_, n) => `3|#zoo|missed ${n + 1}`));
     isCut = false;
     await message(`missed ${MISSED_COUNT}`).waitFor();
