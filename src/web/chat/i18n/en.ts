@@ -570,7 +570,7 @@ export const texts = {
   readAll: 'Mark all messages as read',
   quietUntil: 'Notifications are paused until {time}.',
   quietEnd: 'Resume notifications',
-  pauseIsVisible: 'While your notifications are paused, by hand or by quiet hours, others see that. They are not told until when.',
+  pauseIsVisible: 'Others can see that your notifications are paused, also during quiet hours. They can’t see for how long.',
   quietHour: 'For an hour',
   quietOther: 'Until another time',
   quietMorning: 'Until morning',

@@ -628,7 +628,7 @@ export const texts: Language['texts'] = {
   filterPeople: 'Filtrer les personnes',
   allAccounts: 'Tous',
   deactivatedAccounts: 'Désactivés',
-  neverSignedIn: 'Aucune connexion',
+  neverSignedIn: 'Jamais connecté',
   noEmailAddress: 'Pas d’adresse e-mail',
   sendPasswordLink: 'Envoyer un lien de mot de passe',
   confirmPasswordLink: 'Envoyer à {name} un lien pour choisir un nouveau mot de passe ?',
