@@ -207,6 +207,10 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
     await screen.getByLabel('Email address or note').fill('a@example.com, b@example.com');
     await screen.getByText('Enter one address at a time.').waitFor();
 
+    // An address within a note would get the link, so the form shows it.
+    await screen.getByLabel('Email address or note').fill('the successor of c@example.com');
+    await screen.getByText('Addresses found (1)').waitFor();
+
     await openTab('Invitations');
     const copied = await invite('the new intern', 'No email was sent');
     await row(screen, 'the new intern').getByText('Invited by Mia Müller · for 1 person').waitFor();

@@ -8,6 +8,7 @@ import { say } from '../i18n/say.ts';
 import { MAX_PASTED_LENGTH, readPastedAddresses, type PastedAddresses } from '../model/pasted-addresses.ts';
 import { pageSetting } from '../session/page-parameters.ts';
 import { hasKeyboard, Problem } from '../ui/elements.tsx';
+import { MAX_NOTE_LENGTH } from './parts.tsx';
 
 interface InviteFormProps {
   /** Whether the cluster can invite several addresses in one action. */
@@ -17,8 +18,6 @@ interface InviteFormProps {
   readonly onSubmit: (pasted: PastedAddresses) => void;
   readonly onCancel: () => void;
 }
-
-const MAX_NOTE_LENGTH = 200;
 
 export function InviteForm({ takesList, text, onText, onSubmit, onCancel }: InviteFormProps): JSX.Element {
   const pasted = useMemo(() => readPastedAddresses(text), [text]);
@@ -55,7 +54,7 @@ export function InviteForm({ takesList, text, onText, onSubmit, onCancel }: Invi
         {takesList ? say('invitationAddresses') : singleLabel}
         {takesList ? <textarea rows={4} spellcheck={false} {...field} /> : <input {...field} />}
       </label>
-      {takesList && <AddressList label={say('addressesFound')} addresses={addresses} />}
+      <AddressList label={say('addressesFound')} addresses={addresses} />
       {addresses.length > 0 && skipped.length > 0 && (
         <p class="notice found">{say('addressesSkipped', { list: skipped.join(' · ') })}</p>
       )}

@@ -20,7 +20,7 @@ export interface TabProps extends ChatProps {
 }
 
 const PAGE_SIZE = 50;
-const MAX_NOTE_LENGTH = 200;
+export const MAX_NOTE_LENGTH = 200;
 /** A list with more rows than this gets a search field. */
 const SEARCH_ABOVE_ROWS = 15;
 
@@ -185,14 +185,13 @@ interface NoteFormProps {
   readonly question: string;
   readonly label: string;
   readonly button: string;
-  readonly variant: 'primary' | 'danger';
   readonly onSubmit: (note: string) => void;
   readonly onCancel: () => void;
 }
 
 /** Confirms an action that has an optional note. It takes the focus, and returns it if it is cancelled. */
 export function NoteForm(props: NoteFormProps): JSX.Element {
-  const { question, label, button, variant, onSubmit, onCancel } = props;
+  const { question, label, button, onSubmit, onCancel } = props;
   const [note, setNote] = useState('');
 
   // The button that opened the form still has the focus during the first render.
@@ -217,7 +216,7 @@ export function NoteForm(props: NoteFormProps): JSX.Element {
       <p>{question}</p>
       <InputField label={label} dir="auto" maxLength={MAX_NOTE_LENGTH} value={note} onText={setNote} />
       <div class="buttons">
-        <Button variant={variant} type="submit">
+        <Button variant="danger" type="submit">
           {button}
         </Button>
         <Button onClick={cancel}>{say('cancel')}</Button>

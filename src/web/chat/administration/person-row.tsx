@@ -87,7 +87,6 @@ export function PersonRow({ account, webhooks, onAct, ...tab }: PersonRowProps):
             question={say('confirmDeactivate', { name: shown })}
             label={say('deactivationReason')}
             button={say('deactivate')}
-            variant="danger"
             onSubmit={(reason) => change(`ban|${name}|${reason}`, 'nowDeactivated')}
             onCancel={() => setIsAsking(false)}
           />
