@@ -1,5 +1,6 @@
 /* The team's name, which pages and emails show. An operator sets it as a shared setting. */
 
+import { visibleForm } from '../text/look-alikes.ts';
 import { VERSION_WITH } from '../version-table.ts';
 import type { ChatState } from './chat-state.ts';
 import { SHARED } from './settings-and-hooks.ts';
@@ -13,7 +14,7 @@ const UNSAFE_CHARACTER = /[\p{Cc}\p{Zl}\p{Zp}\p{Cs}\u202a-\u202e\u2066-\u2069]/u
 
 /** Whether the text is one visible line, which is safe in a protocol line and in an email's header. */
 export const isTeamName = (text: string): boolean =>
-  text.length <= MAX_TEAM_NAME_LENGTH && text.trim() !== '' && !UNSAFE_CHARACTER.test(text);
+  text.length <= MAX_TEAM_NAME_LENGTH && visibleForm(text) !== '' && !UNSAFE_CHARACTER.test(text);
 
 /** Returns the team's name, or an empty text if it has none. */
 export function teamNameOf({ settings, rules }: Pick<ChatState, 'settings' | 'rules'>): string {

@@ -222,10 +222,13 @@ describe("the team's name", () => {
     expect(noticesIn(device.read())).toEqual(['!rules|8']);
   });
 
-  it.each(['"a\\nb"', '"a\\u202eb"', '" "', '7', 'no JSON', `"${'x'.repeat(65)}"`])('is not %s', (value) => {
-    setName(value);
-    expect(people().teamName).toBe('');
-  });
+  it.each(['"a\\nb"', '"a\\u202eb"', '" "', '"\\u200b"', '7', 'no JSON', `"${'x'.repeat(65)}"`])(
+    'is not %s',
+    (value) => {
+      setName(value);
+      expect(people().teamName).toBe('');
+    },
+  );
 
   it('has no effect under version 7', () => {
     start(RULES.slice(0, 7));
