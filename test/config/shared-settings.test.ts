@@ -5,10 +5,12 @@
 
 import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
+import { NEWEST, VERSION_WITH } from '../../src/chat/version-table.ts';
 import { parseChanges } from '../../src/cli/admin/settings.ts';
 import { resolveConfig } from '../../src/config/load-config.ts';
 import {
   ignoredSettings,
+  isShared,
   overridesOf,
   changedByOverrides,
   settingError,
@@ -57,6 +59,12 @@ it.each([
   [`strangers.httpProxies=${Array.from({ length: 500 }, () => '10.0.0.5').join()}`, 'is longer than'],
 ])('rejects the change %.50s with advice', (change, advice) => {
   expect(errorOf(change)).toContain(advice);
+});
+
+it("knows the team's name only in a release whose rules have it", () => {
+  expect(settingError('teamName', 'Acme', VERSION_WITH.teamName - 1)).toContain('Unknown setting teamName.');
+  expect(settingError('teamName', 'Acme', VERSION_WITH.teamName)).toBeNull();
+  expect(isShared('teamName')).toBe(NEWEST >= VERSION_WITH.teamName);
 });
 
 it('parses numbers, lists and resets, and rejects a name that is given twice', () => {
