@@ -3,6 +3,7 @@
  * user may add them. Where an addition may be unwelcome, the user is only invited.
  */
 
+import { causedBy } from '../rules/caused-lines.ts';
 import { defineCommand, isRefusal, refuse, withSharedReply } from '../rules/command.ts';
 import { addMember, doneInRoom, latestLineMs, roomLine } from '../rules/rooms.ts';
 import { text } from '../schema/field.ts';
@@ -40,7 +41,7 @@ export const add = defineCommand('add', {
     const joining = addMember(state, room.index, person.index);
     return doneInRoom(state, latestLineMs(state, room), 'added', room.name, person.name, [
       { ...joining, membership: { ...joining.membership, invitedBy: caller.index, addition: 'unopened' } },
-      roomLine(room.index, person, 'joined', ''),
+      ...causedBy(state, caller.index, [roomLine(room.index, person, 'joined', '')]),
       roomLine(room.index, caller, 'room', roomEventText({ kind: 'added', name: person.name })),
     ]);
   },

@@ -4,6 +4,7 @@
  * `deletion` event is appended for the devices that already have it.
  */
 
+import { causedBy } from '../rules/caused-lines.ts';
 import { defineCommand, done, refuse, type Decision } from '../rules/command.ts';
 import { rewrite } from '../rules/messages.ts';
 import { latestLineMs } from '../rules/rooms.ts';
@@ -101,16 +102,12 @@ function deleteAsOperator(
   if (isOperatorOf(room, line.sender) && room.owner !== caller.index)
     return refuse('not-the-owner', room.name);
 
-  // The event keeps the message's author as its sender, and its text names the room operator. It keeps the
-  // share too, because the author may be the bot of a webhook that was deleted since.
-  const { sender, from, share } = line;
+  // The event keeps the message's author as its sender, and its text names the room operator.
+  const { sender, from } = line;
+  const event = { kind: 'deletion', sender, from, about: id, text: caller.name } as const;
   const wallTimeMs = timeOfLine(state, latestLineMs(state, room));
   return done('deleted', { subject: `${id}`, id: state.nextMessage, wallTimeMs }, [
     { kind: 'rewrite', message: id, newKind: 'deleted', text: '' },
-    {
-      kind: 'addRoomLine',
-      room: room.index,
-      line: { kind: 'deletion', sender, from, about: id, text: caller.name, share },
-    },
+    ...causedBy(state, caller.index, [{ kind: 'addRoomLine', room: room.index, line: event }]),
   ]);
 }

@@ -3,6 +3,7 @@
  * generated name, no owner, and a fixed list of participants (`groupAccounts`).
  */
 
+import { causedBy } from '../rules/caused-lines.ts';
 import { defineCommand, isRefusal, refuse, type Decision } from '../rules/command.ts';
 import {
   NO_LINE_MS,
@@ -71,7 +72,7 @@ export const openGroup = defineCommand('talk', {
     }
 
     if (existing === null) return createGroup(state, caller, participants, people, toAdd);
-    return addMembers(state, existing.index, existing.name, latestLineMs(state, existing), toAdd);
+    return addMembers(state, caller, existing.index, existing.name, latestLineMs(state, existing), toAdd);
   },
 
   syntax: 'talk|names',
@@ -138,7 +139,7 @@ function createGroup(
     people.map(({ name }) => name),
     index,
   );
-  const { result, changes } = addMembers(state, index, name, NO_LINE_MS, toAdd);
+  const { result, changes } = addMembers(state, caller, index, name, NO_LINE_MS, toAdd);
 
   // The account index 0 means that it has no owner.
   const ownership = { owner: accountIndex(0), groupAccounts: participants, createdBy: caller.index };
@@ -149,6 +150,7 @@ function createGroup(
 /** Adds all members before the `joined` lines, so that each member sees who else joined. */
 function addMembers(
   state: ChatState,
+  caller: ReadonlyAccount,
   room: Room['index'],
   name: string,
   latestMs: number,
@@ -158,7 +160,7 @@ function addMembers(
     ...toAdd.map(({ index }) => addMember(state, room, index)),
     ...toAdd.map((it) => roomLine(room, it, 'joined', '')),
   ];
-  return doneInRoom(state, latestMs, 'talking', name, '', changes);
+  return doneInRoom(state, latestMs, 'talking', name, '', causedBy(state, caller.index, changes));
 }
 
 /**

@@ -30,6 +30,7 @@ import {
 import type { LineKind } from '../state/messages/message-codec.ts';
 import { findAccount } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
+import { causedBy } from './caused-lines.ts';
 import { done, isRefusal, refuse, type Decision, type CommandSource } from './command.ts';
 import { isRoomVisible } from '../state/conversation-tables.ts';
 import { hooksOfRoom, type Hook } from '../state/settings-and-hooks.ts';
@@ -216,7 +217,7 @@ export const removeMember = (
     ? deleteHookChanges(room, person, caller.name)
     : [
         ...withdrawInvitations(state, room, new Set([person.index])),
-        ...leaveChanges(state, room, person, membership, caller.name),
+        ...causedBy(state, caller.index, leaveChanges(state, room, person, membership, caller.name)),
         ...rememberLeaving(state, room, person.index),
         // The user no longer receives the room's lines, so their devices are notified directly.
         {

@@ -1,7 +1,8 @@
 /*
  * A "share" is what a line or a file counts against when space runs out. Each account has one. From version 8
  * of the rules on, all webhooks that one user created have a further one together. Otherwise a user could
- * gain a share with each new webhook, because its bot is an account.
+ * gain a share with each new webhook, because its bot is an account. The lines that a user causes in the
+ * names of others count against that further share too (`rules/caused-lines.ts`).
  *
  * A line stores its share (`LineHead`). So it keeps that share when its webhook is deleted or gets another
  * creator, and no record has to outlive either. Lines from before version 8 keep the share of their bot.

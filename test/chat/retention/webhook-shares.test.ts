@@ -355,6 +355,58 @@ describe("the share of a user's webhooks", () => {
   });
 });
 
+describe('lines that a user causes in the names of others', () => {
+  const pairs = OTHERS.flatMap((first, at) => OTHERS.slice(at + 1).map((second) => [first, second]));
+
+  /** Each has eve cause more than a quarter of history. */
+  const floods: Readonly<Record<string, (chat: ShareChat) => void>> = {
+    'adding and removing them'(chat) {
+      for (let at = 0; at < 30; at++) {
+        const room = `#r${at}`;
+        chat.createRoom(room, 'eve');
+        for (const name of OTHERS) {
+          expect(chat.do('eve', { kind: 'add', room, name })).toMatchObject({ action: 'added' });
+          expect(chat.do('eve', { kind: 'remove', room, name }).kind).toBe('done');
+        }
+      }
+    },
+    'opening group conversations'(chat) {
+      const strangers = Array.from({ length: 6 }, (_, at) => `user${at}`);
+      for (const name of strangers) chat.chat.createUser(name);
+      for (const pair of pairs)
+        for (const name of strangers)
+          expect(chat.do('eve', { kind: 'talk', names: [...pair, name] }).kind).toBe('done');
+    },
+  };
+
+  it.each(Object.entries(floods))('displace at most one share by %s', (action, flood) => {
+    const chat = new ShareChat();
+    const old = chat.fill(MAX_LINES - 10);
+
+    flood(chat);
+    chat.restore();
+    chat.trim();
+
+    // Eve's own lines take up to another quarter, or one line of each group conversation.
+    const ownLines = action.includes('group') ? 60 : MAX_LINES / 4;
+    expect(chat.stored(old).length).toBeGreaterThanOrEqual(MAX_LINES - MAX_LINES / 4 - ownLines - SLACK);
+  });
+
+  it('do not make a flooder of an author whose messages a room operator deletes', () => {
+    const chat = new ShareChat();
+    chat.createRoom('#eve', 'eve', 'ann');
+    chat.say('bob', '#old', 10);
+    const kept = chat.say('ann', '#old', 10);
+    const deleted = chat.say('ann', '#eve', 80);
+    for (const name of OTHERS.slice(1)) chat.say(name, '#old', 55);
+
+    for (const message of deleted) expect(chat.do('eve', { kind: 'erase', message }).kind).toBe('done');
+    chat.trim();
+
+    expect(chat.stored(kept)).toEqual(kept);
+  });
+});
+
 describe('new webhooks', () => {
   function withLimit(accountsPerHour: number, version: number = WITH_SHARES): ShareChat {
     const chat = new ShareChat(version);

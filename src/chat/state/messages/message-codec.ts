@@ -70,8 +70,8 @@ export const FLAG = {
 /** The mask of all flag bits. */
 const FLAG_MASK = FLAG.thread | FLAG.continued;
 /**
- * This bit in the byte of the kind says that the head ends with the creator of the sender's webhook. It is
- * set from version 8 of the rules on.
+ * This bit in the byte of the kind says that the head ends with the user against whose webhooks' share the
+ * line counts. It is set from version 8 of the rules on.
  */
 const HAS_CREATOR = 0x20;
 
@@ -84,7 +84,7 @@ export interface LineHead {
   readonly about: MessageIdOrNone;
   /** Bits of `FLAG`. */
   readonly flags: number;
-  /** What the line and its file count against. It equals `sender`, unless that is a user's webhook. */
+  /** What the line and its file count against. It is usually the sender's own share. */
   readonly share: Share;
 }
 
