@@ -43,7 +43,6 @@ const ROUNDS_PER_BUDGET = 4;
 const MAX_OVERRUN = 2;
 /** A round's lines lie on more pages of the history file than consecutive ones, so batches are smaller. */
 const BATCHES_PER_SHORTLIST = 4;
-const MINUTE_MS = 60_000;
 
 /** Finds one page of the messages that match all terms, newest first. */
 export function* searchByTime(
@@ -127,7 +126,7 @@ class TimeScan {
       const next = older(found.at(-1) ?? null, reached ?? this.#partialPage?.next ?? null);
       if (next !== null) this.#partialPage = { found, next };
 
-      const page = this.#pageIfSpent(budgets.scannedLines) ?? this.#pageAmongHiddenLines(frontier);
+      const page = this.#pageIfSpent(budgets.scannedLines);
       if (page !== null) return page;
     }
   }
@@ -199,27 +198,13 @@ class TimeScan {
     this.#matches.splice(budgets.foundLines + 1);
   }
 
-  /** Returns the partial page, if there is one, once this many lines are checked or the query is late. */
-  #pageIfSpent(maxLines: number): TimeSearchPage | null {
-    return this.#matcher.scannedLines >= maxLines || this.#isLate() ? this.#partialPage : null;
-  }
-
   /**
-   * A scan that has met only hidden lines has no cursor, so it continues beyond its budget. If it then misses
-   * its deadline too, it ends at a whole minute. Otherwise a flood by a blocked user could make every attempt
-   * time out at the same place.
+   * Returns the partial page once this many lines are checked or the query is late. A scan that has met only
+   * hidden lines has none, and continues, because any cursor would reveal the time of one of them.
    */
-  #pageAmongHiddenLines(frontier: TimePosition): TimeSearchPage | null {
-    if (this.#matcher.scannedLines < budgets.scannedLines || !this.#isLate()) return null;
-
-    const { before } = this.#query;
-    const next = { wallTimeMs: (Math.floor(frontier.wallTimeMs / MINUTE_MS) + 1) * MINUTE_MS, id: 0 };
-    const hasAdvanced = before === null || isOlder(next, before);
-    return hasAdvanced ? { found: [], next } : null;
-  }
-
-  #isLate(): boolean {
-    return this.#query.isLate?.() === true;
+  #pageIfSpent(maxLines: number): TimeSearchPage | null {
+    const isSpent = this.#matcher.scannedLines >= maxLines || this.#query.isLate?.() === true;
+    return isSpent ? this.#partialPage : null;
   }
 }
 

@@ -15,7 +15,6 @@ import { restoreBudgets } from '../privacy/small-budgets.ts';
 import { ImportedChat, NODE, PAST_MS } from './imported-chat.ts';
 import { STORAGES } from './query-chat.ts';
 
-const MINUTE_MS = 60_000;
 const ROOMS = ['#a', '#b', '#c'] as const;
 
 afterEach(restoreBudgets);
@@ -61,7 +60,7 @@ describe('find', () => {
   describe('behind a flood by a blocked user', () => {
     const FLOOD_LINES = 60;
 
-    /** The only visible line has the ID 1, and bob's hidden lines follow it, one every 7 seconds. */
+    /** The only visible line has the ID 1, and bob's hidden lines follow it. */
     function floodedChat(): ImportedChat {
       const chat = new ImportedChat();
       chat.import('#a', ['tea']);
@@ -69,7 +68,6 @@ describe('find', () => {
       chat.import(
         '#a',
         Array.from({ length: FLOOD_LINES }, () => 'tea'),
-        { gapMs: 7_001 },
       );
       Object.assign(budgets, { scannedLines: 8, searchStep: 2 });
       return chat;
@@ -79,20 +77,8 @@ describe('find', () => {
       expect(floodedChat().page('find|tea')).toEqual({ ids: [1], cursor: '' });
     });
 
-    it('advances by whole minutes if it also misses its deadline', () => {
-      const chat = floodedChat();
-      const cursors: string[] = [];
-      let page = chat.page('find|tea', true);
-      for (
-        ;
-        page.cursor !== '' && cursors.length < FLOOD_LINES;
-        page = chat.page(`find|tea||${page.cursor}`, true)
-      )
-        cursors.push(page.cursor);
-
-      expect(page).toEqual({ ids: [1], cursor: '' });
-      expect(cursors.length).toBeGreaterThan(1);
-      expect(cursors.filter((it) => !it.endsWith('-0') || parseInt(it) % MINUTE_MS !== 0)).toEqual([]);
+    it('goes beyond its deadline too, so that the cursor shows no time of a hidden line', () => {
+      expect(floodedChat().page('find|tea', true)).toEqual({ ids: [1], cursor: '' });
     });
   });
 
@@ -232,11 +218,10 @@ describe.each(STORAGES)('find, with messages in %s', (storage) => {
           expect(ids.length).toBeLessThanOrEqual(sizes.foundLines);
           if (cursor === '') return;
 
-          // The cursor advances, and is a line that ann sees. Only a late page may end at a whole minute.
+          // The cursor advances, and is a line that ann sees.
           const [timeMs, id] = cursor.split('-').map(Number) as [number, number];
           expect(lower < upper).toBe(true);
-          if (isLate && id === 0) expect(timeMs % MINUTE_MS).toBe(0);
-          else expect(chat.views.line(chat.account('ann'), messageId(id))?.wallTimeMs).toBe(timeMs);
+          expect(chat.views.line(chat.account('ann'), messageId(id))?.wallTimeMs).toBe(timeMs);
 
           const change = betweenPages[pages];
           if (change !== undefined) play(chat, change);
