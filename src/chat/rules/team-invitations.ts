@@ -1,6 +1,7 @@
 /*
  * The rule that invites a list of email addresses, for operators and administrators. Each address gets an
- * invitation of its own, for one account. The same list can be sent again: nobody gets a second email.
+ * invitation of its own, for one account. The same list can be sent again: no open invitation gets a second
+ * email.
  */
 
 import type { AccountIndex } from '../ids.ts';
