@@ -7,6 +7,7 @@ import { IS_DEEP } from '../support/test-depth.ts';
 import { until } from '../support/until.ts';
 import { accessibilityViolations } from './accessibility.ts';
 import { findChromium, startChromium } from './browsers/installed-browsers.ts';
+import { picture } from './media-bytes.ts';
 import { Person } from './person.ts';
 
 const chromium = findChromium();
@@ -173,6 +174,20 @@ describe.skipIf(chromium === null || !IS_DEEP)('code and text on the chat page (
     await saved('ask @Carla Ruiz today').waitFor();
   });
 
+  it('shows display names in the caption of the picture viewer', async () => {
+    const file = { name: 'hut.png', mimeType: 'image/png', buffer: picture() };
+    await page.locator('input[type=file]').setInputFiles(file);
+    await page.locator('.attached li.ready').waitFor();
+    await ann.send('the hut of @carla.gomez');
+    await saved('the hut of').locator('.picture').click();
+
+    const viewer = page.getByRole('dialog', { name: 'hut.png' });
+    await viewer.getByRole('img', { name: 'the hut of @Carla Ruiz' }).waitFor();
+    expect(await viewer.locator('> p').textContent()).toBe('the hut of @Carla Ruiz');
+    await page.keyboard.press('Escape');
+    await viewer.waitFor({ state: 'detached' });
+  });
+
   it('drops the warning about a mention with the next message, and only announces a done command', async () => {
     await ann.send('hello @nobody');
     await page.getByText('Nobody was notified').waitFor();
@@ -253,5 +268,11 @@ describe.skipIf(chromium === null || !IS_DEEP)('code and text on the chat page (
       expect(await accessibilityViolations(page)).toEqual([]);
     }
     expect(ann.errors).toEqual([]);
+  });
+
+  it('reloads while its node is dead, although it was loaded only once', async () => {
+    await until('the page is cached', () => page.evaluate(() => caches.match('/').then(Boolean)));
+    await page.reload();
+    await saved('Note').locator('.code-keyword', { hasText: 'const' }).waitFor();
   });
 });

@@ -61,7 +61,8 @@ class FakeBrowser {
       if (this.networkResponse === 'nothing') throw new TypeError('Failed to fetch');
       return this.networkResponse.clone();
     };
-    runInNewContext(SOURCE, { self, caches: { open: async () => cache }, fetch, URL, AbortSignal, Promise });
+    const caches = { open: async () => cache };
+    runInNewContext(SOURCE, { self, caches, fetch, Request, URL, AbortSignal, Promise });
   }
 
   /** Dispatches an event to the service worker, and waits until it is handled. */
@@ -100,6 +101,17 @@ it.each([
   browser.networkResponse = html(PAGE);
   expect(await browser.open('/')).toBe(PAGE);
   browser.networkResponse = answer;
+  expect(await browser.open('/')).toBe(PAGE);
+});
+
+it('caches the page and its assets when a page asks for that on its first visit', async () => {
+  const browser = new FakeBrowser();
+  browser.networkResponse = new Response(PAGE);
+  const addresses = ['/assets/chat-1.js', '/files/private'].map((path) => ORIGIN + path);
+  await browser.dispatch('message', { data: { kind: 'cache', addresses } });
+  expect([...browser.cached.keys()]).toEqual([`${ORIGIN}/assets/chat-1.js`, `${ORIGIN}/`]);
+
+  browser.networkResponse = 'nothing';
   expect(await browser.open('/')).toBe(PAGE);
 });
 

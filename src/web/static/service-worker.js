@@ -32,12 +32,14 @@ const notify = (title, options) => {
 };
 
 /**
- * Shows a notification for a tab, which requests it with a message of the kind `tell`. The notification
- * outlives the tab, and records the tab's ID for a later click.
+ * Handles a tab's message. One of the kind `tell` requests a notification, which outlives the tab, and
+ * records the tab's ID for a later click.
  */
 self.addEventListener('message', (event) => {
-  const { kind, title, options } = event.data ?? {};
+  const { kind, title, options, addresses } = event.data ?? {};
+  if (kind === 'cache') event.waitUntil(cacheFirstVisit(addresses));
   if (kind !== 'tell') return;
+
   const data = { ...options.data, client: event.source?.id };
   event.waitUntil(notify(title, { ...options, data }));
 });
@@ -120,6 +122,18 @@ async function chatTabs() {
   return tabs.filter(({ url }) => new URL(url).pathname === '/');
 }
 
+/**
+ * On a first visit, the page loads before this worker runs. It then lists the files that it has loaded, in a
+ * message of the kind `cache`.
+ */
+async function cacheFirstVisit(addresses) {
+  const assets = addresses.filter((address) => address.startsWith(`${self.location.origin}/assets/`));
+  await Promise.all(assets.map((address) => cacheFirst(new Request(address))));
+
+  // The page comes last, because it is of no use without its assets.
+  await fetchAndCache(await caches.open(CACHE), new Request(`${self.location.origin}/`));
+}
+
 /** Serves an asset. A cached copy is never stale, because an asset's name changes with its content. */
 async function cacheFirst(request) {
   const cache = await caches.open(CACHE);
@@ -141,18 +155,20 @@ async function networkFirst(request) {
   }
 }
 
+const isPage = (request) => new URL(request.url).pathname === '/';
+
 /** Fetches a file, and caches it if it is valid. */
 async function fetchAndCache(cache, request, signal) {
   const response = await fetch(request, { signal });
   if (!response.ok || !(await isFromConclave(request, response.clone()))) return response;
-  await cache.put(request.mode === 'navigate' ? '/' : request, response.clone());
+  await cache.put(isPage(request) ? '/' : request, response.clone());
   await deleteOldFiles(cache);
   return response;
 }
 
 /** Whether a response comes from Conclave. A captive portal answers every request with its own page. */
 async function isFromConclave(request, response) {
-  if (request.mode === 'navigate') return (await response.text()).includes('name="conclave-nodes"');
+  if (isPage(request)) return (await response.text()).includes('name="conclave-nodes"');
   return !/html/.test(response.headers.get('content-type') ?? '');
 }
 
