@@ -131,7 +131,7 @@ export const texts: Language['texts'] = {
   pinnedOf: '1 von {n}',
   conversationWith: 'Gespräch mit {name}',
   firstUserHint: 'Außer dir ist noch niemand hier. Zum Ausprobieren öffne diese Seite in einem privaten Fenster und leg ein zweites Konto an.',
-  failoverTip: 'Dieser Chat läuft auf {n} Servern, und keine Nachricht geht verloren, wenn einer ausfällt. Das Terminal, in dem du sie gestartet hast, zeigt für jeden einen kill-Befehl.',
+  failoverTip: 'Dieser Chat läuft auf {n} Servern, und keine Nachricht geht verloren, wenn einer ausfällt. Das Terminal, in dem du sie gestartet hast, zeigt für jeden einen kill-Befehl. Starte ihn wieder, bevor du den nächsten abschaltest.',
   youBlocked: 'Du hast diese Person blockiert.',
   // A message
   aFile: 'Eine Datei',

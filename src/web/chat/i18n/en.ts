@@ -136,7 +136,7 @@ export const texts = {
   pinnedOf: '1 of {n}',
   conversationWith: 'Conversation with {name}',
   firstUserHint: 'You are the first one here. To try the chat, open this page in a private window and create a second account.',
-  failoverTip: 'This chat runs on {n} servers, and no message is lost when one dies. The terminal in which you started them shows a kill command for each.',
+  failoverTip: 'This chat runs on {n} servers, and no message is lost when one dies. The terminal in which you started them shows a kill command for each. Restart a dead one before you kill the next.',
   youBlocked: 'You blocked this person.',
   // A message
   aFile: 'A file',

@@ -131,7 +131,7 @@ export const texts: Language['texts'] = {
   pinnedOf: '1 de {n}',
   conversationWith: 'Conversación con {name}',
   firstUserHint: 'Eres la primera persona aquí. Para probar el chat, abre esta página en una ventana privada y crea una segunda cuenta.',
-  failoverTip: 'Este chat funciona en {n} servidores, y no se pierde ningún mensaje si uno cae. El terminal donde los iniciaste muestra un comando kill para cada uno.',
+  failoverTip: 'Este chat funciona en {n} servidores, y no se pierde ningún mensaje si uno cae. El terminal donde los iniciaste muestra un comando kill para cada uno. Reinicia el que apagues antes de apagar otro.',
   youBlocked: 'Has bloqueado a esta persona.',
   // A message
   aFile: 'Un archivo',

@@ -131,7 +131,7 @@ export const texts: Language['texts'] = {
   pinnedOf: '1 sur {n}',
   conversationWith: 'Conversation avec {name}',
   firstUserHint: 'Vous êtes la première personne ici. Pour essayer, ouvrez cette page dans une fenêtre privée et créez un second compte.',
-  failoverTip: 'Ce chat tourne sur {n} serveurs, et aucun message n’est perdu si l’un d’eux tombe. Le terminal où vous les avez lancés affiche une commande kill pour chacun.',
+  failoverTip: 'Ce chat tourne sur {n} serveurs, et aucun message n’est perdu si l’un d’eux tombe. Le terminal où vous les avez lancés affiche une commande kill pour chacun. Relancez le serveur arrêté avant d’en arrêter un autre.',
   youBlocked: 'Vous avez bloqué cette personne.',
   // A message
   aFile: 'Un fichier',
