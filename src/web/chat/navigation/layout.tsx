@@ -23,7 +23,7 @@ import {
 import { conversationName } from '../model/names.ts';
 import { NOTHING_VISIBLE, type VisibleRange } from '../model/reading.ts';
 import { nextStatusEnd, withoutEndedStatuses } from '../model/schedules.ts';
-import { tabTitle } from '../model/titles.ts';
+import { chatName, tabTitle } from '../model/titles.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { Tab } from '../session/tab.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
@@ -150,6 +150,7 @@ export function Layout({ tab, state }: LayoutProps): JSX.Element {
         onAccount={() => setShowsAccount(true)}
       />
       <main tabIndex={-1}>
+        <h1 class="for-readers">{chatName(state)}</h1>
         {search.query.trim() !== '' && (
           <SearchResults
             query={search.query.trim()}
