@@ -97,7 +97,9 @@ export function Sidebar(props: SidebarProps): JSX.Element {
       <nav class="sidebar" aria-label={say('conversations')}>
         <header>
           <Logo size={28} />
-          <h1 dir="auto">{chatName(state)}</h1>
+          <h1 dir="auto" title={chatName(state)}>
+            {chatName(state)}
+          </h1>
           <button class="account" type="button" title={shownName(state.people, me)} onClick={onAccount}>
             <Avatar name={me} shown={shownName(state.people, me)} />
             <span class="for-readers">{say('yourAccount')} </span>

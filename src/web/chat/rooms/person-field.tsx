@@ -244,6 +244,8 @@ export function PersonForm(props: PersonFormProps): JSX.Element {
     const wanted = [...new Set(parts.map(withoutAtSign))].filter((part) => part !== '');
     if (wanted.length === 0 || form.isBusy) return;
     form.isBusy = true;
+    // A list takes a request or two for each name.
+    if (wanted.length > 1) setResults([{ kind: 'done', text: say('oneMoment') }]);
 
     const remaining: string[] = [];
     const outcomes: PersonOutcome[] = [];
