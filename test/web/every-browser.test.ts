@@ -23,6 +23,8 @@ import { WebKitBrowser } from './browsers/web-kit.ts';
 
 const [chromium, firefox, webKit] = [findChromium(), findFirefox(), findWebKit()];
 const UNREAD_COUNT = 130;
+/** The time that highlight.js needs for one long word of Java grows with the square of its length. */
+const SLOW_JAVA = 'a'.repeat(7_000);
 
 interface BrowserSpec {
   readonly name: string;
@@ -203,6 +205,22 @@ describe.runIf(IS_DEEP)('everyday use in every browser', () => {
         await ann.sendMessage(`here, says ${name}`);
         await until('the picture has loaded', () => hasPicture(`here, says ${name}`));
         await ann.untilVisible('Where is the hut?', '.message .quote');
+      });
+
+      it('colors code, also after code that is slow to color', async () => {
+        const sendCode = async (language: string, code: string): Promise<void> => {
+          await until('the field is empty and has the focus', async () => (await ann.composerText()) === '');
+          const block = `\`\`\`${language}\n${code}\n\`\`\``;
+          await ann.driver.run((text) => document.execCommand('insertText', false, text), block);
+          await until('the field has the block', async () => (await ann.composerText()) === block);
+          await ann.driver.press('Enter');
+          await ann.untilVisible(code, '.message[data-id] pre');
+        };
+
+        await ann.driver.click('.composer textarea');
+        await sendCode('java', SLOW_JAVA);
+        await sendCode('js', `const tag = "<b>${name}";`);
+        await ann.untilVisible(`"<b>${name}"`, '.message .code-string');
       });
 
       it('opens a room at the first unread message, and jumps to the end', async () => {
