@@ -166,6 +166,7 @@ export const VERSIONS = [
       'teamName',
       'teamInvitations', // An administrator invites many addresses at once, and sign-up confirms the address.
       'visiblePauses', // Others see that a user's notifications are paused.
+      'webhookCounts', // The list of rooms says how many of a room's members are webhooks.
       'sharesByCreator', // All webhooks of one user have one share of history, files and new accounts.
     ],
   },

@@ -20,8 +20,10 @@ export interface Room {
   readonly isUnopened?: true;
   /** `open`: anyone may join. `invited`: people need an invitation. */
   readonly entry: 'open' | 'invited';
-  /** How many people are in it. */
+  /** How many accounts are in it, including webhooks' bots. */
   readonly members: number;
+  /** How many of the members are webhooks' bots, if there are any. From version 8 of the rules on. */
+  readonly hooks?: number;
   /**
    * The account's basic role in the room. It is `member` for a room operator, and `none` for a banned
    * account. See also `rank`.
@@ -137,6 +139,7 @@ export function readRoom(fields: string): Room {
     ...(attribute('opened') === 'no' && { isUnopened: true }),
     entry: attribute('entry') === 'invited' ? 'invited' : 'open',
     members: Number(attribute('members')),
+    ...(attribute('hooks') !== '' && { hooks: Number(attribute('hooks')) }),
     role,
     rank: rank === 'operator' || rank === 'banned' ? rank : role,
     past: attribute('shows') === 'all' ? 'shown' : 'hidden',

@@ -86,4 +86,12 @@ describe.skipIf(chromium === null || !IS_DEEP)('adding people to a room (needs C
     await page.locator('.event', { hasText: 'ann added carla' }).waitFor();
     expect(ann.errors).toEqual([]);
   });
+
+  it('counts no webhooks among the members in the list of rooms, and in a preview', async () => {
+    for (const line of ['create|#shed|all', 'hook|#shed|sensor|abcdefghij0123456789']) await ben.ask(line);
+    const finn = await signUp('finn');
+    await button(finn, 'All rooms').click();
+    await finn.page.getByRole('dialog').getByRole('link', { name: '#shed 1 member' }).click();
+    await button(finn, '1 member').waitFor();
+  });
 });

@@ -63,6 +63,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('headers and empty states (needs 
     await asBen('3|ann|The stove is not for you');
     await page.getByText('The webhook alerts-bot now posts here').waitFor();
     expect(await page.getByText('alerts-bot joined').count()).toBe(0);
+    expect(await accessibilityViolations(page)).toEqual([]);
 
     await button(ann, '2 members').click();
     const dialog = page.getByRole('dialog');
@@ -83,6 +84,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('headers and empty states (needs 
     const results = page.getByRole('region', { name: 'Search results' });
     await results.getByText('is here').waitFor();
     expect(await results.getByText('not for you').count()).toBe(0);
+    expect(await accessibilityViolations(page)).toEqual([]);
     expect(ann.errors).toEqual([]);
   });
 
@@ -124,6 +126,24 @@ describe.skipIf(chromium === null || !IS_DEEP)('headers and empty states (needs 
     const label = await page.locator('.sticky-day').boundingBox();
     const scroller = await page.locator('.scroller').boundingBox();
     expect(Math.floor(label!.y + label!.height)).toBeLessThanOrEqual(scroller!.y);
+  });
+
+  it('warns the last person in a room with a webhook that leaving deletes the room', async () => {
+    const finn = await signUp('finn');
+    const { page } = finn;
+    await asBen('create|#shed|all', 'hook|#shed|sensor|abcdefghij0123456789');
+    await finn.openConversation('#shed');
+    await button(finn, 'Join #shed').click();
+    await page.locator('.event', { hasText: 'finn joined' }).waitFor();
+    await asBen('leave|#shed');
+    await button(finn, '1 member').waitFor();
+
+    await finn.send('/leave');
+    await page.locator('.composer').getByText('You are the last member of #shed.').waitFor();
+
+    await button(finn, 'About this room').click();
+    await button(finn, 'Leave #shed').click();
+    await page.getByRole('dialog').getByText('You are the last member of #shed.').waitFor();
   });
 
   it('has no tab for blocked people while nobody is blocked', async () => {

@@ -110,6 +110,8 @@ export interface RoomSummary {
   /** Whether new members see the room's earlier history. */
   readonly shows: HistoryVisibility;
   readonly members: number;
+  /** How many of the members are webhooks' bots. Set only if there are any. */
+  readonly hooks?: number | undefined;
   readonly topic: string;
   /** The caller's membership in the room. */
   readonly role: 'owner' | 'member' | 'invited' | 'none';

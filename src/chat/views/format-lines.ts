@@ -198,6 +198,7 @@ function roomLineForProgram(room: RoomSummary): string {
   fields += participantsField(room) + displayField(room) + fieldIf('by', room.invitedBy);
   fields += fieldIf('added', room.addedBy);
   if (room.isUnopened) fields += ';opened=no';
+  fields += fieldIf('hooks', room.hooks?.toString());
 
   return `${name}|${fields}|${encodeDeviceText(topic)}`;
 }

@@ -41,6 +41,7 @@ import { pinsOf, type Reaction } from '../state/message-metadata.ts';
 import { countEntries } from '../../base/work.ts';
 import { normalizeEmoji } from '../text/letters.ts';
 import { MAX_NAME_UNITS, nameResolver } from '../text/names.ts';
+import { VERSION_WITH } from '../version-table.ts';
 import { mapInSteps, sortInSteps } from './in-steps.ts';
 import type { Access, MessageReader } from './message-reader.ts';
 
@@ -188,6 +189,7 @@ function summaryFor(state: ChatState, room: Readonly<Room>, account: AccountInde
   const member = memberOf(room, account);
   const speaks = member?.speaks ?? false;
   const rank = rankIn(room, account);
+  const hooks = state.rules >= VERSION_WITH.webhookCounts ? hooksOfRoom(state, room.index).length : 0;
 
   const summary = {
     name,
@@ -198,6 +200,7 @@ function summaryFor(state: ChatState, room: Readonly<Room>, account: AccountInde
     entry,
     shows,
     members,
+    hooks: hooks === 0 ? undefined : hooks,
     topic,
     role,
     rank,

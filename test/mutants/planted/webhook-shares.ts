@@ -93,4 +93,13 @@ export const webhookShareBugs: readonly Mutant[] = [
     replace: 'void 0;',
     heldBy,
   },
+  {
+    name: 'webhook-count-under-old-rules',
+    origin: plantedByUs,
+    breaks: 'The list of rooms has the number of webhooks under version 7, whose replies must not change.',
+    file: 'src/chat/views/room-views.ts',
+    find: 'state.rules >= VERSION_WITH.webhookCounts',
+    replace: 'true',
+    heldBy: 'test/transport/pipe/webhook-counts.test.ts',
+  },
 ];

@@ -10,6 +10,7 @@ import { keyOf, conversationAddress } from '../model/conversation.ts';
 import { personWordsIn, readSlashCommand, type Effect, type CommandError } from '../model/slash-commands.ts';
 import { resolverFor } from '../model/names.ts';
 import { leaveWarning } from '../rooms/conversation-dialogs.tsx';
+import { loadWebhookBots } from '../rooms/webhook-bots.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { announce } from '../ui/announce.ts';
 import { NamesContext } from '../ui/names-context.ts';
@@ -128,7 +129,7 @@ function runEffect(submission: Submission, effect: Effect): void {
   else if (effect.kind === 'send') void sendCommands(submission, effect.lines, effect.open);
   else if (effect.kind === 'message') void sendDirectMessage(submission, effect.to, effect.text);
   else if (effect.kind === 'search') search(effect.words);
-  else if (effect.kind === 'leave') confirmLeaving(submission);
+  else if (effect.kind === 'leave') void confirmLeaving(submission);
 }
 
 /**
@@ -167,14 +168,20 @@ async function sendDirectMessage(submission: Submission, typed: string, words: s
 }
 
 /** Explains what leaving means, and offers the button that does it. */
-function confirmLeaving(submission: Submission): void {
+async function confirmLeaving(submission: Submission): Promise<void> {
   const { conversation, session, setFeedback } = submission;
   const { rooms } = session.state.value;
   const room = rooms.get(keyOf(conversation));
 
   // A room's `talk` is null for a named room, and set for a group conversation.
+  let text = say('leavingGroup');
+  if (room?.talk === null) {
+    setFeedback({ text: say('oneMoment') });
+    text = leaveWarning(room, rooms, (await loadWebhookBots(room, session)).size);
+  }
+
   setFeedback({
-    text: room?.talk === null ? leaveWarning(room, rooms) : say('leavingGroup'),
+    text,
     button: {
       label: say('leave'),
       onClick: () => void sendCommands(submission, [`leave|${conversation}`], ''),

@@ -23,6 +23,7 @@ import {
 } from '../model/conversation.ts';
 import { displayName, findNames, groupInitials, roomTitle, conversationName } from '../model/names.ts';
 import { accountLabel, administratorNames, isDeactivated } from '../model/roles.ts';
+import { listedMemberCount } from '../rooms/webhook-bots.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Lock, PausedSign } from '../ui/badges.tsx';
 import { Avatar, Dialog, InputField } from '../ui/elements.tsx';
@@ -298,13 +299,13 @@ interface RoomEntryProps extends Pick<PersonEntryProps, 'state' | 'onOpen'> {
 
 /** A room in a list. */
 function RoomEntry({ room, state, onOpen }: RoomEntryProps): JSX.Element {
-  const { name, members, topic, role, writes } = room;
+  const { name, topic, role, writes } = room;
   const isMember = role === 'owner' || role === 'member';
   const details = [
     writes === 'nobody' ? say('archived') : '',
     isMember ? say('youAreInIt') : '',
     role === 'invited' ? say('youAreInvited') : '',
-    say('members', { n: members }),
+    say('members', { n: listedMemberCount(room) }),
     topic,
   ];
 

@@ -25,6 +25,7 @@ import { Avatar, Dialog, Problem } from '../ui/elements.tsx';
 import { RoomNameSettings } from './room-naming.tsx';
 import { RoomPeople } from './room-people.tsx';
 import { RoomHooks } from './room-webhooks.tsx';
+import { useWebhookBots } from './webhook-bots.ts';
 
 interface RoomDialogProps {
   readonly room: Room;
@@ -110,6 +111,7 @@ function RoomAbout({ room, conversation, session, state, onClose }: RoomAboutPro
     onClose();
   };
 
+  const { bots } = useWebhookBots(room, session);
   const isGroup = room.talk !== null;
   return (
     <>
@@ -141,7 +143,7 @@ function RoomAbout({ room, conversation, session, state, onClose }: RoomAboutPro
       )}
       <ConfirmButton
         variant="button danger"
-        question={isGroup ? say('leavingGroup') : leaveWarning(room, state.rooms)}
+        question={isGroup ? say('leavingGroup') : leaveWarning(room, state.rooms, bots.size)}
         yes={say('leave')}
         no={say('stay')}
         onYes={() => void leave()}
@@ -153,11 +155,11 @@ function RoomAbout({ room, conversation, session, state, onClose }: RoomAboutPro
   );
 }
 
-/** Returns the warning that the user must confirm before leaving a room. */
-export function leaveWarning(room: Room, rooms: ChatState['rooms']): string {
+/** Returns the warning that the user must confirm before leaving a room. Webhooks do not keep it alive. */
+export function leaveWarning(room: Room, rooms: ChatState['rooms'], webhooks: number): string {
   const { members, entry, role, past } = room;
   const name = roomTitle(room, rooms);
-  if (members === 1) return say('leavingAsLastMember', { room: name });
+  if (members - webhooks === 1) return say('leavingAsLastMember', { room: name });
 
   return [
     past === 'shown' ? say('leavingKeepsHistory', { room: name }) : say('leavingLosesHistory'),

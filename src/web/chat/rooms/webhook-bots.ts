@@ -26,19 +26,27 @@ const RELOAD_DELAY_MS = 200;
 /** Provides `bots` to the messages of a room. */
 export const WebhookBotsContext = createContext(NO_BOTS);
 
-/** Loads the webhooks of a room. Only members may list them, so for others they count as members. */
+/** Counts the members that are not webhooks. Before version 8 of the rules, the count includes them. */
+export const listedMemberCount = ({ members, hooks = 0 }: Room): number => members - hooks;
+
+/** Returns the lower-case account names of a room's webhooks. Only members may list them. */
+export async function loadWebhookBots(room: Room, session: ChatSession): Promise<ReadonlySet<string>> {
+  const lines = (await session.linesOf(`hooks|${room.name}`)) ?? [];
+  return lines.length === 0 ? NO_BOTS : new Set(lines.map((line) => keyOf(readHook(line).bot)));
+}
+
+/** Loads the webhooks of a room that the user is in, and again after each change of the room. */
 export function useWebhookBots(room: Room | undefined, session: ChatSession): WebhookBots {
   const [loaded, setLoaded] = useState<ReadonlySet<string> | null>(null);
   const canList = room?.talk === null && isMemberOf(room) && supports(session.state.value, 'webhooks');
 
   useDebouncedEffect([room, canList, session], loaded === null ? 0 : RELOAD_DELAY_MS, async (isCurrent) => {
     if (!canList) return;
-    const lines = (await session.linesOf(`hooks|${room.name}`)) ?? [];
-    const bots = lines.length === 0 ? NO_BOTS : new Set(lines.map((line) => keyOf(readHook(line).bot)));
+    const bots = await loadWebhookBots(room, session);
     if (isCurrent()) setLoaded(bots);
   });
 
-  const bots = canList ? loaded : NO_BOTS;
-  if (room === undefined || bots === null) return { bots: NO_BOTS, memberCount: null };
-  return { bots, memberCount: room.members - bots.size };
+  if (room === undefined) return { bots: NO_BOTS, memberCount: null };
+  if (!canList) return { bots: NO_BOTS, memberCount: listedMemberCount(room) };
+  return { bots: loaded ?? NO_BOTS, memberCount: loaded === null ? null : room.members - loaded.size };
 }

@@ -103,7 +103,7 @@ export function roomText(room: Room): string {
   const { name, displayName = '', entry, past, rank, mayWrite, writes, topics, talk, members, topic } = room;
   if (room.role === 'invited') return `invited to ${name} "${displayName}" by ${room.invitedBy}`;
   const addition = room.isUnopened ? ` added by ${room.addedBy}` : '';
-  return `room ${name}${addition} "${displayName}" ${entry} ${past} ${rank} ${mayWrite} ${writes} ${topics} ${talk?.join()} members=${members} topic=${topic}`;
+  return `room ${name}${addition} "${displayName}" ${entry} ${past} ${rank} ${mayWrite} ${writes} ${topics} ${talk?.join()} members=${members} hooks=${room.hooks} topic=${topic}`;
 }
 
 /** A profile. The page takes who is online, and the user's own quiet hours, from elsewhere. */

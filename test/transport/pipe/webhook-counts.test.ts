@@ -1,0 +1,29 @@
+/* The field `hooks` in the list of rooms. `Team(version)` has ann (the owner), ben and cleo in #hall. */
+
+import { expect, it } from 'vitest';
+import { readRoom } from '../../../src/client/rooms.ts';
+import { Team } from './team.ts';
+
+const CREATE_HOOK = 'hook|#hall|sensor|abcdefghij0123456789';
+
+/** The line for #hall in cleo's list of rooms. */
+function hallLine(team: Team): string {
+  const line = team.request(team.cleo, 'rooms').find((it) => it.includes('#hall|')) ?? '';
+  return line.slice(line.indexOf('#hall|'));
+}
+
+it("the list of rooms says how many of a room's members are webhooks, also to others", () => {
+  const team = new Team(8);
+  expect(hallLine(team)).not.toContain('hooks=');
+
+  team.ann.send(CREATE_HOOK);
+  expect(readRoom(hallLine(team))).toMatchObject({ members: 4, hooks: 1 });
+  team.cleo.send('leave|#hall');
+  expect(readRoom(hallLine(team))).toMatchObject({ role: 'none', members: 3, hooks: 1 });
+});
+
+it('under version 7, the list of rooms has no such field', () => {
+  const team = new Team(7);
+  team.ann.send(CREATE_HOOK);
+  expect(hallLine(team)).toBe('#hall|entry=open;members=4;role=member;shows=joining|');
+});
