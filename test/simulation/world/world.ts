@@ -69,7 +69,8 @@ export class World {
     this.eventLog = new EventLog(listener);
 
     const { devices = 0, lateUpgrade } = plan;
-    const withRooms = lateUpgrade === undefined ? RELEASE_WITH_ROOMS : releaseWithRules(lateUpgrade.fromVersion);
+    const withRooms =
+      lateUpgrade === undefined ? RELEASE_WITH_ROOMS : releaseWithRules(lateUpgrade.fromVersion);
     this.nextRelease = devices > 0 ? withRooms : NEXT_RELEASE;
     this.checker = new Checker(this);
     this.clientOracle = new ClientOracle(this.checker.reference, plan.settings.pipe.maxPatternLength);
