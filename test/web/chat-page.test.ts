@@ -337,7 +337,7 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
       await untilShows(gus, 'line 10000');
 
       await gus.page.getByRole('searchbox').fill('line 5000');
-      await gus.page.getByRole('region', { name: 'Search results' }).getByText('line 5000').click();
+      await gus.page.locator('.found', { hasText: 'line 5000' }).click();
       const found = gus.page.getByText('line 5000', { exact: true }).last();
       await until('the message is visible', () => found.isVisible());
 
