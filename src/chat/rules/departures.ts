@@ -3,6 +3,7 @@
  * "departure" record for the account, and the leader submits `depart` commands.
  */
 
+import { activityMarksOf, withFollows } from '../state/activity-marks-and-pictures.ts';
 import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { memberOf } from '../state/conversation.ts';
@@ -33,7 +34,7 @@ export function leaveSomeRooms(state: ChatState, deleted: DeletedAccount): reado
 
   let roomCount = 0;
   let membershipCount = 0;
-  const changes: Change[] = [];
+  const changes: Change[] = [...endAllFollows(state, deleted)];
   // Sorted, because each departure adds a line and all replicas must agree on their order.
   for (const index of conversations.ascendingOf(deleted.index)) {
     const room = conversations.isPair(index) ? undefined : conversations.table.get(index);
@@ -54,4 +55,10 @@ export function leaveSomeRooms(state: ChatState, deleted: DeletedAccount): reado
   if (state.people.departures.has(deleted.index))
     changes.push({ kind: 'endDeparture', account: deleted.index });
   return changes;
+}
+
+/** Ends the account's follows in one change. Otherwise leaving each room would rewrite the whole list. */
+function endAllFollows(state: ChatState, { index }: DeletedAccount): readonly Change[] {
+  const marks = activityMarksOf(state, index);
+  return marks.followed === undefined ? [] : [{ kind: 'setActivityMarks', marks: withFollows(marks, []) }];
 }

@@ -239,11 +239,12 @@ function levelForLine(
 /** Whether the account has muted the thread of this parent, or of a message further up its chain. */
 function isInMutedThread(reader: MessageReader, parent: MessageIdOrNone): boolean {
   const { muted } = activityMarksOf(reader.state, reader.account);
-  if (muted.length === 0) return false;
+  if (muted.length === 0 || parent === NO_MESSAGE) return false;
 
+  const mutedIds = new Set(muted);
   let ancestor = parent;
   for (let depth = 0; ancestor !== NO_MESSAGE && depth < MAX_DEPTH; depth += 1) {
-    if (muted.includes(ancestor)) return true;
+    if (mutedIds.has(ancestor)) return true;
     ancestor = reader.link(ancestor)?.about ?? NO_MESSAGE;
   }
   return false;
