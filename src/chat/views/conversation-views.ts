@@ -158,10 +158,11 @@ export class ConversationViews {
     return [...senders].some((sender) => isBlocked(this.#state, account, sender));
   }
 
-  /** Whether the account has a valid invitation to this room. */
-  isInvitedTo(account: AccountIndex, index: ConversationIndex): boolean {
+  /** Whether the account is a member of this room, or has a valid invitation to it. */
+  isMemberOrInvitee(account: AccountIndex, index: ConversationIndex): boolean {
     const room = this.#state.conversations.table.get(index);
-    return room?.kind === 'room' && membershipIn(this.#state, room, account)?.kind === 'invited';
+    const kind = room?.kind === 'room' ? membershipIn(this.#state, room, account)?.kind : undefined;
+    return kind === 'member' || kind === 'invited';
   }
 
   /**

@@ -525,7 +525,7 @@ function* noticesFor(account: AccountIndex, changes: ChangeSet, views: Conversat
     yield '';
   }
   for (const room of changes.roomSettings) {
-    hasListChanged ||= views.isInvitedTo(account, room);
+    hasListChanged ||= views.isMemberOrInvitee(account, room);
     yield '';
   }
   if (hasListChanged) yield CHANGED_NOTICE;

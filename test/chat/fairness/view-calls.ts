@@ -86,7 +86,7 @@ const CONVERSATION_VIEWS = {
   staleRange: ({ views, account, index, id }) =>
     views.staleRange(account, { index, pair: null, first: id, last: views.last, lines: null }),
   missesEvents: ({ views, account, index, other }) => views.missesEvents(account, index, new Set([other])),
-  isInvitedTo: ({ views, account, index }) => views.isInvitedTo(account, index),
+  isMemberOrInvitee: ({ views, account, index }) => views.isMemberOrInvitee(account, index),
   accountName: ({ views, other }) => views.accountName(other),
   privateProfile: ({ views, account }) => views.privateProfile(account),
   isOnline: ({ views, other }) => views.isOnline(other),

@@ -42,7 +42,8 @@ const CONVERSATION_CALLS: Calls<ConversationViews> = {
   staleRange: { exempt: 'Its argument comes from `takeChanges`. Devices receive what it returns.' },
   missesEvents: (views, { account, other, indexes }) =>
     indexes.map((index) => views.missesEvents(account, index, new Set([other]))),
-  isInvitedTo: (views, { account, indexes }) => indexes.map((index) => views.isInvitedTo(account, index)),
+  isMemberOrInvitee: (views, { account, indexes }) =>
+    indexes.map((index) => views.isMemberOrInvitee(account, index)),
   read: { exempt: 'It returns the result of other methods.' },
   rules: 'getter',
   teamName: 'getter',

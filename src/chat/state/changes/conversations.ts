@@ -422,9 +422,8 @@ export function setRoom(state: ChatState, { room, to }: { room: ConversationInde
   conversations.unindex(before);
   alterConversation(state, room, (it) => Object.assign(it, to));
   conversations.index(conversations.table.get(room) ?? before);
-  notifyMembers(state, { room });
 
-  // Invitations list the room too. One account can invite any number of users, so the nodes find them.
+  // The devices of members and invited users list the room. There can be many, so the nodes find them.
   state.pendingChanges.roomSettings(room);
 }
 
