@@ -242,7 +242,7 @@ function isInMutedThread(reader: MessageReader, parent: MessageIdOrNone): boolea
   if (muted.length === 0 || parent === NO_MESSAGE) return false;
 
   const mutedIds = new Set(muted);
-  let ancestor = parent;
+  let ancestor: MessageIdOrNone = parent;
   for (let depth = 0; ancestor !== NO_MESSAGE && depth < MAX_DEPTH; depth += 1) {
     if (mutedIds.has(ancestor)) return true;
     ancestor = reader.link(ancestor)?.about ?? NO_MESSAGE;
