@@ -158,7 +158,7 @@ export const VERSIONS = [
     snapshotFormat: 10,
     isReleased: false,
     features: [
-      'addedMembers', // Whoever may invite a user to a room can add them, without their accepting.
+      'addedMembers', // A member who may invite a user to a room can also add them at once.
       'followedThreads', // A user follows a thread without writing in it.
       'activeAccountsOnly', // No rule chooses or accepts a deactivated account in place of an active one.
       'lastingRemovals', // Withdrawing an invitation does not lift the invitee's earlier removal.
@@ -166,7 +166,7 @@ export const VERSIONS = [
       'teamName',
       'teamInvitations', // An administrator invites many addresses at once, and sign-up confirms the address.
       'visiblePauses', // Others see that a user's notifications are paused.
-      'webhookCounts', // The list of rooms says how many of a room's members are webhooks.
+      'webhookCounts', // The list of rooms has the number of webhooks among each room's members.
       'sharesByCreator', // All webhooks of one user have one share of history, files and new accounts.
     ],
   },

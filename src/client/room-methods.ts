@@ -70,7 +70,7 @@ export interface RoomClient {
   /** Invites a user. Any member can. */
   invite(room: string, name: string, options?: CommandOptions): Promise<void>;
   /**
-   * Adds a user to a room without their accepting. Any member can. Resolves with `invited` if the user only
+   * Makes a user a member of a room at once. Any member may do so. Resolves with `invited` if the user only
    * got an invitation, as one who has left the room does. Needs version 8 of the rules.
    */
   addMember(room: string, name: string, options?: CommandOptions): Promise<'added' | 'invited'>;

@@ -1,6 +1,6 @@
 /*
- * The command `add`, which makes a user a member of a room without their accepting. Whoever may invite the
- * user may add them. Where an addition may be unwelcome, the user is only invited.
+ * The command `add`, which makes a user a member of a room at once. Any member who may invite the user may
+ * add them. Where an addition may be unwelcome, the user is only invited.
  */
 
 import { causedBy } from '../rules/caused-lines.ts';

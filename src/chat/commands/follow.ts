@@ -41,7 +41,7 @@ export const follow = defineCommand('follow', {
         { kind: 'setActivityMarks', marks: withoutFollow(marks, id) },
       ]);
 
-    // A deleted message is accepted, because its thread goes on.
+    // A deleted message is accepted, because its thread continues.
     const visible = findVisibleMessage(state, caller, id);
     if (isRefusal(visible)) return visible;
     const { head, conversation } = visible;

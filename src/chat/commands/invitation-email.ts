@@ -22,7 +22,7 @@ export const invitationEmail = defineInternalCommand('invitation-email', {
   sender: 'node',
   sinceVersion: VERSION_WITH.teamInvitations,
   decide({ people, atMs }, _node, { invitation: number, sending, step }) {
-    // An invitation that is used, revoked, replaced or expired needs no email any more.
+    // An invitation that is used, revoked, replaced or expired needs no email.
     const before = people.invitations.get(number);
     if (before?.mail === undefined || before.untilMs < atMs) return changeNothing({ kind: 'noted' });
 

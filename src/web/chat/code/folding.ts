@@ -41,7 +41,7 @@ export function useFolding(block: RefObject<Element | null>, key: string): reado
     const shift = block.current.getBoundingClientRect()[edge] - before.current[edge];
     block.current.closest('.scroller')?.scrollBy({ top: shift, behavior: 'instant' });
 
-    // Unfolding can push the button off the screen, so a keyboard user goes on from the code.
+    // Unfolding can push the button off the screen, so a keyboard user continues from the code.
     if (isUnfolded && block.current.querySelector('.unfold:focus-visible') !== null)
       block.current.querySelector('pre')?.focus({ preventScroll: true });
   }, [isUnfolded]);

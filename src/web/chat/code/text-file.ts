@@ -36,7 +36,7 @@ export type Beginning =
 export async function readBeginning(addresses: readonly string[]): Promise<Beginning> {
   for (const address of addresses) {
     try {
-      // The range has one byte more than is shown, which reveals whether the file goes on.
+      // The range has one byte more than is shown, which reveals whether the file is longer.
       const headers = { range: `bytes=0-${MAX_BYTES}` };
       const { ok, body } = await fetch(address, { headers, signal: AbortSignal.timeout(TIMEOUT_MS) });
       if (ok && body !== null) return decode(await firstBytesOf(body));

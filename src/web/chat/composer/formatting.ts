@@ -42,7 +42,7 @@ export function toggleMark(selected: Selected, mark: string): Replacement {
     const { lead, words, trail } = first;
     if (isMarked) return { start, end, parts: [lead, withoutMark(words, mark), trail] };
 
-    // The selection leaves out the other marks, so that typing goes on between them.
+    // The selection leaves out the other marks, so that typing continues between them.
     const others = sign.repeat(signsAround(words, sign));
     const inner = words.slice(others.length, words.length - others.length);
     return { start, end, parts: [lead + mark + others, inner, others + mark + trail] };
