@@ -22,10 +22,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { NodeStatus } from '../../../src/status/node-status.ts';
 import { IS_DEEP } from '../../support/test-depth.ts';
 import { until } from '../../support/until.ts';
+import { skipRestAfterFailure } from '../steps.ts';
 import { Docker } from './docker.ts';
 import { Engine, whyNoContainers } from './engine.ts';
 
@@ -43,7 +44,6 @@ const PRIVATE_FILES = ['deploy/backups.tar', 'deploy/cluster.secret.json', 'exam
 let folder: string;
 let engine: Engine;
 let docker: Docker;
-let hasFailed = false;
 
 /** The commands in a section of the guide, up to the next heading: its indented lines that run `program`. */
 function commandsOf(heading: string, program = 'docker'): readonly string[] {
@@ -165,13 +165,7 @@ describe.runIf(skipReason === null)(
       docker = new Docker(engine, join(folder, 'clone/deploy'));
     });
 
-    beforeEach(({ skip, onTestFailed }) => {
-      skip(hasFailed, 'an earlier step has failed');
-      onTestFailed(() => {
-        hasFailed = true;
-        process.stderr.write(`${engine.logs()}\n`);
-      });
-    });
+    skipRestAfterFailure(() => process.stderr.write(`${engine.logs()}\n`));
 
     afterAll(async () => {
       // There is no engine if the build has failed.

@@ -9,11 +9,12 @@
 import { cpSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { MemberStatus, NodeStatus } from '../../../src/status/node-status.ts';
 import { PERMIT_MS } from '../../../src/transport/http/admin/restart-routes.ts';
 import { IS_DEEP } from '../../support/test-depth.ts';
 import { until } from '../../support/until.ts';
+import { skipRestAfterFailure } from '../steps.ts';
 import { copyPackage } from './debian-package.ts';
 import { Child, Lab, hasProgram, whyNoMachines, type Machine } from './machines.ts';
 
@@ -30,7 +31,6 @@ let folder: string;
 let lab: Lab | undefined;
 /** The machines of n1, n2 and n3, and a spare one that runs the clients. */
 let [m1, m2, m3, spare] = [] as unknown as [Machine, Machine, Machine, Machine];
-let hasFailed = false;
 let chatCount = 0;
 
 /** Fills the shared folder. next.deb has the same files as current.deb, and a later version. */
@@ -125,14 +125,7 @@ describe.runIf(skipReason === null)(
       await lab.allowSshLogins(shared);
     });
 
-    // Each test starts from the cluster that the previous one left.
-    beforeEach(({ skip, onTestFailed }) => {
-      skip(hasFailed, 'an earlier step has failed');
-      onTestFailed(async () => {
-        hasFailed = true;
-        await lab?.printJournals();
-      });
-    });
+    skipRestAfterFailure(() => lab?.printJournals());
 
     afterAll(async () => {
       try {

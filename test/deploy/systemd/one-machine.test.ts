@@ -8,9 +8,10 @@
 import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { IS_DEEP } from '../../support/test-depth.ts';
 import { until } from '../../support/until.ts';
+import { skipRestAfterFailure } from '../steps.ts';
 import { copyPackage } from './debian-package.ts';
 import { Child, Lab, whyNoMachines, type Machine } from './machines.ts';
 
@@ -101,8 +102,6 @@ const statusOn = async (machine: Machine): Promise<string> =>
 
 /** Gives a group of tests its own machines. After a failure, it prints their logs and skips the rest. */
 function useMachines(count: number): void {
-  let hasFailed = false;
-
   beforeAll(async () => {
     lab = new Lab();
     await lab.boot(count, shared);
@@ -110,13 +109,7 @@ function useMachines(count: number): void {
     [m1, m2, m3, outside] = lab.machines as [Machine, Machine, Machine, Machine];
   });
 
-  beforeEach(({ skip, onTestFailed }) => {
-    skip(hasFailed, 'an earlier step has failed');
-    onTestFailed(async () => {
-      hasFailed = true;
-      await lab.printJournals();
-    });
-  });
+  skipRestAfterFailure(() => lab.printJournals());
 
   afterAll(() => lab.remove());
 }
