@@ -60,8 +60,8 @@ const HISTORY_FILE_PROJECT = {
   test: {
     name: 'history-file',
     include: ['test/chat/**/*.test.ts', 'test/transport/pipe/**/*.test.ts'],
-    // These choose their own storage.
-    exclude: ['test/chat/fairness/**'],
+    // These choose their own storage, or build their chats in a child process, where no mock applies.
+    exclude: ['test/chat/fairness/**', 'test/chat/caches/real-heap.test.ts'],
     setupFiles: 'test/support/every-chat-in-a-file.ts',
     // Randomized tests use their small number of runs.
     env: { TEST_DEPTH: 'shallow' },
