@@ -6,6 +6,7 @@
  * responded. All functions are pure.
  */
 
+import { HISTORY_SHARE } from '../../chat/state/retention.ts';
 import { KEEP_HISTORY } from '../../config/limits-schema.ts';
 import type { HistoryStatus, NodeStatus } from '../../status/node-status.ts';
 import type { NodeAnswer } from '../api/query-node.ts';
@@ -74,6 +75,20 @@ export function historyRetention(up: readonly NodeStatus[]): readonly string[] {
   return [`Messages are deleted ${rules.join(' and ')}: ${rate}. To keep them: ${fix}`];
 }
 
+/** Says how to raise the limit that history reaches first, or that it cannot be raised. */
+function adviceForSpace({ lines, linesLeft, limitedBy }: HistoryStatus, memoryLimitBytes: number): string {
+  if (limitedBy === 'memoryMB') {
+    const twiceMB = Math.ceil((2 * memoryLimitBytes) / 2 ** 20);
+    return `Give the nodes more heap, and raise the limit: npx --no conclave limits memoryMB=${twiceMB}`;
+  }
+
+  // The status lacks the value of `storedMessages`, and `linesLeft` is an estimate, hence the margin.
+  const isAtMaximum = lines + linesLeft >= 0.99 * HISTORY_SHARE * KEEP_HISTORY.storedMessages;
+  return isAtMaximum
+    ? 'This limit is at its maximum. To keep the oldest messages, keep a backup.'
+    : `Raise the limit: ${KEEP_COMMAND}`;
+}
+
 /**
  * Returns a warning if the oldest lines are deleted for lack of space, or will be within `withinDays`. With
  * 0, it warns only if that already happens.
@@ -83,12 +98,7 @@ export function historyFull(up: readonly NodeStatus[], withinDays = WARN_DAYS): 
   if (status === undefined || status.history.lines === 0) return [];
   // `linesLeft` more lines fit until the limit that `limitedBy` names is reached.
   const { linesLeft, limitedBy, addedPerDay, deletedPerDay } = status.history;
-
-  // For memory, suggest twice the present limit, which the status calls `room.limitBytes`.
-  const fix =
-    limitedBy === 'storedMessages'
-      ? `Raise the limit: ${KEEP_COMMAND}`
-      : `Give the nodes more heap, and raise the limit: npx --no conclave limits memoryMB=${Math.ceil((2 * status.room.limitBytes) / 2 ** 20)}`;
+  const fix = adviceForSpace(status.history, status.room.limitBytes);
 
   if (linesLeft === 0)
     return [

@@ -84,6 +84,16 @@ describe('status lines about message history', () => {
     // The second argument is how far the forecast looks ahead.
     expect(historyFull(full, 0)[0]).toMatch(/oldest messages are deleted: about 2,000 a day.*history=keep$/);
   });
+
+  it.each([
+    { lines: 24_900_000, linesLeft: 100_000 },
+    // A remainder below a thousandth is reported as 0.
+    { lines: 24_980_000, linesLeft: 0 },
+  ])('do not advise raising storedMessages at its maximum, with $linesLeft lines left', (size) => {
+    const [warning] = historyFull(statusesWith({ ...size, limitedBy: 'storedMessages' }));
+
+    expect(warning).toMatch(/This limit is at its maximum\. To keep the oldest messages, keep a backup\.$/);
+  });
 });
 
 describe('limits history=keep', () => {
