@@ -20,12 +20,12 @@ export const registration = defineOperatorCommand('registration', {
   method: 'POST',
   path: '/registration',
   usage: 'users registration [registration]',
-  help: 'show or change who may create an account',
+  help: 'set who may create an account; without an argument, the CLI shows it',
   parameters: {
     registration: {
       ...oneOfWords(
         REGISTRATIONS,
-        'open: anybody; invited: people with an invitation; closed: only operators',
+        'open: anyone; invited: people with an invitation; closed: only operators',
       ),
       displayName: 'who',
     },
