@@ -220,7 +220,7 @@ export function withRoomAddress(
 
 /**
  * Refuses names that can be mistaken for another person's. Existing accounts keep such names, and operators
- * may assign any name.
+ * may assign them.
  */
 function refuseMisleadingName(confusableNames: ConfusableNames, name: string): Reply | null {
   if (looksOfficial(name) || isService(name)) return reservedNameReply(name);

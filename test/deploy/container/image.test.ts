@@ -1,6 +1,6 @@
 /*
  * Builds the container image from a copy of the clone, and types the commands of docs/guides/containers.md.
- * CI has no container engine, so `Docker` performs the commands, and `Engine` runs the image in namespaces.
+ * CI cannot run containers, so `Docker` performs the commands, and `Engine` runs the image in namespaces.
  * The tests run in order, and each starts from the containers that the previous one left.
  *
  * The guide's single container is named `conclave`, and those of Compose are n1, n2 and n3. Compose puts its
