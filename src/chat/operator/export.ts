@@ -13,7 +13,7 @@ export const exportPerson = defineOperatorCommand('export', {
   method: 'POST',
   path: '/people/:name/export',
   usage: 'users export <name>',
-  help: 'print all data stored about a user, one JSON object per line',
+  help: "print a user's account and messages as JSON lines; omits imported history, rooms that the user left, and lines from before they joined",
   toFields: ({ name }) => ({ name }),
-  formatReply: ({ subject }) => `All data stored about ${subject}.`,
+  formatReply: ({ subject }) => `The account and messages of ${subject}.`,
 });

@@ -128,7 +128,7 @@ function addExportRoute(app: FastifyInstance, requests: PeopleRequests, source: 
       person === null || conversations === null
         ? { records: [], next: null }
         : await runView(exportPage(person, conversations, requests.webhooksOf(person.name), after));
-    return { ...done(`All data stored about ${name}.`), ...page };
+    return { ...done(`The account and messages of ${name}.`), ...page };
   }
 
   app.post<NameInPath>('/people/:name/export', admits('operators'), async (request, reply) => {

@@ -57,9 +57,9 @@ export interface ExportPage {
 }
 
 /**
- * Builds one page of everything that the cluster stores about a user. The first page has the account, its
- * blocks, rooms, browsers and webhooks. Then follows every message that the account may read. Each bare
- * `yield` lets the event loop run.
+ * Builds one page of a user's export. The first page has the account, its blocks, rooms, browsers and
+ * webhooks. Then follows every message that a new device of the account could be sent. That excludes imported
+ * history, and a room's lines from outside the present membership. Each bare `yield` lets the event loop run.
  * @param after the ID of the last message of the previous page; 0 for the first page.
  */
 export function* exportPage(
