@@ -156,7 +156,9 @@ export function buildProgram(
 
   program
     .command('replay')
-    .description('write a page that shows the last election step by step; exits with 3 if a node is faulty')
+    .description(
+      'write a page that shows the last election step by step; exits with 3 if a node does not match its replay',
+    )
     .argument('[file]', 'where to write the page; - for standard output', 'replay.html')
     .option(
       '--from <files...>',
@@ -367,7 +369,9 @@ function addMachineCommands(program: Command, finish: Finish): void {
   program
     .command('restart')
     .option(...CONFIG_OPTION)
-    .description("restart this machine's node as soon as the cluster can spare it")
+    .description(
+      "restart this machine's node as soon as the cluster can spare it; with fewer than three voters, at once",
+    )
     .argument('[id]', 'the node (default: the one on this machine)')
     .option('--wait <seconds>', 'give up after this many seconds', wholeNumber, 120)
     .action(async (id: string | undefined, options: RestartOptions) =>
@@ -453,7 +457,7 @@ function addImportExport(program: Command, finish: Finish): void {
     .option('--no-files', 'do not download linked files; messages show their names instead')
     .option(
       '--restrict <rooms>',
-      'close imported rooms and remove their members as the export says, comma-separated',
+      'close imported rooms and remove their members as the export says, comma-separated; acts without --yes',
     )
     .option('--undo', 'remove the rooms of an earlier import (a dry run without --yes)')
     .option('--read-mb <n>', 'size limit for one JSON file or line of the export, in MB', wholeNumber, 100)
@@ -509,7 +513,9 @@ function addKeysCommands(program: Command, finish: Finish, hasAdministrators: bo
 
   secret
     .command('finish')
-    .description('stop accepting the old secret, once all nodes have the new one')
+    .description(
+      'stop accepting the old secret, once all nodes have the new one; after a rotation, this revokes all operator keys',
+    )
     .option('--without <ids>', 'do not wait for these nodes, which do not respond (comma-separated)')
     .option(...CONFIG_OPTION)
     .action(async (options: SecretOptions) =>

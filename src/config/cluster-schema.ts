@@ -59,7 +59,7 @@ const OPEN_ACCOUNTS = ['loopback', 'everywhere', 'nowhere'] as const;
 export const OpenAccountsSchema = withScope('shared', z.enum(OPEN_ACCOUNTS, oneOf(OPEN_ACCOUNTS)))
   .default('loopback')
   .describe(
-    'Where accounts can be created without a password. loopback: only on nodes whose client address is a loopback address. everywhere: on all nodes. nowhere: on none. The cluster stores this at its first start; after that, use conclave settings.',
+    'Where accounts can be created without a password. loopback: only through ports that listen on a loopback address, and not over HTTP once a publicUrl is set. everywhere: on all nodes. nowhere: on none. The cluster stores this at its first start; after that, use conclave settings.',
   );
 
 const nodeIdError = 'must be 1 to 16 of the characters a-z, 0-9 and -';
@@ -87,7 +87,7 @@ export const NodeSchema = z
         'host:port for HTTP: the web pages, /status, /healthz and /readyz. Port 0 picks a free port.',
       ),
       publicUrl: originText(
-        'The URL that browsers use if it differs from the http address, such as https://chat.example.com behind a proxy. Nodes can share one URL. Accounts created there need a password. The cluster stores this at its first start; after that, use conclave settings.',
+        'The URL that browsers use if it differs from the http address, such as https://chat.example.com behind a proxy. Nodes can share one URL. Accounts created there need a password, unless openAccounts is everywhere. The cluster stores this at its first start; after that, use conclave settings.',
       ).optional(),
       irc: addressText(
         'host:port for local IRC clients, without TLS. The host must be a loopback address, such as 127.0.0.1. For remote clients, use ircTls.',
@@ -151,7 +151,7 @@ export const ClusterFileSchema = z
       .min(1, { error: nodesError })
       .max(MAX_NODES, { error: nodesError })
       .describe(
-        "The initial nodes: 1 to 7, preferably an odd number. A cluster of 3 or 4 tolerates one failure, and a cluster of 5 tolerates two. After the first start, the log defines membership (conclave members), and this list only locates the cluster. A change to a node's own addresses needs its restart.",
+        "The initial nodes: 1 to 7, preferably an odd number. A cluster of 3 or 4 tolerates one failure, and a cluster of 5 tolerates two. After the first start, the log defines membership (conclave members), and this list locates the cluster and gives the nodes' addresses. A change to a node's own addresses needs its restart.",
       ),
     openAccounts: OpenAccountsSchema,
     timings: TimingsSchema.prefault({}),

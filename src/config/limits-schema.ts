@@ -114,14 +114,14 @@ const stateLimits = {
     min: 1,
     max: 1_000,
     description:
-      'Maximum number of clients (sessions opened with hello) per account. The oldest idle one is evicted. Applies only to new clusters.',
+      'Maximum number of clients (sessions opened with hello) per account. The least recently used one is evicted, disconnected ones first. Applies only to new clusters.',
   }).default(8),
   clientsWithoutAccount: wholeNumber({
     scope: 'new-cluster',
     min: 1,
     max: 1_000_000,
     description:
-      'Maximum number of clients that are not logged in or were evicted from an account. The oldest idle one is dropped. Applies only to new clusters.',
+      'Maximum number of clients that are not logged in or were evicted from an account. The least recently used one is dropped, disconnected ones first. Applies only to new clusters.',
   }).default(1_000),
   stateHeapPercent: wholeNumber({
     scope: 'new-cluster',
@@ -184,7 +184,7 @@ const nodeLimits = {
     min: 1,
     max: 1_000_000,
     description:
-      "Maximum number of pipe connections from one address to one node. Further ones are refused. While this has its default value, the node's own machine is exempt.",
+      'Maximum number of pipe connections from one address to one node. Further ones are refused. While this has its default value, 127.0.0.1 and ::1 are exempt.',
   }).default(CONNECTIONS_PER_ADDRESS),
   pipelinedPerConnection: wholeNumber({
     scope: 'shared',
@@ -248,7 +248,7 @@ const nodeLimits = {
 export const LimitsSchema = z
   .strictObject({ ...stateLimits, ...conversationLimits, ...nodeLimits })
   .describe(
-    'Limits. Those on the chat and on clients apply only to a new cluster; after that, use conclave limits and conclave settings. Those on traffic between nodes can change later.',
+    'Limits. Those on the chat and on clients apply only to a new cluster; after that, use conclave limits and conclave settings. Neither changes clientsPerAccount or clientsWithoutAccount. Those on traffic between nodes can change later.',
   );
 
 const MINUTE_MS = 60_000;
@@ -378,7 +378,7 @@ export const AbuseLimitsSchema = z
       min: 0,
       max: 10_000_000,
       description:
-        'Accounts that one address may create through one node within an hour, and webhooks that one user may create. More are refused.',
+        'Accounts that one address may create through one node at once, and then in each hour. Also the webhooks that one user may create within an hour. More are refused.',
     }).default(1_000),
     wrongPasswords: wholeNumber({
       scope: 'shared',
@@ -389,5 +389,5 @@ export const AbuseLimitsSchema = z
     }).default(5),
   })
   .describe(
-    "Limits per client address. The node's own machine is exempt from all but wrongPasswords and the limit on new webhooks. The cluster stores these at its first start; after that, use conclave settings.",
+    'Limits per client address. 127.0.0.1 and ::1 are exempt from all but wrongPasswords and the limit on new webhooks. The cluster stores these at its first start; after that, use conclave settings.',
   );

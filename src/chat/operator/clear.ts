@@ -22,7 +22,7 @@ export const clear = defineOperatorCommand('clear', {
   method: 'POST',
   path: '/people/:name/clear',
   usage: 'users delete-unread <name> <mail>',
-  help: 'delete unread messages',
+  help: 'delete undelivered direct messages; over HTTP, repeat the request until its count is 0',
   parameters: { mail: oneOfWords(UNREAD_MAIL, 'kept: messages to the account; sent: messages from it') },
   returnsCount: true,
   toFields: ({ name, mail }) => ({ name, mail }),

@@ -94,7 +94,7 @@ export const login = defineOperatorCommand('login', {
   switches: { on: 'turn single sign-on on, with its previous settings', off: 'turn single sign-on off' },
   parameters: {
     issuer: issuerParameter,
-    client: optionalText('the client ID from the provider'),
+    client: optionalText('the client ID from the provider; required for setup'),
     secret: secretInFile('a file that contains the client secret'),
     name: optionalText('the provider\'s name on the sign-in button, such as "Example Ltd"'),
     only: optionalText('a claim that users must have, such as groups=chat or hd=example.com'),
@@ -181,7 +181,7 @@ export const mail = defineOperatorCommand('mail', {
   switches: { on: 'turn email on, with its previous settings', off: 'turn email off' },
   parameters: {
     server: serverParameter,
-    from: optionalText("the sender's email address"),
+    from: optionalText("the sender's email address; required for setup"),
     user: optionalText('the SMTP user name, if the server requires one'),
     password: secretInFile('a file that contains the SMTP password'),
   },

@@ -34,7 +34,7 @@ export const pushServices = defineOperatorCommand('push-services', {
   method: 'POST',
   path: '/push/services',
   usage: 'push services <services>',
-  help: 'allow additional push services',
+  help: 'allow additional push services, in place of the previous list',
   parameters: { services: servicesParameter },
   toFields: ({ services }) => ({ services: services.toLowerCase() }),
   formatReply: ({ subject }) =>
