@@ -9,7 +9,7 @@ import { IS_DEEP } from './support/test-depth.ts';
  * The folders of `src` whose regular expressions run on untrusted input: texts, names, replies of nodes, and
  * files.
  */
-const FOLDERS = ['chat', 'client', 'web', 'transport', 'node', 'status', 'uploads'];
+const FOLDERS = ['chat', 'client', 'web', 'transport', 'node', 'status', 'uploads', 'import-export'];
 const SOURCE = join(import.meta.dirname, '../src');
 
 interface Pattern {

@@ -211,7 +211,7 @@ class RecordWriter {
         .slice(1)
         .toLowerCase()
         .replaceAll(/[^a-z0-9_-]+/g, '-')
-        .replaceAll(/^[-_]+|[-_]+$/g, '');
+        .replaceAll(/^[-_]+|(?<![-_])[-_]+$/g, '');
       // A channel name has at least two characters. A suffix made from the room's index stays the same in
       // later exports.
       const wanted = safeName.length < 2 || taken.has(safeName) ? `${safeName || 'room'}-${index}` : safeName;
