@@ -27,7 +27,10 @@ export function readRecipients(list: string): RecipientList {
   // `"$(cat list.csv)"` turns the byte order mark of UTF-16 into replacement characters.
   const text = list.replaceAll(/^\ufffd{2}|\ufeff/gm, '').replaceAll(/\r\n?/g, '\n');
   if (text.trim() === '') return { kind: 'valid', addresses: [] };
-  if (text.split('\n', MAX_LINES + 1).length > MAX_LINES) return invalid('must have at most 10,000 lines');
+
+  // The last line's break does not begin another line.
+  const lines = (text.endsWith('\n') ? text.slice(0, -1) : text).split('\n', MAX_LINES + 1);
+  if (lines.length > MAX_LINES) return invalid('must have at most 10,000 lines');
 
   const entries = entriesOf(text);
   const faults = entries.flatMap((entry) => (entry.kind === 'address' ? [] : [entry]));

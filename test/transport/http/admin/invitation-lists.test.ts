@@ -192,6 +192,10 @@ describe('the limits of a list', () => {
     expect(await invite(list)).toMatchObject({ message: expect.stringContaining(limit), sent: [], uses: [] });
   });
 
+  it('allow 10,000 lines that each end with a line break', async () => {
+    expect(await invite('a@b.de\n'.repeat(10_000))).toMatchObject({ sent: ['a@b.de'] });
+  });
+
   it("include the node's queue of emails, and the reply names the addresses that did not fit", async () => {
     // The queue has room for one email.
     const { message } = await invite(expand('ann@, bob@'), 1);
