@@ -147,7 +147,7 @@ const TYPES = [
       ['omissible …', 'the value, or no bytes at all'],
     ],
   ),
-  'A name in italics is a [group](#groups). Accounts, conversations and messages are stored as their numbers, which begin at 1.',
+  'A name in italics is a [group](#groups). A whole that names an account, a conversation or a message is its number, which begins at 1.',
   `**A number in brackets marks a field that a later release added.** Such a field is written only while it is
 set, behind one byte with that number. A room without a display name therefore has the same bytes and the same
 hash as it had before display names existed.`,
@@ -220,7 +220,8 @@ function messages(): readonly string[] {
   return [
     '## Messages',
     `A stored message is its sender's name (a text), its time (a whole), and its text. In a snapshot, a header
-with its ID, hash and length precedes it (${linkTo('chat/state/messages/message-slab.ts')}).`,
+with its ID, hash and length precedes it (${linkTo('chat/state/messages/message-slab.ts')}), and
+padding to a multiple of four bytes follows it.`,
     `A line of a conversation has a head before the name. That is the bytes \`0x80 0x00\`, one byte for the kind
 and the flags, and three wholes: the conversation, the sender, and \`about\`. Messages from version 1 of the
 rules have no head.`,

@@ -53,7 +53,7 @@ Faults:
              five voters shrunk to one and grown again; rolling upgrades and
              downgrades
 
-Most runs inject faults at random. A theme repeats one kind in a calm cluster,
+Most runs inject faults at random. A theme repeats a few kinds of them,
 because some bugs need several events in a row.
 
 One run in four has rooms and devices, an import that is undone, email reminders

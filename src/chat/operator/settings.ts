@@ -32,8 +32,8 @@ export const sharedSettingChange = ({
     : { kind: 'setSetting', setting: { name: SHARED + name, value } };
 
 /**
- * Stores settings that all nodes share, and deletes those without a value. The rules do not interpret them.
- * `transport/http/admin/settings-routes.ts` validates them.
+ * Stores settings that all nodes share, and deletes those without a value. The rules read a few, such as
+ * `teamName`. `transport/http/admin/settings-routes.ts` validates them.
  */
 export const settings = defineOperatorCommand('settings', {
   sinceVersion: VERSION_WITH.sharedSettings,

@@ -42,7 +42,7 @@ import { VERSION_WITH } from '../../chat/version-table.ts';
 const EXTERNAL_TIMEOUT_MS = 30_000;
 
 /**
- * `conclave doctor`: checks the local configuration and all nodes, and prints each problem with its fix.
+ * `conclave doctor`: checks the local configuration and all nodes, and prints the problems that it finds.
  * @returns the exit code: 0 if there is nothing to do, else 1.
  */
 export async function doctorCommand(options: DoctorOptions): Promise<number> {

@@ -8,7 +8,7 @@ import type { Cluster } from './cluster.ts';
 
 /**
  * Watches a cluster, and throws when one of Raft's safety properties (Figure 3) is violated or a read is
- * stale.
+ * stale. It does not check Leader Append-Only.
  */
 export class SafetyChecker {
   readonly #cluster: Cluster;
