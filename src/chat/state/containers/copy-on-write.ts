@@ -26,7 +26,8 @@ type Shards<K, V> = readonly (Shard<K, V> | undefined)[];
  * unspecified.
  */
 export class CowMap<K extends string | number, V> {
-  readonly #shards: (Shard<K, V> | undefined)[] = Array.from({ length: SHARDS }, () => undefined);
+  /** Ends at the last shard that was written, so that a small map is cheap to create and to freeze. */
+  readonly #shards: (Shard<K, V> | undefined)[] = [];
   #version = 0;
   #size = 0;
 
@@ -96,11 +97,15 @@ export class FrozenMap<K extends string | number, V> {
 }
 
 function* valuesOf<K, V>(shards: Shards<K, V>): Generator<V> {
-  for (const shard of shards)
-    for (const value of shard?.entries.values() ?? []) {
+  // Most shards of a small map do not exist, and an indexed loop skips them without allocating.
+  for (let index = 0; index < SHARDS; index++) {
+    const shard = shards[index];
+    if (shard === undefined) continue;
+    for (const value of shard.entries.values()) {
       countEntries(1);
       yield value;
     }
+  }
 }
 
 /** Every access to a map begins here, so this counts its work. */
