@@ -179,7 +179,7 @@ export class SimDisk implements Disk {
   }
 
   readRange(name: string, offset: number, into: Uint8Array): Uint8Array {
-    const found = this.readFile(name).subarray(offset, offset + into.byteLength);
+    const found = this.#file(name).read(offset, offset + into.byteLength);
     into.set(found);
     return into.subarray(0, found.byteLength);
   }

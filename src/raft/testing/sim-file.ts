@@ -43,8 +43,9 @@ export class SimFile {
     this.#visible = bytes.slice();
   }
 
-  read(): Uint8Array {
-    return this.#visible.slice();
+  /** Returns a copy of the content, or of a part of it. */
+  read(start?: number, end?: number): Uint8Array {
+    return this.#visible.slice(start, end);
   }
 
   /** The content after a worst-case power failure. */
