@@ -59,9 +59,16 @@ const HISTORY_FILE_PROJECT = {
   extends: true as const,
   test: {
     name: 'history-file',
+    // All files use the same mock, so they can share a worker's modules.
+    isolate: false,
     include: ['test/chat/**/*.test.ts', 'test/transport/pipe/**/*.test.ts'],
-    // These choose their own storage, or build their chats in a child process, where no mock applies.
-    exclude: ['test/chat/fairness/**', 'test/chat/caches/real-heap.test.ts'],
+    exclude: [
+      // These choose their own storage, or build their chats in a child process, where no mock applies.
+      'test/chat/fairness/**',
+      'test/chat/caches/real-heap.test.ts',
+      // This has no chat, and needs a process of its own.
+      'test/chat/state/records.test.ts',
+    ],
     setupFiles: 'test/support/every-chat-in-a-file.ts',
     // Randomized tests use their small number of runs.
     env: { TEST_DEPTH: 'shallow' },
