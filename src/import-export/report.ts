@@ -1,3 +1,4 @@
+import { MAX_LIMITS } from '../chat/commands/limits.ts';
 import { fileSizeText } from '../chat/text/file-address.ts';
 import { visibleText } from '../chat/text/visible-text.ts';
 import type { Archive } from './archive.ts';
@@ -214,15 +215,26 @@ function malformedRecords({ notes }: Archive): readonly string[] {
 /** A limit of the cluster that the export exceeds. */
 interface Excess {
   readonly problem: string;
-  /** The argument of `conclave limits` that raises the limit. Null if the cluster is too old to change it. */
+  /** The argument of `conclave limits` that raises the limit. Null if it cannot be raised. */
   readonly fix: string | null;
 }
 
-/** An excess that raising `limit` to `needed` fixes. `canRaise` is false if the cluster is too old. */
-const excess = (problem: string, limit: string, needed: number, canRaise = true): Excess => ({
-  problem,
-  fix: canRaise ? `${limit}=${Math.ceil(needed)}` : null,
-});
+/**
+ * An excess that raising `limit` from `current` to `needed` fixes, as far as the limit's maximum allows.
+ * `canRaise` is false if the cluster is too old.
+ */
+function excess(
+  problem: string,
+  limit: keyof typeof MAX_LIMITS,
+  { current, needed }: { readonly current: number; readonly needed: number },
+  canRaise = true,
+): Excess {
+  const max = MAX_LIMITS[limit];
+  return {
+    problem: needed > max ? `${problem} ${limit} can be at most ${formatCount(max)}.` : problem,
+    fix: canRaise && current < max ? `${limit}=${Math.min(Math.ceil(needed), max)}` : null,
+  };
+}
 
 const formatCount = (count: number): string => Math.max(0, Math.floor(count)).toLocaleString('en');
 
@@ -245,7 +257,7 @@ function* historyExcesses(
   if (maxLines > limits.historyLines) {
     const name = plan.rooms[linesPerRoom.indexOf(maxLines)]?.name || 'A private conversation';
     const problem = `${name} has ${countWithNoun(maxLines, 'message')}, but each conversation keeps only ${formatCount(limits.historyLines)}.`;
-    yield excess(problem, 'historyLines', maxLines);
+    yield excess(problem, 'historyLines', { current: limits.historyLines, needed: maxLines });
   }
 
   const capacity = Math.floor(limits.storedMessages * HISTORY_SHARE);
@@ -255,7 +267,8 @@ function* historyExcesses(
     const effect =
       totalLines > capacity ? 'The oldest are skipped.' : 'New messages will soon displace the oldest ones.';
     const problem = `The export has ${countWithNoun(lines.size, 'message')}, and the cluster has space for ${formatCount(capacity - existingLines)}. ${effect}`;
-    yield excess(problem, 'storedMessages', (HEADROOM * totalLines) / HISTORY_SHARE, supportsImports);
+    const needed = (HEADROOM * totalLines) / HISTORY_SHARE;
+    yield excess(problem, 'storedMessages', { current: limits.storedMessages, needed }, supportsImports);
   }
 
   // An older cluster keeps the whole lines (`storedBytes`) in memory. A newer one keeps their texts on disk
@@ -272,7 +285,8 @@ function* historyExcesses(
   const historyMb = (limits.stateBytes * share) / MEGABYTE;
   if (neededMb > historyMb) {
     const problem = `The messages need about ${formatCount(Math.ceil(neededMb))} MB of memory on each node, but history may use only ${formatCount(historyMb)} MB.`;
-    yield excess(problem, 'memoryMB', (HEADROOM * neededMb) / share, supportsImports);
+    const needed = (HEADROOM * neededMb) / share;
+    yield excess(problem, 'memoryMB', { current: limits.stateBytes / MEGABYTE, needed }, supportsImports);
   }
 }
 
@@ -282,7 +296,8 @@ function* accountAndRoomExcesses(plan: Plan, facts: ImportFacts): Generator<Exce
   const newAccounts = plan.people.filter(({ status }) => status === 'new').length;
   if (people.length + newAccounts > limits.accounts) {
     const problem = `The import adds ${countWithNoun(newAccounts, 'account')}, but the cluster has space for ${formatCount(limits.accounts - people.length)}.`;
-    yield excess(problem, 'accounts', people.length + newAccounts, supportsImports);
+    const needed = people.length + newAccounts;
+    yield excess(problem, 'accounts', { current: limits.accounts, needed }, supportsImports);
   }
 
   const newRooms = plan.rooms.filter(({ form, status }) => form === 'room' && status === 'new');
@@ -290,13 +305,16 @@ function* accountAndRoomExcesses(plan: Plan, facts: ImportFacts): Generator<Exce
   const existingRooms = rooms.filter(({ name }) => name !== '' && !name.includes('~')).length;
   if (existingRooms + newRooms.length > limits.rooms) {
     const problem = `The import adds ${countWithNoun(newRooms.length, 'room')}, but the cluster has space for ${formatCount(limits.rooms - existingRooms)}.`;
-    yield excess(problem, 'rooms', existingRooms + newRooms.length);
+    yield excess(problem, 'rooms', { current: limits.rooms, needed: existingRooms + newRooms.length });
   }
 
   const [largest] = newRooms.toSorted((a, b) => b.members.length - a.members.length);
   if (largest !== undefined && largest.members.length > (limits.roomMembers ?? Infinity)) {
     const problem = `${largest.name} has ${countWithNoun(largest.members.length, 'member')}, but a room can have only ${formatCount(limits.roomMembers ?? 0)}.`;
-    yield excess(problem, 'roomMembers', largest.members.length);
+    yield excess(problem, 'roomMembers', {
+      current: limits.roomMembers ?? 0,
+      needed: largest.members.length,
+    });
   }
 }
 
@@ -306,7 +324,7 @@ function* fileExcesses(archive: Archive, survey: Survey, facts: ImportFacts): Ge
 
   if (largestFile > limits.file) {
     const problem = `The largest file has ${fileSizeText(largestFile)}, but the limit is ${fileSizeText(limits.file)}.`;
-    yield excess(problem, 'fileMB', largestFile / MEGABYTE);
+    yield excess(problem, 'fileMB', { current: limits.file / MEGABYTE, needed: largestFile / MEGABYTE });
   }
 
   // After an earlier import, the cluster's files include those of the export, so they are not added again.
@@ -314,12 +332,14 @@ function* fileExcesses(archive: Archive, survey: Survey, facts: ImportFacts): Ge
   const otherFileBytes = isFirstImport ? facts.fileBytes : 0;
   if (fileBytes + otherFileBytes > limits.files) {
     const problem = `The files have ${fileSizeText(fileBytes)}, but the cluster has space for ${fileSizeText(Math.max(0, limits.files - otherFileBytes))}.`;
-    yield excess(problem, 'filesMB', (fileBytes + otherFileBytes) / MEGABYTE);
+    const needed = (fileBytes + otherFileBytes) / MEGABYTE;
+    yield excess(problem, 'filesMB', { current: limits.files / MEGABYTE, needed });
   }
 
   if (largestSenderBytes > limits.filesOfSender) {
     const problem = `One person has ${fileSizeText(largestSenderBytes)} of files, but the limit is ${fileSizeText(limits.filesOfSender)}. Their next upload deletes the oldest.`;
-    yield excess(problem, 'filesOfSenderMB', largestSenderBytes / MEGABYTE);
+    const needed = largestSenderBytes / MEGABYTE;
+    yield excess(problem, 'filesOfSenderMB', { current: limits.filesOfSender / MEGABYTE, needed });
   }
 }
 

@@ -46,3 +46,14 @@ it('shows the disk space that a large import needs, and the command to keep its 
   expect(report).not.toContain('memoryMB');
   expect(await reportFor(100)).not.toContain('disk space');
 });
+
+it('suggests at most the maximum of a limit, and names that maximum', async () => {
+  const report = await reportFor(100, { largestFile: 2 ** 40 });
+  expect(report).toMatch(/The largest file .* fileMB can be at most 100,000\.\n.*limits fileMB=100000$/m);
+});
+
+it('suggests no command for a limit that is at its maximum', async () => {
+  const report = await reportFor(50_000_000, { lines: { size: 30_000_000 } as Survey['lines'] });
+  expect(report).toContain('The oldest are skipped. storedMessages can be at most 50,000,000.');
+  expect(report).not.toContain('storedMessages=');
+});

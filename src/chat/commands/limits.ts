@@ -10,6 +10,23 @@ import type { ChatState } from '../state/chat-state.ts';
 import type { ChatLimits } from '../state/records.ts';
 import { VERSION_WITH } from '../version-table.ts';
 
+/** The highest value that an operator can give each limit, under the name that `conclave limits` uses. */
+export const MAX_LIMITS = {
+  rooms: 100_000,
+  roomMembers: 10_000,
+  roomsOfAccount: 10_000,
+  blocked: 10_000,
+  historyLines: 50_000_000,
+  historyDays: 36_500,
+  fileMB: 100_000,
+  filesMB: 100_000_000,
+  filesOfSenderMB: 100_000_000,
+  memoryMB: 1_000_000,
+  storedMessages: 50_000_000,
+  accounts: 10_000_000,
+  mailboxMessages: 1_000_000,
+} as const;
+
 /** Sets the limits of conversations, for an operator. */
 export const configure = defineInternalCommand('configure', {
   code: 25,

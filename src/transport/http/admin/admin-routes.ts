@@ -34,6 +34,7 @@ import { addReplayRoutes } from './replay-routes.ts';
 import { writeAuditEntry } from './write-audit-entry.ts';
 import {
   CHAT_LIMITS,
+  MAX_LIMITS,
   limitChat,
   shownChatLimits,
   type ChatLimitName,
@@ -180,35 +181,43 @@ const optionalCount = (min: number, max: number, description: string) => {
 
 /** The limits that operators can change. docs/reference/settings.md has their ranges and descriptions. */
 export const LimitsBody = z.strictObject({
-  rooms: optionalCount(0, 100_000, 'Rooms in the chat. More are refused.'),
-  roomMembers: optionalCount(1, 10_000, 'Members of one room. More are refused.'),
+  rooms: optionalCount(0, MAX_LIMITS.rooms, 'Rooms in the chat. More are refused.'),
+  roomMembers: optionalCount(1, MAX_LIMITS.roomMembers, 'Members of one room. More are refused.'),
   roomsOfAccount: optionalCount(
     0,
-    10_000,
+    MAX_LIMITS.roomsOfAccount,
     'Rooms that one account joins or creates. More are refused. Others can add it to as many again.',
   ),
-  blocked: optionalCount(0, 10_000, 'Users that one account blocks. More are refused.'),
-  historyLines: optionalCount(1, 50_000_000, 'Messages in one conversation. The oldest are deleted.'),
-  historyDays: optionalCount(1, 36_500, 'Age of a message in days. Older ones are deleted.'),
-  fileMB: optionalCount(0, 100_000, 'Size of one file in MiB. A larger upload is refused.'),
-  filesMB: optionalCount(0, 100_000_000, 'Size of all files in MiB. The oldest are deleted.'),
+  blocked: optionalCount(0, MAX_LIMITS.blocked, 'Users that one account blocks. More are refused.'),
+  historyLines: optionalCount(
+    1,
+    MAX_LIMITS.historyLines,
+    'Messages in one conversation. The oldest are deleted.',
+  ),
+  historyDays: optionalCount(1, MAX_LIMITS.historyDays, 'Age of a message in days. Older ones are deleted.'),
+  fileMB: optionalCount(0, MAX_LIMITS.fileMB, 'Size of one file in MiB. A larger upload is refused.'),
+  filesMB: optionalCount(0, MAX_LIMITS.filesMB, 'Size of all files in MiB. The oldest are deleted.'),
   filesOfSenderMB: optionalCount(
     0,
-    100_000_000,
+    MAX_LIMITS.filesOfSenderMB,
     "Size of one account's files in MiB. Its oldest are deleted. All webhooks of one user count as one further account.",
   ),
   memoryMB: optionalCount(
     1,
-    1_000_000,
+    MAX_LIMITS.memoryMB,
     "The chat's memory on each node in MiB. Old history is deleted first, and then new data is refused.",
   ),
   storedMessages: optionalCount(
     1,
-    50_000_000,
+    MAX_LIMITS.storedMessages,
     'All stored messages. The oldest history is deleted once it exceeds half of this. At the limit, new messages are refused.',
   ),
-  accounts: optionalCount(1, 10_000_000, 'Accounts in the chat. More are refused.'),
-  mailboxMessages: optionalCount(1, 1_000_000, 'Undelivered messages to one account. More are refused.'),
+  accounts: optionalCount(1, MAX_LIMITS.accounts, 'Accounts in the chat. More are refused.'),
+  mailboxMessages: optionalCount(
+    1,
+    MAX_LIMITS.mailboxMessages,
+    'Undelivered messages to one account. More are refused.',
+  ),
 });
 
 const LimitsRequest = LimitsBody.extend({ dryRun: z.boolean().optional() });
