@@ -57,9 +57,8 @@ describe.runIf(IS_DEEP)('a cluster in which one node supports newer rules', () =
 
   /** Runs a `conclave` command of the current version, and returns all its output. */
   async function conclave(...args: readonly string[]): Promise<string> {
-    const command = new Command([...args, '--config', cluster.config.file], cluster.folder);
-    await command.ended;
-    return command.stdout + command.stderr;
+    const { stdout, stderr } = await Command.run([...args, '--config', cluster.config.file], cluster.folder);
+    return stdout + stderr;
   }
 
   it('refuses commands of the newer rules on every node, and keeps the states equal', async () => {
