@@ -12,7 +12,7 @@ import type { PushedMessage } from '../../src/client/server-line.ts';
 import { randomRuns } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { NO_PROBLEMS, checkDelivery } from '../support/delivery-check.ts';
-import { NumberedSender, PlainSender, untilNextAcknowledged } from '../support/senders.ts';
+import { NumberedSender, PlainSender, startUnderLoad, untilNextAcknowledged } from '../support/senders.ts';
 import { until } from '../support/until.ts';
 
 const KILLS = randomRuns(20);
@@ -62,13 +62,17 @@ describe('kill -9 of the leader under load', () => {
     const senders = [...numbered, ...plain];
     for (const sender of senders) await sender.createAccount();
     const running = senders.map((sender) => sender.run());
-    await untilNextAcknowledged(senders);
+    await until('every sender has reached every recipient', () =>
+      senders.every(({ outcomes }) =>
+        RECIPIENTS.every((name) => outcomes.acknowledged.some(({ to }) => to === name)),
+      ),
+    );
 
     for (let kill = 1; kill <= KILLS; kill += 1) {
       const leader = await cluster.leader();
       await cluster.kill(leader);
       await untilNextAcknowledged(senders);
-      cluster.start(leader);
+      await startUnderLoad(senders, cluster, leader);
       await cluster.untilNodeReady(leader);
     }
 

@@ -46,7 +46,7 @@ describe.runIf(IS_DEEP)('a cluster under load', () => {
     );
     expect(positions).toEqual(positions.toSorted((a, b) => a - b));
     expect(positions).not.toContain(-1);
-    cluster.start(leader);
+    await load.start(leader);
     await cluster.untilNodeReady(leader);
   });
 
@@ -55,7 +55,7 @@ describe.runIf(IS_DEEP)('a cluster under load', () => {
     for (const id of cluster.ids) {
       expect(await cluster.kill(id, 'SIGTERM')).toEqual({ code: 0, signal: null });
       await load.untilProgress();
-      cluster.start(id);
+      await load.start(id);
       await cluster.untilNodeReady(id);
     }
   });
@@ -69,7 +69,7 @@ describe.runIf(IS_DEEP)('a cluster under load', () => {
       return statuses.every((status) => status !== undefined && status.firstIndex > lastIndex + 1);
     });
     const logStart = cluster.linesOf('n3').length;
-    cluster.start('n3');
+    await load.start('n3');
     await cluster.untilNodeReady('n3');
     await cluster.untilLogged('n3', 'loaded a snapshot at', logStart);
   });

@@ -18,7 +18,13 @@ import { Command } from '../support/command.ts';
 import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { NO_PROBLEMS, checkDelivery } from '../support/delivery-check.ts';
-import { NumberedSender, PlainSender, untilNextAcknowledged } from '../support/senders.ts';
+import {
+  NumberedSender,
+  PlainSender,
+  startUnderLoad,
+  untilNextAcknowledged,
+  whilePaused,
+} from '../support/senders.ts';
 import { until } from '../support/until.ts';
 import { Dialogue } from '../releases/dialogue.ts';
 import { expectStoredData } from '../releases/expect-stored-data.ts';
@@ -26,7 +32,6 @@ import { openCopy } from '../releases/opened-state.ts';
 import { expectOk } from '../releases/recording/conversations.ts';
 import { GIF, sendForId } from '../releases/recording/version-6.ts';
 import { linesOf, stateOf } from '../releases/snapshot-contents.ts';
-import { startAndListen } from '../releases/start-and-listen.ts';
 import { contentsOf, RELEASES, unpackData, unpackProgram } from '../releases/stored-release.ts';
 import { WebhookClient } from '../releases/webhook-client.ts';
 import type { ChatState } from '../../src/chat/state/chat-state.ts';
@@ -90,9 +95,7 @@ describe.runIf(IS_DEEP).each(RELEASES)('upgrade from release %s', (version) => {
   async function upgrade(id: string): Promise<void> {
     expect(await cluster.kill(id, 'SIGTERM')).toEqual({ code: 0, signal: null });
     await untilNextAcknowledged([numberedSender, plainSender]);
-    for (const sender of [numberedSender, plainSender]) sender.pause();
-    await startAndListen(cluster, id);
-    for (const sender of [numberedSender, plainSender]) sender.resume();
+    await startUnderLoad([numberedSender, plainSender], cluster, id);
     await cluster.untilNodeReady(id);
     await untilNextAcknowledged([numberedSender, plainSender]);
   }
@@ -114,6 +117,22 @@ describe.runIf(IS_DEEP).each(RELEASES)('upgrade from release %s', (version) => {
       return false;
     });
     await untilNextAcknowledged([numberedSender, plainSender]);
+  }
+
+  /** Checks that the cluster knows a newer command only if the old release's rules have it. */
+  async function expectOldCommands(): Promise<void> {
+    const client = await cluster.connect('n1');
+    const supportsPasswordChange =
+      ((await cluster.status('n1'))?.versions.behaviour ?? 0) >= VERSION_WITH.people;
+    expect(await client.ask('password|old|new')).toContain(
+      supportsPasswordChange ? 'Please create or login your account first' : '"password" is no command',
+    );
+    expect(await client.ask('administration')).toContain(
+      hasAdministrators ? 'Please create or login your account first' : '"administration" is no command',
+    );
+    expect(await client.ask('add|#hall|wayne')).toContain(
+      hasVersion8 ? 'Please create or login your account first' : '"add" is no command',
+    );
   }
 
   /**
@@ -164,19 +183,9 @@ describe.runIf(IS_DEEP).each(RELEASES)('upgrade from release %s', (version) => {
     await upgrade('n2');
     await upgrade('n3');
 
-    // Until `conclave upgrade` is run, the cluster keeps the old release's rules, which may lack `password`.
-    const client = await cluster.connect('n1');
-    const supportsPasswordChange =
-      ((await cluster.status('n1'))?.versions.behaviour ?? 0) >= VERSION_WITH.people;
-    expect(await client.ask('password|old|new')).toContain(
-      supportsPasswordChange ? 'Please create or login your account first' : '"password" is no command',
-    );
-    expect(await client.ask('administration')).toContain(
-      hasAdministrators ? 'Please create or login your account first' : '"administration" is no command',
-    );
-    expect(await client.ask('add|#hall|wayne')).toContain(
-      hasVersion8 ? 'Please create or login your account first' : '"add" is no command',
-    );
+    // Until `conclave upgrade` is run, the cluster keeps the old release's rules. These requests change
+    // nothing, so they need no load.
+    await whilePaused(senders, expectOldCommands);
 
     await activateNewestVersion();
     for (const sender of senders) sender.stop();

@@ -12,7 +12,6 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { formatAddress } from '../../src/config/address.ts';
 import { THIS_RELEASE } from '../../src/node/release.ts';
-import { startAndListen } from '../releases/start-and-listen.ts';
 import { BIN, Command } from '../support/command.ts';
 import { ClusterUnderLoad } from '../support/cluster-under-load.ts';
 import type { LineClient } from '../support/line-client.ts';
@@ -77,11 +76,6 @@ function expectRefusal(args: readonly string[], code: number, text: string): Pro
   return load.whilePaused(() => expectCommandResult(args, code, text));
 }
 
-/** Pauses the load while the program loads. The node then rejoins and catches up under load. */
-function start(id: string, program: string | undefined): Promise<void> {
-  return load.whilePaused(() => startAndListen(cluster, id, program));
-}
-
 /**
  * Restarts a node cleanly with the given program. Then checks that it still applies the old rules, and that
  * all states match.
@@ -89,7 +83,7 @@ function start(id: string, program: string | undefined): Promise<void> {
 async function restartWith(id: string, program: string | undefined): Promise<void> {
   expect(await cluster.kill(id, 'SIGTERM')).toEqual({ code: 0, signal: null });
   await load.untilProgress();
-  await start(id, program);
+  await load.start(id, program);
   await cluster.untilNodeReady(id);
   await load.untilProgress();
   const probe = await RulesProbe.at(id);
@@ -99,14 +93,14 @@ async function restartWith(id: string, program: string | undefined): Promise<voi
 
 /** Starts a stopped node with the next release, and checks that all states match. */
 async function startWithNextProgram(id: string): Promise<void> {
-  await start(id, nextProgram);
+  await load.start(id, nextProgram);
   await cluster.untilNodeReady(id);
   await load.expectEqualStates();
 }
 
 /** Starts a stopped node with the current release, and checks that it exits as too old. */
 async function expectTooOld(id: string): Promise<void> {
-  await start(id, CURRENT_PROGRAM);
+  await load.start(id, CURRENT_PROGRAM);
   await cluster.untilEnded(id);
   expect(cluster.process(id).failure?.sentence).toBe(TOO_OLD);
   await load.untilProgress();

@@ -3,7 +3,14 @@ import { createCommandClient, type CommandClient } from '../../src/client/create
 import type { PushedMessage } from '../../src/client/server-line.ts';
 import { RealCluster, type RealClusterOptions } from './real-cluster.ts';
 import { NO_PROBLEMS, checkDelivery } from './delivery-check.ts';
-import { NumberedSender, PlainSender, untilNextAcknowledged, type TestSender } from './senders.ts';
+import {
+  NumberedSender,
+  PlainSender,
+  startUnderLoad,
+  untilNextAcknowledged,
+  whilePaused,
+  type TestSender,
+} from './senders.ts';
 import { until } from './until.ts';
 
 /** The two recipients. The listener is online throughout, and the sleeper is offline until the end. */
@@ -67,10 +74,13 @@ export class ClusterUnderLoad {
   }
 
   /** Pauses all senders while `act` runs. */
-  async whilePaused(act: () => Promise<void>): Promise<void> {
-    for (const sender of this.#senders) sender.pause();
-    await act();
-    for (const sender of this.#senders) sender.resume();
+  whilePaused(act: () => Promise<void>): Promise<void> {
+    return whilePaused(this.#senders, act);
+  }
+
+  /** Starts a node. The senders pause while its program loads, and it then catches up under load. */
+  start(id: string, program?: string): Promise<void> {
+    return startUnderLoad(this.#senders, this.cluster, id, program);
   }
 
   /** Checks that all nodes have the same state hash at the same log index. */

@@ -7,7 +7,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { createCommandClient, type CommandClient } from '../../src/client/create-client.ts';
 import { ConnectionEndedError, LineClient } from './line-client.ts';
 import type { RealCluster } from './real-cluster.ts';
-import { until } from './until.ts';
+import { until, within } from './until.ts';
 
 /** The pause between a sender's messages. It leaves a small machine enough processor time to start nodes. */
 const SEND_INTERVAL_MS = 5;
@@ -208,4 +208,27 @@ export async function untilNextAcknowledged(senders: readonly TestSender[]): Pro
   await until('a new message is acknowledged', () =>
     [...begunBefore].some(([{ outcomes }, begun]) => outcomes.newestAcknowledged > begun),
   );
+}
+
+/** Pauses the senders while `act` runs. */
+export async function whilePaused(senders: readonly TestSender[], act: () => Promise<void>): Promise<void> {
+  for (const sender of senders) sender.pause();
+  await act();
+  for (const sender of senders) sender.resume();
+}
+
+/**
+ * Starts a node, and waits until it listens or has exited. The senders pause for that long, because the node
+ * takes no part in the cluster before. It then rejoins and catches up under load.
+ */
+export function startUnderLoad(
+  senders: readonly TestSender[],
+  cluster: RealCluster,
+  id: string,
+  program?: string,
+): Promise<void> {
+  return whilePaused(senders, async () => {
+    const { started, exited } = cluster.start(id, program);
+    await within(`${id} listens`, Promise.race([started, exited]));
+  });
 }
