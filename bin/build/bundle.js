@@ -24,6 +24,22 @@ const withoutLanguages = {
   },
 };
 
+/**
+ * Loads `node:http` with `require`. An `import` reads all of its exports, and from Node 22 on, the getter of
+ * `WebSocket` then loads Node's whole HTTP client, which takes a tenth of a command's processor time.
+ */
+const requireHttp = {
+  name: 'require-http',
+  setup: ({ onResolve, onLoad }) => {
+    onResolve({ filter: /^(node:)?http$/ }, ({ kind }) =>
+      kind === 'import-statement' ? { path: 'http', namespace: 'required' } : undefined,
+    );
+    onLoad({ filter: /^/, namespace: 'required' }, () => ({
+      contents: "module.exports = require('node:http')",
+    }));
+  },
+};
+
 /** CommonJS dependencies load Node's modules with `require`. */
 const REQUIRE =
   "import{createRequire as _require}from'node:module';const require=_require(import.meta.url);\n";
@@ -59,7 +75,7 @@ export async function bundle(root, entries, alsoInside) {
     legalComments: 'none',
     // `debug` loads it only if it is there, and here a development tool happens to install it.
     external: ['supports-color'],
-    plugins: [recordSources, withoutLanguages],
+    plugins: [recordSources, withoutLanguages, requireHttp],
     logLevel: 'warning',
     entryPoints: entries,
     outbase: 'src',
