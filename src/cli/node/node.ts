@@ -7,6 +7,7 @@
 
 import type { Logger } from 'pino';
 import { subscribe } from 'node:diagnostics_channel';
+import module from 'node:module';
 import type { Socket } from 'node:net';
 import { getHeapStatistics } from 'node:v8';
 import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../../config/cluster-config.ts';
@@ -212,6 +213,8 @@ async function runNode(context: RunContext, parent: ParentChannel | null): Promi
   const cable = parent === null ? null : new NetworkCable();
   const startAndRun = async (): Promise<number> => {
     running = await startConfiguredNode(context);
+    // In a clone, Node would write the compile cache only at the exit, which a killed process never reaches.
+    (module as { flushCompileCache?(): void }).flushCompileCache?.();
     const { http } = running.addresses;
     writeAddressFile(http, logger);
     parent?.onParentMessage(({ state }) => (state === 'off' ? cable?.unplug(http.port) : cable?.plugIn()));
