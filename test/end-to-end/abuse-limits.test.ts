@@ -49,6 +49,7 @@ beforeAll(async () => {
     // `strangers` is the configuration key of the abuse limits.
     strangers: { accountsPerHour: 10, trustedProxies: ['127.0.0.99'] },
     secret: newSecret(),
+    tuned: true,
   });
   await connectAnnAndBob('1|ann', '1|bob');
   unfinishedRequests = [

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { NEWEST } from '../../src/chat/version-table.ts';
 import { queryNode, checkReady } from '../../src/cli/api/query-node.ts';
 import { LocalCluster, type NodeExit, type NodeProcess } from '../../src/cli/local/local-cluster.ts';
+import { NODE_FLAGS } from '../../src/cli/node/node-flags.ts';
 import type { ClientNode } from '../../src/client/client-types.ts';
 import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../../src/config/cluster-config.ts';
 import { loadConfig } from '../../src/config/load-config.ts';
@@ -25,6 +26,13 @@ const TLS_PORTS = 3;
 
 /** On a busy machine, a password check can take longer than a node's default of 5 s. */
 const COMMAND_TIMEOUT_MS = 60_000;
+
+/**
+ * The V8 flags of nodes that live for seconds. `NODE_FLAGS` suit a long life. They make a node optimize its
+ * code early, which takes as much processor time as all else that an idle node does. They also make Node
+ * reject the compiled code of its own modules.
+ */
+const SHORT_LIFE_FLAGS = ['--v8-pool-size=1', '--no-parallel-scavenge'];
 
 /** An entry point that runs the current code with the unreleased version of the rules. */
 const PROGRAM_WITH_NEXT_RULES = `
@@ -51,6 +59,8 @@ export interface RealClusterOptions {
   readonly irc?: boolean;
   /** Whether the nodes also support the unreleased version of the rules, to which a new cluster switches. */
   readonly nextRules?: boolean;
+  /** Whether the nodes have the V8 flags of production. Set it in tests that measure memory or time. */
+  readonly tuned?: boolean;
 }
 
 /** Runs nodes n1, n2, … as real processes, with their configuration and data in a temporary folder. */
@@ -66,7 +76,13 @@ export class RealCluster {
   readonly #lines = new Map<string, string[]>();
   readonly #clients: LineClient[] = [];
 
-  private constructor(folder: string, config: ClusterConfig, ports: ReservedPorts, nextProgram?: string) {
+  private constructor(
+    folder: string,
+    config: ClusterConfig,
+    ports: ReservedPorts,
+    flags: readonly string[],
+    nextProgram?: string,
+  ) {
     this.nextProgram = nextProgram;
     this.folder = folder;
     this.ports = ports;
@@ -76,6 +92,7 @@ export class RealCluster {
       config,
       onLine: (node, line) => this.#linesOf(node).push(line),
       onExit: () => undefined,
+      flags,
       ...(nextProgram !== undefined && { program: nextProgram }),
     });
   }
@@ -126,7 +143,8 @@ export class RealCluster {
     const nextProgram = options.nextRules
       ? await buildProgram(join(folder, 'program'), PROGRAM_WITH_NEXT_RULES)
       : undefined;
-    return new RealCluster(folder, loadConfig(file), reserved, nextProgram);
+    const flags = options.tuned ? NODE_FLAGS : SHORT_LIFE_FLAGS;
+    return new RealCluster(folder, loadConfig(file), reserved, flags, nextProgram);
   }
 
   /** Prepares a cluster, starts all nodes, and waits until they are ready. */
