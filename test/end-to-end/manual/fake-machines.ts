@@ -10,6 +10,8 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { checkReady } from '../../../src/cli/api/query-node.ts';
+import type { NodeConfig } from '../../../src/config/cluster-config.ts';
 import { loadConfig } from '../../../src/config/load-config.ts';
 import { BIN, Command } from '../../support/command.ts';
 import { LineClient } from '../../support/line-client.ts';
@@ -29,12 +31,13 @@ const SCRIPTS: Readonly<Record<string, string>> = {
       set -- init --data ../../var/lib/conclave "$@"
     fi
     exec node "$PROGRAM" "$@"`,
-  systemctl: `exec node -e '
+  // It avoids `fetch` and the machine's `NODE_OPTIONS`, which take longer to load than Node.js itself.
+  systemctl: `NODE_OPTIONS= exec node -e '
     const body = JSON.stringify([process.env.TEST_HOST, ...process.argv.slice(1)]);
-    fetch(process.env.SYSTEMD_URL, { method: "POST", body }).then(async (reply) => {
-      process.stderr.write(await reply.text());
-      process.exitCode = reply.ok ? 0 : 1;
-    })' -- "$@"`,
+    require("node:http").request(process.env.SYSTEMD_URL, { method: "POST", agent: false }, (reply) => {
+      reply.pipe(process.stderr);
+      process.exitCode = reply.statusCode === 200 ? 0 : 1;
+    }).end(body)' -- "$@"`,
   'systemd-notify': 'touch "$NOTIFY_SOCKET"',
   // Called as `ssh -o OPTION -- HOST COMMAND`.
   ssh: `
@@ -105,8 +108,17 @@ export class Machine {
   }
 
   connect(): Promise<LineClient> {
-    const node = loadConfig(this.configFile).nodes.find(({ client }) => client.host === this.host);
-    return LineClient.connect({ host: '127.0.0.1', port: node!.client.port });
+    return LineClient.connect({ host: '127.0.0.1', port: this.#node().client.port });
+  }
+
+  /** Whether its node's /readyz succeeds. */
+  isReady(): Promise<boolean> {
+    return checkReady({ host: '127.0.0.1', port: this.#node().http.port });
+  }
+
+  /** Its node, as the machine's own configuration lists it. */
+  #node(): NodeConfig {
+    return loadConfig(this.configFile).nodes.find(({ client }) => client.host === this.host)!;
   }
 
   /** Does what systemd does with deploy/conclave@.service. Rejects where `systemctl` fails. */

@@ -37,10 +37,13 @@ async function copyNewFiles(printed: string, settings?: object): Promise<void> {
     await machines[0]!.run(`cd etc/conclave && ${command}`);
 }
 
-const untilStatusSays = (text: string): Promise<true> =>
-  until(`status says ${text}`, async () =>
+/** Each `conclave status` is a process, so this first waits for every node's /readyz. */
+async function untilStatusSays(text: string): Promise<void> {
+  for (const machine of machines) await until(`${machine.host} is ready`, () => machine.isReady());
+  await until(`status says ${text}`, async () =>
     (await machines[2]!.attempt('conclave status')).output.includes(text),
   );
+}
 
 /** Repeats a command that is harmless to repeat, because a busy machine may be in an election. */
 const untilDone = (command: string): Promise<true> =>
