@@ -1,9 +1,18 @@
-import { readdirSync, readFileSync } from 'node:fs';
+/*
+ * Checks the regex literals with recheck. Its verdict depends only on the literal and on its own version, and
+ * all verdicts together take two minutes. So `regex-backtracking.safe.txt` records the literals that have
+ * passed, and any other one is checked in every run. To check them all again and rewrite that file:
+ *
+ *     RECORD_SAFE_REGEXES=1 npx --no vitest run test/regex-backtracking
+ */
+
+import { createHash } from 'node:crypto';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { parseSync } from 'oxc-parser';
 import { checkSync } from 'recheck';
 import { expect, it } from 'vitest';
-import { IS_DEEP } from './support/test-depth.ts';
 
 /**
  * The folders of `src` whose regular expressions run on untrusted input: texts, names, replies of nodes, and
@@ -11,6 +20,15 @@ import { IS_DEEP } from './support/test-depth.ts';
  */
 const FOLDERS = ['chat', 'client', 'web', 'transport', 'node', 'status', 'uploads', 'import-export'];
 const SOURCE = join(import.meta.dirname, '../src');
+
+const SAFE_FILE = join(import.meta.dirname, 'regex-backtracking.safe.txt');
+const IS_RECORDING = process.env['RECORD_SAFE_REGEXES'] === '1';
+
+const RECHECK = createRequire(import.meta.url)('recheck/package.json') as { readonly version: string };
+
+/** A literal's line in `SAFE_FILE`. Another version of recheck finds none of its lines there. */
+const fingerprintOf = (literal: string): string =>
+  createHash('sha256').update(`${RECHECK.version} ${literal}`).digest('hex').slice(0, 16);
 
 interface Pattern {
   readonly pattern: string;
@@ -33,6 +51,17 @@ function patternsIn(file: string): readonly Pattern[] {
   return result;
 }
 
+/** Says what is wrong with a literal. Null if it is safe. */
+function problemOf({ pattern, flags }: Omit<Pattern, 'file'>): string | null {
+  const result = checkSync(pattern, flags, { timeout: 60_000 });
+  if (result.status === 'safe') return null;
+  return result.status === 'vulnerable' ? `vulnerable, as with ${result.attack.pattern}` : result.status;
+}
+
+it('the checker reports a regular expression with nested repetition as vulnerable', () => {
+  expect(problemOf({ pattern: '^(a+)+$', flags: '' })).toMatch(/^vulnerable/);
+});
+
 it('no regular expression on untrusted input can backtrack catastrophically (ReDoS)', () => {
   const files = FOLDERS.flatMap((folder) =>
     readdirSync(join(SOURCE, folder), { recursive: true, encoding: 'utf8' })
@@ -43,12 +72,14 @@ it('no regular expression on untrusted input can backtrack catastrophically (ReD
     files.flatMap(patternsIn).map((regex) => [`/${regex.pattern}/${regex.flags}`, regex] as const),
   );
   expect(patterns.size).toBeGreaterThan(200);
-  // The check is slow, so an ordinary run samples every 40th pattern.
-  const sample = [...patterns].filter((_, index) => IS_DEEP || index % 40 === 0);
-  const slow = sample.flatMap(([literal, { pattern, flags, file }]) => {
-    const result = checkSync(pattern, flags, { timeout: 60_000 });
-    const example = result.status === 'vulnerable' ? `, as with ${result.attack.pattern}` : '';
-    return result.status === 'safe' ? [] : [`${file}: ${literal} is ${result.status}${example}`];
+
+  const recorded = new Set(IS_RECORDING ? [] : readFileSync(SAFE_FILE, 'utf8').split(/\r?\n/));
+  const slow = [...patterns].flatMap(([literal, regex]) => {
+    const problem = recorded.has(fingerprintOf(literal)) ? null : problemOf(regex);
+    return problem === null ? [] : [`${regex.file}: ${literal} is ${problem}`];
   });
   expect(slow).toEqual([]);
+
+  if (IS_RECORDING)
+    writeFileSync(SAFE_FILE, `${[...patterns.keys()].map(fingerprintOf).toSorted().join('\n')}\n`);
 });
