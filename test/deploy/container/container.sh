@@ -24,6 +24,8 @@ mount -t proc none "$root/proc"
 mount -t tmpfs -o mode=755 none "$root/dev"
 mknod -m 666 "$root/dev/null" c 1 3
 mkdir -m 1777 "$root/dev/shm"
+# The mount point for `COMPILE_CACHE` of engine.ts.
+mkdir "$root/dev/shm/compile-cache"
 
 # Mount each SOURCE:TARGET:MODE. `target` is TARGET:MODE, and MODE is `ro` or `rw`.
 while [ "$1" != -- ]; do

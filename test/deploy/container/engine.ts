@@ -6,7 +6,7 @@
 
 import { execFileSync, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { processStart } from '../../../src/disk/folder-lock.ts';
@@ -14,6 +14,8 @@ import { until } from '../../support/until.ts';
 import { Child, hasProgram } from '../systemd/machines.ts';
 
 const PATH = '/usr/sbin:/usr/bin:/sbin:/bin';
+/** The containers share Node's compile cache in this folder, which saves a third of a node's start. */
+const COMPILE_CACHE = '/dev/shm/compile-cache';
 const pathOf = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
 
 /** Why the image cannot be built and run on this host; null if it can. */
@@ -97,6 +99,15 @@ export class Container {
     return startRedirected([...enter, ...this.#enterImage, ...command], redirection);
   }
 
+  /** Whether its node's /readyz succeeds. That starts no Node.js, so it is cheap enough for polling. */
+  async isReady(): Promise<boolean> {
+    if (!this.isRunning) throw new Error(`the container has ended:\n${this.main.output}`);
+    const script = `exec 3<> /dev/tcp/${this.address}/8001; printf 'GET /readyz HTTP/1.0\\r\\n\\r\\n' >&3
+      read -r _ status _ <&3; [ "$status" = 200 ]`;
+    const request = new Child('nsenter', [`--target=${this.#pid}`, '--net', 'bash', '-ec', script], { PATH });
+    return (await request.finish()) === 0;
+  }
+
   /** Signals its first process, and resolves with the exit code. */
   stop(signal: 'SIGTERM' | 'SIGKILL'): Promise<number | null> {
     if (this.isRunning) process.kill(this.#pid, signal);
@@ -125,6 +136,8 @@ export class Engine {
     this.#folder = folder;
 
     mkdirSync(join(folder, 'volumes'), { recursive: true });
+    mkdirSync(join(folder, 'compile-cache'));
+    chmodSync(join(folder, 'compile-cache'), 0o777);
 
     // The image is read-only in a container, so its mount points must exist beforehand.
     for (const mountPoint of ['proc', 'dev']) mkdirSync(join(this.root, mountPoint), { recursive: true });
@@ -155,6 +168,7 @@ export class Engine {
     const address = `192.0.2.${number}`;
     const mounts = [
       `${this.#hostsFileWith(hostname, address)}:/etc/hosts:ro`,
+      `${join(this.#folder, 'compile-cache')}:${COMPILE_CACHE}:rw`,
       ...volumes.map((it) => this.#mount(it)),
     ];
 
@@ -221,7 +235,8 @@ export class Engine {
     const { User, WorkingDir, Env } = this.image.Config;
     const [uid, gid] = User.split(':');
     const becomeUser = ['setpriv', `--reuid=${uid}`, `--regid=${gid}`, '--clear-groups', '--pdeathsig=keep'];
-    return ['chroot', root, ...becomeUser, 'env', '--ignore-environment', `--chdir=${WorkingDir}`, ...Env];
+    const env = ['env', '--ignore-environment', `--chdir=${WorkingDir}`, ...Env];
+    return ['chroot', root, ...becomeUser, ...env, `NODE_COMPILE_CACHE=${COMPILE_CACHE}`];
   }
 
   /** Updates the shared /etc/hosts, and returns its path. */

@@ -19,7 +19,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -62,12 +62,29 @@ async function typeAll(commands: readonly string[]): Promise<void> {
   }
 }
 
+/**
+ * Adds each package's URL to a lock file. Without it, `npm ci` downloads and parses the list of all versions
+ * of every package, even if its cache has the package. npm replaces this host with the configured registry.
+ */
+function addPackageUrls(lockFile: string): void {
+  const lock = JSON.parse(readFileSync(lockFile, 'utf8')) as {
+    packages: Record<string, { name?: string; version: string; integrity?: string; resolved?: string }>;
+  };
+  for (const [path, entry] of Object.entries(lock.packages)) {
+    const name = entry.name ?? path.replace(/^.*node_modules\//, '');
+    if (entry.integrity !== undefined)
+      entry.resolved ??= `https://registry.npmjs.org/${name}/-/${basename(name)}-${entry.version}.tgz`;
+  }
+  writeFileSync(lockFile, JSON.stringify(lock));
+}
+
 /** Makes a fresh copy of the clone, adds private files, and builds the image with the guide's command. */
 async function build(clone: string, built: string): Promise<void> {
   for (const name of readdirSync(repository))
     if (!/^(\.git|node_modules|dist|test|data|coverage|.*\.deb)$/.test(name))
       cpSync(join(repository, name), join(clone, name), { recursive: true });
   for (const name of PRIVATE_FILES) writeFileSync(join(clone, name), 'private');
+  addPackageUrls(join(clone, 'package-lock.json'));
 
   const [, ...args] = commandsOf('Building the image', 'podman').join('').split(' ');
   const script = fileURLToPath(new URL('build-image.sh', import.meta.url));
@@ -108,7 +125,7 @@ async function httpStatus(container: string, path: string, host: string): Promis
     path,
     headers: { host },
   });
-  const script = `(await import('node:http')).get(${request}, (reply) => console.log(reply.resume().statusCode))`;
+  const script = `process.getBuiltinModule('node:http').get(${request}, (reply) => console.log(reply.resume().statusCode))`;
   return Number(await runScript(container, script));
 }
 
@@ -119,16 +136,20 @@ const healthCheck = (container: string): Promise<number | null> =>
     .exec(engine.image.Healthcheck?.Test.slice(1) ?? [])
     .finish();
 
-function untilStatusSays(container: string, text: string): Promise<boolean> {
-  return until(`the status in ${container} says "${text}"`, async () => {
-    const status = docker.container(container).exec(['conclave', 'status']);
+/** Waits until the containers' nodes are ready, and `conclave status` in the first one prints the text. */
+async function untilStatusSays(containers: readonly string[], text: string): Promise<void> {
+  for (const name of containers) await until(`${name} is ready`, () => docker.container(name).isReady());
+
+  const [first = ''] = containers;
+  await until(`the status in ${first} says "${text}"`, async () => {
+    const status = docker.container(first).exec(['conclave', 'status']);
     await status.finish();
     return status.output.includes(text);
   });
 }
 
-const untilRunning = (): Promise<boolean> => untilStatusSays('conclave', 'leader n1');
-const untilFaultTolerant = (): Promise<boolean> => untilStatusSays('n1', 'can lose 1 more');
+const untilRunning = (): Promise<void> => untilStatusSays(['conclave'], 'leader n1');
+const untilFaultTolerant = (): Promise<void> => untilStatusSays(NODES, 'can lose 1 more');
 
 async function statusOf(node: string): Promise<NodeStatus> {
   const script = `console.log(await (await fetch('http://${node}:8001/status')).text())`;
