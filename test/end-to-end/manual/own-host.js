@@ -7,6 +7,7 @@ import dns from 'node:dns';
 import { syncBuiltinESMExports } from 'node:module';
 import { Server } from 'node:net';
 import os from 'node:os';
+import v8 from 'node:v8';
 
 const ownHost = process.env.TEST_HOST;
 const isMachine = (host) => typeof host === 'string' && host.endsWith('.localhost');
@@ -26,5 +27,10 @@ Server.prototype.listen = function (...args) {
   process.nextTick(() => this.emit('error', error));
   return this;
 };
+
+// A node tunes V8 for a long life, for which it starts twice and compiles much of its code early. These nodes
+// live for seconds, so they keep the defaults. The tests in test/deploy run nodes with that tuning.
+delete process.execve;
+v8.setFlagsFromString = () => undefined;
 
 syncBuiltinESMExports();
