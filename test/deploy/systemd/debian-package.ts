@@ -36,7 +36,9 @@ export async function copyPackage(folder: string): Promise<string> {
   const env = {
     ...process.env,
     NODE_EXTRA_CA_CERTS: process.env['REGISTRY_CA_CERTS'] ?? '',
-    DPKG_DEB_COMPRESSOR_TYPE: 'none',
+    // xz is too slow. No compression costs more too, because apt computes four hashes at each installation.
+    DPKG_DEB_COMPRESSOR_TYPE: 'zstd',
+    DPKG_DEB_COMPRESSOR_LEVEL: '1',
     npm_config_prefer_offline: 'true',
   };
 
