@@ -9,7 +9,7 @@
 import { describe, expect, it } from 'vitest';
 import { drawPlan } from './faults/draw-plan.ts';
 import type { RecordedEvent } from './report/event-log.ts';
-import { run } from './run.ts';
+import { runWithDigest } from './run.ts';
 import { Dice } from './world/dice.ts';
 import { randomRuns } from '../support/test-depth.ts';
 
@@ -19,9 +19,9 @@ describe('simulator determinism', () => {
   it('produces the same digest for the same seed, with or without a listener', () => {
     for (let seed = 1; seed <= randomRuns(4); seed += 1) {
       const events: RecordedEvent[] = [];
-      const first = run(planForSeed(seed));
-      const again = run(planForSeed(seed));
-      const withListener = run(planForSeed(seed), (event) => events.push(event));
+      const first = runWithDigest(planForSeed(seed));
+      const again = runWithDigest(planForSeed(seed));
+      const withListener = runWithDigest(planForSeed(seed), (event) => events.push(event));
 
       expect(again.digest).toBe(first.digest);
       expect(withListener.digest).toBe(first.digest);
@@ -32,7 +32,7 @@ describe('simulator determinism', () => {
   });
 
   it('produces different digests for different seeds', () => {
-    expect(run(planForSeed(4)).digest).not.toBe(run(planForSeed(5)).digest);
+    expect(runWithDigest(planForSeed(4)).digest).not.toBe(runWithDigest(planForSeed(5)).digest);
   });
 });
 

@@ -10,9 +10,9 @@
 
 import { describe, expect, it } from 'vitest';
 import { drawPlan } from './faults/draw-plan.ts';
-import type { Budget } from './faults/plan.ts';
+import type { Budget, Plan } from './faults/plan.ts';
 import { failureReport } from './report/failure-report.ts';
-import { run } from './run.ts';
+import { run, type Outcome } from './run.ts';
 import { NEXT } from '../support/next-rules.ts';
 import { IS_DEEP, randomRuns } from '../support/test-depth.ts';
 
@@ -33,12 +33,25 @@ const seedRanges = (runs: number) =>
     Math.min((group + 1) * SEEDS_PER_TEST, runs),
   ]);
 
+/** The counters of the runs that have passed, by plan. Some tests draw the same plans. */
+const passedRuns = new Map<string, Outcome['counts']>();
+
+/** Simulates the plan, unless it has passed already, and returns its counters. */
+function expectPasses(plan: Plan): Outcome['counts'] {
+  const key = JSON.stringify(plan);
+  const known = passedRuns.get(key);
+  if (known !== undefined) return known;
+
+  const outcome = run(plan);
+  expect(outcome.failure, failureReport(outcome, REPORTED_EVENTS)).toBeNull();
+  passedRuns.set(key, outcome.counts);
+  return outcome.counts;
+}
+
 /** Simulates one run for each seed from `first` to `last`. The simulator itself makes all the checks. */
 function expectNoFailure(first: number, last: number, budget: Budget, theme: string | null = null): void {
-  for (let seed = first; seed <= last; seed += 1) {
-    const outcome = run(drawPlan(seed, { nodes: null, steps: STEPS, budget, theme }));
-    expect(outcome.failure, failureReport(outcome, REPORTED_EVENTS)).toBeNull();
-  }
+  for (let seed = first; seed <= last; seed += 1)
+    expectPasses(drawPlan(seed, { nodes: null, steps: STEPS, budget, theme }));
 }
 
 describe('simulated cluster under random faults', () => {
@@ -69,11 +82,10 @@ describe('simulated cluster whose clients ping often and acknowledge rooms rarel
   it('holds all invariants, and answers pings without commands', () => {
     const plan = drawPlan(1, { nodes: 3, steps: STEPS, budget: 'within', theme: 'rooms' });
     const client = { ...plan.settings.client, pingMs: 30, ackAfterRoomLines: 1_000 };
-    const outcome = run({ ...plan, settings: { ...plan.settings, client } });
+    const counts = expectPasses({ ...plan, settings: { ...plan.settings, client } });
 
-    expect(outcome.failure, failureReport(outcome, REPORTED_EVENTS)).toBeNull();
-    expect(outcome.counts['pings']).toBeGreaterThan(0);
-    expect(outcome.counts['shownToDevices']).toBeGreaterThan(0);
+    expect(counts['pings']).toBeGreaterThan(0);
+    expect(counts['shownToDevices']).toBeGreaterThan(0);
   });
 });
 
@@ -85,9 +97,10 @@ describe('simulated cluster under versions 7 and 8 of the chat rules', () => {
   it.runIf(IS_DEEP)('holds all invariants while webhooks post several parts, retry and edit', () => {
     const unusedFeatures = new Set(['post-parts', 'post-repeat', 'edit-post']);
     for (let seed = 1; seed <= 40 && unusedFeatures.size > 0; seed += 1) {
-      const outcome = run(drawPlan(seed, { nodes: 3, steps: STEPS, budget: 'within', theme: 'webhooks' }));
-      expect(outcome.failure, failureReport(outcome, REPORTED_EVENTS)).toBeNull();
-      for (const feature of Object.keys(outcome.counts)) unusedFeatures.delete(feature);
+      const counts = expectPasses(
+        drawPlan(seed, { nodes: 3, steps: STEPS, budget: 'within', theme: 'webhooks' }),
+      );
+      for (const feature of Object.keys(counts)) unusedFeatures.delete(feature);
     }
     expect([...unusedFeatures]).toEqual([]);
   });
@@ -96,11 +109,10 @@ describe('simulated cluster under versions 7 and 8 of the chat rules', () => {
     // Not every run has a flood, so this adds runs until one has had one.
     let trimmedLines = 0;
     for (let seed = 1; seed <= 4 || (trimmedLines === 0 && seed <= 40); seed += 1) {
-      const outcome = run(
+      const counts = expectPasses(
         drawPlan(seed, { nodes: 1, steps: STEPS, budget: 'within', theme: 'webhook floods' }),
       );
-      expect(outcome.failure, failureReport(outcome, REPORTED_EVENTS)).toBeNull();
-      trimmedLines += outcome.counts['trimmedWebhookLines'] ?? 0;
+      trimmedLines += counts['trimmedWebhookLines'] ?? 0;
     }
     expect(trimmedLines).toBeGreaterThan(0);
   });
@@ -113,9 +125,8 @@ describe('simulated cluster under versions 7 and 8 of the chat rules', () => {
     { ending: 'is upgraded from version 7 under load', fromVersion: 7, afterMs: 300, rulesVersion: NEXT },
   ])('holds all invariants if it $ending', ({ fromVersion, afterMs, rulesVersion }) => {
     const plan = drawPlan(3, { nodes: 3, steps: null, budget: 'within', theme: 'administrators' });
-    const outcome = run({ ...plan, forMs: 600, lateUpgrade: { fromVersion, afterMs } });
-    expect(outcome.failure, failureReport(outcome, REPORTED_EVENTS)).toBeNull();
-    expect(outcome.counts).toMatchObject({ rulesVersion });
+    const counts = expectPasses({ ...plan, forMs: 600, lateUpgrade: { fromVersion, afterMs } });
+    expect(counts).toMatchObject({ rulesVersion });
   });
 });
 
@@ -127,12 +138,13 @@ describe('simulated cluster under version 6 of the chat rules', () => {
   it.runIf(IS_DEEP)('exercises every version 6 feature in a run that also installs a snapshot', () => {
     const unusedFeatures = new Set(FEATURES.split(' '));
     for (let seed = 1; seed <= 60 && unusedFeatures.size > 0; seed += 1) {
-      const outcome = run(drawPlan(seed, { nodes: null, steps: STEPS, budget: 'within', theme: 'rooms' }));
-      expect(outcome.failure, failureReport(outcome, REPORTED_EVENTS)).toBeNull();
+      const counts = expectPasses(
+        drawPlan(seed, { nodes: null, steps: STEPS, budget: 'within', theme: 'rooms' }),
+      );
 
       // `installed` counts the snapshots that nodes installed.
-      if (outcome.counts['installed'] !== 0)
-        for (const feature of Object.keys(outcome.counts)) unusedFeatures.delete(feature);
+      if (counts['installed'] !== 0)
+        for (const feature of Object.keys(counts)) unusedFeatures.delete(feature);
     }
 
     expect([...unusedFeatures]).toEqual([]);

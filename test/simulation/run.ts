@@ -1,6 +1,6 @@
 import type { Plan } from './faults/plan.ts';
 import { BrokenInvariant } from './invariants/invariant.ts';
-import type { Listener, RecordedEvent } from './report/event-log.ts';
+import { EventLog, type Listener, type RecordedEvent } from './report/event-log.ts';
 import { expectEventually, settle } from './settle.ts';
 import { AccountOperator } from './world/account-operator.ts';
 import { EmailAndSsoJobs } from './world/email-and-sso-jobs.ts';
@@ -13,8 +13,6 @@ export interface Outcome {
   readonly failure: { readonly invariant: string; readonly what: string; readonly stack: string } | null;
   readonly events: number;
   readonly simulatedMs: number;
-  /** A checksum of all events, in order. */
-  readonly digest: string;
   /** The most recent events, for the report of a failure. */
   readonly last: readonly RecordedEvent[];
   /** The counters of the run by name, with which a test checks that its scenario really happened. */
@@ -29,7 +27,18 @@ const ROLL_EVERY_MS = 20;
  * Runs one simulation: bootstraps a cluster, injects the plan's faults, ends them, and checks the recovery.
  */
 export function run(plan: Plan, listener: Listener | null = null): Outcome {
-  const world = new World(plan, listener);
+  return runInto(new EventLog(listener), plan);
+}
+
+/** Like `run`, and also computes the digest, which is a checksum of all events in order. */
+export function runWithDigest(plan: Plan, listener: Listener | null = null): Outcome & { digest: string } {
+  const eventLog = new EventLog(listener, { hasDigest: true });
+  const outcome = runInto(eventLog, plan);
+  return { ...outcome, digest: eventLog.digest.toString(16).padStart(8, '0') };
+}
+
+function runInto(eventLog: EventLog, plan: Plan): Outcome {
+  const world = new World(plan, eventLog);
   let failure: Outcome['failure'] = null;
   try {
     simulate(world);
@@ -39,13 +48,12 @@ export function run(plan: Plan, listener: Listener | null = null): Outcome {
     failure = { invariant, what, stack: error instanceof Error ? (error.stack ?? '') : '' };
   }
 
-  const { eventLog, checker, clientOracle, helloOracle, shownOracle, deviceOracle } = world;
+  const { checker, clientOracle, helloOracle, shownOracle, deviceOracle } = world;
   return {
     plan,
     failure,
     events: world.events,
     simulatedMs: Math.round(world.nowUs / MS),
-    digest: eventLog.digest.toString(16).padStart(8, '0'),
     last: eventLog.last,
     counts: {
       ...clientOracle.counts,

@@ -10,7 +10,7 @@ import { ndjsonTrace } from './report/ndjson-trace.ts';
 import { REGRESSIONS, saveRegression } from './report/regression.ts';
 import { shrink } from './report/shrink.ts';
 import type { RecordedEvent } from './report/event-log.ts';
-import { run, type Outcome } from './run.ts';
+import { run, runWithDigest, type Outcome } from './run.ts';
 import type { Report, Work } from './simulate-worker.ts';
 
 const LAST_EVENTS = 60;
@@ -115,7 +115,7 @@ export async function main(argv: readonly string[]): Promise<void> {
 function one(seed: number, planOptions: PlanOptions, trace: string | undefined): Outcome | null {
   const recorded: RecordedEvent[] = [];
   const plan = drawPlan(seed, planOptions);
-  const outcome = run(plan, trace === undefined ? null : (it) => recorded.push(it));
+  const outcome = runWithDigest(plan, trace === undefined ? null : (it) => recorded.push(it));
   if (trace?.endsWith('.html') === true) writeFileSync(trace, htmlTrace(plan, recorded, outcome));
   else if (trace !== undefined) writeFileSync(trace, ndjsonTrace(recorded));
 

@@ -1,18 +1,15 @@
-import type { Message } from '../../../src/raft/core/messages.ts';
 import type { NodeId } from '../../../src/base/ordered-log.ts';
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 import type { NodeRecord } from './node-record.ts';
-
-type Heartbeat = Extract<Message, { kind: 'heartbeat' }>;
 
 /**
  * The heartbeats that a node's core requested in the current turn, and the peers to which messages were sent.
  */
 interface Turn {
   isTick: boolean;
-  readonly heartbeats: Map<NodeId, Heartbeat>;
-  readonly left: Set<NodeId>;
-  readonly appended: Set<NodeId>;
+  readonly heartbeats: { readonly to: NodeId; readonly term: number }[];
+  readonly left: NodeId[];
+  readonly appended: NodeId[];
 }
 
 const turnOf = new WeakMap<NodeRecord, Turn>();
@@ -30,18 +27,18 @@ export const heartbeatsLeave: Invariant = {
   },
   onSendRequested(_history, record, message, to) {
     const turn = current(record);
-    if (turn.isTick && message.kind === 'heartbeat') turn.heartbeats.set(to, message);
+    if (turn.isTick && message.kind === 'heartbeat') turn.heartbeats.push({ to, term: message.term });
   },
   sent(_history, record, to, message) {
     const turn = current(record);
-    if (message.kind === 'append-entries') turn.appended.add(to);
-    if (message.kind === 'heartbeat') turn.left.add(to);
+    if (message.kind === 'append-entries') turn.appended.push(to);
+    if (message.kind === 'heartbeat') turn.left.push(to);
   },
   stepped(_history, record) {
     const { heartbeats, left, appended } = current(record);
     turnOf.delete(record);
-    for (const [to, { term }] of heartbeats)
-      if (appended.has(to) && !left.has(to))
+    for (const { to, term } of heartbeats)
+      if (appended.includes(to) && !left.includes(to))
         throw new BrokenInvariant(
           this.name,
           `${record.id} has a heartbeat of term ${term} for ${to}, and sends it nothing but entries`,
@@ -52,9 +49,6 @@ export const heartbeatsLeave: Invariant = {
 function current(record: NodeRecord): Turn {
   let turn = turnOf.get(record);
   if (turn === undefined)
-    turnOf.set(
-      record,
-      (turn = { isTick: false, heartbeats: new Map(), left: new Set(), appended: new Set() }),
-    );
+    turnOf.set(record, (turn = { isTick: false, heartbeats: [], left: [], appended: [] }));
   return turn;
 }

@@ -100,6 +100,27 @@ const INVARIANTS: readonly Invariant[] = [
   diskReserveIsKept,
 ];
 
+type Hook = Exclude<keyof Invariant, 'name'>;
+
+const having = <Name extends Hook>(hook: Name) =>
+  INVARIANTS.filter((it): it is Invariant & Required<Pick<Invariant, Name>> => it[hook] !== undefined);
+
+/** The invariants that have each hook. Most have one or two, and asking all of them on each event is slow. */
+const WITH_HOOK = {
+  committed: having('committed'),
+  frameReceived: having('frameReceived'),
+  frameSent: having('frameSent'),
+  issued: having('issued'),
+  onDriverEvent: having('onDriverEvent'),
+  onInput: having('onInput'),
+  onReceive: having('onReceive'),
+  onSendRequested: having('onSendRequested'),
+  sent: having('sent'),
+  started: having('started'),
+  stepped: having('stepped'),
+  ticked: having('ticked'),
+} satisfies Record<Hook, unknown>;
+
 /** The settings of a run that the invariants check against. */
 export interface Limits {
   readonly electionTicks: number;
@@ -155,13 +176,13 @@ export class History {
     const record = this.record(node);
     record.isNewServer = folderId !== record.folderId;
     record.folderId = folderId;
-    for (const invariant of INVARIANTS) invariant.started?.(this, record, recovered);
+    for (const invariant of WITH_HOOK.started) invariant.started(this, record, recovered);
     record.started(recovered, this.#prefix);
   }
 
   issued(node: NodeId, batch: LogBatch): void {
     const record = this.record(node);
-    for (const invariant of INVARIANTS) invariant.issued?.(this, record, batch);
+    for (const invariant of WITH_HOOK.issued) invariant.issued(this, record, batch);
     record.issued(batch);
   }
 
@@ -173,7 +194,7 @@ export class History {
   ticked(node: NodeId, disk: DiskCondition): void {
     const record = this.record(node);
     record.disk = disk;
-    for (const invariant of INVARIANTS) invariant.ticked?.(this, record);
+    for (const invariant of WITH_HOOK.ticked) invariant.ticked(this, record);
   }
 
   /** A node's core is about to process this input. */
@@ -187,37 +208,39 @@ export class History {
     if (input.kind === 'arriving') record.heardAtTick.set(input.from, record.ticks);
     if (input.kind === 'receive') {
       record.received(input.from, record.peerFolderIds.get(input.from) ?? null, input.message);
-      for (const invariant of INVARIANTS) invariant.onReceive?.(this, record, input.from, input.message);
+      for (const invariant of WITH_HOOK.onReceive)
+        invariant.onReceive(this, record, input.from, input.message);
     }
-    for (const invariant of INVARIANTS) invariant.onInput?.(this, record, input);
+    for (const invariant of WITH_HOOK.onInput) invariant.onInput(this, record, input);
   }
 
   /** A node's driver emitted an event, such as a message that the core wants to send. */
   onDriverEvent(node: NodeId, event: RaftEvent): void {
     const record = this.record(node);
-    for (const invariant of INVARIANTS) invariant.onDriverEvent?.(this, record, event);
+    for (const invariant of WITH_HOOK.onDriverEvent) invariant.onDriverEvent(this, record, event);
     // Record it now, because another membership may be in force by the end of the turn.
     if (event.kind === 'commit' && record.core !== null) this.noteCommitted(node, record.core);
     if (event.kind === 'persist') record.writeSeqs.requested = event.ticket;
     if (event.kind !== 'sent') return;
     record.answered(event.to, event.message);
-    for (const invariant of INVARIANTS) invariant.onSendRequested?.(this, record, event.message, event.to);
+    for (const invariant of WITH_HOOK.onSendRequested)
+      invariant.onSendRequested(this, record, event.message, event.to);
   }
 
   sent(node: NodeId, to: NodeId, message: Message): void {
     const record = this.record(node);
-    for (const invariant of INVARIANTS) invariant.sent?.(this, record, to, message);
+    for (const invariant of WITH_HOOK.sent) invariant.sent(this, record, to, message);
   }
 
   /** For frames that bypass the core: snapshot chunks and their acknowledgments. */
   frameSent(node: NodeId, to: NodeId, frame: Frame): void {
     const record = this.record(node);
-    for (const invariant of INVARIANTS) invariant.frameSent?.(this, record, to, frame);
+    for (const invariant of WITH_HOOK.frameSent) invariant.frameSent(this, record, to, frame);
   }
 
   frameReceived(node: NodeId, from: NodeId, frame: Frame): void {
     const record = this.record(node);
-    for (const invariant of INVARIANTS) invariant.frameReceived?.(this, record, from, frame);
+    for (const invariant of WITH_HOOK.frameReceived) invariant.frameReceived(this, record, from, frame);
   }
 
   stepped(node: NodeId, core: Raft): void {
@@ -225,7 +248,8 @@ export class History {
     this.steps += 1;
     record.beforeStep(core, this.#prefix);
     this.noteCommitted(node, core);
-    for (const invariant of INVARIANTS) invariant.stepped?.(this, record, core);
+    const peers = core.role === 'leader' ? core.peers : [];
+    for (const invariant of WITH_HOOK.stepped) invariant.stepped(this, record, core, peers);
     record.stepped(core);
   }
 
@@ -241,7 +265,7 @@ export class History {
       this.committed.push({ entry, inTerm: core.term, by: node });
       if (entry.kind === 'members')
         this.memberships.push({ index, members: decodeMembers(entry.payload).members });
-      for (const invariant of INVARIANTS) invariant.committed?.(this, index);
+      for (const invariant of WITH_HOOK.committed) invariant.committed(this, index);
       this.#onCommitted(entry);
     }
   }

@@ -8,11 +8,11 @@ const sentBy = new WeakMap<Raft, Map<string, number>>();
 /** At most `maxInflightBytes`, or a single entry, are in flight to a follower. */
 export const inflightIsBounded: Invariant = {
   name: 'Bytes On Their Way Are Bounded',
-  stepped({ limits }, record, core) {
+  stepped({ limits }, record, core, peers) {
     if (core.role !== 'leader') return;
     let sent = sentBy.get(core);
     if (sent === undefined) sentBy.set(core, (sent = new Map()));
-    for (const { id, progress, matchIndex, nextIndex } of core.peers) {
+    for (const { id, progress, matchIndex, nextIndex } of peers) {
       const before = sent.get(id);
       sent.set(id, nextIndex);
       if (progress !== 'replicate' || nextIndex <= (before ?? 0) || nextIndex <= matchIndex + 2) continue;

@@ -1,5 +1,5 @@
 import type { Input } from '../../../src/raft/core/input.ts';
-import type { Raft } from '../../../src/raft/core/raft.ts';
+import type { PeerProgress, Raft } from '../../../src/raft/core/raft.ts';
 import type { Message } from '../../../src/raft/core/messages.ts';
 import type { Frame } from '../../../src/raft/driver/frames.ts';
 import type { RaftEvent } from '../../../src/raft/driver/node-status.ts';
@@ -46,8 +46,8 @@ export interface Invariant {
   onSendRequested?(history: History, record: NodeRecord, message: Message, to: NodeId): void;
   /** A node received a tick. */
   ticked?(history: History, record: NodeRecord): void;
-  /** A node has processed one event. */
-  stepped?(history: History, record: NodeRecord, core: Raft): void;
+  /** A node has processed one event. `peers` is a leader's `core.peers`, which is costly to compute. */
+  stepped?(history: History, record: NodeRecord, core: Raft, peers: readonly PeerProgress[]): void;
   /** An entry was seen as committed for the first time, on any node. */
   committed?(history: History, index: number): void;
 }

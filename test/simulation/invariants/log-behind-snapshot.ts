@@ -20,12 +20,11 @@ export const logBehindSnapshot: Invariant = {
   onInput(_history, { core }, input) {
     if (core !== null && input.kind === 'snapshot-not-sent') snapshotsInFlight.get(core)?.delete(input.to);
   },
-  stepped(_history, { id: leader }, core) {
+  stepped(_history, { id: leader }, core, peers) {
     const ends = snapshotsInFlight.get(core);
     if (ends === undefined || ends.size === 0) return;
-    const peers = new Map(core.role === 'leader' ? core.peers.map((peer) => [peer.id, peer]) : []);
     for (const [id, end] of ends) {
-      const peer = peers.get(id);
+      const peer = peers.findLast((it) => it.id === id);
       if (peer?.progress !== 'snapshot') ends.delete(id);
       else if (peer.matchIndex >= end && peer.matchIndex < core.log.baseIndex)
         throw new BrokenInvariant(

@@ -3,9 +3,9 @@ import { BrokenInvariant, type Invariant } from './invariant.ts';
 /** A leader's match index never exceeds what the follower's folder acknowledged in the current term. */
 export const matchAsAccepted: Invariant = {
   name: 'Match As Accepted In This Term',
-  stepped(_history, record, core) {
+  stepped(_history, record, core, peers) {
     if (core.role !== 'leader') return;
-    for (const { id, matchIndex } of core.peers) {
+    for (const { id, matchIndex } of peers) {
       const member = core.membership.members.find((it) => it.id === id);
       let acknowledged = 0;
       // The membership no longer lists the folder of a follower that is being removed.

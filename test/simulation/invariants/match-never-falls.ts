@@ -1,13 +1,15 @@
-import type { PeerProgress } from '../../../src/raft/core/raft.ts';
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 import type { NodeRecord } from './node-record.ts';
 
-interface Known {
-  readonly term: number;
-  readonly match: Map<string, number>;
+/** A follower and its match index. A node with a new folder counts as a different server. */
+interface Server {
+  readonly id: string;
+  readonly folderId: string | undefined;
+  readonly matchIndex: number;
 }
 
-const knownOf = new WeakMap<NodeRecord, Known>();
+/** The followers of a leader as of its previous step. */
+const knownOf = new WeakMap<NodeRecord, { readonly term: number; readonly servers: readonly Server[] }>();
 
 /**
  * Within a leader's term, a follower's match index never decreases (Figure 2, matchIndex: "increases
@@ -15,30 +17,28 @@ const knownOf = new WeakMap<NodeRecord, Known>();
  */
 export const matchNeverFalls: Invariant = {
   name: 'Match Never Falls',
-  stepped(_history, record, core) {
+  stepped(_history, record, core, peers) {
     if (core.role !== 'leader') {
       knownOf.delete(record);
       return;
     }
-    let known = knownOf.get(record);
-    if (known?.term !== core.term) knownOf.set(record, (known = { term: core.term, match: new Map() }));
-    // A node with a new folder counts as a different server.
-    const serverOf = ({ id }: PeerProgress): string =>
-      `${id}/${core.membership.members.find((member) => member.id === id)?.folderId}`;
-    // Forget removed members, because they start from zero if they are added again.
-    const members = core.peers.filter(({ leaving }) => !leaving);
-    for (const server of known.match.keys())
-      if (!members.some((peer) => serverOf(peer) === server)) known.match.delete(server);
-    for (const peer of members) {
-      const { id, matchIndex } = peer;
-      const server = serverOf(peer);
-      const before = known.match.get(server) ?? 0;
+
+    const known = knownOf.get(record);
+    const previous = known?.term === core.term ? known.servers : [];
+    const { members } = core.membership;
+    const servers: Server[] = [];
+    for (const { id, matchIndex, leaving } of peers) {
+      // Forget removed members, because they start from zero if they are added again.
+      if (leaving) continue;
+      const folderId = members.find((member) => member.id === id)?.folderId;
+      const before = previous.findLast((it) => it.id === id && it.folderId === folderId)?.matchIndex ?? 0;
       if (matchIndex < before)
         throw new BrokenInvariant(
           this.name,
           `${record.id}, leader of term ${core.term}, knew that ${id} has entry ${before}, and now that it has ${matchIndex}`,
         );
-      known.match.set(server, matchIndex);
+      servers.push({ id, folderId, matchIndex });
     }
+    knownOf.set(record, { term: core.term, servers });
   },
 };

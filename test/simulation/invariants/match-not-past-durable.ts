@@ -3,9 +3,9 @@ import { BrokenInvariant, type Invariant } from './invariant.ts';
 /** Every entry up to a follower's match index is on that follower's disk. */
 export const matchNotPastDurable: Invariant = {
   name: 'Match ≤ Durable Log Of That Peer',
-  stepped(history, record, core) {
+  stepped(history, record, core, peers) {
     if (core.role !== 'leader') return;
-    for (const { id, matchIndex } of core.peers) {
+    for (const { id, matchIndex } of peers) {
       const peer = history.records.get(id);
       if (matchIndex === 0 || peer === undefined || peer.destroyed) continue;
       const term = core.log.termAt(matchIndex);

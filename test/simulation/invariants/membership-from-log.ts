@@ -1,4 +1,5 @@
 import type { Entry } from '../../../src/raft/core/entry.ts';
+import type { Member } from '../../../src/raft/core/membership.ts';
 import type { Raft } from '../../../src/raft/core/raft.ts';
 import { decodeMembers } from '../../../src/raft/driver/members-payload.ts';
 import type { History } from './history.ts';
@@ -24,9 +25,8 @@ export const membershipFromLog: Invariant = {
       last === null
         ? payloadBelow(history, core.log.firstIndex)
         : core.log.entryAt(last as Entry['index']).payload;
-    const members = payload === null ? [] : decodeMembers(payload).members;
-    const expected = members.map(({ id, role, folderId }) => `${id} ${role} ${folderId}`).join();
-    const found = core.membership.members.map(({ id, role, folderId }) => `${id} ${role} ${folderId}`).join();
+    const expected = payload === null ? '' : describePayload(payload);
+    const found = describeMembers(core.membership.members);
     if (found !== expected)
       throw new BrokenInvariant(
         this.name,
@@ -42,6 +42,20 @@ export const membershipFromLog: Invariant = {
       );
   },
 };
+
+const describeMembers = (members: readonly Member[]): string =>
+  members.map(({ id, role, folderId }) => `${id} ${role} ${folderId}`).join();
+
+/** A copy of the payload that was decoded last. Nearly every step needs the same one again. */
+let lastDecoded: { readonly payload: Buffer; readonly description: string } | null = null;
+
+function describePayload(payload: Uint8Array): string {
+  if (lastDecoded === null || !lastDecoded.payload.equals(payload)) {
+    const description = describeMembers(decodeMembers(payload).members);
+    lastDecoded = { payload: Buffer.from(payload), description };
+  }
+  return lastDecoded.description;
+}
 
 function membershipIndexesIn({ changedFrom, base }: NodeRecord, core: Raft): readonly number[] {
   const { firstIndex, lastIndex } = core.log;

@@ -96,22 +96,24 @@ export type Listener = (recorded: RecordedEvent) => void;
 
 const KEPT_EVENTS = 400;
 
-/** Records the events of a run. Keeps the most recent ones, and a digest of all. */
+/** Records the events of a run. Keeps the most recent ones, and on request a digest of all. */
 export class EventLog {
   digest = 0;
   count = 0;
   readonly #last: RecordedEvent[] = [];
   #oldest = 0;
   readonly #listener: Listener | null;
+  readonly #hasDigest: boolean;
 
-  constructor(listener: Listener | null) {
+  constructor(listener: Listener | null, { hasDigest = false } = {}) {
     this.#listener = listener;
+    this.#hasDigest = hasDigest;
   }
 
   record(atUs: number, happening: RunEvent): void {
     const recorded = { atUs, happening };
     this.count += 1;
-    this.digest = digestOf(recorded, this.digest);
+    if (this.#hasDigest) this.digest = digestOf(recorded, this.digest);
     if (this.#last.length < KEPT_EVENTS) this.#last.push(recorded);
     else {
       this.#last[this.#oldest] = recorded;

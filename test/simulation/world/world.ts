@@ -10,7 +10,7 @@ import { ClientOracle } from '../oracle/client-oracle.ts';
 import type { ReferenceState } from '../oracle/reference-state.ts';
 import { HelloOracle } from '../oracle/hello-oracle.ts';
 import { ShownOracle } from '../oracle/shown-oracle.ts';
-import { EventLog, type RunEvent, type Listener } from '../report/event-log.ts';
+import type { EventLog, RunEvent } from '../report/event-log.ts';
 import type { NodeId } from '../../../src/base/ordered-log.ts';
 import { Dice } from './dice.ts';
 import { EventQueue } from './event-queue.ts';
@@ -60,13 +60,13 @@ export class World {
   isFaultPhase = true;
   readonly #queue = new EventQueue();
 
-  constructor(plan: Plan, listener: Listener | null) {
+  constructor(plan: Plan, eventLog: EventLog) {
     this.plan = plan;
     this.dice = new Dice(plan.seed);
     this.settings = plan.settings;
     this.ids = nodeIds(plan.nodes);
     this.allIds = nodeIds(plan.nodes + plan.spares);
-    this.eventLog = new EventLog(listener);
+    this.eventLog = eventLog;
 
     const { devices = 0, lateUpgrade } = plan;
     const withRooms =
