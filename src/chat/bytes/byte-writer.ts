@@ -31,7 +31,7 @@ export class ByteWriter {
   #bytes = plainBytes(this.#buffer);
   #dataView = new DataView(this.#buffer.buffer);
   /** The cached views, indexed by length. */
-  #views = emptyViewCache();
+  #views: (Uint8Array | undefined)[] = [];
   /**
    * The bytes that are being written run from the offset `#start` to the offset `#length` of the slab. The
    * bytes before them were handed out by `take`.
@@ -164,7 +164,7 @@ export class ByteWriter {
     this.#buffer = slab;
     this.#bytes = plainBytes(slab);
     this.#dataView = new DataView(slab.buffer);
-    this.#views = emptyViewCache();
+    this.#views = [];
     this.#length -= this.#start;
     this.#start = 0;
   }
@@ -175,10 +175,6 @@ function varintBytes(value: number): number {
   let bytes = 1;
   for (let rest = value; rest >= 0x80; rest >>>= 7) bytes += 1;
   return bytes;
-}
-
-function emptyViewCache(): (Uint8Array | undefined)[] {
-  return Array.from<Uint8Array | undefined>({ length: CACHED_VIEW_LENGTHS }).fill(undefined);
 }
 
 function plainBytes({ buffer, byteOffset, byteLength }: Buffer): Uint8Array {
