@@ -154,18 +154,14 @@ it.each([
   ['mentions.ts', 'splitProse'],
 ])('%s takes linear time on repeated fragments', async (file, name) => {
   const repeated = fc.array(fc.constantFrom(...FRAGMENTS), { minLength: 1, maxLength: 6 });
-  const patterns = [
-    ...FRAGMENTS.map((fragment) => [fragment]),
-    ...fc.sample(repeated, { numRuns: randomRuns(1_200), seed: 7 }),
-  ];
-  const texts = patterns.map((pattern) =>
-    pattern.join('').repeat(MAX_MESSAGE_LENGTH / pattern.join('').length),
-  );
+  const drawn = fc.sample(repeated, { numRuns: randomRuns(1_200), seed: 7 });
+  const patterns = [...new Set([...FRAGMENTS, ...drawn.map((fragments) => fragments.join(''))])];
+  const texts = patterns.map((pattern) => pattern.repeat(MAX_MESSAGE_LENGTH / pattern.length));
 
   const module = new URL(`../../../src/chat/text/${file}`, import.meta.url);
   const steps = await stepsOf(module, name, texts);
   for (const [position, text] of texts.entries())
-    expect((steps[position] ?? Infinity) / text.length, patterns[position]?.join('')).toBeLessThan(
+    expect((steps[position] ?? Infinity) / text.length, patterns[position]).toBeLessThan(
       MAX_STEPS_PER_CHARACTER,
     );
 });
