@@ -6,7 +6,7 @@
 
 import process from 'node:process';
 import * as fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { QUERIES } from '../../../src/chat/commands/index.ts';
 import { NEXT } from '../../support/next-rules.ts';
 import { IS_DEEP } from '../../support/test-depth.ts';
@@ -81,6 +81,12 @@ const REQUIRED_IN_DEEP_RUN = [
 /** If this many further runs miss a situation, the generator no longer produces it. */
 const MAX_FURTHER_RUNS = 20;
 
+/**
+ * The deep run repeats this file with a history file behind every chat that has none. That changes only the
+ * scenarios in memory. The first pass plays the same runs of the others, and checks the coverage.
+ */
+let isSecondPass = false;
+
 /** Plays the runs of these scenarios, which must cover the `required` situations. */
 async function expectTwinsToAgree(scenarios: typeof SCENARIOS, required: readonly string[]): Promise<void> {
   const coverage = new Coverage();
@@ -99,8 +105,11 @@ async function expectTwinsToAgree(scenarios: typeof SCENARIOS, required: readonl
       endOnFailure: process.env['TEST_SHRINKING'] === 'off',
     });
 
-  for (const [at, { count, ...scenario }] of scenarios.entries())
+  for (const [at, { count, ...scenario }] of scenarios.entries()) {
+    if (isSecondPass && scenario.storage === 'history file') continue;
     await play(scenario, SEED * scenarios.length + at, count * ROUNDS);
+  }
+  if (isSecondPass && scenarios.some(({ storage }) => storage === 'history file')) return;
 
   // Each new command changes what the seeds draw, so a rare situation may need further runs.
   const missing = (): readonly string[] => required.filter((label) => !coverage.has(label));
@@ -111,6 +120,10 @@ async function expectTwinsToAgree(scenarios: typeof SCENARIOS, required: readonl
 }
 
 describe('privacy', () => {
+  beforeEach(({ task }) => {
+    isSecondPass = task.file.projectName === 'history-file';
+  });
+
   it('content that a user may not read has no effect on what they receive', async () => {
     const required = IS_DEEP ? [...REQUIRED, ...REQUIRED_IN_DEEP_RUN] : REQUIRED;
     await expectTwinsToAgree(SCENARIOS, required);
