@@ -10,7 +10,7 @@ const MB = 2 ** 20;
 /** The heap that is left after an idle node's 35 MB and the bounds of the transports' caches. */
 const FREE_BYTES = (HEAP_MB - 95) * MB;
 /** Compiled code and empty tables, which are as large in a scaled chat as in a full one. */
-const UNSCALED_BYTES = 2 * MB;
+const UNSCALED_BYTES = 1.5 * MB;
 
 describe.runIf(IS_DEEP)(`a chat at its memoryMB limit, on a heap of ${HEAP_MB} MB`, () => {
   async function expectToFit(all: readonly Shape[], scale: number): Promise<void> {

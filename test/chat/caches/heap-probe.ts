@@ -42,9 +42,15 @@ function makeEveryRequest(chat: MeteredChat): void {
   while (replies.next().done !== true);
 }
 
+function tinyChat(shape: Shape): MeteredChat {
+  const chat = new MeteredChat(shape, 2, { history: SMALL_HISTORY });
+  makeEveryRequest(chat);
+  return chat;
+}
+
 /** The reachable memory, after a tiny chat has replaced what scratch objects remember of earlier ones. */
 async function settledBytes(): ReturnType<typeof reachableBytes> {
-  makeEveryRequest(new MeteredChat(MIXED_SHAPES[1]!, 2, { history: SMALL_HISTORY }));
+  tinyChat(MIXED_SHAPES[1]!);
   return reachableBytes();
 }
 
@@ -127,6 +133,10 @@ async function atLimit(shape: Shape, limitBytes: number, scale: number): Promise
 }
 
 const probe = JSON.parse(process.argv[2]!) as Probe;
+// V8 discards optimized code when the last object of a class that it handles is collected. These chats stay
+// alive, so that the code is not compiled again for each shape.
+if (probe.kind === 'limit') Object.assign(globalThis, { keptChats: MIXED_SHAPES.map(tinyChat) });
+
 // The first run compiles the code, which also takes memory.
 if (probe.kind === 'meters') await growthOf(MIXED_SHAPES[1]!);
 else await withSnapshot(MIXED_SHAPES[1]!, 2 ** 21, 1 / 64);

@@ -2,9 +2,7 @@
 
 import { allMeters, type Meter } from '../../../src/base/caches.ts';
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
-import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { messageId } from '../../../src/chat/ids.ts';
-import type { ChatResult } from '../../../src/chat/state/result.ts';
 import type { HistoryFileSizes } from '../../../src/disk/history-file.ts';
 import { seededRandom } from '../../../src/raft/core/random.ts';
 import { SmallHistory } from '../../support/history-in-file.ts';
@@ -28,8 +26,6 @@ export const MEMORY_MB = 196;
 
 export interface MeteredOptions extends Omit<HostileOptions, 'machine'> {
   readonly history: Partial<HistoryFileSizes>;
-  /** Replaces each command before it is applied. */
-  readonly rewrite?: (body: CommandBody) => CommandBody;
 }
 
 /** One shape for each place, with a flood of every action. The texts and bob's role take turns. */
@@ -60,17 +56,11 @@ export class MeteredChat {
   readonly history: SmallHistory;
   readonly meters: readonly Meter[];
 
-  constructor(shape: Shape, size: number, { history, rewrite = (it) => it, ...options }: MeteredOptions) {
-    class RewrittenChat extends HostileChat {
-      override do(name: string, body: CommandBody): ChatResult {
-        return super.do(name, rewrite(body));
-      }
-    }
-
+  constructor(shape: Shape, size: number, { history, ...options }: MeteredOptions) {
     const newMeters = watchMeters();
     this.history = new SmallHistory(history);
     this.machine = new ChatMachine({ cold: this.history.file });
-    this.hostile = new RewrittenChat(shape, size, { ...options, machine: this.machine });
+    this.hostile = new HostileChat(shape, size, { ...options, machine: this.machine });
 
     // Subscribe some users to push notifications, so that the cache of subscribers has entries.
     const command = { kind: 'push', push: 'on', contact: '' } as const;

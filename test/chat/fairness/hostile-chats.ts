@@ -204,6 +204,8 @@ export interface HostileOptions {
   readonly conversationLimits?: Partial<ConversationLimits>;
   /** How many accounts a text with "mentions of the crowd" names. */
   readonly namesPerText?: number;
+  /** Replaces each command of a user before it is applied. */
+  readonly rewrite?: (body: CommandBody) => CommandBody;
 }
 
 const UNLIMITED = 10_000_000;
@@ -221,12 +223,14 @@ export class HostileChat {
   readonly #connections = new Map<string, TestConnection>();
   /** The messages that eve wrote in each conversation, oldest first. */
   readonly #written = new Map<string, MessageId[]>();
+  readonly #rewrite: HostileOptions['rewrite'];
   #moves = 0;
 
   constructor(shape: Shape, size: number, options: HostileOptions = {}) {
     this.shape = shape;
     this.size = size;
     this.namesPerText = options.namesPerText ?? 8;
+    this.#rewrite = options.rewrite;
     const limits = { mailboxMessages: UNLIMITED, storedMessages: UNLIMITED, accounts: UNLIMITED };
     this.chat = new Chat(
       { ...limits, ...options.limits },
@@ -294,7 +298,8 @@ export class HostileChat {
 
   do(name: string, body: CommandBody): ChatResult {
     const connection = this.connectionOf(name);
-    return this.chat.do(connection, withTicket(this.chat.machine, connection, body));
+    const rewritten = this.#rewrite?.(body) ?? body;
+    return this.chat.do(connection, withTicket(this.chat.machine, connection, rewritten));
   }
 
   eve(body: CommandBody): ChatResult {
