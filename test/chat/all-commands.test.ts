@@ -26,6 +26,7 @@ import { AllCommands } from './all-commands.ts';
 import { Chat, byteRange, n1 } from './harness.ts';
 import { applyStep, type Step } from './random-log.ts';
 import { copyOf } from './snapshot/snapshot-helpers.ts';
+import { expectEqual } from '../support/expect-equal.ts';
 
 const SMALL_LIMITS = {
   mailboxMessages: 30,
@@ -129,13 +130,13 @@ it('replicas agree on random commands, and deleting all accounts leaves no data'
         // Both replicas apply the same step, and sometimes a corrupted copy of it.
         const step = commands.next();
         const result = applyStep(chat, step);
-        expect(applyStep(replica, step), JSON.stringify(step)).toEqual(result);
-        expect(replica.machine.stateHash(), JSON.stringify(step)).toBe(chat.machine.stateHash());
+        expectEqual(applyStep(replica, step), result, JSON.stringify(step));
+        expectEqual(replica.machine.stateHash(), chat.machine.stateHash(), JSON.stringify(step));
         const corrupted = maybeCorrupted(chat, step, random);
         if (corrupted !== null) {
           const hex = Buffer.from(corrupted.bytes).toString('hex');
-          expect(replica.machine.apply(corrupted), hex).toEqual(chat.machine.apply(corrupted));
-          expect(replica.machine.stateHash(), hex).toBe(chat.machine.stateHash());
+          expectEqual(replica.machine.apply(corrupted), chat.machine.apply(corrupted), hex);
+          expectEqual(replica.machine.stateHash(), chat.machine.stateHash(), hex);
         }
 
         // About one step in 100 also tests a snapshot.

@@ -2,6 +2,7 @@ import { expect } from 'vitest';
 import { loginKey, messageLocations, type MessageLocation } from './message-locations.ts';
 import type { ChatMachine } from '../../src/chat/chat-machine.ts';
 import type { MessageId } from '../../src/chat/ids.ts';
+import { expectEqual } from '../support/expect-equal.ts';
 
 /** Asserts the invariants of mailboxes, logins and clients. Returns the location of every stored message. */
 export function checkInvariants(machine: ChatMachine): ReadonlyMap<MessageId, MessageLocation> {
@@ -15,10 +16,11 @@ export function checkInvariants(machine: ChatMachine): ReadonlyMap<MessageId, Me
       outstanding.set(location.account, (outstanding.get(location.account) ?? 0) + 1);
   }
   const stored = [...state.messages.values()].map((it) => it.id).sort((a, b) => a - b);
-  expect(
+  expectEqual(
     [...locations.keys()].sort((a, b) => a - b),
+    stored,
     'every stored message has a location',
-  ).toEqual(stored);
+  );
 
   // Check connections and clients, and record the account that each is logged in to or bound to.
   const logins = new Map<string, number>();
@@ -27,17 +29,21 @@ export function checkInvariants(machine: ChatMachine): ReadonlyMap<MessageId, Me
     for (const connection of connections.values()) {
       if (connection.account !== null) logins.set(loginKey(connection.ref), connection.account);
       const ordinals = [...connection.inFlight].map((it) => it.ordinal);
-      expect(ordinals, 'ordinals ascend').toEqual([...new Set(ordinals)].sort((a, b) => a - b));
+      expectEqual(
+        ordinals,
+        [...new Set(ordinals)].sort((a, b) => a - b),
+        'ordinals ascend',
+      );
       expect(connection.lastOrdinal).toBeGreaterThanOrEqual(ordinals.at(-1) ?? 0);
       if (connection.clientStatus.kind !== 'current') continue;
       expect(connection.account, "a client's connection has no login of its own").toBeNull();
-      expect(state.clients.get(connection.clientStatus.client)?.connection).toEqual(connection.ref);
+      expectEqual(state.clients.get(connection.clientStatus.client)?.connection, connection.ref);
     }
   }
 
   for (const client of state.clients.values()) {
     if (client.account !== null) {
-      expect(client.boundTo).toBe(client.account);
+      expectEqual(client.boundTo, client.account);
       logins.set(client.key, client.account);
     }
     if (client.boundTo !== null) bound.set(client.key, client.boundTo);
@@ -52,23 +58,27 @@ export function checkInvariants(machine: ChatMachine): ReadonlyMap<MessageId, Me
   let boundClients = 0;
   for (const account of state.accounts.values()) {
     const { index, session, mailbox, clients } = account;
-    expect(account.outstanding).toBe(outstanding.get(index) ?? 0);
+    expectEqual(account.outstanding, outstanding.get(index) ?? 0);
     expect(mailbox.size + account.outstanding).toBeLessThanOrEqual(state.limits.mailboxMessages);
-    expect([...mailbox], 'a mailbox is in order').toEqual([...mailbox].sort((a, b) => a - b));
+    expectEqual(
+      [...mailbox],
+      [...mailbox].sort((a, b) => a - b),
+      'a mailbox is in order',
+    );
     boundClients += clients.length;
     expect(clients.length).toBeLessThanOrEqual(state.limits.clientsPerAccount);
-    for (const key of clients) expect(bound.get(key)).toBe(index);
+    for (const key of clients) expectEqual(bound.get(key), index);
     if (session === null) continue;
     sessions += 1;
-    expect(logins.get(session.kind === 'client' ? session.client : loginKey(session.at))).toBe(index);
+    expectEqual(logins.get(session.kind === 'client' ? session.client : loginKey(session.at)), index);
     const at = session.kind === 'client' ? (state.clients.get(session.client)?.connection ?? null) : null;
     if (at !== null) {
-      expect(mailbox.size, 'a connected client has an empty mailbox').toBe(0);
+      expectEqual(mailbox.size, 0, 'a connected client has an empty mailbox');
     }
   }
 
   // No login or binding is left over that its account does not know.
-  expect(sessions, 'one session an account').toBe(logins.size);
-  expect(boundClients).toBe(bound.size);
+  expectEqual(sessions, logins.size, 'one session an account');
+  expectEqual(boundClients, bound.size);
   return locations;
 }

@@ -14,6 +14,7 @@ import { applyStep, TIGHT_LIMITS } from '../random-log.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 import { checkConversations } from './conversation-invariants.ts';
 import { randomMetadataLog, ModelCheckedChat } from './random-conversations.ts';
+import { expectEqual } from '../../support/expect-equal.ts';
 
 /** Limits that are high enough for commands to succeed more often than under `TIGHT_LIMITS`. */
 const LOOSE_LIMITS = { ...TIGHT_LIMITS, storedMessages: 60, mailboxMessages: 15, outstandingPerClient: 50 };
@@ -57,7 +58,7 @@ describe.each([5, 6])(
           const stepsBeforeSnapshot = run.steps.length;
           for (const step of log.slice(splitAt)) {
             run.play([step]);
-            expect(machine.recomputeHash()).toBe(machine.stateHash());
+            expectEqual(machine.recomputeHash(), machine.stateHash());
           }
 
           for (const step of run.steps.slice(stepsBeforeSnapshot)) applyStep(restored, step);

@@ -18,6 +18,7 @@ import { applyStep, type Step } from '../random-log.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import { searchAll } from '../views/search-all.ts';
 import { withoutYielding } from '../../../src/base/work.ts';
+import { expectEqual } from '../../support/expect-equal.ts';
 
 const ALL = 10_000;
 
@@ -43,8 +44,10 @@ export class ModelChecker {
     const command: ChatCommand = { connection: connectionNumber(connection.number), request, body };
     const actual = plain(result);
     const expected = model.apply(connection.node, command, chat.nowMs, actual);
-    expect(actual, `${JSON.stringify(body)} of ${connection.node}/${connection.number}`).toEqual(
+    expectEqual(
+      actual,
       plain(expected),
+      `${JSON.stringify(body)} of ${connection.node}/${connection.number}`,
     );
   }
 
@@ -62,46 +65,48 @@ export class ModelChecker {
     // Each device has received the same lines, and the same users are online.
     for (const { key, isExpired, received } of state.clients.values()) {
       const client = this.chat.machine.freeze().clients.get(clientKey(key));
-      if (!isExpired) expect(client?.receivedUpTo, `how far ${key} has received`).toBe(received);
+      if (!isExpired) expectEqual(client?.receivedUpTo, received, `how far ${key} has received`);
     }
 
     const accounts = [...state.accounts.values()];
     const online = accounts.filter(({ index }) => isOnline(state, index));
-    expect(views.online()).toEqual(online.map(({ name }) => name).sort());
+    expectEqual(views.online(), online.map(({ name }) => name).sort());
     for (const { index, name } of accounts) {
       const account = accountIndex(index);
       if (state.quotas !== null)
-        expect(this.chat.machine.people()?.at(index)?.unreadByOthers).toBe(state.quotas.unread(index));
+        expectEqual(this.chat.machine.people()?.at(index)?.unreadByOthers, state.quotas.unread(index));
 
       // The lines that the account's devices get.
       const readable = readableBy(state, conversations, index);
       const shown = readable.filter(({ id }) => isShown(conversations, index, id));
-      expect(views.linesAfter(account, 0, ALL, 'all'), `what ${name} is shown`).toEqual(shown);
+      expectEqual(views.linesAfter(account, 0, ALL, 'all'), shown, `what ${name} is shown`);
 
       // Its list of conversations, each with its history and pins.
       const chats = chatsOf(state, conversations, index);
       const listed = views.chats(account);
-      expect(listed.map(comparableFields), `the conversations of ${name}`).toEqual(
-        chats.map(comparableFields),
-      );
+      expectEqual(listed.map(comparableFields), chats.map(comparableFields), `the conversations of ${name}`);
       for (const [at, chat] of chats.entries()) {
         // The real chat may count receipts for messages that are no longer stored.
         expect(listed[at]?.receivedUpTo).toBeGreaterThanOrEqual(chat.receivedUpTo);
         const page = views.page(account, chat.name, { direction: 'before', from: Infinity, max: ALL });
         const lines = readable.filter((it) => it.id >= conversations.first && it.conversation === chat.name);
-        expect(page, `the history of ${chat.name} for ${name}`).toEqual({ lines, more: false });
+        expectEqual(page, { lines, more: false }, `the history of ${chat.name} for ${name}`);
         const pinned = conversations.pins.flatMap((id) => lines.find((it) => it.id === id) ?? []);
-        expect(withoutYielding(views.pins(account, chat.name)), `what is pinned in ${chat.name}`).toEqual(
+        expectEqual(
+          withoutYielding(views.pins(account, chat.name)),
           pinned,
+          `what is pinned in ${chat.name}`,
         );
       }
 
       // A search for "x", the text of many generated messages, and the users whom the account blocks.
-      expect(searchAll(views, account, 'x')).toEqual(
+      expectEqual(
+        searchAll(views, account, 'x'),
         readable.filter((it) => it.id >= conversations.first && isFound(it)).toReversed(),
       );
 
-      expect(views.blocked(account).toSorted()).toEqual(
+      expectEqual(
+        views.blocked(account).toSorted(),
         (conversations.blocks.get(index) ?? [])
           .flatMap(({ who, upTo }) => (upTo === null ? (state.accounts.get(who)?.name ?? []) : []))
           .sort(),
@@ -109,7 +114,8 @@ export class ModelChecker {
 
       // Its list of rooms, and the members of every room, which only members may see.
       const rooms = roomsFor(state, conversations, index);
-      expect(views.rooms(account).map((room) => ({ ...room, talk: room.talk }))).toEqual(
+      expectEqual(
+        views.rooms(account).map((room) => ({ ...room, talk: room.talk })),
         rooms.toSorted(byName),
       );
       for (const room of conversations.rooms) {
@@ -118,8 +124,8 @@ export class ModelChecker {
         const members = views.members(account, room.name);
         const found =
           typeof members === 'string' ? members : [...members].map(withoutDisplayName).sort(byName);
-        if (!isMember) expect(found).toBe(isKnown ? 'not-a-member' : 'no-room');
-        else expect(found).toEqual(membersOf(state, room).toSorted(byName));
+        if (!isMember) expectEqual(found, isKnown ? 'not-a-member' : 'no-room');
+        else expectEqual(found, membersOf(state, room).toSorted(byName));
       }
     }
   }

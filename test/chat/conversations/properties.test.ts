@@ -14,6 +14,7 @@ import { randomRuns } from '../../support/test-depth.ts';
 import { copyOf } from '../snapshot/snapshot-helpers.ts';
 import { checkConversations } from './conversation-invariants.ts';
 import { randomConversationLog, ModelCheckedChat } from './random-conversations.ts';
+import { expectEqual } from '../../support/expect-equal.ts';
 
 /** Remove `endOnFailure` to shrink a failing log, which may take minutes. */
 const RUNS = { numRuns: randomRuns(100), endOnFailure: true };
@@ -84,7 +85,7 @@ describe('conversations on random logs', () => {
         const { machine } = run.chat;
         for (const step of log.slice(upgradeAt)) {
           run.play([step]);
-          expect(machine.recomputeHash()).toBe(machine.stateHash());
+          expectEqual(machine.recomputeHash(), machine.stateHash());
         }
 
         checkConversations(machine);

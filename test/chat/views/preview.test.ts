@@ -16,6 +16,7 @@ import { randomRuns } from '../../support/test-depth.ts';
 import { create, n1 } from '../harness.ts';
 import { answerTo, nextPage, parsed } from '../privacy/queries.ts';
 import { QueryChat, STORAGES, type Storage } from './query-chat.ts';
+import { expectEqual } from '../../support/expect-equal.ts';
 
 const ROOMS = ['#hall', '#den'] as const;
 const NODE = { node: n1, number: 0 };
@@ -100,7 +101,7 @@ function play({ storage, limits, steps }: Script) {
       ...request,
       ...(request.kind === 'send' && { wallTimeMs: 0 }),
     } as CommandBody);
-    expect(result.kind, template).not.toBe('unreadable');
+    if (result.kind === 'unreadable') throw new Error(`${template} is unreadable`);
 
     // Note the new lines as this room's, unless the command named the fallback ID 1, which may be in another.
     if (ids.length > back || !template.includes('ID'))
@@ -137,7 +138,7 @@ describe('preview', () => {
         // A preview must equal the twin's view if the room is open to her, and otherwise her own view.
         const model = hasJoined && entry === 'open' && shows === 'all' ? twin : chat;
         for (const query of queriesAbout(room, ids, chat.views.last))
-          expect(reply(chat, `preview|${query}`), query).toEqual(reply(model, query));
+          expectEqual(reply(chat, `preview|${query}`), reply(model, query), query);
         for (const line of allLines(model, `search|tea|${room}`)) found.add(line);
       }
 
@@ -159,7 +160,7 @@ describe('preview', () => {
 
           // A preview leaves nothing behind that changes the next reply.
           if (query !== 'chats') reply(chat, `preview|${query}`);
-          expect(reply(chat, query)).toEqual(before);
+          expectEqual(reply(chat, query), before);
         }
     };
     fc.assert(fc.property(scripts, check), { numRuns: randomRuns(100) });
