@@ -113,6 +113,21 @@ async function createUser(name: string, node = NODE): Promise<LineClient> {
   return client;
 }
 
+/** Creates an account that stays offline. It needs no password, which is slow to hash. */
+async function createRecipient(name: string): Promise<void> {
+  const client = await cluster.connect(NODE);
+  expect(await client.ask(`1|${name}`)).toContain('Success');
+  await client.ask('bye');
+}
+
+/** Sends all commands at once, so that they share syncs and round trips. Each must have a one-line reply. */
+async function askAtOnce(client: LineClient, commands: readonly string[]): Promise<readonly string[]> {
+  client.write(commands.map((command) => `${command}\n`).join(''));
+  const replies: string[] = [];
+  while (replies.length < commands.length) replies.push(await client.nextLine());
+  return replies;
+}
+
 const rawHttpClient = (): RawClient => {
   const client = new RawClient(cluster.node(NODE).http);
   openClients.push(client);
@@ -208,11 +223,11 @@ describe.runIf(IS_DEEP)('large output', () => {
 
 describe.runIf(IS_DEEP)('quotas', () => {
   it('stops one sender from filling a mailbox, and still accepts other senders', async () => {
-    await (await createUser('away')).ask('bye');
+    await createRecipient('away');
     const [flood, friend] = [await createUser('flood'), await createUser('friend')];
 
-    let reply = '';
-    for (let sent = 0; sent <= 300 && !reply.startsWith('['); sent += 1) reply = await flood.ask('3|away|x');
+    const replies = await askAtOnce(flood, Array<string>(301).fill('3|away|x'));
+    const reply = replies.find((line) => line.startsWith('['));
     // One sender may fill half of a mailbox, which holds 300 messages here.
     expect(reply).toBe('[away has not read 150 messages of yours yet, nothing was sent]');
     expect(await friend.ask('3|away|hello')).toBe("message from friend has been delivered to away's mailbox");
@@ -221,12 +236,13 @@ describe.runIf(IS_DEEP)('quotas', () => {
   it('stops one sender from filling the storage through many mailboxes', async () => {
     const flood = await createUser('flood-2');
     const sinks = Array.from({ length: 12 }, (_, index) => `sink-${index}`);
-    for (const sink of sinks) await (await createUser(sink)).ask('bye');
+    for (const sink of sinks) await createRecipient(sink);
 
     // The cluster stores at most 3,000 messages here, so the flood must be refused before that.
-    let reply = '';
-    for (let sent = 0; sent < 3_000 && !reply.includes('all that there is room for'); sent += 1)
-      reply = await flood.ask(`3|${sinks[sent % sinks.length]}|x`);
+    const commands = Array.from({ length: 3_000 }, (_, sent) => `3|${sinks[sent % sinks.length]}|x`);
+    const reply = (await askAtOnce(flood, commands)).find((line) =>
+      line.includes('all that there is room for'),
+    );
     expect(reply).toMatch(/^\[\d+ messages of yours are not read yet, which is all that there is room for/);
     expect(await (await createUser('newcomer')).ask('3|sink-1|hello')).toContain('has been delivered');
   });
