@@ -50,7 +50,7 @@ describe.runIf(IS_DEEP)('cluster secret and operator keys', () => {
     expect([created.code, created.stderr]).toEqual([0, '']);
     for (const id of load.cluster.ids) {
       expect(await load.cluster.kill(id, 'SIGTERM')).toEqual({ code: 0, signal: null });
-      load.cluster.start(id);
+      await load.start(id);
       await load.cluster.untilNodeReady(id);
       await load.untilProgress();
 
@@ -99,17 +99,20 @@ describe.runIf(IS_DEEP)('cluster secret and operator keys', () => {
     const n4 = await ExtraNode.prepare(load.cluster, 'n4');
     const elsewhere = mkdtempSync(`${load.cluster.folder}-elsewhere-`);
     try {
-      const withoutSecret = await Command.run(['node', 'n4', ...join, ...n4.addresses], elsewhere);
-      expect([withoutSecret.code, withoutSecret.stderr]).toEqual([
-        2,
-        expect.stringContaining('cluster.secret.json'),
-      ]);
+      // This node never gets into the cluster, so load would make no difference to it.
+      await load.whilePaused(async () => {
+        const { code, stderr } = await Command.run(['node', 'n4', ...join, ...n4.addresses], elsewhere);
+        expect([code, stderr]).toEqual([2, expect.stringContaining('cluster.secret.json')]);
+      });
 
       n4.start(...join, ...n4.addresses);
       await n4.untilMember('voter');
       // A restart needs no --join.
       await n4.kill('SIGTERM');
-      n4.start();
+      await load.whilePaused(async () => {
+        n4.start();
+        await until('n4 listens', () => n4.status());
+      });
       await n4.untilMember('voter');
       expect((await conclave('members', 'remove', 'n4')).code).toBe(0);
     } finally {
@@ -138,12 +141,16 @@ describe.runIf(IS_DEEP)('cluster secret and operator keys', () => {
     const pausedNode = await load.cluster.follower();
     load.cluster.signal(pausedNode, 'SIGSTOP');
     expect((await conclave('secret', 'new')).code).toBe(0);
-    const refused = await conclave('secret', 'finish').finally(() =>
-      load.cluster.signal(pausedNode, 'SIGCONT'),
-    );
-    // The command fails with exit code 2, and the file keeps both secrets.
-    expect([refused.code, readSecretFile(secretFile()).secrets.length]).toEqual([2, 2]);
-    expect(refused.stderr).toMatch(new RegExp(`secret finish --without .*${pausedNode}`));
+    await load.untilProgress();
+    // The senders pause while the command only waits for the frozen node.
+    await load.whilePaused(async () => {
+      const refused = await conclave('secret', 'finish').finally(() =>
+        load.cluster.signal(pausedNode, 'SIGCONT'),
+      );
+      // The command fails with exit code 2, and the file keeps both secrets.
+      expect([refused.code, readSecretFile(secretFile()).secrets.length]).toEqual([2, 2]);
+      expect(refused.stderr).toMatch(new RegExp(`secret finish --without .*${pausedNode}`));
+    });
     await untilKeys({ secrets: 2, plainPeers: 'refused' });
 
     load.cluster.signal(pausedNode, 'SIGSTOP');
