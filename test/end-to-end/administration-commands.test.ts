@@ -8,7 +8,7 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { Command } from '../support/command.ts';
+import { Command, type CommandResult } from '../support/command.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until, within } from '../support/until.ts';
 
@@ -21,15 +21,20 @@ beforeAll(async () => {
 
 afterAll(() => cluster?.remove());
 
-/** Runs `conclave` with these words, and returns its exit code and output. */
-async function run(line: string, folder = cluster.folder) {
-  const command = new Command(line.split(' '), folder);
-  try {
-    const { code } = await within(`conclave ${line} ended`, command.ended);
-    return { code, stdout: command.stdout, stderr: command.stderr };
-  } finally {
-    command.kill();
-  }
+/** The nouns, such as `users`, that the built program has run. */
+const nounsSeen = new Set<string>();
+
+/**
+ * Runs `conclave` with these words, and returns its exit code and output. The first command of each noun runs
+ * in the built program, and the others in this process.
+ */
+function run(line: string, folder = cluster.folder): Promise<CommandResult> {
+  const words = line.split(' ');
+  const [noun = ''] = words;
+  if (nounsSeen.has(noun)) return Command.run(words, folder);
+
+  nounsSeen.add(noun);
+  return Command.runProgram(words, folder);
 }
 
 /** Runs a command that must succeed, and returns its output. */

@@ -279,7 +279,8 @@ it.runIf(IS_DEEP)(
   async () => {
     const five = await RealCluster.prepare({ nodes: 5 });
     try {
-      const restored = await conclave(five, 'restore', join(cluster.folder, BACKUP));
+      const args = ['restore', join(cluster.folder, BACKUP), '--config', five.config.file];
+      const restored = await Command.runProgram(args, five.folder);
       expect(restored).toMatchObject({ code: 0, stderr: '' });
       expect(existsSync(five.dataDir('n1'))).toBe(true);
       five.startAll();

@@ -37,15 +37,25 @@ async function launchWithFiles(): Promise<readonly string[]> {
 
 const checksumOf = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex');
 
-/** The sorted checksums of a node's uploaded files. Each is named by its ID, which has no dot. */
-function checksumsAt(node: string): readonly string[] {
+/** The paths of a node's uploaded files. Each is named by its ID, which has no dot. */
+function filesAt(node: string): readonly string[] {
   const folder = join(cluster.dataDir(node), 'files');
   const names = existsSync(folder) ? readdirSync(folder).filter((name) => !name.includes('.')) : [];
-  return names.map((name) => checksumOf(readFileSync(join(folder, name)))).toSorted();
+  return names.map((name) => join(folder, name));
 }
 
+/** The sorted checksums of a node's uploaded files. */
+function checksumsAt(node: string): readonly string[] {
+  const checksums = filesAt(node).map((path) => checksumOf(readFileSync(path)));
+  return checksums.toSorted();
+}
+
+/** Counts the files first, because hashing them at every poll would keep a core busy. */
 const untilNodeHasFiles = (node: string, sent: readonly string[]): Promise<true> =>
-  until(`${node} has all files`, () => checksumsAt(node).join() === sent.join());
+  until(
+    `${node} has all files`,
+    () => filesAt(node).length === sent.length && checksumsAt(node).join() === sent.join(),
+  );
 
 describe('uploaded files after data loss', () => {
   it.runIf(IS_DEEP)(
@@ -97,7 +107,7 @@ describe('uploaded files after data loss', () => {
     const config = ['--config', cluster.config.file];
     const dryRun = await Command.run(['recover', ...config], cluster.folder);
     const suggestedArgs = /\S+conclave\.js (recover n2 --yes.*)/.exec(dryRun.stdout)?.[1]?.split(' ') ?? [];
-    const recovered = await Command.run([...suggestedArgs], cluster.folder);
+    const recovered = await Command.runProgram(suggestedArgs, cluster.folder);
     expect(recovered).toMatchObject({ code: 0, stderr: '' });
     expect(recovered.stdout).toContain(`It includes ${SIZES.length} files.`);
 

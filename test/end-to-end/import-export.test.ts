@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { ScratchFolder, slackWith, type Contents } from '../import-export/export-fixtures.ts';
 import { launchWithVersion5Rules } from '../releases/version-5-cluster.ts';
-import { Command } from '../support/command.ts';
+import { Command, type CommandResult } from '../support/command.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { IS_DEEP } from '../support/test-depth.ts';
 
@@ -25,10 +25,17 @@ afterAll(async () => {
 
 /** Runs a `conclave` command that must succeed, and returns its output. */
 async function conclaveOn({ folder }: RealCluster, ...args: readonly string[]): Promise<string> {
-  const command = new Command(args, folder);
-  const { code } = await command.ended;
-  expect(code, `${command.stdout}${command.stderr}`).toBe(0);
-  return command.stdout;
+  return outputOf(await Command.run(args, folder));
+}
+
+/** Like `conclave`, but runs the built program, which loads the code of each command on demand. */
+async function builtConclave(...args: readonly string[]): Promise<string> {
+  return outputOf(await Command.runProgram(args, cluster.folder));
+}
+
+function outputOf({ code, stdout, stderr }: CommandResult): string {
+  expect(code, `${stdout}${stderr}`).toBe(0);
+  return stdout;
 }
 
 const conclave = (...args: readonly string[]): Promise<string> => conclaveOn(cluster, ...args);
@@ -45,7 +52,7 @@ it.runIf(IS_DEEP)(
   async () => {
     const path = await scratch.zip('slack.zip', slackWith());
     expect(await conclave('import', path)).toMatch(/2 messages[^]*Nothing was changed/);
-    expect(await conclave('import', path, '--yes')).toMatch(/Imported 2 messages\.\nCreated 2 accounts/);
+    expect(await builtConclave('import', path, '--yes')).toMatch(/Imported 2 messages\.\nCreated 2 accounts/);
     // The file starts with a byte order mark and the column names. Then it has a row for each new account.
     expect(readFileSync(join(cluster.folder, 'welcome.csv'), 'utf8')).toMatch(
       /^\ufeffmail,.*\nann@example\.org,.*,ann,/,
@@ -58,7 +65,7 @@ it.runIf(IS_DEEP)(
 
     const [backup, out] = [join(scratch.folder, 'a.backup'), join(scratch.folder, 'out.zip')];
     await conclave('backup', backup);
-    expect(await conclave('export', backup, out)).toMatch(/2 people, 1 room, 4 messages/);
+    expect(await builtConclave('export', backup, out)).toMatch(/2 people, 1 room, 4 messages/);
     // The export can be imported again. `--same` says that its ann and ben are the existing accounts.
     expect(await conclave('import', out, '--same', 'ann,ben')).toMatch(/^Conclave, .*: 2 people, 1 room/);
 
@@ -67,7 +74,7 @@ it.runIf(IS_DEEP)(
     );
     // Undo also works by the workspace's ID, without the export file.
     rmSync(path);
-    expect(await conclave('import', 'slack T0001', '--undo', '--yes')).toMatch(
+    expect(await builtConclave('import', 'slack T0001', '--undo', '--yes')).toMatch(
       /^Removed 2 imported conversations/,
     );
     expect(await conclave('import', later, '--yes')).toMatch(/^Imported 4 messages\./);

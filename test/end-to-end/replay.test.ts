@@ -16,10 +16,7 @@ let cluster: RealCluster;
 
 afterEach(() => cluster.remove());
 
-async function conclave(...args: readonly string[]): Promise<CommandResult> {
-  const command = new Command(args, cluster.folder);
-  return { ...(await command.ended), stdout: command.stdout, stderr: command.stderr };
-}
+const conclave = (...args: readonly string[]): Promise<CommandResult> => Command.run(args, cluster.folder);
 
 const readPage = (name: string): string => readFileSync(join(cluster.folder, name), 'utf8');
 
@@ -30,7 +27,7 @@ describe('conclave replay', () => {
     await cluster.kill(old);
     await cluster.leader();
 
-    const result = await conclave('replay');
+    const result = await Command.runProgram(['replay'], cluster.folder);
     expect(result).toMatchObject({
       code: 0,
       stderr: expect.stringContaining(`No recording of ${old}: it is down.`),

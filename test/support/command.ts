@@ -14,6 +14,8 @@ const IN_PROCESS_COMMANDS: ReadonlySet<string> = new Set([
   'audit',
   'backup',
   'doctor',
+  'export',
+  'import',
   'init',
   'invitations',
   'keys',
@@ -21,6 +23,9 @@ const IN_PROCESS_COMMANDS: ReadonlySet<string> = new Set([
   'members',
   'messages',
   'people',
+  'recover',
+  'replay',
+  'restore',
   'rooms',
   'schema',
   'secret',
@@ -88,6 +93,16 @@ export class Command {
     const canRunInProcess =
       IN_PROCESS_COMMANDS.has(args[0] ?? '') && input === '' && Object.keys(variables).length === 0;
     if (canRunInProcess && !isRunningInProcess) return runInProcess(args, folder);
+    return Command.runProgram(args, folder, input, variables);
+  }
+
+  /** Runs a command to completion in a process of its own, which also tests the built program. */
+  static async runProgram(
+    args: readonly string[],
+    folder: string,
+    input = '',
+    variables: Readonly<Record<string, string>> = {},
+  ): Promise<CommandResult> {
     const command = new Command(args, folder, BIN, variables);
     command.#child.stdin?.end(input);
     try {
