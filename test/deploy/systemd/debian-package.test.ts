@@ -40,7 +40,7 @@ async function build(shared: string): Promise<void> {
   // In the script, `$0` is the shared folder. The later version is the current one with ".1" appended.
   const script = `dpkg-deb --raw-extract "$0/current.deb" next
     sed -i 's/^Version: .*/&.1/' next/DEBIAN/control
-    dpkg-deb -Znone --build next "$0/next.deb"`;
+    dpkg-deb -Zzstd -z1 --build next "$0/next.deb"`;
   await new Child('sh', ['-ec', script, shared], process.env, folder).succeed();
 
   cpSync(new URL('../../../deploy/debian/repository.sh', import.meta.url), join(shared, 'repository.sh'));
@@ -77,9 +77,20 @@ const statusCommand = ({ address }: Machine): string =>
 const statusOf = async (machine: Machine): Promise<NodeStatus> =>
   JSON.parse(await machine.run(statusCommand(machine))) as NodeStatus;
 
-const untilFaultTolerant = (machine = m1): Promise<boolean> =>
-  until('the cluster can lose a node', async () =>
-    (await machine.attempt('conclave status')).output.includes('can lose 1 more'),
+/** Counts the nodes whose /readyz succeeds. That starts no Node.js, so it is cheap enough for polling. */
+async function readyCount(): Promise<number> {
+  const { output } = await m1.attempt(`
+    for address in ${[m1, m2, m3, spare].map(({ address }) => address).join(' ')}; do
+      { printf 'GET /readyz HTTP/1.0\\r\\n\\r\\n' >&3; read -r -t 5 line <&3 && echo "$line"; } 3<> /dev/tcp/$address/8001 || true
+    done`);
+  return output.match(/^HTTP\S+ 200 /gm)?.length ?? 0;
+}
+
+const untilFaultTolerant = (): Promise<boolean> =>
+  until(
+    'the cluster can lose a node',
+    async () =>
+      (await readyCount()) >= 3 && (await m1.attempt('conclave status')).output.includes('can lose 1 more'),
   );
 
 const nodeMachines = (): readonly (readonly [Machine, string])[] => [
