@@ -51,9 +51,8 @@ export async function openState(
     if (await loadSnapshot(folder, machine, applier)) recordHash();
     const snapshotIndex = applier.appliedIndex;
     const snapshot = piecesOf(machine);
-    for (const entry of folder.recovered.entries) {
-      if (entry.index <= snapshotIndex) continue;
-      applier.apply(isOnlyOnDisk(entry) ? await readAgain(folder, entry) : entry, IGNORE_EVENTS);
+    for (const entry of await entriesAfter(folder, snapshotIndex)) {
+      applier.apply(entry, IGNORE_EVENTS);
       recordHash();
     }
     return { machine, lastIndex: applier.appliedIndex, hashes, folder, snapshotIndex, snapshot };
@@ -73,14 +72,20 @@ export async function openCopy(path: string, nodeId: string, nodes: readonly str
   }
 }
 
-/** Reads an entry's payload from disk. Opening a folder keeps only the newest payloads in memory. */
-const readAgain = ({ store }: RaftFolder, entry: Entry): Promise<Entry> =>
-  new Promise((resolve, reject) => {
-    store.readEntries?.([entry], (read) => {
-      if (read?.[0] === undefined) reject(new Error(`entry ${entry.index} cannot be read again`));
-      else resolve(read[0]);
-    });
+/**
+ * Returns the log's entries after this index. Opening a folder keeps only the newest payloads in memory. The
+ * others are read in one call, because each call reads a whole block.
+ */
+async function entriesAfter({ recovered, store }: RaftFolder, after: number): Promise<readonly Entry[]> {
+  const entries = recovered.entries.filter(({ index }) => index > after);
+  const read = await new Promise<readonly Entry[] | null>((resolve) => {
+    store.readEntries?.(entries.filter(isOnlyOnDisk), resolve);
   });
+  if (read === null) throw new Error(`the entries after ${after} cannot be read again`);
+
+  const readByIndex = new Map(read.map((entry) => [entry.index, entry]));
+  return entries.map((entry) => readByIndex.get(entry.index) ?? entry);
+}
 
 const IGNORE_EVENTS = {
   command: () => undefined,
