@@ -21,6 +21,7 @@ import { until, within } from '../support/until.ts';
 import { accessibilityViolations } from './accessibility.ts';
 import { fillRoom } from './fill-room.ts';
 import { findChromium, startChromium } from './browsers/installed-browsers.ts';
+import { limitFrames } from './cluster/few-frames.ts';
 import { Person } from './person.ts';
 import { scrollToText } from './scroll-to-text.ts';
 import { titleWithoutPlace } from './page-title.ts';
@@ -449,6 +450,7 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
     async () => {
       const mia = await signUp('mia');
       const clusterViewer = await Person.open(cluster, 'n2', 'nobody', browser);
+      await limitFrames(clusterViewer.page);
       await clusterViewer.page.goto(new URL('/cluster', clusterViewer.page.url()).href);
 
       // Make n2 and n3 unreachable for Mia's page.
@@ -527,6 +529,7 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
       await page.getByRole('button', { name: 'All people' }).click();
       await check('all people');
 
+      await limitFrames(page);
       await page.goto(`${new URL(page.url()).origin}/cluster`);
       await page.getByRole('heading').first().waitFor();
       await check('the cluster');

@@ -5,8 +5,6 @@
  * Protocol: `2` lists accounts.
  */
 
-import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { formatAddress } from '../../../src/config/address.ts';
@@ -14,8 +12,10 @@ import { Command } from '../../support/command.ts';
 import { IS_DEEP } from '../../support/test-depth.ts';
 import { RealCluster } from '../../support/real-cluster.ts';
 import { until } from '../../support/until.ts';
+import { runAxe } from '../accessibility.ts';
 import { findChromium, startChromium } from '../browsers/installed-browsers.ts';
 import { Person } from '../person.ts';
+import { limitFrames } from './few-frames.ts';
 
 const chromium = findChromium();
 const TIMEOUT_MS = 120_000;
@@ -33,6 +33,7 @@ async function open(url: string): Promise<Page> {
   const opened = await context.newPage();
   opened.setDefaultTimeout(TIMEOUT_MS);
   opened.on('pageerror', (error) => pageErrors.push(String(error.stack)));
+  await limitFrames(opened);
   await opened.goto(url);
   return opened;
 }
@@ -247,10 +248,7 @@ describe.skipIf(chromium === null)('cluster page in Chromium', () => {
     async (colorScheme) => {
       await page.emulateMedia({ colorScheme });
       await page.getByText('Show as a table').click();
-      await page.evaluate(readFileSync(createRequire(import.meta.url).resolve('axe-core'), 'utf8'));
-      const { violations } = (await page.evaluate('axe.run()')) as {
-        violations: { id: string; impact: string; nodes: { html: string; failureSummary: string }[] }[];
-      };
+      const violations = await runAxe(page);
       const serious = violations.filter(({ impact }) => impact === 'serious' || impact === 'critical');
       expect(serious.map(({ id, nodes }) => [id, nodes[0]?.html, nodes[0]?.failureSummary])).toEqual([]);
     },
