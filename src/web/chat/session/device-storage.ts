@@ -64,14 +64,13 @@ export class DeviceStorage {
     // `places` is the stored name of `conversationById`.
     const { account = null, state = '', places: conversationById = {} } = stored;
     const saved = parseSavedState(state) ?? null;
-    const holder = this.#json<Partial<NonNullable<Device['holder']>>>(HOLDER_KEY + name);
     return {
       name,
       account,
       saved,
       outgoing: saved === null ? [] : outgoingOf(saved, conversationById),
       conversationById,
-      holder: holder.tab === undefined ? null : { tab: holder.tab, leftAtMs: holder.leftAtMs ?? null },
+      holder: this.#holderOf(name),
     };
   }
 
@@ -107,7 +106,7 @@ export class DeviceStorage {
   }
 
   holds(name: string): boolean {
-    return this.read(name).holder?.tab === this.tab;
+    return this.#holderOf(name)?.tab === this.tab;
   }
 
   /** Releases the device when the tab closes or reloads. */
@@ -118,6 +117,11 @@ export class DeviceStorage {
   remove(name: string): void {
     this.#storage.removeItem(DEVICE_KEY + name);
     this.#storage.removeItem(HOLDER_KEY + name);
+  }
+
+  #holderOf(name: string): Device['holder'] {
+    const { tab, leftAtMs = null } = this.#json<NonNullable<Device['holder']>>(HOLDER_KEY + name);
+    return tab === undefined ? null : { tab, leftAtMs };
   }
 
   #hold(name: string, leftAtMs: number | null): void {
