@@ -22,6 +22,23 @@ const PREFERENCES = {
   'toolkit.telemetry.reportingpolicy.firstRun': false,
 };
 
+/** Turns off what Firefox does besides showing the page, which takes more processor time than the page. */
+const SIDE_WORK = {
+  'app.normandy.enabled': false,
+  'browser.aboutwelcome.enabled': false,
+  'browser.ml.enable': false,
+  'browser.newtab.preload': false,
+  'browser.newtabpage.enabled': false,
+  'browser.preonboarding.enabled': false,
+  'browser.startup.page': 0,
+  'browser.translations.enable': false,
+  'dom.ipc.processPrelaunch.enabled': false,
+  'layout.frame_rate': 20,
+  'layout.spellcheckDefault': 0,
+  'places.history.enabled': false,
+  'ui.caretBlinkTime': 0,
+};
+
 interface BidiResponse {
   readonly id?: number;
   readonly type: string;
@@ -34,7 +51,7 @@ export async function startFirefox(file: string): Promise<BrowserDriver> {
   const profile = mkdtempSync(join(tmpdir(), 'conclave-firefox-'));
   writeFileSync(
     join(profile, 'user.js'),
-    Object.entries(PREFERENCES)
+    Object.entries({ ...PREFERENCES, ...SIDE_WORK })
       .map(([name, value]) => `user_pref(${JSON.stringify(name)}, ${JSON.stringify(value)});\n`)
       .join(''),
   );

@@ -7,6 +7,15 @@ import { KEYS, keyActions } from './keys.ts';
 /** The JSON key of an element reference (W3C WebDriver, "Elements"). */
 const ELEMENT = 'element-6066-11e4-a52e-4f735466cecf';
 
+const ENVIRONMENT = {
+  GDK_BACKEND: 'x11',
+  LIBGL_ALWAYS_SOFTWARE: '1',
+  // Painting through an emulated graphics card takes much more processor time.
+  WEBKIT_SKIA_ENABLE_CPU_RENDERING: '1',
+  // A page of a test ends before the optimizing compilers have paid off.
+  JSC_useDFGJIT: '0',
+};
+
 /** The paths of the programs that are needed to run WebKitGTK's MiniBrowser. */
 export interface WebKit {
   readonly driver: string;
@@ -39,7 +48,7 @@ export class WebKitBrowser {
 
     const service = spawn(driver, [`--port=${port}`], {
       stdio: 'ignore',
-      env: { ...process.env, DISPLAY: `:${number}`, GDK_BACKEND: 'x11', LIBGL_ALWAYS_SOFTWARE: '1' },
+      env: { ...process.env, DISPLAY: `:${number}`, ...ENVIRONMENT },
     });
     const address = `http://127.0.0.1:${port}`;
 
