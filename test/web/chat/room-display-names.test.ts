@@ -5,7 +5,7 @@ import { markup } from '../../../src/chat/text/markup.ts';
 import { readPerson } from '../../../src/client/people.ts';
 import { readRoom } from '../../../src/client/rooms.ts';
 import { conversationsMatching, roomsMatching } from '../../../src/web/chat/navigation/directory.tsx';
-import { searchArguments } from '../../../src/web/chat/navigation/search-dialog.tsx';
+import { searchArguments } from '../../../src/web/chat/navigation/search.ts';
 import { emptyState, withCommandApplied, type ChatState } from '../../../src/web/chat/model/chat-state.ts';
 import { newConversation, refusalSentence } from '../../../src/web/chat/model/conversation.ts';
 import { conversationName, roomTitle, shownName } from '../../../src/web/chat/model/names.ts';

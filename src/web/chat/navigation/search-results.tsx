@@ -19,7 +19,7 @@ import { useDebouncedEffect } from '../ui/async-effect.ts';
 import { IconButton } from '../ui/elements.tsx';
 import { PagedList } from '../ui/paged-list.tsx';
 import { conversationsMatching, DEBOUNCE_MS, PersonEntry } from './directory.tsx';
-import { search, type SearchOutcome } from './search-dialog.tsx';
+import { search, type SearchOutcome } from './search.ts';
 
 /** The shortest query for which people are searched. One letter would match too many. */
 const MIN_QUERY_LENGTH = 2;

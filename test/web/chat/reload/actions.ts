@@ -3,7 +3,7 @@
 import { COMMANDS, type CommandBody } from '../../../../src/chat/commands/index.ts';
 import { hasText } from '../../../../src/chat/text/whole-message.ts';
 import { listedConversations, loadedLine } from '../../../../src/web/chat/model/conversation.ts';
-import { search } from '../../../../src/web/chat/navigation/search-dialog.tsx';
+import { search } from '../../../../src/web/chat/navigation/search.ts';
 import { threadRootOf } from '../../../../src/web/chat/session/related-lines.ts';
 import type { Dice } from '../../../chat/privacy/dice.ts';
 import { COMMON_WORD, NAMES, ROOMS, type CommandDraw } from './commands.ts';

@@ -13,7 +13,7 @@ import {
   searchArguments,
   parseSearch,
   searchProblem,
-} from '../../../../src/web/chat/navigation/search-dialog.tsx';
+} from '../../../../src/web/chat/navigation/search.ts';
 
 /** A state whose only conversation is #Lobby. */
 const state = withConversation(emptyState, '#Lobby', (conversation) => conversation);
