@@ -1,4 +1,4 @@
-# Calls the same scripts as .ci/run, with one job for each version of Node, and four for the deep run.
+# Calls the same scripts as .ci/run, with one job each for Node 20 and 26, and four for Node 24.
 # This workflow passes actionlint, but has not run on GitHub.
 name: CI
 
@@ -26,11 +26,11 @@ jobs:
       matrix:
         include:
           - { node: 20, tests: fast }
-          - { node: 24, tests: deep, shard: 1/4 }
-          - { node: 24, tests: deep, shard: 2/4 }
-          - { node: 24, tests: deep, shard: 3/4 }
-          - { node: 24, tests: deep, shard: 4/4 }
-          - { node: 26, tests: subset }
+          - { node: 24, tests: deep-packaged, shard: 1/4 }
+          - { node: 24, tests: deep-packaged, shard: 2/4 }
+          - { node: 24, tests: deep-packaged, shard: 3/4 }
+          - { node: 24, tests: deep-packaged, shard: 4/4 }
+          - { node: 26, tests: deep-newest }
     # The tests use Debian's packages. Those of the Debian package and of the container image also need
     # root, namespaces and control groups. Without them they are skipped, and the last step lists them.
     container:

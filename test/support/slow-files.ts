@@ -1,6 +1,6 @@
 /**
  * The test files that a plain `npm test` leaves out. The deep run includes them, and so does any run with
- * arguments, such as the subset that CI runs on newer versions of Node.
+ * arguments.
  */
 export const SLOW_FILES: readonly string[] = [
   // These repeat, with real processes, what the tests of chat, cli, client and transport check in one
