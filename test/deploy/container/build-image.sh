@@ -56,14 +56,9 @@ for file in "$(npm config get cafile)" "${NODE_EXTRA_CA_CERTS-}"; do
 done > "$folder/registry/authorities.pem"
 if [ -s "$folder/registry/authorities.pem" ]; then echo cafile=/root/authorities.pem >> "$folder/registry/.npmrc"; fi
 
-# Packages that this machine has downloaded come from its cache. `O` keeps the build's changes out of that.
-cache=$(npm config get cache)/_cacache
-volumes=(--volume "$folder/registry:/root")
-if [ -d "$cache" ]; then volumes+=(--volume "$cache:/root/.npm/_cacache:O"); fi
-
 # Run the given command. The added options follow `build`, which is $1, and precede its other arguments.
 podman "$1" --isolation chroot --network host --layers=false --pull=never --build-arg BASE_IMAGE=localhost/base \
-  "${volumes[@]}" "${@:2}"
+  --volume "$folder/registry:/root" "${@:2}"
 
 # The arguments must have tagged the image `conclave`.
 podman image inspect conclave > "$folder/image.json"

@@ -19,7 +19,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -62,29 +62,12 @@ async function typeAll(commands: readonly string[]): Promise<void> {
   }
 }
 
-/**
- * Adds each package's URL to a lock file. Without it, `npm ci` downloads and parses the list of all versions
- * of every package, even if its cache has the package. npm replaces this host with the configured registry.
- */
-function addPackageUrls(lockFile: string): void {
-  const lock = JSON.parse(readFileSync(lockFile, 'utf8')) as {
-    packages: Record<string, { name?: string; version: string; integrity?: string; resolved?: string }>;
-  };
-  for (const [path, entry] of Object.entries(lock.packages)) {
-    const name = entry.name ?? path.replace(/^.*node_modules\//, '');
-    if (entry.integrity !== undefined)
-      entry.resolved ??= `https://registry.npmjs.org/${name}/-/${basename(name)}-${entry.version}.tgz`;
-  }
-  writeFileSync(lockFile, JSON.stringify(lock));
-}
-
 /** Makes a fresh copy of the clone, adds private files, and builds the image with the guide's command. */
 async function build(clone: string, built: string): Promise<void> {
   for (const name of readdirSync(repository))
     if (!/^(\.git|node_modules|dist|test|data|coverage|.*\.deb)$/.test(name))
       cpSync(join(repository, name), join(clone, name), { recursive: true });
   for (const name of PRIVATE_FILES) writeFileSync(join(clone, name), 'private');
-  addPackageUrls(join(clone, 'package-lock.json'));
 
   const [, ...args] = commandsOf('Building the image', 'podman').join('').split(' ');
   const script = fileURLToPath(new URL('build-image.sh', import.meta.url));
