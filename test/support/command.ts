@@ -34,6 +34,7 @@ const IN_PROCESS_COMMANDS: ReadonlySet<string> = new Set([
   'sso',
   'status',
   'transfer',
+  'upgrade',
   'users',
   'webhooks',
 ]);
