@@ -34,8 +34,11 @@ const isolatedFiles = readdirSync(join(import.meta.dirname, 'test'), { recursive
   .map((name) => `test/${name.replaceAll('\\', '/')}`)
   .filter((path) => NEEDS_OWN_PROCESS.test(readFileSync(join(import.meta.dirname, path), 'utf8')));
 
-/** These import JSX or load a module a second time, which only Vite's module runner can do. */
-const WEB_FILES = 'test/web/**/*.test.ts';
+/**
+ * These import JSX or load a module a second time, which only Vite's module runner can do. The two
+ * simulations of the page do neither.
+ */
+const WEB_FILES = 'test/web/**/!(reload|log-entries).test.ts';
 
 /**
  * Vite's module runner turns every use of an import into a property access, which slows simulations and
@@ -50,7 +53,7 @@ const RUN_BY_NODE = {
 /**
  * Files that run long or wait for processes start first, so that no worker is left alone with one at the end.
  */
-const LONG = /\/test\/(end-to-end|package|simulation|mutants|cli|releases|raft\/(runtime|library))\//;
+const LONG = /\/test\/(web|end-to-end|package|simulation|mutants|cli|releases|raft\/(runtime|library))\//;
 /** These run many tests in a row with a browser and a cluster. */
 const LONGEST = /\/test\/web\/(chat-page|every-browser|cluster\/cluster-page)\./;
 
