@@ -49,6 +49,8 @@ test.runIf(IS_DEEP)(
     expect(await Command.run(setup, cluster.folder)).toMatchObject({ code: 0, stderr: '' });
     const report = await until('only n3 fails to reach the provider', async () => {
       const { stdout } = await Command.run(['doctor'], cluster.folder);
+      // A node that has not applied the sign-on key yet fails without contacting the provider.
+      if (stdout.includes('this node is still starting')) return undefined;
       const failing = stdout.match(/\bn\d(?=: single sign-on with)/g);
       return failing?.join() === 'n3' && provider.tokenRequests.length >= 2 ? stdout : undefined;
     });
