@@ -68,8 +68,8 @@ const HISTORY_FILE_PROJECT = {
     exclude: [
       // These choose their own storage, or build their chats in a child process, where no mock applies.
       'test/chat/fairness/**',
-      'test/chat/caches/real-heap.test.ts',
-      'test/chat/caches/cache-bounds.test.ts',
+      'test/chat/caches/real-heap.ci.test.ts',
+      'test/chat/caches/cache-bounds.ci.test.ts',
       // This has no chat, and needs a process of its own.
       'test/chat/state/records.test.ts',
     ],

@@ -1,5 +1,5 @@
 /*
- * `bounds.test.ts` floods one slow route with requests whose client leaves. These properties cover what such
+ * `bounds.ci.test.ts` floods one slow route with requests whose client leaves. These properties cover what such
  * requests do to the rest of the server. `QUEUES_SEED` selects other runs.
  */
 

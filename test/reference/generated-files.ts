@@ -1,6 +1,6 @@
 /*
  * The committed files that are generated from declarations in the source. `npm run reference` writes them,
- * and `pages.test.ts` fails while one is stale. A new one needs only an entry in `GENERATED_FILES`.
+ * and `pages.ci.test.ts` fails while one is stale. A new one needs only an entry in `GENERATED_FILES`.
  */
 
 import { fileURLToPath } from 'node:url';

@@ -28,14 +28,14 @@ export const SLOW_FILES: readonly string[] = [
     'webhooks-and-push',
   ].map((name) => `test/end-to-end/${name}.test.ts`),
   // These build packages, or run whole programs against the libraries.
-  'test/package/bot-examples.test.ts',
-  'test/package/examples.test.ts',
-  'test/package/npm-package.test.ts',
-  'test/releases/older-programs.test.ts',
-  // These run more simulated clusters. random-runs.test.ts, regressions.test.ts and replay.test.ts stay.
-  'test/simulation/scenarios.test.ts',
-  'test/cli/replay/faulty-nodes.test.ts',
-  // Each starts another browser and cluster. chat-page.test.ts stays, and covers a failover in the browser.
+  'test/package/bot-examples.ci.test.ts',
+  'test/package/examples.ci.test.ts',
+  'test/package/npm-package.ci.test.ts',
+  'test/releases/older-programs.ci.test.ts',
+  // These run more simulated clusters. random-runs.test.ts, regressions.ci.test.ts and replay.test.ts stay.
+  'test/simulation/scenarios.ci.test.ts',
+  'test/cli/replay/faulty-nodes.ci.test.ts',
+  // Each starts another browser and cluster. chat-page.ci.test.ts stays, and covers a failover in the browser.
   ...[
     'cluster/cluster-page',
     'files',
@@ -45,5 +45,5 @@ export const SLOW_FILES: readonly string[] = [
     'webhooks-and-push',
   ].map((name) => `test/web/${name}.test.ts`),
   // This repeats the chat's commands in chats that take long to build.
-  'test/chat/caches/real-heap.test.ts',
+  'test/chat/caches/real-heap.ci.test.ts',
 ];

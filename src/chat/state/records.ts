@@ -23,7 +23,7 @@
  * 4. If it needs a conversation or a message, delete it where that ends (`changes/`), and check it in
  *    `RECORD_CHECKS` (`snapshot/snapshot-restore.ts`).
  * 5. If it is about a user, add it to their export (`transport/http/admin/person-export.ts`).
- * 6. `test/chat/all-commands.test.ts` checks its hash, its snapshot and its deletion, once the random
+ * 6. `test/chat/all-commands.ci.test.ts` checks its hash, its snapshot and its deletion, once the random
  *    commands store it. List a record of no account in `GLOBAL_RECORD_KINDS` there.
  *
  * Released codes, the order of fields, and the words of a `word` never change.

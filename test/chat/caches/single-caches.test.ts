@@ -1,5 +1,5 @@
 /*
- * The bounds of the caches that the generated chats of cache-bounds.test.ts do not reach. Each cache has a
+ * The bounds of the caches that the generated chats of cache-bounds.ci.test.ts do not reach. Each cache has a
  * meter, which reports its `bytes` and holds its `limitBytes`.
  *
  * `TypingUsers` is a chat whose users type protocol lines: `3|to|text` sends a message. The command `found`

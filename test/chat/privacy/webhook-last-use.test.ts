@@ -1,4 +1,4 @@
-/* The twins of `privacy.test.ts` share the times of hidden lines, so they cannot show this leak. */
+/* The twins of `privacy.ci.test.ts` share the times of hidden lines, so they cannot show this leak. */
 
 import { describe, expect, it } from 'vitest';
 import { conversationIndex } from '../../../src/chat/ids.ts';

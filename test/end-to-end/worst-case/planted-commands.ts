@@ -1,5 +1,5 @@
 /*
- * Lines with which longest-turn.test.ts controls its node. The chat itself refuses them as invalid.
+ * Lines with which longest-turn.deep.test.ts controls its node. The chat itself refuses them as invalid.
  *
  * - `planted|speed|N` makes the clock run N times as fast.
  * - `planted|PAUSE|N` does N units of work in small pieces, with that kind of pause between them.

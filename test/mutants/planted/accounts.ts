@@ -1,7 +1,7 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
 const OPERATOR_COMMANDS_TEST = 'test/chat/people/operator-commands.test.ts';
-const ACCOUNT_DELETION_TEST = 'test/chat/people/account-deletion.test.ts';
+const ACCOUNT_DELETION_TEST = 'test/chat/people/account-deletion.ci.test.ts';
 const ABUSE_LIMITS_TEST = 'test/transport/pipe/abuse-limits.test.ts';
 const PURGE_TEST = 'test/node/history/purge-messages.test.ts';
 
@@ -99,7 +99,7 @@ export const accountBugs: readonly Mutant[] = [
     file: 'src/chat/snapshot/restored-conversations.ts',
     find: '    countAsUnread(this.#state, id);\n',
     replace: '',
-    heldBy: 'test/chat/conversations/properties.test.ts',
+    heldBy: 'test/chat/conversations/properties.ci.test.ts',
   },
   {
     name: 'deleted-mail-left-behind',

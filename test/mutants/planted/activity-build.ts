@@ -2,7 +2,7 @@ import { plantedByUs, type Mutant } from '../mutant.ts';
 
 const BUILDER = {
   file: 'src/node/history/activity-builder.ts',
-  heldBy: 'test/node/history/activity-builder.test.ts',
+  heldBy: 'test/node/history/activity-builder.ci.test.ts',
 };
 const RESTART_TESTS = 'test/cli/setup/restart.test.ts';
 const PAGE_TESTS = 'test/web/chat/session/index-queries.test.ts';

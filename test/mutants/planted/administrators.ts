@@ -86,7 +86,7 @@ export const administratorBugs: readonly Mutant[] = [
     file: 'src/chat/views/administration.ts',
     find: '${display}`;',
     replace: '${display}|${room.topic}`;',
-    heldBy: 'test/chat/privacy/privacy.test.ts',
+    heldBy: 'test/chat/privacy/privacy.ci.test.ts',
   },
   {
     name: 'owner-outside-the-room',

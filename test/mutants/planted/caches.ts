@@ -16,7 +16,7 @@ export const cacheBugs: readonly Mutant[] = [
       const key = [this.#rooms.get(row), mentioned].join();
       lists.set(key, [...(lists.get(key) ?? []), row]);
 `,
-    heldBy: 'test/chat/caches/real-heap.test.ts',
+    heldBy: 'test/chat/caches/real-heap.ci.test.ts',
   },
   {
     name: 'cache-of-mentions-metered',
@@ -28,7 +28,7 @@ export const cacheBugs: readonly Mutant[] = [
     replace: `${KNOWN_NAME}
       ((this as any).pairs ??= new PairIndex(this.memory)).add(this.#rooms.get(row), Number(mentioned) || 0);
 `,
-    heldBy: 'test/chat/caches/cache-bounds.test.ts',
+    heldBy: 'test/chat/caches/cache-bounds.ci.test.ts',
   },
   {
     name: 'cache-never-evicts',
@@ -37,6 +37,6 @@ export const cacheBugs: readonly Mutant[] = [
     file: 'src/base/caches.ts',
     find: 'while (this.#meter.bytes > this.#meter.limitBytes) {',
     replace: 'while (this.#meter.bytes < 0) {',
-    heldBy: 'test/chat/caches/cache-bounds.test.ts',
+    heldBy: 'test/chat/caches/cache-bounds.ci.test.ts',
   },
 ];

@@ -1,7 +1,7 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
 const SLOTS = 'test/transport/socket-slots.test.ts';
-const CONNECTIONS = 'test/queues/connections.test.ts';
+const CONNECTIONS = 'test/queues/connections.ci.test.ts';
 const ORDER = 'test/queues/reply-order.test.ts';
 const ABANDONED = 'test/queues/abandoned-requests.test.ts';
 const PEERS = 'test/queues/peer-connections.test.ts';
@@ -16,7 +16,7 @@ export const connectionBugs: readonly Mutant[] = [
     file: 'src/transport/http/unfinished-messages.ts',
     find: "    tcp.once('close', () => this.#queue.delete(socket));\n",
     replace: '',
-    heldBy: 'test/queues/bounds.test.ts',
+    heldBy: 'test/queues/bounds.ci.test.ts',
   },
   {
     name: 'socket-of-irc-client-lingers-uncounted',

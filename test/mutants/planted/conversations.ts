@@ -2,7 +2,7 @@ import { plantedByUs, type Mutant } from '../mutant.ts';
 
 const VISIBILITY_TEST = 'test/chat/views/who-sees.test.ts';
 const HISTORY_AND_DEVICES_TEST = 'test/chat/conversations/history-and-devices.test.ts';
-const PROPERTY_TEST = 'test/chat/conversations/properties.test.ts';
+const PROPERTY_TEST = 'test/chat/conversations/properties.ci.test.ts';
 
 /** Planted bugs in rooms, message history and the feeds that send lines to devices. */
 export const conversationBugs: readonly Mutant[] = [

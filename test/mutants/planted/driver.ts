@@ -2,7 +2,7 @@
 
 import { plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
-const heldBy = 'test/simulation/driver.test.ts';
+const heldBy = 'test/simulation/driver.ci.test.ts';
 
 export const driverBugs: readonly Mutant[] = [
   {

@@ -1,6 +1,6 @@
 import { plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
-const heldBy = 'test/chat/fairness/fairness.test.ts';
+const heldBy = 'test/chat/fairness/fairness.ci.test.ts';
 
 /** Planted loops by which one account stalls a node. None has a test of its own. */
 export const fairnessBugs: readonly Mutant[] = [

@@ -1,7 +1,7 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
 const HISTORY_FILE_SOURCE = 'src/disk/history-file.ts';
-const COLD_MESSAGES_TEST = 'test/chat/state/messages/cold-messages.test.ts';
+const COLD_MESSAGES_TEST = 'test/chat/state/messages/cold-messages.ci.test.ts';
 
 /** Planted bugs in the history file, which stores older messages on disk. */
 export const historyBugs: readonly Mutant[] = [
@@ -72,7 +72,7 @@ export const historyBugs: readonly Mutant[] = [
     file: 'src/chat/state/messages/cold-messages.ts',
     find: 'origin !== undefined && mayRead(id, origin)',
     replace: 'origin !== undefined',
-    heldBy: 'test/chat/views/hidden-text.test.ts',
+    heldBy: 'test/chat/views/hidden-text.ci.test.ts',
   },
   {
     name: 'history-reuses-lent-memory',

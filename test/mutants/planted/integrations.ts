@@ -19,7 +19,7 @@ export const integrationBugs: readonly Mutant[] = [
     file: 'src/chat/commands/import-batch.ts',
     find: 'if (lastMs !== after || lines.length === 0) return',
     replace: 'if (lines.length === 0) return',
-    heldBy: 'test/import-export/newer-export.test.ts',
+    heldBy: 'test/import-export/newer-export.ci.test.ts',
   },
   {
     name: 'revocation-keeps-the-owner',

@@ -1,6 +1,6 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
-const RECONNECTS_TEST = 'test/transport/irc/reconnects.test.ts';
+const RECONNECTS_TEST = 'test/transport/irc/reconnects.ci.test.ts';
 const GUEST_QUIT_TEST = 'test/transport/irc/guest-quit.test.ts';
 
 /** Planted bugs that make the IRC server lose or repeat messages, or mishandle a guest's QUIT. */

@@ -10,7 +10,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
     file: 'src/raft/storage/log-writer.ts',
     find: '  if (unsealed !== null) {',
     replace: '  if (unsealed !== null && end.batch < 0) {',
-    heldBy: 'test/raft/storage/log-damage.test.ts',
+    heldBy: 'test/raft/storage/log-damage.ci.test.ts',
   },
   {
     name: 'no-sync',
@@ -169,7 +169,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
     file: 'src/raft/driver/disk-backed-sends.ts',
     find: 'entries.some(isOnlyOnDisk);',
     replace: 'entries.some(isOnlyOnDisk) && entries.length < 0;',
-    heldBy: 'test/raft/driver/stored-commands.test.ts',
+    heldBy: 'test/raft/driver/stored-commands.ci.test.ts',
   },
   {
     name: 'freed-while-others-are-read',
@@ -180,7 +180,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
     find: '      queue[0] = { ...message, entries: message.entries.map((entry) => byIndex.get(entry.index) ?? entry) };\n',
     replace:
       '      queue.shift();\n      this.#send(to, { ...message, entries: message.entries.map((entry) => byIndex.get(entry.index) ?? entry) });\n',
-    heldBy: 'test/raft/driver/stored-commands.test.ts',
+    heldBy: 'test/raft/driver/stored-commands.ci.test.ts',
   },
   {
     name: 'log-measured-in-memory',
@@ -191,7 +191,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
     find: 'const bytes = log.bytesBetween(logIndex(middle), index) + (index - middle) * ENTRY_OVERHEAD_BYTES;',
     replace:
       'let bytes = 0;\n    for (let at = middle + 1; at <= index; at += 1) bytes += log.entryAt(logIndex(at)).bytes.byteLength;',
-    heldBy: 'test/raft/driver/disk-usage.test.ts',
+    heldBy: 'test/raft/driver/disk-usage.ci.test.ts',
   },
   {
     name: 'drop-forgotten-while-a-segment-begins',
@@ -211,7 +211,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
     file: 'src/raft/storage/open-folder.ts',
     find: '  if (doubt === null) removeAtStart(disk, [...log.covered, ...obsoleteSnapshots(disk.list(), newest)]);\n',
     replace: '',
-    heldBy: 'test/releases/full-disk.test.ts',
+    heldBy: 'test/releases/full-disk.ci.test.ts',
   },
   {
     name: 'no-room-made-for-the-lock',
@@ -241,7 +241,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
     file: 'src/raft/driver/core-runner.ts',
     find: '    this.#diskBackedSends.forget(peer);\n',
     replace: '',
-    heldBy: 'test/raft/driver/stored-commands.test.ts',
+    heldBy: 'test/raft/driver/stored-commands.ci.test.ts',
   },
   {
     name: 'released-before-durable',

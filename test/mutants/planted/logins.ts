@@ -3,7 +3,7 @@ import { plantedByUs, type Mutant } from '../mutant.ts';
 const APP_PASSWORDS_TEST = 'test/chat/people/app-passwords.test.ts';
 const SSO_LOGIN_TEST = 'test/chat/people/sso-login.test.ts';
 const EMAIL_TEST = 'test/chat/people/email.test.ts';
-const SSO_TRANSPORT_TEST = 'test/transport/sso/single-sign-on.test.ts';
+const SSO_TRANSPORT_TEST = 'test/transport/sso/single-sign-on.ci.test.ts';
 
 /** Planted bugs that allow unauthorized logins through app passwords, single sign-on or emailed links. */
 export const loginBugs: readonly Mutant[] = [

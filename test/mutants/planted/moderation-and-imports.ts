@@ -4,7 +4,7 @@ const WRITE_PERMISSIONS_TEST = 'test/chat/conversations/write-permissions.test.t
 const UNREAD_MARKS_TEST = 'test/chat/conversations/unread-marks-and-stars.test.ts';
 const PURGE_TEST = 'test/node/history/purge-messages.test.ts';
 const GROUP_CONVERSATIONS_TEST = 'test/chat/conversations/group-conversations.test.ts';
-const IMPORT_PRESERVES_MESSAGES_TEST = 'test/chat/import-preserves-messages.test.ts';
+const IMPORT_PRESERVES_MESSAGES_TEST = 'test/chat/import-preserves-messages.ci.test.ts';
 
 /**
  * Planted bugs in write permissions, unread marks, group conversations, imports and the deletion of messages.

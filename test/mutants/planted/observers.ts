@@ -10,7 +10,7 @@ const leak = (
   bug: Pick<Mutant, 'name' | 'breaks' | 'file' | 'find' | 'replace'> & Partial<Mutant>,
 ): Mutant => ({
   origin: plantedByUs,
-  heldBy: 'test/chat/privacy/omissions/omissions.test.ts',
+  heldBy: 'test/chat/privacy/omissions/omissions.ci.test.ts',
   ...bug,
 });
 
@@ -363,7 +363,7 @@ export const observerBugs: readonly Mutant[] = [
   // ---- reactions ----
   leak({
     name: 'leak-reactions-to-message-hidden-by-edit',
-    heldBy: 'test/chat/privacy/privacy.test.ts',
+    heldBy: 'test/chat/privacy/privacy.ci.test.ts',
     breaks: 'A user gets the reactions to a message that its author has edited while blocked.',
     file: `${VIEWS}/message-reader.ts`,
     find: '    if (!this.seesText(id)) return null;\n    const reactions',

@@ -7,7 +7,7 @@ const HTTP = 'src/transport/http';
 
 const VIEW_TEST = 'test/chat/views/hook-rooms.test.ts';
 const ROUTE_TEST = 'test/transport/http/webhook-old-ids.test.ts';
-const PRIVACY_TEST = 'test/chat/privacy/omissions/omissions.test.ts';
+const PRIVACY_TEST = 'test/chat/privacy/omissions/omissions.ci.test.ts';
 
 const bugs: readonly Omit<Mutant, 'origin'>[] = [
   // ---- leaks to the holder of a code ----

@@ -7,7 +7,7 @@ const STATE = 'src/chat/state';
 /** A bug that the comparison of an open page with a new one has to find. */
 const stale = (bug: Omit<Mutant, 'origin' | 'heldBy'>): Mutant => ({
   origin: plantedByUs,
-  heldBy: 'test/web/chat/reload/reload.test.ts',
+  heldBy: 'test/web/chat/reload/reload.ci.test.ts',
   ...bug,
 });
 

@@ -1,6 +1,6 @@
 import { plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
-const COMMANDS_TEST = 'test/operating/commands.test.ts';
+const COMMANDS_TEST = 'test/operating/commands.ci.test.ts';
 const BACKUP_SOURCE = 'src/cli/admin/backup.ts';
 const DRAFT_SOURCE = 'src/cli/admin/backup-draft.ts';
 const DOWNLOADS_SOURCE = 'src/cli/admin/backup-downloads.ts';

@@ -2,7 +2,7 @@ import { plantedByUs, type Mutant } from '../mutant.ts';
 
 const AGENT = 'src/transport/outgoing/agent.ts';
 const OUTGOING_TEST = 'test/transport/outgoing/outgoing-https.test.ts';
-const PROVIDER_TEST = 'test/transport/sso/provider-differences.test.ts';
+const PROVIDER_TEST = 'test/transport/sso/provider-differences.ci.test.ts';
 
 /** Planted bugs in a node's requests to the outside, and in how it reads the replies. */
 export const outgoingBugs: readonly Mutant[] = [

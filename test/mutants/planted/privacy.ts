@@ -5,7 +5,7 @@ const VIEWS = 'src/chat/views';
 /** A leak that only the generated twins have to find. */
 const leak = (bug: Omit<Mutant, 'origin' | 'heldBy'>): Mutant => ({
   origin: plantedByUs,
-  heldBy: 'test/chat/privacy/privacy.test.ts',
+  heldBy: 'test/chat/privacy/privacy.ci.test.ts',
   ...bug,
 });
 

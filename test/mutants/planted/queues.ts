@@ -1,8 +1,8 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
 const RANKING = 'test/base/ranking.test.ts';
-const MODEL = 'test/base/fair-queue.test.ts';
-const BOUNDS = 'test/queues/bounds.test.ts';
+const MODEL = 'test/base/fair-queue.ci.test.ts';
+const BOUNDS = 'test/queues/bounds.ci.test.ts';
 const LEFTOVERS = 'test/queues/leftovers.test.ts';
 
 /** Planted bugs in the bounds and meters of queues. */

@@ -1,8 +1,8 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
 const PINGS = 'test/transport/pipe/pings.test.ts';
-const CLIENT = 'test/client/receipts.test.ts';
-const IRC = 'test/transport/irc/receipts.test.ts';
+const CLIENT = 'test/client/receipts.ci.test.ts';
+const IRC = 'test/transport/irc/receipts.ci.test.ts';
 
 const bug = (mutant: Omit<Mutant, 'origin'>): Mutant => ({ origin: plantedByUs, ...mutant });
 

@@ -28,7 +28,7 @@ export const repairBugs: readonly Mutant[] = [
     file: 'src/raft/storage/open-folder.ts',
     find: 'if (this.#identity.doubt === repaired) writeIfPossible(',
     replace: 'if (repaired !== null) writeIfPossible(',
-    heldBy: 'test/raft/storage/folder-data-loss.test.ts',
+    heldBy: 'test/raft/storage/folder-data-loss.ci.test.ts',
   },
   {
     name: 'repaired-by-configuration',
@@ -68,7 +68,7 @@ export const repairBugs: readonly Mutant[] = [
     find: '  const { recovered, store } = startLog(',
     replace:
       '  if (doubt !== null) identityFile.finishRepair(doubt);\n  const { recovered, store } = startLog(',
-    heldBy: 'test/raft/storage/folder-data-loss.test.ts',
+    heldBy: 'test/raft/storage/folder-data-loss.ci.test.ts',
   },
   {
     name: 'useless-log-kept',
@@ -77,7 +77,7 @@ export const repairBugs: readonly Mutant[] = [
     file: 'src/raft/storage/open-folder.ts',
     find: "log === 'useless' &&",
     replace: "log !== 'useless' &&",
-    heldBy: 'test/raft/storage/folder-data-loss.test.ts',
+    heldBy: 'test/raft/storage/folder-data-loss.ci.test.ts',
   },
   {
     name: 'cut-bytes-not-set-aside',

@@ -211,7 +211,7 @@ export const replicationBugs: readonly Mutant[] = [
     file: 'src/raft/driver/core-runner.ts',
     find: '        this.#diskBackedSends.forgetAll();\n',
     replace: '',
-    heldBy: 'test/raft/driver/stored-commands.test.ts',
+    heldBy: 'test/raft/driver/stored-commands.ci.test.ts',
   },
   {
     name: 'unreadable-entry-not-told',
@@ -220,7 +220,7 @@ export const replicationBugs: readonly Mutant[] = [
     file: 'src/raft/driver/disk-backed-sends.ts',
     find: '    if (failureCount >= MAX_READ_ATTEMPTS) this.#onUnreadable(last.index);\n',
     replace: '',
-    heldBy: 'test/raft/driver/stored-commands.test.ts',
+    heldBy: 'test/raft/driver/stored-commands.ci.test.ts',
   },
   {
     name: 'unreadable-entry-counted-by-first-index',
@@ -230,7 +230,7 @@ export const replicationBugs: readonly Mutant[] = [
     file: 'src/raft/driver/disk-backed-sends.ts',
     find: '[...this.#failures.keys()].find((at) => at >= first.index && at <= last.index) ?? last.index;',
     replace: 'first.index;',
-    heldBy: 'test/raft/driver/unreadable-entries.test.ts',
+    heldBy: 'test/raft/driver/unreadable-entries.ci.test.ts',
   },
   {
     name: 'stalled-reads-keep-leading',
@@ -240,7 +240,7 @@ export const replicationBugs: readonly Mutant[] = [
     file: 'src/raft/driver/disk-backed-sends.ts',
     find: '    stepDown();\n',
     replace: '',
-    heldBy: 'test/raft/driver/unreadable-entries.test.ts',
+    heldBy: 'test/raft/driver/unreadable-entries.ci.test.ts',
   },
   {
     name: 'stalled-reads-campaign-at-once',
@@ -260,7 +260,7 @@ export const replicationBugs: readonly Mutant[] = [
     file: 'src/raft/driver/disk-backed-sends.ts',
     find: ' * 2 ** this.#stepDowns',
     replace: '',
-    heldBy: 'test/raft/driver/unreadable-entries.test.ts',
+    heldBy: 'test/raft/driver/unreadable-entries.ci.test.ts',
   },
   {
     name: 'used-read-position-kept',
@@ -280,7 +280,7 @@ export const replicationBugs: readonly Mutant[] = [
     file: 'src/raft/codec/entries-and-messages.ts',
     find: "encodeEntry(proposal.kind === 'commands' ? memory : ownEntries, term, index, proposal);",
     replace: 'encodeEntry(memory, term, index, proposal);',
-    heldBy: 'test/raft/driver/stored-commands.test.ts',
+    heldBy: 'test/raft/driver/stored-commands.ci.test.ts',
   },
   {
     name: 'received-members-in-reused-memory',
@@ -290,7 +290,7 @@ export const replicationBugs: readonly Mutant[] = [
     file: 'src/raft/codec/entries-and-messages.ts',
     find: "const needsNoCopy = entry.kind === 'commands' || memory === receivedEntries;",
     replace: 'const needsNoCopy = entry.index > 0;',
-    heldBy: 'test/raft/driver/stored-commands.test.ts',
+    heldBy: 'test/raft/driver/stored-commands.ci.test.ts',
   },
   {
     name: 'long-frame-taken-for-silence',

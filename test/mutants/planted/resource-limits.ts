@@ -37,7 +37,7 @@ export const resourceLimitBugs: readonly Mutant[] = [
     file: 'src/raft/core/progress.ts',
     find: 'vainRounds >= MAX_VAIN_ROUNDS;',
     replace: 'vainRounds < 0;',
-    heldBy: 'test/raft/driver/overload-and-full-disks.test.ts',
+    heldBy: 'test/raft/driver/overload-and-full-disks.ci.test.ts',
   },
   {
     name: 'memory-for-what-was-not-taken',
@@ -46,7 +46,7 @@ export const resourceLimitBugs: readonly Mutant[] = [
     file: 'src/raft/driver/replica.ts',
     find: '!this.#hasAppended(message)) this.#parts.memory?.undoLast();',
     replace: 'message === received && this.#hasAppended(message)) return;',
-    heldBy: 'test/raft/driver/overload-and-full-disks.test.ts',
+    heldBy: 'test/raft/driver/overload-and-full-disks.ci.test.ts',
   },
   {
     name: 'memory-kept-for-who-lags',
@@ -57,7 +57,7 @@ export const resourceLimitBugs: readonly Mutant[] = [
     find: '    if (this.#pendingFree !== null) return;\n',
     replace:
       '    if (this.#pendingFree !== null || core.peers.some(({ matchIndex }) => matchIndex < core.commitIndex)) return;\n',
-    heldBy: 'test/raft/driver/stored-commands.test.ts',
+    heldBy: 'test/raft/driver/stored-commands.ci.test.ts',
   },
   {
     name: 'backlog-stays-in-memory',
@@ -76,7 +76,7 @@ export const resourceLimitBugs: readonly Mutant[] = [
     file: 'src/raft/driver/backlog.ts',
     find: 'if (transient === undefined) this.#failures += 1;',
     replace: 'this.#failures += 1;',
-    heldBy: 'test/raft/driver/backlog.test.ts',
+    heldBy: 'test/raft/driver/backlog.ci.test.ts',
   },
   {
     name: 'backlog-read-once',
@@ -85,7 +85,7 @@ export const resourceLimitBugs: readonly Mutant[] = [
     file: 'src/raft/driver/backlog.ts',
     find: "if (this.waitsForTick) this.#readState = 'idle';",
     replace: '',
-    heldBy: 'test/raft/driver/backlog.test.ts',
+    heldBy: 'test/raft/driver/backlog.ci.test.ts',
   },
   {
     name: 'useless-snapshots-for-a-damaged-log',
@@ -95,7 +95,7 @@ export const resourceLimitBugs: readonly Mutant[] = [
     file: 'src/raft/driver/snapshots.ts',
     find: 'this.#hasUncoveredLogDamage && this.#parts.applier.appliedIndex >= this.#unreadableLogAt',
     replace: 'this.#hasUncoveredLogDamage',
-    heldBy: 'test/raft/driver/backlog.test.ts',
+    heldBy: 'test/raft/driver/backlog.ci.test.ts',
   },
   {
     name: 'room-of-the-last-snapshot-counted',
@@ -123,7 +123,7 @@ export const resourceLimitBugs: readonly Mutant[] = [
     file: 'src/raft/driver/snapshots.ts',
     find: '    if (newest !== null && newest.meta.index > core.commitIndex) return;\n',
     replace: '',
-    heldBy: 'test/raft/driver/stored-commands.test.ts',
+    heldBy: 'test/raft/driver/stored-commands.ci.test.ts',
   },
   {
     name: 'open-batches-never-freed',

@@ -1,7 +1,7 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
 const BY_TIME = 'src/chat/views/search-by-time.ts';
-const SEARCH_TEST = 'test/chat/views/search-by-time.test.ts';
+const SEARCH_TEST = 'test/chat/views/search-by-time.ci.test.ts';
 const ACCOUNTS_TEST = 'test/chat/people/account-list.test.ts';
 
 /** Planted bugs in the search by time, and in the administrators' list of accounts. */

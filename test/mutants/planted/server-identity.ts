@@ -22,7 +22,7 @@ export const serverIdentityBugs: readonly Mutant[] = [
     file: 'src/raft/driver/node-core.ts',
     find: 'folder === undefined ? this.#memberServer(node) : serverOf(node, folder)',
     replace: "folder === '' ? serverOf(node, folder) : this.#memberServer(node)",
-    heldBy: 'test/raft/driver/remounted-volume.test.ts',
+    heldBy: 'test/raft/driver/remounted-volume.ci.test.ts',
   },
   {
     name: 'told-to-another-folder',

@@ -81,7 +81,7 @@ export const sessionBugs: readonly Mutant[] = [
     file: 'src/raft/driver/sessions.ts',
     find: 'this.#resendTicks) this.#startProbe();',
     replace: 'this.#resendTicks) this.resendAll();',
-    heldBy: 'test/raft/driver/resends.test.ts',
+    heldBy: 'test/raft/driver/resends.ci.test.ts',
   },
   {
     name: 'late-refusal-answers-a-probe',
@@ -91,7 +91,7 @@ export const sessionBugs: readonly Mutant[] = [
     file: 'src/raft/driver/sessions.ts',
     find: 'this.#lastResentGap > appliedSeq ? this.#resentBytes : 0;',
     replace: '0;',
-    heldBy: 'test/raft/driver/resends.test.ts',
+    heldBy: 'test/raft/driver/resends.ci.test.ts',
   },
   {
     name: 'unencodable-name-requests-an-incarnation',
@@ -100,7 +100,7 @@ export const sessionBugs: readonly Mutant[] = [
     file: 'src/raft/driver/sessions.ts',
     find: ' || !this.#hasValidName',
     replace: '',
-    heldBy: 'test/raft/testing/node-names.test.ts',
+    heldBy: 'test/raft/testing/node-names.ci.test.ts',
   },
   {
     name: 'intake-forgets-unapplied',
@@ -120,7 +120,7 @@ export const sessionBugs: readonly Mutant[] = [
     find: '    this.#logEndScan ??= new LogEndSessions(backlog.sessions);\n    const sessions = this.#logEndScan.scan(core.log, backlog.sessions, program.batches);\n',
     replace:
       '    const { applier } = this.#parts;\n    this.#logEndScan ??= new LogEndSessions(applier);\n    const sessions = this.#logEndScan.scan(core.log, applier, program.batches);\n',
-    heldBy: 'test/raft/driver/backlog.test.ts',
+    heldBy: 'test/raft/driver/backlog.ci.test.ts',
   },
   {
     name: 'held-up-and-leading-on',
@@ -130,7 +130,7 @@ export const sessionBugs: readonly Mutant[] = [
     file: 'src/raft/driver/leader-duties.ts',
     find: 'this.#isLoading || (intake === null && this.#logEndScan?.isBlocked === true);',
     replace: 'this.#isLoading;',
-    heldBy: 'test/raft/driver/backlog.test.ts',
+    heldBy: 'test/raft/driver/backlog.ci.test.ts',
   },
   {
     name: 'sessions-of-what-has-left-memory',

@@ -100,6 +100,6 @@ export const snapshotFileBugs: readonly Mutant[] = [
     file: 'src/raft/storage/snapshot-folder.ts',
     find: 'for (const piece of pieces) {',
     replace: 'for (const piece of [...pieces]) {',
-    heldBy: 'test/raft/storage/snapshot-folder.test.ts',
+    heldBy: 'test/raft/storage/snapshot-folder.ci.test.ts',
   },
 ];

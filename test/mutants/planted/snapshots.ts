@@ -156,7 +156,7 @@ export const snapshotBugs: readonly Mutant[] = [
     file: 'src/raft/driver/snapshots.ts',
     find: 'endedMs + this.#drawDelayMs()',
     replace: 'endedMs',
-    heldBy: 'test/raft/driver/snapshot-jitter.test.ts',
+    heldBy: 'test/raft/driver/snapshot-jitter.ci.test.ts',
   },
   {
     name: 'trailing-log-forgotten',

@@ -34,7 +34,7 @@ export const transferBugs: readonly Mutant[] = [
     file: 'src/raft/driver/leader-duties.ts',
     find: 'if (target !== null && (to === null || to === target))',
     replace: 'if (target !== null)',
-    heldBy: 'test/raft/library/administration.test.ts',
+    heldBy: 'test/raft/library/administration.ci.test.ts',
   },
   {
     name: 'transfer-to-a-second',

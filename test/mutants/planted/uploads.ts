@@ -1,11 +1,11 @@
 import { plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
-const REPLICATION_TEST = 'test/simulation/file-replication.test.ts';
+const REPLICATION_TEST = 'test/simulation/file-replication.ci.test.ts';
 const FILE_KEEPER_SOURCE = 'src/uploads/file-keeper.ts';
 const TICKET_RULE_SOURCE = 'src/chat/rules/upload-tickets.ts';
 const SPENT_SOURCE = 'src/chat/state/spent-uploads.ts';
 const TICKET_TEST = 'test/chat/conversations/upload-tickets.test.ts';
-const FILE_STORE_TEST = 'test/uploads/file-store.test.ts';
+const FILE_STORE_TEST = 'test/uploads/file-store.ci.test.ts';
 
 /** Planted bugs in storing and replicating uploaded files. */
 export const uploadBugs: readonly Mutant[] = [
@@ -168,6 +168,6 @@ export const uploadBugs: readonly Mutant[] = [
     file: 'src/uploads/file-store.ts',
     find: '?.isSpent(id, account, clusterMs) === true',
     replace: '?.isSpent(id, account, clusterMs) === undefined',
-    heldBy: 'test/uploads/upload-ticket-reuse.test.ts',
+    heldBy: 'test/uploads/upload-ticket-reuse.ci.test.ts',
   },
 ];

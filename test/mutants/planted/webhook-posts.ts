@@ -141,6 +141,6 @@ export const webhookPostBugs: readonly Mutant[] = [
     'chat/state/messages/message-store.ts',
     'this.#compact(this.#heap.mostWasteful);\n\n',
     '',
-    'test/chat/state/messages/message-store.test.ts',
+    'test/chat/state/messages/message-store.ci.test.ts',
   ),
 ];

@@ -1,6 +1,6 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
-const heldBy = 'test/chat/retention/webhook-shares.test.ts';
+const heldBy = 'test/chat/retention/webhook-shares.ci.test.ts';
 
 /** Planted bugs in the share that all webhooks of one user have from version 8 of the rules on. */
 export const webhookShareBugs: readonly Mutant[] = [

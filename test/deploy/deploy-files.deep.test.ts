@@ -1,6 +1,6 @@
 /*
  * Checks the files in deploy/ without deploying them: the systemd unit, the wrapper script and the container
- * files. container/image.test.ts builds and runs the image.
+ * files. container/image.deep.test.ts builds and runs the image.
  */
 
 import { spawnSync } from 'node:child_process';
