@@ -1,14 +1,6 @@
-/*
- * Checks the regex literals with recheck. Its verdict depends only on the literal and on its own version, and
- * all verdicts together take two minutes. So `regex-backtracking.safe.txt` records the literals that have
- * passed, and any other one is checked in every run. To check them all again and rewrite that file:
- *
- *     RECORD_SAFE_REGEXES=1 npx --no vitest run test/regex-backtracking
- */
+/* Checks the regex literals with recheck. */
 
-import { createHash } from 'node:crypto';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseSync } from 'oxc-parser';
 import { checkSync } from 'recheck';
@@ -20,15 +12,6 @@ import { expect, it } from 'vitest';
  */
 const FOLDERS = ['chat', 'client', 'web', 'transport', 'node', 'status', 'uploads', 'import-export'];
 const SOURCE = join(import.meta.dirname, '../src');
-
-const SAFE_FILE = join(import.meta.dirname, 'regex-backtracking.safe.txt');
-const IS_RECORDING = process.env['RECORD_SAFE_REGEXES'] === '1';
-
-const RECHECK = createRequire(import.meta.url)('recheck/package.json') as { readonly version: string };
-
-/** A literal's line in `SAFE_FILE`. Another version of recheck finds none of its lines there. */
-const fingerprintOf = (literal: string): string =>
-  createHash('sha256').update(`${RECHECK.version} ${literal}`).digest('hex').slice(0, 16);
 
 interface Pattern {
   readonly pattern: string;
@@ -73,13 +56,9 @@ it('no regular expression on untrusted input can backtrack catastrophically (ReD
   );
   expect(patterns.size).toBeGreaterThan(200);
 
-  const recorded = new Set(IS_RECORDING ? [] : readFileSync(SAFE_FILE, 'utf8').split(/\r?\n/));
   const slow = [...patterns].flatMap(([literal, regex]) => {
-    const problem = recorded.has(fingerprintOf(literal)) ? null : problemOf(regex);
+    const problem = problemOf(regex);
     return problem === null ? [] : [`${regex.file}: ${literal} is ${problem}`];
   });
   expect(slow).toEqual([]);
-
-  if (IS_RECORDING)
-    writeFileSync(SAFE_FILE, `${[...patterns.keys()].map(fingerprintOf).toSorted().join('\n')}\n`);
 });

@@ -1,16 +1,15 @@
 /*
  * Compares `FairQueue` with a model that keeps plain lists, and searches them for every decision. After each
  * generated step, both must have dropped the same items, and have the same meter and the same order of turns.
- * `QUEUES_SEED` selects other runs.
+ * `TEST_SEED` selects other runs.
  */
 
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { FairQueue, SOURCE_BYTES, type FairQueueOptions, type Source } from '../../src/base/fair-queue.ts';
 import { reachableBytes } from '../support/heap.ts';
-import { IS_DEEP, randomRuns } from '../support/test-depth.ts';
-
-const SEED = Number(process.env['QUEUES_SEED'] ?? 1);
+import { randomRuns } from '../support/test-depth.ts';
+import { SEED } from '../support/seed.ts';
 
 type Rules = Omit<FairQueueOptions<number>, 'onDropped'>;
 
@@ -277,20 +276,17 @@ describe('FairQueue', () => {
     expect([...reached].toSorted()).toEqual(SITUATIONS.toSorted());
   });
 
-  it.runIf(IS_DEEP)(
-    'takes no more memory than its meter, after many sources were added and removed',
-    async () => {
-      const limitBytes = 16 * 2 ** 20;
-      const queue = new FairQueue<number>({ limitBytes, drops: 'oldest', onDropped: () => undefined });
-      const before = await reachableBytes();
+  it('takes no more memory than its meter, after many sources were added and removed', async () => {
+    const limitBytes = 16 * 2 ** 20;
+    const queue = new FairQueue<number>({ limitBytes, drops: 'oldest', onDropped: () => undefined });
+    const before = await reachableBytes();
 
-      for (let item = 0; item < 60_000; item += 1) {
-        queue.add(item, { owner: `address ${item}`, group: `room ${item}` }, 200);
-        queue.enqueue(item);
-      }
+    for (let item = 0; item < 60_000; item += 1) {
+      queue.add(item, { owner: `address ${item}`, group: `room ${item}` }, 200);
+      queue.enqueue(item);
+    }
 
-      const { heap } = await reachableBytes();
-      expect(heap - before.heap).toBeLessThan(queue.meter.bytes);
-    },
-  );
+    const { heap } = await reachableBytes();
+    expect(heap - before.heap).toBeLessThan(queue.meter.bytes);
+  });
 });

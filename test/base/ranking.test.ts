@@ -2,8 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Ranking } from '../../src/base/ranking.ts';
 import { randomRuns } from '../support/test-depth.ts';
-
-const SEED = Number(process.env['QUEUES_SEED'] ?? 1);
+import { SEED } from '../support/seed.ts';
 
 describe('Ranking', () => {
   it('yields the largest value, and the oldest of equals, after any changes', () => {

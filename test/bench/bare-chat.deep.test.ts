@@ -8,7 +8,6 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { measure } from '../../bench/measure.ts';
 import { BareChat } from '../../bench/relay/bare-chat.ts';
 import { RelaySystem } from '../../bench/system/relay-system.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 
 const linesTo = (...names: readonly string[]): Buffer =>
   Buffer.from(names.map((name, index) => `3|${name}|text ${index} for ${name}\n`).join(''), 'latin1');
@@ -48,7 +47,7 @@ describe('BareChat', () => {
   });
 });
 
-describe.runIf(IS_DEEP)('RelaySystem with a bare chat', () => {
+describe('RelaySystem with a bare chat', () => {
   let system: RelaySystem;
   beforeAll(async () => {
     system = await RelaySystem.start('chat');

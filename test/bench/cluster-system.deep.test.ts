@@ -7,7 +7,6 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { measure } from '../../bench/measure.ts';
 import { ClusterSystem } from '../../bench/system/cluster-system.ts';
 import { LOAD_KINDS, type LoadKind } from '../../bench/system/system.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 
 let system: ClusterSystem;
 beforeAll(async () => {
@@ -18,7 +17,7 @@ afterAll(() => system.stop());
 const measureUnder = async (kind: LoadKind) =>
   measure(system, await system.load(kind), { inFlight: 24, connections: 3 }, { warmMs: 100, runMs: 400 });
 
-describe.runIf(IS_DEEP)('ClusterSystem under load', () => {
+describe('ClusterSystem under load', () => {
   it.each([LOAD_KINDS.leader, LOAD_KINDS.spread])(
     'stores exactly the acknowledged messages with clients $clients',
     async (kind) => {

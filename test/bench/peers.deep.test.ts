@@ -16,7 +16,6 @@ import { runPeers, type PeerSample, type PeersOptions } from '../../bench/peers/
 import { installedVersion, parseVersion } from '../../bench/peers/servers.ts';
 import type { System } from '../../bench/system/system.ts';
 import { NODE_FLAGS } from '../../src/cli/node/node-flags.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 
 interface Figures {
   readonly round: number;
@@ -169,7 +168,7 @@ describe('the variants of Conclave in the peers benchmark', () => {
     expect(() => chooseContenders(choice)).toThrow(fix);
   });
 
-  it.runIf(IS_DEEP && process.platform === 'linux')('pass their V8 flags last to every node', async () => {
+  it.runIf(process.platform === 'linux')('pass their V8 flags last to every node', async () => {
     const [, variant] = chooseContenders({ systems: ['conclave'], v8Flags: '--maglev' });
     const system = await variant?.start(new AbortController().signal);
     try {
@@ -207,7 +206,7 @@ describe("the rewrites of Redis's append-only files", () => {
 
 describe.each(['etcd', 'nats', 'redis'] as const)('the peers benchmark with real servers of %s', (name) => {
   const { program } = PEERS[name];
-  const canRun = IS_DEEP && program !== null && installedVersion(program) !== null;
+  const canRun = program !== null && installedVersion(program) !== null;
 
   it.runIf(canRun)('stores every write that it acknowledges', async () => {
     const options: PeersOptions = {

@@ -3,7 +3,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { measure } from '../../bench/measure.ts';
 import { RelaySystem } from '../../bench/system/relay-system.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 
 let relay: RelaySystem;
 beforeAll(async () => {
@@ -11,7 +10,7 @@ beforeAll(async () => {
 });
 afterAll(() => relay.stop());
 
-describe.runIf(IS_DEEP)('RelaySystem', () => {
+describe('RelaySystem', () => {
   it('acknowledges every message under load, and reports its memory use', async () => {
     const source = await relay.load();
     const level = { inFlight: 32, connections: 4 };

@@ -10,7 +10,6 @@ import { countedBetween, readCounters, type Counters } from '../../bench/team/no
 import type { Phase } from '../../bench/team/team-day.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { until } from '../support/until.ts';
 
 const BENCH = join(import.meta.dirname, '../../bench/bench.js');
@@ -24,7 +23,7 @@ async function sayHello(client: LineClient, index: number): Promise<void> {
   expect(line).toContain('|ok|');
 }
 
-describe.runIf(IS_DEEP && CAN_COUNT_BYTES)('three real nodes', () => {
+describe.runIf(CAN_COUNT_BYTES)('three real nodes', () => {
   it('write no entry and no byte for the pings of their clients', async () => {
     const cluster = await RealCluster.launch();
     onTestFinished(() => cluster.remove());
@@ -55,7 +54,7 @@ describe.runIf(IS_DEEP && CAN_COUNT_BYTES)('three real nodes', () => {
   });
 });
 
-describe.runIf(IS_DEEP && CAN_COUNT_BYTES)('npm run bench -- team', () => {
+describe.runIf(CAN_COUNT_BYTES)('npm run bench -- team', () => {
   it('reports each phase, with a latency for every recipient of every message', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'conclave-team-'));
     onTestFinished(() => rmSync(folder, { recursive: true, force: true }));

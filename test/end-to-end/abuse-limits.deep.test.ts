@@ -14,7 +14,6 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { GREETING } from '../../src/chat/protocol/replies.ts';
 import { newSecret } from '../../src/secrets/cluster-keys.ts';
 import type { LineClient } from '../support/line-client.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { RawClient } from '../support/raw-client.ts';
 import { until } from '../support/until.ts';
@@ -134,7 +133,7 @@ const rawHttpClient = (): RawClient => {
   return client;
 };
 
-describe.runIf(IS_DEEP)('oversized and excessive input', () => {
+describe('oversized and excessive input', () => {
   it('refuses a 5 MB line, and processes the next one', async () => {
     const client = rawClient();
     client.write('x'.repeat(5_000_000));
@@ -174,7 +173,7 @@ describe.runIf(IS_DEEP)('oversized and excessive input', () => {
   });
 });
 
-describe.runIf(IS_DEEP)('large output', () => {
+describe('large output', () => {
   it('serves other clients while many request the full account list', async () => {
     const clients = rawClients(100);
     for (const [index, client] of clients.entries())
@@ -221,7 +220,7 @@ describe.runIf(IS_DEEP)('large output', () => {
   });
 });
 
-describe.runIf(IS_DEEP)('quotas', () => {
+describe('quotas', () => {
   it('stops one sender from filling a mailbox, and still accepts other senders', async () => {
     await createRecipient('away');
     const [flood, friend] = [await createUser('flood'), await createUser('friend')];
@@ -478,20 +477,17 @@ describe('HTTP port', () => {
   });
 });
 
-it.runIf(IS_DEEP)(
-  'all nodes have the same state after the abuse, also after a kill and restart',
-  async () => {
-    const proto = await cluster.connect(NODE);
-    await proto.ask('1|__proto__|secret');
-    expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
+it('all nodes have the same state after the abuse, also after a kill and restart', async () => {
+  const proto = await cluster.connect(NODE);
+  await proto.ask('1|__proto__|secret');
+  expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
 
-    await cluster.killAll();
-    cluster.startAll();
-    await cluster.untilReady();
-    await connectAnnAndBob('0|ann123', '0|bob123');
-    expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
-    expect(await (await cluster.connect('n3')).ask('0|__proto__123|secret')).toBe(
-      'user : __proto__ is now logged in',
-    );
-  },
-);
+  await cluster.killAll();
+  cluster.startAll();
+  await cluster.untilReady();
+  await connectAnnAndBob('0|ann123', '0|bob123');
+  expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
+  expect(await (await cluster.connect('n3')).ask('0|__proto__123|secret')).toBe(
+    'user : __proto__ is now logged in',
+  );
+});

@@ -25,7 +25,6 @@ import { formatAddress } from '../../src/config/address.ts';
 import { takeKernelLock } from '../../src/disk/folder-lock.ts';
 import { Command } from '../support/command.ts';
 import { RealCluster } from '../support/real-cluster.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { until } from '../support/until.ts';
 
 /** Large enough to arrive in several chunks. */
@@ -143,26 +142,23 @@ describe('conclave backup --nightly', () => {
     expect(readdirSync(folder)).toEqual([]);
   });
 
-  it.runIf(IS_DEEP)(
-    'rotates while the cluster is down, and keeps the last backup that has its files',
-    async () => {
-      // All three backups have expired. The newest lacks its uploads, so it does not verify.
-      const names = ['01', '02', '03'].map((day) => `nightly-2020-01-${day}T030000Z-3fa94c01.backup`);
-      const [oldest = '', lastGood = '', withoutFiles = ''] = names.map((name) => join(folder, name));
-      expect(await conclave('backup', oldest)).toMatchObject({ code: 0 });
-      for (const path of [lastGood, withoutFiles]) cpSync(oldest, path);
-      cpSync(`${oldest}.files`, `${lastGood}.files`, { recursive: true });
-      await cluster.kill('n1');
+  it('rotates while the cluster is down, and keeps the last backup that has its files', async () => {
+    // All three backups have expired. The newest lacks its uploads, so it does not verify.
+    const names = ['01', '02', '03'].map((day) => `nightly-2020-01-${day}T030000Z-3fa94c01.backup`);
+    const [oldest = '', lastGood = '', withoutFiles = ''] = names.map((name) => join(folder, name));
+    expect(await conclave('backup', oldest)).toMatchObject({ code: 0 });
+    for (const path of [lastGood, withoutFiles]) cpSync(oldest, path);
+    cpSync(`${oldest}.files`, `${lastGood}.files`, { recursive: true });
+    await cluster.kill('n1');
 
-      const result = await conclave('backup', '--nightly', folder);
-      expect(result).toMatchObject({
-        code: 2,
-        stderr: expect.stringContaining('no member of a cluster responds'),
-      });
-      expect(backups()).toEqual([names[1]]);
+    const result = await conclave('backup', '--nightly', folder);
+    expect(result).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining('no member of a cluster responds'),
+    });
+    expect(backups()).toEqual([names[1]]);
 
-      cluster.start('n1');
-      expect(await untilReported('failed')).toMatchObject({ overdue: names[1] });
-    },
-  );
+    cluster.start('n1');
+    expect(await untilReported('failed')).toMatchObject({ overdue: names[1] });
+  });
 });

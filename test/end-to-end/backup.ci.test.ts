@@ -25,7 +25,6 @@ import { Command, type CommandResult } from '../support/command.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { statusWith } from '../transport/http/stub-status.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 
 /** The ID of a client that registers with `hello` before the backup, and numbers its requests (`#1|…`). */
 const CLIENT_ID = 'Zk3nq8w1RtY5uIoP7aSdF2';
@@ -228,7 +227,6 @@ describe('recovery after two of three nodes have lost their data', () => {
 
     await cluster.killAll();
     for (const id of LOST_NODES) rmSync(cluster.dataDir(id), { recursive: true });
-    if (!IS_DEEP) return;
     // The manual's case of nodes that were restarted with empty folders. The folders are then moved aside,
     // because on real machines `conclave recover` would not see them.
     cluster.startAll();
@@ -274,22 +272,19 @@ describe('recovery after two of three nodes have lost their data', () => {
   });
 });
 
-it.runIf(IS_DEEP)(
-  'conclave restore creates a five-node cluster from the backup of a three-node cluster',
-  async () => {
-    const five = await RealCluster.prepare({ nodes: 5 });
-    try {
-      const args = ['restore', join(cluster.folder, BACKUP), '--config', five.config.file];
-      const restored = await Command.runProgram(args, five.folder);
-      expect(restored).toMatchObject({ code: 0, stderr: '' });
-      expect(existsSync(five.dataDir('n1'))).toBe(true);
-      five.startAll();
-      for (const id of five.ids) await five.untilVoting(id);
-      await expectRestoredChat(five, 'n4', 'Showing all accounts: ann,wayne,mason');
-      const members = (await five.status('n1'))?.members ?? [];
-      expect(members.map(({ id, role }) => `${id} ${role}`)).toEqual(five.ids.map((id) => `${id} voter`));
-    } finally {
-      await five.remove();
-    }
-  },
-);
+it('conclave restore creates a five-node cluster from the backup of a three-node cluster', async () => {
+  const five = await RealCluster.prepare({ nodes: 5 });
+  try {
+    const args = ['restore', join(cluster.folder, BACKUP), '--config', five.config.file];
+    const restored = await Command.runProgram(args, five.folder);
+    expect(restored).toMatchObject({ code: 0, stderr: '' });
+    expect(existsSync(five.dataDir('n1'))).toBe(true);
+    five.startAll();
+    for (const id of five.ids) await five.untilVoting(id);
+    await expectRestoredChat(five, 'n4', 'Showing all accounts: ann,wayne,mason');
+    const members = (await five.status('n1'))?.members ?? [];
+    expect(members.map(({ id, role }) => `${id} ${role}`)).toEqual(five.ids.map((id) => `${id} voter`));
+  } finally {
+    await five.remove();
+  }
+});

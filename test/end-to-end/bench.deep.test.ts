@@ -4,7 +4,6 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LoadResult } from '../../src/cli/local/bench.ts';
 import { ChatLoad } from '../../src/cli/local/chat-load.ts';
 import { Command, type CommandResult } from '../support/command.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
@@ -25,7 +24,7 @@ async function storedMessageCount(): Promise<number> {
   return (await cluster.status(leader))?.messages ?? Number.NaN;
 }
 
-describe.runIf(IS_DEEP)('conclave bench', () => {
+describe('conclave bench', () => {
   it('reports the rate, and every acknowledged message is stored', async () => {
     const { code, stdout, stderr } = await bench(
       '--seconds',

@@ -7,7 +7,6 @@
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Command, type CommandResult } from '../support/command.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
@@ -97,7 +96,7 @@ describe('conclave chat and status while nodes fail', () => {
   });
 });
 
-describe.runIf(IS_DEEP)('conclave demo', () => {
+describe('conclave demo', () => {
   it('kills the leader under load, prints the length of the pause, and exits with 0', async () => {
     const { code, stdout } = await Command.run(['demo'], cluster.folder);
     expect(stdout).toMatch(/The chat paused for \d+ ms/);

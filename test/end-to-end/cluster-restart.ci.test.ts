@@ -7,7 +7,6 @@
  */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 
 let cluster: RealCluster;
@@ -66,7 +65,7 @@ describe('a restart of the whole cluster', () => {
     await expectData('stopped');
   });
 
-  it.runIf(IS_DEEP)('keeps the data after all nodes are killed at once', async () => {
+  it('keeps the data after all nodes are killed at once', async () => {
     await createData('killed');
     await cluster.killAll('SIGKILL');
     cluster.startAll();
@@ -74,7 +73,7 @@ describe('a restart of the whole cluster', () => {
     await expectData('killed');
   });
 
-  it.runIf(IS_DEEP)('serves the data with two nodes, and the third catches up later', async () => {
+  it('serves the data with two nodes, and the third catches up later', async () => {
     await createData('two');
     await cluster.killAll('SIGKILL');
     cluster.start('n2');

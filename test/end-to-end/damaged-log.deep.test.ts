@@ -12,7 +12,6 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { RECORD_HEADER_BYTES } from '../../src/raft/storage/records.ts';
 import { endOfData } from '../../src/raft/storage/segments.ts';
 import { overwrite, readLogFile } from '../support/log-file.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
@@ -83,107 +82,95 @@ describe('a torn log tail', () => {
     ['half of a record', (next) => next.subarray(0, next.length / 2)],
     ['garbage', () => Buffer.from('not a record of any kind, but as long as some of them are')],
   ];
-  it.each(IS_DEEP ? tails : tails.slice(0, 1))(
-    'is truncated and logged once, and the node rejoins (%s)',
-    async (_what, tailOf) => {
-      const logStart = await killVictim();
-      const { path, end, nextBatch } = await readLogFile(cluster.dataDir(VICTIM));
-      const tail = tailOf(nextBatch);
-      overwrite(path, end, tail);
+  it.each(tails)('is truncated and logged once, and the node rejoins (%s)', async (_what, tailOf) => {
+    const logStart = await killVictim();
+    const { path, end, nextBatch } = await readLogFile(cluster.dataDir(VICTIM));
+    const tail = tailOf(nextBatch);
+    overwrite(path, end, tail);
 
-      cluster.start(VICTIM);
-      const line = await cluster.untilLogged(VICTIM, 'torn tail', logStart);
-      // The reported length leaves out zeros at the end of the tail, which look like unused space.
-      expect(JSON.parse(line)).toMatchObject({ file: path, offset: end, bytes: endOfData(tail, 0) });
-      await cluster.untilReady();
-      expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
+    cluster.start(VICTIM);
+    const line = await cluster.untilLogged(VICTIM, 'torn tail', logStart);
+    // The reported length leaves out zeros at the end of the tail, which look like unused space.
+    expect(JSON.parse(line)).toMatchObject({ file: path, offset: end, bytes: endOfData(tail, 0) });
+    await cluster.untilReady();
+    expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
 
-      // A second restart finds no torn tail, so the line from above stays the only one.
-      await cluster.kill(VICTIM);
-      cluster.start(VICTIM);
-      await cluster.untilReady();
-      expect(
-        cluster
-          .linesOf(VICTIM)
-          .slice(logStart)
-          .filter((entry) => entry.includes('torn tail')),
-      ).toEqual([line]);
-    },
-  );
+    // A second restart finds no torn tail, so the line from above stays the only one.
+    await cluster.kill(VICTIM);
+    cluster.start(VICTIM);
+    await cluster.untilReady();
+    expect(
+      cluster
+        .linesOf(VICTIM)
+        .slice(logStart)
+        .filter((entry) => entry.includes('torn tail')),
+    ).toEqual([line]);
+  });
 });
 
 describe('log damage that a crash cannot cause', () => {
-  it.runIf(IS_DEEP)(
-    'reports the offset of a flipped byte before valid records, and is repaired by peers',
-    async () => {
-      const logStart = await killVictim();
-      const { path, batches } = await readLogFile(cluster.dataDir(VICTIM));
-      // Flips one bit just after the first record header of a batch in the middle of the log.
-      const { start } = batches[Math.floor(batches.length / 2)] ?? { start: 0 };
-      const offset = start + RECORD_HEADER_BYTES + 1;
-      const [byte = 0] = readFileSync(path).subarray(offset);
-      overwrite(path, offset, Uint8Array.of(byte ^ 0x10));
+  it('reports the offset of a flipped byte before valid records, and is repaired by peers', async () => {
+    const logStart = await killVictim();
+    const { path, batches } = await readLogFile(cluster.dataDir(VICTIM));
+    // Flips one bit just after the first record header of a batch in the middle of the log.
+    const { start } = batches[Math.floor(batches.length / 2)] ?? { start: 0 };
+    const offset = start + RECORD_HEADER_BYTES + 1;
+    const [byte = 0] = readFileSync(path).subarray(offset);
+    overwrite(path, offset, Uint8Array.of(byte ^ 0x10));
 
-      cluster.start(VICTIM);
-      expect(JSON.parse(await cluster.untilLogged(VICTIM, '"doubt":"damaged"', logStart))).toMatchObject({
-        offset: start,
-      });
-      await expectRepaired();
-    },
-  );
+    cluster.start(VICTIM);
+    expect(JSON.parse(await cluster.untilLogged(VICTIM, '"doubt":"damaged"', logStart))).toMatchObject({
+      offset: start,
+    });
+    await expectRepaired();
+  });
 
-  it.runIf(IS_DEEP)(
-    'reports the offset if the log ends before its durable mark, and is repaired by peers',
-    async () => {
-      const logStart = await killVictim();
-      const { path, end, markedEnd, batches } = await readLogFile(cluster.dataDir(VICTIM));
-      // The damage starts in the last marked batch. Damage after the mark would look like a torn tail.
-      const { start } = batches.findLast((batch) => batch.start < markedEnd) ?? { start: 0 };
-      const half = start + Math.floor((markedEnd - start) / 2);
-      // Not zeros: the second half of a small record may be zeros already, and then nothing would be damaged.
-      overwrite(path, half, new Uint8Array(end - half).fill(0xee));
+  it('reports the offset if the log ends before its durable mark, and is repaired by peers', async () => {
+    const logStart = await killVictim();
+    const { path, end, markedEnd, batches } = await readLogFile(cluster.dataDir(VICTIM));
+    // The damage starts in the last marked batch. Damage after the mark would look like a torn tail.
+    const { start } = batches.findLast((batch) => batch.start < markedEnd) ?? { start: 0 };
+    const half = start + Math.floor((markedEnd - start) / 2);
+    // Not zeros: the second half of a small record may be zeros already, and then nothing would be damaged.
+    overwrite(path, half, new Uint8Array(end - half).fill(0xee));
 
-      cluster.start(VICTIM);
-      expect(JSON.parse(await cluster.untilLogged(VICTIM, '"doubt":"suspect"', logStart))).toMatchObject({
-        offset: start,
-      });
-      await expectRepaired();
-    },
-  );
+    cluster.start(VICTIM);
+    expect(JSON.parse(await cluster.untilLogged(VICTIM, '"doubt":"suspect"', logStart))).toMatchObject({
+      offset: start,
+    });
+    await expectRepaired();
+  });
 
-  it.runIf(IS_DEEP)(
-    'loses no acknowledged message if one log is truncated, one node lags and one is down',
-    async () => {
-      // n3 is frozen, so only n1 and the victim store the messages 21 to 60.
-      cluster.signal('n3', 'SIGSTOP');
-      await until('n1 or n2 leads', async () => {
-        const leader = (await cluster.status('n1'))?.leader;
-        return leader === 'n1' || leader === 'n2';
-      });
-      await send(21, 60);
+  it('loses no acknowledged message if one log is truncated, one node lags and one is down', async () => {
+    // n3 is frozen, so only n1 and the victim store the messages 21 to 60.
+    cluster.signal('n3', 'SIGSTOP');
+    await until('n1 or n2 leads', async () => {
+      const leader = (await cluster.status('n1'))?.leader;
+      return leader === 'n1' || leader === 'n2';
+    });
+    await send(21, 60);
 
-      // Both die, and the last third of the victim's log is overwritten with zeros.
-      await cluster.kill('n1');
-      await cluster.kill(VICTIM);
-      const logStart = cluster.linesOf(VICTIM).length;
-      const { path, end, batches } = await readLogFile(cluster.dataDir(VICTIM));
-      const { start } = batches[Math.floor((batches.length * 2) / 3)] ?? { start: end };
-      overwrite(path, start, new Uint8Array(end - start));
+    // Both die, and the last third of the victim's log is overwritten with zeros.
+    await cluster.kill('n1');
+    await cluster.kill(VICTIM);
+    const logStart = cluster.linesOf(VICTIM).length;
+    const { path, end, batches } = await readLogFile(cluster.dataDir(VICTIM));
+    const { start } = batches[Math.floor((batches.length * 2) / 3)] ?? { start: end };
+    overwrite(path, start, new Uint8Array(end - start));
 
-      cluster.start(VICTIM);
-      cluster.signal('n3', 'SIGCONT');
-      await cluster.untilLogged(VICTIM, 'recovering: ', logStart);
-      await until('both nodes report no leader', async () => {
-        const both = await Promise.all([VICTIM, 'n3'].map((id) => cluster.status(id)));
-        return both.every((status) => status !== undefined && status.leader === null);
-      });
-      // The lagging node and the truncated one must wait for n1, which alone has all entries.
-      const early = await cluster.connect('n3');
-      expect(await early.ask('2')).toMatch(/^The service is unavailable, nothing was done: /);
+    cluster.start(VICTIM);
+    cluster.signal('n3', 'SIGCONT');
+    await cluster.untilLogged(VICTIM, 'recovering: ', logStart);
+    await until('both nodes report no leader', async () => {
+      const both = await Promise.all([VICTIM, 'n3'].map((id) => cluster.status(id)));
+      return both.every((status) => status !== undefined && status.leader === null);
+    });
+    // The lagging node and the truncated one must wait for n1, which alone has all entries.
+    const early = await cluster.connect('n3');
+    expect(await early.ask('2')).toMatch(/^The service is unavailable, nothing was done: /);
 
-      cluster.start('n1');
-      await cluster.untilVoting(VICTIM);
-      await expectMessages(VICTIM, 60);
-    },
-  );
+    cluster.start('n1');
+    await cluster.untilVoting(VICTIM);
+    await expectMessages(VICTIM, 60);
+  });
 });

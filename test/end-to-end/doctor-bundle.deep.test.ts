@@ -15,7 +15,6 @@ import { nodeDataDir } from '../../src/config/cluster-config.ts';
 import { nodeOf } from '../../src/raft/driver/node-core.ts';
 import { newSecret } from '../../src/secrets/cluster-keys.ts';
 import { Command } from '../support/command.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
@@ -45,7 +44,7 @@ async function writeBundle(variables: Readonly<Record<string, string>> = {}): Pr
   return text;
 }
 
-describe.runIf(IS_DEEP)('conclave doctor --bundle', () => {
+describe('conclave doctor --bundle', () => {
   beforeAll(async () => {
     cluster = await RealCluster.launch({ secret });
     const ann = await cluster.connect('n1');

@@ -17,13 +17,12 @@ import { unpackProgram } from '../releases/stored-release.ts';
 import { WebhookClient, type PostAddress } from '../releases/webhook-client.ts';
 import { BIN, Command, type CommandResult } from '../support/command.ts';
 import { RealCluster } from '../support/real-cluster.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { until, within } from '../support/until.ts';
 
 const OLD_RULES = 7;
 const HOOK_CODE = 'the-code-of-the-old-webhook';
 
-describe.runIf(IS_DEEP)('a cluster that release 0.7.1 created', () => {
+describe('a cluster that release 0.7.1 created', () => {
   let cluster: RealCluster;
   let oldProgram: string;
   let webhook: WebhookClient;

@@ -8,7 +8,6 @@ import { formatAddress } from '../../src/config/address.ts';
 import { Command } from '../support/command.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 
 let clusterToRemove: RealCluster | undefined;
 let second: Command | undefined;
@@ -40,25 +39,22 @@ async function startSecond({ folder, config }: RealCluster): Promise<Command> {
 }
 
 describe('a second process with the same node ID', () => {
-  it.runIf(IS_DEEP)(
-    'is refused with a reason, the other nodes warn, and the first process keeps voting',
-    async () => {
-      clusterToRemove = await RealCluster.launch();
-      const cluster = clusterToRemove;
-      second = await startSecond(cluster);
-      await second.untilPrinted(/refuses this node: another process runs as n3/);
-      await until('n1 and n2 warn of the duplicate', async () => {
-        const statuses = await Promise.all(['n1', 'n2'].map((id) => cluster.status(id)));
-        return statuses.every((status) =>
-          status?.alarms.some((alarm) => alarm.startsWith('two processes run as n3')),
-        );
-      });
+  it('is refused with a reason, the other nodes warn, and the first process keeps voting', async () => {
+    clusterToRemove = await RealCluster.launch();
+    const cluster = clusterToRemove;
+    second = await startSecond(cluster);
+    await second.untilPrinted(/refuses this node: another process runs as n3/);
+    await until('n1 and n2 warn of the duplicate', async () => {
+      const statuses = await Promise.all(['n1', 'n2'].map((id) => cluster.status(id)));
+      return statuses.every((status) =>
+        status?.alarms.some((alarm) => alarm.startsWith('two processes run as n3')),
+      );
+    });
 
-      // The first n3 is not affected.
-      const client = await cluster.connect('n3');
-      await until('n3 serves clients', async () => !(await client.ask('2')).includes('unavailable'));
-      const { standing } = (await cluster.status('n3')) ?? {};
-      expect(standing).toBe('voting');
-    },
-  );
+    // The first n3 is not affected.
+    const client = await cluster.connect('n3');
+    await until('n3 serves clients', async () => !(await client.ask('2')).includes('unavailable'));
+    const { standing } = (await cluster.status('n3')) ?? {};
+    expect(standing).toBe('voting');
+  });
 });

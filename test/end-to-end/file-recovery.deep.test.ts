@@ -9,7 +9,6 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { createClient } from '../../src/client/index.ts';
 import { Command } from '../support/command.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
@@ -58,33 +57,30 @@ const untilNodeHasFiles = (node: string, sent: readonly string[]): Promise<true>
   );
 
 describe('uploaded files after data loss', () => {
-  it.runIf(IS_DEEP)(
-    'are fetched by a node that lost its folder, while its count of missing files falls',
-    async () => {
-      const sent = await launchWithFiles();
-      await cluster.kill('n2');
-      rmSync(cluster.dataDir('n2'), { recursive: true });
-      cluster.start('n2');
+  it('are fetched by a node that lost its folder, while its count of missing files falls', async () => {
+    const sent = await launchWithFiles();
+    await cluster.kill('n2');
+    rmSync(cluster.dataDir('n2'), { recursive: true });
+    cluster.start('n2');
 
-      // Records each new value of the count while n2 recovers.
-      const missingCounts: number[] = [];
-      await until('nothing is missing at n2', async () => {
-        const { standing, files } = (await cluster.status('n2')) ?? {};
-        if (standing !== 'voting' || files === undefined) return false;
-        if (files.missing !== missingCounts.at(-1)) missingCounts.push(files.missing);
-        return files.count === SIZES.length && files.missing === 0;
-      });
+    // Records each new value of the count while n2 recovers.
+    const missingCounts: number[] = [];
+    await until('nothing is missing at n2', async () => {
+      const { standing, files } = (await cluster.status('n2')) ?? {};
+      if (standing !== 'voting' || files === undefined) return false;
+      if (files.missing !== missingCounts.at(-1)) missingCounts.push(files.missing);
+      return files.count === SIZES.length && files.missing === 0;
+    });
 
-      expect(checksumsAt('n2')).toEqual(sent);
-      // The count may rise at first, while n2 learns from the log which files exist. After that, it only
-      // falls.
-      const countsFromPeak = missingCounts.slice(missingCounts.indexOf(Math.max(...missingCounts)));
-      expect(countsFromPeak[0]).toBeGreaterThan(0);
-      expect(countsFromPeak).toEqual(countsFromPeak.toSorted((a, b) => b - a));
-    },
-  );
+    expect(checksumsAt('n2')).toEqual(sent);
+    // The count may rise at first, while n2 learns from the log which files exist. After that, it only
+    // falls.
+    const countsFromPeak = missingCounts.slice(missingCounts.indexOf(Math.max(...missingCounts)));
+    expect(countsFromPeak[0]).toBeGreaterThan(0);
+    expect(countsFromPeak).toEqual(countsFromPeak.toSorted((a, b) => b - a));
+  });
 
-  it.runIf(IS_DEEP)('survive when all disks are replaced, each as soon as status allows it', async () => {
+  it('survive when all disks are replaced, each as soon as status allows it', async () => {
     const sent = await launchWithFiles();
     for (const node of cluster.ids) {
       await until(`${node} can be lost`, async () => {
@@ -98,7 +94,7 @@ describe('uploaded files after data loss', () => {
     for (const node of cluster.ids) await untilNodeHasFiles(node, sent);
   });
 
-  it.runIf(IS_DEEP)('survive conclave recover after two of three nodes are lost', async () => {
+  it('survive conclave recover after two of three nodes are lost', async () => {
     const sent = await launchWithFiles();
     await cluster.killAll();
     for (const node of ['n1', 'n3']) rmSync(cluster.dataDir(node), { recursive: true });

@@ -16,7 +16,6 @@ import { createClient } from '../../src/client/index.ts';
 import { newSecret } from '../../src/secrets/cluster-keys.ts';
 import { Command } from '../support/command.ts';
 import type { LineClient } from '../support/line-client.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
@@ -197,7 +196,7 @@ describe('uploaded files', () => {
     expect(file.equals(bytes)).toBe(true);
   });
 
-  it.runIf(IS_DEEP)('can arrive at 1 Mbit/s, which exceeds the timeout of other requests', async () => {
+  it('can arrive at 1 Mbit/s, which exceeds the timeout of other requests', async () => {
     const ann = await login('n2');
     const bytes = randomBytes(2_000_000);
     const slowBody = new ReadableStream({

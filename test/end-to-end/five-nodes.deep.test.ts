@@ -1,7 +1,6 @@
 /* Protocol: `1|NAME` creates an account and logs in, `2` lists accounts, `3|TO|TEXT` sends a message. */
 
 import { afterEach, describe, expect, it } from 'vitest';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 
 let clusterToRemove: RealCluster | undefined;
@@ -11,7 +10,7 @@ afterEach(async () => {
   clusterToRemove = undefined;
 });
 
-describe.runIf(IS_DEEP)('a five-node cluster', () => {
+describe('a five-node cluster', () => {
   it('survives losing the leader and a follower at once, and converges when they return', async () => {
     const cluster = await RealCluster.launch({ nodes: 5 });
     clusterToRemove = cluster;

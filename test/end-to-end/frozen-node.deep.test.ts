@@ -4,7 +4,6 @@
  */
 
 import { afterEach, describe, expect, it } from 'vitest';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
@@ -15,7 +14,7 @@ afterEach(async () => {
   clusterToRemove = undefined;
 });
 
-describe.runIf(IS_DEEP)('a node frozen by SIGSTOP', () => {
+describe('a node frozen by SIGSTOP', () => {
   it('has its users marked offline, closes their connections on resuming, and loses nothing', async () => {
     const cluster = await RealCluster.launch({ timings: { nodeSilenceMs: 1_500 } });
     clusterToRemove = cluster;

@@ -12,7 +12,6 @@ import { formatAddress } from '../../src/config/address.ts';
 import { Command } from '../support/command.ts';
 import { ExtraNode } from '../support/extra-node.ts';
 import { overwrite, readLogFile, storedVoters } from '../support/log-file.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
@@ -54,41 +53,35 @@ async function expectN1Recovered(): Promise<void> {
   expect((await cluster.status('n1'))?.members.map(({ id }) => id).toSorted()).toEqual(['n1', 'n2', 'n3']);
 }
 
-it.runIf(IS_DEEP)(
-  'the first node of a grown cluster is repaired by the others when its log is damaged',
-  async () => {
-    await cluster.kill('n1');
-    const { path, batches } = await readLogFile(cluster.dataDir('n1'));
-    // Damages a batch from before the joins, so the rest of the log mentions no other node.
-    overwrite(path, batches[1]?.start ?? 0, GARBAGE);
-    cluster.start('n1');
-    await cluster.untilLogged('n1', 'The log is damaged');
-    await expectN1Recovered();
-  },
-);
+it('the first node of a grown cluster is repaired by the others when its log is damaged', async () => {
+  await cluster.kill('n1');
+  const { path, batches } = await readLogFile(cluster.dataDir('n1'));
+  // Damages a batch from before the joins, so the rest of the log mentions no other node.
+  overwrite(path, batches[1]?.start ?? 0, GARBAGE);
+  cluster.start('n1');
+  await cluster.untilLogged('n1', 'The log is damaged');
+  await expectN1Recovered();
+});
 
-it.runIf(IS_DEEP)(
-  'the first node never bootstraps again once it has started with --join on an empty folder',
-  async () => {
-    await cluster.kill('n1');
-    const folder = cluster.dataDir('n1');
-    rmSync(folder, { recursive: true });
-    const joinAddress = others.map(({ http }) => formatAddress(http))[0] ?? '';
-    const joining = new Command(
-      ['node', 'n1', '--config', cluster.config.file, '--join', joinAddress],
-      cluster.folder,
-    );
-    try {
-      await joining.untilPrinted(/this node has caught up and is now a voter/);
-    } finally {
-      joining.kill();
-      await joining.ended;
-    }
+it('the first node never bootstraps again once it has started with --join on an empty folder', async () => {
+  await cluster.kill('n1');
+  const folder = cluster.dataDir('n1');
+  rmSync(folder, { recursive: true });
+  const joinAddress = others.map(({ http }) => formatAddress(http))[0] ?? '';
+  const joining = new Command(
+    ['node', 'n1', '--config', cluster.config.file, '--join', joinAddress],
+    cluster.folder,
+  );
+  try {
+    await joining.untilPrinted(/this node has caught up and is now a voter/);
+  } finally {
+    joining.kill();
+    await joining.ended;
+  }
 
-    // Keeps only the record of the join, as if the node had died before receiving any data.
-    for (const name of readdirSync(folder))
-      if (name !== 'joined.json') rmSync(join(folder, name), { recursive: true });
-    cluster.start('n1');
-    await expectN1Recovered();
-  },
-);
+  // Keeps only the record of the join, as if the node had died before receiving any data.
+  for (const name of readdirSync(folder))
+    if (name !== 'joined.json') rmSync(join(folder, name), { recursive: true });
+  cluster.start('n1');
+  await expectN1Recovered();
+});

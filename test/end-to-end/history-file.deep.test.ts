@@ -11,7 +11,6 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Command } from '../support/command.ts';
 import type { LineClient } from '../support/line-client.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
@@ -24,7 +23,7 @@ async function ask(client: LineClient, request: string): Promise<readonly string
   return (await client.askAll(`#q|${request}`)).filter((line) => line.startsWith('#q|'));
 }
 
-describe.runIf(IS_DEEP)('history file', () => {
+describe('history file', () => {
   let cluster: RealCluster;
   /** The ID of the oldest message, "the needle", which the later ones push into the history file. */
   let needleId: string;

@@ -10,7 +10,6 @@ import { ScratchFolder, slackWith, type Contents } from '../import-export/export
 import { launchWithVersion5Rules } from '../releases/version-5-cluster.ts';
 import { Command, type CommandResult } from '../support/command.ts';
 import { RealCluster } from '../support/real-cluster.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 
 let cluster: RealCluster;
 let scratch: ScratchFolder;
@@ -47,39 +46,36 @@ const extraMessages = (text: string): Contents => ({
   'D1/2020-09-13.json': [{ user: 'U1', text: 'psst', ts: '1600000000.1' }],
 });
 
-it.runIf(IS_DEEP)(
-  'imports a Slack export and a later one, exports the chat, and undoes the import',
-  async () => {
-    const path = await scratch.zip('slack.zip', slackWith());
-    expect(await conclave('import', path)).toMatch(/2 messages[^]*Nothing was changed/);
-    expect(await builtConclave('import', path, '--yes')).toMatch(/Imported 2 messages\.\nCreated 2 accounts/);
-    // The file starts with a byte order mark and the column names. Then it has a row for each new account.
-    expect(readFileSync(join(cluster.folder, 'welcome.csv'), 'utf8')).toMatch(
-      /^\ufeffmail,.*\nann@example\.org,.*,ann,/,
-    );
+it('imports a Slack export and a later one, exports the chat, and undoes the import', async () => {
+  const path = await scratch.zip('slack.zip', slackWith());
+  expect(await conclave('import', path)).toMatch(/2 messages[^]*Nothing was changed/);
+  expect(await builtConclave('import', path, '--yes')).toMatch(/Imported 2 messages\.\nCreated 2 accounts/);
+  // The file starts with a byte order mark and the column names. Then it has a row for each new account.
+  expect(readFileSync(join(cluster.folder, 'welcome.csv'), 'utf8')).toMatch(
+    /^\ufeffmail,.*\nann@example\.org,.*,ann,/,
+  );
 
-    const later = await scratch.zip('later.zip', slackWith(extraMessages('a week later')));
-    expect(await conclave('import', later, '--yes')).toMatch(
-      /^Imported 2 messages\.\n2 messages were already here\./,
-    );
+  const later = await scratch.zip('later.zip', slackWith(extraMessages('a week later')));
+  expect(await conclave('import', later, '--yes')).toMatch(
+    /^Imported 2 messages\.\n2 messages were already here\./,
+  );
 
-    const [backup, out] = [join(scratch.folder, 'a.backup'), join(scratch.folder, 'out.zip')];
-    await conclave('backup', backup);
-    expect(await builtConclave('export', backup, out)).toMatch(/2 people, 1 room, 4 messages/);
-    // The export can be imported again. `--same` says that its ann and ben are the existing accounts.
-    expect(await conclave('import', out, '--same', 'ann,ben')).toMatch(/^Conclave, .*: 2 people, 1 room/);
+  const [backup, out] = [join(scratch.folder, 'a.backup'), join(scratch.folder, 'out.zip')];
+  await conclave('backup', backup);
+  expect(await builtConclave('export', backup, out)).toMatch(/2 people, 1 room, 4 messages/);
+  // The export can be imported again. `--same` says that its ann and ben are the existing accounts.
+  expect(await conclave('import', out, '--same', 'ann,ben')).toMatch(/^Conclave, .*: 2 people, 1 room/);
 
-    expect(await conclave('import', later, '--undo')).toMatch(
-      /removes +#general, and 1 private conversation, with 4/,
-    );
-    // Undo also works by the workspace's ID, without the export file.
-    rmSync(path);
-    expect(await builtConclave('import', 'slack T0001', '--undo', '--yes')).toMatch(
-      /^Removed 2 imported conversations/,
-    );
-    expect(await conclave('import', later, '--yes')).toMatch(/^Imported 4 messages\./);
-  },
-);
+  expect(await conclave('import', later, '--undo')).toMatch(
+    /removes +#general, and 1 private conversation, with 4/,
+  );
+  // Undo also works by the workspace's ID, without the export file.
+  rmSync(path);
+  expect(await builtConclave('import', 'slack T0001', '--undo', '--yes')).toMatch(
+    /^Removed 2 imported conversations/,
+  );
+  expect(await conclave('import', later, '--yes')).toMatch(/^Imported 4 messages\./);
+});
 
 /**
  * Imports a workspace with an open channel. Returns a newer export, in which vic has lost access to it, and
@@ -104,7 +100,7 @@ async function newerExport(target: RealCluster, name: string): Promise<string> {
   );
 }
 
-it.runIf(IS_DEEP)('an import revokes access that a newer export no longer grants', async () => {
+it('an import revokes access that a newer export no longer grants', async () => {
   const path = await newerExport(cluster, 'new');
   expect(await conclave('import', path)).toMatch(/^ *revokes /m);
   await conclave('import', path, '--yes');
@@ -113,7 +109,7 @@ it.runIf(IS_DEEP)('an import revokes access that a newer export no longer grants
   expect(await conclave('people', 'list')).toMatch(/zoe.*banned/);
 });
 
-it.runIf(IS_DEEP)('under rules version 5, an import prints commands that revoke that access', async () => {
+it('under rules version 5, an import prints commands that revoke that access', async () => {
   const old = await launchWithVersion5Rules();
   onTestFinished(() => old.remove());
   const path = await newerExport(old, 'old');

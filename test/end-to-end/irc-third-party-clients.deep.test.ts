@@ -14,7 +14,6 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { afterEach, expect, it } from 'vitest';
 import { proxyTo } from '../support/tcp-proxy.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { IrcClient } from '../transport/irc/irc-harness.ts';
@@ -80,7 +79,7 @@ const isInstalled = (name: string): boolean => spawnSync('which', [name]).status
 const missingPrograms = ['tmux', 'Xvfb', 'supybot', 'znc', ...IRC_CLIENTS.map(({ name }) => name)].filter(
   (name) => !isInstalled(name),
 );
-if (IS_DEEP && missingPrograms.length > 0)
+if (missingPrograms.length > 0)
   console.warn(`No ${missingPrograms.join(' and no ')}: the tests that need it are left out.`);
 
 const cleanups: (() => unknown)[] = [];
@@ -132,7 +131,6 @@ it.each(
   ),
 )(
   '$name shows every message exactly once when its node dies mid-conversation',
-  { skip: !IS_DEEP },
   async ({ name, prepare, shownOn }) => {
     const cluster = await RealCluster.launch({ irc: true });
     cleanups.push(() => cluster.remove());
@@ -257,7 +255,7 @@ async function roomForZoe(): Promise<{
 
 it(
   'the bot Limnoria answers each command once, before and after its node dies',
-  { skip: !IS_DEEP || !isInstalled('supybot') },
+  { skip: !isInstalled('supybot') },
   async () => {
     const { ann, folder, port, untilLoggedIn, killFirstNode } = await roomForZoe();
 
@@ -299,7 +297,7 @@ it(
 
 it(
   'the bouncer ZNC relays every message exactly once when its node dies',
-  { skip: !IS_DEEP || !isInstalled('znc') },
+  { skip: !isInstalled('znc') },
   async () => {
     const { ann, folder, port, untilLoggedIn, killFirstNode } = await roomForZoe();
 

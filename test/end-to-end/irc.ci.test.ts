@@ -8,7 +8,6 @@
 import irc from 'irc-framework';
 import { afterEach, expect, it } from 'vitest';
 import type { LineClient } from '../support/line-client.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
@@ -101,7 +100,7 @@ it('an IRC client that changes nodes gets each message once, and others see no q
   expect(presenceEvents).toEqual([]);
 });
 
-it('IRC clients see the reasons for KICK, PART and QUIT from other nodes', { skip: !IS_DEEP }, async () => {
+it('IRC clients see the reasons for KICK, PART and QUIT from other nodes', async () => {
   const cluster = await RealCluster.launch({ irc: true });
   clusterToRemove = cluster;
   const [first = '', second = '', third = ''] = cluster.ids;

@@ -10,7 +10,6 @@ import { Readable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { unpackProgram } from '../releases/stored-release.ts';
 import { Command, type CommandResult } from '../support/command.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
@@ -115,7 +114,7 @@ describe('the limits of a new cluster', () => {
   });
 });
 
-describe.runIf(IS_DEEP)('conclave limits with a node of 0.6.0', () => {
+describe('conclave limits with a node of 0.6.0', () => {
   it('warns without a count, and changes the limit only after a yes', async () => {
     cluster = await RealCluster.prepare({ nodes: 1 });
     onTestFinished(() => cluster.remove());

@@ -8,7 +8,6 @@
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
@@ -71,7 +70,7 @@ describe('a node that lost its data folder', () => {
     await expectMajorityWith(cluster, 'n2', 'n1');
   });
 
-  it.runIf(IS_DEEP)("does not vote with a copy of another node's folder, and is repaired", async () => {
+  it("does not vote with a copy of another node's folder, and is repaired", async () => {
     const cluster = await launchCluster();
     const client = await cluster.connect('n1');
     await client.ask('1|wayne');
@@ -95,31 +94,26 @@ describe('a node that lost its data folder', () => {
     await expectMajorityWith(cluster, 'n2', 'n1');
   });
 
-  it.runIf(IS_DEEP)(
-    'does not bootstrap a new cluster with a second empty node, and the third node waits',
-    async () => {
-      const cluster = await launchCluster();
-      const client = await cluster.connect('n3');
-      await client.ask('1|wayne');
-      await cluster.hashesAtOneIndex();
+  it('does not bootstrap a new cluster with a second empty node, and the third node waits', async () => {
+    const cluster = await launchCluster();
+    const client = await cluster.connect('n3');
+    await client.ask('1|wayne');
+    await cluster.hashesAtOneIndex();
 
-      // Two of the three nodes lose their data.
-      await cluster.killAll();
-      const emptied = ['n1', 'n2'];
-      for (const id of emptied) rmSync(cluster.dataDir(id), { recursive: true });
-      cluster.startAll();
-      await until('n3 reports that only it has the data', async () =>
-        (await cluster.status('n3'))?.waitingFor?.includes('only n3 has the data of this cluster'),
-      );
+    // Two of the three nodes lose their data.
+    await cluster.killAll();
+    const emptied = ['n1', 'n2'];
+    for (const id of emptied) rmSync(cluster.dataDir(id), { recursive: true });
+    cluster.startAll();
+    await until('n3 reports that only it has the data', async () =>
+      (await cluster.status('n3'))?.waitingFor?.includes('only n3 has the data of this cluster'),
+    );
 
-      // No node serves the chat. Each has logged the start of a cluster only once, at the first launch.
-      for (const id of cluster.ids) {
-        expect(await (await cluster.connect(id)).ask('2')).toMatch(UNAVAILABLE);
-        expect((await cluster.status(id))?.accounts).toBe(0);
-        expect(cluster.linesOf(id).filter((line) => line.includes('the cluster has started'))).toHaveLength(
-          1,
-        );
-      }
-    },
-  );
+    // No node serves the chat. Each has logged the start of a cluster only once, at the first launch.
+    for (const id of cluster.ids) {
+      expect(await (await cluster.connect(id)).ask('2')).toMatch(UNAVAILABLE);
+      expect((await cluster.status(id))?.accounts).toBe(0);
+      expect(cluster.linesOf(id).filter((line) => line.includes('the cluster has started'))).toHaveLength(1);
+    }
+  });
 });

@@ -15,7 +15,6 @@ import { RealCluster } from '../support/real-cluster.ts';
 import { NO_PROBLEMS, checkDelivery } from '../support/delivery-check.ts';
 import { NumberedSender, untilNextAcknowledged } from '../support/senders.ts';
 import { until } from '../support/until.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 
 /** Shared by all tests. The last one replaces n3 with n5. */
 let cluster: RealCluster;
@@ -89,7 +88,7 @@ describe('joining and removing a node', () => {
   });
 });
 
-describe.runIf(IS_DEEP)('replacing a node under load', () => {
+describe('replacing a node under load', () => {
   it('removes the old node once the new one votes, and loses or duplicates no message', async () => {
     const setup = await cluster.connect('n1');
     await setup.ask('1|sleeper');

@@ -15,7 +15,6 @@ import { requestHttp } from '../../src/cli/api/query-node.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { unpackProgram } from '../releases/stored-release.ts';
 import { Command } from '../support/command.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
@@ -25,7 +24,7 @@ const MEGABYTE = 2 ** 20;
 const OLD_RULES_VERSION = 4;
 
 /** n1 and n2 run release 0.4.0, and n3 runs the current version. The tests run in order. */
-describe.runIf(IS_DEEP)('a cluster in which one node supports newer rules', () => {
+describe('a cluster in which one node supports newer rules', () => {
   let cluster: RealCluster;
   let oldProgram: string;
 

@@ -14,11 +14,10 @@ import { formatAddress } from '../../src/config/address.ts';
 import { Command } from '../support/command.ts';
 import { documentedNginxConfig } from '../support/documented-nginx.ts';
 import { RealCluster } from '../support/real-cluster.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { until, within } from '../support/until.ts';
 
 const hasNginx = spawnSync('nginx', ['-v']).status === 0;
-if (IS_DEEP && !hasNginx) console.warn('No nginx: its tests are left out.');
+if (!hasNginx) console.warn('No nginx: its tests are left out.');
 
 /** The example's host name. It is only sent in headers; every connection goes to 127.0.0.1. */
 const HOST = 'chat.example.com';
@@ -31,7 +30,7 @@ const TLS = {
 /** The default of the limit `fileMB`. */
 const MAX_FILE_BYTES = 25 * 2 ** 20;
 
-describe.runIf(IS_DEEP && hasNginx)("the manual's nginx example", () => {
+describe.runIf(hasNginx)("the manual's nginx example", () => {
   const cleanups: (() => unknown)[] = [];
   let httpPort = 0;
   let httpsPort = 0;

@@ -10,7 +10,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createCommandClient } from '../../src/client/create-client.ts';
 import { Command, type CommandResult } from '../support/command.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
@@ -133,7 +132,7 @@ describe('conclave people', () => {
     );
   });
 
-  it.runIf(IS_DEEP)('deletes the unread messages that a spammer sent', async () => {
+  it('deletes the unread messages that a spammer sent', async () => {
     const [flood, friend] = [await cluster.connect('n1'), await cluster.connect('n1')];
     await flood.ask('1|flood|secret');
     await friend.ask('1|friend|secret');
@@ -150,7 +149,7 @@ describe('conclave people', () => {
     ]);
   });
 
-  it.runIf(IS_DEEP)('exports all data of one user, and audits the export', async () => {
+  it('exports all data of one user, and audits the export', async () => {
     const zoe = await cluster.connect('n1');
     await zoe.ask('1|zoe|secret');
     await zoe.ask('create|#zoe-room');

@@ -16,7 +16,6 @@ import { loadConfig } from '../../src/config/load-config.ts';
 import { BIN, Command, type CommandResult } from '../support/command.ts';
 import { ExtraNode } from '../support/extra-node.ts';
 import { RealCluster } from '../support/real-cluster.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { until, within } from '../support/until.ts';
 
 /** Starts a cluster, and posts files. `files` has their contents by ID. `filesOf` is a node's folder. */
@@ -89,7 +88,7 @@ describe.runIf(process.platform === 'linux')('conclave join --replace', () => {
   });
 });
 
-describe.runIf(IS_DEEP)('a node that has founded a cluster of its own', () => {
+describe('a node that has founded a cluster of its own', () => {
   it('is refused by every command', async () => {
     const { cluster, conclave } = await chatWithFiles({ nodes: 1, fileCount: 0 });
 
@@ -123,7 +122,7 @@ describe.runIf(IS_DEEP)('a node that has founded a cluster of its own', () => {
   });
 });
 
-describe.runIf(IS_DEEP)('removing a node with files', () => {
+describe('removing a node with files', () => {
   it('waits for the copies, also after an election, but not for a lost or damaged file', async () => {
     const { cluster, files, conclave, filesOf } = await chatWithFiles({ nodes: 1, fileCount: 4 });
     const [lost = '', damaged = '', ...intact] = files.keys();

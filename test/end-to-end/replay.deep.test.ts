@@ -8,7 +8,6 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { unpackProgram } from '../releases/stored-release.ts';
 import { Command, type CommandResult } from '../support/command.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
@@ -51,91 +50,82 @@ describe('conclave replay', () => {
     expect(again).toMatchObject({ code: 0, stdout: result.stdout.replace('replay.html', 'again.html') });
   });
 
-  it.runIf(IS_DEEP)(
-    'verifies nodes under load, after a snapshot installation and after a removal',
-    async () => {
-      cluster = await RealCluster.launch({ storage: { trailingBytes: 0 } });
-      /** Checks that replaying the recordings reproduces all their steps ("N of N"). */
-      const expectVerified = async (): Promise<void> => {
-        expect(await conclave('replay')).toMatchObject({ code: 0 });
-        expect(readPage('replay.html')).toMatch(/>(\d+) of \1 steps passed/);
-      };
+  it('verifies nodes under load, after a snapshot installation and after a removal', async () => {
+    cluster = await RealCluster.launch({ storage: { trailingBytes: 0 } });
+    /** Checks that replaying the recordings reproduces all their steps ("N of N"). */
+    const expectVerified = async (): Promise<void> => {
+      expect(await conclave('replay')).toMatchObject({ code: 0 });
+      expect(readPage('replay.html')).toMatch(/>(\d+) of \1 steps passed/);
+    };
 
-      // First, a replay runs under load, while the old leader is down.
-      const old = await cluster.leader();
-      await cluster.kill(old);
-      await cluster.leader();
-      await Promise.all([conclave('bench', '--seconds', '2'), expectVerified()]);
+    // First, a replay runs under load, while the old leader is down.
+    const old = await cluster.leader();
+    await cluster.kill(old);
+    await cluster.leader();
+    await Promise.all([conclave('bench', '--seconds', '2'), expectVerified()]);
 
-      // The others take snapshots and keep no log before them, so the old leader must install one.
-      for (const id of cluster.others(old)) {
-        await conclave('snapshot', id);
-        await until(
-          `${id} has a snapshot`,
-          async () => ((await cluster.status(id))?.snapshot ?? null) !== null,
-        );
-      }
-      cluster.start(old);
-      await cluster.untilLogged(old, 'loaded a snapshot');
-      await cluster.untilVoting(old);
-      await expectVerified();
+    // The others take snapshots and keep no log before them, so the old leader must install one.
+    for (const id of cluster.others(old)) {
+      await conclave('snapshot', id);
+      await until(
+        `${id} has a snapshot`,
+        async () => ((await cluster.status(id))?.snapshot ?? null) !== null,
+      );
+    }
+    cluster.start(old);
+    await cluster.untilLogged(old, 'loaded a snapshot');
+    await cluster.untilVoting(old);
+    await expectVerified();
 
-      expect(await conclave('members', 'remove', await cluster.follower())).toMatchObject({ code: 0 });
-      await expectVerified();
-    },
-  );
+    expect(await conclave('members', 'remove', await cluster.follower())).toMatchObject({ code: 0 });
+    await expectVerified();
+  });
 
-  it.runIf(IS_DEEP)(
-    'marks the nodes of 0.6.0 as unverified, whose command reads new recordings',
-    async () => {
-      cluster = await RealCluster.prepare({ nodes: 1 });
-      const old = unpackProgram('0.6.0', join(cluster.folder, 'old'));
-      cluster.start('n1', old);
-      await cluster.untilReady();
-      const result = await conclave('replay');
-      expect(result).toMatchObject({ code: 0, stderr: expect.stringContaining('n1 is unverified') });
-      expect(result.stdout + result.stderr + readPage('replay.html')).not.toMatch(/passed|✓/);
+  it('marks the nodes of 0.6.0 as unverified, whose command reads new recordings', async () => {
+    cluster = await RealCluster.prepare({ nodes: 1 });
+    const old = unpackProgram('0.6.0', join(cluster.folder, 'old'));
+    cluster.start('n1', old);
+    await cluster.untilReady();
+    const result = await conclave('replay');
+    expect(result).toMatchObject({ code: 0, stderr: expect.stringContaining('n1 is unverified') });
+    expect(result.stdout + result.stderr + readPage('replay.html')).not.toMatch(/passed|✓/);
 
-      // The other direction: the command of 0.6.0 reads the recording of a current node.
-      await cluster.kill('n1');
-      cluster.start('n1');
-      await cluster.untilReady();
-      const oldCommand = new Command(['replay'], cluster.folder, old);
-      expect({ ...(await oldCommand.ended), stderr: oldCommand.stderr }).toMatchObject({
-        code: 0,
-        stderr: '',
+    // The other direction: the command of 0.6.0 reads the recording of a current node.
+    await cluster.kill('n1');
+    cluster.start('n1');
+    await cluster.untilReady();
+    const oldCommand = new Command(['replay'], cluster.folder, old);
+    expect({ ...(await oldCommand.ended), stderr: oldCommand.stderr }).toMatchObject({
+      code: 0,
+      stderr: '',
+    });
+  });
+
+  it('works while nodes run a release that does not record, even if one of them wins', async () => {
+    cluster = await RealCluster.prepare();
+    const old = unpackProgram('0.5.1', join(cluster.folder, 'old'));
+    for (const id of cluster.ids) cluster.start(id, old);
+    await cluster.untilReady();
+    expect(await conclave('replay')).toMatchObject({
+      code: 2,
+      stderr: expect.stringMatching(/there is no recording to replay.*No recording of n1/),
+    });
+
+    // Only n1 is upgraded, so only it records. It becomes the leader, and hands over to n2.
+    await cluster.kill('n1', 'SIGTERM');
+    cluster.start('n1');
+    await cluster.untilNodeReady('n1');
+    for (const next of ['n1', 'n2'])
+      await until(`${next} leads`, async () => {
+        await conclave('transfer', next);
+        return (await cluster.leader()) === next;
       });
-    },
-  );
 
-  it.runIf(IS_DEEP)(
-    'works while nodes run a release that does not record, even if one of them wins',
-    async () => {
-      cluster = await RealCluster.prepare();
-      const old = unpackProgram('0.5.1', join(cluster.folder, 'old'));
-      for (const id of cluster.ids) cluster.start(id, old);
-      await cluster.untilReady();
-      expect(await conclave('replay')).toMatchObject({
-        code: 2,
-        stderr: expect.stringMatching(/there is no recording to replay.*No recording of n1/),
-      });
-
-      // Only n1 is upgraded, so only it records. It becomes the leader, and hands over to n2.
-      await cluster.kill('n1', 'SIGTERM');
-      cluster.start('n1');
-      await cluster.untilNodeReady('n1');
-      for (const next of ['n1', 'n2'])
-        await until(`${next} leads`, async () => {
-          await conclave('transfer', next);
-          return (await cluster.leader()) === next;
-        });
-
-      const result = await conclave('replay');
-      expect(result).toMatchObject({
-        code: 0,
-        stdout: expect.stringMatching(/^n1 handed over to n2 in \d+ ms/),
-      });
-      expect(readPage('replay.html')).toContain('n1 votes for n2');
-    },
-  );
+    const result = await conclave('replay');
+    expect(result).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(/^n1 handed over to n2 in \d+ ms/),
+    });
+    expect(readPage('replay.html')).toContain('n1 votes for n2');
+  });
 });

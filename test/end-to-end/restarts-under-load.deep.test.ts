@@ -6,7 +6,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Command } from '../support/command.ts';
 import { ClusterUnderLoad } from '../support/cluster-under-load.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { until } from '../support/until.ts';
 
 let load: ClusterUnderLoad;
@@ -22,7 +21,7 @@ afterAll(() => load?.remove());
 
 // The tests share one cluster and its senders, and run in order. The last one checks the messages of all of
 // them.
-describe.runIf(IS_DEEP)('a cluster under load', () => {
+describe('a cluster under load', () => {
   it('transfers leadership to each node in turn', async () => {
     const { cluster } = load;
     for (const id of cluster.ids) {

@@ -14,7 +14,6 @@ import type { FileStore } from '../../src/uploads/file-store.ts';
 import { signUploadTicket } from '../../src/transport/http/file-routes.ts';
 import { startHttpServer, type HttpServer } from '../../src/transport/http/http-server.ts';
 import { documentedNginxConfig } from '../support/documented-nginx.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { ReservedPorts } from '../support/reserved-ports.ts';
 import { until } from '../support/until.ts';
 import { statusWith } from '../transport/http/stub-status.ts';
@@ -72,7 +71,7 @@ const PROXIES: readonly Proxy[] = [
 
 const isInstalled = ({ name, version }: Proxy): boolean => spawnSync(name, [version]).status === 0;
 
-describe.runIf(IS_DEEP)('documented proxy configurations', () => {
+describe('documented proxy configurations', () => {
   const folder = mkdtempSync(join(tmpdir(), 'conclave-proxies-'));
   const file = { id: 'a'.repeat(32), name: 'a.txt', type: 'text/plain', bytes: 5, checksum: 'b' };
   const cleanups: (() => unknown)[] = [];

@@ -13,13 +13,12 @@ import { readSecretFile } from '../../src/secrets/secret-file.ts';
 import { Command, type CommandResult } from '../support/command.ts';
 import { ClusterUnderLoad } from '../support/cluster-under-load.ts';
 import { ExtraNode } from '../support/extra-node.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { until } from '../support/until.ts';
 
 let load: ClusterUnderLoad;
 
 beforeAll(async () => {
-  if (IS_DEEP) load = await ClusterUnderLoad.launch();
+  load = await ClusterUnderLoad.launch();
 });
 
 afterAll(() => load?.remove());
@@ -44,7 +43,7 @@ const post = (id: string, path: string): Promise<Response> =>
   fetch(`http://${formatAddress(load.cluster.node(id).http)}${path}`, { method: 'POST' });
 
 // The tests share one cluster, which starts without a secret and is under load. They run in order.
-describe.runIf(IS_DEEP)('cluster secret and operator keys', () => {
+describe('cluster secret and operator keys', () => {
   it('adopts a first secret node by node under load', async () => {
     const created = await conclave('secret', 'new');
     expect([created.code, created.stderr]).toEqual([0, '']);

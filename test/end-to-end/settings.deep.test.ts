@@ -18,7 +18,6 @@ import { nonDefaultSharedValues } from '../../src/config/shared-settings.ts';
 import { launchWithVersion5Rules } from '../releases/version-5-cluster.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { BIN, Command } from '../support/command.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { RawClient } from '../support/raw-client.ts';
 import { until } from '../support/until.ts';
@@ -100,7 +99,7 @@ const httpStatusForHost = (host: string): Promise<number | undefined> =>
       .end();
   });
 
-describe.runIf(IS_DEEP).each([
+describe.each([
   { version: 5, where: 'the file of a running node', change: editFile },
   { version: NEWEST, where: 'the cluster', change: changeShared },
 ])('changing a setting in $where (rules version $version)', ({ version, change }) => {
@@ -197,7 +196,7 @@ describe.runIf(IS_DEEP).each([
   });
 });
 
-describe.runIf(IS_DEEP)('conclave status after the configuration file changes', () => {
+describe('conclave status after the configuration file changes', () => {
   useNodeWithRules(NEWEST);
 
   it('reports that a shared setting has no effect in the file, and the command to apply it', async () => {

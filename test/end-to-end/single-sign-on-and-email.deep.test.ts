@@ -15,7 +15,6 @@ import { hashOf } from '../../src/transport/sso/single-sign-on.ts';
 import { Command } from '../support/command.ts';
 import { CLIENT, CertifiedProvider, LoginBrowser } from '../support/identity-providers.ts';
 import { TestMailServer } from '../support/mail-server.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until, within } from '../support/until.ts';
 
@@ -28,7 +27,6 @@ let provider: CertifiedProvider;
 let mail: TestMailServer;
 
 beforeAll(async () => {
-  if (!IS_DEEP) return;
   cluster = await RealCluster.prepare();
   process.env['NODE_EXTRA_CA_CERTS'] = CA_FILE;
   for (const id of cluster.ids) cluster.start(id);
@@ -38,7 +36,6 @@ beforeAll(async () => {
 });
 
 afterAll(async () => {
-  if (!IS_DEEP) return;
   delete process.env['NODE_EXTRA_CA_CERTS'];
   provider.close();
   mail.close();
@@ -66,94 +63,88 @@ async function sendCommand(id: string, line: string): Promise<string> {
   return client.nextLine();
 }
 
-test.runIf(IS_DEEP)(
-  'a single sign-on finishes on another node if the node that started it dies',
-  async () => {
-    writeFileSync(join(cluster.folder, 'secret.txt'), `${CLIENT.secret}\n`);
-    const output = await conclave(
-      `sso setup ${provider.issuer} --client ${CLIENT.client} --secret-file secret.txt --name Example_Ltd`,
-    );
-    // The output lists one redirect URL for each of the three nodes.
-    expect(output).toMatch(
-      /^People can sign in with Example_Ltd now\. .* exactly these redirect URLs:\n(?: {2}http:\S+\/login\/done\n){3}To test it: \S+conclave\.js doctor\n$/,
-    );
-    expect(await conclave('audit')).not.toContain(CLIENT.secret);
+test('a single sign-on finishes on another node if the node that started it dies', async () => {
+  writeFileSync(join(cluster.folder, 'secret.txt'), `${CLIENT.secret}\n`);
+  const output = await conclave(
+    `sso setup ${provider.issuer} --client ${CLIENT.client} --secret-file secret.txt --name Example_Ltd`,
+  );
+  // The output lists one redirect URL for each of the three nodes.
+  expect(output).toMatch(
+    /^People can sign in with Example_Ltd now\. .* exactly these redirect URLs:\n(?: {2}http:\S+\/login\/done\n){3}To test it: \S+conclave\.js doctor\n$/,
+  );
+  expect(await conclave('audit')).not.toContain(CLIENT.secret);
 
-    // The login starts at the leader, and the browser visits the provider.
-    const [first, second] = [await cluster.leader(), await cluster.follower()];
-    const browser = new LoginBrowser(provider.ca);
-    const providerUrl = await until('all nodes know the provider', async () => {
-      const answer = await browser.open(`${urlOf(first)}/login?for=${hashOf(TAB_CODE)}`);
-      return answer.headers.location;
-    });
-    const callbackUrl = await browser.visit(providerUrl, urlOf(first));
+  // The login starts at the leader, and the browser visits the provider.
+  const [first, second] = [await cluster.leader(), await cluster.follower()];
+  const browser = new LoginBrowser(provider.ca);
+  const providerUrl = await until('all nodes know the provider', async () => {
+    const answer = await browser.open(`${urlOf(first)}/login?for=${hashOf(TAB_CODE)}`);
+    return answer.headers.location;
+  });
+  const callbackUrl = await browser.visit(providerUrl, urlOf(first));
 
-    // The leader dies before the callback, which goes to another node.
-    await cluster.kill(first);
-    await cluster.leader();
-    // Copies the cookie, as if a proxy served all nodes under one host name.
-    const cookie = browser.cookies.get(`${new URL(urlOf(first)).host} conclave-login`) ?? '';
-    browser.cookies.set(`${new URL(urlOf(second)).host} conclave-login`, cookie);
-    const done = await browser.open(callbackUrl.replace(urlOf(first), urlOf(second)));
-    const [, loginTicket = ''] = /^\/#entry=(.+)$/.exec(done.headers.location ?? '') ?? [];
+  // The leader dies before the callback, which goes to another node.
+  await cluster.kill(first);
+  await cluster.leader();
+  // Copies the cookie, as if a proxy served all nodes under one host name.
+  const cookie = browser.cookies.get(`${new URL(urlOf(first)).host} conclave-login`) ?? '';
+  browser.cookies.set(`${new URL(urlOf(second)).host} conclave-login`, cookie);
+  const done = await browser.open(callbackUrl.replace(urlOf(first), urlOf(second)));
+  const [, loginTicket = ''] = /^\/#entry=(.+)$/.exec(done.headers.location ?? '') ?? [];
 
-    // The ticket works on any node, but only with the code of its tab. The provider's user is ann.
-    const [third = ''] = cluster.others(first).filter((id) => id !== second);
-    expect(await sendCommand(third, `vouch|${loginTicket}|${TAB_CODE}`)).toMatch(
-      /^Success New Account Creation!.* ann123$/,
-    );
-    expect(await sendCommand(second, `vouch|${loginTicket}|another tab`)).toContain('this login is too old');
-    cluster.start(first);
-    await cluster.untilNodeReady(first);
-  },
-);
+  // The ticket works on any node, but only with the code of its tab. The provider's user is ann.
+  const [third = ''] = cluster.others(first).filter((id) => id !== second);
+  expect(await sendCommand(third, `vouch|${loginTicket}|${TAB_CODE}`)).toMatch(
+    /^Success New Account Creation!.* ann123$/,
+  );
+  expect(await sendCommand(second, `vouch|${loginTicket}|another tab`)).toContain('this login is too old');
+  cluster.start(first);
+  await cluster.untilNodeReady(first);
+});
 
-test.runIf(IS_DEEP)(
-  'nodes email password links, invitations and the test messages of conclave doctor',
-  async () => {
-    writeFileSync(join(cluster.folder, 'password.txt'), 'hush');
-    await conclave(
-      `email setup ${mail.address} --from chat@example.com --user chat --password-file password.txt`,
-    );
-    expect(await sendCommand('n1', '1|bob|secret')).toContain('bob123');
-    await conclave('users set-email bob bob@example.com');
+test('nodes email password links, invitations and the test messages of conclave doctor', async () => {
+  writeFileSync(join(cluster.folder, 'password.txt'), 'hush');
+  await conclave(
+    `email setup ${mail.address} --from chat@example.com --user chat --password-file password.txt`,
+  );
+  expect(await sendCommand('n1', '1|bob|secret')).toContain('bob123');
+  await conclave('users set-email bob bob@example.com');
 
-    // `mail|ADDRESS` asks for a link that sets a new password.
-    await until('the node knows the address', async () => {
-      await sendCommand('n2', 'mail|bob@example.com');
-      return mail.mails.length > 0;
-    });
-    const [email] = mail.mails;
-    expect(email).toMatchObject({ to: ['bob@example.com'], from: 'chat@example.com', isSecure: true });
+  // `mail|ADDRESS` asks for a link that sets a new password.
+  await until('the node knows the address', async () => {
+    await sendCommand('n2', 'mail|bob@example.com');
+    return mail.mails.length > 0;
+  });
+  const [email] = mail.mails;
+  expect(email).toMatchObject({ to: ['bob@example.com'], from: 'chat@example.com', isSecure: true });
 
-    // The link has a login ticket, which serves as a one-time password.
-    const [, loginTicket = ''] = /#password=bob%7C(\S+)/.exec(email?.text ?? '') ?? [];
-    expect(await sendCommand('n3', `0|bob123|${loginTicket}|a new one`)).toBe('user : bob is now logged in');
-    expect(await sendCommand('n1', '0|bob123|a new one')).toBe('user : bob is now logged in');
+  // The link has a login ticket, which serves as a one-time password.
+  const [, loginTicket = ''] = /#password=bob%7C(\S+)/.exec(email?.text ?? '') ?? [];
+  expect(await sendCommand('n3', `0|bob123|${loginTicket}|a new one`)).toBe('user : bob is now logged in');
+  expect(await sendCommand('n1', '0|bob123|a new one')).toBe('user : bob is now logged in');
 
-    expect(await conclave('invitations create --to eve@example.com')).toContain(
-      'on its way to eve@example.com',
-    );
-    // With --mail-to, each of the three nodes sends a test email.
-    const doctor = new Command(['doctor', '--mail-to', 'root@example.com'], cluster.folder);
-    await within('conclave doctor ended', doctor.ended);
-    expect(doctor.stdout).not.toMatch(/single sign-on with|cannot send email/);
-    const sentTo = (address: string) => mail.mails.filter(({ to }) => to.includes(address)).length;
-    await until(
-      'all emails have arrived',
-      async () => sentTo('eve@example.com') === 1 && sentTo('root@example.com') === 3,
-    );
-    const subjects = mail.mails.flatMap(({ to, headers }) =>
-      to.includes('root@example.com') ? [headers.get('subject') ?? ''] : [],
-    );
-    expect(subjects.toSorted(), 'each subject names its node').toEqual(
-      cluster.ids.map((id) => `Test email from ${id}`),
-    );
+  expect(await conclave('invitations create --to eve@example.com')).toContain(
+    'on its way to eve@example.com',
+  );
+  // With --mail-to, each of the three nodes sends a test email.
+  const doctor = new Command(['doctor', '--mail-to', 'root@example.com'], cluster.folder);
+  await within('conclave doctor ended', doctor.ended);
+  expect(doctor.stdout).not.toMatch(/single sign-on with|cannot send email/);
+  const sentTo = (address: string) => mail.mails.filter(({ to }) => to.includes(address)).length;
+  await until(
+    'all emails have arrived',
+    async () => sentTo('eve@example.com') === 1 && sentTo('root@example.com') === 3,
+  );
+  const subjects = mail.mails.flatMap(({ to, headers }) =>
+    to.includes('root@example.com') ? [headers.get('subject') ?? ''] : [],
+  );
+  expect(subjects.toSorted(), 'each subject names its node').toEqual(
+    cluster.ids.map((id) => `Test email from ${id}`),
+  );
 
-    // Without the mail server, doctor reports a problem.
-    mail.close();
-    const later = new Command(['doctor'], cluster.folder);
-    expect((await within('conclave doctor ended', later.ended)).code).toBe(1);
-    expect(later.stdout).toMatch(/n1: cannot send email through smtp:\S+: /);
-  },
-);
+  // Without the mail server, doctor reports a problem.
+  mail.close();
+  const later = new Command(['doctor'], cluster.folder);
+  expect((await within('conclave doctor ended', later.ended)).code).toBe(1);
+  expect(later.stdout).toMatch(/n1: cannot send email through smtp:\S+: /);
+});

@@ -17,7 +17,6 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { GREETING } from '../../src/chat/protocol/replies.ts';
 import { Command } from '../support/command.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until, within } from '../support/until.ts';
 
@@ -188,7 +187,7 @@ describe('certificate reloading', () => {
     oldConnection.socket.destroy();
   });
 
-  it.runIf(IS_DEEP)('follows a change of the file names in the configuration', async () => {
+  it('follows a change of the file names in the configuration', async () => {
     const config = readFileSync(cluster.config.file, 'utf8');
     for (const name of ['cert.pem', 'key.pem'])
       copyFileSync(join(folder, name), join(folder, `moved-${name}`));

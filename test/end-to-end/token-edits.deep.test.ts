@@ -9,14 +9,13 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { formatAddress } from '../../src/config/address.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { until } from '../support/until.ts';
 import { mattermostClient, slackClient, taggedRequest } from './token-clients.ts';
 
 const CODE = 'x8k3jq7wbfg9zr4tm1ncye6dha';
 const OTHER_CODE = 'the-code-of-another-webhook';
 
-describe.runIf(IS_DEEP)("a webhook's token under version 8 of the rules", () => {
+describe("a webhook's token under version 8 of the rules", () => {
   let cluster: RealCluster;
   let ann: LineClient;
 

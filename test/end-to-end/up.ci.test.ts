@@ -11,7 +11,6 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { formatAddress } from '../../src/config/address.ts';
 import { BIN, Command } from '../support/command.ts';
 import { ExtraNode } from '../support/extra-node.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
@@ -135,29 +134,26 @@ describe('conclave up', () => {
     expect(await command.ended).toEqual({ code: 0, signal: null });
   });
 
-  it.runIf(IS_DEEP)(
-    'starts with an outdated configuration, and names the node that was replaced',
-    async () => {
-      const before = await up();
-      const n4 = await ExtraNode.prepare(cluster, 'n4');
-      n4.start('--join', formatAddress(cluster.node('n1').http), '--replace', 'n3', ...n4.addresses);
-      await until('n4 has replaced n3', async () => {
-        const { members = [] } = (await n4.status()) ?? {};
-        return members.length === 3 && members.every(({ id, role }) => id !== 'n3' && role === 'voter');
-      });
-      before.signal('SIGINT');
-      await before.ended;
-      await n4.kill();
+  it('starts with an outdated configuration, and names the node that was replaced', async () => {
+    const before = await up();
+    const n4 = await ExtraNode.prepare(cluster, 'n4');
+    n4.start('--join', formatAddress(cluster.node('n1').http), '--replace', 'n3', ...n4.addresses);
+    await until('n4 has replaced n3', async () => {
+      const { members = [] } = (await n4.status()) ?? {};
+      return members.length === 3 && members.every(({ id, role }) => id !== 'n3' && role === 'voter');
+    });
+    before.signal('SIGINT');
+    await before.ended;
+    await n4.kill();
 
-      const after = await up();
-      expect(after.stdout).toMatch(/Conclave is up: leader n[12], term \d+, cannot lose another node\./);
-      expect(after.stdout).toContain('n3  is no longer in the cluster');
-      const status = await Command.run(['status'], cluster.folder);
-      expect(status.stdout).toMatch(/^degraded: leader n[12], term \d+, cannot lose another node$/m);
-      after.signal('SIGINT');
-      await after.ended;
-    },
-  );
+    const after = await up();
+    expect(after.stdout).toMatch(/Conclave is up: leader n[12], term \d+, cannot lose another node\./);
+    expect(after.stdout).toContain('n3  is no longer in the cluster');
+    const status = await Command.run(['status'], cluster.folder);
+    expect(status.stdout).toMatch(/^degraded: leader n[12], term \d+, cannot lose another node$/m);
+    after.signal('SIGINT');
+    await after.ended;
+  });
 
   it('leaves no node running when it is killed', async () => {
     const command = await up();
@@ -181,27 +177,24 @@ describe('conclave up in a fresh folder', () => {
     await cluster.remove();
   });
 
-  it.runIf(IS_DEEP)(
-    'leaves no node running when it is killed, the data is deleted, and nodes get SIGTERM',
-    async () => {
-      cluster = await RealCluster.prepare();
-      const command = await up();
-      const pids = nodePids(command);
-      command.kill();
-      // Retries, because the nodes are still writing to the folder.
-      await until('the data folder is deleted', () => {
-        try {
-          rmSync(join(cluster.folder, 'data'), { recursive: true, force: true });
-          return true;
-        } catch {
-          return false;
-        }
-      });
-      for (const pid of pids.filter(isAlive)) process.kill(pid, 'SIGTERM');
-      await command.ended;
-      await expectNoneLeft(pids);
-    },
-  );
+  it('leaves no node running when it is killed, the data is deleted, and nodes get SIGTERM', async () => {
+    cluster = await RealCluster.prepare();
+    const command = await up();
+    const pids = nodePids(command);
+    command.kill();
+    // Retries, because the nodes are still writing to the folder.
+    await until('the data folder is deleted', () => {
+      try {
+        rmSync(join(cluster.folder, 'data'), { recursive: true, force: true });
+        return true;
+      } catch {
+        return false;
+      }
+    });
+    for (const pid of pids.filter(isAlive)) process.kill(pid, 'SIGTERM');
+    await command.ended;
+    await expectNoneLeft(pids);
+  });
 
   it('exits with 2 if a port is in use, and names the file and the key in one line', async () => {
     cluster = await RealCluster.prepare();

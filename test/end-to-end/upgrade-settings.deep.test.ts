@@ -7,10 +7,9 @@
 import { afterAll, describe, expect, it } from 'vitest';
 import { launchWithVersion5Rules } from '../releases/version-5-cluster.ts';
 import { Command } from '../support/command.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import type { RealCluster } from '../support/real-cluster.ts';
 
-describe.runIf(IS_DEEP)('conclave upgrade from 0.5.1', () => {
+describe('conclave upgrade from 0.5.1', () => {
   let cluster: RealCluster;
   afterAll(() => cluster?.remove());
 

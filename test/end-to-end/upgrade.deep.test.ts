@@ -15,7 +15,6 @@ import { THIS_RELEASE } from '../../src/node/release.ts';
 import { BIN, Command } from '../support/command.ts';
 import { ClusterUnderLoad } from '../support/cluster-under-load.ts';
 import type { LineClient } from '../support/line-client.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import type { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { buildNextProgram } from './next-version/build-next-program.ts';
@@ -171,7 +170,7 @@ class RulesProbe {
 }
 
 // Each test continues from the previous one.
-describe.runIf(IS_DEEP)('a rolling upgrade under load', () => {
+describe('a rolling upgrade under load', () => {
   it('upgrades and downgrades single nodes while all states stay equal', async () => {
     await restartWith('n1', nextProgram);
     await restartWith('n2', nextProgram);

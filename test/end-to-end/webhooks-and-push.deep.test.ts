@@ -20,7 +20,6 @@ import type { LineClient } from '../support/line-client.ts';
 import { Browser, PushService } from '../support/push-service.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until, within } from '../support/until.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 
 const CA_FILE = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
 
@@ -231,7 +230,7 @@ describe('push notifications', () => {
     expect(phone.read(service.notices[0]!.body)).toMatchObject({ from: 'cleo', text: 'told' });
   });
 
-  it.runIf(IS_DEEP)('stay off after a restore, like webhooks, until an operator turns them on', async () => {
+  it('stay off after a restore, like webhooks, until an operator turns them on', async () => {
     // Besides the webhook `nightly`, the backup has one whose bot an operator banned.
     await people('hook', 'ops', 'banned');
     await people('ban', 'banned-bot', 'too loud');

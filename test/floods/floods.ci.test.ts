@@ -24,8 +24,8 @@ import { planFloods, untriedChoices } from './plan.ts';
 import { Series } from './series.ts';
 import { Stage } from './stage.ts';
 import { CONTENT_KINDS, WebhookShares, hookFloods } from './webhook-shares.ts';
+import { SEED } from '../support/seed.ts';
 
-const SEED = Number(process.env['FLOOD_SEED'] ?? 1);
 /** The generated floods of a deep run, besides the hardest ones. */
 const DEEP_COUNT = 157;
 const COUNT = Number(process.env['FLOOD_COUNT'] ?? (IS_DEEP ? DEEP_COUNT : 0));

@@ -17,7 +17,6 @@ import { HttpPeers, PeerFilesServer } from '../../src/transport/http/peer-files.
 import { PasswordHasher, SCRYPT_COST } from '../../src/transport/pipe/passwords/password-hasher.ts';
 import type { PasswordAnswer } from '../../src/transport/pipe/pipe-context.ts';
 import { ScryptPool } from '../../src/transport/pipe/passwords/scrypt-pool.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 
@@ -186,7 +185,7 @@ describe('confidential peer request', () => {
   });
 });
 
-describe.runIf(IS_DEEP)('password hashing in a real cluster with a secret', () => {
+describe('password hashing in a real cluster with a secret', () => {
   it('spreads the hashing of one busy node to the others', async () => {
     const cluster = await RealCluster.launch({ secret: newSecret(), timings: { commandTimeoutMs: 120_000 } });
     onTestFinished(() => cluster.remove());

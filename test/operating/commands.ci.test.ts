@@ -1,6 +1,6 @@
 /*
  * An operator's command that succeeds has told the truth, and one that fails has lost nothing and names the
- * cause. docs/testing.md describes the parts. `OPERATING_SEED` and `OPERATING_RUNS` select other runs.
+ * cause. docs/testing.md describes the parts. `TEST_SEED` and `OPERATING_RUNS` select other runs.
  *
  * A plan decides its whole run, including the elections, because `host/` replaces time, threads and chance.
  */
@@ -12,8 +12,8 @@ import type { Plan } from './plan.ts';
 import { Planner } from './planner.ts';
 import { PlayerProcess } from './player-process.ts';
 import { requiredSituations, stillMissing } from './situations.ts';
+import { SEED } from '../support/seed.ts';
 
-const SEED = Number(process.env['OPERATING_SEED'] ?? 1);
 const RUNS = Number(process.env['OPERATING_RUNS'] ?? randomRuns(24));
 /** If this many further runs miss a situation, the generator no longer produces it. */
 const MAX_EXTRA_RUNS = 30;
@@ -48,7 +48,7 @@ describe.runIf(process.platform === 'linux')("the operator's commands", () => {
     for (let run = 1; run <= RUNS || (missing.length > 0 && run <= RUNS + MAX_EXTRA_RUNS); run += 1) {
       const plan = planner.next();
       const { failure, reached } = await player.play(plan);
-      if (failure !== null) expect.fail(`OPERATING_SEED=${SEED}, run ${run}: ${await shrink(plan, failure)}`);
+      if (failure !== null) expect.fail(`TEST_SEED=${SEED}, run ${run}: ${await shrink(plan, failure)}`);
 
       missing = stillMissing(missing, reached);
     }

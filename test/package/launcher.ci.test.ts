@@ -20,7 +20,6 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { staleHint } from '../reference/stale-hint.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const SOURCE = 'src/raft/core/raft.ts';
@@ -83,27 +82,24 @@ it('the launcher ignores the build if its manifest or one of its files is trunca
   expect(usesBuild()).toBe(true);
 });
 
-it.runIf(IS_DEEP)(
-  'a rebuild keeps old chunks for an hour for running processes, except with --to-pack',
-  () => {
-    const before = sharedChunks();
-    appendFileSync(inClone('src/cli/local/up.ts'), 'export const changed = true;\n');
-    expect(run('bin/build.js')).toEqual({ status: 0, output: '' });
-    expect(usesBuild()).toBe(true);
-    expect(sharedChunks()).toEqual(expect.arrayContaining([...before]));
-    const countAfterRebuild = sharedChunks().length;
+it('a rebuild keeps old chunks for an hour for running processes, except with --to-pack', () => {
+  const before = sharedChunks();
+  appendFileSync(inClone('src/cli/local/up.ts'), 'export const changed = true;\n');
+  expect(run('bin/build.js')).toEqual({ status: 0, output: '' });
+  expect(usesBuild()).toBe(true);
+  expect(sharedChunks()).toEqual(expect.arrayContaining([...before]));
+  const countAfterRebuild = sharedChunks().length;
 
-    // Backdates the chunk that the rebuild has replaced, so that the next build deletes it.
-    utimesSync(inClone(`dist/shared/${before.find((name) => name.startsWith('up-'))}`), 0, 0);
-    expect(run('bin/build.js').status).toBe(0);
-    expect(sharedChunks()).toHaveLength(countAfterRebuild - 1);
+  // Backdates the chunk that the rebuild has replaced, so that the next build deletes it.
+  utimesSync(inClone(`dist/shared/${before.find((name) => name.startsWith('up-'))}`), 0, 0);
+  expect(run('bin/build.js').status).toBe(0);
+  expect(sharedChunks()).toHaveLength(countAfterRebuild - 1);
 
-    // A build for the package also deletes a chunk that is new.
-    writeFileSync(inClone('dist/shared/left-over.js'), '');
-    expect(run('bin/build.js', '--to-pack').status).toBe(0);
-    expect(sharedChunks()).not.toContain('left-over.js');
-  },
-);
+  // A build for the package also deletes a chunk that is new.
+  writeFileSync(inClone('dist/shared/left-over.js'), '');
+  expect(run('bin/build.js', '--to-pack').status).toBe(0);
+  expect(sharedChunks()).not.toContain('left-over.js');
+});
 
 it('without dependencies, postprepare succeeds, and the build and the CLI suggest npm ci', () => {
   rmSync(inClone('node_modules'));

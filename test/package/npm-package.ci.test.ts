@@ -19,7 +19,6 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import packageJson from '../../package.json' with { type: 'json' };
 import { formatAddress } from '../../src/config/address.ts';
 import { Command } from '../support/command.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 
 const repository = fileURLToPath(new URL('../..', import.meta.url));
@@ -141,14 +140,12 @@ describe('npm package, installed in an empty folder', () => {
     expect(node('talk.js', ...clientAddresses())).toBe('ann says hello\n');
   });
 
-  it.runIf(IS_DEEP)(
-    'works in a strict TypeScript program with the options of docs/reference/raft-library.md',
-    () => {
-      const [, options = ''] = /```json\n([^`]*)```/.exec(embeddingDocs) ?? [];
-      write('tsconfig.json', options);
-      write(
-        'list.ts',
-        `import { createClient } from 'conclave/client';
+  it('works in a strict TypeScript program with the options of docs/reference/raft-library.md', () => {
+    const [, options = ''] = /```json\n([^`]*)```/.exec(embeddingDocs) ?? [];
+    write('tsconfig.json', options);
+    write(
+      'list.ts',
+      `import { createClient } from 'conclave/client';
        import type { ChatClient } from 'conclave/client';
        import { tcpNetwork } from 'conclave/raft/tcp';
        const client: ChatClient = createClient({ nodes: process.argv.slice(2) });
@@ -156,20 +153,19 @@ describe('npm package, installed in an empty folder', () => {
        const names: readonly string[] = await client.listAccounts('b.*');
        console.log(names.join(), typeof tcpNetwork);
        await client.close();`,
-      );
-      cpSync(join(repository, 'examples/replicated-counter.ts'), join(cluster.folder, 'counter.ts'));
-      mkdirSync(join(cluster.folder, 'node_modules/@types'));
-      symlinkSync(
-        join(repository, 'node_modules/@types/node'),
-        join(cluster.folder, 'node_modules/@types/node'),
-      );
+    );
+    cpSync(join(repository, 'examples/replicated-counter.ts'), join(cluster.folder, 'counter.ts'));
+    mkdirSync(join(cluster.folder, 'node_modules/@types'));
+    symlinkSync(
+      join(repository, 'node_modules/@types/node'),
+      join(cluster.folder, 'node_modules/@types/node'),
+    );
 
-      expect(node(join(repository, 'node_modules/typescript/bin/tsc'))).toBe('');
-      expect(node('list.js', ...clientAddresses())).toBe('ben function\n');
-      // Each of the example's three replicas has the sum of 1 to 10.
-      expect(node('counter.js', 'counter-data')).toContain('55, 55, 55');
-    },
-  );
+    expect(node(join(repository, 'node_modules/typescript/bin/tsc'))).toBe('');
+    expect(node('list.js', ...clientAddresses())).toBe('ben function\n');
+    // Each of the example's three replicas has the sum of 1 to 10.
+    expect(node('counter.js', 'counter-data')).toContain('55, 55, 55');
+  });
 
   it('can be loaded with require()', () => {
     expect(node('--no-warnings', '-p', "typeof require('conclave/raft').startReplica")).toBe('function\n');

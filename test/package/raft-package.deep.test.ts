@@ -16,11 +16,10 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { findFreePorts } from '../../src/cli/node/preflight.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
-describe.runIf(IS_DEEP)('conclave-raft, installed in an empty folder', () => {
+describe('conclave-raft, installed in an empty folder', () => {
   let folder: string;
   let installed: string;
   const run = (command: string, ...args: readonly string[]): string =>

@@ -1,6 +1,6 @@
 /*
  * `bounds.ci.test.ts` floods one slow route with requests whose client leaves. These properties cover what such
- * requests do to the rest of the server. `QUEUES_SEED` selects other runs.
+ * requests do to the rest of the server. `TEST_SEED` selects other runs.
  */
 
 import { Readable } from 'node:stream';
@@ -11,8 +11,9 @@ import { AbandonedRequests } from '../../src/transport/http/abandoned-requests.t
 import { ClientAddresses } from '../../src/transport/http/http-gate.ts';
 import { maxHeadBytes } from '../../src/transport/http/http-limits.ts';
 import { randomRuns } from '../support/test-depth.ts';
-import { Gate, MIB, SEED, addressOf, settle } from './fill-queue.ts';
+import { Gate, MIB, addressOf, settle } from './fill-queue.ts';
 import { MemorySocket } from './memory-socket.ts';
+import { SEED } from '../support/seed.ts';
 
 /** The ways in which a route can answer. Each is the path of a route that first waits at the gate. */
 const ENDINGS: Readonly<Record<string, (reply: FastifyReply) => unknown>> = {

@@ -5,7 +5,7 @@
  * - Each item is served once, or is counted as dropped.
  * - A flood displaces and delays only itself.
  *
- * A new queue does not compile until it has an adapter here. `QUEUES_SEED` selects other runs.
+ * A new queue does not compile until it has an adapter here. `TEST_SEED` selects other runs.
  */
 
 import fc from 'fast-check';
@@ -14,9 +14,10 @@ import type { QueueName } from '../../src/node/monitoring/node-meters.ts';
 import { IS_DEEP } from '../support/test-depth.ts';
 import * as chat from './chat-queues.ts';
 import * as cluster from './cluster-queues.ts';
-import { SEED, checkLaws, plans, type QueueUnderTest } from './fill-queue.ts';
+import { checkLaws, plans, type QueueUnderTest } from './fill-queue.ts';
 import * as http from './http-queues.ts';
 import * as services from './service-queues.ts';
+import { SEED } from '../support/seed.ts';
 
 const RUNS = IS_DEEP ? 4 : 1;
 

@@ -3,7 +3,7 @@
  * A run opens a few connections of generated kinds, floods the node with one kind from one address, and then
  * connects a bystander. Node itself reports the accepted sockets, so the meters are compared with the truth.
  *
- * `npm test` has no clients with TLS, and reaches only the lower limits. `QUEUES_SEED` selects other runs.
+ * `npm test` has no clients with TLS, and reaches only the lower limits. `TEST_SEED` selects other runs.
  */
 
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
@@ -26,8 +26,8 @@ import { THIS_RELEASE } from '../../src/node/release.ts';
 import { startNode, type RunningNode } from '../../src/node/start-node.ts';
 import { IS_DEEP } from '../support/test-depth.ts';
 import { until } from '../support/until.ts';
-import { SEED } from './fill-queue.ts';
 import { UPGRADE_HEADERS } from './memory-socket.ts';
+import { SEED } from '../support/seed.ts';
 
 const PORT_NAMES = ['client', 'http', 'peer', 'irc', 'clientTls', 'https', 'ircTls'] as const;
 type PortName = (typeof PORT_NAMES)[number];

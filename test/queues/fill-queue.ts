@@ -11,7 +11,6 @@ import fc from 'fast-check';
 import { expect, vi } from 'vitest';
 import type { QueueMeter } from '../../src/base/meters.ts';
 
-export const SEED = Number(process.env['QUEUES_SEED'] ?? 1);
 export const MIB = 2 ** 20;
 export const BYSTANDER = 0;
 const BYSTANDER_BYTES = 10;

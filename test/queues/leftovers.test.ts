@@ -1,5 +1,5 @@
 /*
- * What a request leaves behind counts with its connection, or is forgotten. `QUEUES_SEED` selects other runs.
+ * What a request leaves behind counts with its connection, or is forgotten. `TEST_SEED` selects other runs.
  */
 
 import fc from 'fast-check';
@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest';
 import { randomRuns } from '../support/test-depth.ts';
 import { SimulatedIrcClient } from '../transport/irc/simulated-irc-client.ts';
 import { PipeHarness } from '../transport/pipe/pipe-harness.ts';
-import { SEED } from './fill-queue.ts';
+import { SEED } from '../support/seed.ts';
 
 describe('the reads of a node without connections', () => {
   it.each(['fail', 'get no answer'])('are forgotten when their callers give up, if they %s', (trouble) => {

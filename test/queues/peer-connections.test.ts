@@ -1,6 +1,6 @@
 /*
  * The limit `peers`, for the connections that have greeted a node. Members and other nodes connect, connect
- * again, attach connections for heartbeats, and leave. `QUEUES_SEED` selects other runs.
+ * again, attach connections for heartbeats, and leave. `TEST_SEED` selects other runs.
  */
 
 import { once } from 'node:events';
@@ -13,7 +13,7 @@ import { randomRuns } from '../support/test-depth.ts';
 import { until } from '../support/until.ts';
 import { greetingOf } from '../transport/peers/greetings.ts';
 import { Endpoint, RawClient } from '../transport/peers/link-harness.ts';
-import { SEED } from './fill-queue.ts';
+import { SEED } from '../support/seed.ts';
 
 const NEVER_MS = 3_600_000;
 const TIMEOUTS = { openingMs: NEVER_MS, unreadMs: NEVER_MS, receiptMs: NEVER_MS };

@@ -1,7 +1,7 @@
 /*
  * However full its buffers are, a connection's commands are executed in order, and each gets one reply, in
  * order. Commands have a tag, as in `#7|3|bob|hello`, which each line of the reply repeats. The code `+`
- * marks a line that is not the reply's last. `QUEUES_SEED` selects other runs.
+ * marks a line that is not the reply's last. `TEST_SEED` selects other runs.
  */
 
 import { once } from 'node:events';
@@ -16,7 +16,7 @@ import { serveChat } from '../support/served-chat.ts';
 import { randomRuns } from '../support/test-depth.ts';
 import { until } from '../support/until.ts';
 import { PipeHarness } from '../transport/pipe/pipe-harness.ts';
-import { SEED } from './fill-queue.ts';
+import { SEED } from '../support/seed.ts';
 
 /** How many commands of a WebSocket may wait. */
 const PIPELINED = 16;

@@ -11,7 +11,6 @@ import { createClient } from '../../src/client/index.ts';
 import { temporaryFolder } from '../raft/storage/temporary-folder.ts';
 import { BIN, Command } from '../support/command.ts';
 import { serveChat } from '../support/served-chat.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { until } from '../support/until.ts';
 import { RELEASES, unpackProgram } from './stored-release.ts';
 
@@ -121,7 +120,7 @@ it.runIf(process.platform === 'linux')(
   },
 );
 
-it.runIf(IS_DEEP && process.platform === 'linux')(
+it.runIf(process.platform === 'linux')(
   'the terminal client of 0.7.1 works in a room to which its user was added, and follows a thread',
   async () => {
     const chat = await serveChat();
@@ -151,7 +150,7 @@ it.runIf(IS_DEEP && process.platform === 'linux')(
   },
 );
 
-it.runIf(IS_DEEP && process.platform === 'linux').each([...RELEASES, 'this release'])(
+it.runIf(process.platform === 'linux').each([...RELEASES, 'this release'])(
   'the terminal client of %s ignores the notices about removed messages and deleted accounts',
   async (release) => {
     const program = release === 'this release' ? BIN : unpackProgram(release, temporaryFolder());

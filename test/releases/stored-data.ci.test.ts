@@ -15,16 +15,12 @@ import { parseSavedState } from '../../src/client/saved-state.ts';
 import { loadJoined } from '../../src/config/load-config.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
 import { piecesOf } from '../chat/snapshot/snapshot-helpers.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { expectStoredData } from './expect-stored-data.ts';
 import { OpenedChat } from './opened-chat.ts';
 import { openState, type OpenedState } from './opened-state.ts';
 import { contentsOf, RELEASES, unpackData } from './stored-release.ts';
 import { countVersion7Items } from './version-7-items.ts';
 import { countVersion8Items } from './version-8-items.ts';
-
-/** `npm test` opens only the oldest and the newest release. */
-const OPENED_RELEASES = RELEASES.filter((_, at) => IS_DEEP || at === 0 || at === RELEASES.length - 1);
 
 /**
  * Each release was recorded with a scenario of two rounds of commands, with a snapshot between them. These
@@ -78,7 +74,7 @@ function version8ItemsAfter(rounds: number): ReturnType<typeof countVersion8Item
   };
 }
 
-describe.each(OPENED_RELEASES)('data stored by release %s', (version) => {
+describe.each(RELEASES)('data stored by release %s', (version) => {
   const contents = contentsOf(version);
   const ids = contents.nodes.map(({ id }) => id);
   const hasVersion8 = contents.version8 !== undefined;
@@ -126,9 +122,8 @@ describe.each(OPENED_RELEASES)('data stored by release %s', (version) => {
     await expectStoredData(contents, () => chat.connect());
   });
 
-  it.runIf(contents.version7 !== undefined)(
-    'keeps what version 7 of the rules stores, from a snapshot and from the log',
-    () => {
+  if (contents.version7 !== undefined)
+    it('keeps what version 7 of the rules stores, from a snapshot and from the log', () => {
       const inSnapshot = countVersion7Items(states[0]!.snapshot);
       expect(inSnapshot).toEqual(version7ItemsAfter(1, hasVersion8));
       expect(inSnapshot.floodTrimmedTo).toBeGreaterThan(0);
@@ -138,14 +133,14 @@ describe.each(OPENED_RELEASES)('data stored by release %s', (version) => {
         expect(atEnd).toEqual(version7ItemsAfter(2, hasVersion8));
         expect(atEnd.floodTrimmedTo).toBeGreaterThan(inSnapshot.floodTrimmedTo);
       }
-    },
-  );
+    });
 
-  it.runIf(hasVersion8)('keeps what version 8 of the rules stores, from a snapshot and from the log', () => {
-    expect(countVersion8Items(states[0]!.snapshot)).toEqual(version8ItemsAfter(1));
-    for (const { machine } of states)
-      expect(countVersion8Items(piecesOf(machine))).toEqual(version8ItemsAfter(2));
-  });
+  if (hasVersion8)
+    it('keeps what version 8 of the rules stores, from a snapshot and from the log', () => {
+      expect(countVersion8Items(states[0]!.snapshot)).toEqual(version8ItemsAfter(1));
+      for (const { machine } of states)
+        expect(countVersion8Items(piecesOf(machine))).toEqual(version8ItemsAfter(2));
+    });
 
   it('has readable member lists on the nodes that joined', () => {
     const joined = ids.flatMap((id) => loadJoined(dataDir, nodeId(id))?.nodes.map((node) => node.id) ?? []);

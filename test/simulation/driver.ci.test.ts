@@ -3,23 +3,22 @@
  * which apply to every run of the simulator, and `faults/driver-themes.ts` has the themes.
  *
  * A run proves little unless its situations occur. So each theme gets further runs until all of its counters
- * (`oracle/rare-event-counter.ts`) are above zero, and fails if one stays there. `SIMULATION_SEED=7` picks
+ * (`oracle/rare-event-counter.ts`) are above zero, and fails if one stays there. `TEST_SEED=7` picks
  * other runs.
  */
 
-import process from 'node:process';
 import { describe, expect, it } from 'vitest';
 import { IS_DEEP } from '../support/test-depth.ts';
 import { drawPlan } from './faults/draw-plan.ts';
 import { DRIVER_THEMES } from './faults/driver-themes.ts';
 import type { RareEventCounter } from './oracle/rare-event-counter.ts';
 import { runAndCheck } from './scenario-helpers.ts';
+import { SEED } from '../support/seed.ts';
 
 type Situation = keyof RareEventCounter['counts'];
 
 /** If this many runs miss a situation, the theme no longer produces it. */
 const MAX_RUNS = 60;
-const SEED = Number(process.env['SIMULATION_SEED'] ?? 0);
 const MIN_RUNS = IS_DEEP ? 15 : 1;
 
 const SITUATIONS_OF_THEME: Readonly<Record<string, readonly Situation[]>> = {

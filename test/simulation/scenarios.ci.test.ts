@@ -61,20 +61,17 @@ const busy = (plan: Plan): Plan => ({ ...plan, thinkMs: 8 });
 const SEEDS = [1];
 
 describe('simulated three-node cluster', () => {
-  it.runIf(IS_DEEP).each(SEEDS)(
-    'readmits a node with a wiped data folder by sending it a snapshot, seed %i',
-    (seed) => {
-      const downMs = 300;
-      const wipe = damage(1, 500, n2, 'wipe', downMs);
+  it.each(SEEDS)('readmits a node with a wiped data folder by sending it a snapshot, seed %i', (seed) => {
+    const downMs = 300;
+    const wipe = damage(1, 500, n2, 'wipe', downMs);
 
-      const counts = runAndCheck(planWithFaults(seed, 'within', [wipe]));
+    const counts = runAndCheck(planWithFaults(seed, 'within', [wipe]));
 
-      expect(counts['readmitted']).toBe(1);
-      expect(counts['snapshotsSent']).toBeGreaterThan(0);
-    },
-  );
+    expect(counts['readmitted']).toBe(1);
+    expect(counts['snapshotsSent']).toBeGreaterThan(0);
+  });
 
-  it.runIf(IS_DEEP).each(SEEDS)(
+  it.each(SEEDS)(
     'loses no acknowledged write when one log is truncated, one node lags and one crashes, seed %i',
     (seed) => {
       // n3 lags because of its slow disk. So the entries that n2 loses at 600 ms may be only on n1, which
@@ -125,34 +122,31 @@ describe('simulated three-node cluster', () => {
     expect(counts).toMatchObject({ outages: 1, readmitted: 0 });
   });
 
-  it.runIf(IS_DEEP).each(SEEDS)(
-    'keeps its leader while connections are reset every 10 ms, seed %i',
-    (seed) => {
-      const pairs = [
-        [n1, n2],
-        [n2, n3],
-        [n3, n1],
-      ] as const;
-      // The three connections take turns, for 1.8 seconds.
-      const resets = Array.from({ length: 180 }, (_, index): Fault => {
-        const [a, b] = pairs[index % 3]!;
-        return { id: index + 1, atMs: 100 + 10 * index, kind: 'reset-link', a, b };
-      });
+  it.each(SEEDS)('keeps its leader while connections are reset every 10 ms, seed %i', (seed) => {
+    const pairs = [
+      [n1, n2],
+      [n2, n3],
+      [n3, n1],
+    ] as const;
+    // The three connections take turns, for 1.8 seconds.
+    const resets = Array.from({ length: 180 }, (_, index): Fault => {
+      const [a, b] = pairs[index % 3]!;
+      return { id: index + 1, atMs: 100 + 10 * index, kind: 'reset-link', a, b };
+    });
 
-      let leaders = 0;
-      let closedLinks = 0;
-      const counts = runAndCheck(planWithFaults(seed, 'within', resets), ({ happening }) => {
-        if (happening.kind === 'link' && happening.now === 'the connection was reset') closedLinks += 1;
-        if (happening.kind === 'role' && happening.role === 'leader') leaders += 1;
-      });
+    let leaders = 0;
+    let closedLinks = 0;
+    const counts = runAndCheck(planWithFaults(seed, 'within', resets), ({ happening }) => {
+      if (happening.kind === 'link' && happening.now === 'the connection was reset') closedLinks += 1;
+      if (happening.kind === 'role' && happening.role === 'leader') leaders += 1;
+    });
 
-      // Each reset found both directions open again, and closed them.
-      expect(closedLinks).toBe(2 * resets.length);
-      // Only the first election took place, and no node mistook a reset for the leader's death.
-      expect(leaders).toBe(1);
-      expect(counts['hints']).toBe(0);
-    },
-  );
+    // Each reset found both directions open again, and closed them.
+    expect(closedLinks).toBe(2 * resets.length);
+    // Only the first election took place, and no node mistook a reset for the leader's death.
+    expect(leaders).toBe(1);
+    expect(counts['hints']).toBe(0);
+  });
 
   it.each(SEEDS)("notices that the leader's process is gone before the election timeout, seed %i", (seed) => {
     const crash: Fault = { id: 1, atMs: 700, kind: 'leader', suffers: 'crash', forMs: 500 };
@@ -161,7 +155,7 @@ describe('simulated three-node cluster', () => {
     expect(counts['terms']).toBeGreaterThan(1);
   });
 
-  it.runIf(IS_DEEP).each(SEEDS)('promotes an added node to voter and removes the leader, seed %i', (seed) => {
+  it.each(SEEDS)('promotes an added node to voter and removes the leader, seed %i', (seed) => {
     const changes = [
       { id: 1, atMs: 300, kind: 'members', change: 'add', luck: seed },
       { id: 2, atMs: 1_200, kind: 'members', change: 'remove-leader', luck: seed },
@@ -178,52 +172,49 @@ describe('simulated three-node cluster', () => {
     expect(counts['voters']).toBe(3);
   });
 
-  it.runIf(IS_DEEP)(
-    'stays safe when a leader with an unreplicated removal returns after its successor crashed',
-    () => {
-      // The test does not know which node leads or succeeds it. So it tries every pair of a node that
-      // crashes (`successor`) and another node whose log is damaged.
-      const nodes = [n1, n2, n3];
-      const pairs = nodes.flatMap((successor) =>
-        nodes.filter((one) => one !== successor).map((one) => [successor, one] as const),
-      );
+  it('stays safe when a leader with an unreplicated removal returns after its successor crashed', () => {
+    // The test does not know which node leads or succeeds it. So it tries every pair of a node that
+    // crashes (`successor`) and another node whose log is damaged.
+    const nodes = [n1, n2, n3];
+    const pairs = nodes.flatMap((successor) =>
+      nodes.filter((one) => one !== successor).map((one) => [successor, one] as const),
+    );
 
-      const runs = pairs.map(([successor, damaged]) => {
-        const crash: Fault = {
-          id: 4,
-          atMs: 610,
-          kind: 'crash',
-          node: successor,
-          moment: 'at-once',
-          loss: { of: 'process', keep: 100 },
-          downMs: 1_500,
-        };
-        const faults: readonly Fault[] = [
-          // The leader is asked once to remove a voter. `luck` is that voter's position in the list.
-          { id: 1, atMs: 500, kind: 'members', change: 'remove-once', luck: nodes.indexOf(successor) },
-          // The leader is isolated as it appends the removal. When it returns, the entries committed since
-          // then exist only on the crashed node and on the disk that lost them.
-          { id: 3, atMs: 500, kind: 'leader', suffers: 'isolation', forMs: 120 },
-          crash,
-          // The end of the log is lost, along with the marks that would reveal the loss.
-          { id: 5, atMs: 610, kind: 'damage', node: damaged, how: 'unmarked', downMs: 1 },
-        ];
-        const plan = planWithFaults(1, 'within', faults);
+    const runs = pairs.map(([successor, damaged]) => {
+      const crash: Fault = {
+        id: 4,
+        atMs: 610,
+        kind: 'crash',
+        node: successor,
+        moment: 'at-once',
+        loss: { of: 'process', keep: 100 },
+        downMs: 1_500,
+      };
+      const faults: readonly Fault[] = [
+        // The leader is asked once to remove a voter. `luck` is that voter's position in the list.
+        { id: 1, atMs: 500, kind: 'members', change: 'remove-once', luck: nodes.indexOf(successor) },
+        // The leader is isolated as it appends the removal. When it returns, the entries committed since
+        // then exist only on the crashed node and on the disk that lost them.
+        { id: 3, atMs: 500, kind: 'leader', suffers: 'isolation', forMs: 120 },
+        crash,
+        // The end of the log is lost, along with the marks that would reveal the loss.
+        { id: 5, atMs: 610, kind: 'damage', node: damaged, how: 'unmarked', downMs: 1 },
+      ];
+      const plan = planWithFaults(1, 'within', faults);
 
-        // A snapshot is due only after 1 MiB of log, so the entries stay in the logs.
-        const { raft } = plan.settings;
-        const snapshots = { ...raft.snapshots, everyLogBytes: 1 << 20 };
-        const settings = { ...plan.settings, raft: { ...raft, snapshots } };
-        return runAndCheck({ ...plan, settings });
-      });
+      // A snapshot is due only after 1 MiB of log, so the entries stay in the logs.
+      const { raft } = plan.settings;
+      const snapshots = { ...raft.snapshots, everyLogBytes: 1 << 20 };
+      const settings = { ...plan.settings, raft: { ...raft, snapshots } };
+      return runAndCheck({ ...plan, settings });
+    });
 
-      // `terms` counts the terms that had a leader. In some run, a successor must really have been elected,
-      // and the old leader must have lost its removal.
-      const isComplete = ({ terms = 0, truncatedMemberships = 0 }: Record<string, number>): boolean =>
-        terms > 1 && truncatedMemberships > 0;
-      expect(runs.filter(isComplete).length).toBeGreaterThan(0);
-    },
-  );
+    // `terms` counts the terms that had a leader. In some run, a successor must really have been elected,
+    // and the old leader must have lost its removal.
+    const isComplete = ({ terms = 0, truncatedMemberships = 0 }: Record<string, number>): boolean =>
+      terms > 1 && truncatedMemberships > 0;
+    expect(runs.filter(isComplete).length).toBeGreaterThan(0);
+  });
 
   // A `backlog` is a long frame (a message between nodes) that occupies the leader's connections. If it
   // `stalls`, its bytes stop arriving. The elections include the cluster's first one.
@@ -267,7 +258,7 @@ describe('simulated three-node cluster', () => {
 });
 
 describe('simulated five-node cluster', () => {
-  it.runIf(IS_DEEP).each([1, 2])('shrinks to one voter and grows back to five, seed %i', (seed) => {
+  it.each([1, 2])('shrinks to one voter and grows back to five, seed %i', (seed) => {
     // The theme sets up five nodes. Its random faults are replaced by a single `shrink`, in which the
     // operator removes all members but one, and then adds those four again.
     const drawn = drawPlan(seed, { nodes: null, steps: null, budget: 'within', theme: 'shrunk to one' });

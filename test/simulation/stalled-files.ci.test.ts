@@ -10,7 +10,6 @@
 
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../src/base/ordered-log.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { drawPlan } from './faults/draw-plan.ts';
 import type { Fault, Plan } from './faults/plan.ts';
 import { planWithFaults, runAndCheck } from './scenario-helpers.ts';
@@ -55,7 +54,7 @@ describe('simulated node with a stalled file', () => {
     expect(logWritesDuringStall('snapshot')).toBeGreaterThan(10);
   });
 
-  it.runIf(IS_DEEP).each(['stalled files', 'stalled backlogs', 'stalled history'])(
+  it.each(['stalled files', 'stalled backlogs', 'stalled history'])(
     'holds all invariants under the random faults of the theme "%s"',
     (theme) => {
       const heldCalls = [1, 2, 3].map((seed) => runAndCheck(planOfTheme(theme, seed))['heldCalls'] ?? 0);

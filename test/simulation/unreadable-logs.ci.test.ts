@@ -9,7 +9,6 @@
 
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../src/base/ordered-log.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { planWithFaults, runAndCheck } from './scenario-helpers.ts';
 import { drawPlan, nodeIds } from './faults/draw-plan.ts';
 import type { Fault } from './faults/plan.ts';
@@ -26,7 +25,7 @@ const crash = (id: number, atMs: number, node: typeof n1, downMs: number): Fault
   downMs,
 });
 
-describe.runIf(IS_DEEP)('simulated cluster with unreadable logs', () => {
+describe('simulated cluster with unreadable logs', () => {
   it.each([1, 2, 3, 4])('holds all invariants under random read faults, seed %i', (seed) => {
     runAndCheck(drawPlan(seed, { nodes: null, steps: 6_000, budget: 'within', theme: 'unreadable logs' }));
   });

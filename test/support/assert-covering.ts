@@ -1,25 +1,46 @@
 import fc from 'fast-check';
-import { expect } from 'vitest';
+import { SEED } from './seed.ts';
 
-/** If this many runs miss a situation, the generator no longer produces it. */
-const MAX_RUNS = 400;
+/** If this many runs and rounds miss a situation, the generator does not produce it. */
+const ENOUGH_RUNS = 400;
+const ENOUGH_ROUNDS = 4;
+/** The distance between the seeds of two rounds, so that neighboring values of `SEED` share no round. */
+const SEED_STEP = 1_000_003;
+
+/** Says for each situation whether the runs so far, of which it gets the number, have reached it. */
+type Reached = (runs: number) => Readonly<Record<string, boolean>>;
 
 /**
  * Checks a property that proves little unless its runs reach certain situations. A few runs can miss one by
- * chance, so it adds runs until none is missing.
- * @param reached says for each situation whether the runs so far, of which it gets the number, reached it.
+ * chance, so it adds rounds of `numRuns` until none is missing.
  */
 export function assertCovering<Values>(
   property: fc.IProperty<Values>,
   numRuns: number,
-  reached: (runs: number) => Readonly<Record<string, boolean>>,
+  reached: Reached,
 ): void {
-  let runs = 0;
-  const missing = (): readonly string[] =>
-    Object.entries(reached(runs)).flatMap(([situation, isReached]) => (isReached ? [] : [situation]));
-  do {
-    fc.assert(property, { numRuns, endOnFailure: true });
-    runs += numRuns;
-  } while (missing().length > 0 && runs < MAX_RUNS);
-  expect(missing(), `missing after ${runs} runs`).toEqual([]);
+  for (const seed of seedsUntil(reached, numRuns)) fc.assert(property, { seed, numRuns, endOnFailure: true });
+}
+
+/** `assertCovering` for an asynchronous property. */
+export async function assertCoveringAsync<Values>(
+  property: fc.IAsyncProperty<Values>,
+  numRuns: number,
+  reached: Reached,
+): Promise<void> {
+  for (const seed of seedsUntil(reached, numRuns))
+    await fc.assert(property, { seed, numRuns, endOnFailure: true });
+}
+
+/** Yields the seed of each round. @throws if a situation is still missing after the last one. */
+function* seedsUntil(reached: Reached, numRuns: number): Generator<number> {
+  for (let round = 1; ; round += 1) {
+    yield SEED + (round - 1) * SEED_STEP;
+
+    const runs = round * numRuns;
+    const missing = Object.entries(reached(runs)).flatMap(([name, isReached]) => (isReached ? [] : [name]));
+    if (missing.length === 0) return;
+    if (runs >= ENOUGH_RUNS && round >= ENOUGH_ROUNDS)
+      throw new Error(`These situations never occurred in ${runs} runs: ${missing.join(', ')}`);
+  }
 }

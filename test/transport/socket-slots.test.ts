@@ -3,8 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { SocketSlots } from '../../src/transport/socket-slots.ts';
 import { MemorySocket } from '../queues/memory-socket.ts';
 import { randomRuns } from '../support/test-depth.ts';
-
-const SEED = Number(process.env['QUEUES_SEED'] ?? 1);
+import { SEED } from '../support/seed.ts';
 
 describe('SocketSlots', () => {
   it('closes the oldest socket of an address with the most, whenever a new one exceeds the limit', () => {

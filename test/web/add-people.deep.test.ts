@@ -7,20 +7,18 @@ import type { Browser } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { accessibilityViolations } from './accessibility.ts';
-import { findChromium, startChromium } from './browsers/installed-browsers.ts';
+import { startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
 
-const chromium = findChromium();
 const button = ({ page }: Person, name: string) => page.getByRole('button', { name, exact: true });
 
-describe.skipIf(chromium === null || !IS_DEEP)('adding people to a room (needs Chromium)', () => {
+describe('adding people to a room (needs Chromium)', () => {
   let cluster: RealCluster;
   let browser: Browser;
   let ben: LineClient;
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium(chromium ?? '')]);
+    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium()]);
     ben = await cluster.connect('n1');
     for (const line of ['1|carla', '1|dora', '1|ben', 'welcome']) await ben.ask(line);
   });

@@ -17,13 +17,11 @@ import { formatAddress } from '../../src/config/address.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { TestMailServer } from '../support/mail-server.ts';
 import { RealCluster } from '../support/real-cluster.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { until } from '../support/until.ts';
 import { accessibilityViolations } from './accessibility.ts';
-import { findChromium, startChromium } from './browsers/installed-browsers.ts';
+import { startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
 
-const chromium = findChromium();
 const CA_FILE = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
 const PASSWORD = 'plum-harbour-7';
 
@@ -37,7 +35,7 @@ async function expectAccessible({ page }: Person, state: string): Promise<void> 
   expect(await accessibilityViolations(page), state).toEqual([]);
 }
 
-describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)', () => {
+describe('Administration (needs Chromium)', () => {
   let cluster: RealCluster;
   let browser: Browser;
   let mail: TestMailServer;
@@ -54,7 +52,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('Administration (needs Chromium)'
         nodes: 1,
         secret: 'one-secret-for-all-nodes-and-operators',
       }),
-      startChromium(chromium ?? ''),
+      startChromium(),
     ]);
     await cluster.untilNewestRules();
 

@@ -15,19 +15,17 @@ import { launchWithRules } from '../support/cluster-before-upgrade.ts';
 import { Command } from '../support/command.ts';
 import { TestMailServer } from '../support/mail-server.ts';
 import type { RealCluster } from '../support/real-cluster.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { until } from '../support/until.ts';
-import { findChromium, startChromium } from './browsers/installed-browsers.ts';
+import { startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
 
-const chromium = findChromium();
 const CA_FILE = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
 const COMMANDS_OF_VERSION_8 = [
   ['settings', 'teamName=Acme'],
   ['invitations', 'create', '--each', '--to', 'eve@example.com'],
 ];
 
-describe.skipIf(chromium === null || !IS_DEEP)('a cluster on version 7 (needs Chromium)', () => {
+describe('a cluster on version 7 (needs Chromium)', () => {
   let cluster: RealCluster;
   let browser: Browser;
   let mail: TestMailServer;
@@ -43,7 +41,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('a cluster on version 7 (needs Ch
     mail = await TestMailServer.open();
     [cluster, browser] = await Promise.all([
       launchWithRules(7, { secret: 'one-secret-for-all-nodes-and-operators' }),
-      startChromium(chromium ?? ''),
+      startChromium(),
     ]);
     const others = await cluster.connect('n1');
     for (const line of ['1|carla', '1|ben', 'profile|name|Ben Yılmaz']) await others.ask(line);

@@ -12,17 +12,14 @@ import { ScratchFolder } from '../import-export/export-fixtures.ts';
 import { Command } from '../support/command.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { accessibilityViolations } from './accessibility.ts';
-import { findChromium, startChromium } from './browsers/installed-browsers.ts';
+import { startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
-
-const chromium = findChromium();
 
 const CODE = 'abcdefghij0123456789';
 const ALERTS = Array.from({ length: 8 }, (_, at) => `disk ${at + 1} is full\nhost: db${at + 1}\nused: 99%`);
 
-describe.skipIf(chromium === null || !IS_DEEP)("a bot's posts on the chat page (needs Chromium)", () => {
+describe("a bot's posts on the chat page (needs Chromium)", () => {
   let cluster: RealCluster;
   let browser: Browser;
   let ben: LineClient;
@@ -31,7 +28,7 @@ describe.skipIf(chromium === null || !IS_DEEP)("a bot's posts on the chat page (
 
   beforeAll(async () => {
     scratch = new ScratchFolder();
-    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium(chromium ?? '')]);
+    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium()]);
     await cluster.untilNewestRules();
     ben = await cluster.connect('n1');
     await ben.askAll('1|ben');

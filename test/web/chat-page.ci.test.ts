@@ -14,19 +14,16 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { operatorCredentials } from '../../src/cli/api/credentials.ts';
 import { sendAdminRequest } from '../../src/cli/api/admin-request.ts';
 import { formatAddress } from '../../src/config/address.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { ExtraNode } from '../support/extra-node.ts';
 import { until, within } from '../support/until.ts';
 import { accessibilityViolations } from './accessibility.ts';
 import { fillRoom } from './fill-room.ts';
-import { findChromium, startChromium } from './browsers/installed-browsers.ts';
+import { startChromium } from './browsers/installed-browsers.ts';
 import { limitFrames } from './cluster/few-frames.ts';
 import { Person } from './person.ts';
 import { scrollToText } from './scroll-to-text.ts';
 import { titleWithoutPlace } from './page-title.ts';
-
-const chromium = findChromium();
 
 /**
  * Allowed jumps of the scroll position. A real bug would cause one for each of about a hundred loaded pages,
@@ -35,11 +32,11 @@ const chromium = findChromium();
 const MAX_JUMPS = 3;
 
 /** All tests share one cluster and one browser, so each test creates its own users. */
-describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chromium)', () => {
+describe('chat page in Chromium (needs Chromium)', () => {
   let cluster: RealCluster;
   let browser: Browser;
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([RealCluster.launch(), startChromium(chromium ?? '')]);
+    [cluster, browser] = await Promise.all([RealCluster.launch(), startChromium()]);
   });
   // Pages that stay open would keep using the CPU during later tests.
   afterEach(async () => {
@@ -188,39 +185,36 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
     expect(await eve.page.locator('img[src=x], b').count()).toBe(0);
   });
 
-  it.runIf(IS_DEEP)(
-    'keeps an unsent message and a draft across a reload while the cluster has no majority',
-    async () => {
-      const carl = await signUp('carl');
-      await carl.openConversation('carl');
-      await carl.send('first');
-      await until('the message is saved', async () =>
-        (await carl.messages()).join().match(/first \((saved|delivered)\)/),
-      );
+  it('keeps an unsent message and a draft across a reload while the cluster has no majority', async () => {
+    const carl = await signUp('carl');
+    await carl.openConversation('carl');
+    await carl.send('first');
+    await until('the message is saved', async () =>
+      (await carl.messages()).join().match(/first \((saved|delivered)\)/),
+    );
 
-      await cluster.kill('n2');
-      await cluster.kill('n3');
-      await carl.send('unsent');
-      await carl.page.getByRole('textbox', { name: /^Message to/ }).fill('half a sen');
-      await carl.page.reload();
-      await until('the unsent message is shown', async () =>
-        (await carl.messages()).includes('unsent (sending)'),
-      );
-      expect(await carl.page.getByRole('textbox', { name: /^Message to/ }).inputValue()).toBe('half a sen');
+    await cluster.kill('n2');
+    await cluster.kill('n3');
+    await carl.send('unsent');
+    await carl.page.getByRole('textbox', { name: /^Message to/ }).fill('half a sen');
+    await carl.page.reload();
+    await until('the unsent message is shown', async () =>
+      (await carl.messages()).includes('unsent (sending)'),
+    );
+    expect(await carl.page.getByRole('textbox', { name: /^Message to/ }).inputValue()).toBe('half a sen');
 
-      cluster.start('n2');
-      cluster.start('n3');
-      await until('the message is sent once', async () => {
-        const texts = (await carl.messages()).map((text) => text.replace('(delivered)', '(saved)'));
-        return texts.join() === 'first,unsent (saved)';
-      });
-      expect(carl.errors).toEqual([]);
-      // One restarted node was enough for a majority, but later tests use both.
-      for (const id of ['n2', 'n3']) await cluster.untilVoting(id);
-    },
-  );
+    cluster.start('n2');
+    cluster.start('n3');
+    await until('the message is sent once', async () => {
+      const texts = (await carl.messages()).map((text) => text.replace('(delivered)', '(saved)'));
+      return texts.join() === 'first,unsent (saved)';
+    });
+    expect(carl.errors).toEqual([]);
+    // One restarted node was enough for a majority, but later tests use both.
+    for (const id of ['n2', 'n3']) await cluster.untilVoting(id);
+  });
 
-  it.runIf(IS_DEEP)('shows the same messages and edits on three devices of one account', async () => {
+  it('shows the same messages and edits on three devices of one account', async () => {
     const dora = await signUp('dora');
     const devices = [dora];
     for (const node of ['n2', 'n3']) {
@@ -248,7 +242,7 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
     expect(agreed).toHaveLength(3);
   });
 
-  it.runIf(IS_DEEP)('signs a second tab in to the same account without the password', async () => {
+  it('signs a second tab in to the same account without the password', async () => {
     const gina = await Person.open(cluster, 'n1', 'gina', browser);
     await gina.createAccount('secret');
     const second = await Person.open(cluster, 'n1', 'gina', gina.page.context());
@@ -260,230 +254,205 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
     await untilShows(gina, 'from the second');
   });
 
-  it.runIf(IS_DEEP)(
-    'withdraws the notification of a message that is deleted, or read on another device',
-    async () => {
-      const nora = await signUp('nora');
-      const otto = await Person.open(cluster, 'n2', 'otto', browser, {
-        permissions: ['notifications'],
-      });
-      await otto.createAccount();
-      await otto.openSettings('Notifications');
-      await otto.page.getByRole('button', { name: 'Turn on' }).click();
-      await otto.page.getByRole('button', { name: 'Turn off' }).waitFor();
-      // Until the service worker is ready, the page shows notifications without it.
-      await otto.page.evaluate(async () => void (await navigator.serviceWorker.ready));
+  it('withdraws the notification of a message that is deleted, or read on another device', async () => {
+    const nora = await signUp('nora');
+    const otto = await Person.open(cluster, 'n2', 'otto', browser, {
+      permissions: ['notifications'],
+    });
+    await otto.createAccount();
+    await otto.openSettings('Notifications');
+    await otto.page.getByRole('button', { name: 'Turn on' }).click();
+    await otto.page.getByRole('button', { name: 'Turn off' }).waitFor();
+    // Until the service worker is ready, the page shows notifications without it.
+    await otto.page.evaluate(async () => void (await navigator.serviceWorker.ready));
 
-      const notifications = (): Promise<readonly string[]> =>
-        otto.page.evaluate(async () => {
-          const worker = await navigator.serviceWorker.getRegistration();
-          // Without the lock, getNotifications() can make Chromium lose a notification that is just being
-          // shown.
-          const listNotifications = async () => (await worker?.getNotifications()) ?? [];
-          return (await navigator.locks.request('conclave-notifications', listNotifications)).map(
-            ({ body }) => body,
-          );
-        });
-
-      await nora.openConversation(otto.name);
-      await nora.send('hello');
-      await nora.send('my password is hunter2');
-      await until('both notifications are shown', async () => (await notifications()).length === 2);
-
-      // Nora deletes her last message, from the editor that the up arrow opens.
-      await nora.page.getByRole('textbox', { name: /^Message to/ }).press('ArrowUp');
-      await nora.page.getByRole('button', { name: 'Delete it' }).click();
-      await nora.page.getByRole('button', { name: 'Delete', exact: true }).click();
-      await until('one notification is left', async () => (await notifications()).join() === 'hello');
-      expect(await otto.page.content()).not.toContain('hunter2');
-      expect(await titleWithoutPlace(otto.page)).toBe('(1) Conclave');
-
-      // Otto reads the other message on a second device.
-      const phone = await Person.open(cluster, 'n3', otto.name, browser);
-      await phone.signIn();
-      await phone.openConversation(nora.name);
-      await until('no notification is left', async () => (await notifications()).length === 0);
-      await until(
-        'the title shows no count',
-        async () => (await titleWithoutPlace(otto.page)) === 'Conclave',
-      );
-    },
-  );
-
-  it.runIf(IS_DEEP)(
-    'scrolls to the start of a room with 10,000 lines while rendering fewer than 400 rows',
-    async () => {
-      await fillRoom(cluster, { room: '#big', members: 500, lines: 10_000 });
-      const fred = await signUp('fred');
-      await fred.openConversation('#big');
-      await fred.page.getByRole('button', { name: 'Join #big' }).click();
-      await untilShows(fred, 'line 10000');
-
-      // Scrolls up in steps. `maxRows` is the most rows that were rendered at once, and a jump is a visible
-      // message that moved because others were loaded.
-      const { maxRows, jumps } = await fred.page.evaluate(scrollToText, { text: 'line 1', stepPx: -4_000 });
-      expect(await fred.messages()).toContain('line 1');
-      expect(maxRows).toBeLessThan(400);
-      expect(jumps).toBeLessThan(MAX_JUMPS);
-    },
-  );
-
-  it.runIf(IS_DEEP)(
-    'opens a search result in its context, and scrolls on from there without jumps',
-    async () => {
-      // The room #big is from the previous test.
-      const gus = await signUp('gus');
-      await gus.openConversation('#big');
-      await gus.page.getByRole('button', { name: 'Join #big' }).click();
-      await untilShows(gus, 'line 10000');
-
-      await gus.page.getByRole('searchbox').fill('line 5000');
-      await gus.page.locator('.found', { hasText: 'line 5000' }).click();
-      const found = gus.page.getByText('line 5000', { exact: true }).last();
-      await until('the message is visible', () => found.isVisible());
-
-      // The message stays in place while its surroundings load.
-      const top = (): Promise<number> => found.evaluate((row) => row.getBoundingClientRect().top);
-      const before = await top();
-      await until('the surrounding messages are loaded', async () => {
-        const texts = await gus.messages();
-        return texts.includes('line 4980') && texts.includes('line 5020');
-      });
-      expect(await top()).toBe(before);
-      expect(await gus.messages()).not.toContain('line 10000');
-
-      expect((await gus.page.evaluate(scrollToText, { text: 'line 5300', stepPx: 500 })).jumps).toBeLessThan(
-        MAX_JUMPS,
-      );
-
-      await gus.page.getByRole('button', { name: 'Newest' }).click();
-      await untilShows(gus, 'line 10000');
-      expect(gus.errors).toEqual([]);
-    },
-  );
-
-  it.runIf(IS_DEEP)(
-    'creates an account from an invitation link, and explains closed registration',
-    async () => {
-      await adminRequest('/registration', { registration: 'invited' });
-      const [link = ''] = /http\S+/.exec(await adminRequest('/invitations')) ?? [];
-
-      const hans = await Person.open(cluster, 'n2', 'hans', browser);
-      // Without a code, the visitor probably has an account already.
-      await hans.page.getByRole('button', { name: 'Sign in', pressed: true }).waitFor();
-      await hans.page.getByRole('button', { name: 'New account' }).click();
-      await hans.page.getByLabel('Name').fill('hans');
-      expect(await hans.page.getByLabel('Invitation code').inputValue()).toBe('');
-
-      // The link fills in the code.
-      await hans.page.goto(link);
-      await hans.page.reload();
-      await hans.createAccount();
-      await hans.page.reload();
-      await hans.page.getByRole('button', { name: 'Your account: hans' }).waitFor();
-
-      await adminRequest('/registration', { registration: 'closed' });
-      const ida = await Person.open(cluster, 'n2', 'ida', browser);
-      await ida.page.getByRole('button', { name: 'New account' }).click();
-      await ida.page.getByText('Only operators can create accounts on this server.').waitFor();
-      await adminRequest('/registration', { registration: 'open' });
-    },
-  );
-
-  it.runIf(IS_DEEP)(
-    "prompts for a new password after an operator's reset, and shows the reason for a ban",
-    async () => {
-      const jan = await Person.open(cluster, 'n1', 'jan', browser);
-      await jan.createAccount('forgotten');
-
-      const [oneTimePassword = ''] =
-        /\w{4}-\w{4}-\w{4}/.exec(await adminRequest('/people/jan/password')) ?? [];
-      await jan.page.getByText('An operator has signed you out.').waitFor();
-
-      await jan.page.getByLabel('Password').fill(oneTimePassword);
-      await jan.page.getByRole('button', { name: 'Sign in' }).last().click();
-      await jan.page.getByLabel('New password').fill('my|own');
-      await jan.page.getByRole('button', { name: 'Save and sign in' }).click();
-
-      // The new password works as the current one, although it contains the protocol's field separator.
-      await jan.openSettings('Account');
-      await jan.page.getByText('Change your password').click();
-      await jan.page.getByLabel('Current password').fill('my|own');
-      await jan.page.getByLabel('New password').fill('newer');
-      await jan.page.getByRole('button', { name: 'Change password' }).click();
-      const outcome = jan.page.locator('.passwords [role=status]').filter({ hasText: /./ });
-      expect(await outcome.innerText()).toContain('Your password was changed.');
-
-      await adminRequest('/people/jan/ban', { reason: 'Too many jokes' });
-      await jan.page.getByText('An operator has signed you out.').waitFor();
-      await jan.page.getByLabel('Password').fill('newer');
-      await jan.page.getByRole('button', { name: 'Sign in' }).last().click();
-      await jan.page.getByText('This account is deactivated. Too many jokes').waitFor();
-      expect(jan.errors).toEqual([]);
-    },
-  );
-
-  it.runIf(IS_DEEP)(
-    'refuses messages from a blocked user, and sends them on retry after the unblock',
-    async () => {
-      const [kai, lea] = [await signUp('kai'), await signUp('lea')];
-      await kai.openConversation('lea');
-      await lea.openConversation('kai');
-
-      await lea.page.getByRole('button', { name: 'About kai' }).click();
-      await lea.page.getByRole('button', { name: 'Block kai' }).click();
-      await lea.page.getByRole('button', { name: 'Unblock kai' }).waitFor();
-      await kai.send('Hello?');
-      await kai.page.getByText('Not sent. Lea has blocked you.').waitFor();
-
-      await lea.page.getByRole('button', { name: 'Close' }).click();
-      await lea.openSettings('Blocked');
-      await lea.page.getByRole('button', { name: 'Unblock kai' }).click();
-      await lea.page.getByText('No one. To block a person').waitFor();
-      await kai.page.getByRole('button', { name: 'Try again' }).click();
-      await untilShows(lea, 'Hello?');
-    },
-  );
-
-  it.runIf(IS_DEEP)(
-    'discovers a node that joins, and connects to it when all others are unreachable',
-    async () => {
-      const mia = await signUp('mia');
-      const clusterViewer = await Person.open(cluster, 'n2', 'nobody', browser);
-      await limitFrames(clusterViewer.page);
-      await clusterViewer.page.goto(new URL('/cluster', clusterViewer.page.url()).href);
-
-      // Make n2 and n3 unreachable for Mia's page.
-      for (const id of ['n2', 'n3'])
-        await mia.page.routeWebSocket(new RegExp(`:${cluster.node(id).http.port}/`), (socket) =>
-          socket.close(),
+    const notifications = (): Promise<readonly string[]> =>
+      otto.page.evaluate(async () => {
+        const worker = await navigator.serviceWorker.getRegistration();
+        // Without the lock, getNotifications() can make Chromium lose a notification that is just being
+        // shown.
+        const listNotifications = async () => (await worker?.getNotifications()) ?? [];
+        return (await navigator.locks.request('conclave-notifications', listNotifications)).map(
+          ({ body }) => body,
         );
-      await mia.page.reload();
+      });
 
-      // The page reaches a node that joined after it was loaded through a worker.
-      const workerStarted = mia.page.waitForEvent('worker', { timeout: 0 });
-      const n4 = await ExtraNode.prepare(cluster, 'n4');
-      try {
-        n4.start('--join', formatAddress(cluster.node('n2').http), ...n4.addresses);
-        await n4.untilMember('voter');
-        await within('the page starts the worker that connects to n4', workerStarted);
-        await clusterViewer.page.getByRole('article', { name: 'n4' }).getByText('follower').first().waitFor();
+    await nora.openConversation(otto.name);
+    await nora.send('hello');
+    await nora.send('my password is hunter2');
+    await until('both notifications are shown', async () => (await notifications()).length === 2);
 
-        // Without n1, the only node that Mia's page can reach is n4.
-        await cluster.kill('n1');
-        await mia.page.locator('.link-line[data-node="n4"]').waitFor({ state: 'attached' });
-        await mia.openConversation('mia');
-        await mia.send('Still here');
-        await untilShows(mia, 'Still here (delivered)');
-      } finally {
-        cluster.start('n1');
-        await cluster.untilVoting('n1');
-        await n4.kill();
-      }
-    },
-  );
+    // Nora deletes her last message, from the editor that the up arrow opens.
+    await nora.page.getByRole('textbox', { name: /^Message to/ }).press('ArrowUp');
+    await nora.page.getByRole('button', { name: 'Delete it' }).click();
+    await nora.page.getByRole('button', { name: 'Delete', exact: true }).click();
+    await until('one notification is left', async () => (await notifications()).join() === 'hello');
+    expect(await otto.page.content()).not.toContain('hunter2');
+    expect(await titleWithoutPlace(otto.page)).toBe('(1) Conclave');
 
-  it.runIf(IS_DEEP).each(['light', 'dark'] as const)(
+    // Otto reads the other message on a second device.
+    const phone = await Person.open(cluster, 'n3', otto.name, browser);
+    await phone.signIn();
+    await phone.openConversation(nora.name);
+    await until('no notification is left', async () => (await notifications()).length === 0);
+    await until('the title shows no count', async () => (await titleWithoutPlace(otto.page)) === 'Conclave');
+  });
+
+  it('scrolls to the start of a room with 10,000 lines while rendering fewer than 400 rows', async () => {
+    await fillRoom(cluster, { room: '#big', members: 500, lines: 10_000 });
+    const fred = await signUp('fred');
+    await fred.openConversation('#big');
+    await fred.page.getByRole('button', { name: 'Join #big' }).click();
+    await untilShows(fred, 'line 10000');
+
+    // Scrolls up in steps. `maxRows` is the most rows that were rendered at once, and a jump is a visible
+    // message that moved because others were loaded.
+    const { maxRows, jumps } = await fred.page.evaluate(scrollToText, { text: 'line 1', stepPx: -4_000 });
+    expect(await fred.messages()).toContain('line 1');
+    expect(maxRows).toBeLessThan(400);
+    expect(jumps).toBeLessThan(MAX_JUMPS);
+  });
+
+  it('opens a search result in its context, and scrolls on from there without jumps', async () => {
+    // The room #big is from the previous test.
+    const gus = await signUp('gus');
+    await gus.openConversation('#big');
+    await gus.page.getByRole('button', { name: 'Join #big' }).click();
+    await untilShows(gus, 'line 10000');
+
+    await gus.page.getByRole('searchbox').fill('line 5000');
+    await gus.page.locator('.found', { hasText: 'line 5000' }).click();
+    const found = gus.page.getByText('line 5000', { exact: true }).last();
+    await until('the message is visible', () => found.isVisible());
+
+    // The message stays in place while its surroundings load.
+    const top = (): Promise<number> => found.evaluate((row) => row.getBoundingClientRect().top);
+    const before = await top();
+    await until('the surrounding messages are loaded', async () => {
+      const texts = await gus.messages();
+      return texts.includes('line 4980') && texts.includes('line 5020');
+    });
+    expect(await top()).toBe(before);
+    expect(await gus.messages()).not.toContain('line 10000');
+
+    expect((await gus.page.evaluate(scrollToText, { text: 'line 5300', stepPx: 500 })).jumps).toBeLessThan(
+      MAX_JUMPS,
+    );
+
+    await gus.page.getByRole('button', { name: 'Newest' }).click();
+    await untilShows(gus, 'line 10000');
+    expect(gus.errors).toEqual([]);
+  });
+
+  it('creates an account from an invitation link, and explains closed registration', async () => {
+    await adminRequest('/registration', { registration: 'invited' });
+    const [link = ''] = /http\S+/.exec(await adminRequest('/invitations')) ?? [];
+
+    const hans = await Person.open(cluster, 'n2', 'hans', browser);
+    // Without a code, the visitor probably has an account already.
+    await hans.page.getByRole('button', { name: 'Sign in', pressed: true }).waitFor();
+    await hans.page.getByRole('button', { name: 'New account' }).click();
+    await hans.page.getByLabel('Name').fill('hans');
+    expect(await hans.page.getByLabel('Invitation code').inputValue()).toBe('');
+
+    // The link fills in the code.
+    await hans.page.goto(link);
+    await hans.page.reload();
+    await hans.createAccount();
+    await hans.page.reload();
+    await hans.page.getByRole('button', { name: 'Your account: hans' }).waitFor();
+
+    await adminRequest('/registration', { registration: 'closed' });
+    const ida = await Person.open(cluster, 'n2', 'ida', browser);
+    await ida.page.getByRole('button', { name: 'New account' }).click();
+    await ida.page.getByText('Only operators can create accounts on this server.').waitFor();
+    await adminRequest('/registration', { registration: 'open' });
+  });
+
+  it("prompts for a new password after an operator's reset, and shows the reason for a ban", async () => {
+    const jan = await Person.open(cluster, 'n1', 'jan', browser);
+    await jan.createAccount('forgotten');
+
+    const [oneTimePassword = ''] = /\w{4}-\w{4}-\w{4}/.exec(await adminRequest('/people/jan/password')) ?? [];
+    await jan.page.getByText('An operator has signed you out.').waitFor();
+
+    await jan.page.getByLabel('Password').fill(oneTimePassword);
+    await jan.page.getByRole('button', { name: 'Sign in' }).last().click();
+    await jan.page.getByLabel('New password').fill('my|own');
+    await jan.page.getByRole('button', { name: 'Save and sign in' }).click();
+
+    // The new password works as the current one, although it contains the protocol's field separator.
+    await jan.openSettings('Account');
+    await jan.page.getByText('Change your password').click();
+    await jan.page.getByLabel('Current password').fill('my|own');
+    await jan.page.getByLabel('New password').fill('newer');
+    await jan.page.getByRole('button', { name: 'Change password' }).click();
+    const outcome = jan.page.locator('.passwords [role=status]').filter({ hasText: /./ });
+    expect(await outcome.innerText()).toContain('Your password was changed.');
+
+    await adminRequest('/people/jan/ban', { reason: 'Too many jokes' });
+    await jan.page.getByText('An operator has signed you out.').waitFor();
+    await jan.page.getByLabel('Password').fill('newer');
+    await jan.page.getByRole('button', { name: 'Sign in' }).last().click();
+    await jan.page.getByText('This account is deactivated. Too many jokes').waitFor();
+    expect(jan.errors).toEqual([]);
+  });
+
+  it('refuses messages from a blocked user, and sends them on retry after the unblock', async () => {
+    const [kai, lea] = [await signUp('kai'), await signUp('lea')];
+    await kai.openConversation('lea');
+    await lea.openConversation('kai');
+
+    await lea.page.getByRole('button', { name: 'About kai' }).click();
+    await lea.page.getByRole('button', { name: 'Block kai' }).click();
+    await lea.page.getByRole('button', { name: 'Unblock kai' }).waitFor();
+    await kai.send('Hello?');
+    await kai.page.getByText('Not sent. Lea has blocked you.').waitFor();
+
+    await lea.page.getByRole('button', { name: 'Close' }).click();
+    await lea.openSettings('Blocked');
+    await lea.page.getByRole('button', { name: 'Unblock kai' }).click();
+    await lea.page.getByText('No one. To block a person').waitFor();
+    await kai.page.getByRole('button', { name: 'Try again' }).click();
+    await untilShows(lea, 'Hello?');
+  });
+
+  it('discovers a node that joins, and connects to it when all others are unreachable', async () => {
+    const mia = await signUp('mia');
+    const clusterViewer = await Person.open(cluster, 'n2', 'nobody', browser);
+    await limitFrames(clusterViewer.page);
+    await clusterViewer.page.goto(new URL('/cluster', clusterViewer.page.url()).href);
+
+    // Make n2 and n3 unreachable for Mia's page.
+    for (const id of ['n2', 'n3'])
+      await mia.page.routeWebSocket(new RegExp(`:${cluster.node(id).http.port}/`), (socket) =>
+        socket.close(),
+      );
+    await mia.page.reload();
+
+    // The page reaches a node that joined after it was loaded through a worker.
+    const workerStarted = mia.page.waitForEvent('worker', { timeout: 0 });
+    const n4 = await ExtraNode.prepare(cluster, 'n4');
+    try {
+      n4.start('--join', formatAddress(cluster.node('n2').http), ...n4.addresses);
+      await n4.untilMember('voter');
+      await within('the page starts the worker that connects to n4', workerStarted);
+      await clusterViewer.page.getByRole('article', { name: 'n4' }).getByText('follower').first().waitFor();
+
+      // Without n1, the only node that Mia's page can reach is n4.
+      await cluster.kill('n1');
+      await mia.page.locator('.link-line[data-node="n4"]').waitFor({ state: 'attached' });
+      await mia.openConversation('mia');
+      await mia.send('Still here');
+      await untilShows(mia, 'Still here (delivered)');
+    } finally {
+      cluster.start('n1');
+      await cluster.untilVoting('n1');
+      await n4.kill();
+    }
+  });
+
+  it.each(['light', 'dark'] as const)(
     'has no axe accessibility violations in the %s theme',
     async (colorScheme) => {
       const eve = await Person.open(cluster, 'n1', `eve-${colorScheme}`, browser, { colorScheme });
@@ -536,25 +505,22 @@ describe.skipIf(chromium === null)('chat page in Chromium (skipped without Chrom
     },
   );
 
-  it.runIf(IS_DEEP)(
-    'shows the queue position while many users sign in, and then signs the user in',
-    async () => {
-      const late = await Person.open(cluster, 'n1', 'Late', browser);
-      await late.page.getByLabel('Name').fill('Late');
-      await late.page.getByLabel('Password').fill('a password of its own');
+  it('shows the queue position while many users sign in, and then signs the user in', async () => {
+    const late = await Person.open(cluster, 'n1', 'Late', browser);
+    await late.page.getByLabel('Name').fill('Late');
+    await late.page.getByLabel('Password').fill('a password of its own');
 
-      // Forty new accounts fill the queue of passwords that wait to be hashed.
-      const others = Array.from({ length: 40 }, (_, index) => {
-        const socket = connect({ ...cluster.node('n1').client });
-        socket.write(`1|early${index}|a password of ${index}\n`);
-        return socket.resume();
-      });
+    // Forty new accounts fill the queue of passwords that wait to be hashed.
+    const others = Array.from({ length: 40 }, (_, index) => {
+      const socket = connect({ ...cluster.node('n1').client });
+      socket.write(`1|early${index}|a password of ${index}\n`);
+      return socket.resume();
+    });
 
-      await late.page.getByRole('button', { name: 'Create account' }).click();
-      await late.page.getByText(/You are number \d+ in line\. About \d+ s left\./).waitFor();
-      await late.page.getByRole('navigation').waitFor();
-      expect(late.errors).toEqual([]);
-      for (const socket of others) socket.destroy();
-    },
-  );
+    await late.page.getByRole('button', { name: 'Create account' }).click();
+    await late.page.getByText(/You are number \d+ in line\. About \d+ s left\./).waitFor();
+    await late.page.getByRole('navigation').waitFor();
+    expect(late.errors).toEqual([]);
+    for (const socket of others) socket.destroy();
+  });
 });

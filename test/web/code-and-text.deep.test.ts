@@ -3,14 +3,11 @@
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { RealCluster } from '../support/real-cluster.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { until } from '../support/until.ts';
 import { accessibilityViolations } from './accessibility.ts';
-import { findChromium, startChromium } from './browsers/installed-browsers.ts';
+import { startChromium } from './browsers/installed-browsers.ts';
 import { picture } from './media-bytes.ts';
 import { Person } from './person.ts';
-
-const chromium = findChromium();
 
 const LOG = Array.from({ length: 90 }, (_, at) => `line ${at + 1}`).join('\n');
 const SCRIPT = '```js\n// Note\nconst a = f("<b>", 12);\n```\n```diff\n-old\n+new\n```';
@@ -35,7 +32,7 @@ const leftToRight = (element: Locator): Promise<string> =>
 
 const topOf = async (element: Locator): Promise<number> => (await element.boundingBox())?.y ?? NaN;
 
-describe.skipIf(chromium === null || !IS_DEEP)('code and text on the chat page (needs Chromium)', () => {
+describe('code and text on the chat page (needs Chromium)', () => {
   let cluster: RealCluster;
   let browser: Browser;
   let carla: Awaited<ReturnType<RealCluster['connect']>>;
@@ -44,7 +41,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('code and text on the chat page (
   const highlighterRequests: string[] = [];
 
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 3 }), startChromium(chromium ?? '')]);
+    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 3 }), startChromium()]);
     await cluster.untilNewestRules();
     carla = await cluster.connect('n2');
     for (const line of ['1|carla.gomez', 'profile|name|Carla Gomez']) await carla.ask(line);

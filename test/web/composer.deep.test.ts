@@ -10,22 +10,20 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { formatAddress } from '../../src/config/address.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
-import { findChromium, startChromium } from './browsers/installed-browsers.ts';
+import { startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
 
-const chromium = findChromium();
 const composerOf = ({ page }: Person) => page.getByRole('textbox', { name: /^Message to/ });
 /** The messages with this text that the cluster has confirmed. Only those have an ID. */
 const savedMessage = ({ page }: Person, text: string) => page.locator('.message[data-id]', { hasText: text });
 
-describe.skipIf(chromium === null || !IS_DEEP)('composer of the chat page (needs Chromium)', () => {
+describe('composer of the chat page (needs Chromium)', () => {
   let cluster: RealCluster;
   let browser: Browser;
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 2 }), startChromium(chromium ?? '')]);
+    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 2 }), startChromium()]);
     const others = await cluster.connect('n1');
     for (const line of ['1|ben', '1|carla']) await others.ask(line);
     for (const [name, shown] of [

@@ -12,7 +12,6 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { formatAddress } from '../../src/config/address.ts';
 import type { LineClient } from '../support/line-client.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { picture } from './media-bytes.ts';
@@ -36,7 +35,7 @@ const BROWSERS: readonly BrowserSpec[] = [
   {
     name: 'Chromium',
     isInstalled: chromium !== null,
-    start: async () => playwrightDriver(await (await startChromium(chromium ?? '')).newPage()),
+    start: async () => playwrightDriver(await (await startChromium()).newPage()),
   },
   {
     name: 'Firefox',
@@ -53,7 +52,7 @@ const BROWSERS: readonly BrowserSpec[] = [
   },
 ];
 
-describe.runIf(IS_DEEP)('everyday use in every browser', () => {
+describe('everyday use in every browser', () => {
   let cluster: RealCluster;
   let folder: string;
   beforeAll(async () => {

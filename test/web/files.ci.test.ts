@@ -10,21 +10,19 @@ import { truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser, Locator } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
-import { findChromium, startChromium } from './browsers/installed-browsers.ts';
+import { startChromium } from './browsers/installed-browsers.ts';
 import { withPhoneExif, LATITUDE, silence } from './media-bytes.ts';
 import { Person } from './person.ts';
 
-const chromium = findChromium();
 const SVG_WITH_SCRIPT = '<svg xmlns="http://www.w3.org/2000/svg"><script>alert(1)</script></svg>';
 
-describe.skipIf(chromium === null)('files on the chat page (skipped without Chromium)', () => {
+describe('files on the chat page (needs Chromium)', () => {
   let cluster: RealCluster;
   let browser: Browser;
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([RealCluster.launch(), startChromium(chromium ?? '')]);
+    [cluster, browser] = await Promise.all([RealCluster.launch(), startChromium()]);
   });
   // Pages that stay open would keep using the CPU during later tests.
   afterEach(async () => {
@@ -155,48 +153,44 @@ describe.skipIf(chromium === null)('files on the chat page (skipped without Chro
     expect([...ann.errors, ...ben.errors]).toEqual([]);
   });
 
-  it.runIf(IS_DEEP)(
-    'loses no text when a file is too large, cancelled, or interrupted by a reload',
-    async () => {
-      const eva = await Person.open(cluster, 'n1', 'eva', browser);
-      await eva.createAccount();
-      await eva.openConversation('eva');
+  it('loses no text when a file is too large, cancelled, or interrupted by a reload', async () => {
+    const eva = await Person.open(cluster, 'n1', 'eva', browser);
+    await eva.createAccount();
+    await eva.openConversation('eva');
 
-      // A file of 30 MB is above the upload limit. It must not hold back the messages that follow.
-      const film = join(cluster.folder, 'film.mkv');
-      writeFileSync(film, '');
-      truncateSync(film, 30_000_000);
-      await eva.page.locator('input[type=file]').setInputFiles(film);
-      await eva.page.getByText('The file can’t be sent.').waitFor();
-      for (const text of ['one', 'two', 'three']) await eva.send(text);
-      await eva.page.getByRole('button', { name: 'Remove film.mkv' }).click();
-      await until('all three messages are shown', async () => (await eva.messages()).length === 3);
+    // A file of 30 MB is above the upload limit. It must not hold back the messages that follow.
+    const film = join(cluster.folder, 'film.mkv');
+    writeFileSync(film, '');
+    truncateSync(film, 30_000_000);
+    await eva.page.locator('input[type=file]').setInputFiles(film);
+    await eva.page.getByText('The file can’t be sent.').waitFor();
+    for (const text of ['one', 'two', 'three']) await eva.send(text);
+    await eva.page.getByRole('button', { name: 'Remove film.mkv' }).click();
+    await until('all three messages are shown', async () => (await eva.messages()).length === 3);
 
-      // The caption returns to the composer if its upload is cancelled or the page is reloaded.
-      const field = eva.page.locator('.composer textarea');
-      const slow = { name: 'slow.txt', mimeType: 'text/plain', buffer: Buffer.from('x') };
-      // Uploads hang from here on.
-      await eva.page.route('**/files?*', () => undefined);
-      eva.page.on('dialog', (dialog) => void dialog.accept());
+    // The caption returns to the composer if its upload is cancelled or the page is reloaded.
+    const field = eva.page.locator('.composer textarea');
+    const slow = { name: 'slow.txt', mimeType: 'text/plain', buffer: Buffer.from('x') };
+    // Uploads hang from here on.
+    await eva.page.route('**/files?*', () => undefined);
+    eva.page.on('dialog', (dialog) => void dialog.accept());
 
-      for (const interruption of ['removed', 'reloaded']) {
-        await eva.page.locator('input[type=file]').setInputFiles(slow);
-        await eva.send(`it is ${interruption}`);
-        await eva.page.getByRole('progressbar').waitFor();
-        await field.fill('since');
-        if (interruption === 'removed')
-          await eva.page.getByRole('button', { name: 'Cancel slow.txt' }).click();
-        else await eva.page.reload();
-        await until(
-          'the composer has both texts',
-          async () => (await field.inputValue()) === `it is ${interruption}\nsince`,
-        );
-      }
-      expect(eva.errors).toEqual([]);
-    },
-  );
+    for (const interruption of ['removed', 'reloaded']) {
+      await eva.page.locator('input[type=file]').setInputFiles(slow);
+      await eva.send(`it is ${interruption}`);
+      await eva.page.getByRole('progressbar').waitFor();
+      await field.fill('since');
+      if (interruption === 'removed') await eva.page.getByRole('button', { name: 'Cancel slow.txt' }).click();
+      else await eva.page.reload();
+      await until(
+        'the composer has both texts',
+        async () => (await field.inputValue()) === `it is ${interruption}\nsince`,
+      );
+    }
+    expect(eva.errors).toEqual([]);
+  });
 
-  it.runIf(IS_DEEP)('uploads a file after the node that served the page has died', async () => {
+  it('uploads a file after the node that served the page has died', async () => {
     const finn = await Person.open(cluster, 'n3', 'finn', browser);
     await finn.createAccount();
     await finn.openConversation('finn');

@@ -9,20 +9,17 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { RealCluster } from '../support/real-cluster.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { accessibilityViolations } from './accessibility.ts';
-import { findChromium, startChromium } from './browsers/installed-browsers.ts';
+import { startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
 
-const chromium = findChromium();
-
-describe.skipIf(chromium === null || !IS_DEEP)('threads, pauses and deleted files (needs Chromium)', () => {
+describe('threads, pauses and deleted files (needs Chromium)', () => {
   let cluster: RealCluster;
   let browser: Browser;
   let userCount = 0;
 
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium(chromium ?? '')]);
+    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium()]);
   });
   afterAll(async () => {
     await browser?.close();

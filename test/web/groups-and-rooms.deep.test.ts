@@ -11,25 +11,23 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { LineClient } from '../support/line-client.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
-import { findChromium, startChromium } from './browsers/installed-browsers.ts';
+import { startChromium } from './browsers/installed-browsers.ts';
 import { picture } from './media-bytes.ts';
 import { Person } from './person.ts';
 
-const chromium = findChromium();
 const PHONE = { viewport: { width: 390, height: 760 } };
 const pictures = (...names: readonly string[]) =>
   names.map((name) => ({ name, mimeType: 'image/png', buffer: picture() }));
 
-describe.skipIf(chromium === null)('group conversations and room changes (skipped without Chromium)', () => {
+describe('group conversations and room changes (needs Chromium)', () => {
   let cluster: RealCluster;
   let browser: Browser;
   /** A user on a raw connection. */
   let ben: LineClient;
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium(chromium ?? '')]);
+    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium()]);
     ben = await cluster.connect('n1');
     for (const line of ['1|ben', 'profile|name|Ben Yılmaz', 'welcome']) await ben.ask(line);
     const zoe = await cluster.connect('n1');
@@ -104,98 +102,92 @@ describe.skipIf(chromium === null)('group conversations and room changes (skippe
     expect(dan.errors).toEqual([]);
   });
 
-  it.runIf(IS_DEEP)(
-    'shows at once when a room operator deletes a message, or archives or reopens the room',
-    async () => {
-      const cleo = await Person.open(cluster, 'n1', 'cleo', browser, PHONE);
-      await cleo.createAccount();
-      const { page } = cleo;
-      await ben.ask('create|#hut|all');
-      await cleo.openConversation('#hut');
-      await page.getByRole('button', { name: 'Join #hut' }).click();
+  it('shows at once when a room operator deletes a message, or archives or reopens the room', async () => {
+    const cleo = await Person.open(cluster, 'n1', 'cleo', browser, PHONE);
+    await cleo.createAccount();
+    const { page } = cleo;
+    await ben.ask('create|#hut|all');
+    await cleo.openConversation('#hut');
+    await page.getByRole('button', { name: 'Join #hut' }).click();
 
-      await cleo.send('Buy watches!');
-      const own = page.locator('.message[data-id]', { hasText: 'Buy watches' });
-      await own.waitFor();
-      const id = await own.getAttribute('data-id');
-      await ben.ask(`delete|${id}`);
-      await page.getByText('Ben Yılmaz deleted this message.').waitFor();
+    await cleo.send('Buy watches!');
+    const own = page.locator('.message[data-id]', { hasText: 'Buy watches' });
+    await own.waitFor();
+    const id = await own.getAttribute('data-id');
+    await ben.ask(`delete|${id}`);
+    await page.getByText('Ben Yılmaz deleted this message.').waitFor();
 
-      // A room in which nobody may write is archived.
-      await page.getByRole('textbox', { name: 'Message to #hut' }).fill('half a sentence');
-      await ben.ask('room|#hut|writes|nobody');
-      await page.getByText('This room is archived').waitFor();
-      // The draft is still available.
-      expect(await page.getByLabel('What you typed here').inputValue()).toBe('half a sentence');
-      await page.getByRole('link', { name: 'All conversations' }).click();
-      await page.getByRole('button', { name: 'Archived' }).waitFor();
-      // On a phone, the list has the whole screen.
-      await page.getByRole('main').waitFor({ state: 'hidden' });
+    // A room in which nobody may write is archived.
+    await page.getByRole('textbox', { name: 'Message to #hut' }).fill('half a sentence');
+    await ben.ask('room|#hut|writes|nobody');
+    await page.getByText('This room is archived').waitFor();
+    // The draft is still available.
+    expect(await page.getByLabel('What you typed here').inputValue()).toBe('half a sentence');
+    await page.getByRole('link', { name: 'All conversations' }).click();
+    await page.getByRole('button', { name: 'Archived' }).waitFor();
+    // On a phone, the list has the whole screen.
+    await page.getByRole('main').waitFor({ state: 'hidden' });
 
-      await ben.ask('room|#hut|writes|all');
-      await page.getByRole('button', { name: 'Archived' }).waitFor({ state: 'detached' });
-      expect(cleo.errors).toEqual([]);
-    },
-  );
+    await ben.ask('room|#hut|writes|all');
+    await page.getByRole('button', { name: 'Archived' }).waitFor({ state: 'detached' });
+    expect(cleo.errors).toEqual([]);
+  });
 
-  it.runIf(IS_DEEP)(
-    'lists favourites first, and keeps a conversation marked as unread until it is opened',
-    async () => {
-      const dora = await Person.open(cluster, 'n1', 'dora', browser);
-      await dora.createAccount();
-      const { page } = dora;
-      for (const text of ['one', 'two', 'three']) await ben.ask(`3|dora|${text}`);
-      await dora.openConversation('ben');
-      // Messages that load behind the dialog would stay unread, and keep the conversation out of the
-      // favourites.
-      await page.locator('.message', { hasText: 'three' }).waitFor();
-      await page.getByRole('link', { name: /^Ben Yılmaz.* unread/ }).waitFor({ state: 'detached' });
+  it('lists favourites first, and keeps a conversation marked as unread until it is opened', async () => {
+    const dora = await Person.open(cluster, 'n1', 'dora', browser);
+    await dora.createAccount();
+    const { page } = dora;
+    for (const text of ['one', 'two', 'three']) await ben.ask(`3|dora|${text}`);
+    await dora.openConversation('ben');
+    // Messages that load behind the dialog would stay unread, and keep the conversation out of the
+    // favourites.
+    await page.locator('.message', { hasText: 'three' }).waitFor();
+    await page.getByRole('link', { name: /^Ben Yılmaz.* unread/ }).waitFor({ state: 'detached' });
 
-      await page.getByRole('button', { name: 'About Ben Yılmaz' }).click();
-      const star = page.getByLabel('Favourite: show it at the top of the list');
-      await star.waitFor();
-      // The checkbox must not have the focus, or a stray key press would toggle it.
-      await page.keyboard.press('Space');
-      expect(await star.isChecked()).toBe(false);
-      await star.check();
-      await page.keyboard.press('Escape');
+    await page.getByRole('button', { name: 'About Ben Yılmaz' }).click();
+    const star = page.getByLabel('Favourite: show it at the top of the list');
+    await star.waitFor();
+    // The checkbox must not have the focus, or a stray key press would toggle it.
+    await page.keyboard.press('Space');
+    expect(await star.isChecked()).toBe(false);
+    await star.check();
+    await page.keyboard.press('Escape');
 
-      // A conversation stays in the sidebar's unread section until the user leaves it.
-      await dora.openConversation('#general');
-      await page.getByRole('heading', { name: 'Favourites' }).waitFor();
+    // A conversation stays in the sidebar's unread section until the user leaves it.
+    await dora.openConversation('#general');
+    await page.getByRole('heading', { name: 'Favourites' }).waitFor();
 
-      // Marking the second of the three messages makes two unread.
-      await page.getByRole('link', { name: /^Ben Yılmaz/ }).click();
-      const second = page.locator('.message', { hasText: 'two' });
-      await second.focus();
-      await page.keyboard.press('Enter');
-      await page.getByRole('button', { name: 'Mark as unread' }).click();
-      const entry = page.getByRole('link', { name: /^Ben Yılmaz.* 2 unread/ });
-      await entry.waitFor();
-      await page.locator('.day.unread + .message', { hasText: 'two' }).waitFor();
+    // Marking the second of the three messages makes two unread.
+    await page.getByRole('link', { name: /^Ben Yılmaz/ }).click();
+    const second = page.locator('.message', { hasText: 'two' });
+    await second.focus();
+    await page.keyboard.press('Enter');
+    await page.getByRole('button', { name: 'Mark as unread' }).click();
+    const entry = page.getByRole('link', { name: /^Ben Yılmaz.* 2 unread/ });
+    await entry.waitFor();
+    await page.locator('.day.unread + .message', { hasText: 'two' }).waitFor();
 
-      // The mark survives a reload, and opening the conversation clears it.
-      await dora.openConversation('#general');
-      await page.reload();
-      await entry.click();
-      await until('the New divider is above it', () =>
-        page
-          .locator('.day.unread + .message')
-          .innerText()
-          .then((text) => text.includes('two')),
-      );
-      await entry.waitFor({ state: 'detached' });
+    // The mark survives a reload, and opening the conversation clears it.
+    await dora.openConversation('#general');
+    await page.reload();
+    await entry.click();
+    await until('the New divider is above it', () =>
+      page
+        .locator('.day.unread + .message')
+        .innerText()
+        .then((text) => text.includes('two')),
+    );
+    await entry.waitFor({ state: 'detached' });
 
-      // The settings can also mark everything as read.
-      await dora.openConversation('#general');
-      await ben.ask('3|dora|four');
-      const unreadEntry = page.getByRole('link', { name: /^Ben Yılmaz.* 1 unread/ });
-      await unreadEntry.waitFor();
-      await dora.openSettings('Notifications');
-      await page.getByRole('button', { name: 'Mark all messages as read' }).click();
-      await page.keyboard.press('Escape');
-      await unreadEntry.waitFor({ state: 'detached' });
-      expect(dora.errors).toEqual([]);
-    },
-  );
+    // The settings can also mark everything as read.
+    await dora.openConversation('#general');
+    await ben.ask('3|dora|four');
+    const unreadEntry = page.getByRole('link', { name: /^Ben Yılmaz.* 1 unread/ });
+    await unreadEntry.waitFor();
+    await dora.openSettings('Notifications');
+    await page.getByRole('button', { name: 'Mark all messages as read' }).click();
+    await page.keyboard.press('Escape');
+    await unreadEntry.waitFor({ state: 'detached' });
+    expect(dora.errors).toEqual([]);
+  });
 });

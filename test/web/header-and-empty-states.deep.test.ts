@@ -7,18 +7,16 @@
 import type { Browser, Locator } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { RealCluster } from '../support/real-cluster.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { until } from '../support/until.ts';
 import { accessibilityViolations } from './accessibility.ts';
-import { findChromium, startChromium } from './browsers/installed-browsers.ts';
+import { startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
 
-const chromium = findChromium();
 const PHONE = { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true };
 
 const button = ({ page }: Person, name: string): Locator => page.getByRole('button', { name, exact: true });
 
-describe.skipIf(chromium === null || !IS_DEEP)('headers and empty states (needs Chromium)', () => {
+describe('headers and empty states (needs Chromium)', () => {
   let cluster: RealCluster;
   let browser: Browser;
   /** A colleague on a raw connection, who owns #general. */
@@ -43,7 +41,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('headers and empty states (needs 
   }
 
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium(chromium ?? '')]);
+    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium()]);
     ben = await cluster.connect('n1');
     await asBen('1|ben', 'welcome');
   });

@@ -9,13 +9,11 @@ import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { accessibilityViolations } from './accessibility.ts';
-import { findChromium, startChromium } from './browsers/installed-browsers.ts';
+import { startChromium } from './browsers/installed-browsers.ts';
 import { KeyboardUser } from './keyboard-user.ts';
 import { Person } from './person.ts';
 
-const chromium = findChromium();
 /** More messages than fit on the screen. */
 const UNREAD_COUNT = 45;
 /** One line of code that is long enough to be folded. */
@@ -39,12 +37,12 @@ function partsOf(page: Page) {
   };
 }
 
-describe.runIf(IS_DEEP && chromium !== null)('the chat page by keyboard (needs Chromium)', () => {
+describe('the chat page by keyboard (needs Chromium)', () => {
   let cluster: RealCluster;
   let browser: Browser;
   let ben: LineClient;
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium(chromium ?? '')]);
+    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium()]);
     await cluster.untilNewestRules();
     ben = await cluster.connect('n1');
     for (const line of ['1|carla', '1|ben', 'welcome', 'create|#zoo|all', '3|#zoo|the pelican is back'])

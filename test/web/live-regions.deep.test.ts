@@ -8,11 +8,9 @@
 import type { Browser, WebSocketRoute } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { RealCluster } from '../support/real-cluster.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
-import { findChromium, startChromium } from './browsers/installed-browsers.ts';
+import { startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
 
-const chromium = findChromium();
 const MISSED_COUNT = 60;
 
 /** Runs in the page. Passes each text that is added to a live region to the test's function `hear`. */
@@ -31,11 +29,11 @@ function recordLiveRegions(): void {
   }).observe(document, { subtree: true, childList: true, characterData: true });
 }
 
-describe.runIf(IS_DEEP && chromium !== null)('the live regions of the chat page (needs Chromium)', () => {
+describe('the live regions of the chat page (needs Chromium)', () => {
   let cluster: RealCluster;
   let browser: Browser;
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium(chromium ?? '')]);
+    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium()]);
     await cluster.untilNewestRules();
   });
   afterAll(async () => {

@@ -2,17 +2,15 @@ import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
-import { findChromium, startChromium } from './browsers/installed-browsers.ts';
+import { startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
 
-const chromium = findChromium();
-
-describe.skipIf(chromium === null)('message text on the chat page (skipped without Chromium)', () => {
+describe('message text on the chat page (needs Chromium)', () => {
   let cluster: RealCluster;
   let browser: Browser;
   let ann: Person;
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium(chromium ?? '')]);
+    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium()]);
     ann = await Person.open(cluster, 'n1', 'ann', browser);
     await ann.createAccount();
     await ann.page.getByRole('region', { name: 'Conversation with #general' }).waitFor();

@@ -12,25 +12,23 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { LineClient } from '../support/line-client.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
-import { findChromium, startChromium } from './browsers/installed-browsers.ts';
+import { startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
 import { titleWithoutPlace } from './page-title.ts';
 
-const chromium = findChromium();
 const composerOf = ({ page }: Person) => page.getByRole('textbox', { name: /^Message to/ });
 /** The messages with this text that the cluster has confirmed. Only those have an ID. */
 const savedMessage = ({ page }: Person, text: string) => page.locator('.message[data-id]', { hasText: text });
 const button = ({ page }: Person, name: string) => page.getByRole('button', { name, exact: true });
 
-describe.skipIf(chromium === null || !IS_DEEP)('finding and joining conversations (needs Chromium)', () => {
+describe('finding and joining conversations (needs Chromium)', () => {
   let cluster: RealCluster;
   let browser: Browser;
   let ben: LineClient;
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium(chromium ?? '')]);
+    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium()]);
     ben = await cluster.connect('n1');
     for (const line of ['1|carla', '1|dieter', '1|ben', 'profile|name|Ben Yılmaz', 'welcome'])
       await ben.ask(line);

@@ -11,13 +11,11 @@
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { RealCluster } from '../support/real-cluster.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { until } from '../support/until.ts';
-import { findChromium, startChromium } from './browsers/installed-browsers.ts';
+import { startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
 import { titleWithoutPlace } from './page-title.ts';
 
-const chromium = findChromium();
 const PHONE = { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true };
 
 const goTo = (page: Page, hash: string): Promise<unknown> =>
@@ -25,12 +23,12 @@ const goTo = (page: Page, hash: string): Promise<unknown> =>
 /** A preview loads its new lines when the window gets the focus. */
 const refocus = (page: Page): Promise<unknown> => page.evaluate(() => dispatchEvent(new Event('focus')));
 
-describe.skipIf(chromium === null || !IS_DEEP)('open rooms before joining (needs Chromium)', () => {
+describe('open rooms before joining (needs Chromium)', () => {
   let cluster: RealCluster;
   let browser: Browser;
   let count = 0;
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium(chromium ?? '')]);
+    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium()]);
   });
   afterEach(async () => {
     await Promise.all(browser.contexts().map((context) => context.close()));

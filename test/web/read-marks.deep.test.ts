@@ -13,24 +13,22 @@
 import type { Browser, BrowserContextOptions } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { readChat, type Chat } from '../../src/client/rooms.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
-import { findChromium, startChromium } from './browsers/installed-browsers.ts';
+import { startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
 import { titleWithoutPlace } from './page-title.ts';
 
-const chromium = findChromium();
 const PHONE = { viewport: { width: 390, height: 760 }, hasTouch: true, isMobile: true };
 const lines = (count: number, text = 'line'): readonly string[] =>
   Array.from({ length: count }, (_, index) => `${text} ${index + 1}`);
 
-describe.skipIf(chromium === null || !IS_DEEP)('read marks and signing out (needs Chromium)', () => {
+describe('read marks and signing out (needs Chromium)', () => {
   let cluster: RealCluster;
   let browser: Browser;
   let roomCount = 0;
   beforeAll(async () => {
-    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium(chromium ?? '')]);
+    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium()]);
   });
   afterEach(async () => {
     await Promise.all(browser.contexts().map((context) => context.close()));

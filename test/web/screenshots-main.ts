@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
-import { findChromium, startChromium } from './browsers/installed-browsers.ts';
+import { startChromium } from './browsers/installed-browsers.ts';
 import { takeClusterPage } from './cluster/screenshots.ts';
 import { Person } from './person.ts';
 import { takeForDocs } from './screenshots-docs.ts';
@@ -21,12 +21,10 @@ const TOUCH: BrowserContextOptions = { viewport: PHONE, hasTouch: true, isMobile
 export async function main(argv: readonly string[]): Promise<void> {
   const isForDocs = argv[2] === '--docs';
   const folder = resolve(isForDocs ? 'docs' : (argv[2] ?? 'screenshots'));
-  const chromium = findChromium();
-  if (chromium === null) throw new Error('There is no Chromium on the PATH.');
   if (isForDocs) useFontsForDocs();
 
   mkdirSync(folder, { recursive: true });
-  const browser = await startChromium(chromium);
+  const browser = await startChromium();
   if (isForDocs) {
     try {
       await takeForDocs(browser, folder);

@@ -16,18 +16,16 @@ import { Command } from '../support/command.ts';
 import { CLIENT, CertifiedProvider } from '../support/identity-providers.ts';
 import { TestMailServer } from '../support/mail-server.ts';
 import { proxyTo } from '../support/tcp-proxy.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { ReservedPorts } from '../support/reserved-ports.ts';
 import { until, within } from '../support/until.ts';
-import { findChromium, startChromium } from './browsers/installed-browsers.ts';
+import { startChromium } from './browsers/installed-browsers.ts';
 
-const chromium = findChromium();
 const CA_FILE = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
 const hasIrssi = ['tmux', 'irssi'].every((program) => spawnSync('which', [program]).status === 0);
 const DAY_MS = 86_400_000;
 
-describe.skipIf(chromium === null || !IS_DEEP)('single sign-on and password reset in the browser', () => {
+describe('single sign-on and password reset in the browser', () => {
   const cleanups: (() => unknown)[] = [];
   let cluster: RealCluster;
   let provider: CertifiedProvider;
@@ -61,7 +59,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('single sign-on and password rese
     cleanups.push(() => provider.close());
     mail = await TestMailServer.open('hush');
     cleanups.push(() => mail.close());
-    browser = await startChromium(chromium ?? '');
+    browser = await startChromium();
     cleanups.push(() => browser.close());
     await cluster.untilReady();
 

@@ -12,13 +12,11 @@ import { formatAddress } from '../../src/config/address.ts';
 import { Command } from '../support/command.ts';
 import { TestMailServer, type Received } from '../support/mail-server.ts';
 import { RealCluster } from '../support/real-cluster.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { until } from '../support/until.ts';
 import { accessibilityViolations } from './accessibility.ts';
-import { findChromium, startChromium } from './browsers/installed-browsers.ts';
+import { startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
 
-const chromium = findChromium();
 const CA_FILE = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
 const PASSWORD = 'plum-harbour-7';
 const TEAM = 'Acme & Sons';
@@ -27,7 +25,7 @@ const button = (within: Locator | Page, name: string): Locator =>
   within.getByRole('button', { name, exact: true });
 const linkIn = ({ text }: Received): string => /^http\S+/m.exec(text)?.[0] ?? '';
 
-describe.skipIf(chromium === null || !IS_DEEP)("the team's name and invitations (needs Chromium)", () => {
+describe("the team's name and invitations (needs Chromium)", () => {
   let cluster: RealCluster;
   let browser: Browser;
   let mail: TestMailServer;
@@ -39,7 +37,7 @@ describe.skipIf(chromium === null || !IS_DEEP)("the team's name and invitations 
     mail = await TestMailServer.open();
     [cluster, browser] = await Promise.all([
       RealCluster.launch({ nodes: 1, secret: 'one-secret-for-all-nodes-and-operators' }),
-      startChromium(chromium ?? ''),
+      startChromium(),
     ]);
     await cluster.untilNewestRules();
 

@@ -9,187 +9,179 @@
 
 import type { Browser } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
 import { accessibilityViolations } from './accessibility.ts';
-import { findChromium, startChromium } from './browsers/installed-browsers.ts';
+import { startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
 
-const chromium = findChromium();
 const PHONE = { viewport: { width: 390, height: 760 }, hasTouch: true, isMobile: true };
 
-describe.skipIf(chromium === null || !IS_DEEP)(
-  'thread panel, sidebar and search form (skipped without Chromium)',
-  () => {
-    let cluster: RealCluster;
-    let browser: Browser;
-    beforeAll(async () => {
-      [cluster, browser] = await Promise.all([
-        RealCluster.launch({ nodes: 1 }),
-        startChromium(chromium ?? ''),
-      ]);
-    });
-    afterEach(async () => {
-      await Promise.all(browser.contexts().map((context) => context.close()));
-    });
-    afterAll(async () => {
-      await browser?.close();
-      await cluster?.remove();
-    });
+describe('thread panel, sidebar and search form (needs Chromium)', () => {
+  let cluster: RealCluster;
+  let browser: Browser;
+  beforeAll(async () => {
+    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 1 }), startChromium()]);
+  });
+  afterEach(async () => {
+    await Promise.all(browser.contexts().map((context) => context.close()));
+  });
+  afterAll(async () => {
+    await browser?.close();
+    await cluster?.remove();
+  });
 
-    it('opens a thread beside the conversation or over it on a phone, and sends replies there', async () => {
-      const ann = await Person.open(cluster, 'n1', 'ann', browser);
-      await ann.createAccount();
-      const ben = await Person.open(cluster, 'n1', 'ben', browser, PHONE);
-      await ben.createAccount();
-      await Promise.all([ann.openConversation('#general'), ben.openConversation('#general')]);
+  it('opens a thread beside the conversation or over it on a phone, and sends replies there', async () => {
+    const ann = await Person.open(cluster, 'n1', 'ann', browser);
+    await ann.createAccount();
+    const ben = await Person.open(cluster, 'n1', 'ben', browser, PHONE);
+    await ben.createAccount();
+    await Promise.all([ann.openConversation('#general'), ben.openConversation('#general')]);
 
-      /** Ann replies to the message with the text `to`. */
-      const reply = async (to: string, text: string): Promise<void> => {
-        const row = ann.page.locator('.message[data-id]', { hasText: to }).first();
-        await row.hover();
-        await row.getByRole('button', { name: 'Reply', exact: true }).click();
-        await ann.page.getByRole('textbox', { name: 'Your reply' }).fill(text);
-        await ann.page.keyboard.press('Enter');
-        await ann.page.locator('.message[data-id] .text', { hasText: text }).waitFor();
-      };
-
-      await ann.send('Who brings the stove?');
-      await ann.send('The weather will be fine.');
-      await reply('the stove', 'Not me');
-      await reply('Not me', 'Then Carla');
-      await ann.page.getByRole('button', { name: 'Close the replies' }).click();
-      await ann.page.locator('.thread').waitFor({ state: 'detached' });
-      await ben.send(`The way up is ${'so long, '.repeat(20)}that I begin at six.`);
-
-      // On Ben's phone, the thread covers the room.
-      const link = ben.page.getByRole('button', { name: /^2 replies, the last at/ });
-      await link.tap();
-      const thread = ben.page.getByRole('region', { name: 'Replies to ann' });
-      await thread.getByText('Then Carla').first().waitFor();
-      expect(await thread.getByText('The weather').count()).toBe(0);
-      await thread.getByRole('textbox', { name: 'Your reply' }).fill('I do');
-      await thread.getByRole('button', { name: 'Send', exact: true }).tap();
-      await thread.locator('.message[data-id]', { hasText: 'I do' }).waitFor();
-      // The phone's back button returns to the conversation.
-      await ben.page.goBack();
-      await thread.waitFor({ state: 'detached' });
-      await ben.page.getByRole('region', { name: 'Conversation with #general' }).waitFor();
-
-      // Ann opens it by keyboard, and its composer suggests names too.
-      const repliesButton = ann.page.getByRole('button', { name: /^3 replies/ });
-      await repliesButton.focus();
+    /** Ann replies to the message with the text `to`. */
+    const reply = async (to: string, text: string): Promise<void> => {
+      const row = ann.page.locator('.message[data-id]', { hasText: to }).first();
+      await row.hover();
+      await row.getByRole('button', { name: 'Reply', exact: true }).click();
+      await ann.page.getByRole('textbox', { name: 'Your reply' }).fill(text);
       await ann.page.keyboard.press('Enter');
-      const field = ann.page.getByRole('textbox', { name: 'Your reply' });
-      await until('the field has the focus', () =>
-        field.evaluate((element) => element === document.activeElement),
-      );
-      await ann.page.keyboard.type('@b');
-      await ann.page.getByRole('option', { name: /ben/ }).waitFor();
-      await field.fill('');
+      await ann.page.locator('.message[data-id] .text', { hasText: text }).waitFor();
+    };
 
-      // Beside an open thread the room is narrow, and the toolbar of a long message must stay clickable.
-      const longMessage = ann.page.locator('.conversation:not(.thread) .message', { hasText: 'so long' });
-      await longMessage.hover();
-      await longMessage.getByRole('button', { name: 'More' }).click({ trial: true });
-      await ann.page.keyboard.press('Escape');
-      await ann.page.keyboard.press('Escape');
-      await field.waitFor({ state: 'detached' });
-      expect([...ann.errors, ...ben.errors]).toEqual([]);
+    await ann.send('Who brings the stove?');
+    await ann.send('The weather will be fine.');
+    await reply('the stove', 'Not me');
+    await reply('Not me', 'Then Carla');
+    await ann.page.getByRole('button', { name: 'Close the replies' }).click();
+    await ann.page.locator('.thread').waitFor({ state: 'detached' });
+    await ben.send(`The way up is ${'so long, '.repeat(20)}that I begin at six.`);
+
+    // On Ben's phone, the thread covers the room.
+    const link = ben.page.getByRole('button', { name: /^2 replies, the last at/ });
+    await link.tap();
+    const thread = ben.page.getByRole('region', { name: 'Replies to ann' });
+    await thread.getByText('Then Carla').first().waitFor();
+    expect(await thread.getByText('The weather').count()).toBe(0);
+    await thread.getByRole('textbox', { name: 'Your reply' }).fill('I do');
+    await thread.getByRole('button', { name: 'Send', exact: true }).tap();
+    await thread.locator('.message[data-id]', { hasText: 'I do' }).waitFor();
+    // The phone's back button returns to the conversation.
+    await ben.page.goBack();
+    await thread.waitFor({ state: 'detached' });
+    await ben.page.getByRole('region', { name: 'Conversation with #general' }).waitFor();
+
+    // Ann opens it by keyboard, and its composer suggests names too.
+    const repliesButton = ann.page.getByRole('button', { name: /^3 replies/ });
+    await repliesButton.focus();
+    await ann.page.keyboard.press('Enter');
+    const field = ann.page.getByRole('textbox', { name: 'Your reply' });
+    await until('the field has the focus', () =>
+      field.evaluate((element) => element === document.activeElement),
+    );
+    await ann.page.keyboard.type('@b');
+    await ann.page.getByRole('option', { name: /ben/ }).waitFor();
+    await field.fill('');
+
+    // Beside an open thread the room is narrow, and the toolbar of a long message must stay clickable.
+    const longMessage = ann.page.locator('.conversation:not(.thread) .message', { hasText: 'so long' });
+    await longMessage.hover();
+    await longMessage.getByRole('button', { name: 'More' }).click({ trial: true });
+    await ann.page.keyboard.press('Escape');
+    await ann.page.keyboard.press('Escape');
+    await field.waitFor({ state: 'detached' });
+    expect([...ann.errors, ...ben.errors]).toEqual([]);
+  });
+
+  it("completes a room's name, and marks a conversation with a draft in the sidebar", async () => {
+    const dora = await Person.open(cluster, 'n1', 'dora', browser);
+    await dora.createAccount();
+    await dora.openConversation('#general');
+    await dora.page.getByRole('textbox', { name: /^Message to/ }).pressSequentially('See #gen');
+    await dora.page.getByRole('option', { name: '#general' }).waitFor();
+    await dora.page.keyboard.press('Enter');
+    await dora.openConversation('dora');
+
+    // The sidebar marks the draft only while another conversation is open.
+    const entry = dora.page.getByRole('link', { name: 'general , Draft' });
+    await entry.click();
+    await entry.waitFor({ state: 'detached' });
+    const field = dora.page.getByRole('textbox', { name: /^Message to/ });
+    expect(await field.inputValue()).toBe('See #general ');
+    expect(dora.errors).toEqual([]);
+  });
+
+  it('scrolls the sidebar to the open conversation after a reload, and lists an unread one in place', async () => {
+    const emil = await Person.open(cluster, 'n1', 'emil', browser, {
+      viewport: { width: 1000, height: 420 },
     });
+    await emil.createAccount();
 
-    it("completes a room's name, and marks a conversation with a draft in the sidebar", async () => {
-      const dora = await Person.open(cluster, 'n1', 'dora', browser);
-      await dora.createAccount();
-      await dora.openConversation('#general');
-      await dora.page.getByRole('textbox', { name: /^Message to/ }).pressSequentially('See #gen');
-      await dora.page.getByRole('option', { name: '#general' }).waitFor();
-      await dora.page.keyboard.press('Enter');
-      await dora.openConversation('dora');
+    const others = await cluster.connect('n1');
+    await others.ask('1|gus');
+    // `talk` starts a group conversation. Nine of them make the sidebar longer than the window.
+    for (let index = 0; index < 9; index += 1)
+      for (const line of [`1|fay${index}`, 'talk|emil,gus']) await others.ask(line);
+    const entries = emil.page.locator('nav a.entry');
+    await until('all conversations are listed', async () => (await entries.count()) > 9);
+    await entries.last().click();
 
-      // The sidebar marks the draft only while another conversation is open.
-      const entry = dora.page.getByRole('link', { name: 'general , Draft' });
-      await entry.click();
-      await entry.waitFor({ state: 'detached' });
-      const field = dora.page.getByRole('textbox', { name: /^Message to/ });
-      expect(await field.inputValue()).toBe('See #general ');
-      expect(dora.errors).toEqual([]);
-    });
+    await others.ask('1|hal');
+    await others.ask('3|emil|Good morning');
+    await emil.page.getByRole('link', { name: /^hal/ }).waitFor();
 
-    it('scrolls the sidebar to the open conversation after a reload, and lists an unread one in place', async () => {
-      const emil = await Person.open(cluster, 'n1', 'emil', browser, {
-        viewport: { width: 1000, height: 420 },
-      });
-      await emil.createAccount();
+    await emil.page.reload();
+    await emil.page.locator('a.entry[aria-current]').waitFor();
+    await until('the open conversation is in view', () =>
+      emil.page.locator('a.entry[aria-current]').evaluate((entry) => {
+        const { top, bottom } = entry.getBoundingClientRect();
+        return top > 0 && bottom <= innerHeight + 1;
+      }),
+    );
 
-      const others = await cluster.connect('n1');
-      await others.ask('1|gus');
-      // `talk` starts a group conversation. Nine of them make the sidebar longer than the window.
-      for (let index = 0; index < 9; index += 1)
-        for (const line of [`1|fay${index}`, 'talk|emil,gus']) await others.ask(line);
-      const entries = emil.page.locator('nav a.entry');
-      await until('all conversations are listed', async () => (await entries.count()) > 9);
-      await entries.last().click();
+    // Hal's conversation has a count, but there is no separate section for unread ones.
+    await emil.page.getByRole('link', { name: /^hal/ }).locator('.count').waitFor();
+    expect(await emil.page.locator('nav h2').allTextContents()).toEqual(['Rooms', 'People']);
+    expect(emil.errors).toEqual([]);
+  });
 
-      await others.ask('1|hal');
-      await others.ask('3|emil|Good morning');
-      await emil.page.getByRole('link', { name: /^hal/ }).waitFor();
+  it('searches by user and room with the form, and shows the equivalent typed query', async () => {
+    const cleo = await Person.open(cluster, 'n1', 'cleo', browser);
+    await cleo.createAccount();
+    await cleo.openConversation('#general');
+    await cleo.send('The stove is in the cellar.');
 
-      await emil.page.reload();
-      await emil.page.locator('a.entry[aria-current]').waitFor();
-      await until('the open conversation is in view', () =>
-        emil.page.locator('a.entry[aria-current]').evaluate((entry) => {
-          const { top, bottom } = entry.getBoundingClientRect();
-          return top > 0 && bottom <= innerHeight + 1;
-        }),
-      );
+    await cleo.page.getByRole('button', { name: 'Find messages by person' }).click();
+    const form = cleo.page.getByRole('dialog');
+    await form.getByLabel('With these words').fill('stove');
+    await form.getByLabel('Written by').fill('Cleo');
+    await form.locator('select').selectOption({ label: '#general' });
+    await form.getByRole('button', { name: 'Search' }).click();
 
-      // Hal's conversation has a count, but there is no separate section for unread ones.
-      await emil.page.getByRole('link', { name: /^hal/ }).locator('.count').waitFor();
-      expect(await emil.page.locator('nav h2').allTextContents()).toEqual(['Rooms', 'People']);
-      expect(emil.errors).toEqual([]);
-    });
+    const results = cleo.page.getByRole('region', { name: 'Search results' });
+    await results.getByText('in the cellar').waitFor();
+    expect(await results.locator('.found').count()).toBe(1);
+    expect(await cleo.page.getByPlaceholder('Search').inputValue()).toBe('stove from:cleo in:#general');
+    expect(cleo.errors).toEqual([]);
+  });
 
-    it('searches by user and room with the form, and shows the equivalent typed query', async () => {
-      const cleo = await Person.open(cluster, 'n1', 'cleo', browser);
-      await cleo.createAccount();
-      await cleo.openConversation('#general');
-      await cleo.send('The stove is in the cellar.');
+  it('opens #general in a new browser, announces the results of has:link, and focuses the last page', async () => {
+    const client = await cluster.connect('n1');
+    const links = Array.from({ length: 52 }, (_, at) => `https://example.com/${at}`);
+    for (const line of ['1|lina', 'welcome', 'create|#links']) await client.ask(line);
+    for (const line of [...links, 'no link'].map((it) => `3|#links|${it}`)) await client.ask(line);
 
-      await cleo.page.getByRole('button', { name: 'Find messages by person' }).click();
-      const form = cleo.page.getByRole('dialog');
-      await form.getByLabel('With these words').fill('stove');
-      await form.getByLabel('Written by').fill('Cleo');
-      await form.locator('select').selectOption({ label: '#general' });
-      await form.getByRole('button', { name: 'Search' }).click();
+    const lina = await Person.open(cluster, 'n1', 'lina', browser);
+    await lina.signIn();
+    await lina.page.locator('[data-conversation="#general"]').waitFor();
 
-      const results = cleo.page.getByRole('region', { name: 'Search results' });
-      await results.getByText('in the cellar').waitFor();
-      expect(await results.locator('.found').count()).toBe(1);
-      expect(await cleo.page.getByPlaceholder('Search').inputValue()).toBe('stove from:cleo in:#general');
-      expect(cleo.errors).toEqual([]);
-    });
+    await lina.page.getByPlaceholder('Search').fill('has:link');
+    const results = lina.page.getByRole('region', { name: 'Search results' });
+    await results.getByRole('status').getByText('50 messages for “has:link” so far').waitFor();
 
-    it('opens #general in a new browser, announces the results of has:link, and focuses the last page', async () => {
-      const client = await cluster.connect('n1');
-      const links = Array.from({ length: 52 }, (_, at) => `https://example.com/${at}`);
-      for (const line of ['1|lina', 'welcome', 'create|#links']) await client.ask(line);
-      for (const line of [...links, 'no link'].map((it) => `3|#links|${it}`)) await client.ask(line);
-
-      const lina = await Person.open(cluster, 'n1', 'lina', browser);
-      await lina.signIn();
-      await lina.page.locator('[data-conversation="#general"]').waitFor();
-
-      await lina.page.getByPlaceholder('Search').fill('has:link');
-      const results = lina.page.getByRole('region', { name: 'Search results' });
-      await results.getByRole('status').getByText('50 messages for “has:link” so far').waitFor();
-
-      await results.getByRole('button', { name: 'Search older messages' }).press('Enter');
-      await results.getByRole('status').getByText('52 messages for “has:link”').waitFor();
-      await results.locator('li:nth-child(51) > .found:focus').waitFor();
-      expect(await accessibilityViolations(lina.page)).toEqual([]);
-      expect(lina.errors).toEqual([]);
-    });
-  },
-);
+    await results.getByRole('button', { name: 'Search older messages' }).press('Enter');
+    await results.getByRole('status').getByText('52 messages for “has:link”').waitFor();
+    await results.locator('li:nth-child(51) > .found:focus').waitFor();
+    expect(await accessibilityViolations(lina.page)).toEqual([]);
+    expect(lina.errors).toEqual([]);
+  });
+});

@@ -15,16 +15,14 @@ import { operatorCredentials } from '../../src/cli/api/credentials.ts';
 import { sendAdminRequest } from '../../src/cli/api/admin-request.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { Browser as Phone, PushService } from '../support/push-service.ts';
-import { IS_DEEP } from '../support/test-depth.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
-import { findChromium, startChromium } from './browsers/installed-browsers.ts';
+import { startChromium } from './browsers/installed-browsers.ts';
 import { Person } from './person.ts';
 
-const chromium = findChromium();
 const CA_FILE = fileURLToPath(new URL('../support/certificates/authority.pem', import.meta.url));
 
-describe.skipIf(chromium === null)('webhooks and push notifications (skipped without Chromium)', () => {
+describe('webhooks and push notifications (needs Chromium)', () => {
   let cluster: RealCluster;
   let browser: Browser;
   let service: PushService;
@@ -35,10 +33,7 @@ describe.skipIf(chromium === null)('webhooks and push notifications (skipped wit
     // Make the nodes trust the certificate of the fake push service.
     process.env['NODE_EXTRA_CA_CERTS'] = CA_FILE;
     service = await PushService.open();
-    [cluster, browser] = await Promise.all([
-      RealCluster.launch({ nodes: IS_DEEP ? 3 : 1 }),
-      startChromium(chromium ?? ''),
-    ]);
+    [cluster, browser] = await Promise.all([RealCluster.launch({ nodes: 3 }), startChromium()]);
   });
 
   afterAll(async () => {

@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
 import { NEARLY_FULL } from '../../../src/chat/state/retention.ts';
-import { IS_DEEP } from '../../support/test-depth.ts';
 import { INGREDIENTS, type Shape } from '../fairness/hostile-chats.ts';
 import type { AtLimit } from './heap-probe.ts';
 import { HEAP_MB, inTurn, MEMORY_MB, MIXED_SHAPES } from './metered-chat.ts';
@@ -12,7 +11,7 @@ const FREE_BYTES = (HEAP_MB - 95) * MB;
 /** Compiled code and empty tables, which are as large in a scaled chat as in a full one. */
 const UNSCALED_BYTES = 1.5 * MB;
 
-describe.runIf(IS_DEEP)(`a chat at its memoryMB limit, on a heap of ${HEAP_MB} MB`, () => {
+describe(`a chat at its memoryMB limit, on a heap of ${HEAP_MB} MB`, () => {
   async function expectToFit(all: readonly Shape[], scale: number): Promise<void> {
     const limitBytes = Math.floor(MEMORY_MB * MB * scale);
     const results = await measure<AtLimit>({ kind: 'limit', shapes: all, limitBytes, scale });

@@ -16,10 +16,10 @@ import { CAPPED, withLimits, type Capped } from './capped-requests.ts';
 import type { Trial } from './measure.ts';
 import { MeteredWorker } from './metered-worker.ts';
 import { describeScenario, scenarios, variedScenarios, type Scenario } from './scenarios.ts';
+import { SEED } from '../../support/seed.ts';
 
 /** N. It must fill a page of history and an unread count, which hold 100 lines each. */
 const SIZE = 110;
-const SEED = Number(process.env['FAIRNESS_SEED'] ?? 1);
 const SCENARIOS = variedScenarios(
   IS_DEEP ? { inOneRoom: 45, direct: 10, anywhere: 45 } : { inOneRoom: 2, direct: 1, anywhere: 1 },
   SEED,
@@ -103,12 +103,12 @@ describe.each(CAPPED)('the entry for $requests.0 in the list of capped requests'
   }
 
   // Only the deep run has enough scenarios to reach each request.
-  it.runIf(IS_DEEP)('has no request that stays within the bound', async () => {
+  it('has no request that stays within the bound', async () => {
     const exceeding = new Set((await scenariosThatNeedIt()).flatMap(({ names }) => [...names]));
     expect([...exceeding].toSorted()).toEqual(entry.requests.toSorted());
   });
 
-  it.runIf(IS_DEEP)('names limits that stop the growth', async ({ skip }) => {
+  it('names limits that stop the growth', async ({ skip }) => {
     const found = await scenariosThatNeedIt();
     skip(found.length === 0, 'no scenario of this run needs the entry');
 

@@ -1,7 +1,7 @@
 /*
  * What a user cannot read has no effect on what they receive. Each generated run is played twice, and the
  * second twin differs only in the content that the reference model hides from one user, the observer.
- * docs/testing.md describes the parts. `PRIVACY_SEED` and `PRIVACY_ROUNDS` select other runs.
+ * docs/testing.md describes the parts. `TEST_SEED` and `PRIVACY_ROUNDS` select other runs.
  */
 
 import process from 'node:process';
@@ -18,8 +18,8 @@ import { runs } from './run-arbitrary.ts';
 import type { Run } from './run.ts';
 import { Twin } from './twin.ts';
 import { forgottenMethods } from './view-calls.ts';
+import { SEED } from '../../support/seed.ts';
 
-const SEED = Number(process.env['PRIVACY_SEED'] ?? 1);
 /** Multiplies the runs of each scenario. */
 const ROUNDS = Number(process.env['PRIVACY_ROUNDS'] ?? (IS_DEEP ? 9 : 1));
 

@@ -8,7 +8,6 @@ import { createServer, type Server } from 'node:http';
 import { createServer as createTcpServer } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
 import { sendAdminRequest, pickNodeAddress } from '../../../src/cli/api/admin-request.ts';
-import { IS_DEEP } from '../../support/test-depth.ts';
 import { memberOf } from '../admin/member-fixtures.ts';
 import { down, up } from '../diagnose/node-answers.ts';
 
@@ -78,7 +77,7 @@ describe('sendAdminRequest', () => {
     expect(await sendAdminRequest(address, request)).toEqual({ code: 'done', message: 'n3 is gone' });
   });
 
-  it.runIf(IS_DEEP)('reports that nothing was done if the leader is unreachable', async () => {
+  it('reports that nothing was done if the leader is unreachable', async () => {
     const closedAddress = await startFakeNode(200, {});
     servers.pop()?.close();
     const follower = await startFakeNode(307, {

@@ -28,7 +28,6 @@ import {
   type TestNode,
   type MemoryCluster,
 } from '../../raft/driver/support/memory-cluster.ts';
-import { IS_DEEP } from '../../support/test-depth.ts';
 
 const recordingOf = ({ node }: TestNode): Recording => JSON.parse(node.recording ?? '') as Recording;
 const replayOf = (nodes: readonly TestNode[]) => replay({ recordings: nodes.map(recordingOf), missing: [] });
@@ -138,7 +137,7 @@ describe('replay', () => {
     });
   });
 
-  it.runIf(IS_DEEP)("still shows the election after a long load and the old leader's catch-up", () => {
+  it("still shows the election after a long load and the old leader's catch-up", () => {
     const cluster = startMemoryCluster(3, {
       settings: { ...TEST_SETTINGS, maxAppendBytes: 900, maxInflightBytes: 3_000 },
     });

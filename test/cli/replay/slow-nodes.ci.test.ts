@@ -15,7 +15,6 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { fetchRecordings } from '../../../src/cli/replay/recordings.ts';
 import { nodeOf } from '../../../src/raft/driver/node-core.ts';
 import { startMemoryCluster } from '../../raft/driver/support/memory-cluster.ts';
-import { IS_DEEP } from '../../support/test-depth.ts';
 
 let folder: string;
 let servers: Server[];
@@ -98,7 +97,7 @@ describe('fetchRecordings', () => {
     expect((await fetched(http)).missing).toEqual(['No recording of n1: it is down.']);
   });
 
-  it.runIf(IS_DEEP)('does not report a paused node as down', async () => {
+  it('does not report a paused node as down', async () => {
     expect((await fetched(await serve(neverAnswers))).missing).toEqual([
       'No recording of n1: it did not answer in time, and may be slow, paused or cut off.',
     ]);

@@ -18,7 +18,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true });
 });
 
-describe.runIf(process.platform !== 'win32')('conclave join', () => {
+describe('conclave join', () => {
   it('removes the copied configuration again if it cannot copy the secret', async () => {
     const nodes = [{ id: 'n1', peer: '127.0.0.1:7001', client: '127.0.0.1:6666', http: '127.0.0.1:8001' }];
     const config = JSON.stringify({ dataDir: 'data', secretFile: 'secret.json', nodes });

@@ -24,15 +24,14 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { NodeStatus } from '../../../src/status/node-status.ts';
-import { IS_DEEP } from '../../support/test-depth.ts';
 import { until } from '../../support/until.ts';
 import { skipRestAfterFailure } from '../steps.ts';
 import { Docker } from './docker.ts';
 import { Engine, whyNoContainers } from './engine.ts';
 
 const repository = fileURLToPath(new URL('../../..', import.meta.url));
-const skipReason = IS_DEEP ? whyNoContainers() : 'it needs TEST_DEPTH=deep';
-if (IS_DEEP && skipReason !== null) process.stderr.write(`Skipping the test of the image: ${skipReason}.\n`);
+const skipReason = whyNoContainers();
+if (skipReason !== null) process.stderr.write(`Skipping the test of the image: ${skipReason}.\n`);
 
 const GUIDE = readFileSync(join(repository, 'docs/guides/containers.md'), 'utf8');
 const PACKAGE = '/usr/local/lib/node_modules/conclave';

@@ -12,15 +12,13 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { MemberStatus, NodeStatus } from '../../../src/status/node-status.ts';
 import { PERMIT_MS } from '../../../src/transport/http/admin/restart-routes.ts';
-import { IS_DEEP } from '../../support/test-depth.ts';
 import { until } from '../../support/until.ts';
 import { skipRestAfterFailure } from '../steps.ts';
 import { copyPackage } from './debian-package.ts';
 import { Child, Lab, hasProgram, whyNoMachines, type Machine } from './machines.ts';
 
-const skipReason = IS_DEEP ? whyNoMachines() : 'it needs TEST_DEPTH=deep';
-if (IS_DEEP && skipReason !== null)
-  process.stderr.write(`Skipping the test under a real systemd: ${skipReason}.\n`);
+const skipReason = whyNoMachines();
+if (skipReason !== null) process.stderr.write(`Skipping the test under a real systemd: ${skipReason}.\n`);
 
 /** The start of a command. Append `/current.deb` or `/next.deb`. */
 const INSTALL = 'apt-get install -y --allow-downgrades /srv/shared';

@@ -9,13 +9,12 @@ import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { IS_DEEP } from '../../support/test-depth.ts';
 import { until } from '../../support/until.ts';
 import { skipRestAfterFailure } from '../steps.ts';
 import { copyPackage } from './debian-package.ts';
 import { Child, Lab, whyNoMachines, type Machine } from './machines.ts';
 
-const skipReason = IS_DEEP ? whyNoMachines() : 'it needs TEST_DEPTH=deep';
+const skipReason = whyNoMachines();
 const skipNote = skipReason === null ? '' : ` (skipped: ${skipReason})`;
 
 /** The headings of the sections that the tests type. */

@@ -9,7 +9,6 @@
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { IS_DEEP } from '../../support/test-depth.ts';
 import { until } from '../../support/until.ts';
 import { Site, type Machine } from './fake-machines.ts';
 import { sectionOf, stepsOf, type Step } from './manual-steps.ts';
@@ -159,7 +158,7 @@ async function expectWorkingChat(): Promise<void> {
   for (const machine of machines) expect(await machine.run('conclave settings')).toContain(`${OVERRIDE}\n`);
 }
 
-describe.runIf(IS_DEEP)('recovery procedures in the manual', () => {
+describe('recovery procedures in the manual', () => {
   beforeEach(async () => {
     site = await Site.open();
     machines = IDS.map((id) => site.addMachine(id));

@@ -9,7 +9,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { buildProgram } from '../../support/build-program.ts';
-import { IS_DEEP } from '../../support/test-depth.ts';
 import { ITINERARY } from './itinerary.ts';
 import { anonymously, type Step } from './steps.ts';
 import { Walk } from './walk.ts';
@@ -44,7 +43,7 @@ const countingNode = (file: string): string => `
 const planted = (word: string, number: number): Step =>
   anonymously(1, () => `planted|${word}|${number}`, /^invalid/);
 
-describe.runIf(IS_DEEP)(`in the worst chat, no turn does more than ${MAX_UNITS} units of work`, () => {
+describe(`in the worst chat, no turn does more than ${MAX_UNITS} units of work`, () => {
   let folder: string;
   let walk: Walk;
   let turnsRead = 0;

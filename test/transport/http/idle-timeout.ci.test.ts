@@ -22,7 +22,6 @@ import {
   startHttpServer,
   type HttpServerOptions,
 } from '../../../src/transport/http/http-server.ts';
-import { IS_DEEP } from '../../support/test-depth.ts';
 import { STUB_HOOK } from './stub-hook.ts';
 import { statusWith } from './stub-status.ts';
 import { adminSourceWith } from './admin/stub-admin-source.ts';
@@ -157,7 +156,7 @@ describe('HTTP idle timeout', () => {
   });
 
   // Uses real delays of more than ten seconds.
-  it.runIf(IS_DEEP)('does not cut off a slow backup, file download or mail server check', async () => {
+  it('does not cut off a slow backup, file download or mail server check', async () => {
     // Each of the three operations below takes 12 seconds, which is longer than the idle timeout.
     const folder = mkdtempSync(join(tmpdir(), 'conclave-silences-'));
     const bytes = Buffer.from('the whole chat');

@@ -21,7 +21,6 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { LineClient } from '../../support/line-client.ts';
 import { until } from '../../support/until.ts';
 import { IrcChat } from './irc-harness.ts';
-import { IS_DEEP } from '../../support/test-depth.ts';
 
 let chat: IrcChat;
 beforeAll(async () => {
@@ -197,7 +196,7 @@ test('the internal attach command is rejected on the pipe protocol port', async 
   client.destroy();
 });
 
-test.runIf(IS_DEEP)('a client that sends but never reads is paused and eventually disconnected', async () => {
+test('a client that sends but never reads is paused and eventually disconnected', async () => {
   const greedy = await chat.logIn('greedy11');
   const patient = await chat.logIn('patient11');
   greedy.stopReading();

@@ -73,7 +73,10 @@ const SIGNALS = { handleSIGINT: false, handleSIGTERM: false, handleSIGHUP: false
 const TIMEOUT_MS = 120_000;
 
 /** Starts a headless Chromium with an empty profile. */
-export async function startChromium(file: string): Promise<Browser> {
+export async function startChromium(): Promise<Browser> {
+  const file = findChromium();
+  if (file === null) throw new Error('Chromium is not on the PATH. Install the package chromium.');
+
   const browser = await chromium.launch({ executablePath: file, args: FLAGS, ...SIGNALS });
   const newContext = browser.newContext.bind(browser);
   browser.newContext = async (options) => {

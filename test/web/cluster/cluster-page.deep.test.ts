@@ -9,15 +9,13 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { formatAddress } from '../../../src/config/address.ts';
 import { Command } from '../../support/command.ts';
-import { IS_DEEP } from '../../support/test-depth.ts';
 import { RealCluster } from '../../support/real-cluster.ts';
 import { until } from '../../support/until.ts';
 import { runAxe } from '../accessibility.ts';
-import { findChromium, startChromium } from '../browsers/installed-browsers.ts';
+import { startChromium } from '../browsers/installed-browsers.ts';
 import { Person } from '../person.ts';
 import { limitFrames } from './few-frames.ts';
 
-const chromium = findChromium();
 const TIMEOUT_MS = 120_000;
 
 /** Provides only the configuration and the folder. `conclave up` starts the processes. */
@@ -66,12 +64,12 @@ const settledLeader = (): Promise<string> =>
     return statuses.every((status) => status?.leader === shownLeader) && shownLeader;
   });
 
-describe.skipIf(chromium === null)('cluster page in Chromium', () => {
+describe('cluster page in Chromium', () => {
   beforeAll(async () => {
     pageErrors = [];
     cluster = await RealCluster.prepare();
     up = new Command(['up'], cluster.folder);
-    browser = await startChromium(chromium ?? '');
+    browser = await startChromium();
     const [, link = ''] = await up.untilPrinted(/cluster page +(\S+)/);
     page = await open(link);
     await untilLeader(page);
@@ -113,49 +111,43 @@ describe.skipIf(chromium === null)('cluster page in Chromium', () => {
     expect((await cluster.status(oldLeader))?.pid).not.toBe(pid);
   });
 
-  it.runIf(IS_DEEP)(
-    'pauses the leader, which stops responding and is a follower after it resumes',
-    async () => {
-      const oldLeader = await settledLeader();
-      await press('Pause', oldLeader);
-      await untilBadge(oldLeader, 'paused');
-      await untilLeader(page, oldLeader);
-      expect(await cluster.status(oldLeader)).toBeUndefined();
-      await press('Resume', oldLeader);
-      await untilBadge(oldLeader, 'follower');
-    },
-  );
+  it('pauses the leader, which stops responding and is a follower after it resumes', async () => {
+    const oldLeader = await settledLeader();
+    await press('Pause', oldLeader);
+    await untilBadge(oldLeader, 'paused');
+    await untilLeader(page, oldLeader);
+    expect(await cluster.status(oldLeader)).toBeUndefined();
+    await press('Resume', oldLeader);
+    await untilBadge(oldLeader, 'follower');
+  });
 
-  it.runIf(IS_DEEP)(
-    'cuts off the leader, which steps down and replies to its clients only once reconnected',
-    async () => {
-      const oldLeader = await settledLeader();
-      const client = await cluster.connect(oldLeader);
-      await press('Cut off', oldLeader);
-      await untilBadge(oldLeader, 'cut off');
-      const newLeader = await untilLeader(page, oldLeader);
-      await until(
-        `${oldLeader} has given up leading`,
-        async () => (await cluster.status(oldLeader))?.leader === null,
-      );
-      expect((await cluster.status(newLeader))?.leader).toBe(newLeader);
+  it('cuts off the leader, which steps down and replies to its clients only once reconnected', async () => {
+    const oldLeader = await settledLeader();
+    const client = await cluster.connect(oldLeader);
+    await press('Cut off', oldLeader);
+    await untilBadge(oldLeader, 'cut off');
+    const newLeader = await untilLeader(page, oldLeader);
+    await until(
+      `${oldLeader} has given up leading`,
+      async () => (await cluster.status(oldLeader))?.leader === null,
+    );
+    expect((await cluster.status(newLeader))?.leader).toBe(newLeader);
 
-      // The cut-off node's client gets no reply.
-      let answer: string | undefined;
-      const replied = client.ask('2').then((line) => {
-        answer = line;
-      });
-      // A round trip to another node gives the old leader enough time to reply.
-      await (await cluster.connect(newLeader)).ask('2');
-      expect(answer).toBeUndefined();
+    // The cut-off node's client gets no reply.
+    let answer: string | undefined;
+    const replied = client.ask('2').then((line) => {
+      answer = line;
+    });
+    // A round trip to another node gives the old leader enough time to reply.
+    await (await cluster.connect(newLeader)).ask('2');
+    expect(answer).toBeUndefined();
 
-      await press('Reconnect', oldLeader);
-      await replied;
-      await untilBadge(oldLeader, 'follower');
-    },
-  );
+    await press('Reconnect', oldLeader);
+    await replied;
+    await untilBadge(oldLeader, 'follower');
+  });
 
-  it.runIf(IS_DEEP)('keeps working and shows the new leader when the node that served it dies', async () => {
+  it('keeps working and shows the new leader when the node that served it dies', async () => {
     const server = await settledLeader();
     const nodePage = await open(`http://${formatAddress(cluster.node(server).http)}/cluster`);
     // A node's own page has no buttons, unlike the page of `up`.
@@ -173,50 +165,44 @@ describe.skipIf(chromium === null)('cluster page in Chromium', () => {
     await untilBadge(server, 'follower');
   });
 
-  it.runIf(IS_DEEP)(
-    'shows buttons only to the first user of a link, and `up` prints a new link',
-    async () => {
-      // The first link was used to open `page`, which made `up` print the second.
-      const links = [...up.stdout.matchAll(/http:\/\/localhost:\d+\/cluster#\S+/g)].map(([link]) => link);
-      expect(links).toHaveLength(2);
+  it('shows buttons only to the first user of a link, and `up` prints a new link', async () => {
+    // The first link was used to open `page`, which made `up` print the second.
+    const links = [...up.stdout.matchAll(/http:\/\/localhost:\d+\/cluster#\S+/g)].map(([link]) => link);
+    expect(links).toHaveLength(2);
 
-      const late = await open(links[0] ?? '');
-      await late.getByText('This link was already used').waitFor();
-      expect(await late.getByRole('button', { name: /Kill/ }).count()).toBe(0);
+    const late = await open(links[0] ?? '');
+    await late.getByText('This link was already used').waitFor();
+    expect(await late.getByRole('button', { name: /Kill/ }).count()).toBe(0);
 
-      const again = await open(links[1] ?? '');
-      await again.getByRole('button', { name: 'Kill: n1' }).waitFor();
+    const again = await open(links[1] ?? '');
+    await again.getByRole('button', { name: 'Kill: n1' }).waitFor();
 
-      // The first user keeps the buttons.
-      await page.reload();
-      await page.getByRole('button', { name: 'Kill: n1' }).waitFor();
-      await Promise.all([late.close(), again.close()]);
-    },
-  );
+    // The first user keeps the buttons.
+    await page.reload();
+    await page.getByRole('button', { name: 'Kill: n1' }).waitFor();
+    await Promise.all([late.close(), again.close()]);
+  });
 
-  it.runIf(IS_DEEP)(
-    'keeps the buttons in place and in view after failovers, at 1440 by 900 pixels',
-    async () => {
-      await page.setViewportSize({ width: 1440, height: 900 });
-      const bottomOfButtons = (): Promise<number> =>
-        page
-          .getByRole('group', { name: 'Stop or restart n1' })
-          .evaluate((buttons) => buttons.getBoundingClientRect().bottom + scrollY);
-      const oldLeader = await settledLeader();
-      const before = await bottomOfButtons();
+  it('keeps the buttons in place and in view after failovers, at 1440 by 900 pixels', async () => {
+    await page.setViewportSize({ width: 1440, height: 900 });
+    const bottomOfButtons = (): Promise<number> =>
+      page
+        .getByRole('group', { name: 'Stop or restart n1' })
+        .evaluate((buttons) => buttons.getBoundingClientRect().bottom + scrollY);
+    const oldLeader = await settledLeader();
+    const before = await bottomOfButtons();
 
-      await press('Kill', oldLeader);
-      await untilLeader(page, oldLeader);
-      await page.locator('.failover').waitFor();
-      expect(await bottomOfButtons()).toBe(before);
-      expect(before).toBeLessThan(800);
+    await press('Kill', oldLeader);
+    await untilLeader(page, oldLeader);
+    await page.locator('.failover').waitFor();
+    expect(await bottomOfButtons()).toBe(before);
+    expect(before).toBeLessThan(800);
 
-      await press('Bring back', oldLeader);
-      await untilBadge(oldLeader, 'follower');
-    },
-  );
+    await press('Bring back', oldLeader);
+    await untilBadge(oldLeader, 'follower');
+  });
 
-  it.runIf(IS_DEEP)('shows the steps of an election on a phone without scrolling sideways', async () => {
+  it('shows the steps of an election on a phone without scrolling sideways', async () => {
     const link = await page.getByRole('link', { name: /^Show (every step|the last)/ }).getAttribute('href');
     const steps = await open(new URL(link ?? '', page.url()).href);
     await steps.setViewportSize({ width: 390, height: 844 });
@@ -226,7 +212,7 @@ describe.skipIf(chromium === null)('cluster page in Chromium', () => {
     await steps.close();
   });
 
-  it.runIf(IS_DEEP)('invites a visitor of the chat to kill a node, until that is dismissed', async () => {
+  it('invites a visitor of the chat to kill a node, until that is dismissed', async () => {
     await settledLeader();
     const visitor = await Person.open(cluster, 'n1', 'visitor', browser);
     await visitor.createAccount();
@@ -243,7 +229,7 @@ describe.skipIf(chromium === null)('cluster page in Chromium', () => {
     await visitor.page.close();
   });
 
-  it.runIf(IS_DEEP).each(['light', 'dark'] as const)(
+  it.each(['light', 'dark'] as const)(
     'has no serious axe accessibility violations in the %s theme',
     async (colorScheme) => {
       await page.emulateMedia({ colorScheme });

@@ -107,7 +107,7 @@ describe('the log of a team with fifty open pages', () => {
     expect(entries).toBeLessThanOrEqual(3 * messages + MAX_TRIMS);
   });
 
-  describe.runIf(IS_DEEP)('with ten viewers of the room', () => {
+  describe('with ten viewers of the room', () => {
     beforeAll(async () => {
       await team.view(VIEWERS);
       await pass(REST_MS);

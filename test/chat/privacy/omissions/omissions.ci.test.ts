@@ -2,7 +2,7 @@
  * What an observer may not know of has no effect on what it receives. Each generated plan is played twice.
  * The second twin omits the steps in hidden conversations, and all that are refused. So the twins differ in
  * the names, members, number and activity of hidden rooms. docs/testing.md describes the parts.
- * `PRIVACY_SEED` and `PRIVACY_ROUNDS` select other runs.
+ * `TEST_SEED` and `PRIVACY_ROUNDS` select other runs.
  */
 
 import process from 'node:process';
@@ -20,8 +20,8 @@ import { MOVES } from './moves.ts';
 import { EXITS, HOLDER_TARGETS, plans, type Plan, type Scenario, type User } from './plan.ts';
 import { SLACK_METHODS } from './probes.ts';
 import { TYPED_KINDS } from './protocol-lines.ts';
+import { SEED } from '../../../support/seed.ts';
 
-const SEED = Number(process.env['PRIVACY_SEED'] ?? 1);
 /** In each pass, every test runs its scenarios once. */
 const PASSES = Number(process.env['PRIVACY_ROUNDS'] ?? (IS_DEEP ? 12 : 1));
 /** If this many further passes miss a situation, the generator no longer produces it. */

@@ -11,8 +11,8 @@ import { expect, it } from 'vitest';
 import { IS_DEEP, randomRuns } from '../../../support/test-depth.ts';
 import { STEP_KINDS, plans } from './plan.ts';
 import { play } from './world.ts';
+import { SEED } from '../../../support/seed.ts';
 
-const SEED = Number(process.env['PAGE_SEED'] ?? 1);
 const RUNS = Number(process.env['PAGE_RUNS'] ?? randomRuns(48));
 /** If this many further runs miss a situation, the generator no longer produces it. */
 const MAX_FURTHER_RUNS = 100;
@@ -112,7 +112,7 @@ it('an open page shows what a newly loaded one shows, after any commands and dis
   for (let seed = SEED; seed <= lastSeed || needsMore(seed); seed += 1) {
     const { failed, errorInstance } = await fc.check(property, { seed, numRuns: 1, endOnFailure });
     if (failed) {
-      if (errorInstance instanceof Error) errorInstance.message += `\n\nTo repeat it: PAGE_SEED=${seed}`;
+      if (errorInstance instanceof Error) errorInstance.message += `\n\nTo repeat it: TEST_SEED=${seed}`;
       throw errorInstance;
     }
   }

@@ -1,0 +1,341 @@
+/*
+ * Starts a stored release (test/releases) on its own stored data, and upgrades it to the current version
+ * under load.
+ *
+ * Protocol: `1|NAME` creates an account and logs in, `0|NAME123` logs in, `3|TO|TEXT` sends a message.
+ *
+ * The tests of a release run in order, on one cluster.
+ */
+
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { createCommandClient, type CommandClient } from '../../src/client/create-client.ts';
+import type { PushedMessage } from '../../src/client/server-line.ts';
+import { requestHttp } from '../../src/cli/api/query-node.ts';
+import { formatAddress } from '../../src/config/address.ts';
+import { THIS_RELEASE } from '../../src/node/release.ts';
+import { Command } from '../support/command.ts';
+import { RealCluster } from '../support/real-cluster.ts';
+import { NO_PROBLEMS, checkDelivery } from '../support/delivery-check.ts';
+import {
+  NumberedSender,
+  PlainSender,
+  startUnderLoad,
+  untilNextAcknowledged,
+  whilePaused,
+} from '../support/senders.ts';
+import { until } from '../support/until.ts';
+import { Dialogue } from '../releases/dialogue.ts';
+import { expectStoredData } from '../releases/expect-stored-data.ts';
+import { openCopy } from '../releases/opened-state.ts';
+import { expectOk } from '../releases/recording/conversations.ts';
+import { GIF, sendForId } from '../releases/recording/version-6.ts';
+import { linesOf, stateOf } from '../releases/snapshot-contents.ts';
+import { contentsOf, unpackData, unpackProgram } from '../releases/stored-release.ts';
+import { WebhookClient } from '../releases/webhook-client.ts';
+import type { ChatState } from '../../src/chat/state/chat-state.ts';
+import { webhookShareOf } from '../../src/chat/state/shares.ts';
+import { NEWEST, VERSION_WITH } from '../../src/chat/version-table.ts';
+
+const LISTENER = 'listener';
+/**
+ * A module that is preloaded into the nodes. It redirects the peer addresses in the stored data to this
+ * test's ports.
+ */
+const MOVED_PEERS = new URL('../releases/moved-peers.js', import.meta.url).href;
+
+/** The name and code of the webhook in #hall, in the data of releases that have webhooks. */
+const [HOOK_NAME, HOOK_CODE] = ['kettle', 'code-of-the-stored-data'];
+/** The ID of "is there tea?" in #hall, in the data of releases that have rooms. */
+const OLD_MESSAGE = 45;
+
+/** Declares the tests of the upgrade from one release. */
+export function testUpgradeFrom(version: string): void {
+  const contents = contentsOf(version);
+  const received: PushedMessage[] = [];
+  // `contents` describes the stored data, with the commands that were asked of the old release and its
+  // replies.
+  const hasWebhook = contents.talk?.asked.some(({ command }) => command === 'hooks|#hall') === true;
+  const hasAdministrators = contents.version7 !== undefined;
+  const hasRooms = contents.talk !== undefined;
+  const hasVersion8 = contents.version8 !== undefined;
+  let cluster: RealCluster;
+  let listener: CommandClient;
+  let numberedSender: NumberedSender;
+  let plainSender: PlainSender;
+
+  beforeAll(async () => {
+    cluster = await RealCluster.prepare();
+    unpackData(version, cluster.folder);
+    const oldProgram = unpackProgram(version, join(cluster.folder, 'old'));
+    const moved = contents.nodes.map(({ id, peer }) => [peer, cluster.node(id).peer]);
+    vi.stubEnv('NODE_OPTIONS', `--import ${MOVED_PEERS}`);
+    vi.stubEnv('MOVED_PEERS', JSON.stringify(Object.fromEntries(moved)));
+    for (const id of cluster.ids) cluster.start(id, oldProgram);
+    await cluster.untilReady();
+    listener = createCommandClient({
+      nodes: cluster.clientNodes('n2'),
+      onMessage: (message) => received.push(message),
+    });
+    await listener.send(`1|${LISTENER}`);
+    numberedSender = new NumberedSender('program-1', [LISTENER], cluster, 'n1');
+    plainSender = new PlainSender('person-3', [LISTENER], cluster, 'n3');
+    await numberedSender.createAccount();
+    await plainSender.createAccount();
+  });
+
+  afterAll(async () => {
+    vi.unstubAllEnvs();
+    for (const sender of [numberedSender, plainSender]) sender?.stop();
+    await Promise.all([listener?.close(0), numberedSender?.close(0)]);
+    await cluster?.remove();
+  });
+
+  /** Stops a node cleanly, and restarts it with the current version. It leaves and rejoins under load. */
+  async function upgrade(id: string): Promise<void> {
+    expect(await cluster.kill(id, 'SIGTERM')).toEqual({ code: 0, signal: null });
+    await untilNextAcknowledged([numberedSender, plainSender]);
+    await startUnderLoad([numberedSender, plainSender], cluster, id);
+    await cluster.untilNodeReady(id);
+    await untilNextAcknowledged([numberedSender, plainSender]);
+  }
+
+  /**
+   * Makes a node the leader. The request goes to the leader's configured address, because the addresses in
+   * the stored log are out of date.
+   */
+  async function transferLeadership(to: string): Promise<void> {
+    await until(`${to} leads`, async () => {
+      const leader = (await cluster.status(to))?.leader;
+      if (leader === to) return true;
+      if (leader !== null && leader !== undefined)
+        await requestHttp(formatAddress(cluster.node(leader).http), '/transfer', {
+          method: 'POST',
+          body: { to },
+          timeoutMs: 10_000,
+        }).catch(() => undefined);
+      return false;
+    });
+    await untilNextAcknowledged([numberedSender, plainSender]);
+  }
+
+  /** Checks that the cluster knows a newer command only if the old release's rules have it. */
+  async function expectOldCommands(): Promise<void> {
+    const client = await cluster.connect('n1');
+    const supportsPasswordChange =
+      ((await cluster.status('n1'))?.versions.behaviour ?? 0) >= VERSION_WITH.people;
+    expect(await client.ask('password|old|new')).toContain(
+      supportsPasswordChange ? 'Please create or login your account first' : '"password" is no command',
+    );
+    expect(await client.ask('administration')).toContain(
+      hasAdministrators ? 'Please create or login your account first' : '"administration" is no command',
+    );
+    expect(await client.ask('add|#hall|wayne')).toContain(
+      hasVersion8 ? 'Please create or login your account first' : '"add" is no command',
+    );
+  }
+
+  /**
+   * Runs `conclave upgrade` until the cluster writes the newest format. It retries because the leader may
+   * change. Both senders send before and after the switch, and the load continues during the command.
+   */
+  async function activateNewestVersion(): Promise<void> {
+    const senders = [numberedSender, plainSender];
+    const acknowledged = (): number => senders.flatMap(({ outcomes }) => outcomes.acknowledged).length;
+    for (const sender of senders) await untilNextAcknowledged([sender]);
+
+    const acknowledgedBefore = acknowledged();
+    const successText = `the cluster writes version ${THIS_RELEASE.program.reads.highest}`;
+    await until(successText, async () => {
+      const { stdout } = await Command.run(['upgrade', '--config', cluster.config.file], cluster.folder);
+      return stdout.startsWith(successText);
+    });
+    expect(acknowledged()).toBeGreaterThan(acknowledgedBefore);
+
+    await cluster.untilNewestRules();
+    for (const sender of senders) await untilNextAcknowledged([sender]);
+  }
+
+  const siteOf = (id: string): string => `http://${formatAddress(cluster.node(id).http)}`;
+
+  /** Logs in to a stored account that has no password. */
+  async function logIn(name: string, node: string): Promise<Dialogue> {
+    const user = new Dialogue(await cluster.connect(node));
+    await expectOk(user, `0|${name}123`);
+    return user;
+  }
+
+  /** Makes a node take a snapshot, and stops it. Resolves with the chat in that snapshot. */
+  async function stopAfterSnapshot(id: string): Promise<ChatState> {
+    await cluster.hashesAtOneIndex();
+    const response = await fetch(`${siteOf(id)}/snapshot`, { method: 'POST' });
+    expect(response.status, await response.text()).toBe(200);
+    expect(await cluster.kill(id, 'SIGTERM')).toEqual({ code: 0, signal: null });
+    return stateOf((await openCopy(cluster.dataDir(id), id, cluster.ids)).snapshot);
+  }
+
+  it('loses and duplicates no message during a rolling upgrade under load', async () => {
+    const senders = [numberedSender, plainSender];
+    const running = senders.map((sender) => sender.run());
+    // n1 is upgraded while old nodes lead. It then leads the old nodes while they are upgraded.
+    await upgrade('n1');
+    await transferLeadership('n1');
+    await upgrade('n2');
+    await upgrade('n3');
+
+    // Until `conclave upgrade` is run, the cluster keeps the old release's rules. These requests change
+    // nothing, so they need no load.
+    await whilePaused(senders, expectOldCommands);
+
+    await activateNewestVersion();
+    for (const sender of senders) sender.stop();
+    await Promise.all(running);
+
+    // A final message marks the end. Texts must end in a rising sequence number, hence the large one.
+    const last = { to: LISTENER, text: 'program-1 1000000' };
+    await numberedSender.send(last);
+    await until('everything has been read', () => received.some(({ text }) => text === last.text));
+    expect(checkDelivery(senders, LISTENER, received)).toEqual(NO_PROBLEMS);
+    expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
+  });
+
+  it('keeps all stored data', async () => {
+    await expectStoredData(contents, async () => new Dialogue(await cluster.connect('n2')));
+  });
+
+  if (hasAdministrators)
+    it('serves the stored files of webhooks and of pinned messages', async () => {
+      const replies = contents.version7?.flatMap(({ reply }) => reply).join('\n') ?? '';
+      const paths = new Set(replies.match(/\/files\/[0-9a-f]{32}\/[\w.]+/g));
+      // Each of the scenario's two rounds has two files of each kind.
+      expect(paths.size).toBe(8);
+      for (const path of paths) {
+        const response = await fetch(`${siteOf('n2')}${path}`);
+        expect(Buffer.from(await response.arrayBuffer()), path).toEqual(GIF);
+      }
+    });
+
+  it('supports rooms and history afterwards', async () => {
+    const [ann, bob] = [await cluster.connect('n1'), await cluster.connect('n3')];
+    for (const [client, name] of [
+      [ann, 'ann-of-today'],
+      [bob, 'bob-of-today'],
+    ] as const)
+      await client.ask(`1|${name}`);
+    expect(await ann.ask('create|#today')).toBe('[you created #today]');
+    expect(await bob.ask('join|#today')).toBe('[you are in #today]');
+    expect(await ann.nextLine()).toBe('[bob-of-today joined #today]');
+    expect(await bob.ask('3|#today|hello')).toBe('[sent to #today]');
+    expect(await ann.nextLine()).toBe('bob-of-today in #today: hello');
+    expect(await ann.ask('history|#today|1')).toMatch(/ bob-of-today: hello\]$/);
+  });
+
+  it('lets an operator grant the role of administrator, who can then ban a user', async () => {
+    const [admin, max] = [new Dialogue(await cluster.connect('n1')), await cluster.connect('n3')];
+    await admin.ask('1|admin-of-today|a long password');
+    await max.ask('1|max-of-today');
+
+    // The ban is denied until the operator grants the role.
+    expect(await admin.askTagged('#q|admin|ban|max-of-today|spam')).toEqual([
+      expect.stringMatching(/^#q\|denied\|/),
+    ]);
+
+    const granted = await Command.run(['users', 'grant-admin', 'admin-of-today'], cluster.folder);
+    expect(granted).toMatchObject({ code: 0, stderr: '' });
+    expect(await admin.ask('admin|ban|max-of-today|spam')).toEqual(['[max-of-today is deactivated]']);
+
+    // The banned user cannot log in, and is told the reason.
+    const login = await new Dialogue(await cluster.connect('n2')).askTagged('#q|0|max-of-today123');
+    expect(login).toEqual([expect.stringMatching(/^#q\|denied\|.*spam/)]);
+  });
+
+  if (hasWebhook)
+    it('lets a webhook from before gain a room, and post to both rooms', async () => {
+      const creator = await logIn('host', 'n2');
+      await creator.ask('create|#kitchen');
+      const added = await creator.ask(`hook|#kitchen|${HOOK_NAME}|${HOOK_CODE}`);
+      expect(added.at(-1)).toContain('kettle-bot posts to #kitchen');
+
+      for (const channel of ['#kitchen', '#hall']) {
+        const text = `boiling in ${channel}`;
+        const reply = await fetch(`${siteOf('n2')}/hooks/${HOOK_CODE}`, {
+          method: 'POST',
+          headers: { 'content-type': 'application/json' },
+          body: JSON.stringify({ channel, text }),
+        });
+        expect(reply.status, await reply.text()).toBe(200);
+        expect((await creator.ask(`history|${channel}|1`)).join()).toContain(text);
+      }
+    });
+
+  it('adds a stored user to a private room', async () => {
+    const [owner, wayne] = [await logIn('ann-of-today', 'n1'), await logIn('wayne', 'n3')];
+    await expectOk(owner, 'create|#private|invited');
+
+    expect(await owner.ask('add|#private|wayne')).toContain('[you added wayne to #private]');
+    await expectOk(wayne, '3|#private|thanks');
+  });
+
+  if (hasRooms)
+    it('adds a user to a stored room, who then follows a stored message', async () => {
+      const [host, wayne] = [await logIn('host', 'n1'), await logIn('wayne', 'n3')];
+      expect(await host.ask('add|#hall|wayne')).toContain('[you added wayne to #hall]');
+
+      // Only the reply after `follow` is in the user's Activity.
+      await sendForId(host, `comment|${OLD_MESSAGE}|not yet`);
+      await expectOk(wayne, `follow|${OLD_MESSAGE}|yes`);
+      await sendForId(host, `comment|${OLD_MESSAGE}|a fresh pot`);
+
+      const activity = (await wayne.ask('activity')).join('\n');
+      expect(activity).toContain('a fresh pot');
+      expect(activity).not.toContain('not yet');
+    });
+
+  if (hasWebhook)
+    it('lets a stored webhook edit a new post, and post a file', async () => {
+      const webhook = new WebhookClient(siteOf('n2'), HOOK_CODE);
+      await webhook.edit(await webhook.post('#hall', 'heating'), 'whistling');
+      await webhook.postFile('#hall', 'steam.gif');
+
+      const history = (await (await logIn('host', 'n1')).ask('history|#hall')).join('\n');
+      expect(history).toMatch(/whistling[^]*steam\.gif/);
+      expect(history).not.toContain('heating');
+    });
+
+  describe('with a snapshot of the newest rules', () => {
+    let snapshot: ChatState;
+    const accountOf = (name: string) => [...snapshot.accounts.values()].find((it) => it.name === name)!.index;
+
+    beforeAll(async () => {
+      snapshot = await stopAfterSnapshot('n3');
+    });
+
+    it('restarts a node, which reaches the state hash of the others', async () => {
+      expect(snapshot.rules).toBe(NEWEST);
+
+      cluster.start('n3');
+      await cluster.untilNodeReady('n3');
+      await expectOk(await logIn('wayne', 'n3'), '3|#private|back again');
+      expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
+    });
+
+    if (hasWebhook)
+      it("counts a webhook's lines and files against its creator only from version 8 on", () => {
+        const [bot, ofCreator] = [accountOf('kettle-bot'), webhookShareOf(accountOf('host'))];
+
+        // The stored data has one line of the bot, which announces that it has joined.
+        const [stored, ...later] = linesOf(snapshot).filter(({ sender }) => sender === bot);
+        expect(stored?.share).toBe(hasVersion8 ? ofCreator : bot);
+        expect(new Set(later.map(({ share }) => share))).toEqual(new Set([ofCreator]));
+
+        expect(snapshot.files.bytesOf(ofCreator)).toBeGreaterThan(0);
+        expect(snapshot.files.bytesOf(bot)).toBe(0);
+      });
+
+    if (hasAdministrators && !hasVersion8)
+      it("leaves a webhook's stored files in its bot's share", () => {
+        expect(snapshot.files.bytesOf(accountOf('ci1-bot'))).toBeGreaterThan(0);
+        expect(snapshot.files.bytesOf(webhookShareOf(accountOf('ada')))).toBe(0);
+      });
+  });
+}

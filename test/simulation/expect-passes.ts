@@ -1,0 +1,50 @@
+/*
+ * Runs the simulator for tests. `drawPlan` generates the settings and faults of a run. The seed decides the
+ * options that are null, and a theme focuses the run on one area.
+ */
+
+import { expect } from 'vitest';
+import { IS_DEEP } from '../support/test-depth.ts';
+import { drawPlan } from './faults/draw-plan.ts';
+import type { Budget, Plan } from './faults/plan.ts';
+import { failureReport } from './report/failure-report.ts';
+import { run, type Outcome } from './run.ts';
+
+const SEEDS_PER_TEST = 4;
+/** The faults of a run end after this many events. */
+export const STEPS = IS_DEEP ? 12_000 : 4_000;
+/** How many of its last events the report of a failed run shows. */
+const REPORTED_EVENTS = 40;
+
+/** Splits the seeds from 1 to `runs` into [first, last] ranges, one for each test. */
+export const seedRanges = (runs: number) =>
+  Array.from({ length: Math.ceil(runs / SEEDS_PER_TEST) }, (_, group): [number, number] => [
+    group * SEEDS_PER_TEST + 1,
+    Math.min((group + 1) * SEEDS_PER_TEST, runs),
+  ]);
+
+/** The counters of the runs that have passed, by plan. Some tests draw the same plans. */
+const passedRuns = new Map<string, Outcome['counts']>();
+
+/** Simulates the plan, unless it has passed already, and returns its counters. */
+export function expectPasses(plan: Plan): Outcome['counts'] {
+  const key = JSON.stringify(plan);
+  const known = passedRuns.get(key);
+  if (known !== undefined) return known;
+
+  const outcome = run(plan);
+  expect(outcome.failure, failureReport(outcome, REPORTED_EVENTS)).toBeNull();
+  passedRuns.set(key, outcome.counts);
+  return outcome.counts;
+}
+
+/** Simulates one run for each seed from `first` to `last`. The simulator itself makes all the checks. */
+export function expectNoFailure(
+  first: number,
+  last: number,
+  budget: Budget,
+  theme: string | null = null,
+): void {
+  for (let seed = first; seed <= last; seed += 1)
+    expectPasses(drawPlan(seed, { nodes: null, steps: STEPS, budget, theme }));
+}

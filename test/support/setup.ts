@@ -1,0 +1,10 @@
+/* Vitest runs this file before each test file. */
+
+import fc from 'fast-check';
+import { SEED } from './seed.ts';
+
+fc.configureGlobal({
+  seed: SEED,
+  // By default, `maxLength` only lowers fast-check's own limit of about ten elements.
+  defaultSizeToMaxWhenMaxSpecified: true,
+});
