@@ -13,6 +13,9 @@ const runByNode = { experimental: { viteModuleRunner: !nodeRunsTypeScript, nodeL
 /** Real clusters have real timeouts, so they do not share the cores with simulations. */
 const afterTheOthers = { sequence: { groupOrder: 1 } };
 
+/** The file for a JSON report, which CI and the deep run read. */
+const report = process.env['TEST_REPORT'] ?? '';
+
 export default defineConfig({
   test: {
     // Waits for processes have their own timeouts, which grow on a busy machine (test/support/until.ts).
@@ -25,7 +28,8 @@ export default defineConfig({
     execArgv: ['--max-old-space-size=6144', '--max-semi-space-size=64'],
     globalSetup: ['test/runner/environment.ts', 'test/runner/build-bundle.ts', 'test/support/run-folder.ts'],
     setupFiles: ['test/support/setup.ts'],
-    reporters: ['minimal', './test/runner/reporter.ts'],
+    reporters: ['minimal', './test/runner/reporter.ts', ...(report ? ['json'] : [])],
+    outputFile: { json: report },
     projects: [
       { ...project('shared'), ...runByNode },
       { ...project('isolated'), isolate: true },

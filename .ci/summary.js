@@ -1,45 +1,46 @@
-// Reads vitest's JSON reports. Reports the skipped tests, repeats the failures, because a log is often cut to
-// its end, and prints `N passed, N failed`.
-import { readFileSync } from 'node:fs';
+// Reads vitest's JSON reports. Repeats the failures, because a log is often cut to its end, and prints
+// `N passed, N failed`. A skipped test counts as failed, so that a missing tool cannot go unnoticed.
+import { existsSync, readFileSync } from 'node:fs';
 import { basename, relative } from 'node:path';
 import process from 'node:process';
 
-const SHOWN_SKIPS = 30;
-const SHOWN_FAILURES = 8;
+const SHOWN_FAILURES = 12;
 const SHOWN_LINES = 8;
 const SHOWN_COLUMNS = 300;
 
 let passed = 0;
 const failures = [];
-for (const report of process.argv.slice(2)) {
-  const { numPassedTests, testResults } = JSON.parse(readFileSync(report, 'utf8'));
-  const run = basename(report, '.json');
-  if (numPassedTests === 0) failures.push({ title: run, error: 'no test ran' });
-  passed += numPassedTests;
-  const skipped = [];
-  for (const { name, status, message, assertionResults } of testResults) {
-    const file = `${run}: ${relative(process.cwd(), name)}`;
-    const failed = assertionResults.filter((test) => test.status === 'failed');
-    for (const { fullName, duration = 0, failureMessages } of failed)
-      failures.push({
-        title: `${file}: ${fullName} (${Math.round(duration / 1_000)} s)`,
-        error: failureMessages.join('\n'),
-      });
-    for (const test of assertionResults)
-      if (!['passed', 'failed'].includes(test.status)) skipped.push(`${file}: ${test.fullName}`);
-    // The file failed to load, or one of its hooks failed.
-    if (status === 'failed' && failed.length === 0) failures.push({ title: file, error: message });
+const skips = [];
+
+function countFile(run, { name, status, message, assertionResults: tests }) {
+  const file = `${run}: ${relative(process.cwd(), name)}`;
+
+  for (const test of tests) {
+    const title = `${file}: ${test.fullName}`;
+    if (test.status === 'passed') passed += 1;
+    else if (test.status === 'failed') failures.push({ title, error: test.failureMessages.join('\n') });
+    else skips.push({ title, error: 'Skipped. It needs a tool, root, or an earlier step that failed.' });
   }
-  console.log(`${run}: ${skipped.length} tests skipped`);
-  // Only the deep run should run every test. The others skip hundreds of slow ones.
-  if (run.startsWith('deep'))
-    for (const title of skipped.slice(0, SHOWN_SKIPS)) console.log(`SKIPPED ${title}`);
+
+  // The file failed to load, or one of its hooks failed.
+  if (status === 'failed' && tests.every((test) => test.status !== 'failed'))
+    failures.push({ title: file, error: message });
 }
 
-for (const { title, error } of failures.slice(0, SHOWN_FAILURES)) {
+for (const report of process.argv.slice(2)) {
+  const run = basename(report, '.json');
+  const files = existsSync(report) ? JSON.parse(readFileSync(report, 'utf8')).testResults : [];
+
+  if (files.length === 0) failures.push({ title: run, error: 'No test ran.' });
+  for (const file of files) countFile(run, file);
+}
+
+// Skips come last, because a failure often causes them.
+const problems = [...failures, ...skips];
+for (const { title, error } of problems.slice(0, SHOWN_FAILURES)) {
   console.log(`FAILED ${title}`);
   for (const line of error.split('\n').slice(0, SHOWN_LINES))
     console.log(`    ${line.slice(0, SHOWN_COLUMNS)}`);
 }
-console.log(`${passed} passed, ${failures.length} failed`);
-if (failures.length > 0) process.exitCode = 1;
+console.log(`${passed} passed, ${problems.length} failed`);
+if (problems.length > 0) process.exitCode = 1;

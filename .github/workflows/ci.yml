@@ -1,4 +1,4 @@
-# Calls the same scripts as .ci/run, with one job each for Node 20 and 26, and four for Node 24.
+# The steps of .ci/run, with one job for each run of the tests.
 # This workflow passes actionlint, but has not run on GitHub.
 name: CI
 
@@ -18,21 +18,18 @@ concurrency:
 
 jobs:
   test:
-    name: Node ${{ matrix.node }}, ${{ matrix.tests }} ${{ matrix.shard }}
+    name: Node ${{ matrix.node }}, ${{ matrix.script }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 45
     strategy:
       fail-fast: false
       matrix:
         include:
-          - { node: 20, tests: fast }
-          - { node: 24, tests: deep-packaged, shard: 1/4 }
-          - { node: 24, tests: deep-packaged, shard: 2/4 }
-          - { node: 24, tests: deep-packaged, shard: 3/4 }
-          - { node: 24, tests: deep-packaged, shard: 4/4 }
-          - { node: 26, tests: deep-newest }
-    # The tests use Debian's packages. Those of the Debian package and of the container image also need
-    # root, namespaces and control groups. Without them they are skipped, and the last step lists them.
+          - { node: 20, script: test }
+          - { node: 24, script: test }
+          - { node: 26, script: test }
+          - { node: 24, script: 'test:ci' }
+    # Some tests of `test:ci` need Debian's Chromium, and root.
     container:
       image: buildpack-deps:bookworm
       options: --init --privileged
@@ -45,13 +42,8 @@ jobs:
           node-version: ${{ matrix.node }}
       - run: .ci/check
       - name: Install the programs that tests need
-        run: |
-          mkdir "$RUNNER_TEMP/tools"
-          .ci/install-tools "$RUNNER_TEMP/tools"
-          echo "$RUNNER_TEMP/tools" >> "$GITHUB_PATH"
-      - name: Run the tests
-        id: tests
-        run: .ci/test ${{ matrix.tests }} "$RUNNER_TEMP/${{ matrix.tests }}.json" ${{ matrix.shard }}
-      - name: List failed and skipped tests
-        if: ${{ !cancelled() && steps.tests.conclusion != 'skipped' }}
-        run: node .ci/summary.js "$RUNNER_TEMP/${{ matrix.tests }}.json"
+        if: matrix.script == 'test:ci'
+        run: .ci/install-tools ci "$RUNNER_TEMP"
+      - run: TEST_REPORT="$RUNNER_TEMP/report.json" npm run ${{ matrix.script }}
+      - name: Fail if a test was skipped
+        run: node .ci/summary.js "$RUNNER_TEMP/report.json"

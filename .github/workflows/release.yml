@@ -13,6 +13,9 @@ jobs:
   test:
     uses: ./.github/workflows/ci.yml
 
+  deep:
+    uses: ./.github/workflows/deep.yml
+
   build:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
@@ -37,7 +40,7 @@ jobs:
 
   # Only this job may write to the repository, so it runs no code of the project or its dependencies.
   draft:
-    needs: [test, build]
+    needs: [test, deep, build]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:

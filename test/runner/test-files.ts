@@ -5,8 +5,6 @@ import { join, resolve } from 'node:path';
 
 export const ROOT = join(import.meta.dirname, '../..');
 
-export const TIERS = ['quick', 'ci', 'deep'] as const;
-
 /** All test files, as sorted paths from the project's root. */
 export function allTestFiles(): readonly string[] {
   return readdirSync(join(ROOT, 'test'), { recursive: true, encoding: 'utf8' })
@@ -15,7 +13,7 @@ export function allTestFiles(): readonly string[] {
     .toSorted();
 }
 
-export function tierOf(file: string): (typeof TIERS)[number] {
+export function tierOf(file: string): 'quick' | 'ci' | 'deep' {
   if (file.endsWith('.deep.test.ts')) return 'deep';
   return file.endsWith('.ci.test.ts') ? 'ci' : 'quick';
 }
