@@ -16,7 +16,7 @@ afterEach(async () => {
 
 describe('a node frozen by SIGSTOP', () => {
   it('has its users marked offline, closes their connections on resuming, and loses nothing', async () => {
-    const cluster = await RealCluster.launch({ timings: { nodeSilenceMs: 1_500 } });
+    const cluster = await RealCluster.launch();
     clusterToRemove = cluster;
     const leader = await cluster.leader();
     const [frozen = '', other = ''] = cluster.others(leader);

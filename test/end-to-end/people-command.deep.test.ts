@@ -17,8 +17,7 @@ import { until } from '../support/until.ts';
 let cluster: RealCluster;
 
 beforeAll(async () => {
-  // A password check may take long on a busy machine.
-  cluster = await RealCluster.launch({ timings: { commandTimeoutMs: 60_000 } });
+  cluster = await RealCluster.launch();
   await until('the cluster supports conclave people', async () => (await people('registration')).code === 0);
 });
 

@@ -37,8 +37,7 @@ beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'conclave-tls-'));
   installCertificate('first');
   const tls = { certFile: join(folder, 'cert.pem'), keyFile: join(folder, 'key.pem') };
-  // A password check may take long on a busy machine.
-  cluster = await RealCluster.launch({ tls, timings: { commandTimeoutMs: 60_000 } });
+  cluster = await RealCluster.launch({ tls });
 });
 
 afterAll(async () => {

@@ -24,8 +24,11 @@ const PLAIN_PORTS = 3;
 const SEGMENT_BYTES = 1_048_576;
 const TLS_PORTS = 3;
 
-/** On a busy machine, a password check can take longer than a node's default of 5 s. */
-const COMMAND_TIMEOUT_MS = 60_000;
+/**
+ * The timings of every test cluster. On a busy machine, a password check can exceed the default of 5 s, and a
+ * pause of the leader can exceed the default of 300 ms, which starts an election that no test expects.
+ */
+const GENEROUS_TIMINGS = { commandTimeoutMs: 60_000, electionTimeoutMs: 1_000 };
 
 /**
  * The V8 flags of nodes that live for seconds. `NODE_FLAGS` suit a long life. They make a node optimize its
@@ -136,7 +139,7 @@ export class RealCluster {
         plainPeers: 'refused',
         operators: [],
       });
-    const timings = { commandTimeoutMs: COMMAND_TIMEOUT_MS, ...options.timings };
+    const timings = { ...GENEROUS_TIMINGS, ...options.timings };
     const log = { segmentBytes: SEGMENT_BYTES, ...storage };
     writeFileSync(file, JSON.stringify({ nodes, timings, limits, strangers, storage: log, tls, secretFile }));
 

@@ -24,7 +24,9 @@ export async function until<Found>(
 ): Promise<Found> {
   const began = performance.now();
   for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(LONGEST_PAUSE_MS, GROWTH * pauseMs)) {
-    const found = await probe();
+    // A probe has its own deadline, because one that connects to a dying node may never get a reply.
+    const result = probe();
+    const found = await (result instanceof Promise ? within(what, result) : result);
     if (found !== undefined && found !== false) return found;
     if (performance.now() - began > timeoutMs()) throw new Error(`timed out waiting until ${what}`);
     await pause(pauseMs);

@@ -139,7 +139,7 @@ describe('Administration (needs Chromium)', () => {
 
     await screen.getByText('Ben Okafor is deactivated.').waitFor();
     await screen.getByText('ben · Deactivated').waitFor();
-    expect(await row(screen, 'Ben Okafor').locator(':focus').count()).toBe(1);
+    await expect.poll(() => row(screen, 'Ben Okafor').locator(':focus').count()).toBe(1);
     expect(await logIn('ben')).toContain('closed this account: Left | in May');
 
     await button(screen, 'Reactivate Ben Okafor').click();
@@ -345,7 +345,9 @@ describe('Administration (needs Chromium)', () => {
     await button(screen, 'Choose an owner #Vertrieb Süd').click();
     const choice = screen.getByLabel('New owner of #Vertrieb Süd');
     await choice.selectOption({ label: 'Hana Sato' });
-    expect(await choice.getByRole('option').allTextContents()).toEqual(['Choose a member', 'Hana Sato']);
+    await expect
+      .poll(() => choice.getByRole('option').allTextContents())
+      .toEqual(['Choose a member', 'Hana Sato']);
     await expectAccessible(mia, 'rooms');
 
     await button(screen, 'Make owner').click();

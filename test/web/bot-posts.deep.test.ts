@@ -113,7 +113,7 @@ describe("a bot's posts on the chat page (needs Chromium)", () => {
     await post('the next post');
 
     const messages = await messagesIn('#logs', 'the next post');
-    expect(await messages.count()).toBeGreaterThan(4);
+    await expect.poll(() => messages.count()).toBeGreaterThan(4);
     expect(await headersOf(messages)).toBe(2);
   });
 

@@ -151,7 +151,7 @@ describe('code and text on the chat page (needs Chromium)', () => {
     await untilTyped('one **two**');
 
     const toolbar = page.getByRole('toolbar', { name: 'Formatting' });
-    expect(await toolbar.locator('[tabindex="0"]').count()).toBe(1);
+    await expect.poll(() => toolbar.locator('[tabindex="0"]').count()).toBe(1);
     await toolbar.getByRole('button', { name: 'Bold' }).press('ArrowLeft');
     await page.keyboard.press('Enter');
     await untilTyped('- one **two**');

@@ -250,7 +250,7 @@ describe('comments and messages with several files (needs Chromium)', () => {
     await user.openConversation(room);
     await main.getByRole('button', { name: 'Load more messages' }).click();
     await main.getByRole('button', { name: /^2,?250 replies/ }).waitFor();
-    expect(await main.locator('.message').count()).toBe(1);
+    await expect.poll(() => main.locator('.message').count()).toBe(1);
     expect(user.errors).toEqual([]);
   });
 
@@ -293,7 +293,7 @@ describe('comments and messages with several files (needs Chromium)', () => {
     await main.getByRole('button', { name: 'Delete it' }).waitFor();
     await user.send('The way down');
     await message.getByText('edited').waitFor();
-    expect(await message.locator('.tile').count()).toBe(2);
+    await expect.poll(() => message.locator('.tile').count()).toBe(2);
 
     await chooseFromMenu(message, 'Reply');
     await attach(thread);
@@ -362,7 +362,7 @@ describe('comments and messages with several files (needs Chromium)', () => {
     await reply('three');
     await main.getByRole('button', { name: /^3 replies/ }).waitFor();
     expect(await page.getByText('Before your time').count()).toBe(0);
-    expect(await main.locator('.message .text').allTextContents()).toEqual(['Welcome']);
+    await expect.poll(() => main.locator('.message .text').allTextContents()).toEqual(['Welcome']);
     expect(user.errors).toEqual([]);
   });
 

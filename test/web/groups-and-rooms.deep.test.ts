@@ -78,7 +78,7 @@ describe('group conversations and room changes (needs Chromium)', () => {
     await ann.send('At the lake');
     const sent = page.locator('.message[data-id]', { hasText: 'At the lake' });
     await sent.locator('img').nth(1).waitFor();
-    expect(await sent.locator('.quote').count()).toBe(1);
+    await expect.poll(() => sent.locator('.quote').count()).toBe(1);
     expect(ann.errors).toEqual([]);
   });
 

@@ -116,7 +116,7 @@ describe('the chat page by keyboard (needs Chromium)', () => {
     await user.press('Shift+F6', list);
     await user.press('ArrowDown', message('news 1'));
     await user.press('ArrowDown', message('news 2'));
-    expect(await entry('general').locator('.count').count()).toBe(1);
+    await expect.poll(() => entry('general').locator('.count').count()).toBe(1);
     await user.moveTo(message(`news ${UNREAD_COUNT}`), 'ArrowDown');
     await entry('general').locator('.count').waitFor({ state: 'detached' });
 
@@ -271,7 +271,7 @@ describe('the chat page by keyboard (needs Chromium)', () => {
 
     await drag([x + 20, y + 5], [5, 5]);
     await drag([5, 5], [x + 20, y + 5]);
-    expect(await dialog.count()).toBe(1);
+    await expect.poll(() => dialog.count()).toBe(1);
 
     await page.mouse.click(5, 5);
     await dialog.waitFor({ state: 'detached' });

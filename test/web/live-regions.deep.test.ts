@@ -57,8 +57,6 @@ describe('the live regions of the chat page (needs Chromium)', () => {
       (role === 'log' ? log : statuses).push(text),
     );
     await context.addInitScript(recordLiveRegions);
-    // The text for a lost connection depends on whether the machine has a network.
-    await context.addInitScript(() => void Object.defineProperty(navigator, 'onLine', { value: true }));
     /** Expects that the log has said exactly this since the last call. */
     const expectLog = async (...lines: readonly string[]): Promise<void> => {
       await expect.poll(() => log).toEqual(lines);

@@ -195,10 +195,9 @@ describe('room display names and user profiles (needs Chromium)', () => {
     await field.press('Enter');
     await page.getByText('Several people are called Vera Klein').waitFor();
     expect(await field.inputValue()).toBe('Vera Klein');
-    expect(await page.locator('dialog .members .grows').allTextContents()).toEqual([
-      'Ben Yılmaz',
-      'Vera Klein (vera.k)',
-    ]);
+    await expect
+      .poll(() => page.locator('dialog .members .grows').allTextContents())
+      .toEqual(['Ben Yılmaz', 'Vera Klein (vera.k)']);
   });
 
   it('derives the address of a new room, refuses a look-alike, and follows a link to a former address', async () => {

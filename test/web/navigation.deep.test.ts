@@ -154,7 +154,7 @@ describe('finding and joining conversations (needs Chromium)', () => {
     for (const words of ['coffee', '"gas stove"']) await switchTo(words);
     const results = page.getByRole('region', { name: 'Search results' });
     await results.locator('mark').waitFor();
-    expect(await results.locator('mark').allTextContents()).toEqual(['gas stove']);
+    await expect.poll(() => results.locator('mark').allTextContents()).toEqual(['gas stove']);
 
     // Opening a result shows the conversation, and a click in the search box brings the results back.
     await results.locator('.found').click();
@@ -303,7 +303,7 @@ describe('finding and joining conversations (needs Chromium)', () => {
     const id = await savedMessage(ida, 'lunch?').getAttribute('data-id');
     for (const text of ['yes', 'at twelve']) await ben.ask(`reply|${id}|${text}`);
     await savedMessage(ida, 'at twelve').waitFor();
-    expect(await ida.page.locator('.message .quote').count()).toBe(1);
+    await expect.poll(() => ida.page.locator('.message .quote').count()).toBe(1);
 
     // Ben deletes the first reply, which has the quote.
     const first = ida.page.locator('.message', { has: ida.page.getByText('yes', { exact: true }) });

@@ -106,7 +106,7 @@ describe('races in the chat page (needs Chromium)', () => {
         dispatchEvent(new KeyboardEvent('keydown', { key: 'k', ctrlKey: true }));
         await closed;
       }, key);
-      expect(await page.locator('.switcher input:focus').count()).toBe(1);
+      await expect.poll(() => page.locator('.switcher input:focus').count()).toBe(1);
     },
   );
 

@@ -39,8 +39,6 @@ export async function takeTeamChat(
     await cluster.untilNewestRules();
     const options = { ...screen, locale: 'en-US', timezoneId: zoneWithHour(LOCAL_HOUR) };
     const ann = await Person.open(cluster, 'n1', 'Ann Miller', browser, options);
-    // On a machine with only a loopback interface, the page would say that it is offline.
-    await ann.page.evaluate(() => void Object.defineProperty(navigator, 'onLine', { value: true }));
 
     await signUp(ann, team);
     await writeElsewhere(ann, team);

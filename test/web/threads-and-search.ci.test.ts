@@ -140,7 +140,7 @@ describe('thread panel, sidebar and search form (needs Chromium)', () => {
 
     // Hal's conversation has a count, but there is no separate section for unread ones.
     await emil.page.getByRole('link', { name: /^hal/ }).locator('.count').waitFor();
-    expect(await emil.page.locator('nav h2').allTextContents()).toEqual(['Rooms', 'People']);
+    await expect.poll(() => emil.page.locator('nav h2').allTextContents()).toEqual(['Rooms', 'People']);
     expect(emil.errors).toEqual([]);
   });
 
@@ -159,7 +159,7 @@ describe('thread panel, sidebar and search form (needs Chromium)', () => {
 
     const results = cleo.page.getByRole('region', { name: 'Search results' });
     await results.getByText('in the cellar').waitFor();
-    expect(await results.locator('.found').count()).toBe(1);
+    await expect.poll(() => results.locator('.found').count()).toBe(1);
     expect(await cleo.page.getByPlaceholder('Search').inputValue()).toBe('stove from:cleo in:#general');
     expect(cleo.errors).toEqual([]);
   });

@@ -26,7 +26,7 @@ describe('webhooks and push notifications (needs Chromium)', () => {
   let cluster: RealCluster;
   let browser: Browser;
   let service: PushService;
-  /** The ID of the last node, which differs from n1 in a deep run. */
+  /** The ID of the last node. */
   const lastNode = (): string => cluster.ids.at(-1) ?? '';
 
   beforeAll(async () => {

@@ -150,7 +150,7 @@ const WORST_COMMANDS: Readonly<Record<string, string>> = {
   invitations: 'INVITE',
 };
 
-/** `npm test` runs every sixth command, and a deep run all of them. */
+/** CI runs every sixth command, and a deep run all of them. */
 const selectedCommands = Object.keys(WORST_COMMANDS).filter((_, index) => IS_DEEP || index % 6 === 0);
 
 test.each(selectedCommands)(

@@ -82,6 +82,9 @@ export async function startChromium(): Promise<Browser> {
   browser.newContext = async (options) => {
     const context = await newContext(options);
     context.setDefaultTimeout(TIMEOUT_MS);
+
+    // The page's text for a lost connection would otherwise depend on whether the machine has a network.
+    await context.addInitScript(() => void Object.defineProperty(navigator, 'onLine', { value: true }));
     return context;
   };
   return browser;
