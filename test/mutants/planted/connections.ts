@@ -2,7 +2,7 @@ import { plantedByUs, type Mutant } from '../mutant.ts';
 
 const SLOTS = 'test/transport/socket-slots.test.ts';
 const CONNECTIONS = 'test/queues/connections.ci.test.ts';
-const ORDER = 'test/queues/reply-order.test.ts';
+const ORDER = 'test/queues/reply-order.ci.test.ts';
 const ABANDONED = 'test/queues/abandoned-requests.test.ts';
 const PEERS = 'test/queues/peer-connections.test.ts';
 const FRAMES = 'test/queues/websocket-frames.test.ts';

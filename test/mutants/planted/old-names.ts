@@ -6,7 +6,7 @@ const POSTS = 'src/chat/views/hook-posts.ts';
 const HTTP = 'src/transport/http';
 
 const VIEW_TEST = 'test/chat/views/hook-rooms.test.ts';
-const ROUTE_TEST = 'test/transport/http/webhook-old-ids.test.ts';
+const ROUTE_TEST = 'test/transport/http/webhook-old-ids.ci.test.ts';
 const PRIVACY_TEST = 'test/chat/privacy/omissions/omissions.ci.test.ts';
 
 const bugs: readonly Omit<Mutant, 'origin'>[] = [

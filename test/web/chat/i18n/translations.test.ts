@@ -56,8 +56,13 @@ describe.each(Object.entries(LANGUAGES))('inline texts (%s)', (code, { texts }) 
     const translated = Object.keys(texts).filter((name) => /^[A-Z]/.test(name));
     expect(translated.filter((text) => !inlineTexts.has(text))).toEqual([]);
   });
-  // Missing translations appear as todos in the test report.
-  for (const text of inlineTexts) if (!Object.hasOwn(texts, text)) it.todo(`${code}.ts: translate "${text}"`);
+
+  it('are all translated', () => {
+    expect(
+      [...inlineTexts].filter((text) => !Object.hasOwn(texts, text)),
+      `missing in ${code}.ts`,
+    ).toEqual([]);
+  });
 });
 
 it.each(Object.entries(LANGUAGES))(
