@@ -1,3 +1,4 @@
+import { isLanguage } from './languages.ts';
 import { isWordChar, visibleBefore } from './letters.ts';
 
 /*
@@ -16,7 +17,7 @@ export interface Code {
   readonly text: string;
   /** `code` is inline, and `block` has lines of its own. */
   readonly kind: 'code' | 'block';
-  /** The word after a block's opening fence, such as `js`, if there is one. */
+  /** The language that is named after a block's opening fence, such as `js`. */
   readonly language?: string;
 }
 
@@ -43,8 +44,19 @@ const QUOTED = /^>(?: |$)/;
 /** What may precede a fence on its line: spaces and a list marker. */
 const INDENT = /^ *(?:(?:[-*•]|\d+[.)]) +)?$/;
 const MAX_INDENT = 12;
-/** The rest of the opening fence's line, which may name a language and is not part of the code. */
-const LANGUAGE = /^[\w+#.-]*\n/;
+/** Matches a line that has a fence and at most one word. */
+const FENCE_LINE = /^```([^\s`]*)$(\n?)/gm;
+
+/** Whether the rest of a fence's line is no part of the code. */
+const isHidden = (afterFence: string): boolean => afterFence === '' || isLanguage(afterFence);
+
+/** Removes the fences of blocks and their languages, unless nothing else would remain. */
+export function withoutFences(text: string): string {
+  if (!text.includes('```')) return text;
+
+  const rest = text.replace(FENCE_LINE, (_, word: string, end: string) => (isHidden(word) ? '' : word + end));
+  return /\S/.test(rest) ? rest : text;
+}
 
 /** Returns all code in a text, in order. */
 export function codeIn(text: string): readonly Code[] {
@@ -153,8 +165,10 @@ function blockBetween(text: string, opener: BacktickRun, closer: BacktickRun): C
   const fillsLine = /^\n?$/.test(text.charAt(whole.start - 1)) && /^\n?$/.test(text.charAt(whole.end));
   if (!fillsLine && !content.includes('\n')) return { ...whole, text: content, kind: 'code' };
 
-  const code = withoutPrefixes(text, opener, content.replace(LANGUAGE, ''));
-  const language = LANGUAGE.exec(content)?.[0].trimEnd() ?? '';
+  const [firstLine = ''] = content.split('\n', 1);
+  const hidesFirstLine = firstLine !== content && isHidden(firstLine);
+  const language = hidesFirstLine ? firstLine : '';
+  const code = withoutPrefixes(text, opener, hidesFirstLine ? content.slice(firstLine.length + 1) : content);
   return { ...whole, text: code.replace(/\n$/, ''), kind: 'block', ...(language !== '' && { language }) };
 }
 

@@ -13,6 +13,7 @@ import {
   type PushedMessage,
 } from '../server-line.ts';
 import { firstGraphemes } from '../../chat/text/letters.ts';
+import { withoutFences } from '../../chat/text/code-spans.ts';
 import { readAppPassword, readPerson } from '../people.ts';
 import { readReactions, type Reaction } from '../messages.ts';
 import { readChat, readHook, readMember, readOutsider, readRoom, type Room } from '../rooms.ts';
@@ -292,14 +293,11 @@ function shownText(text: string, { paint }: LineStyle): string {
   return shown.replaceAll('\n', '\n  ');
 }
 
-/** Matches the line that opens a block of code, if code follows. It is useless as a quotation. */
-const OPENING_FENCE = /^```[\w+#.-]*\n\s*(?=\S)/;
-
 /** Quotes the first words of a message. */
 export function quoted(message: string): string {
   const found = parseFileText(message);
   const text = withoutLiteralMarks(found === null ? message : found.caption || found.file.name);
-  const beginning = firstGraphemes(text.replace(OPENING_FENCE, '').split('\n', 1)[0] ?? '', MAX_QUOTED);
+  const beginning = firstGraphemes(withoutFences(text).trimStart().split('\n', 1)[0] ?? '', MAX_QUOTED);
   return `"${safeLine(beginning)}${beginning === text ? '' : '…'}"`;
 }
 

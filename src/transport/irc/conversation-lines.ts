@@ -21,6 +21,7 @@ import { CONCATENATED, MULTILINE } from './ircv3.ts';
 import { actions, reasonFor } from './reasons.ts';
 import type { IrcSession } from './session.ts';
 import type { PublicProfile } from '../../chat/views/people-views.ts';
+import { withoutFences } from '../../chat/text/code-spans.ts';
 import { withoutYielding } from '../../base/work.ts';
 
 /** Lines older than this get their time as a text prefix, for clients without `server-time`. */
@@ -186,17 +187,8 @@ export function quoted(text: string): string {
   return `${withoutLiteralMarks(beginning)}${beginning === first ? '' : '…'}`;
 }
 
-/** Matches Markdown code fences, which IRC clients do not render. */
-const FENCES = /^```[\w+#.-]*$\n?/gm;
-
-/** Removes code fences, unless nothing else would remain. */
-function withoutFences(text: string): string {
-  const rest = text.includes('```') ? text.replace(FENCES, '') : text;
-  return /\S/.test(rest) ? rest : text;
-}
-
 /** Matches a text that begins with a block of code. */
-const OPENING_FENCE = /^```[\w+#.-]*\n/;
+const OPENING_FENCE = /^```[^\s`]*\n/;
 
 /** Prepends a remark such as `(changed) `. An opening fence stays on a line of its own, where it counts. */
 const withPrefix = (prefix: string, text: string): string =>

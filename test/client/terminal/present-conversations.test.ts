@@ -36,6 +36,11 @@ const reply = (command: string, ...lines: readonly string[]): ClientReply => ({
 });
 
 describe('formatConversationLine', () => {
+  it('quotes a word after the fence that names no language', () => {
+    const edit = line({ kind: 'edit', about: 1, text: 'none' });
+    expect(formatConversationLine(edit, 'here', '```web-01\nweb-02\n```')).toContain('"web-01…"');
+  });
+
   it('leaves out the marks of literal text, and quotes code without its fence', () => {
     const edit = line({ kind: 'edit', about: 1, text: 'rm \u034f*tmp*' });
     expect(formatConversationLine(edit, 'here', '```sh\n  ls\n```')).toMatch(

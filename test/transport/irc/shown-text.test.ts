@@ -29,6 +29,11 @@ describe('a text on IRC', () => {
     expect(await textsAfter(`3|#tea|${text}`)).toEqual(['rm *tmp*', '```']);
   });
 
+  it('keeps a word after a fence, unless it names a language', async () => {
+    const lines = ['3|#tea|```web-01\\nweb-02\\n```done', '3|#tea|```SQL\\nSELECT\\n```'];
+    expect(await textsAfter(...lines)).toEqual(['web-01', 'web-02', 'done', 'SELECT']);
+  });
+
   it('loses an opening fence after the remark of an edit', async () => {
     expect(await textsAfter('3|#tea|soon', 'edit|LAST|```js\\ndone();\\n```')).toEqual([
       'soon',

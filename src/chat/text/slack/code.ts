@@ -1,6 +1,7 @@
 /* Finds the code in a text with Slack's markup, and reads it. */
 
 import { codeIn } from '../code-spans.ts';
+import { isLanguage } from '../languages.ts';
 import { isWordChar, visibleAfter, visibleBefore } from '../letters.ts';
 import type { Reading } from './dialects.ts';
 import { partsOf, REFERENCE, referenceSpan, unescaped } from './references.ts';
@@ -48,15 +49,6 @@ function* longSpansIn(text: string, from: number, to: number): Generator<CodeRan
   }
 }
 
-/** Names of languages that senders of Markdown put after the backticks. */
-const LANGUAGES: ReadonlySet<string> = new Set(
-  `bash bat c c# c++ clojure console cpp cs csharp css csv dart diff docker dockerfile elixir erlang go golang
-  graphql groovy haskell hcl html http ini java javascript js json json5 jsonc jsx kotlin latex log logql lua
-  makefile markdown md mermaid nginx objectivec patch perl pgsql php plain plaintext powershell promql
-  properties protobuf ps1 py python r rb ruby rust scala scss sh shell sql swift terraform tex text toml ts
-  tsx txt typescript xml yaml yml zsh`.split(/\s+/),
-);
-
 /**
  * Converts the code in a range of a text. Slack's code loses its backticks, and the writer adds new ones.
  * Code that may be Markdown keeps them, and becomes a span of the kind `markdown-code`.
@@ -90,7 +82,7 @@ export function codeSpan(text: string, range: CodeRange, reading: Reading): Span
   const isMarkdown =
     reading.syntax !== 'slack' && range.isLongSpan !== true && (startsWith('> ') || !isQuoted);
   if (isMarkdown) {
-    const lineBreak = hidesFirstLine(code, reading) ? `\n${isQuoted ? '> ' : ''}` : '';
+    const lineBreak = beginsAtFence(code, reading) ? `\n${isQuoted ? '> ' : ''}` : '';
     return { kind: 'markdown-code', text: fence + lineBreak + code + fence };
   }
 
@@ -124,13 +116,12 @@ function soleLinkIn(code: string): string | undefined {
 }
 
 /**
- * Slack starts code right after the backticks. Markdown reads a single word there as a language, and hides
- * it. In a text that may be either, only a known language such as `js` stays hidden. For a word such as
- * `error` this returns true, and the caller moves it to a line of its own.
+ * Whether the code begins with a word such as `error`, which the caller moves to a line of its own. Slack
+ * shows it as code, but older clients and other readers of Markdown would hide it as a language.
  */
-function hidesFirstLine(code: string, { syntax }: Reading): boolean {
+function beginsAtFence(code: string, { syntax }: Reading): boolean {
   const [, word] = /^([\w+#.-]+)\n/.exec(code) ?? [];
-  return syntax === 'mixed' && word !== undefined && !LANGUAGES.has(word.toLowerCase());
+  return syntax === 'mixed' && word !== undefined && !isLanguage(word);
 }
 
 /** Removes the quote's marker from the later lines of quoted code, if they all have it. */

@@ -10,7 +10,7 @@ import { Icon } from '../ui/elements.tsx';
 import { isLongCode, measureCode, useFolding } from './folding.ts';
 import { Highlighter } from './highlighter.ts';
 import { useHasBeenInView } from './in-view.ts';
-import { grammarOf } from './languages.ts';
+import { grammarOf } from '../../../chat/text/languages.ts';
 import { startWorker } from './start-worker.ts';
 import type { Token } from './tokenize.ts';
 

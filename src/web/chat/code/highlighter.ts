@@ -3,7 +3,7 @@
  * so a worker that misses its deadline is ended. Whatever fails or exceeds a limit stays plain text.
  */
 
-import type { Grammar } from './languages.ts';
+import type { Grammar } from '../../../chat/text/languages.ts';
 import type { Token } from './tokenize.ts';
 
 /** Longer code stays plain. A message and the preview of a file both fit. */

@@ -1,7 +1,7 @@
 /* Recognizes text files by their names, and reads and decodes their beginnings. */
 
 import type { FileAddress } from '../../../chat/text/file-address.ts';
-import { grammarOf } from './languages.ts';
+import { grammarOf } from '../../../chat/text/languages.ts';
 
 /** The most bytes that are read of a file. */
 const MAX_BYTES = 16_384;

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { Highlighter, type HighlightRequest } from '../../../../src/web/chat/code/highlighter.ts';
-import { grammarOf } from '../../../../src/web/chat/code/languages.ts';
+import { grammarOf } from '../../../../src/chat/text/languages.ts';
 import { tokenize } from '../../../../src/web/chat/code/tokenize.ts';
 
 const TOKENS = [[0, 1, 'value']];
