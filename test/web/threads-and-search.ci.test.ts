@@ -164,6 +164,37 @@ describe('thread panel, sidebar and search form (needs Chromium)', () => {
     expect(cleo.errors).toEqual([]);
   });
 
+  it('keeps typed words in the search field until the user selects a result', async () => {
+    const client = await cluster.connect('n1');
+    for (const line of ['1|mia', 'create|#design', '3|#design|the salary list']) await client.ask(line);
+    const mia = await Person.open(cluster, 'n1', 'mia', browser);
+    await mia.signIn();
+    await mia.openConversation('#design');
+    const { page } = mia;
+    const field = page.getByRole('searchbox');
+    const composer = page.getByRole('textbox', { name: /^Message to/ });
+
+    // The first word finds a message, and the second a room.
+    for (const word of ['salary', 'design']) {
+      await field.fill(word);
+      await page.locator('.results .summary', { hasText: `“${word}”` }).waitFor();
+      await page.keyboard.type('\n complaint\n');
+      expect(await field.inputValue()).toBe(`${word} complaint`);
+    }
+
+    // Erasing the query shows the conversation again.
+    await field.fill('');
+    await composer.waitFor();
+    await page.keyboard.type('salary\n');
+    expect(await field.inputValue()).toBe('salary');
+
+    await page.locator('[aria-busy=false] .found').waitFor();
+    await page.keyboard.press('ArrowDown');
+    await page.keyboard.press('Enter');
+    await composer.and(page.locator(':focus')).waitFor();
+    expect(mia.errors).toEqual([]);
+  });
+
   it('opens #general in a new browser, announces the results of has:link, and focuses the last page', async () => {
     const client = await cluster.connect('n1');
     const links = Array.from({ length: 52 }, (_, at) => `https://example.com/${at}`);

@@ -27,7 +27,14 @@ import type { ChatSession } from '../session/chat-session.ts';
 import type { Drafts, RecentEmoji } from '../session/drafts.ts';
 import { useStore } from '../session/store.ts';
 import { ConfirmButton } from '../ui/dialog-parts.tsx';
-import { Icon, hasKeyboard, isImeKey, isHardwareKey, IconButton } from '../ui/elements.tsx';
+import {
+  Icon,
+  focusedSearchField,
+  hasKeyboard,
+  isImeKey,
+  isHardwareKey,
+  IconButton,
+} from '../ui/elements.tsx';
 import { useCompletion } from './completion.tsx';
 import type { TargetProps } from './composer-target.ts';
 import { expandTypedEmoji, EmojiPicker } from './emoji.tsx';
@@ -251,6 +258,9 @@ function restoreMentions(text: string, props: ComposerProps): string {
 /** Focuses the field when a conversation opens, and when an edit or a reply begins. */
 function useFieldFocus({ draftKey, editing, replyingTo }: ComposerProps, field: Field): void {
   useLayoutEffect(() => {
+    // The conversation also returns when the user erases a query, perhaps in order to type another.
+    if (focusedSearchField() !== null) return;
+
     // A phone would cover half of the conversation with its keyboard.
     if (editing !== null || hasKeyboard()) field.current?.focus();
   }, [draftKey, editing]);

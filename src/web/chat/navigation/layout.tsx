@@ -27,7 +27,7 @@ import { chatName, tabTitle } from '../model/titles.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { Tab } from '../session/tab.ts';
 import { useAsyncEffect } from '../ui/async-effect.ts';
-import { IsBotContext, isImeKey, PortraitContext } from '../ui/elements.tsx';
+import { focusedSearchField, IsBotContext, isImeKey, PortraitContext } from '../ui/elements.tsx';
 import { NamesContext, namesOf } from '../ui/names-context.ts';
 import { ActivityView } from './activity.tsx';
 import { ConnectionBanner } from './connection-banner.tsx';
@@ -252,11 +252,11 @@ function useSearch(route: Route, showsList: boolean): Search {
 
 /**
  * Moves from the search field through the results, or else the conversations, with the arrow keys. Enter in
- * the search field opens the first result, unless it belongs to an earlier query.
+ * the search field opens nothing, because the user's next words would go into that conversation.
  */
 function moveInList(event: KeyboardEvent & { readonly currentTarget: HTMLElement }): void {
   const { key, target, currentTarget } = event;
-  if (!['ArrowDown', 'ArrowUp', 'Enter'].includes(key) || isImeKey(event)) return;
+  if (!['ArrowDown', 'ArrowUp'].includes(key) || isImeKey(event)) return;
 
   const showsResults = currentTarget.matches('.shows-results');
   const list = showsResults ? '.results' : '.sidebar';
@@ -264,15 +264,7 @@ function moveInList(event: KeyboardEvent & { readonly currentTarget: HTMLElement
   const index = focusable.indexOf(target as HTMLElement);
   if (index === -1) return;
 
-  if (key === 'Enter') {
-    // The search field comes first. The results of an earlier query are marked as busy.
-    const firstResult = focusable[1];
-    const isCurrentResult = showsResults && firstResult?.closest('[aria-busy=true]') === null;
-    if (index !== 0 || !isCurrentResult) return;
-    firstResult.click();
-  } else {
-    focusable[key === 'ArrowDown' ? index + 1 : index - 1]?.focus();
-  }
+  focusable[key === 'ArrowDown' ? index + 1 : index - 1]?.focus();
   event.preventDefault();
 }
 
@@ -340,7 +332,11 @@ function useUnreadBadge({ alerts, others }: UnreadTotals, title: string): void {
 function useRoute(): Route {
   const [route, setRoute] = useState(() => parseRoute(location.hash));
   useLayoutEffect(() => {
-    const onHashChange = (): void => setRoute(parseRoute(location.hash));
+    const onHashChange = (): void => {
+      // After a shortcut to another conversation, its message field may take the focus.
+      focusedSearchField()?.blur();
+      setRoute(parseRoute(location.hash));
+    };
     addEventListener('hashchange', onHashChange);
     return () => removeEventListener('hashchange', onHashChange);
   }, []);

@@ -257,3 +257,7 @@ if ('document' in globalThis) {
  */
 export const hasKeyboard = (): boolean =>
   matchMedia('(pointer: fine)').matches || !matchMedia('(any-pointer: coarse)').matches;
+
+/** The sidebar's search field, while it has the focus. */
+export const focusedSearchField = (): HTMLElement | null =>
+  document.querySelector('.sidebar .search input:focus');
