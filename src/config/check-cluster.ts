@@ -123,7 +123,12 @@ function checkIrc({ nodes }: ClusterFile): Contradiction | undefined {
       };
 }
 
-const isLoopbackHost = (host: string): boolean => /^(localhost|127\..*|\[?::1\]?)$/i.test(host);
+function isLoopbackHost(host: string): boolean {
+  // The URL parser reads numbers as the system does. `127.1` is an address, but `127.0.0.256` would be looked
+  // up as a name.
+  if (/^127(\.\d+)+$/.test(host)) return URL.canParse(`http://${host}`);
+  return /^(localhost|\[?::1\]?)$/i.test(host);
+}
 
 /** A node that listens for TLS needs a certificate and its key. */
 function checkCertificate({ nodes, tls }: ClusterFile): Contradiction | undefined {

@@ -33,6 +33,25 @@ function validFileWith(change: (file: ValidFile) => void): ValidFile {
   return file;
 }
 
+describe('the host of the IRC port without TLS', () => {
+  const fileWith = (host: string) =>
+    validFileWith(({ nodes }) => void Object.assign(nodes[0]!, { irc: `${host}:16667` }));
+
+  it.each([
+    '127.example.com',
+    '127.0.0.1.example.com',
+    '127.0.0.256',
+    '127.0.0.0.1',
+    'localhost.example.com',
+  ])('cannot be the name %s', (host) => {
+    expect(errorMessageFor(fileWith(host))).toContain('must be a loopback address');
+  });
+
+  it.each(['127.0.0.1', '127.8.9.10', '127.1', 'LocalHost', '[::1]'])('can be %s', (host) => {
+    expect(() => resolveConfig(JSON.stringify(fileWith(host)), '/x/cluster.config.json')).not.toThrow();
+  });
+});
+
 describe('configuration errors', () => {
   it.each<[string, unknown, string]>([
     [

@@ -6,6 +6,7 @@
  * - `isThroughProxy` detects proxies, whose requests look local but are not.
  */
 
+import { isIPv4 } from 'node:net';
 import type { Server, Socket } from 'node:net';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { IncomingMessage } from 'node:http';
@@ -126,7 +127,7 @@ const refused = (why: string): Caller => ({ kind: 'refused', why });
 /** Whether an address is `::1` or in 127.0.0.0/8, also in its IPv4-mapped form `::ffff:127.0.0.1`. */
 export function isLoopback(address: string): boolean {
   const unmapped = address.replace(/^::ffff:(?=\d+\.)/, '');
-  return unmapped === '::1' || /^127(\.\d{1,3}){3}$/.test(unmapped);
+  return unmapped === '::1' || (unmapped.startsWith('127.') && isIPv4(unmapped));
 }
 
 /** Who may use a route, that is, whom the route admits. Every route must declare it. */

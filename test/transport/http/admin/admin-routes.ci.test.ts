@@ -167,7 +167,10 @@ describe('isLoopback', () => {
     expect(isLoopback(address)).toBe(true);
   });
 
-  it.each(['128.0.0.1', '10.127.0.1', '::', '127.0.0.1.evil.example', ''])('rejects %j', (address) => {
-    expect(isLoopback(address)).toBe(false);
-  });
+  it.each(['128.0.0.1', '10.127.0.1', '::', '127.0.0.1.evil.example', '127.0.0.256', ''])(
+    'rejects %j',
+    (address) => {
+      expect(isLoopback(address)).toBe(false);
+    },
+  );
 });
