@@ -336,9 +336,12 @@ function* fileExcesses(archive: Archive, survey: Survey, facts: ImportFacts): Ge
     yield excess(problem, 'filesMB', { current: limits.files / MEGABYTE, needed });
   }
 
-  if (largestSenderBytes > limits.filesOfSender) {
-    const problem = `One person has ${fileSizeText(largestSenderBytes)} of files, but the limit is ${fileSizeText(limits.filesOfSender)}. Their next upload deletes the oldest.`;
-    const needed = largestSenderBytes / MEGABYTE;
+  // The largest file may have no sender.
+  const senderBytes = Math.max(largestSenderBytes, largestFile);
+  if (senderBytes > limits.filesOfSender) {
+    const skipped = largestFile > limits.filesOfSender ? ' A file above that limit is not imported.' : '';
+    const problem = `One person has ${fileSizeText(senderBytes)} of files, but the limit is ${fileSizeText(limits.filesOfSender)}. Their next upload deletes the oldest.${skipped}`;
+    const needed = senderBytes / MEGABYTE;
     yield excess(problem, 'filesOfSenderMB', { current: limits.filesOfSender / MEGABYTE, needed });
   }
 }

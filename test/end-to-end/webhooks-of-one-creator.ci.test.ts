@@ -127,6 +127,65 @@ describe("the files of one user's webhooks", () => {
   });
 });
 
+describe('a post whose files alone exceed the quota', () => {
+  const formOf = (...sizes: readonly number[]): FormData => {
+    const form = new FormData();
+    for (const bytes of sizes) form.append('files', new Blob([new Uint8Array(bytes)]), 'a.bin');
+    return form;
+  };
+
+  /** Uploads two files of 600 kB, and returns their IDs. */
+  async function uploadTwo(): Promise<readonly string[]> {
+    const response = await call('f1', '/api/v4/files', formOf(600_000, 600_000));
+    return ((await response.json()) as { file_infos: { id: string }[] }).file_infos.map(({ id }) => id);
+  }
+
+  async function answerTo(path: string, body: BodyInit): Promise<string> {
+    const response = await call('f1', path, body);
+    return `${response.status} ${await response.text()}`;
+  }
+
+  beforeAll(async () => {
+    await conclave('limits', 'fileMB=5');
+    await creatorOf('fay', 'f1');
+  });
+
+  it('is refused on every route, and deletes nothing', async () => {
+    const hookPath = `/hooks/${codeOf('f1')}`;
+    expect(await postFile('f1')).toBe(200);
+    const before = await storedFiles();
+    const ids = await uploadTwo();
+    const completion = new URLSearchParams({
+      channel_id: 'fay',
+      files: JSON.stringify(ids.map((id) => ({ id }))),
+    });
+
+    expect(await answerTo(hookPath, formOf(600_000, 600_000))).toMatch(/^413 .*filesOfSenderMB/);
+    expect(await answerTo('/api/v4/posts', JSON.stringify({ file_ids: ids }))).toMatch(
+      /^413 .*filesOfSenderMB/,
+    );
+    expect(await answerTo('/api/files.completeUploadExternal', completion)).toContain('filesOfSenderMB');
+
+    // A single file is refused before it is stored.
+    expect(await answerTo(hookPath, formOf(2_000_000))).toMatch(/^413 .*1 MB at most/);
+    expect(await answerTo('/api/files.getUploadURLExternal', 'filename=a&length=2000000')).toContain(
+      '1 MB at most',
+    );
+    expect(await storedFiles()).toBe(before);
+  });
+
+  it('gets the first answer if it repeats a stored post', async () => {
+    const idOf = async (fields: object): Promise<string> => {
+      const response = await call('f1', '/api/v4/posts', JSON.stringify({ pending_post_id: 'p', ...fields }));
+      expect(response.status).toBe(201);
+      return ((await response.json()) as { id: string }).id;
+    };
+
+    const first = await idOf({ message: 'the report' });
+    expect(await idOf({ file_ids: await uploadTwo() })).toBe(first);
+  });
+});
+
 describe("a webhook's upload ticket", () => {
   it('is refused once the code is replaced, the webhook is deleted, or webhooks are off', async () => {
     const cat = await creatorOf('cat', 'c1', 'c2', 'c3');

@@ -52,6 +52,11 @@ it('suggests at most the maximum of a limit, and names that maximum', async () =
   expect(report).toMatch(/The largest file .* fileMB can be at most 100,000\.\n.*limits fileMB=100000$/m);
 });
 
+it('warns that a file above the allowance of its sender is not imported', async () => {
+  const report = await reportFor(100, { largestFile: 2 ** 31 });
+  expect(report).toMatch(/A file above that limit is not imported\.\n.*filesOfSenderMB=/);
+});
+
 it('suggests no command for a limit that is at its maximum', async () => {
   const report = await reportFor(50_000_000, { lines: { size: 30_000_000 } as Survey['lines'] });
   expect(report).toContain('The oldest are skipped. storedMessages can be at most 50,000,000.');

@@ -9,7 +9,7 @@ import { VERSION_WITH } from '../version-table.ts';
 import { FILE_ID } from './file.ts';
 
 const MAX_KIB = 256;
-const MAX_BYTES = MAX_KIB * 1_024;
+export const MAX_PICTURE_BYTES = MAX_KIB * 1_024;
 /** No SVG, which can contain scripts. */
 const TYPES: readonly string[] = ['image/png', 'image/jpeg', 'image/gif', 'image/webp'];
 /**
@@ -38,13 +38,14 @@ export const picture = defineCommand('picture', {
     // Repeating the command changes nothing.
     if (current?.file.id === file.id) return done('picture-set', { subject }, []);
     if (fileWithId(state, file.id) !== null) return refuse('file-sent', file.name);
-    if (!TYPES.includes(file.type) || file.bytes > MAX_BYTES) return refuse('not-a-picture', '', MAX_KIB);
+    if (!TYPES.includes(file.type) || file.bytes > MAX_PICTURE_BYTES)
+      return refuse('not-a-picture', '', MAX_KIB);
     const claim = spendTicket(state, caller.index, [file], ticket);
     if (isRefusal(claim)) return claim;
 
     // Pictures are never deleted to free space. So there may be only as many as would fit in the space for
     // all files (`inAll`) if each had the maximum size.
-    const maxPictures = Math.floor(fileLimits(state).inAll / MAX_BYTES);
+    const maxPictures = Math.floor(fileLimits(state).inAll / MAX_PICTURE_BYTES);
     if (current === undefined && state.pictures.size >= maxPictures)
       return refuse('too-many-pictures', '', maxPictures);
 

@@ -238,6 +238,8 @@ const NODE_REFUSALS = {
   'profile-bar': '{subject} cannot have a |',
   'profile-invisible': '{subject} has characters that nobody can see',
   'picture-too-wide': 'a picture has at most {limit} pixels on each side',
+  'files-too-large':
+    'the files of one message may have {limit} MB at most: send fewer or smaller files, or ask an operator to raise {subject}',
   'too-long': '{subject} is longer than {limit} characters',
   'password-short': 'a password has at least {limit} characters',
   'password-is-name': 'this password is your name, choose another one',

@@ -113,7 +113,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   async readFacts(): Promise<ImportFacts> {
     const facts = (await this.#request('/import')) as ImportFacts;
     this.#pageUrl = facts.page ?? null;
-    this.#maxFileBytes = facts.limits.file;
+    this.#maxFileBytes = Math.min(facts.limits.file, facts.limits.files, facts.limits.filesOfSender);
     return facts;
   }
 

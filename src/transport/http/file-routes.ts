@@ -13,6 +13,7 @@ import { unlessStopped } from '../../base/unless-stopped.ts';
 import type { FileViews } from '../../chat/views/file-views.ts';
 import type { StoredFile } from '../../chat/state/message-metadata.ts';
 import { fileUrlPath } from '../../chat/text/file-address.ts';
+import { maxUploadBytes } from '../../chat/views/file-size-limits.ts';
 import {
   FileFolderError,
   UploadError,
@@ -369,7 +370,7 @@ export async function storeUpload(
   if (source.mayUpload?.(permit.account) === false)
     throw new UploadRefusal(403, 'not-allowed', 'This account was closed, so it cannot upload anything.');
 
-  const { file: maxBytes } = views.limits;
+  const maxBytes = maxUploadBytes(views.limits);
   if (expectedBytes > maxBytes + MAX_FORM_BYTES) throw UploadRefusal.tooLarge(maxBytes);
 
   const { socket } = request.raw;

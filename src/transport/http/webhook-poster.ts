@@ -9,11 +9,12 @@ import { MAX_PARTS } from '../../chat/state/post-parts.ts';
 import { fileUrlPath } from '../../chat/text/file-address.ts';
 import { MAX_PART_BYTES, splitText } from '../../chat/text/split-text.ts';
 import type { StoredPost } from '../../chat/views/hook-posts.ts';
+import { oversizeReason } from '../../chat/views/file-size-limits.ts';
 import { partsOf, ticketOf } from '../pipe/files.ts';
 import { pendingIdOf } from '../pipe/secret-hashes.ts';
 import type { CreatorLimits, PostSize } from './creator-limits.ts';
 import { noSuchPost, PostSubmitter, type PostCommand } from './post-submitter.ts';
-import { HookError } from './webhook-errors.ts';
+import { HookError, unreachable } from './webhook-errors.ts';
 import type { HookRooms, RoomChoice } from './webhook-rooms.ts';
 import type { HookSenders, HookSource, Sender } from './webhook-senders.ts';
 import { ownTurn } from './webhook-turns.ts';
@@ -61,11 +62,13 @@ interface Edited extends StoredPost {
 }
 
 export class HookPoster {
+  readonly #source: HookSource;
   readonly #senders: HookSenders;
   readonly #rooms: HookRooms;
   readonly #submitter: PostSubmitter;
 
   constructor(source: HookSource, senders: HookSenders, rooms: HookRooms, creators: CreatorLimits) {
+    this.#source = source;
     this.#senders = senders;
     this.#rooms = rooms;
     this.#submitter = new PostSubmitter(source, senders, creators);
@@ -99,6 +102,20 @@ export class HookPoster {
 
     const findPending = (): StoredPost | undefined =>
       pendingId === undefined ? undefined : this.#senders.current(sender).posts.findPending(pendingId);
+
+    // Files that are too large never reach the log. A repeat still gets its answer after a limit was lowered.
+    const sizeError = await this.#checkTotalSize(sender, post);
+    if (sizeError !== null) {
+      const stored = findPending();
+      if (stored === undefined) throw sizeError;
+      return {
+        room: stored.room,
+        id: stored.id,
+        wallTimeMs: stored.wallTimeMs,
+        isReply: stored.parent !== NO_MESSAGE,
+      };
+    }
+
     const result = await this.#submitter.submit(sender, commands, findPending() !== undefined);
 
     // A repeat gets the first answer, even if it names another room or thread.
@@ -131,6 +148,20 @@ export class HookPoster {
     const sizes = [first, ...moreTexts].map(sizeOf);
     const result = await this.#submitter.submit(sender, [{ body, sizes }]);
     return { ...post, editedMs: result?.wallTimeMs ?? post.wallTimeMs };
+  }
+
+  /** Returns the error for a post whose new files are too large for one message; null if they fit. */
+  async #checkTotalSize(sender: Sender, { files = [] }: Post): Promise<HookError | null> {
+    const findReason = (): string | null => {
+      const limits = this.#source.files?.views()?.limits;
+      return limits === undefined ? null : oversizeReason(limits, files.filter(isUnsent));
+    };
+    if (files.length === 0 || findReason() === null) return null;
+
+    // This node may not know yet of a raised limit, or of an earlier attempt that has succeeded.
+    if (!(await this.#senders.catchUp(sender.request))) throw unreachable();
+    const reason = findReason();
+    return reason === null ? null : new HookError('file-too-large', `Nothing was posted: ${reason}.`);
   }
 
   async #threadOf(

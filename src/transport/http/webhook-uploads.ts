@@ -3,6 +3,7 @@
 import { MAX_FILES } from '../../chat/commands/files.ts';
 import { refused } from '../../chat/state/result.ts';
 import type { StoredFile } from '../../chat/state/message-metadata.ts';
+import { maxUploadBytes } from '../../chat/views/file-size-limits.ts';
 import { TOO_MANY_UNSENT } from '../../uploads/unsent-uploads.ts';
 import type { Upload } from '../../uploads/upload.ts';
 import type { UploadTicketAnswer } from '../pipe/files.ts';
@@ -97,7 +98,7 @@ export class HookUploads {
     const { views, service } = await this.#filesOf(sender);
     await this.#senders.checkActive(sender);
 
-    const maxBytes = views()?.limits.file ?? 0;
+    const maxBytes = maxUploadBytes(views()?.limits);
     if (bytes > maxBytes) throw new HookError('file-too-large', UploadRefusal.tooLarge(maxBytes).message);
     this.#creators.checkUpload(sender, bytes);
 

@@ -31,6 +31,7 @@ import { refused } from '../../chat/state/result.ts';
 import { LIST_ALL_PREFIX, LIST_MATCHED_PREFIX } from '../../chat/text/read-replies.ts';
 import type { FrozenNames } from '../../chat/views/chat-views.ts';
 import type { Answer, AnswerOrGenerator, QueryContext } from '../../chat/views/query.ts';
+import { maxUploadBytes } from '../../chat/views/file-size-limits.ts';
 import type { PendingReads, Pausing } from '../../base/cold-store.ts';
 import { publicKeyOf } from '../push/vapid.ts';
 import type { Connection, PendingRequest } from './connection.ts';
@@ -349,9 +350,9 @@ export class Answers {
    */
   #answerUpload(connection: Connection, pending: PendingRequest, account: AccountIndex, bytes: number): void {
     const { views, files } = this.#context;
-    const limit = views.files()?.limits.file ?? 0;
+    const limit = maxUploadBytes(views.files()?.limits);
     if (bytes > limit) {
-      const limitMib = Math.ceil(limit / 2 ** 20);
+      const limitMib = Math.floor(limit / 2 ** 20);
       return pending.answer(conversationReply(refused('file-too-large', '', limitMib)));
     }
     if (files === undefined) return pending.answer(nothingDone('this node keeps no files'));

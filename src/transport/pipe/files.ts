@@ -20,6 +20,7 @@ import type { StoredFile } from '../../chat/state/message-metadata.ts';
 import { refused, type ChatResult } from '../../chat/state/result.ts';
 import { decodeDeviceText } from '../../chat/text/visible-text.ts';
 import { withAbsoluteFileAddress, plainFileText, textWithFile } from '../../chat/text/file-address.ts';
+import { oversizeReason } from '../../chat/views/file-size-limits.ts';
 import { UNKNOWN_FILE_INFO, type Upload } from '../../uploads/upload.ts';
 import { wait, type PendingRequest, type Steps } from './connection.ts';
 import type { PipeService } from './pipe-service.ts';
@@ -92,6 +93,9 @@ export function* sendFile(service: PipeService, pending: PendingRequest, request
   const ticket = rulesCheckTickets ? ticketOf(account.index, uploads) : undefined;
   if (request.kind === 'picture') return yield* setPicture(service, pending, uploads[0], ticket);
 
+  const refusal = yield* checkTotalSize(service, pending, uploads);
+  if (refusal !== null) return refusal;
+
   // Devices (clients that sync a whole account) escape newlines and tabs.
   const caption = connection.isDevice ? decodeDeviceText(request.caption) : request.caption;
   const parts = partsOf(caption, uploads);
@@ -138,6 +142,25 @@ function* gatherUploads(
     uploads.push(upload);
   }
   return uploads;
+}
+
+/** Returns the answer to a request whose files are too large for one message; null if they fit. */
+function* checkTotalSize(
+  { context, reads, runner }: PipeService,
+  pending: PendingRequest,
+  uploads: readonly ReplicatedUpload[],
+): Steps<ChatResult | Reply | null> {
+  const findReason = (): string | null => {
+    const limits = context.views.files()?.limits;
+    return limits === undefined ? null : oversizeReason(limits, uploads);
+  };
+  if (findReason() === null) return null;
+
+  // This replica may not know yet of a raised limit, or of an earlier attempt that has succeeded.
+  yield* reads.untilReadable(pending);
+  const reason = findReason();
+  if (reason === null) return null;
+  return runner.storedResult(pending.connection, pending) ?? invalidReply(reason);
 }
 
 /** Submits an account's new profile picture. Without an upload, the command removes the picture. */

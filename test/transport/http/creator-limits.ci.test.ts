@@ -170,7 +170,9 @@ describe("a post over the limit of the webhook's creator", () => {
 
   it('is refused before its file is stored, so that retries leave no unsent uploads', async () => {
     // Ann has two webhooks. Her quota of 1,000 bytes fits one file of 900.
-    const files = { views: () => ({ limits: { file: 10_000, ofSender: 1_000 }, sentBy: () => undefined }) };
+    const files = {
+      views: () => ({ limits: { file: 10_000, inAll: 10_000, ofSender: 1_000 }, sentBy: () => undefined }),
+    };
     const upload = { id: 'f'.repeat(32), name: 'a', type: '', bytes: 900, account: 1 };
     const store = { replicateUnsent: async () => upload, discardBody() {} };
     const bots = { [hookKeyOf('first')]: 1, [hookKeyOf('second')]: 2 };

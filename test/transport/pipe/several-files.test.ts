@@ -106,3 +106,66 @@ describe('several files in one message', () => {
     );
   });
 });
+
+describe.each([
+  ['ofSender', 'filesOfSenderMB'],
+  ['inAll', 'filesMB'],
+])('the files of one message, with a limit %s of 4 MiB', (limit, setting) => {
+  const MIB = 2 ** 20;
+
+  function setLimit(team: Team, bytes: number): void {
+    const limits = { file: 25 * MIB, inAll: 100 * MIB, ofSender: 100 * MIB, [limit]: bytes };
+    team.chat.n1.service.nodeCommands.limitFiles(limits, () => {});
+    team.ben.send();
+  }
+  const uploadsOf = (team: Team, ...sizes: readonly number[]): string =>
+    sizes.map((bytes) => team.upload('ben', { bytes })).join();
+
+  it('are refused above it by every command, which deletes nothing', () => {
+    const { team, post } = withPost();
+    setLimit(team, 4 * MIB);
+    team.request(team.ben, `files|#hall|${uploadsOf(team, 1, 1)}|`);
+    const [one, two] = [uploadsOf(team, 4 * MIB + 1), uploadsOf(team, 2 * MIB, 2 * MIB + 1)];
+
+    for (const line of [
+      `file|#hall|${one}`,
+      `file|ann|${one}`,
+      `answer|${post}|${one}`,
+      `files|#hall|${two}`,
+      `files|comment=${post}|${two}`,
+    ])
+      expect(team.outcome(team.ben, line)).toMatch(new RegExp(`^invalid.* 4 MB at most.* ${setting}$`));
+    expect(team.outcome(team.ben, `upload|${4 * MIB + 1}`)).toMatch(/^invalid.*larger than 4 MB/);
+    expect(team.machine.files()?.bytes).toBe(2);
+  });
+
+  it('are kept if they fill it exactly', () => {
+    const team = new Team();
+    setLimit(team, 4 * MIB);
+
+    expect(team.outcome(team.ben, `files|#hall|${uploadsOf(team, MIB, 3 * MIB)}|`)).toMatch(/^ok/);
+    expect(team.machine.files()?.bytes).toBe(4 * MIB);
+  });
+
+  it('get the first reply if they were sent before the limit was lowered, and are resent', () => {
+    const team = new Team();
+    const { device } = team.device('ben');
+    const line = `file|#hall|${uploadsOf(team, 5 * MIB)}|`;
+    const first = team.outcome(device, line, '2');
+    team.request(device, `delete|${team.lastMessageId}`, '3');
+    setLimit(team, 4 * MIB);
+
+    expect(first).toMatch(/^ok/);
+    expect(team.outcome(device, line, '2')).toBe(first);
+  });
+});
+
+it('takes a profile picture although filesOfSenderMB is 0', () => {
+  const team = new Team();
+  team.chat.n1.service.nodeCommands.limitFiles({ file: 2 ** 20, inAll: 2 ** 20, ofSender: 0 }, () => {});
+  team.ben.send();
+
+  expect(team.outcome(team.ben, 'upload|100')).toMatch(/^ok/);
+  expect(team.outcome(team.ben, `picture|${team.upload('ben')}`)).toMatch(/^ok/);
+  expect(team.outcome(team.ben, `file|#hall|${team.upload('ben')}|`)).toMatch(/^invalid/);
+});

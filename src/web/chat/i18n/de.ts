@@ -801,6 +801,7 @@ export const answers: Language['answers'] = {
   'not-an-operator': 'Das können nur die Moderatoren von {subject}.',
   'file-too-large': 'Die Datei ist größer als die erlaubten {limit} MB.',
   'file-sent': '{subject} wurde schon gesendet.',
+  'files-too-large': 'Die Dateien einer Nachricht dürfen höchstens {limit} MB groß sein. Sende weniger oder kleinere Dateien.',
   'files-full': 'Für {subject} ist kein Platz, bis ältere Dateien gelöscht sind. Versuch es noch einmal.',
   'no-upload': 'Der Upload ist abgelaufen. Sende die Datei noch einmal.',
   'too-many-pins': 'Höchstens {limit} Nachrichten können angeheftet sein. Löse zuerst eine.',

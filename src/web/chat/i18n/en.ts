@@ -785,6 +785,7 @@ export const answers = {
   'not-an-operator': 'Only moderators of {subject} can do that.',
   'file-too-large': 'The file is larger than the limit of {limit} MB.',
   'file-sent': '{subject} was already sent.',
+  'files-too-large': 'The files of one message can have at most {limit} MB. Send fewer or smaller files.',
   'files-full': 'There is no space for {subject} until older files are deleted. Try again.',
   'no-upload': 'The upload has expired. Send the file again.',
   'too-many-pins': 'At most {limit} messages can be pinned. Unpin one first.',

@@ -801,6 +801,7 @@ export const answers: Language['answers'] = {
   'not-an-operator': 'Solo los moderadores de {subject} pueden hacer eso.',
   'file-too-large': 'El archivo supera el límite de {limit} MB.',
   'file-sent': '{subject} ya se ha enviado.',
+  'files-too-large': 'Los archivos de un mensaje pueden tener como máximo {limit} MB. Envía menos archivos o archivos más pequeños.',
   'files-full': 'No hay espacio para {subject} hasta que se eliminen archivos más antiguos. Vuelve a intentarlo.',
   'no-upload': 'La subida ha caducado. Vuelve a enviar el archivo.',
   'too-many-pins': 'Se pueden fijar {limit} mensajes como máximo. Suelta antes uno.',

@@ -801,6 +801,7 @@ export const answers: Language['answers'] = {
   'not-an-operator': 'Seuls les modérateurs de {subject} peuvent faire cela.',
   'file-too-large': 'Le fichier dépasse la limite de {limit} Mo.',
   'file-sent': '{subject} a déjà été envoyé.',
+  'files-too-large': 'Les fichiers d’un message peuvent faire au plus {limit} Mo. Envoyez moins de fichiers ou des fichiers plus petits.',
   'files-full': 'Il n’y a pas de place pour {subject} tant que des fichiers plus anciens ne sont pas supprimés. Réessayez.',
   'no-upload': 'Le téléversement a expiré. Renvoyez le fichier.',
   'too-many-pins': '{limit} messages au plus peuvent être épinglés. Désépinglez-en d’abord un.',
