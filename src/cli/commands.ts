@@ -5,6 +5,7 @@
 
 import { readFileSync } from 'node:fs';
 import { Command, InvalidArgumentError, Option } from 'commander';
+import { parseWhole } from '../base/whole-number.ts';
 import type { ReplayOptions } from './replay/replay.ts';
 import type { DeclaredOperatorCommand } from '../chat/operator/operator-command.ts';
 import { NEWEST, VERSION_WITH } from '../chat/version-table.ts';
@@ -554,9 +555,9 @@ function addKeysCommands(program: Command, finish: Finish, hasAdministrators: bo
 }
 
 function wholeNumber(text: string): number {
-  if (!/^[1-9][0-9]{0,6}$/.test(text))
-    throw new InvalidArgumentError('It must be a whole number from 1 to 9999999.');
-  return Number(text);
+  const value = parseWhole(text, { min: 1, max: 9_999_999 });
+  if (value === null) throw new InvalidArgumentError('It must be a whole number from 1 to 9999999.');
+  return value;
 }
 
 function ownVersion(): string {

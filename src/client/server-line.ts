@@ -8,6 +8,7 @@
  * from a reply's code whether to retry.
  */
 
+import { parseWhole } from '../base/whole-number.ts';
 import { LineSplitter } from '../base/line-splitter.ts';
 import { NO_MESSAGE } from '../chat/ids.ts';
 import { decodeDeviceText } from '../chat/text/visible-text.ts';
@@ -164,7 +165,7 @@ export function parseServerLine(line: string, as: 'program' | 'device' = 'progra
 export function parseConversationLine(fields: string): ConversationLine | undefined {
   const [, digits = '', conversation = '', from = '', time = '', kind = '', flagText, about = '', text = ''] =
     CONVERSATION_LINE.exec(fields) ?? [];
-  const id = parsePositive(digits);
+  const id = parseId(digits);
   if (id === undefined) return undefined;
 
   const flags = flagText?.split('+') ?? [];
@@ -191,14 +192,14 @@ function parsePushedLine(line: string): ServerLine | undefined {
 
 function parseReply(line: string): ServerLine | undefined {
   const [, digits = '', code = '', text = ''] = REPLY.exec(line) ?? [];
-  const number = parsePositive(digits);
+  const number = parseId(digits);
   if (number === undefined) return undefined;
   return code === '+' ? { kind: 'reply-line', number, text } : { kind: 'reply-end', number, code, text };
 }
 
 function parseMessage(line: string): ServerLine | undefined {
   const [, digits = '', from = '', time = '', text = ''] = MESSAGE.exec(line) ?? [];
-  const id = parsePositive(digits);
+  const id = parseId(digits);
   return id === undefined ? undefined : { kind: 'message', message: withFile({ id, from, time, text }) };
 }
 
@@ -210,9 +211,8 @@ function parseNotice(line: string): ServerLine | undefined {
   return code === '' ? undefined : { kind: 'hello-answer', code, text: rest };
 }
 
-function parsePositive(digits: string): number | undefined {
-  const value = Number(digits);
-  return Number.isSafeInteger(value) && value > 0 ? value : undefined;
+function parseId(digits: string): number | undefined {
+  return parseWhole(digits, { min: 1, notation: 'padded' }) ?? undefined;
 }
 
 /** Adds `file` to a message whose text refers to an attached file. */

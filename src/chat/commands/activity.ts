@@ -4,6 +4,7 @@
  * Both take the option `nowait` (`no-wait.ts`).
  */
 
+import { parseBound } from '../../base/whole-number.ts';
 import type { Pausing } from '../../base/cold-store.ts';
 import { fault } from '../schema/line.ts';
 import { SCAN_COMPLETE } from '../state/budgets.ts';
@@ -20,8 +21,6 @@ import {
 import { VERSION_WITH } from '../version-table.ts';
 import { INDEXING, splitNoWait } from './no-wait.ts';
 
-const POSITIVE_INTEGER = /^[1-9][0-9]{0,15}$/;
-
 interface PageArgs {
   readonly below: number;
   readonly noWait: boolean;
@@ -30,7 +29,7 @@ interface PageArgs {
 /** Parses the paging cursor. Empty means no upper bound. Returns null if it is not a message ID. */
 function parseCursor(typed: string): number | null {
   if (typed === '') return Number.MAX_SAFE_INTEGER;
-  return POSITIVE_INTEGER.test(typed) ? Number(typed) : null;
+  return parseBound(typed);
 }
 
 /**

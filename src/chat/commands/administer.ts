@@ -4,6 +4,7 @@
  * administrator from becoming another user, or from reading more than before (SECURITY.md).
  */
 
+import { parsePositive } from '../../base/whole-number.ts';
 import { withRoomPrefix } from '../operator/hook.ts';
 import { OPERATOR_COMMANDS, decideOperatorCommand, type OperatorCommand } from '../operator/index.ts';
 import { DAY_MS } from '../operator/operator-command.ts';
@@ -269,7 +270,8 @@ function parseAction(rest: string | null): TypedAction | Fault {
     return fault(refusalText('too-long', { subject: 'the text', limit: MAX_NOTE_LENGTH }));
 
   if (kind === 'invite' && CODE_PATTERN.test(first)) return { kind, code: first, note: second };
-  if (kind === 'revoke' && /^[1-9]\d{0,14}$/.test(first)) return { kind, invitation: Number(first) };
+  const invitation = parsePositive(first);
+  if (kind === 'revoke' && invitation !== null) return { kind, invitation };
   if (kind === 'ban' && first !== '') return { kind, name: first, note: second };
   if ((kind === 'unban' || kind === 'password-link') && first !== '') return { kind, name: first };
   if ((kind === 'unhook' || kind === 'owner') && first !== '' && second !== '')

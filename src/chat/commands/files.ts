@@ -1,3 +1,4 @@
+import { parsePositive } from '../../base/whole-number.ts';
 import {
   changeNothing,
   defineCommand,
@@ -23,7 +24,7 @@ import { replyTo } from './reply.ts';
 
 export const MAX_FILES = 10;
 /** Matches a target that names the message to reply to, such as `reply=17`. */
-const REPLY_TARGET = /^(reply|comment)=([1-9][0-9]{0,14})$/;
+const REPLY_TARGET = /^(reply|comment)=(.*)$/;
 
 /**
  * Where the files go: to a conversation, or in reply to a message. A `comment` is a reply that appears only
@@ -96,8 +97,9 @@ export const files = defineCommand('files', {
 
 /** Parses `#lobby`, `ann`, `reply=17` or `comment=17`. Returns null for anything else. */
 function parseTarget(to: string): Target | null {
-  const [, kind, replyTarget] = REPLY_TARGET.exec(to) ?? [];
-  if (kind === 'reply' || kind === 'comment') return { kind, message: messageId(Number(replyTarget)) };
+  const [, kind, replyTarget = ''] = REPLY_TARGET.exec(to) ?? [];
+  const id = parsePositive(replyTarget);
+  if (id !== null && (kind === 'reply' || kind === 'comment')) return { kind, message: messageId(id) };
 
   // A room's display name may have a `=`, but an account's name cannot.
   const isMalformedReply = to.includes('=') && !to.startsWith('#');

@@ -1,3 +1,4 @@
+import { parsePositive } from '../../base/whole-number.ts';
 import { changeNothing, defineCommand, refuse, type Decision, type CommandSource } from '../rules/command.ts';
 import { evictUnboundClients } from '../rules/logins.ts';
 import { refuseIfReserveFull } from '../rules/limits.ts';
@@ -13,7 +14,6 @@ import { VERSION_WITH } from '../version-table.ts';
 export const HELLO_USAGE =
   'hello takes a client ID of 22 to 64 of A-Z a-z 0-9 _ - and a number, as in hello|clientId|1';
 const CLIENT_ID = /^[A-Za-z0-9_-]{22,64}$/;
-const POSITIVE_INTEGER = /^[1-9][0-9]*$/;
 
 interface Hello {
   readonly clientId: string;
@@ -41,10 +41,10 @@ export const hello = defineCommand('hello', {
       number !== '' && others.length === 0 && (device === undefined || device === 'device');
     if (!isWellFormed || !CLIENT_ID.test(clientId)) return fault(HELLO_USAGE);
 
-    const floor = Number(number);
+    const floor = parsePositive(number);
     // `EXPIRED_FLOOR` is reserved for expired clients. If a client chose it, snapshots of the state could not
     // be loaded.
-    return POSITIVE_INTEGER.test(number) && floor < EXPIRED_FLOOR
+    return floor !== null && floor < EXPIRED_FLOOR
       ? { clientId, floor, as: device === undefined ? 'program' : 'device' }
       : fault('the number of hello is a whole number from 1, as in hello|clientId|1');
   },

@@ -1,3 +1,4 @@
+import { parseWhole } from '../../base/whole-number.ts';
 import { counted, linesFor, defineQuery, nextRequest } from '../views/query.ts';
 import { fault } from '../schema/line.ts';
 import type { PageQuery } from '../views/conversation-types.ts';
@@ -52,15 +53,16 @@ export const history = defineQuery('history', {
 /** Parses the fields after the conversation, such as `50` or `before|17|50`. Null if they are invalid. */
 function parsePage(args: readonly string[]): PageQuery | null {
   const [first, id, count] = args;
-  if (first === 'before' || first === 'after')
-    return args.length > 3 ? null : pageQuery(first, Number(id), count);
+  if (first === 'before' || first === 'after') {
+    const from = id === undefined ? null : parseWhole(id, { notation: 'any' });
+    return from === null || args.length > 3 ? null : pageQuery(first, from, count);
+  }
 
   // The newest lines are those before the highest possible ID. The only field is then the count.
   return args.length > 1 ? null : pageQuery('before', Number.MAX_SAFE_INTEGER, first);
 }
 
 function pageQuery(direction: PageQuery['direction'], from: number, typedCount = ''): PageQuery | null {
-  const max = typedCount === '' ? DEFAULT_LINES : Number(typedCount);
-  const isValid = Number.isSafeInteger(from) && from >= 0 && Number.isSafeInteger(max) && max >= 1;
-  return isValid ? { direction, from, max: Math.min(max, MAX_LINES) } : null;
+  const max = typedCount === '' ? DEFAULT_LINES : parseWhole(typedCount, { min: 1, notation: 'any' });
+  return max === null ? null : { direction, from, max: Math.min(max, MAX_LINES) };
 }

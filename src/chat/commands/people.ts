@@ -1,11 +1,10 @@
+import { parseWhole } from '../../base/whole-number.ts';
 import { SCAN_COMPLETE } from '../state/budgets.ts';
 import { personLine } from '../views/format-lines.ts';
 import { counted, formatLazily, defineQuery } from '../views/query.ts';
 import { fault } from '../schema/line.ts';
 import { foldForSearch } from '../text/search-terms.ts';
 import { VERSION_WITH } from '../version-table.ts';
-
-const DIGITS = /^[0-9]{1,15}$/;
 
 interface PeopleQuery {
   /**
@@ -24,10 +23,11 @@ interface PeopleQuery {
 export const people = defineQuery<'people', PeopleQuery>('people', {
   syntax: 'people|words',
   parse(rest) {
-    const [search = '', after = '', ...others] = rest?.split('|').map((it) => it.trim()) ?? [];
-    return others.length > 0 || (after !== '' && !DIGITS.test(after))
+    const [search = '', cursor = '', ...others] = rest?.split('|').map((it) => it.trim()) ?? [];
+    const after = cursor === '' ? 0 : parseWhole(cursor, { notation: 'padded' });
+    return others.length > 0 || after === null
       ? fault('people takes a part of a name, and a number to go on from, as in people|ann or people|ann|117')
-      : { words: foldForSearch(search), after: Number(after) };
+      : { words: foldForSearch(search), after };
   },
   sinceVersion: VERSION_WITH.profiles,
   help: { coveredBy: 'profile|name|words' }, // No help row of its own: that of `profile` explains it.

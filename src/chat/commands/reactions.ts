@@ -1,10 +1,9 @@
+import { parseBound } from '../../base/whole-number.ts';
 import { SCAN_COMPLETE } from '../state/budgets.ts';
 import { reactionFields, reactionLine } from '../views/format-lines.ts';
 import { counted, formatLazily, defineQuery } from '../views/query.ts';
 import { fault } from '../schema/line.ts';
 import { VERSION_WITH } from '../version-table.ts';
-
-const POSITIVE_INTEGER = /^[1-9][0-9]{0,15}$/;
 
 /**
  * Lists the reactions to a range of messages in a conversation. Without a range, it lists those to the newest
@@ -14,15 +13,18 @@ export const reactions = defineQuery('reactions', {
   // The line that clients send. `with` stands for a room or a user.
   syntax: 'reactions|with',
   parse(rest) {
-    const [conversation = '', first = '', last = first, ...others] =
+    const [conversation = '', from = '', to = from, ...others] =
       rest?.split('|').map((it) => it.trim()) ?? [];
     if (conversation === '')
       return fault('the conversation is missing, as in reactions|ann or reactions|#room');
 
-    const isValid = first === '' ? last === '' : POSITIVE_INTEGER.test(first) && POSITIVE_INTEGER.test(last);
-    if (!isValid || others.length > 0)
+    if (from === '' && to === '' && others.length === 0) return { conversation, between: null };
+
+    const first = parseBound(from);
+    const last = parseBound(to);
+    if (first === null || last === null || others.length > 0)
       return fault('reactions takes a conversation and two messages, as in reactions|#room|17|116');
-    return { conversation, between: first === '' ? null : { first: Number(first), last: Number(last) } };
+    return { conversation, between: { first, last } };
   },
   sinceVersion: VERSION_WITH.repliesAndReactions,
   help: { coveredBy: 'react|17|emoji' }, // Explained in that command's help.

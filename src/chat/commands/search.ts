@@ -1,10 +1,9 @@
+import { parseBound } from '../../base/whole-number.ts';
 import { SCAN_COMPLETE } from '../state/budgets.ts';
 import { linesFor, defineQuery } from '../views/query.ts';
 import { fault } from '../schema/line.ts';
 import { matchesEverything, searchTerms } from '../text/search-terms.ts';
 import { VERSION_WITH } from '../version-table.ts';
-
-const POSITIVE_INTEGER = /^[1-9][0-9]{0,15}$/;
 
 /**
  * Finds messages that contain all the words, highest ID first. It can filter by sender, time range, file and
@@ -13,19 +12,21 @@ const POSITIVE_INTEGER = /^[1-9][0-9]{0,15}$/;
 export const search = defineQuery('search', {
   syntax: 'search|words',
   parse(rest) {
-    const [text = '', conversation = '', below = '', ...others] =
+    const [text = '', conversation = '', cursor = '', ...others] =
       rest?.split('|').map((it) => it.trim()) ?? [];
 
     const terms = searchTerms(text);
     if (matchesEverything(terms))
       return fault('the words to look for are missing, as in search|tea or search|tea|#room');
-    if (others.length > 0 || (below !== '' && !POSITIVE_INTEGER.test(below)))
+
+    const below = cursor === '' ? Number.MAX_SAFE_INTEGER : parseBound(cursor);
+    if (others.length > 0 || below === null)
       return fault('search takes words, a conversation and a message, as in search|tea|#room|17');
 
     return {
       terms,
       conversation: conversation === '' ? null : conversation,
-      below: below === '' ? Number.MAX_SAFE_INTEGER : Number(below),
+      below,
     };
   },
   sinceVersion: VERSION_WITH.conversations,

@@ -1,11 +1,10 @@
+import { parseBound, parsePositive } from '../../base/whole-number.ts';
 import { fault } from '../schema/line.ts';
 import { messageId } from '../ids.ts';
 import { SCAN_COMPLETE } from '../state/budgets.ts';
 import type { ThreadQuery } from '../views/thread-views.ts';
 import { counted, linesFor, defineQuery, nextRequest } from '../views/query.ts';
 import { VERSION_WITH } from '../version-table.ts';
-
-const POSITIVE_INTEGER = /^[1-9][0-9]{0,15}$/;
 
 /**
  * Lists a message and all its direct and indirect replies, one page at a time. `after` is the paging cursor.
@@ -15,17 +14,15 @@ export const thread = defineQuery<'thread', ThreadQuery>('thread', {
   // The line that clients send. `17` stands for a message ID.
   syntax: 'thread|17',
   parse(rest) {
-    const [message = '', after = '', ...others] = rest?.split('|').map((it) => it.trim()) ?? [];
+    const [message = '', cursor = '', ...others] = rest?.split('|').map((it) => it.trim()) ?? [];
     if (message === '') return fault('the message is missing, as in thread|17');
 
-    if (
-      !POSITIVE_INTEGER.test(message) ||
-      (after !== '' && !POSITIVE_INTEGER.test(after)) ||
-      others.length > 0
-    )
+    const id = parsePositive(message);
+    const after = cursor === '' ? 0 : parseBound(cursor);
+    if (id === null || after === null || others.length > 0)
       return fault('thread takes a message, and another one behind which to go on, as in thread|17|102');
 
-    return { message: messageId(Number(message)), after: Number(after) };
+    return { message: messageId(id), after };
   },
   sinceVersion: VERSION_WITH.repliesAndReactions,
   help: { coveredBy: 'reply|17|text' }, // Explained in that command's help.

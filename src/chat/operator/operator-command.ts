@@ -95,7 +95,9 @@ type PathParameters<Path extends string> = Path extends `${string}:${infer Part}
     : never;
 
 /** The values passed to an operator command, from its path and its declared parameters. */
-type ArgumentsOf<Path extends string, Params> = { readonly [Part in PathParameters<Path>]: string } & {
+type ArgumentsOf<Path extends string, Params> = {
+  readonly [Part in PathParameters<Path>]: Part extends 'number' ? number : string;
+} & {
   readonly [Name in keyof Params]: Params[Name] extends Parameter<infer Value> ? Value : never;
 };
 
@@ -124,7 +126,7 @@ interface OperatorCommandSpec<F extends Codecs, Path extends string, Params exte
   readonly sinceVersion?: number;
   /** The HTTP method of the command's route. */
   readonly method: 'POST' | 'DELETE';
-  /** The HTTP route. */
+  /** The HTTP route. A parameter named `:number` is a whole number from 1, and any other is a text. */
   readonly path: Path;
   /**
    * The noun, verb and arguments on the command line. Parameters that are not named here become options.

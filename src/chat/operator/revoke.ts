@@ -15,7 +15,6 @@ export const revoke = defineOperatorCommand('revoke', {
   path: '/invitations/:number',
   usage: 'invitations delete <number>',
   help: 'revoke an invitation',
-  // Text that is not a number becomes 0, which names no invitation.
-  toFields: ({ number }) => ({ invitation: Math.trunc(Math.abs(Number(number))) || 0 }),
+  toFields: ({ number }) => ({ invitation: number }),
   formatReply: ({ subject }) => `Revoked invitation ${subject}.`,
 });

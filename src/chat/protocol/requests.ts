@@ -8,6 +8,7 @@
  * feature level that the cluster runs.
  */
 
+import { parsePositive, parseWhole } from '../../base/whole-number.ts';
 import {
   COMMANDS,
   QUERIES,
@@ -93,7 +94,6 @@ const IRC_GREETING = /^(?:CAP (?:LS|REQ)\b|NICK \S+$|PASS \S+$|USER \S+ \S+ \S+ 
 
 const TAG = /^[A-Za-z0-9_-]{1,64}$/;
 const CREDIT = /^(\d{1,9})(\|all)?$/;
-const WHOLE_NUMBER = /^[1-9][0-9]*$/;
 
 /** The parser for each command word. */
 const PARSERS: ReadonlyMap<string, Parser> = new Map([
@@ -154,11 +154,7 @@ export const unreadableLine = (head: string, why: string): ParsedLine => ({
 /**
  * Parses a client's tag as a request number, which is a plain decimal integer from 1. Returns null otherwise.
  */
-export const commandNumber = (tag: string): number | null => {
-  if (!WHOLE_NUMBER.test(tag)) return null;
-  const number = Number(tag);
-  return Number.isSafeInteger(number) ? number : null;
-};
+export const commandNumber = (tag: string): number | null => parsePositive(tag);
 
 const tagOf = (line: string): string | null => {
   const bar = line.indexOf('|');
@@ -211,10 +207,11 @@ const parseConnectionCommand = (word: string, rest: string | null): Request => {
     case 'flags':
       return rest?.trim() === 'on' ? { kind: 'flags' } : noCommand(word);
     case 'credit': {
-      const [, lines, all] = CREDIT.exec(rest ?? '') ?? [];
-      return lines === undefined
+      const [, count = '', all] = CREDIT.exec(rest ?? '') ?? [];
+      const lines = parseWhole(count, { notation: 'padded' });
+      return lines === null
         ? invalid('credit takes a number of lines, as in credit|1000 or credit|1000|all')
-        : { kind: 'credit', lines: Number(lines), all: all !== undefined };
+        : { kind: 'credit', lines, all: all !== undefined };
     }
     default:
       return rest === null && IRC_GREETING.test(word) ? { kind: 'irc' } : noCommand(word);

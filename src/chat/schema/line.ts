@@ -5,7 +5,7 @@
  * `17`.
  */
 
-import { messageId } from '../ids.ts';
+import { parsePositive } from '../../base/whole-number.ts';
 import { normalizeEmoji } from '../text/letters.ts';
 import { quoteInput } from '../text/visible-text.ts';
 
@@ -50,8 +50,6 @@ interface Argument {
   readonly read: (typed: string) => unknown;
 }
 
-const POSITIVE_INTEGER = /^[1-9][0-9]{0,15}$/;
-
 const nonEmpty = (typed: string): string | undefined => (typed === '' ? undefined : typed);
 
 /** The argument types, by their placeholder in a line template such as `invite|#room|name`. */
@@ -73,7 +71,7 @@ const ARGUMENTS: Readonly<Record<string, Argument>> = {
     field: 'message',
     label: 'the number of a message',
     extent: 'up-to-bar',
-    read: (typed) => (POSITIVE_INTEGER.test(typed) ? messageId(Number(typed)) : undefined),
+    read: (typed) => parsePositive(typed) ?? undefined,
   },
   id: {
     field: 'id',

@@ -34,11 +34,15 @@ interface FileText {
   readonly file: FileAddress;
 }
 
-/** Captures the origin, ID, encoded name, bytes, type, width, height and `gone` flag. */
-const ADDRESS =
-  /(?:^|\s)(https?:\/\/[^\s/]+)?\/files\/([0-9a-f]{32})\/([^\s/?]{1,1000})\?bytes=(\d{1,15})(?:&type=([\w.+-]+\/[\w.+-]+))?(?:&size=(\d{1,6})x(\d{1,6}))?(&gone=yes)?$/;
-const DEFAULT_TYPE = 'application/octet-stream';
 const MAX_NAME_CHARACTERS = 100;
+/** The longest file name in a URL. A character has up to four bytes, and a byte is written like `%F0`. */
+export const MAX_ENCODED_NAME_LENGTH = MAX_NAME_CHARACTERS * 4 * 3;
+
+/** Captures the origin, ID, encoded name, bytes, type, width, height and `gone` flag. */
+const ADDRESS = new RegExp(
+  String.raw`(?:^|\s)(https?:\/\/[^\s/]+)?\/files\/([0-9a-f]{32})\/([^\s/?]{1,${MAX_ENCODED_NAME_LENGTH}})\?bytes=(\d{1,15})(?:&type=([\w.+-]+\/[\w.+-]+))?(?:&size=(\d{1,6})x(\d{1,6}))?(&gone=yes)?$`,
+);
+const DEFAULT_TYPE = 'application/octet-stream';
 
 /** The text with which a file is sent. */
 export function textWithFile(caption: string, file: FileAddress): string {

@@ -1,5 +1,7 @@
 /* The order of a search by time, and its cursor. Nodes, the client library and the chat page share them. */
 
+import { parseWhole } from '../../base/whole-number.ts';
+
 /** A line's place in time. Lines of different conversations can share a time, and then the ID decides. */
 export interface TimePosition {
   readonly wallTimeMs: number;
@@ -24,6 +26,9 @@ export const formatPosition = ({ wallTimeMs, id }: TimePosition): string => `${w
 
 /** Returns null if the text is not a cursor. */
 export function parsePosition(text: string): TimePosition | null {
-  const [, time, id] = CURSOR.exec(text) ?? [];
-  return time === undefined ? null : { wallTimeMs: Number(time), id: Number(id) };
+  const parts = CURSOR.exec(text)?.slice(1) ?? [];
+  const [wallTimeMs = null, id = null] = parts.map((part) =>
+    parseWhole(part, { notation: 'padded', aboveMax: 'clamp' }),
+  );
+  return wallTimeMs === null || id === null ? null : { wallTimeMs, id };
 }

@@ -5,6 +5,7 @@
  * An "old" name or ID is one that the room had in the chat from which it was imported.
  */
 
+import { parseWhole } from '../../base/whole-number.ts';
 import { conversationIndex, type ConversationIndex } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { MAX_OLD_NAME_LENGTH, type Room } from '../state/conversation.ts';
@@ -30,7 +31,7 @@ const ROOM_ID = /^c(0\d{9,24})$/i;
 
 /** The index in such an ID. Any other text gives 0, which no room has. */
 export const roomIndexIn = (id: string): ConversationIndex =>
-  conversationIndex(Number(ROOM_ID.exec(id)?.[1] ?? 0));
+  conversationIndex(parseWhole(ROOM_ID.exec(id)?.[1] ?? '', { notation: 'padded' }) ?? 0);
 
 /** The records of the webhook's rooms, in the order in which they were added. */
 export const roomsOfHook = (state: ChatState, hook: Hook): readonly Readonly<Room>[] =>

@@ -5,6 +5,7 @@
  * - `sendOperatorCommand` and `readAsOperator`, which call the nodes' admin API, for other commands too.
  */
 
+import { parseWhole } from '../../base/whole-number.ts';
 import { CliError, EXIT, alignTable, printError, jsonLine, printLines } from '../output.ts';
 import { queryCluster, type ClusterOptions } from '../api/query-cluster.ts';
 import { operatorCredentials } from '../api/credentials.ts';
@@ -312,7 +313,8 @@ async function bodyValue(
   // Commander stores `--to` as `to`, and `--to-file` as `toFile`.
   const { [name]: value, [`${name}File`]: file } = values;
   if (value === undefined && file === undefined) return undefined;
-  if (type === 'number') return Number(value);
+  // The node refuses null, and its message names the allowed range.
+  if (type === 'number') return parseWhole(String(value), { notation: 'any' });
   if (type !== 'secret' && type !== 'addresses') return value;
 
   const { readAddresses, readSecret } = await import('./input-files.ts');

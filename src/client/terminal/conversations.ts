@@ -7,6 +7,7 @@
  * account name, or null if they are logged out.
  */
 
+import { parseWhole } from '../../base/whole-number.ts';
 import { NO_MESSAGE } from '../../chat/ids.ts';
 import { NOTHING_READ, isUnread, type ReadEntries } from '../../chat/text/unread.ts';
 import { mentions } from '../../chat/text/mentions.ts';
@@ -172,7 +173,8 @@ export class Conversations {
    * conversation's last message is selected, and with `others` the last one by another user is preferred.
    */
   find(selector: string | null, prefer: 'anybody' | 'others', me: string | null): number | undefined {
-    if (selector !== null && this.#shown.has(Number(selector))) return Number(selector);
+    const typedId = selector === null ? null : parseWhole(selector, { notation: 'any' });
+    if (typedId !== null && this.#shown.has(typedId)) return typedId;
 
     let candidates = [...this.#shown.values()].filter(
       ({ kind, conversation }) => MESSAGE_KINDS.has(kind) && isSameName(conversation, this.currentName),

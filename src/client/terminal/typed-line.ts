@@ -1,3 +1,4 @@
+import { parsePositive, parseWhole } from '../../base/whole-number.ts';
 import { NO_MESSAGE } from '../../chat/ids.ts';
 import { nameOfId } from '../../chat/text/account-ids.ts';
 import { accountId } from '../requests.ts';
@@ -156,8 +157,7 @@ function readAction(action: KnownForm['action'], parts: readonly string[], conte
   }
 }
 
-const findById: ArgumentContext['find'] = (word) =>
-  /^[1-9][0-9]{0,15}$/.test(word ?? '') ? Number(word) : undefined;
+const findById: ArgumentContext['find'] = (word) => parsePositive(word ?? '') ?? undefined;
 
 function readText(text: string, conversation: string | null): TypedLine {
   if (conversation === null) return invalidLine('No conversation is open. Type /to NAME first, or /help.');
@@ -320,7 +320,7 @@ const PLACEHOLDERS: Readonly<Record<string, ReadPlaceholder>> = {
 
 /** The default number of lines for `/history`. */
 const DEFAULT_COUNT = 20;
-const isCount = (word: string): boolean => /^[1-9][0-9]{0,2}$/.test(word);
+const isCount = (word: string): boolean => parseWhole(word, { min: 1, max: 999 }) !== null;
 
 /**
  * Builds a protocol line from a command's template and arguments. For example, `/invite ann` in #den becomes

@@ -8,6 +8,7 @@ import { createServer, type Server, type Socket } from 'node:net';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import fastify from 'fastify';
 import type { ConnectionMeter, QueueMeter } from '../../base/meters.ts';
+import { MAX_ENCODED_NAME_LENGTH } from '../../chat/text/file-address.ts';
 import { formatAddress, isWildcardHost, type Address } from '../../config/address.ts';
 import type { FindOperator } from '../../secrets/cluster-keys.ts';
 import { MAX_ARRIVALS } from '../../uploads/arrivals.ts';
@@ -296,8 +297,8 @@ function createFastify(): FastifyInstance {
       void reply.code(400).send({ code: 'bad-request', message: error.message });
     },
     rewriteUrl: ({ url = '/' }) => withoutStraySlashes(url),
-    // Percent-encoding turns one character of a non-Latin file name into up to nine.
-    routerOptions: { maxParamLength: 1_000 },
+    // The longest parameter is a file's name.
+    routerOptions: { maxParamLength: MAX_ENCODED_NAME_LENGTH },
     maxRequestsPerSocket: MAX_REQUESTS_PER_SOCKET,
     http: { maxHeaderSize: MAX_HEADER_BYTES, headersTimeout: REQUEST_TIMEOUT_MS, requireHostHeader: false },
   });

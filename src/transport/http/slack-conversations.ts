@@ -1,6 +1,7 @@
 /* Slack's `conversations.list`, with which scripts find a channel's ID. It lists only the webhook's rooms. */
 
 import { z } from 'zod';
+import { parseWhole } from '../../base/whole-number.ts';
 import type { Fields } from '../../chat/text/webhook-fields.ts';
 import type { OwnRoom } from '../../chat/views/hook-rooms.ts';
 import { TEXT, isOn, slackId } from './slack-arguments.ts';
@@ -17,13 +18,20 @@ const DEFAULT_LIMIT = 100;
 /** The form of a channel's name on Slack, which allows any script. */
 const CHANNEL_NAME = /^[^\s\p{Lu}]+$/u;
 
+/** The schema of a whole number that is 0 if it is left out. */
+const optionalWhole = (error: string): z.ZodType<number, string> =>
+  z
+    .string()
+    .transform((text) => parseWhole(text || '0', { notation: 'padded' }))
+    .pipe(z.number({ error }));
+
 const LISTING = z.object({
   types: TEXT.transform((list) => (list || DEFAULT_TYPE).split(',', 2 * TYPES.length))
     .transform((types) => types.map((type) => type.trim()))
     .pipe(z.array(z.enum(TYPES))),
-  limit: TEXT.pipe(z.string().regex(/^\d{0,9}$/, 'must be a whole number')),
+  limit: TEXT.pipe(optionalWhole('must be a whole number')),
   // The index of the page's first room. A position in the list would skip a room if another is removed.
-  cursor: TEXT.pipe(z.string().regex(/^\d{0,15}$/, 'must be the next_cursor of a response')),
+  cursor: TEXT.pipe(optionalWhole('must be the next_cursor of a response')),
 });
 
 export async function listConversations(
@@ -36,10 +44,10 @@ export async function listConversations(
 
   const rooms = (await services.rooms.list(sender))
     .filter(({ isPrivate }) => types.includes(isPrivate ? 'private_channel' : 'public_channel'))
-    .filter(({ index, isArchived }) => index >= Number(cursor) && !(isArchived && excludesArchived))
+    .filter(({ index, isArchived }) => index >= cursor && !(isArchived && excludesArchived))
     .sort((one, other) => one.index - other.index);
 
-  const pageSize = Number(limit) || DEFAULT_LIMIT;
+  const pageSize = limit || DEFAULT_LIMIT;
   return {
     channels: rooms.slice(0, pageSize).map(describeRoom),
     response_metadata: { next_cursor: String(rooms[pageSize]?.index ?? '') },

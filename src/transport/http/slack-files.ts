@@ -18,8 +18,9 @@ import type { Sender } from './webhook-senders.ts';
 import type { HookServices } from './webhook-services.ts';
 import { messageText } from './webhook-text.ts';
 import type { PostedFile } from './webhook-uploads.ts';
+import { wholeParameter } from './whole-parameter.ts';
 
-const UPLOAD = z.object({ filename: z.string().min(1), length: z.coerce.number().int().min(0) });
+const UPLOAD = z.object({ filename: z.string().min(1), length: wholeParameter() });
 const FILE = z.object({ id: z.string().regex(FILE_ID, 'must be the file_id of an upload'), title: TEXT });
 const COMPLETION = z.object({
   // The length is checked first, so that a long list is not validated.

@@ -23,6 +23,7 @@ import { NO_MAJORITY, OUTCOME_UNKNOWN, send } from './admin-replies.ts';
 import { ADMIN_TIMEOUT_MS, CATCH_UP_TIMEOUT_MS, outcomeWithin } from '../timeouts.ts';
 import { bodyOf, streamJsonList } from './json-stream.ts';
 import { admits } from './admin-guard.ts';
+import { wholeParameter } from '../whole-parameter.ts';
 
 /**
  * The commands of an import, under their stored names. `bring` imports a batch of lines, `bring-people`
@@ -193,7 +194,7 @@ const RevokeBody = z.strictObject({
 
 const LinesQuery = z.strictObject({
   origin: shortString.min(1),
-  after: z.coerce.number().pipe(wholeNumber).default(0),
+  after: wholeParameter().default(0),
 });
 
 const UploadTicketBody = z.strictObject({ id: fileId, account: wholeNumber.min(1) });

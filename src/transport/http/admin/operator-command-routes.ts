@@ -17,10 +17,12 @@ import { nameFault } from '../../../chat/text/visible-text.ts';
 import { hashPassword } from '../../pipe/passwords/password-hasher.ts';
 import { hookKeyOf, invitationKeyOf } from '../../pipe/secret-hashes.ts';
 import { ADDRESS_LIST, ADDRESS_LIST_BODY_BYTES } from './address-list.ts';
-import { EmptyBody } from './admin-bodies.ts';
+import { EmptyBody, badRequest } from './admin-bodies.ts';
 import { admits } from './admin-guard.ts';
 import type { PeopleSource } from './admin-source.ts';
 import { done, type CommandResult, type PeopleDone, type PeopleRequests } from './people-requests.ts';
+import { send } from './admin-replies.ts';
+import { wholeParameter } from '../whole-parameter.ts';
 
 /** Adds a route for each operator command, generated from its declaration in `OPERATOR_COMMANDS`. */
 export function addOperatorCommandRoutes(
@@ -54,7 +56,10 @@ function addOperatorCommandRoute(
     method,
     url: path,
     handler: (request, reply) => {
-      const call = new CommandCall(declaration, request.params as PathParameters, requests, source);
+      const inPath = PATH_PARAMETERS.safeParse(request.params);
+      if (!inPath.success) return send(reply, badRequest(inPath.error));
+
+      const call = new CommandCall(declaration, inPath.data, requests, source);
       return requests.handleCommand<unknown>(
         request,
         reply,
@@ -67,9 +72,8 @@ function addOperatorCommandRoute(
 }
 
 /** The parameters in a route's path. `name` is an account's. */
-interface PathParameters {
-  readonly name?: string;
-}
+const PATH_PARAMETERS = z.looseObject({ name: z.string().optional(), number: wholeParameter(1).optional() });
+type PathParameters = z.infer<typeof PATH_PARAMETERS>;
 
 /** One request for an operator command. It builds the command, and the response once that has succeeded. */
 class CommandCall {

@@ -19,6 +19,7 @@ import { PeopleRequests, done, type PeopleDone } from './people-requests.ts';
 import { bodyOf } from './json-stream.ts';
 import { ExportPages, exportPage, streamPage, toApiUser, type ExportPage } from './person-export.ts';
 import { addTeamInvitationRoute } from './team-invitation-route.ts';
+import { wholeParameter } from '../whole-parameter.ts';
 
 /** The most accounts or conversations scanned for one page. A search with few matches takes several pages. */
 const MAX_SCANNED = 20_000;
@@ -187,8 +188,8 @@ const ExportBody = z.strictObject({
 
 /** Selects a page of accounts or rooms with a creation index above `after`. */
 const PageQuery = z.strictObject({
-  after: z.coerce.number().int().min(0).default(0),
-  max: z.coerce.number().int().min(1).max(1_000).default(100),
+  after: wholeParameter().default(0),
+  max: wholeParameter(1, 1_000).default(100),
 });
 /** Selects a page of accounts whose names contain `name`. */
 const ListQuery = PageQuery.extend({ name: z.string().max(64).default('') });

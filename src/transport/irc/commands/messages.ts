@@ -7,6 +7,7 @@
  * `when: 'open'` means that a command needs a login.
  */
 
+import { parseWhole } from '../../../base/whole-number.ts';
 import type { Pausing } from '../../../base/cold-store.ts';
 import { isService } from '../../../chat/protocol/names-and-passwords.ts';
 import { escapeText } from '../../../chat/text/visible-text.ts';
@@ -174,13 +175,19 @@ function sendTo(
   session.requestAndEcho(`${chatCommand}|${escapeText(text)}`, onRefused, reportIfAway);
 }
 
+/** A message's ID may have a suffix, as in `18.1`, and a limit may have a fraction. Both are ignored. */
+const wholePart = (text: string): string => /^(\d+)\.\d+$/.exec(text)?.[1] ?? text;
+
+const parseMessageId = (text: string): number | null =>
+  parseWhole(wholePart(text), { min: 1, notation: 'padded' });
+
 /**
  * Returns the ID in the reply tag if that is a message of this conversation, and otherwise null. Also notes
  * on the session that this client supports replies.
  */
 function replyTargetOf(session: IrcSession, target: string, tags: Tags): number | null {
-  const id = Number.parseInt(tags.get('+reply') ?? tags.get('+draft/reply') ?? '', 10);
-  if (Number.isNaN(id) || id <= 0) return null;
+  const id = parseMessageId(tags.get('+reply') ?? tags.get('+draft/reply') ?? '');
+  if (id === null) return null;
   session.hasReplied = true;
   if (session.context.chat.rulesVersion < VERSION_WITH.repliesAndReactions) return null;
 
@@ -213,9 +220,9 @@ function react(session: IrcSession, [target = '']: readonly string[], tags: Tags
 
 /** `REDACT #lobby 17` deletes a message. */
 function redact(session: IrcSession, [target = '', msgid = '', why = '']: readonly string[]): void {
-  const id = Number.parseInt(msgid, 10);
+  const id = parseMessageId(msgid);
   const refuse = (code: string, words: string): void => session.fail('REDACT', code, target, msgid, words);
-  if (Number.isNaN(id) || id <= 0) return refuse('UNKNOWN_MSGID', 'There is no such message');
+  if (id === null) return refuse('UNKNOWN_MSGID', 'There is no such message');
 
   shareReason(session, actions.deleted(id), why, () =>
     session.requestAndEcho(`delete|${id}`, (reply) => {
@@ -327,17 +334,18 @@ const UNBOUNDED: HistoryPosition = { before: END_OF_HISTORY, after: START_OF_HIS
 function parsePosition(reader: HistoryReader, text: string): HistoryPosition | null {
   if (text === '*') return UNBOUNDED;
   const [kind, value = ''] = text.split('=');
-  // An ID may have a suffix, as in `18.1`, which is ignored.
-  if (kind === 'msgid' && /^\d+(\.\d+)?$/.test(value)) {
-    const id = Number.parseInt(value, 10);
-    return { before: id, after: id };
+  if (kind === 'msgid') {
+    const id = parseWhole(wholePart(value), { notation: 'padded', aboveMax: 'clamp' });
+    return id === null ? null : { before: id, after: id };
   }
   const timeMs = kind === 'timestamp' ? Date.parse(value) : Number.NaN;
   return Number.isNaN(timeMs) ? null : reader.positionAt(timeMs);
 }
 
-/** Returns NaN if the text is not a number. */
-const parseLimit = (text: string | undefined): number => Math.min(Math.floor(Number(text)), MAX_HISTORY);
+function parseLimit(text: string | undefined): number | null {
+  if (text === undefined) return null;
+  return parseWhole(wholePart(text), { max: MAX_HISTORY, aboveMax: 'clamp', notation: 'any' });
+}
 
 /** Sends a page of a conversation's history, as for `CHATHISTORY BEFORE #lobby msgid=18 50` (IRCv3). */
 function* history(session: IrcSession, params: readonly string[]): IrcJob {
@@ -348,7 +356,7 @@ function* history(session: IrcSession, params: readonly string[]): IrcJob {
 
   // The limit is the last parameter.
   const limit = parseLimit(rest.at(-1));
-  if (Number.isNaN(limit) || limit < 0) {
+  if (limit === null) {
     const usage = 'Expected a conversation, a message ID or timestamp, and a limit';
     return fail('INVALID_PARAMS', verb === '' ? '*' : verb, usage);
   }
@@ -480,7 +488,7 @@ function* targets(session: IrcSession, [from = '', to = '', count = '']: readonl
   const times = [from, to].map((timestamp) => Date.parse(timestamp.replace(/^timestamp=/, '')));
   const [low = 0, high = 0] = times.toSorted((one, other) => one - other);
   const limit = parseLimit(count);
-  if (times.some(Number.isNaN) || !(limit >= 0)) {
+  if (times.some(Number.isNaN) || limit === null) {
     session.fail('CHATHISTORY', 'INVALID_PARAMS', 'TARGETS', 'Expected two timestamps and a limit');
     return;
   }

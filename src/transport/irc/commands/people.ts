@@ -8,6 +8,7 @@
  * - in MONITOR: 730 online, 731 offline, 732 list
  */
 
+import { parseWhole } from '../../../base/whole-number.ts';
 import type { PublicProfile } from '../../../chat/views/people-views.ts';
 import { accountOf, awayText, profileOf, realNameOf } from '../conversation-lines.ts';
 import { HOST, NETWORK, accountNamed } from '../irc-context.ts';
@@ -226,13 +227,13 @@ function whowas(session: IrcSession, [name, count]: readonly string[]): void {
 
   const hasPassword = accountOf(session, name) !== null;
   const profile = hasPassword ? profileOf(session, name) : null;
-  if (profile === null) sendPastGuests(session, name, Number(count));
+  if (profile === null) sendPastGuests(session, name, parseWhole(count, { notation: 'any' }) ?? 0);
   else sendLastQuit(session, name, profile);
 
   session.reply('369', name, 'End of WHOWAS');
 }
 
-/** Sends the latest `max` guests who had this nick, or all of them if `max` is no positive number. */
+/** Sends the latest `max` guests who had this nick, or all of them if `max` is 0. */
 function sendPastGuests(session: IrcSession, name: string, max: number): void {
   const { guestList, server } = session.context;
   const pastGuests = guestList.pastGuests(name);

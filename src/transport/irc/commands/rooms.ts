@@ -13,6 +13,7 @@
  * 322 (LIST entry), 324 (room modes), 329 (creation time), 336 (invitation), 341 (INVITE done) and 367 (ban).
  */
 
+import { parseWhole } from '../../../base/whole-number.ts';
 import { NO_MESSAGE, type ConversationIndex } from '../../../chat/ids.ts';
 import { SCAN_COMPLETE } from '../../../chat/state/budgets.ts';
 import { ambiguityText, ambiguousName, nameResolver } from '../../../chat/text/names.ts';
@@ -525,9 +526,10 @@ function* list(session: IrcSession, [text = '']: readonly string[]): IrcJob {
 
 /** Parses `>3` or `<3` (the number of members) or `!mask` (an exclusion). Returns null for a plain mask. */
 function conditionOf(text: string): Filter | null {
-  const [, sign, count] = /^([<>])(\d+)$/.exec(text) ?? [];
-  if (sign !== undefined)
-    return ({ members }) => (sign === '>' ? members > Number(count) : members < Number(count));
+  const count = parseWhole(text.slice(1), { notation: 'padded', aboveMax: 'clamp' });
+  if (count !== null && text.startsWith('>')) return ({ members }) => members > count;
+  if (count !== null && text.startsWith('<')) return ({ members }) => members < count;
+
   if (!text.startsWith('!')) return null;
   const matches = matcherOf(text.slice(1));
   return ({ name }) => !matches(name);

@@ -6,6 +6,7 @@
  * cluster, whose version decides which features exist.
  */
 
+import { parseWhole } from '../../../base/whole-number.ts';
 import type { IrcSession } from '../session.ts';
 import { isThisServer, type Commands, type IrcCommand } from './command.ts';
 import { register } from '../accounts.ts';
@@ -95,7 +96,12 @@ function negotiate(session: IrcSession, [subcommand = '', ...rest]: readonly str
     case 'LS':
       registration.negotiate('open');
       // 301 is the version of capability negotiation for clients that name none.
-      sendCapList('LS', capabilities.offeredIn(Number(rest[0]) || 301));
+      sendCapList(
+        'LS',
+        capabilities.offeredIn(
+          parseWhole(rest[0] ?? '', { min: 1, aboveMax: 'clamp', notation: 'any' }) ?? 301,
+        ),
+      );
       return;
     case 'LIST':
       sendCapList('LIST', capabilities.list());
