@@ -180,12 +180,13 @@ export class NodeFiles implements FileService, SurveySource {
         code: 'unavailable',
       });
 
-    void this.store.uploadRefusal(account, bytes).then((why) => {
+    const answer = this.store.uploadRefusal(account, bytes).then((why): UploadTicketAnswer => {
       const id = this.store.newFileId(account);
       const untilMs = Date.now() + SENDABLE_FOR_MS;
       const permit = { id, account, untilMs, clusterMs: this.#context?.views.files()?.ticketClusterMs };
-      done(why === null ? { ticket: signUploadTicket(key, permit) } : { why, code: 'full' });
+      return why === null ? { ticket: signUploadTicket(key, permit) } : { why, code: 'full' };
     });
+    answer.then(done, (exception: unknown) => done({ exception }));
   }
 
   /**

@@ -53,6 +53,7 @@ import type { SettingsFile } from './settings/settings-file.ts';
 import { settingsReplica, type SharedSettings } from './settings/shared-settings.ts';
 import { chatLimits, conversationLimits, pipeOptions, raftSettings } from './settings/settings.ts';
 import { Ticker, Turns } from '../raft/runtime/ticks-and-turns.ts';
+import { RequestExceptions } from '../transport/request-exceptions.ts';
 
 interface ReplicationParts {
   readonly settings: Pick<SettingsFile, 'inForce' | 'whenChanged'>;
@@ -284,7 +285,7 @@ export class Replication {
   }
 
   #createService(log: OrderedLog, options: PipeOptions): PipeService {
-    const { settings, self, files, logger } = this.#parts;
+    const { settings, self, files, logger, halt } = this.#parts;
     const { nodes } = settings.inForce;
 
     return new PipeService({
@@ -300,6 +301,11 @@ export class Replication {
       accountMail: this.ssoAndMail.accountMail,
       mayPushTo,
       report: reportTo(logger),
+      exceptions: new RequestExceptions({
+        log: (message, stack) => logger.error({ stack }, message),
+        halt: (error) => halt.trigger(error),
+        nowMs: () => performance.now(),
+      }),
       onMessage: (id) => this.pushNotices.onMessage(id),
     });
   }

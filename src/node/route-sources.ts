@@ -1,5 +1,5 @@
 /*
- * The HTTP routes for administration and import know a node only through the interfaces `AdminSource` and
+ * The HTTP routes for administration and import know a node only through the interfaces `AdminSource, OperatorDone` and
  * `ImportSource`. This file implements both, mostly by delegating to the node's components. A `limit…` method
  * submits a command that changes limits, and `operate` submits an operator command, such as a ban.
  */
@@ -97,7 +97,7 @@ export function adminSource(parts: NodeParts, folder: RaftFolder, backupNotes: B
       operate: (operatorName, command, done) => {
         // A purge (stored as `unsay`) or a deletion by date takes several commands, which this node prepares.
         if (command.kind === 'unsay' || command.kind === 'delete-messages')
-          void purgeMessages(replication, operatorName, command).then((outcome) => done(...outcome));
+          startPurge(replication, operatorName, command, done);
         else service.nodeCommands.operate(operatorName, command, done);
       },
     },
@@ -106,6 +106,23 @@ export function adminSource(parts: NodeParts, folder: RaftFolder, backupNotes: B
     logRequest: (operator, request) =>
       logger.info({ operator, request }, `${operator} requested: ${request}`),
   };
+}
+
+/** Runs a purge. It may outlive its request, so it reports its own exceptions. */
+function startPurge(
+  replication: NodeParts['replication'],
+  operatorName: string,
+  purge: Parameters<typeof purgeMessages>[2],
+  done: OperatorDone,
+): void {
+  let wasSubmitted = false;
+  purgeMessages(replication, operatorName, purge, () => (wasSubmitted = true)).then(
+    (outcome) => done(...outcome),
+    (error: unknown) => {
+      const isFatal = replication.service.exceptions.report(error, 'a purge of messages') === 'fatal';
+      done(wasSubmitted || isFatal ? 'in-doubt' : 'threw');
+    },
+  );
 }
 
 /** Implements what the import routes need from the node. */

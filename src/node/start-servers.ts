@@ -105,7 +105,7 @@ function createIrcServer({ self, config, replication, files }: NodeParts, contex
 }
 
 /** Creates the context that all IRC connections of this node share. */
-function ircContextOf({ config, self, logger, release, replication, files, site }: NodeParts): IrcContext {
+function ircContextOf({ config, self, release, replication, files, site }: NodeParts): IrcContext {
   const otherNodes = new OtherNodes({
     others: () => otherMembers(replication.node, self),
     send: (to, body) => files.peers.sendMessage(to, IRC_EVENTS_PATH, body),
@@ -134,8 +134,7 @@ function ircContextOf({ config, self, logger, release, replication, files, site 
     localClients: new LocalClients(),
     otherNodes,
     counts: new IrcCounts(),
-    failed: (error) =>
-      logger.error({ err: error }, 'closed the connection of an IRC client because of an error in Conclave'),
+    failed: (error) => void replication.service.exceptions.report(error, 'IRC'),
   };
 }
 
@@ -229,12 +228,14 @@ async function openHttpServer(
     metrics: new NodeMetrics({
       raft: replication.raftCounts,
       pipe: service.counts,
+      exceptions: service.exceptions,
       ...forMetrics,
       passwordHashes: replication.scrypt.counts,
       status: () => source.status(),
       disk,
     }),
     events: replication.events,
+    exceptions: service.exceptions,
 
     // Routes for webhooks, uploads, single sign-on and the links in emails.
     hooks: {

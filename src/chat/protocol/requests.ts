@@ -151,6 +151,13 @@ export const unreadableLine = (head: string, why: string): ParsedLine => ({
   request: invalid(why),
 });
 
+/** The result for a line whose parser has thrown. It keeps the command, by which a retry is recognized. */
+export function unparsedLine(line: string, why: string): ParsedLine {
+  const tag = tagOf(line);
+  const command = tag === null ? line : line.slice(tag.length + 2);
+  return { tag, command, request: invalid(why, commandWordOf(command) === 'hello' ? 'hello' : 'other') };
+}
+
 /**
  * Parses a client's tag as a request number, which is a plain decimal integer from 1. Returns null otherwise.
  */

@@ -63,11 +63,13 @@ type Parts = Pick<Replication, 'isCurrentWithin'> & {
  *
  * The purge is recorded in the audit log before anything is removed. If the node crashes midway, repeating
  * the purge removes the rest.
+ * @param onSubmitted is called once the purge may be in the log.
  */
 export async function purgeMessages(
   parts: Parts,
   operatorName: string,
   purge: PurgeCommand,
+  onSubmitted: () => void = () => undefined,
 ): Promise<Outcome> {
   if (!(await parts.isCurrentWithin(CATCH_UP_TIMEOUT_MS))) return ['refused'];
 
@@ -77,6 +79,7 @@ export async function purgeMessages(
   const [outcome, purgeResult] = await awaitOutcome((done) =>
     parts.service.nodeCommands.operate(operatorName, { ...purge, found: foundCount }, done),
   );
+  onSubmitted();
   if (outcome !== 'done' || purgeResult?.kind !== 'ordered') return [outcome, purgeResult];
 
   // Remove what was found, and then search again for what a round had to leave. The result's `subject` is the

@@ -96,6 +96,7 @@ export interface MetricInputs {
   readonly status: NodeStatus;
   readonly raft: RaftCounts;
   readonly pipe: PipeCounts;
+  readonly exceptions: { readonly count: number };
   readonly irc: IrcCounts;
   readonly passwordHashes: ReadonlyMap<string, number>;
   /** Answered HTTP requests, by `2xx` and the like. */
@@ -385,6 +386,11 @@ const LISTENERS: readonly Definition[] = [
     label: 'result',
     read: ({ pipe }) => pipe.results,
   },
+  counter(
+    'conclave_request_exceptions_total',
+    'Requests that failed with an exception, on any transport. The log has the stacks.',
+    ({ exceptions }) => exceptions.count,
+  ),
   {
     kind: 'labelled-counter',
     name: 'conclave_http_requests_total',
@@ -522,6 +528,7 @@ interface NodeMetricsParts {
   readonly status: () => NodeStatus;
   readonly raft: RaftCounts;
   readonly pipe: PipeCounts;
+  readonly exceptions: { readonly count: number };
   readonly irc: IrcCounts;
   readonly passwordHashes: ReadonlyMap<string, number>;
   readonly meters: () => NodeMeters;
@@ -538,12 +545,13 @@ export class NodeMetrics implements MetricsSource {
   }
 
   async scrape(): Promise<{ readonly type: string; readonly text: string }> {
-    const { status, raft, pipe, irc, passwordHashes, meters, disk } = this.#parts;
+    const { status, raft, pipe, exceptions, irc, passwordHashes, meters, disk } = this.#parts;
     const [process, folderBytes] = await Promise.all([processUsage(), disk.folderBytes()]);
     const inputs = {
       status: status(),
       raft,
       pipe,
+      exceptions,
       irc,
       passwordHashes,
       http: this.#http,

@@ -50,6 +50,8 @@ import {
   type WebSocketQueues,
 } from './web-sockets.ts';
 import { addWebRoutes, createSiteLoader } from './web-routes.ts';
+import { handleExceptions } from './route-exceptions.ts';
+import { RequestExceptions } from '../request-exceptions.ts';
 
 export interface HttpServerOptions {
   /** Where to listen. Port 0 picks a free port. The host is also accepted in the `Host` header. */
@@ -60,6 +62,8 @@ export interface HttpServerOptions {
   readonly extraHosts?: readonly string[];
   readonly source: StatusSource;
   readonly admin: AdminSource;
+  /** Gets the exceptions of requests. By default, they are only counted. */
+  readonly exceptions?: RequestExceptions;
   /** For Prometheus. */
   readonly metrics?: MetricsSource;
   /** This node's events, for web pages. */
@@ -213,7 +217,13 @@ function addWebSockets(
   if (eventSockets !== undefined) handlers.set('/events', eventSockets.open);
 
   const gate = createGate(options);
-  const queues = openWebSockets(server, (request) => gate.webSocketRefusal(request), handlers, addresses);
+  const queues = openWebSockets(
+    server,
+    (request) => gate.webSocketRefusal(request),
+    handlers,
+    addresses,
+    options.exceptions,
+  );
   return { ...queues, eventSockets };
 }
 
@@ -271,7 +281,8 @@ export function buildHttpApp(options: HttpAppOptions, queues = createQueues(opti
   queues.abandoned.watch(app);
   limitHandlerTime(app);
   addRequestChecks(app, options, gate, guard);
-  addErrorHandlers(app);
+  addNotFoundHandler(app);
+  handleExceptions(app, options.exceptions ?? new RequestExceptions());
 
   addMonitoringRoutes(app, options, guard);
   addAdminRoutes(app, options.admin);
@@ -383,20 +394,11 @@ function addRequestChecks(
 const needsHostCheck = (request: FastifyRequest): boolean =>
   !(isAuthenticated(request) || isLegacyHealthCheck(request) || isHookRequest(request));
 
-function addErrorHandlers(app: FastifyInstance): void {
+function addNotFoundHandler(app: FastifyInstance): void {
   app.setNotFoundHandler(async (request, reply) => {
     await reply.code(404).send({
       code: 'not-found',
       message: `There is no ${request.method} ${request.url.slice(0, 200)}; there are the pages / and /cluster, and GET /status, /metrics, /healthz and /readyz.`,
-    });
-  });
-
-  app.setErrorHandler(async (error, _request, reply) => {
-    const status = clientErrorOr500(error);
-    await reply.code(status).send({
-      code: status < 500 ? 'bad-request' : 'internal',
-      message:
-        status < 500 && error instanceof Error ? error.message : 'The request failed inside this node.',
     });
   });
 }
@@ -484,11 +486,6 @@ function setSafetyHeaders(reply: FastifyReply): void {
     'x-content-type-options': 'nosniff',
     'content-security-policy': "default-src 'none'",
   });
-}
-
-function clientErrorOr500(error: unknown): number {
-  const status = error instanceof Error ? (error as { statusCode?: unknown }).statusCode : undefined;
-  return typeof status === 'number' && status >= 400 && status < 500 ? status : 500;
 }
 
 /** The node's Prometheus metrics. */

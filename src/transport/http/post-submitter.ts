@@ -12,6 +12,7 @@ import type { CreatorLimits, PostSize } from './creator-limits.ts';
 import { outcomeWithin } from './timeouts.ts';
 import { HookError, refusalError, unreachable } from './webhook-errors.ts';
 import type { HookSenders, HookSource, Sender } from './webhook-senders.ts';
+import { markSubmitted } from './route-exceptions.ts';
 
 /** A command, with the size of each part that it stores. */
 export interface PostCommand {
@@ -71,7 +72,7 @@ export class PostSubmitter {
     );
 
     this.#countWaiting(sender, sizes.length);
-    const fates = await this.#run(commands).finally(() => this.#countWaiting(sender, -sizes.length));
+    const fates = await this.#run(sender, commands).finally(() => this.#countWaiting(sender, -sizes.length));
 
     // A post that is in doubt may have been stored, so one part of it stays charged. With more, the retries
     // of one webhook during an outage would use up its creator's limits.
@@ -111,12 +112,12 @@ export class PostSubmitter {
   }
 
   /** Submits the commands in rounds, until one fails. Returns the fates of those that it tried, in order. */
-  async #run(commands: readonly PostCommand[]): Promise<readonly Fate[]> {
+  async #run(sender: Sender, commands: readonly PostCommand[]): Promise<readonly Fate[]> {
     const deadlineMs = performance.now() + POST_TIMEOUT_MS;
     const fates: Fate[] = [];
     while (fates.length < commands.length && fates.every(({ kind }) => kind === 'stored')) {
       const timeoutMs = Math.max(0, deadlineMs - performance.now());
-      fates.push(...(await Promise.all(this.#startRound(commands.slice(fates.length), timeoutMs))));
+      fates.push(...(await Promise.all(this.#startRound(sender, commands.slice(fates.length), timeoutMs))));
     }
     return fates;
   }
@@ -125,23 +126,27 @@ export class PostSubmitter {
    * Submits as many of the commands as it can, and at least one. They enter the node's queue together, which
    * keeps their order, and lets no other command of this node come between them.
    */
-  #startRound(commands: readonly PostCommand[], timeoutMs: number): readonly Promise<Fate>[] {
+  #startRound(sender: Sender, commands: readonly PostCommand[], timeoutMs: number): readonly Promise<Fate>[] {
     const fates: Promise<Fate>[] = [];
     for (const { body } of commands) {
       // A full queue refuses a command at once. The next round tries it again, when the queue is shorter.
       let isRefusedAtOnce = false;
-      const answer = outcomeWithin(timeoutMs, (done) =>
+      // An exception rejects `answer`, but too late to hold back the later parts.
+      let hasThrown = true;
+      const answer = outcomeWithin(timeoutMs, (done) => {
         this.#source.nodeCommands.submit(body, (outcome, result) => {
           isRefusedAtOnce = outcome === 'refused';
           done(outcome, result);
-        }),
-      );
+        });
+        markSubmitted(sender.request);
+        hasThrown = false;
+      });
       if (isRefusedAtOnce && fates.length > 0) break;
       fates.push(answer.then((it) => fateOf(body, it)));
 
       // The chat may refuse the files and accept the later parts, so these wait for the next round.
       const hasFiles = body.kind === 'post' && body.parts !== undefined;
-      if (isRefusedAtOnce || hasFiles) break;
+      if (isRefusedAtOnce || hasThrown || hasFiles) break;
     }
     return fates;
   }

@@ -18,6 +18,8 @@ import { UnfinishedMessages } from './unfinished-messages.ts';
 import { rateLimitKey } from '../pipe/rate-limits.ts';
 import type { IrcServer } from '../irc/irc-server.ts';
 import { languageFor } from '../mail/mail-texts.ts';
+import { RequestExceptions } from '../request-exceptions.ts';
+import { BUG_REFUSAL } from './route-exceptions.ts';
 
 /** The largest message, as each is held in memory as a whole. */
 const MAX_MESSAGE_BYTES = 64 * 1_024;
@@ -56,6 +58,7 @@ export function openWebSockets(
   refusalFor: (request: IncomingMessage) => Refusal | null,
   handlers: ReadonlyMap<string, SocketHandler>,
   addresses: ClientAddresses = new ClientAddresses(),
+  exceptions: RequestExceptions = new RequestExceptions(),
 ): WebSocketQueues {
   const controlFrames = new ControlFrames();
   const unfinished = new UnfinishedMessages();
@@ -70,9 +73,7 @@ export function openWebSockets(
     clientTracking: false,
   });
 
-  server.on('upgrade', (request: IncomingMessage, tcp: Socket, head: Buffer) => {
-    tcp.on('error', () => {});
-
+  const upgrade = (request: IncomingMessage, tcp: Socket, head: Buffer): void => {
     const refusal = refusalFor(request);
     if (refusal !== null) return refuse(tcp, refusal);
     const handler = handlers.get(request.url?.split('?')[0] ?? '');
@@ -91,6 +92,20 @@ export function openWebSockets(
       // A handler refuses a client by closing its socket.
       if (socket.readyState === socket.OPEN) server.emit(WEB_SOCKET_ACCEPTED, tcp);
     });
+  };
+
+  server.on('upgrade', (request: IncomingMessage, tcp: Socket, head: Buffer) => {
+    tcp.on('error', () => {});
+
+    const writtenBefore = tcp.bytesWritten;
+    try {
+      upgrade(request, tcp, head);
+    } catch (error) {
+      exceptions.report(error, 'the handshake of a WebSocket');
+      const hasResponded = tcp.bytesWritten > writtenBefore;
+      if (hasResponded) tcp.destroy();
+      else refuse(tcp, [400, BUG_REFUSAL]);
+    }
   });
   return { controlFrames, unfinished };
 }

@@ -5,6 +5,7 @@ import { replyTo } from '../../chat/protocol/replies.ts';
 import type { ChatResult } from '../../chat/state/result.ts';
 import { RESTORED } from '../../chat/state/settings-and-hooks.ts';
 import { withoutBrackets } from '../../chat/text/read-replies.ts';
+import { refuseOnException } from './route-exceptions.ts';
 
 /**
  * For each fault: the status on `/hooks/`, the status in Mattermost's API, Slack's `error`, and Mattermost's
@@ -27,6 +28,7 @@ const FAULTS = {
   'file-too-large': [413, 413, 'file_upload_size_restricted', 'api.file.upload_file.too_large.app_error'],
   'no-files': [415, 501, 'file_uploads_disabled', 'api.file.attachments.disabled.app_error'],
   unsupported: [404, 501, 'unknown_method', 'api.context.not_implemented.app_error'],
+  bug: [400, 400, 'internal_error', 'api.context.invalid_body_param.app_error'],
   'rate-limited': [503, 429, 'ratelimited', 'api.context.rate_limited.app_error'],
   unavailable: [503, 503, 'service_unavailable', 'api.context.server_busy.app_error'],
 } as const;
@@ -53,11 +55,16 @@ export class HookError extends Error {
 export const unreachable = (): HookError =>
   new HookError('unavailable', 'Nothing was posted: the node could not reach the others.');
 
-/** Responds to each `HookError` of these routes with `respond`. */
+/** Responds to each `HookError` of these routes with `respond`, and to an exception before a post. */
 export function onHookError(
   routes: FastifyInstance,
   respond: (error: HookError, reply: FastifyReply) => FastifyReply,
 ): void {
+  routes.addHook('onRequest', (request, _reply, done) => {
+    refuseOnException(request, (reply, message) => void respond(new HookError('bug', message), reply));
+    done();
+  });
+
   routes.setErrorHandler(async (error, _request, reply) => {
     if (!(error instanceof HookError)) throw error;
     return respond(error, error.isTemporary ? reply.header('retry-after', '1') : reply);

@@ -111,6 +111,7 @@ export class HookUploads {
     const answer = await new Promise<UploadTicketAnswer>((done) =>
       service.issueUploadTicket(sender.bot.index, bytes, done),
     );
+    if ('exception' in answer) throw answer.exception;
     if ('why' in answer) {
       const fault = answer.why === TOO_MANY_UNSENT ? 'rate-limited' : 'unavailable';
       throw new HookError(fault, `Nothing was uploaded: ${answer.why}.`);

@@ -38,7 +38,7 @@ export interface IrcContext {
   /** Forwards IRC-only events to the other nodes. */
   readonly otherNodes: OtherNodes;
   readonly counts: IrcCounts;
-  /** Reports an unexpected exception. It closes only the affected client's connection. */
+  /** Reports an unexpected exception. It fails one command, or closes one client's connection. */
   failed(error: unknown): void;
 }
 

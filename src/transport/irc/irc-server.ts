@@ -320,17 +320,17 @@ class IrcConnection implements SessionOutput {
 
     const { session } = this;
     stream.on('data', (bytes: Buffer) => {
-      session.received(bytes);
+      this.#safely(() => session.received(bytes));
       this.#applyBackpressure();
     });
     stream.on('drain', () => this.#applyBackpressure());
     // An error is followed by `close`.
     stream.on('error', () => undefined);
     stream.on('end', () => {
-      session.inputEnded();
+      this.#safely(() => session.inputEnded());
       this.#applyBackpressure();
     });
-    stream.on('close', () => session.clientEnded());
+    stream.on('close', () => this.#safely(() => session.clientEnded()));
   }
 
   /** Processes up to `maxLines` lines. @returns how many were processed. */

@@ -31,6 +31,7 @@ import { Registration } from './registration.ts';
 import { RoomList, PresenceWatch } from './room-list.ts';
 import type { CloseTiming, SessionOutput } from './session-output.ts';
 import { parseFields } from '../../client/rooms.ts';
+import { HIT_A_BUG } from '../pipe/failure-reasons.ts';
 
 /**
  * The rate limit for commands. Floods are throttled instead of disconnected, because a reconnecting client
@@ -104,6 +105,8 @@ export class IrcSession {
   #pendingOperations = 0;
   /** How many chat commands the current command has sent. */
   #chatRequestCount = 0;
+  /** The client's command whose first step is running. Jobs that start meanwhile belong to it. */
+  #startingCommand: string | null = null;
   /** Set while `closeGracefully` waits for the client's last PONG. */
   #closing: { readonly why: string; readonly quitMessage: string; readonly untilMs: number } | null = null;
   #input: 'open' | 'ended' = 'open';
@@ -267,7 +270,7 @@ export class IrcSession {
 
   /** Starts a job, which runs before any further input is processed. */
   startJob(job: IrcJob): void {
-    this.#jobs.begin(job);
+    this.#jobs.begin(this.#startingCommand === null ? job : this.#attemptJob(this.#startingCommand, job));
   }
 
   /**
@@ -301,7 +304,7 @@ export class IrcSession {
     this.context.counts.countLine('in');
     this.#bucket.take();
     this.#chatRequestCount = 0;
-    this.#handleLine(line);
+    this.#attempt('*', () => this.#handleLine(line));
   }
 
   get #canRunCommand(): boolean {
@@ -573,8 +576,39 @@ export class IrcSession {
     // While the session is closing, only the PONG that confirms the last lines is processed.
     if (line === undefined || (this.#closing !== null && line.command !== 'PONG')) return;
     this.responses.begin(this.labelOf(line.tags));
-    const job = dispatch(this, line);
-    if (job !== undefined) this.startJob(job);
+    this.#attempt(line.command, () => {
+      const job = dispatch(this, line);
+      if (job !== undefined) this.startJob(job);
+    });
+  }
+
+  /** Runs the first step of a client's command. `command` is `*` while its line is not parsed yet. */
+  #attempt(command: string, step: () => void): void {
+    this.#startingCommand = command;
+    try {
+      step();
+    } catch (error) {
+      this.#failCommand(command, error);
+    } finally {
+      this.#startingCommand = null;
+    }
+  }
+
+  *#attemptJob(command: string, job: IrcJob): IrcJob {
+    try {
+      yield* job;
+    } catch (error) {
+      this.#failCommand(command, error);
+    }
+  }
+
+  /** Refuses a command that has thrown. If it may still take effect, the server closes the connection. */
+  #failCommand(command: string, error: unknown): void {
+    const mayTakeEffect = this.#chatRequestCount > 0 || this.#pendingOperations > 0;
+    if (mayTakeEffect) throw error;
+
+    this.context.failed(error);
+    this.fail(command, 'INTERNAL_ERROR', HIT_A_BUG);
   }
 
   /** Queues a command until after the login. @returns `full` if the queue has no room. */

@@ -192,6 +192,33 @@ export class Answers {
    * when it can continue.
    */
   #step(job: Job): 'more' | 'suspended' | 'done' {
+    try {
+      return this.#produce(job);
+    } catch (error) {
+      this.#fail(job, error);
+      return 'done';
+    }
+  }
+
+  /** Ends a job that has thrown. The failure becomes the last line of its reply. */
+  #fail({ connection, pending }: Job, error: unknown): void {
+    const hasBegun = pending.progress.kind === 'streaming';
+    this.#service.runner.fail(pending, error);
+    this.#awaitedReads = null;
+    connection.answerCharacters = 0;
+    if (!hasBegun) return;
+
+    if (pending.request.kind === 'list') {
+      // A name list is one line that begins with `ok`. A newline would pass off a part of it as the whole.
+      this.#context.output.destroy(connection.socket);
+      this.#service.closed(connection.socket);
+    } else {
+      // The reply has held back pushes.
+      this.#service.pushes.markStale(connection);
+    }
+  }
+
+  #produce(job: Job): 'more' | 'suspended' | 'done' {
     const { connection, pending, pieces } = job;
     if (isDropped(connection, pending)) {
       if (!pending.isSettled) pending.progress = { kind: 'written' };
@@ -359,7 +386,8 @@ export class Answers {
 
     pending.progress = { kind: 'preparing' };
     files.issueUploadTicket(account, bytes, (answer) => {
-      pending.answer(uploadReply(answer, files.site, pending.tag === null ? 'person' : 'program'));
+      const reader = pending.tag === null ? 'person' : 'program';
+      this.#service.runner.attempt(pending, () => pending.answer(uploadReply(answer, files.site, reader)));
 
       this.#onAnswered(connection);
       this.#service.writes.wake();
@@ -398,11 +426,15 @@ export class Answers {
     const { connection, pending, pattern } = this.#takeUncompiled();
     if (isDropped(connection, pending)) return;
 
+    this.#service.runner.attempt(pending, () => this.#compile(connection, pending, pattern));
+    if (pending.isSettled) this.#onAnswered(connection);
+  }
+
+  #compile(connection: Connection, pending: PendingRequest, pattern: string): void {
     connection.searchSteps += COMPILING_STEPS;
     const answer = compilePattern(pattern);
     if (answer.kind === 'refused') {
       pending.answer(invalidReply(answer.why));
-      this.#onAnswered(connection);
       return;
     }
 
@@ -433,6 +465,7 @@ export class Answers {
 
 /** Returns the reply to an `upload` query. A program gets the URL, and a person a command that uses it. */
 function uploadReply(answer: UploadTicketAnswer, site: string | null, reader: QueryContext['reader']): Reply {
+  if ('exception' in answer) throw answer.exception;
   if ('why' in answer) {
     if (answer.code === 'full') return oneLine('full', `[nothing can be uploaded: ${answer.why}]`);
     return nothingDone(answer.why);

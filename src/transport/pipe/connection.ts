@@ -299,6 +299,8 @@ export class PendingRequest {
   /** The deadline, at which the request is answered even if its outcome is unknown. */
   dueAtMs: number;
   progress: Progress = WAITING;
+  /** Whether the log has accepted any command for this request. */
+  wasSubmitted = false;
   /**
    * The messages that the reply to a submitted collect carries. Empty until the result is known, and null for
    * other requests.

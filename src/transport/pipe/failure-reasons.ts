@@ -20,6 +20,7 @@ export const EVICTED =
 export const NO_PROXY_HEADER =
   'this address is that of a trusted proxy, which must begin with the PROXY protocol';
 export const tooManyAccounts = (limit: number): string => refusalText('too-many-accounts', { limit });
+export const HIT_A_BUG = 'this request hit a bug in Conclave, ask an operator to report it';
 export const SHUTTING_DOWN = 'this node is shutting down';
 
 /** Why a command timed out. */

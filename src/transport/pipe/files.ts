@@ -29,7 +29,8 @@ import type { PipeService } from './pipe-service.ts';
 export type UploadTicketAnswer =
   | { readonly ticket: string }
   /** Clients retry automatically after `unavailable`. */
-  | { readonly why: string; readonly code: 'unavailable' | 'full' };
+  | { readonly why: string; readonly code: 'unavailable' | 'full' }
+  | { readonly exception: unknown };
 
 /** What the pipe service needs of the node's files. */
 export interface FileService {

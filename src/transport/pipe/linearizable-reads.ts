@@ -41,7 +41,7 @@ export class LinearizableReads {
       begun: (read) => (pending.progress = { kind: 'reading', read }),
       isDropped: () => isDropped(connection, pending),
       onSafe: () => {
-        onSafe();
+        this.#service.runner.attempt(pending, onSafe);
         this.#service.flow.advance(connection);
       },
     });

@@ -12,6 +12,7 @@ import type { FileService } from './files.ts';
 import type { Reporter } from './rate-limits.ts';
 import type { ReachableNode } from './redirect.ts';
 import type { AccountMail } from '../mail/mail.ts';
+import type { RequestExceptions } from '../request-exceptions.ts';
 
 /** The service's clock. It is injected, so that a simulator can supply its own. */
 export interface PipeClock {
@@ -78,6 +79,8 @@ export interface PipeContext {
   readonly onMessage?: (id: MessageId) => void;
   /** Called with reports of abuse, such as failed logins, for the node's log. */
   readonly report?: Reporter;
+  /** Gets the exceptions of requests. By default, they are only counted. */
+  readonly exceptions?: RequestExceptions;
   /** The nodes in this node's configuration. Clients are assumed to have this list already. */
   readonly nodes?: readonly ReachableNode[];
 }

@@ -18,6 +18,7 @@ import { RequestFlow, type Turn } from './request-flow.ts';
 import { RequestRunner } from './request-runner.ts';
 import { Deadlines, SignOff } from './sign-off.ts';
 import { Logouts, NodeCommands, Submissions } from './submissions.ts';
+import { RequestExceptions } from '../request-exceptions.ts';
 
 /**
  * The service of one node for the pipe protocol (the chat's line protocol), as a state machine without I/O.
@@ -40,6 +41,7 @@ export class PipeService implements LogListener<ChatResult> {
   /* The service's components. They share its lifetime, and reach each other through these fields. */
 
   readonly context: PipeContext;
+  readonly exceptions: RequestExceptions;
   readonly submissions: Submissions;
   readonly deliveries: Deliveries;
   readonly logouts: Logouts;
@@ -60,8 +62,9 @@ export class PipeService implements LogListener<ChatResult> {
   readonly counts = new PipeCounts();
 
   constructor(context: PipeContext) {
-    this.context = context;
-    this.submissions = new Submissions(context.log, this.counts);
+    this.exceptions = context.exceptions ?? new RequestExceptions();
+    this.context = { ...context, log: this.exceptions.watch(context.log) };
+    this.submissions = new Submissions(this.context.log, this.counts);
     this.deliveries = new Deliveries(this);
     this.logouts = new Logouts(this);
     this.nodeCommands = new NodeCommands(this);

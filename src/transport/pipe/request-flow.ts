@@ -10,11 +10,12 @@
 import { workDone } from '../../base/work.ts';
 import { formatAsNotice, formatReply, type Reply } from '../../chat/protocol/replies.ts';
 import type { FramedLine } from '../../chat/protocol/line-framer.ts';
-import { parseLine, unreadableLine, type ParsedLine } from '../../chat/protocol/requests.ts';
+import { parseLine, unparsedLine, unreadableLine, type ParsedLine } from '../../chat/protocol/requests.ts';
 import { parseInternalLine } from './device-logins.ts';
 import { PendingRequest, type Connection } from './connection.ts';
 import type { PipeClock } from './pipe-context.ts';
 import type { PipeService } from './pipe-service.ts';
+import { HIT_A_BUG } from './failure-reasons.ts';
 
 /**
  * The most characters in one connection's unanswered commands, so that a sender of many long texts does not
@@ -166,7 +167,7 @@ export class RequestFlow {
       connection.bucket.take();
       connection.quota?.commands.take();
 
-      const pending = new PendingRequest(connection, this.#parse(line, connection), nowMs + commandTimeoutMs);
+      const pending = this.#requestOf(line, connection, nowMs + commandTimeoutMs);
       connection.queue.push(pending);
       weight += pending.request.kind === 'help' ? HELP_WEIGHT : lineWeight(pending.command.length);
     }
@@ -189,6 +190,18 @@ export class RequestFlow {
       queue.back?.request.kind !== 'help' &&
       outbox.bufferedBytes < outputBytesPerConnection
     );
+  }
+
+  /** Makes a request of a line. If the parser throws, the request is answered already. */
+  #requestOf(line: FramedLine, connection: Connection, dueAtMs: number): PendingRequest {
+    try {
+      return new PendingRequest(connection, this.#parse(line, connection), dueAtMs);
+    } catch (error) {
+      const text = line.kind === 'line' ? line.text : line.head;
+      const pending = new PendingRequest(connection, unparsedLine(text, HIT_A_BUG), dueAtMs);
+      this.#service.runner.fail(pending, error);
+      return pending;
+    }
   }
 
   #parse(line: FramedLine, connection: Connection): ParsedLine {
@@ -238,7 +251,11 @@ export class RequestFlow {
   #writeReply(connection: Connection, pending: PendingRequest): void {
     const { pushes } = this.#service;
     if (pending.progress.kind === 'answered') {
-      this.#writeShortReply(connection, pending, pending.progress.reply);
+      try {
+        this.#writeShortReply(connection, pending, pending.progress.reply);
+      } catch (error) {
+        this.#writeShortReply(connection, pending, this.#service.runner.replyToException(pending, error));
+      }
     } else {
       // The reply was streamed, which held back pushes.
       pushes.markStale(connection);

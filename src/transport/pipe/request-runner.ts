@@ -15,6 +15,8 @@ import {
   collectedLines,
   formatReply,
   inDoubtReply,
+  invalidReply,
+  oneLine,
   notIrc,
   nothingDone,
   replyTo,
@@ -56,6 +58,7 @@ import { mayShowMail } from './repeated-mail.ts';
 import { ConfusableNames } from './confusable-names.ts';
 import {
   EARLIER_COMMAND_TIMED_OUT,
+  HIT_A_BUG,
   NODE_CUT_OFF,
   RESULT_SKIPPED_BY_SNAPSHOT,
   PASSWORDS_BUSY,
@@ -102,11 +105,64 @@ export class RequestRunner {
       if (connection.blockingRequest !== null && !allowsPipelining(connection.blockingRequest)) return;
       connection.blockingRequest = null;
 
-      if (!pending.isSettled && this.#mustWait(connection, pending)) return;
+      try {
+        if (!pending.isSettled && this.#mustWait(connection, pending)) return;
+      } catch (error) {
+        this.fail(pending, error);
+      }
 
       queue.started();
-      if (!pending.isSettled) this.#start(connection, pending);
+      if (!pending.isSettled) this.attempt(pending, () => this.#start(connection, pending));
       if (connection.phase.kind !== 'open' && connection.phase.kind !== 'finishing') return;
+    }
+  }
+
+  /** Runs one step of a request. An exception in it fails only that request. */
+  attempt(pending: PendingRequest, step: () => void): void {
+    try {
+      step();
+    } catch (error) {
+      this.fail(pending, error);
+    }
+  }
+
+  /** Answers a request that has thrown. A fatal exception is thrown again. */
+  fail(pending: PendingRequest, error: unknown): void {
+    const { connection, progress } = pending;
+    const reply = this.replyToException(pending, error);
+    if (pending.isSettled) return;
+
+    if (progress.kind === 'hashing') this.#service.passwords.drop(progress.job);
+    // The messages of a mailbox that was not written must not count as delivered.
+    if (pending.carries !== null) pending.carries = [];
+    this.#settle(connection, pending, reply);
+  }
+
+  /** Reports an exception. Returns a final refusal, unless the request's command may have been executed. */
+  replyToException(pending: PendingRequest, error: unknown): Reply {
+    const { connection, request } = pending;
+    const { kind } = request.kind === 'query' ? request.query : request;
+    this.#service.exceptions.contain(
+      error,
+      kind === 'invalid' ? 'the parser of lines' : `the command ${kind}`,
+    );
+
+    if (pending.wasSubmitted || this.#inDoubt.has(connection, pending)) return inDoubtReply(HIT_A_BUG);
+
+    // After `invalid`, a client would conclude that this node does not support devices.
+    const isHello = request.kind === 'hello' || (request.kind === 'invalid' && request.asked === 'hello');
+    if (isHello) return oneLine('denied', HIT_A_BUG);
+
+    return this.#mayHaveRunBefore(pending) ? inDoubtReply(HIT_A_BUG) : invalidReply(HIT_A_BUG);
+  }
+
+  #mayHaveRunBefore(pending: PendingRequest): boolean {
+    try {
+      return this.storedResult(pending.connection, pending) !== undefined;
+    } catch (error) {
+      // The bug is in this lookup itself, so a retry cannot be ruled out.
+      this.#service.exceptions.contain(error, 'the lookup of a retry');
+      return true;
     }
   }
 
@@ -299,12 +355,14 @@ export class RequestRunner {
     const resume = (...outcome: [] | [never]): void => {
       if (pending.isSettled) return;
 
-      const step = steps.next(...outcome);
-      if (step.done !== true) {
-        const beginOperation = step.value;
-        beginOperation(resume);
-      } else if ('code' in step.value) pending.answer(step.value);
-      else this.#answerWith(pending, step.value);
+      this.attempt(pending, () => {
+        const step = steps.next(...outcome);
+        if (step.done !== true) {
+          const beginOperation = step.value;
+          beginOperation(resume);
+        } else if ('code' in step.value) pending.answer(step.value);
+        else this.#answerWith(pending, step.value);
+      });
     };
     resume();
   }
@@ -326,7 +384,7 @@ export class RequestRunner {
     const waiting = this.#awaitingNameIndex;
     this.#awaitingNameIndex = [];
     for (const pending of waiting) {
-      if (!pending.isSettled) this.#start(pending.connection, pending);
+      if (!pending.isSettled) this.attempt(pending, () => this.#start(pending.connection, pending));
       this.#service.flow.advance(pending.connection);
     }
     return 'idle';
@@ -394,6 +452,7 @@ export class RequestRunner {
     // Until its outcome is known, a request such as a login counts as an open binding, so that the connection
     // gets a logout. A `collect` (reading the mailbox) holds back the pushes of the messages that it returns.
     pending.progress = { kind: 'submitted', id: answer.id };
+    pending.wasSubmitted = true;
     if (opensSession(pending.request)) connection.openBindings += 1;
     if (body.kind === 'collect') {
       pending.carries = [];
@@ -421,7 +480,7 @@ export class RequestRunner {
 
     const { onResult } = pending;
     pending.onResult = null;
-    if (onResult === null) this.#answerWith(pending, result);
+    if (onResult === null) this.attempt(pending, () => this.#answerWith(pending, result));
     else onResult(result);
   }
 

@@ -1,6 +1,7 @@
 import type { OrderedLog, ReadId } from '../../../src/base/ordered-log.ts';
 import type { PipeContext } from '../../../src/transport/pipe/pipe-context.ts';
 import { PipeService } from '../../../src/transport/pipe/pipe-service.ts';
+import { RequestExceptions } from '../../../src/transport/request-exceptions.ts';
 
 export interface ReadEvents {
   /** A read was requested. Any state from this moment on is recent enough for it. */
@@ -9,12 +10,19 @@ export interface ReadEvents {
   readSafe(id: ReadId): void;
 }
 
+class FatalExceptions extends RequestExceptions {
+  override report(): 'fatal' {
+    return 'fatal';
+  }
+}
+
 /** The real pipe service, which also reports its reads. */
 export class WatchedService extends PipeService {
   readonly #events: ReadEvents;
 
   constructor(context: PipeContext, events: ReadEvents) {
-    super({ ...context, log: watched(context.log, events) });
+    // An exception in a request ends the run, which is then reported with its seed.
+    super({ ...context, exceptions: new FatalExceptions(), log: watched(context.log, events) });
     this.#events = events;
   }
 

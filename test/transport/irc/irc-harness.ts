@@ -54,9 +54,7 @@ export class IrcChat {
         localClients: new LocalClients(),
         otherNodes: noOtherNodes(),
         counts: new IrcCounts(),
-        failed: (error) => {
-          throw error;
-        },
+        failed: (error) => chat.service.exceptions.contain(error, 'IRC'),
       },
       pipe: chat.server,
       openAccounts: 'loopback',

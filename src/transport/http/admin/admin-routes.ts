@@ -42,6 +42,7 @@ import {
 import { NEWEST } from '../../../chat/version-table.ts';
 import type { FileLimits } from '../../../chat/state/message-metadata.ts';
 import type { ChatLimitChanges, TaskDone } from '../../pipe/submissions.ts';
+import { markSubmitted, refuseOnException } from '../route-exceptions.ts';
 
 /**
  * Adds the routes for operators. Anyone may call `GET /settings`, which a joining node reads, and
@@ -285,6 +286,7 @@ function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
   });
 
   app.post('/limits', admits('own-machine'), async (request, reply) => {
+    refuseOnException(request);
     const body = LimitsRequest.safeParse(request.body ?? {});
     if (!body.success) return send(reply, badLimitsRequest(body.error));
 
@@ -302,7 +304,7 @@ function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
       };
 
     source.logRequest(request.operator, `${request.method} ${request.url}`);
-    const outcome = await applyChanges(source, changes);
+    const outcome = await applyChanges(request, source, changes);
     if (outcome.code === 'done' && changes.length > 0) {
       const note = limitsAuditEntry(request.operator, changes.map((change) => change.join('=')).join(' '));
       await withKeepAlive(reply, () => writeAuditEntry(source, note));
@@ -398,10 +400,16 @@ function commandsFor(source: AdminSource, changes: readonly Change[]): readonly 
 }
 
 /** Applies the changes. Their commands run in sequence, and share one deadline. */
-async function applyChanges(source: AdminSource, changes: readonly Change[]): Promise<AdminReply> {
+async function applyChanges(
+  request: FastifyRequest,
+  source: AdminSource,
+  changes: readonly Change[],
+): Promise<AdminReply> {
   const deadlineMs = performance.now() + ADMIN_TIMEOUT_MS;
   for (const submit of commandsFor(source, changes)) {
     const [outcome, result] = await outcomeWithin(deadlineMs - performance.now(), submit);
+    markSubmitted(request);
+
     // The outcome says whether the cluster ran the command, and the result whether the chat accepted it.
     if (outcome === 'in-doubt') return OUTCOME_UNKNOWN;
     if (outcome === 'refused') return NO_MAJORITY;

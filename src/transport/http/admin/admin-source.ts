@@ -8,7 +8,7 @@ import type { SharedValues } from '../../../config/shared-settings.ts';
 import type { FileLimits } from '../../../chat/state/message-metadata.ts';
 import type { ConversationLimits } from '../../../chat/state/conversation.ts';
 import type { ChatLimits } from '../../../chat/state/records.ts';
-import type { ChatLimitChanges, TaskDone, TaskOutcome } from '../../pipe/submissions.ts';
+import type { ChatLimitChanges, TaskDone, TaskOutcome, TaskOutcome } from '../../pipe/submissions.ts';
 import type { AdminDone, AdminRequest } from '../../../raft/driver/membership-policy.ts';
 import type { SnapshotFile } from '../../../raft/storage/stores.ts';
 import type { ConversationViews } from '../../../chat/views/conversation-views.ts';
@@ -16,6 +16,7 @@ import type { OperatorCommand } from '../../../chat/operator/index.ts';
 import type { PeopleViews } from '../../../chat/views/people-views.ts';
 import type { ImportSource } from './import-routes.ts';
 import type { InvitationServices } from '../../mail/team-invitations.ts';
+import type { ChatResult } from '../../../chat/state/result.ts';
 
 /** What the admin routes need from the node. `node/route-sources.ts` implements it. */
 export interface AdminSource {
@@ -97,5 +98,8 @@ export interface PeopleSource {
   /** Returns the name of the operator key that has the same name as this account, if there is one. */
   operatorKeyOf?(account: string): string | undefined;
   /** Submits an operator command to the cluster, in the name of `operator`. Calls back once. */
-  operate(operator: string, command: OperatorCommand, done: TaskDone): void;
+  operate(operator: string, command: OperatorCommand, done: OperatorDone): void;
 }
+
+/** Gets an operator command's outcome. `threw`: its preparation has failed, and nothing was submitted. */
+export type OperatorDone = (outcome: TaskOutcome | 'threw', result?: ChatResult) => void;

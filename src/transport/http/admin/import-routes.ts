@@ -24,6 +24,7 @@ import { ADMIN_TIMEOUT_MS, CATCH_UP_TIMEOUT_MS, outcomeWithin } from '../timeout
 import { bodyOf, streamJsonList } from './json-stream.ts';
 import { admits } from './admin-guard.ts';
 import { wholeParameter } from '../whole-parameter.ts';
+import { markSubmitted, refuseOnException } from '../route-exceptions.ts';
 
 /**
  * The commands of an import, under their stored names. `bring` imports a batch of lines, `bring-people`
@@ -230,15 +231,20 @@ export function addImportRoutes(
 ): void {
   const requests = new ImportRequests(source, logRequest);
 
-  app.get('/import', admits('operators'), (_request, reply) => requests.sendContext(reply));
-  app.get('/import/lines', admits('operators'), (request, reply) => requests.sendLines(request, reply));
+  // An importer repeats a request after status 500.
+  const options = {
+    ...admits('operators'),
+    onRequest: async (request: FastifyRequest) => refuseOnException(request),
+  };
+  app.get('/import', options, (_request, reply) => requests.sendContext(reply));
+  app.get('/import/lines', options, (request, reply) => requests.sendLines(request, reply));
 
-  const options = { ...admits('operators'), bodyLimit: MAX_BODY_BYTES };
-  app.post('/import', options, (request, reply) => requests.importLines(request, reply));
-  app.post('/import/people', options, (request, reply) => requests.importPeople(request, reply));
-  app.post('/import/undo', options, (request, reply) => requests.undo(request, reply));
-  app.post('/import/revoke', options, (request, reply) => requests.revoke(request, reply));
-  app.post('/import/ticket', options, async (request, reply) => requests.issueTicket(request, reply));
+  const withBody = { ...options, bodyLimit: MAX_BODY_BYTES };
+  app.post('/import', withBody, (request, reply) => requests.importLines(request, reply));
+  app.post('/import/people', withBody, (request, reply) => requests.importPeople(request, reply));
+  app.post('/import/undo', withBody, (request, reply) => requests.undo(request, reply));
+  app.post('/import/revoke', withBody, (request, reply) => requests.revoke(request, reply));
+  app.post('/import/ticket', withBody, async (request, reply) => requests.issueTicket(request, reply));
 }
 
 /** The handlers of the import routes. Each of them sends its own response. */
@@ -359,9 +365,10 @@ class ImportRequests {
 
   /** Submits a command and returns its result, or sends an error response and returns null. */
   async #submit(reply: FastifyReply, command: ImportCommand): Promise<ChatResult | null> {
-    const [outcome, result] = await outcomeWithin(ADMIN_TIMEOUT_MS, (done) =>
-      this.#source.importBatch(command, done),
-    );
+    const [outcome, result] = await outcomeWithin(ADMIN_TIMEOUT_MS, (done) => {
+      this.#source.importBatch(command, done);
+      markSubmitted(reply.request);
+    });
     if (outcome === 'done' && result !== undefined) return result;
 
     // The command was either never run (`refused`), or timed out. Both get a 5xx status, after which the

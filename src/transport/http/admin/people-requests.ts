@@ -14,10 +14,11 @@ import { addressesIn } from '../../../chat/text/mail-addresses.ts';
 import type { ChatResult } from '../../../chat/state/result.ts';
 import type { PeopleViews, WebhookSummary } from '../../../chat/views/people-views.ts';
 import { invitationEmail } from '../../mail/invitation-email.ts';
-import { ADMIN_TIMEOUT_MS, outcomeWithin, withKeepAlive } from '../timeouts.ts';
+import { ADMIN_TIMEOUT_MS, withCallbackTimeout, withKeepAlive } from '../timeouts.ts';
 import { badRequest } from './admin-bodies.ts';
 import { NO_MAJORITY, OUTCOME_UNKNOWN, refusalOf, send, type AdminReply } from './admin-replies.ts';
-import type { AdminSource, PeopleSource } from './admin-source.ts';
+import type { AdminSource, OperatorDone, PeopleSource } from './admin-source.ts';
+import { BUG_REFUSAL, markSubmitted, refuseOnException } from '../route-exceptions.ts';
 
 /** A success response, with a message for people and details for programs. */
 export interface PeopleDone {
@@ -70,6 +71,7 @@ export class PeopleRequests {
     buildCommand: (body: Body) => OperatorCommand | Promise<OperatorCommand>,
     respondWith: (result: CommandResult, body: Body) => PeopleDone | Promise<PeopleDone | Readable>,
   ): Promise<FastifyReply> {
+    refuseOnException(request);
     const views = this.#views(reply);
     if (views === null) return reply;
 
@@ -95,7 +97,7 @@ export class PeopleRequests {
     const problem = validateCommand?.(command as never, views) ?? null;
     const result: CommandResult | AdminReply =
       problem === null
-        ? await withKeepAlive(reply, () => this.submit(operator, command))
+        ? await withKeepAlive(reply, () => this.submit(operator, command, request))
         : { code: 'refused', message: `Nothing was done: ${problem}.` };
 
     // A result with a `code` is an error reply.
@@ -145,13 +147,23 @@ export class PeopleRequests {
   }
 
   /** Submits an operator command, and returns its result or an error reply. */
-  async submit(operator: string, command: OperatorCommand): Promise<CommandResult | AdminReply> {
+  async submit(
+    operator: string,
+    command: OperatorCommand,
+    request?: FastifyRequest,
+  ): Promise<CommandResult | AdminReply> {
     const { timeoutMs = ADMIN_TIMEOUT_MS }: DeclaredOperatorCommand = OPERATOR_COMMANDS[command.kind];
-    const [outcome, result] = await outcomeWithin(timeoutMs, (onDone) =>
-      this.#source.operate(operator, command, onDone),
+    const [outcome, result] = await withCallbackTimeout<Parameters<OperatorDone>>(
+      timeoutMs,
+      ['in-doubt'],
+      (callback) => {
+        this.#source.operate(operator, command, (...answer) => callback(answer));
+        if (request !== undefined) markSubmitted(request);
+      },
     );
 
     // The outcome says whether the cluster ran the command, and the result whether the chat accepted it.
+    if (outcome === 'threw') return { code: 'bad-request', message: BUG_REFUSAL };
     if (outcome === 'refused') return NO_MAJORITY;
     if (outcome === 'in-doubt' || result === undefined) return OUTCOME_UNKNOWN;
     return result.kind === 'ordered' ? result : refusalOf(result);

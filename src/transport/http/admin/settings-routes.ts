@@ -16,6 +16,7 @@ import type { AdminSource } from './admin-source.ts';
 import { send, type AdminReply } from './admin-replies.ts';
 import { admits } from './admin-guard.ts';
 import { PeopleRequests } from './people-requests.ts';
+import { refuseOnException } from '../route-exceptions.ts';
 
 const SettingsBody = z.record(z.string().max(100), z.unknown());
 
@@ -36,6 +37,7 @@ const TEAM_NAME_NEEDS_UPGRADE: AdminReply = {
  */
 export function addSettingsRoute(app: FastifyInstance, source: AdminSource): void {
   app.post('/settings', admits('operators'), async (request, reply) => {
+    refuseOnException(request);
     const { stored = null, nodes = [] } = source.sharedSettings?.() ?? {};
     if (stored === null) return send(reply, UPGRADE_NEEDED);
 
@@ -52,10 +54,8 @@ export function addSettingsRoute(app: FastifyInstance, source: AdminSource): voi
       name,
       value: value === null ? null : JSON.stringify(value),
     }));
-    const result = await new PeopleRequests(source.people, source).submit(request.operator, {
-      kind: 'settings',
-      values,
-    });
+    const requests = new PeopleRequests(source.people, source);
+    const result = await requests.submit(request.operator, { kind: 'settings', values }, request);
     // A result with a `code` is an error reply.
     return send(reply, 'code' in result ? result : { code: 'done', message: confirmation(changes, stored) });
   });

@@ -455,12 +455,16 @@ function* inBatch<Item>(
   const { responses, capabilities } = session;
   const batch = capabilities.has('batch') ? responses.newBatch() : null;
   if (batch !== null) responses.beginBatch({ command: 'BATCH', params: [`+${batch}`, ...kind] });
-  for (const item of items) {
-    for (const line of yield* readView(session, () => linesOf(item)))
-      session.answer(batch === null ? line : { ...line, tags: { batch, ...line.tags } });
-    yield;
+  try {
+    for (const item of items) {
+      for (const line of yield* readView(session, () => linesOf(item)))
+        session.answer(batch === null ? line : { ...line, tags: { batch, ...line.tags } });
+      yield;
+    }
+  } finally {
+    // A client shows nothing of a batch that stays open.
+    if (batch !== null) session.answer({ command: 'BATCH', params: [`-${batch}`] });
   }
-  if (batch !== null) session.answer({ command: 'BATCH', params: [`-${batch}`] });
 }
 
 /** Returns the time of the last line that history shows, or 0 if there is none. */

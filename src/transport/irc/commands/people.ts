@@ -227,7 +227,7 @@ function whowas(session: IrcSession, [name, count]: readonly string[]): void {
 
   const hasPassword = accountOf(session, name) !== null;
   const profile = hasPassword ? profileOf(session, name) : null;
-  if (profile === null) sendPastGuests(session, name, parseWhole(count, { notation: 'any' }) ?? 0);
+  if (profile === null) sendPastGuests(session, name, parseWhole(count ?? '', { notation: 'any' }) ?? 0);
   else sendLastQuit(session, name, profile);
 
   session.reply('369', name, 'End of WHOWAS');

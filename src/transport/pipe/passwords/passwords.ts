@@ -314,7 +314,7 @@ export class PasswordRequests {
     if (pending.isSettled) return null;
     this.resetDeadline(connection, pending);
     if (answer.kind === 'refused') pending.answer(busyReply(answer.why));
-    else task.onAnswer(answer);
+    else this.#service.runner.attempt(pending, () => task.onAnswer(answer));
     return connection;
   }
 
