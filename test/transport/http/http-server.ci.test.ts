@@ -12,6 +12,7 @@ import { memberOf } from '../../cli/admin/member-fixtures.ts';
 import { ListenError } from '../../../src/transport/listen-error.ts';
 import { statusWith } from './stub-status.ts';
 import { adminSourceWith } from './admin/stub-admin-source.ts';
+import { takeRequestExceptions } from '../../support/request-exceptions.ts';
 
 const ready: StatusSource = {
   status: () => statusWith({}),
@@ -100,6 +101,7 @@ describe('HTTP status routes and errors', () => {
       500,
       { code: 'internal', message: 'The request failed inside this node.' },
     ]);
+    expect(takeRequestExceptions()).toHaveLength(1);
   });
 });
 
