@@ -3,8 +3,7 @@
  * ('…-again'). `about` is what could not be written. A "note" is an update of the folder's identity file.
  */
 
-import { once } from 'node:events';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { diskAlarm, reportDiskAlarm, type DiskAlarm } from '../../../src/raft/runtime/raft-folder.ts';
 
 describe('disk alarms', () => {
@@ -28,13 +27,15 @@ describe('disk alarms', () => {
     expect(diskAlarm('no-files-for-snapshot').message).toContain('ulimit -n');
   });
 
-  it('go to the given listener, or become a process warning without one', async () => {
+  it('go to the given listener, or become a process warning without one', () => {
     const received: DiskAlarm[] = [];
     reportDiskAlarm('no-space', (alarm) => received.push(alarm));
     reportDiskAlarm('room-again', (alarm) => received.push(alarm));
     expect(received.map(({ state }) => state)).toEqual(['begun', 'over']);
-    const warned = once(process, 'warning');
+
+    const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+    onTestFinished(() => warn.mockRestore());
     reportDiskAlarm('no-space');
-    expect(await warned).toMatchObject([{ name: 'ConclaveDiskWarning', message: received[0]!.message }]);
+    expect(warn.mock.calls).toEqual([[received[0]!.message, 'ConclaveDiskWarning']]);
   });
 });
