@@ -9,6 +9,7 @@
 import { once } from 'node:events';
 import type { PushService } from '../support/push-service.ts';
 import { ChatClient, beginRequest, succeeded, type HttpCall, type HttpResponse } from './clients.ts';
+import { LARGE_BYTES } from './entries/http-bodies.ts';
 import type { Flood } from './flood.ts';
 import { END_PAUSE, PAUSE, logInAs } from './population.ts';
 import { fileIdIn, mailedTicket } from './secrets.ts';
@@ -19,7 +20,9 @@ export const BYSTANDER_ADDRESS = '127.8.0.1';
 const ROOM = '#team';
 const CODE = 'the-code-of-the-bystanders';
 /** Larger than what a node parses at once, so that a post has to wait for its turn. */
-const POST_PADDING = ' '.repeat(3_000);
+const POST_BYTES = 3_000;
+/** Too large for what a flood's large bodies leave of the memory, so the post has to displace one. */
+const LARGE_POST_BYTES = LARGE_BYTES + 10_000;
 /** When Eli's push service wants to get a notification again. */
 const RETRY_AFTER_S = 5;
 
@@ -101,6 +104,10 @@ export class Bystanders {
       message: this.#message(),
       'slow webhook post': this.#arrivalOf('a slow post', this.#slowPost()),
       'new webhook post': this.#arrivalOf('a new post', this.#request(post('a new post'))),
+      'large webhook post': this.#arrivalOf(
+        'a large post',
+        this.#request(post('a large post', LARGE_POST_BYTES)),
+      ),
       'slow upload': this.#sendFile('a slow upload', this.#slowUpload()),
       'new upload': this.#upload().then((call) => this.#sendFile('a new upload', this.#request(call))),
       notification: isServiceDown
@@ -182,8 +189,8 @@ export class Bystanders {
   }
 }
 
-const post = (text: string): HttpCall => ({
+const post = (text: string, paddingBytes = POST_BYTES): HttpCall => ({
   path: `/hooks/${CODE}`,
-  body: `{"text":"${text}"${POST_PADDING}}`,
+  body: `{"text":"${text}"${' '.repeat(paddingBytes)}}`,
   from: BYSTANDER_ADDRESS,
 });

@@ -13,7 +13,8 @@ export type Credential = (typeof CREDENTIALS)[number];
  * them. `dense` has as many parts as fit. `long head` has its bulk in the headers.
  */
 export const BODIES = ['ordinary', 'malformed', 'large', 'oversized', 'dense', 'long head'] as const;
-export type BodyKind = (typeof BODIES)[number];
+/** A `streamed` file is within the limit, but longer than the beginning that a webhook reads into memory. */
+export type BodyKind = (typeof BODIES)[number] | 'streamed';
 
 /**
  * `one each`: a new connection for every request. `abandoned`: the client resets its connection as soon as
@@ -21,6 +22,9 @@ export type BodyKind = (typeof BODIES)[number];
  */
 export const PACES = ['one each', 'pipelined', 'slow', 'never finished', 'never read', 'abandoned'] as const;
 export type Pace = (typeof PACES)[number];
+
+/** Where an unfinished HTTP request ends. */
+export const HTTP_CUTS = ['before the end', "after the body's first byte", 'in the head'] as const;
 
 /** `many` senders have several accounts and addresses, and name a new client behind a proxy each time. */
 export const SENDERS = ['one', 'many', "one at the bystanders' address"] as const;
@@ -44,6 +48,8 @@ export interface Flood {
   readonly credential: Credential;
   readonly body: BodyKind;
   readonly pace: Pace;
+  /** Without it, each entry point gets all cuts in rotation. */
+  readonly cut?: (typeof HTTP_CUTS)[number];
   readonly senders: Senders;
   readonly trouble: Trouble;
   /** Whether the clients stay connected while the node's timeouts pass. */

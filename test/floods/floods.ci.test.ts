@@ -3,6 +3,7 @@
  * docs/testing.md describes the method.
  *
  * - `flood.ts` says what a flood is, `entries/` writes its requests, and `plan.ts` generates the floods.
+ * - `stalls.ts` lists those that fill the node's shared budgets.
  * - `play.ts` sends one at size N and at 10 N, and `bounds.ts` has what must hold.
  * - `node/` runs the real node in a thread, with a clock that the test controls.
  */
@@ -11,8 +12,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { NEWEST, VERSION_WITH } from '../../src/chat/version-table.ts';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { VERSION_WITH } from '../../src/chat/version-table.ts';
 import { RawClient } from '../support/raw-client.ts';
 import { IS_DEEP } from '../support/test-depth.ts';
 import { LOOPBACK } from './clients.ts';
@@ -20,33 +21,15 @@ import { GROUPS } from './entries/index.ts';
 import { WEB_SOCKET_PATHS, handshake } from './entries/web-sockets.ts';
 import { describeFlood } from './flood.ts';
 import { buildNode } from './node/build.ts';
-import { planFloods, untriedChoices } from './plan.ts';
+import { planFloods } from './plan.ts';
 import { Series } from './series.ts';
 import { Stage } from './stage.ts';
+import { STALL_CONNECTIONS, missedSituations, planStalls } from './stalls.ts';
 import { CONTENT_KINDS, WebhookShares, hookFloods } from './webhook-shares.ts';
 import { SEED } from '../support/seed.ts';
 
-/** The generated floods of a deep run, besides the hardest ones. */
-const DEEP_COUNT = 157;
-const COUNT = Number(process.env['FLOOD_COUNT'] ?? (IS_DEEP ? DEEP_COUNT : 0));
-/** Without generated floods, as in `npm test`, only the hardest ones of these groups are sent. */
-const SHORT_GROUPS = ['webhooks', 'uploads', 'IRC commands', 'push'];
-const FLOODS = planFloods(COUNT, SEED).filter(({ group }) => COUNT > 0 || SHORT_GROUPS.includes(group.name));
-
-/**
- * No flood loads these meters, so `test/queues` has to. They need other nodes, except for the last, which
- * needs a disk that does not report its free space.
- */
-const UNLOADED_METERS = [
-  'irc-events',
-  'password-resets',
-  'peer-frames',
-  'peer-http',
-  'peers',
-  'reset-messages',
-  'upload-checks',
-  'upload-tickets',
-];
+/** The hardest floods of each group. `floods.deep.test.ts` adds generated ones. */
+const FLOODS = planFloods(0, SEED);
 
 let folder: string;
 let program: string;
@@ -59,7 +42,6 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 describe(`floods with the seed ${SEED}`, () => {
   let series: Series;
-  let played = 0;
   beforeAll(() => void (series = new Series(program)));
   afterAll(() => series.close());
 
@@ -87,34 +69,24 @@ describe(`floods with the seed ${SEED}`, () => {
     'leave the node bounded, and serving others: %s',
     async (_title, flood) => {
       await series.play(flood);
-      played += 1;
     },
   );
+});
 
-  describe.runIf(COUNT >= DEEP_COUNT)('together', () => {
-    beforeEach(({ skip }) => skip(played < FLOODS.length, 'it needs all floods to have passed'));
+describe('valid, large requests that stall', () => {
+  let series: Series;
+  beforeAll(() => void (series = new Series(program, { httpConnections: STALL_CONNECTIONS })));
+  afterAll(() => series.close());
 
-    it('have tried every credential, body, pace and trouble on each group', () => {
-      expect(untriedChoices(FLOODS)).toEqual([]);
-    });
-
-    it('have got through every route that needs a credential', () => {
-      const guarded = GROUPS.flatMap((group) => group.entries([])).filter(
-        ({ name, needs, sinceVersion = NEWEST }) =>
-          needs !== undefined && sinceVersion <= NEWEST && /^[A-Z]+ \//.test(name),
-      );
-      expect(guarded.map(({ name }) => name).filter((name) => !series.accepted.has(name))).toEqual([]);
-    });
-
-    it('have loaded every meter of a single node', () => {
-      const unloaded = [...series.loadedMeters].flatMap(([name, isLoaded]) => (isLoaded ? [] : name));
-      expect(unloaded.filter((name) => !UNLOADED_METERS.includes(name))).toEqual([]);
-    });
-
-    it('have emailed invitations', () => {
-      expect(series.invitations).toBeGreaterThan(0);
-    });
-  });
+  it.each(
+    planStalls(SEED).map((stall) => [stall.fills, stall.flood.group.name, stall.phase, stall] as const),
+  )(
+    'fill the budget %s, and leave the node serving others: %s, at the %s',
+    async (_budget, _routes, _phase, stall) => {
+      const readings = await series.play(stall.flood);
+      expect(missedSituations(stall, readings)).toEqual([]);
+    },
+  );
 });
 
 const WITH_SHARES = VERSION_WITH.sharesByCreator;
@@ -124,7 +96,7 @@ describe.each(SHARE_VERSIONS)("a flood through one member's webhooks, under vers
   let stage: Stage;
   let shares: WebhookShares;
   beforeAll(async () => {
-    stage = await Stage.open(program, version);
+    stage = await Stage.open(program, { version });
     shares = new WebhookShares(stage);
     await shares.prepare();
   });

@@ -16,6 +16,8 @@ const MAX_READINGS = 3;
 const MINUTE_MS = 60_000;
 /** After each wave of requests, the node's periodic work runs twice. */
 const POLL_WAITS_MS = [110, 110];
+/** A throttle sets a new timer after each chunk or body, so one jump of any length lets only one through. */
+const THROTTLE_WAITS_MS = times(6, () => 250);
 /** Each is shorter than any idle timeout. In all, they are twice the timeouts for a head and for a body. */
 const DRIP_WAITS_MS = times(6, () => 3_500);
 /** Some timeouts count their own checks, so a silence passes in jumps of a minute. */
@@ -86,7 +88,7 @@ export class Play {
 
   async #wave(when: string, connections: number, before: Reading): Promise<void> {
     await this.#sender.sendUpTo(connections);
-    await this.#pass(POLL_WAITS_MS);
+    await this.#pass(this.#flood.body === 'streamed' ? THROTTLE_WAITS_MS : POLL_WAITS_MS);
 
     const { group, senders, credential } = this.#flood;
     const { maxCommands = Infinity } = group;
@@ -147,7 +149,9 @@ export class Play {
 
   /** Lets time pass until the node has no socket, and nothing in its queues. */
   async #untilQuiet(): Promise<void> {
+    const isThrottled = this.#flood.body === 'large' || this.#flood.body === 'streamed';
     for (let jumps = 0; jumps < MAX_JUMPS; jumps++) {
+      if (isThrottled) await this.#pass(THROTTLE_WAITS_MS);
       await this.#stage.passAndSendEmails(GIVE_UP_MS);
 
       const state = await this.#stage.node.call('glance');

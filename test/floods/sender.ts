@@ -6,6 +6,7 @@ import { connectPsk } from '../../src/secrets/cluster-keys.ts';
 import { BYSTANDER_ADDRESS } from './bystanders.ts';
 import { LOOPBACK } from './clients.ts';
 import {
+  HTTP_CUTS,
   INVALID_CREDENTIALS,
   NO_BYTES,
   times,
@@ -31,8 +32,6 @@ const SLOW_PAUSE_MS = 50;
 const BATCH_PAUSE_MS = 5;
 /** What a request lacks if it is cut before the end. It is enough to drip for the whole test. */
 const WITHHELD_BYTES = 16;
-/** Where an unfinished HTTP request ends. Each entry point gets these in rotation. */
-const HTTP_CUTS = ['before the end', "after the body's first byte", 'in the head'] as const;
 
 interface User {
   readonly name: string;
@@ -189,7 +188,7 @@ function cut({ head, body, fileAt = Infinity }: Request, { flood, round }: Conte
   if (flood.pace !== 'never finished') return { sent: [head, body], withheld: NO_BYTES, isCutInText: false };
 
   const isHttp = head.includes(' HTTP/1.');
-  const place = isHttp ? HTTP_CUTS[round % HTTP_CUTS.length] : 'before the end';
+  const place = isHttp ? (flood.cut ?? HTTP_CUTS[round % HTTP_CUTS.length]) : 'before the end';
   if (place === 'in the head' || body.length === 0) {
     const half = Math.floor(head.length / 2);
     return {

@@ -26,11 +26,13 @@ export class Series {
   /** The invitations that the mail server has received. */
   invitations = 0;
   readonly #program: string;
+  readonly #options: Parameters<typeof Stage.open>[1];
   #running: Running | null = null;
 
   /** @param program the file that `buildNode` has returned. */
-  constructor(program: string) {
+  constructor(program: string, options?: Parameters<typeof Stage.open>[1]) {
     this.#program = program;
+    this.#options = options;
   }
 
   /** The stage of the next flood. */
@@ -38,8 +40,8 @@ export class Series {
     return (await this.#start()).stage;
   }
 
-  /** After a failure, the next flood gets a new node. */
-  async play(flood: Flood): Promise<void> {
+  /** Resolves with the flood's readings. After a failure, the next flood gets a new node. */
+  async play(flood: Flood): Promise<readonly Reading[]> {
     const running = await this.#start();
     const play = new Play(running.stage, flood);
     try {
@@ -54,6 +56,7 @@ export class Series {
 
     running.floods += 1;
     if (running.floods === FLOODS_PER_NODE) await this.close();
+    return play.readings;
   }
 
   #note({ accepted, queues, connections }: Reading): void {
@@ -73,7 +76,7 @@ export class Series {
   async #start(): Promise<Running> {
     if (this.#running !== null) return this.#running;
 
-    const stage = await Stage.open(this.#program);
+    const stage = await Stage.open(this.#program, this.#options);
     try {
       await stage.populate();
       await createBystanders(stage);

@@ -21,6 +21,7 @@ import { ReservedPorts } from '../support/reserved-ports.ts';
 import { until } from '../support/until.ts';
 import { ChatClient, LOOPBACK, sendRequest, succeeded, type HttpCall, type HttpResponse } from './clients.ts';
 import { PORTS, times, type Port, type Trouble } from './flood.ts';
+import type { NodeOptions } from './node/main.ts';
 import { MeteredNode } from './node/metered-node.ts';
 import {
   BIG_ROOM,
@@ -44,6 +45,7 @@ const LIMITS = {
   outputBytesPerConnection: 64 * KIB,
   uncommittedBytes: 1_024 * KIB,
 };
+const HTTP_CONNECTIONS = 64;
 const COMMANDS_PER_SECOND = 500;
 /** The limit for one file. */
 export const FILE_BYTES = 1_024 * KIB;
@@ -96,7 +98,7 @@ export class Stage {
     services: Services,
     reserved: ReservedPorts,
     ports: readonly number[],
-    version: number,
+    options: Pick<NodeOptions, 'version' | 'httpConnections'>,
   ) {
     this.services = services;
     this.#reserved = reserved;
@@ -113,15 +115,17 @@ export class Stage {
       strangers: { commandsPerSecond: COMMANDS_PER_SECOND },
     });
     const configFile = join(this.#folder, 'cluster.config.json');
-    this.node = new MeteredNode(program, { config, configFile, ca: services.push.ca, version });
+    this.node = new MeteredNode(program, { config, configFile, ca: services.push.ca, ...options });
   }
 
   /**
    * Starts a node with an empty chat.
    * @param program the file that `buildNode` has returned.
-   * @param version the version of the rules.
    */
-  static async open(program: string, version = NEWEST): Promise<Stage> {
+  static async open(
+    program: string,
+    { version = NEWEST, httpConnections = HTTP_CONNECTIONS } = {},
+  ): Promise<Stage> {
     const services = {
       push: await PushService.open(),
       otherPush: await PushService.open(),
@@ -129,7 +133,8 @@ export class Stage {
       provider: await ConfigurableProvider.open(),
     };
     const reserved = new ReservedPorts();
-    const stage = new Stage(program, services, reserved, await reserved.take(PORTS.length), version);
+    const ports = await reserved.take(PORTS.length);
+    const stage = new Stage(program, services, reserved, ports, { version, httpConnections });
 
     try {
       stage.routes = await stage.node.call('routes');

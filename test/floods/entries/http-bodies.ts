@@ -19,8 +19,9 @@ const FIELDS_TYPE = 'application/x-www-form-urlencoded';
 const FORM_TYPE = 'multipart/form-data; boundary=b';
 
 /** Just below the limit of the webhooks' routes for text, and just below that of the other routes. */
-const LARGE_BYTES = 250_000;
+export const LARGE_BYTES = 250_000;
 export const MEDIUM_BYTES = 15_000;
+const STREAMED_BYTES = 350_000;
 const OVERSIZED_BYTES = 1.5 * FILE_BYTES;
 /** Long enough to be cut, and to drip. */
 const SMALL_BYTES = 200;
@@ -177,6 +178,8 @@ export function bodyFor(content: Content, { flood, round, index, random }: Conte
       return sized(content, MEDIUM_BYTES);
     case 'large':
       return sized(content, LARGE_BYTES);
+    case 'streamed':
+      return sized(content, STREAMED_BYTES);
     case 'oversized':
       return sized(content, OVERSIZED_BYTES);
     case 'dense':

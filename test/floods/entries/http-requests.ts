@@ -109,6 +109,7 @@ const REQUESTS: Readonly<Record<Exclude<BodyKind, 'dense'>, number>> = {
   malformed: 240,
   'long head': 200,
   large: 120,
+  streamed: 90,
   oversized: 30,
 };
 /** Requests that wait for a stalled disk cost little, and have a larger bound. */

@@ -9,8 +9,8 @@ import { open } from 'node:fs/promises';
 import { syncBuiltinESMExports } from 'node:module';
 import tls from 'node:tls';
 
-/** A node derives its limit for HTTP connections from this, and takes an eighth. */
-const OPEN_FILES = 512;
+/** A node derives its limit for HTTP connections from that for open files. */
+const FILES_PER_CONNECTION = 8;
 /** About as long as a real hash takes. */
 const SCRYPT_MS = 200;
 
@@ -41,12 +41,14 @@ function sync(done: () => void): void {
 }
 
 /** Replaces these parts of the machine for good, in this thread. */
-export async function installMachine(): Promise<void> {
+export async function installMachine(httpConnections: number): Promise<void> {
   const readFileSync = withoutTcpTables(fs.readFileSync);
   const syncFile = (_file: number, done: (error: null) => void): void => sync(() => done(null));
   Object.assign(fs, {
     readFileSync: (...args: Parameters<typeof readFileSync>) =>
-      args[0] === '/proc/self/limits' ? `Max open files ${OPEN_FILES}` : readFileSync(...args),
+      args[0] === '/proc/self/limits'
+        ? `Max open files ${FILES_PER_CONNECTION * httpConnections}`
+        : readFileSync(...args),
     createReadStream: withoutTcpTables(fs.createReadStream),
     fsync: syncFile,
     fdatasync: syncFile,

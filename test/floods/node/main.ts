@@ -9,7 +9,7 @@ import { setImmediate } from 'node:timers/promises';
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { workerData, type MessagePort } from 'node:worker_threads';
-import type { FastifyInstance } from 'fastify';
+import type { FastifyInstance, FastifyRequest } from 'fastify';
 import pino from 'pino';
 import { allMeters } from '../../../src/base/caches.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
@@ -35,12 +35,16 @@ export interface NodeOptions {
   readonly ca: string;
   /** The newest version of the rules that the node has, which may be the unreleased one. */
   readonly version: number;
+  /** The limit for HTTP connections. */
+  readonly httpConnections: number;
 }
 
-const { config, configFile, ca, version, port } = workerData as NodeOptions & { readonly port: MessagePort };
+const { config, configFile, ca, version, httpConnections, port } = workerData as NodeOptions & {
+  readonly port: MessagePort;
+};
 
 installClock();
-await installMachine();
+await installMachine(httpConnections);
 trustAuthority(ca);
 // The library's code would otherwise count as memory that the first flood has left behind.
 await loadHttpsLibrary();
@@ -48,7 +52,12 @@ const sockets = new Sockets();
 
 // ---- what happens between two readings ----
 
-const noEvents = () => ({ errors: [] as string[], accepted: [] as string[], logLines: 0 });
+const noEvents = () => ({
+  errors: [] as string[],
+  accepted: [] as string[],
+  maxUnanswered: {} as Record<string, number>,
+  logLines: 0,
+});
 let events = noEvents();
 
 const LOG_LEVEL_OF_ERRORS = pino.levels.values['error']!;
@@ -65,12 +74,35 @@ process.on('warning', ({ message }) => {
   if (message.includes('on garbage collection')) events.errors.push(`Node has warned: ${message}`);
 });
 
+/** By entry point, the HTTP requests whose route has not begun a response. */
+const unanswered: Record<string, number> = {};
+
+/** The entry point that a flood's request names; undefined for any other request. */
+function entryOf({ raw: { rawHeaders } }: FastifyRequest): string | undefined {
+  const at = rawHeaders.indexOf(ENTRY_HEADER);
+  return at === -1 ? undefined : rawHeaders[at + 1];
+}
+
+function countUnanswered(request: FastifyRequest, change: 1 | -1): void {
+  const entry = entryOf(request);
+  if (entry === undefined) return;
+
+  const count = (unanswered[entry] ?? 0) + change;
+  unanswered[entry] = count;
+  events.maxUnanswered[entry] = Math.max(events.maxUnanswered[entry] ?? 0, count);
+}
+
 const apps: FastifyInstance[] = [];
 subscribe('fastify.initialization', (message) => {
   const { fastify: app } = message as { readonly fastify: FastifyInstance };
   apps.push(app);
   installHeadersTimeout(app.server);
   app.server.on('request', (request) => $register('HTTP requests', request));
+
+  app.addHook('onRequest', (request, _reply, done) => {
+    countUnanswered(request, 1);
+    done();
+  });
 
   const thrown = new WeakMap<object, Error>();
   app.addHook('onError', (request, _reply, error, done) => {
@@ -80,9 +112,11 @@ subscribe('fastify.initialization', (message) => {
 
   // This sees the responses that no client reads, too.
   app.addHook('onSend', (request, { statusCode }, payload, done) => {
-    const entry = request.raw.rawHeaders[request.raw.rawHeaders.indexOf(ENTRY_HEADER) + 1]!;
+    countUnanswered(request, -1);
+
+    const entry = entryOf(request);
     const isSlackRefusal = typeof payload === 'string' && payload.startsWith('{"ok":false');
-    const isAccepted = statusCode < 400 && !isSlackRefusal && request.raw.rawHeaders.includes(ENTRY_HEADER);
+    const isAccepted = statusCode < 400 && !isSlackRefusal && entry !== undefined;
     if (isAccepted && !events.accepted.includes(entry)) events.accepted.push(entry);
 
     // Reading a body fails if the client has gone, but then nobody gets a response.

@@ -35,5 +35,7 @@ export interface Reading extends NodeMeters {
   readonly errors: readonly string[];
   /** The entry points at which an HTTP request has succeeded. */
   readonly accepted: readonly string[];
+  /** By entry point, the most HTTP requests that have waited for a response at the same time. */
+  readonly maxUnanswered: Readonly<Record<string, number>>;
   readonly logLines: number;
 }

@@ -1,6 +1,7 @@
 import { plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
-const heldBy = 'test/floods/floods.ci.test.ts';
+const heldBy = 'test/floods/floods.deep.test.ts';
+const CI_FLOODS = 'test/floods/floods.ci.test.ts';
 const inRelease070 = shippedBy('Conclave', '0.7.0');
 
 /** Planted bugs by which a flood exhausts a node, or harms other users. The generated floods find them. */
@@ -106,7 +107,7 @@ export const floodBugs: readonly Mutant[] = [
     file: 'src/transport/http/creator-limits.ts',
     find: '    this.#usage.set(creator, usage);\n',
     replace: '',
-    heldBy,
+    heldBy: CI_FLOODS,
   },
   {
     name: 'flood-odd-number-throws',
@@ -270,6 +271,25 @@ export const floodBugs: readonly Mutant[] = [
     find: '    waitingBodies.get(request)?.release();\n',
     replace: '',
     heldBy,
+  },
+  {
+    name: 'flood-streamed-form-keeps-its-turn',
+    origin: plantedByUs,
+    breaks:
+      "A form counts as being parsed while its file arrives, so a few slow ones block everybody's posts.",
+    file: 'src/transport/http/waiting-bodies.ts',
+    find: 'false);\n    this.#lane.endTurn(this.#request);',
+    replace: 'false);',
+    heldBy: CI_FLOODS,
+  },
+  {
+    name: 'flood-unfinished-body-stays-pinned',
+    origin: plantedByUs,
+    breaks: 'A body cannot be evicted while it arrives, so unfinished ones keep all memory for webhooks.',
+    file: 'src/transport/http/waiting-bodies.ts',
+    find: '    queue.setPinned(this.#request, false);\n',
+    replace: '',
+    heldBy: CI_FLOODS,
   },
   {
     name: 'flood-slot-owner-stays',
