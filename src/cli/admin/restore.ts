@@ -17,8 +17,8 @@ import {
   type FolderChat,
   type FolderEnd,
 } from '../../node/backups/saved-chat.ts';
-import { backupFilesFolder, checkBackupFiles, checkFiles } from '../../node/backups/backup-files.ts';
-import { restoreFiles, type RestoredFiles } from '../../node/backups/restore-files.ts';
+import { backupFilesFolder, checkBackupFiles } from '../../node/backups/backup-files.ts';
+import { findFiles, restoreFiles, type RestoredFiles } from '../../node/backups/restore-files.ts';
 import { suspendedWarning } from '../../chat/state/settings-and-hooks.ts';
 import type { ChatMachine } from '../../chat/chat-machine.ts';
 import {
@@ -43,7 +43,7 @@ import {
 } from '../output.ts';
 import { queryFromSeeds, type NodeAddress } from '../api/query-cluster.ts';
 import { readerCredentials } from '../api/credentials.ts';
-import { buildDraft, publishDraft, refuseHalfPublished } from '../node/folder-draft.ts';
+import { buildDraft, oldFoldersOf, publishDraft, refuseHalfPublished } from '../node/folder-draft.ts';
 import { isThisMachine, configToStart, type StartOptions } from '../node/preflight.ts';
 import { describeRestoredFiles } from './describe-files.ts';
 import { adoptTree } from '../../disk/durable-files.ts';
@@ -92,7 +92,7 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
 
   const { files } = await replaceFolders(config, nodeDataDir(config, bootstrapNode), async (draft) => {
     await createClusterFrom(chat, config, bootstrapNode, draft);
-    return restoreFiles(checked, backupFilesFolder(resolve(file)), draft, 'copied');
+    return restoreFiles(checked, () => backupFilesFolder(resolve(file)), draft, 'copied');
   });
 
   printLines(
@@ -231,7 +231,7 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
   assertUnused(localFolders);
   for (const configured of config.nodes) refuseHalfPublished(nodeDataDir(config, configured.id));
   const foldersWithData = await readLogEnds(localFolders);
-  const { node, path } = chooseFolder(foldersWithData, id, config);
+  const { node, path, end } = chooseFolder(foldersWithData, id, config);
 
   const chat = await readNodeFolder(path);
   if (chat === null) throw new CliError(`${shellPath(path, folder)} contains no messages.`);
@@ -239,9 +239,7 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
   printLines(`${node} has ${summary}.`, ...describeLoss(chat, config));
   for (const other of foldersWithData) {
     if (other.node !== node)
-      printLines(
-        `The data of ${other.node}, also on this machine, is ${isBefore(other.end, chat.applier.lastApplied) ? 'older' : 'just as recent'}.`,
-      );
+      printLines(`The data of ${other.node}, also on this machine, is ${describeAge(other.end, end)}.`);
   }
 
   // Other voters may still have their data. The operator must abandon each of them by name.
@@ -262,11 +260,18 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
     return EXIT.failed;
   }
 
-  // Link the uploaded files from the old folder into the new one, which gets the old one's owner.
+  // The newest log may refer to files that only another node of this machine has. An interrupted attempt may
+  // already have renamed that node's folder.
+  const otherFolders = config.nodes
+    .map((configured) => nodeDataDir(config, configured.id))
+    .flatMap((nodeFolder) => [nodeFolder, ...oldFoldersOf(nodeFolder)])
+    .filter((other) => other !== path);
+
+  // Link the uploaded files from the old folders into the new one, which gets the old one's owner.
   const { files, oldPaths } = await replaceFolders(config, path, async (draft) => {
     await createClusterFrom(chat, config, node, draft);
-    const checked = await checkFiles(chat, filesFolder(path));
-    const linked = await restoreFiles(checked, filesFolder(path), draft, 'linked');
+    const { checked, folderOf } = await findFiles(chat, filesFolder(path), otherFolders.map(filesFolder));
+    const linked = await restoreFiles(checked, folderOf, draft, 'linked');
     adoptTree(draft, path);
     return linked;
   });
@@ -308,6 +313,12 @@ function chooseFolder(
 
 const isBefore = (a: FolderEnd, b: FolderEnd): boolean =>
   a.term === b.term ? a.index < b.index : a.term < b.term;
+
+/** Describes a log in relation to the chosen one. It can be newer if the operator has named a node. */
+function describeAge(other: FolderEnd, chosen: FolderEnd): string {
+  if (isBefore(other, chosen)) return 'older';
+  return isBefore(chosen, other) ? 'newer' : 'just as recent';
+}
 
 /**
  * Reports up to what time the data is complete. `atMs` is the time of the log's last entry, and messages that

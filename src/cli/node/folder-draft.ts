@@ -22,6 +22,10 @@ function freeNumberOf(path: string): number {
   return number;
 }
 
+/** The folders that earlier commands have renamed from `path`. */
+export const oldFoldersOf = (path: string): readonly string[] =>
+  Array.from({ length: freeNumberOf(path) - 1 }, (_, index) => oldPathOf(path, index + 1));
+
 const removeDraft = (draft: string): void => rmSync(draft, { recursive: true, force: true });
 
 /**

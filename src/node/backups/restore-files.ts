@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { adoptTree, publishFile, syncFolder } from '../../disk/durable-files.ts';
 import { filesFolder } from '../node-files.ts';
 import type { ReferencedFile } from '../../uploads/upload.ts';
-import type { CheckedFiles } from './backup-files.ts';
+import { checkFile, checkFiles, type CheckedFiles } from './backup-files.ts';
+import type { SavedChat } from './saved-chat.ts';
 
 /** The result of copying a chat's files. `intact` has only those that were copied. */
 export interface RestoredFiles extends CheckedFiles {
@@ -15,14 +16,40 @@ export interface RestoredFiles extends CheckedFiles {
   readonly problem: string | null;
 }
 
+/** Returns the folder that has the intact copy of a file. */
+type FolderOf = (file: ReferencedFile) => string;
+
+/** Checks a chat's files in `folder`. A faulty one counts as intact if one of `otherFolders` has it intact. */
+export async function findFiles(
+  chat: SavedChat,
+  folder: string,
+  otherFolders: readonly string[],
+): Promise<{ readonly checked: CheckedFiles; readonly folderOf: FolderOf }> {
+  const { intact, missing, damaged, unreadable, lost } = await checkFiles(chat, folder);
+
+  const foundIn = new Map<ReferencedFile, string>();
+  const isStillFaulty = (file: ReferencedFile): boolean => !foundIn.has(file);
+  for (const other of otherFolders)
+    for (const file of [...missing, ...damaged, ...unreadable].filter(isStillFaulty))
+      if ((await checkFile(join(other, file.id), file)) === 'intact') foundIn.set(file, other);
+
+  const checked = {
+    intact: [...intact, ...foundIn.keys()],
+    missing: missing.filter(isStillFaulty),
+    damaged: damaged.filter(isStillFaulty),
+    unreadable: unreadable.filter(isStillFaulty),
+    lost,
+  };
+  return { checked, folderOf: (file) => foundIn.get(file) ?? folder };
+}
+
 /**
  * Copies the intact files of a saved chat into a node's data folder. The originals stay in place.
- * @param sourceFolder the folder that has the originals, and that `checked` describes.
  * @param method `linked` uses hard links, which share the disk space and the owner.
  */
 export async function restoreFiles(
   checked: CheckedFiles,
-  sourceFolder: string,
+  folderOf: FolderOf,
   nodeFolder: string,
   method: 'linked' | 'copied',
 ): Promise<RestoredFiles> {
@@ -36,7 +63,7 @@ export async function restoreFiles(
   const copy = method === 'linked' ? linkOrCopy : copyDurably;
   for (const file of checked.intact) {
     try {
-      await copy(join(sourceFolder, file.id), join(targetFolder, file.id));
+      await copy(join(folderOf(file), file.id), join(targetFolder, file.id));
       intact.push(file);
     } catch (error) {
       notCopied.push(file);
