@@ -7,19 +7,18 @@
 
 import process from 'node:process';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { randomRuns } from '../support/test-depth.ts';
+import { SEED } from '../support/seed.ts';
+import { IS_DEEP } from '../support/test-depth.ts';
 import type { Plan } from './plan.ts';
 import { Planner } from './planner.ts';
 import { PlayerProcess } from './player-process.ts';
-import { requiredSituations, stillMissing } from './situations.ts';
-import { SEED } from '../support/seed.ts';
+import { commandsFor, requiredSituations, stillMissing } from './situations.ts';
 
-const RUNS = Number(process.env['OPERATING_RUNS'] ?? randomRuns(24));
+const RUNS = Number(process.env['OPERATING_RUNS'] ?? (IS_DEEP ? 12 : 4));
 /** If this many further runs miss a situation, the generator no longer produces it. */
 const MAX_EXTRA_RUNS = 30;
 
-// Only Linux has further loopback addresses by default.
-describe.runIf(process.platform === 'linux')("the operator's commands", () => {
+describe("the operator's commands", () => {
   let player: PlayerProcess;
 
   beforeAll(async () => {
@@ -46,7 +45,8 @@ describe.runIf(process.platform === 'linux')("the operator's commands", () => {
     let missing = await requiredSituations();
 
     for (let run = 1; run <= RUNS || (missing.length > 0 && run <= RUNS + MAX_EXTRA_RUNS); run += 1) {
-      const plan = planner.next();
+      // A further run has only the commands that still miss a situation.
+      const plan = run <= RUNS ? planner.next(missing) : planner.next(missing, commandsFor(missing));
       const { failure, reached } = await player.play(plan);
       if (failure !== null) expect.fail(`TEST_SEED=${SEED}, run ${run}: ${await shrink(plan, failure)}`);
 

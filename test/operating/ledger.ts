@@ -54,6 +54,11 @@ export class Ledger {
     return this.promises.acknowledged.flatMap(({ file }) => (file === null || file.isLost ? [] : [file]));
   }
 
+  /** The files that the chat may refer to, including doubtful and lost ones. */
+  get undeletedFiles(): readonly UploadedFile[] {
+    return this.#posts.flatMap(({ state, file }) => (state === 'deleted' ? [] : (file ?? [])));
+  }
+
   /** Every file that was ever posted. */
   get allFiles(): readonly UploadedFile[] {
     return this.#posts.flatMap(({ file }) => file ?? []);

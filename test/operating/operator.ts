@@ -11,7 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { check, checkNone, lostFrom, picked, treeOf } from './claims.ts';
 import { disks } from './host/disks.ts';
 import type { DiskFault, HostedProcess, Step } from './host/hosted-process.ts';
-import type { Machine } from './machine.ts';
+import type { SiteNode } from './site-node.ts';
 import type { Interruption, InterruptionKind, Round } from './plan.ts';
 import { DISK_ERROR, FULL_DISK, TROUBLES, absenceOf, type ActiveTrouble } from './troubles.ts';
 import type { Outcome, World } from './world.ts';
@@ -26,7 +26,8 @@ export type Verdict = 'done' | 'not-done' | 'again';
 
 /** A command that is to succeed. */
 export interface Task {
-  readonly machine: Machine;
+  /** The command runs on the machine of this node. */
+  readonly node: SiteNode;
   readonly args: readonly string[];
   /** The folder that the command writes to. By default, it is the machine's. */
   readonly disk?: string;
@@ -70,7 +71,7 @@ interface Strike {
 export class Operator {
   readonly world: World;
   /** The member that the round's command is about. */
-  readonly subject: Machine;
+  readonly subject: SiteNode;
   /** Whether an interruption has killed a node in this round. */
   hasKilledNode = false;
   /** Whether `conclave backup` has run in this round. */
@@ -84,7 +85,7 @@ export class Operator {
   constructor(world: World, round: Round) {
     this.world = world;
     this.#round = round;
-    this.subject = picked(world.site.members, round.machine)!;
+    this.subject = picked(world.site.members, round.node)!;
   }
 
   /** Whether anything has gone wrong in this round. */
@@ -98,11 +99,12 @@ export class Operator {
   }
 
   /** Begins the round's troubles, and lets the user act under them. */
-  async beginTroubles(newcomer?: Machine): Promise<void> {
+  async beginTroubles(newcomer?: SiteNode): Promise<void> {
     const { world, subject } = this;
     const { command, troubles, laterTraffic } = this.#round;
 
     for (const trouble of troubles) {
+      world.recordStored();
       const active = await TROUBLES[trouble.kind](world, trouble, { subject, ...(newcomer && { newcomer }) });
       if (active === null) continue;
 
@@ -121,9 +123,9 @@ export class Operator {
   }
 
   /** Runs a command that must refuse for this reason, and must not lose or add a file in `folder`. */
-  async expectRefusal(machine: Machine, args: readonly string[], reason: RegExp, folder?: string) {
+  async expectRefusal(node: SiteNode, args: readonly string[], reason: RegExp, folder?: string) {
     const before = folder === undefined ? new Map() : treeOf(folder);
-    const outcome = await this.world.conclave(machine, args);
+    const outcome = await this.world.conclave(node, args);
 
     check(outcome.code !== 0, `the command succeeded, but should have refused with ${reason}`);
     check(reason.test(complaintOf(outcome)), `the command should have refused with ${reason}`);
@@ -170,7 +172,7 @@ export class Operator {
    */
   async killAtEachRename(task: Task, goesOn: () => boolean): Promise<void> {
     for (let gap = 0; goesOn(); gap += 1) {
-      const kill = { kind: 'command-killed', gap, machine: 0, traffic: { kind: 'message' } } as const;
+      const kill = { kind: 'command-killed', gap, node: 0, traffic: { kind: 'message' } } as const;
       const { hasStruck } = await this.attempt(task, kill, 'rename');
       if (!hasStruck) return;
     }
@@ -190,7 +192,7 @@ export class Operator {
     const checkAttempt = await task.prepare();
 
     const strikes: Strike[] = [];
-    const outcome = await world.conclave(task.machine, task.args, (command) => {
+    const outcome = await world.conclave(task.node, task.args, (command) => {
       if (this.#troubles.some(({ cause }) => cause))
         command.impatientFromMs = performance.now() + PATIENCE_MS;
 
@@ -233,10 +235,10 @@ export class Operator {
     check(isNamed, `the message names none of the causes: ${causes.join(' ')}`);
   }
 
-  #strike({ kind, machine, traffic }: Interruption, command: HostedProcess, task: Task): Strike {
+  #strike({ kind, node, traffic }: Interruption, command: HostedProcess, task: Task): Strike {
     switch (kind) {
       case 'disk-fills':
-        return fillDisk(task.disk ?? task.machine.root);
+        return fillDisk(task.disk ?? task.node.machine.root);
       case 'no-room':
         return { fault: 'ENOSPC', cause: FULL_DISK };
       case 'disk-error':
@@ -245,7 +247,7 @@ export class Operator {
         command.end();
         return {};
       case 'node-killed':
-        return this.#killNode(machine);
+        return this.#killNode(node);
       case 'traffic': {
         const action = this.world.user.act(traffic);
         command.delay = Promise.race([action, sleep(MAX_DELAY_MS)]);
@@ -257,7 +259,7 @@ export class Operator {
   }
 
   #killNode(number: number): Strike {
-    const running = this.world.site.machines.filter(({ isRunning }) => isRunning);
+    const running = this.world.site.nodes.filter(({ isRunning }) => isRunning);
     const victim = picked(running, number);
     if (victim === undefined) return {};
 

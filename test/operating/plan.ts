@@ -2,7 +2,7 @@
  * What a run does, and the generator of its rounds. A run is a series of rounds on one chat. In each round, a
  * user posts, troubles begin, the user posts again, and the operator runs a command until it succeeds.
  *
- * A number that picks a machine or a post is taken modulo the number of candidates, so every plan is valid.
+ * A number that picks a node or a post is taken modulo the number of candidates, so every plan is valid.
  */
 
 import fc from 'fast-check';
@@ -27,6 +27,10 @@ export interface BackupDamage {
  * A condition that begins before the command. The operator ends it after the command has failed.
  * - `node-down`: a node is killed, and stays down.
  * - `node-behind`: a node is killed, misses some posts, and starts again just before the command.
+ * - `node-cut-off`: a node loses contact with the others, and misses some posts. Commands reach both sides.
+ * - `leader-deposed`: a leader is cut off, and goes on writing. Its log is longer, but of an older term.
+ * - `machine-cut-off`: a machine loses its network. A command there sees only a stale minority.
+ * - `uneven-snapshots`: one node has a snapshot of its whole log, and the others have older ones or none.
  * - `low-disk`, `full-disk`, `slow-disk`: see `host/disks.ts`.
  * - `damaged-copies`: some or all nodes' copies of a file are damaged. This is never undone.
  * - `unreadable-copy`: a node cannot read its copy of a file, and the others have lost theirs.
@@ -39,6 +43,10 @@ export interface BackupDamage {
 export type TroubleKind =
   | 'node-down'
   | 'node-behind'
+  | 'node-cut-off'
+  | 'leader-deposed'
+  | 'machine-cut-off'
+  | 'uneven-snapshots'
   | 'low-disk'
   | 'full-disk'
   | 'slow-disk'
@@ -52,8 +60,8 @@ export type TroubleKind =
 
 export interface Trouble {
   readonly kind: TroubleKind;
-  /** Picks the machine. Null means the one that the command is about, such as the node to replace. */
-  readonly machine: number | null;
+  /** Picks the node. Null means the one that the command is about, such as the node to replace. */
+  readonly node: number | null;
   readonly file: number;
   readonly damage: Damage;
   /** How many copies of the file are spared. */
@@ -76,7 +84,7 @@ export type InterruptionKind =
 export interface Interruption {
   readonly kind: InterruptionKind;
   readonly gap: number;
-  readonly machine: number;
+  readonly node: number;
   readonly traffic: Traffic;
 }
 
@@ -99,14 +107,23 @@ const CHOICES = {
   backup: fc.record({ name: backupName, asks: fc.boolean(), damages: listOf(backupDamage, 0, 3) }),
   'backup --verify': fc.record({ name: backupName, damages: listOf(backupDamage, 8, 16) }),
   restore: fc.record({ name: backupName, namesNode: fc.boolean(), damages: listOf(backupDamage, 0, 2) }),
-  recover: fc.record({ namesNode: fc.boolean() }),
+  recover: fc.record({
+    namesNode: fc.boolean(),
+    isSudden: fc.boolean(),
+    isKilledAtRenames: fc.boolean(),
+    bystander: fc.constantFrom('dead', 'running', 'emptied'),
+  }),
   join: fc.record({
     purpose: fc.constantFrom('replace', 'replace', 'add', 'reinstall'),
     hasFiles: fc.boolean(),
     namesNode: fc.boolean(),
     mistake: fc.constantFrom('none', 'own-cluster'),
   }),
-  'members replace': fc.record({ startsLate: fc.boolean(), mistake: fc.constantFrom('none', 'own-cluster') }),
+  'members replace': fc.record({
+    startsLate: fc.boolean(),
+    staysOnMachine: fc.boolean(),
+    mistake: fc.constantFrom('none', 'own-cluster'),
+  }),
   'members remove': fc.record({ asks: fc.boolean() }),
   restart: fc.record({ isEverywhere: fc.boolean() }),
   snapshot: fc.constant<object>({}),
@@ -128,11 +145,24 @@ interface Hazards {
 const ON_DISK = ['disk-fills', 'no-room', 'disk-error', 'command-killed'] as const;
 const ON_NETWORK = ['command-killed', 'node-killed', 'traffic'] as const;
 const ON_BOTH = [...new Set([...ON_DISK, ...ON_NETWORK])];
-const OF_NODES = ['node-down', 'node-behind', 'full-disk', 'running-snapshot', 'foreign-node'] as const;
+const PARTITIONS = ['node-cut-off', 'leader-deposed', 'machine-cut-off'] as const;
+const OF_NODES = [
+  'node-down',
+  'node-behind',
+  'full-disk',
+  'running-snapshot',
+  'foreign-node',
+  ...PARTITIONS,
+] as const;
 const OF_FILES = ['low-disk', 'slow-disk', 'damaged-copies', 'unreadable-copy', 'last-copy-down'] as const;
 
 export const HAZARDS: Readonly<Record<CommandName, Hazards>> = {
-  backup: { troubles: [...OF_NODES, ...OF_FILES], interruptions: ON_BOTH, maxInterruptions: 8, maxGap: 6 },
+  backup: {
+    troubles: [...OF_NODES, ...OF_FILES, 'uneven-snapshots'],
+    interruptions: ON_BOTH,
+    maxInterruptions: 8,
+    maxGap: 6,
+  },
   // The troubles strike the backup that is made first.
   'backup --verify': {
     troubles: [...OF_NODES, ...OF_FILES],
@@ -140,9 +170,22 @@ export const HAZARDS: Readonly<Record<CommandName, Hazards>> = {
     maxInterruptions: 0,
     maxGap: 0,
   },
-  restore: { troubles: ['damaged-copies'], interruptions: ON_DISK, maxInterruptions: 12, maxGap: 9 },
+  restore: {
+    troubles: ['damaged-copies', 'leader-deposed'],
+    interruptions: ON_DISK,
+    maxInterruptions: 12,
+    maxGap: 9,
+  },
   recover: {
-    troubles: ['node-down', 'low-disk', 'damaged-copies', 'running-snapshot'],
+    troubles: [
+      'node-down',
+      'low-disk',
+      'damaged-copies',
+      'last-copy-down',
+      'running-snapshot',
+      'uneven-snapshots',
+      ...PARTITIONS,
+    ],
     interruptions: ON_DISK,
     maxInterruptions: 12,
     maxGap: 7,
@@ -172,7 +215,7 @@ export const HAZARDS: Readonly<Record<CommandName, Hazards>> = {
     maxGap: 2,
   },
   snapshot: {
-    troubles: ['running-snapshot'],
+    troubles: ['running-snapshot', 'uneven-snapshots', 'leader-deposed'],
     interruptions: ['node-killed', 'traffic'],
     maxInterruptions: 1,
     maxGap: 2,
@@ -184,8 +227,8 @@ export const COMMAND_NAMES = Object.keys(CHOICES) as readonly CommandName[];
 export interface Round<Name extends CommandName = CommandName> {
   readonly command: Name;
   readonly choices: Choices<Name>;
-  /** Picks the machine that the command is about. */
-  readonly machine: number;
+  /** Picks the node that the command is about. */
+  readonly node: number;
   readonly traffic: readonly Traffic[];
   readonly troubles: readonly Trouble[];
   /** What users do once the troubles have begun. */
@@ -193,10 +236,18 @@ export interface Round<Name extends CommandName = CommandName> {
   readonly interruptions: readonly Interruption[];
 }
 
+/** The machine of each node at the start. In `aba`, the first and the third node share one. */
+export type Layout = 'a' | 'abc' | 'aba' | 'aaa';
+
+export const SHARED_LAYOUTS: readonly Layout[] = ['aaa', 'aba'];
+
+/** A cluster of this size grows no further, because each node makes all later rounds more expensive. */
+export const MAX_MEMBERS = 4;
+
 export interface Plan {
   /** Decides all random values of the nodes and commands. */
   readonly seed: number;
-  readonly nodes: 1 | 3;
+  readonly layout: Layout;
   readonly rounds: readonly Round[];
 }
 
@@ -209,24 +260,37 @@ const traffic: fc.Arbitrary<Traffic> = fc.oneof(
   fc.record({ kind: fc.constant('deletion' as const), post: pick }),
 );
 
-export function roundOf(command: CommandName): fc.Arbitrary<Round> {
+/** The troubles that cannot occur in each layout. */
+const IMPOSSIBLE: Readonly<Record<Layout, readonly TroubleKind[]>> = {
+  a: [...PARTITIONS, 'foreign-node'],
+  aaa: ['machine-cut-off', 'foreign-node', 'mistyped-folder'],
+  aba: [],
+  abc: [],
+};
+
+export const isPartition = (kind: string): boolean => PARTITIONS.some((partition) => partition === kind);
+
+const hasOnePartitionAtMost = (troubles: readonly Trouble[]): boolean =>
+  troubles.filter(({ kind }) => isPartition(kind)).length <= 1;
+
+export function roundOf(command: CommandName, layout: Layout): fc.Arbitrary<Round> {
   const { troubles, interruptions, maxInterruptions, maxGap } = HAZARDS[command];
   const trouble = fc.record({
-    kind: fc.constantFrom(...troubles),
-    machine: fc.option(pick, { freq: 2 }),
+    kind: fc.constantFrom(...troubles.filter((kind) => !IMPOSSIBLE[layout].includes(kind))),
+    node: fc.option(pick, { freq: 2 }),
     file: pick,
     damage,
     spared: fc.nat(2),
   });
   const interruption = () =>
-    fc.record({ kind: fc.constantFrom(...interruptions), gap: fc.nat(maxGap), machine: pick, traffic });
+    fc.record({ kind: fc.constantFrom(...interruptions), gap: fc.nat(maxGap), node: pick, traffic });
 
   return fc.record({
     command: fc.constant(command),
     choices: CHOICES[command] as fc.Arbitrary<Choices<CommandName>>,
-    machine: pick,
+    node: pick,
     traffic: listOf(traffic, 0, 2),
-    troubles: listOf(trouble, 0, 2),
+    troubles: listOf(trouble, 0, 2).filter(hasOnePartitionAtMost),
     laterTraffic: listOf(traffic, 0, 2),
     interruptions: maxInterruptions === 0 ? fc.constant([]) : listOf(interruption(), 0, maxInterruptions),
   });

@@ -1,23 +1,29 @@
 /*
  * Draws the plans of a test. A run costs seconds, and drawing a round almost nothing. So each round is
- * the most novel of many random ones: the one with the most features that no earlier round had.
+ * the most novel of many random ones: the one with the most features that no earlier round had. A round also
+ * aims at the required situations that are still missing.
  */
 
 import fc from 'fast-check';
-import { IS_DEEP } from '../support/test-depth.ts';
-import { COMMAND_NAMES, roundOf, type CommandName, type Plan, type Round } from './plan.ts';
+import {
+  COMMAND_NAMES,
+  SHARED_LAYOUTS,
+  roundOf,
+  type CommandName,
+  type Layout,
+  type Plan,
+  type Round,
+} from './plan.ts';
+import { ANY_COMMAND, aimAt, firstWithRecipe } from './situations.ts';
 
-const CANDIDATES = 30;
-/** Runs take turns with these sizes. Three nodes have more that can go wrong. */
-const SIZES = [3, 1, 3] as const;
+const CANDIDATES = 60;
+/** A required situation that no run has reached counts as this many new features. */
+const MISSING_WEIGHT = 4;
 
-/** To save time, a short test runs these commands only in the plans that start with one node. */
-const SHORT_ON_ONE_NODE: readonly CommandName[] = [
-  'backup --verify',
-  'restore',
-  'members replace',
-  'snapshot',
-];
+/** Runs take turns with these layouts. */
+const LAYOUTS: readonly Layout[] = ['aaa', 'abc', 'a', 'aba'];
+/** These commands change the layout. In this order, each finds at least three nodes. */
+const CHANGING_MEMBERS: readonly CommandName[] = ['members replace', 'join', 'members remove'];
 
 export class Planner {
   readonly #seeds: Iterator<number>;
@@ -28,26 +34,46 @@ export class Planner {
     this.#seeds = fc.sample(fc.noBias(fc.infiniteStream(fc.integer())), { seed, numRuns: 1 })[0]!;
   }
 
-  /** Returns a plan with the commands in any order. In a deep test, it has all of them. */
-  next(): Plan {
-    const nodes = SIZES[this.#runs % SIZES.length]!;
+  /**
+   * Returns the plan of the next run.
+   * @param missing the required situations that no run has reached.
+   * @param commands by default, all of them.
+   */
+  next(missing: readonly string[], commands?: readonly CommandName[]): Plan {
+    const layout = LAYOUTS[this.#runs % LAYOUTS.length]!;
+    // The turns through the layouts alternate. In the first, a cluster keeps its layout for most rounds.
+    const keepsLayout = layout !== 'a' && Math.floor(this.#runs / LAYOUTS.length) % 2 === 0;
     this.#runs += 1;
 
-    const orders = fc.shuffledSubarray([...COMMAND_NAMES], { minLength: COMMAND_NAMES.length });
-    const [commands = []] = this.#sample(orders, 1);
-    const rounds = commands.map((command) => this.#novelRound(command, nodes));
-    const isPlayed = ({ command }: Round): boolean =>
-      IS_DEEP || nodes === 1 || !SHORT_ON_ONE_NODE.includes(command);
-    return { seed: this.#seeds.next().value as number, nodes, rounds: rounds.filter(isPlayed) };
+    const names = [...(commands ?? allCommands(layout))];
+    const [shuffled = []] = this.#sample(fc.shuffledSubarray(names, { minLength: names.length }), 1);
+    const ordered = keepsLayout
+      ? shuffled.toSorted((a, b) => CHANGING_MEMBERS.indexOf(a) - CHANGING_MEMBERS.indexOf(b))
+      : shuffled;
+
+    const wanted = new Set(missing);
+    const rounds = ordered.map((command) => this.#novelRound(command, layout, wanted));
+    return { seed: this.#seeds.next().value as number, layout, rounds };
   }
 
-  #novelRound(command: CommandName, nodes: number): Round {
-    const newFeaturesOf = (round: Round): readonly string[] =>
-      [...featuresOf(round, nodes)].filter((feature) => !this.#seen.has(feature));
+  /** Draws a round, and removes the situations that it aims at from `wanted`. */
+  #novelRound(command: CommandName, layout: Layout, wanted: Set<string>): Round {
+    const scoreOf = (round: Round): number => {
+      const features = [...featuresOf(round, layout)];
+      const unseen = features.filter((feature) => !this.#seen.has(feature));
+      return unseen.length + MISSING_WEIGHT * features.filter((feature) => wanted.has(feature)).length;
+    };
 
-    const candidates = this.#sample(roundOf(command), CANDIDATES);
-    const best = candidates.reduce((a, b) => (newFeaturesOf(b).length > newFeaturesOf(a).length ? b : a));
-    for (const feature of newFeaturesOf(best)) this.#seen.add(feature);
+    const aim = firstWithRecipe([...wanted], command, layout);
+    if (aim !== undefined) wanted.delete(aim);
+
+    const drawn = this.#sample(roundOf(command, layout), CANDIDATES);
+    const candidates = aim === undefined ? drawn : drawn.map((round) => aimAt(aim, round));
+    const best = candidates.reduce((a, b) => (scoreOf(b) > scoreOf(a) ? b : a));
+    for (const feature of featuresOf(best, layout)) {
+      this.#seen.add(feature);
+      wanted.delete(feature);
+    }
     return best;
   }
 
@@ -56,20 +82,26 @@ export class Planner {
   }
 }
 
+/** A second backup meets the first. On a shared machine, `recover` has many ways to choose wrongly. */
+function allCommands(layout: Layout): readonly CommandName[] {
+  if (SHARED_LAYOUTS.includes(layout)) return [...COMMAND_NAMES, 'backup', 'recover', 'recover'];
+  return [...COMMAND_NAMES, 'backup'];
+}
+
 /** A hazard is several features, so the first choice goes to one that no command has met yet. */
 function featuresOf(
   { command, choices, troubles, interruptions }: Round,
-  nodes: number,
+  layout: Layout,
 ): ReadonlySet<string> {
   const simpleChoices = Object.entries(choices).filter(([, value]) => !Array.isArray(value));
   return new Set([
-    ...simpleChoices.map(([name, value]) => `${command}: ${name} is ${String(value)} with ${nodes}`),
-    ...troubles.flatMap(({ kind, machine }) => [
-      kind,
-      `${kind} with ${nodes}`,
-      `${command}: ${kind}`,
-      `${command}: ${kind} on ${machine === null ? 'the subject' : 'any machine'} with ${nodes}`,
+    ...simpleChoices.map(([name, value]) => `${command}: ${name} is ${String(value)} in ${layout}`),
+    ...troubles.flatMap(({ kind, node }) => [
+      `${ANY_COMMAND} meets ${kind}`,
+      `${kind} in ${layout}`,
+      `${command} meets ${kind}`,
+      `${command}: ${kind} on ${node === null ? 'the subject' : 'any node'} in ${layout}`,
     ]),
-    ...interruptions.flatMap(({ kind }) => [kind, `${command}: ${kind}`]),
+    ...interruptions.flatMap(({ kind }) => [`${ANY_COMMAND} meets ${kind}`, `${command} meets ${kind}`]),
   ]);
 }

@@ -8,14 +8,14 @@ import { seedChance } from './host/chance.ts';
 import { disks } from './host/disks.ts';
 import { programsByHost } from './host/programs.ts';
 import { namesOf } from './ledger.ts';
-import type { Machine } from './machine.ts';
 import { Operator } from './operator.ts';
 import type { Choices, CommandName, Plan, Round } from './plan.ts';
 import { backUp, backupTimes, snapshot, verify } from './procedures/backups.ts';
 import { join as joinCluster, remove, replace } from './procedures/membership.ts';
-import { recover, restore } from './procedures/new-clusters.ts';
+import { recover } from './procedures/recover.ts';
 import { restart } from './procedures/restart.ts';
-import type { Ports } from './site.ts';
+import { restore } from './procedures/restore.ts';
+import type { Ports, SiteNode } from './site-node.ts';
 import { World } from './world.ts';
 
 export interface Played {
@@ -50,7 +50,7 @@ const MIN_FILES = 2;
 export async function play(
   plan: Plan,
   parent: string,
-  ports: Ports,
+  ports: readonly Ports[],
   crashed: Promise<never>,
 ): Promise<Played> {
   seedChance(plan.seed);
@@ -62,7 +62,7 @@ export async function play(
     await Promise.race([playRounds(world, plan), crashed]);
   } catch (error) {
     const what = error instanceof Violation ? error.message : (error as Error).stack;
-    failure = [what, '', ...world.transcript, '', ...world.site.machines.flatMap(describeNode)].join('\n');
+    failure = [what, '', ...world.transcript, '', ...world.site.nodes.flatMap(describeNode)].join('\n');
   }
 
   // The files of the killed processes are closed before the next timer fires.
@@ -73,8 +73,8 @@ export async function play(
   return { failure, reached: [...world.reached] };
 }
 
-function describeNode(machine: Machine): readonly string[] {
-  const status = machine.status();
+function describeNode(siteNode: SiteNode): readonly string[] {
+  const status = siteNode.status();
   if (status === null) return [];
 
   const { node, role, standing, appliedIndex, lastIndex, diskFull, alarms } = status;
@@ -82,14 +82,17 @@ function describeNode(machine: Machine): readonly string[] {
   return [JSON.stringify({ node, role, standing, appliedIndex, lastIndex, diskFull, members, alarms })];
 }
 
-async function playRounds(world: World, { nodes, rounds }: Plan): Promise<void> {
+async function playRounds(world: World, { layout, rounds }: Plan): Promise<void> {
   const { site, user } = world;
-  site.members = Array.from({ length: nodes }, () => site.addMachine());
+  for (const machine of layout) {
+    const neighbor = site.members[layout.indexOf(machine)];
+    site.members = [...site.members, neighbor === undefined ? site.addNode() : site.addNeighbor(neighbor)];
+  }
   await site.startNewCluster();
   await user.signUp();
 
   for (const [index, round] of rounds.entries()) {
-    const ids = site.members.map(({ id }) => id).join(', ');
+    const ids = site.members.map(({ id, machine }) => `${id} on ${machine.host}`).join(', ');
     world.transcript.length = 0;
     world.note(`Round ${index + 1}, ${round.command}, with the members ${ids}:`);
 
@@ -107,6 +110,8 @@ async function playRound<Name extends CommandName>(world: World, round: Round<Na
   const size = site.members.length;
   const times = backupTimes(world);
   const operator = new Operator(world, round);
+  if (site.members.some(({ machine }) => site.membersOn(machine).length > 1))
+    world.reached.add(`${round.command} runs with a shared machine`);
   await PROCEDURES[round.command](operator, round.choices);
   await operator.endTroubles();
   world.reached.add(`${round.command} runs with ${size} ${size === 1 ? 'node' : 'nodes'}`);

@@ -12,9 +12,10 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { ReservedPorts } from '../support/reserved-ports.ts';
 import { within } from '../support/until.ts';
-import type { Plan } from './plan.ts';
+import { MAX_MEMBERS, type Plan } from './plan.ts';
 import type { Played } from './play.ts';
 import type { PlayRequest } from './player.ts';
+import type { Ports } from './site-node.ts';
 
 const PROJECT = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -58,8 +59,13 @@ export class PlayerProcess {
 
   async play(plan: Plan): Promise<Played> {
     const child = (this.#child ??= fork(join(this.#folder, 'dist/player.js'), { execArgv: EXEC_ARGV }));
-    const [peer = 0, client = 0, http = 0] = await this.#ports.take(3);
-    child.send({ plan, folder: this.#folder, ports: { peer, client, http } } satisfies PlayRequest);
+    const ports: Ports[] = [];
+    // During a replacement, one machine may have all members and the new node.
+    while (ports.length <= MAX_MEMBERS) {
+      const [peer = 0, client = 0, http = 0] = await this.#ports.take(3);
+      ports.push({ peer, client, http });
+    }
+    child.send({ plan, folder: this.#folder, ports } satisfies PlayRequest);
 
     try {
       const [played] = (await within('the plan was played', once(child, 'message'))) as [Played];

@@ -7,12 +7,12 @@ import { EndedError, currentProcess } from './host/hosted-process.ts';
 import { UNIT_TEMPLATE } from './machine.ts';
 import type { Plan } from './plan.ts';
 import { play } from './play.ts';
-import type { Ports } from './site.ts';
+import type { Ports } from './site-node.ts';
 
 export interface PlayRequest {
   readonly plan: Plan;
   readonly folder: string;
-  readonly ports: Ports;
+  readonly ports: readonly Ports[];
 }
 
 let onCrash: (error: unknown) => void = () => undefined;

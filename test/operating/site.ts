@@ -1,4 +1,4 @@
-/* All machines of one run, and the model of the cluster that they form: its ID and its members. */
+/* All nodes of one run, and the model of the cluster that they form: its ID and its members. */
 
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,15 +9,10 @@ import type { NodeStatus } from '../../src/status/node-status.ts';
 import { findLeader } from '../../src/status/verdict.ts';
 import { check, eventually, hasContent } from './claims.ts';
 import { hostName } from './host/network.ts';
+import { cutNetwork, healNetwork } from './host/partition.ts';
 import type { UploadedFile } from './ledger.ts';
 import { Machine } from './machine.ts';
-
-/** The ports, which are the same on every machine. */
-export interface Ports {
-  readonly peer: number;
-  readonly client: number;
-  readonly http: number;
-}
+import { SiteNode, type Ports } from './site-node.ts';
 
 const SETTINGS = {
   secretFile: SECRET_FILE_NAME,
@@ -33,69 +28,112 @@ export class Site {
   readonly folder: string;
   /** The folder of the backups, which is a disk of its own that all machines can use. */
   readonly backups: string;
-  readonly ports: Ports;
-  /** All machines that ever existed. */
-  readonly machines: Machine[] = [];
-  /** The machines that should be members. */
-  members: readonly Machine[] = [];
+  /** All nodes that ever existed. */
+  readonly nodes: SiteNode[] = [];
+  /** The nodes that should be members. */
+  members: readonly SiteNode[] = [];
   /** Null until the cluster has been founded. */
   clusterId: string | null = null;
+  /** The nodes that a partition separates from the rest. They are never a majority. */
+  minority: readonly SiteNode[] = [];
+  /** One set for each node of a machine. */
+  readonly #ports: readonly Ports[];
   readonly #secret = newSecret();
-  readonly #mistyped = new Set<Machine>();
+  readonly #mistyped = new Set<SiteNode>();
 
-  constructor(folder: string, ports: Ports) {
+  constructor(folder: string, ports: readonly Ports[]) {
     this.folder = folder;
-    this.ports = ports;
+    this.#ports = ports;
     this.backups = join(folder, 'backups');
     mkdirSync(this.backups);
   }
 
-  /** Adds an empty machine. Its node is to get an ID that was never used. */
-  addMachine(): Machine {
-    const number = this.machines.length + 1;
-    const machine = new Machine(`n${number}`, hostName(number), this.folder);
-    this.machines.push(machine);
-    return machine;
+  /** Adds an empty machine for a node. The node is to get an ID that was never used. */
+  addNode(ports = this.#ports[0]!): SiteNode {
+    return this.#add(new Machine(hostName(this.nodes.length + 1), this.folder), ports);
   }
 
-  addressOf({ host }: Machine, port: keyof Ports): string {
-    return `${host}:${this.ports[port]}`;
+  /** Adds a node to the machine of a member. */
+  addNeighbor({ machine }: SiteNode): SiteNode {
+    const taken = this.membersOn(machine).map(({ ports }) => ports);
+    return this.#add(
+      machine,
+      this.#ports.find((ports) => !taken.includes(ports))!,
+    );
   }
 
-  /** Gives a machine the secret, and a configuration that lists these nodes. */
-  configure(machine: Machine, listed: readonly Machine[] = this.members, dataDir = 'data'): void {
+  #add(machine: Machine, ports: Ports): SiteNode {
+    const node = new SiteNode(`n${this.nodes.length + 1}`, machine, ports);
+    this.nodes.push(node);
+    return node;
+  }
+
+  membersOn(machine: Machine): readonly SiteNode[] {
+    return this.members.filter((member) => member.machine === machine);
+  }
+
+  addressOf({ machine, ports }: SiteNode, port: keyof Ports): string {
+    return `${machine.host}:${ports[port]}`;
+  }
+
+  /** Separates a node from all others. Commands still reach both sides. */
+  cutOffNode(node: SiteNode): void {
+    this.minority = [node];
+    cutNetwork(({ nodeId }) => {
+      if (nodeId === null) return 'both';
+      return nodeId === node.id ? 'minority' : 'rest';
+    });
+  }
+
+  /** Separates a machine from all others, with its nodes and commands. */
+  cutOffMachine(machine: Machine): void {
+    this.minority = this.nodes.filter((node) => node.machine === machine);
+    cutNetwork(({ host }) => (host === machine.host ? 'minority' : 'rest'));
+  }
+
+  heal(): void {
+    this.minority = [];
+    healNetwork();
+  }
+
+  /** Gives a node's machine the secret, and a configuration that lists these nodes. */
+  configure(node: SiteNode, listed: readonly SiteNode[] = this.members, dataDir = 'data'): void {
     const nodes = listed.map((it) => ({
       id: it.id,
       peer: this.addressOf(it, 'peer'),
       client: this.addressOf(it, 'client'),
       http: this.addressOf(it, 'http'),
     }));
-    writeFileSync(machine.configFile, JSON.stringify({ dataDir, nodes, ...SETTINGS }, null, 2));
-    if (existsSync(machine.secretFile)) return;
-    writeSecretFile(machine.secretFile, { secrets: [this.#secret], plainPeers: 'refused', operators: [] });
+    writeFileSync(node.machine.configFile, JSON.stringify({ dataDir, nodes, ...SETTINGS }, null, 2));
+    if (existsSync(node.machine.secretFile)) return;
+    writeSecretFile(node.machine.secretFile, {
+      secrets: [this.#secret],
+      plainPeers: 'refused',
+      operators: [],
+    });
   }
 
   /** Names another data folder in the configuration of a running member. `correctTypo` undoes that. */
-  mistypeFolder(machine: Machine): void {
-    this.#mistyped.add(machine);
-    this.configure(machine, this.members, 'mistyped');
+  mistypeFolder(node: SiteNode): void {
+    this.#mistyped.add(node);
+    this.configure(node, this.members, 'mistyped');
   }
 
-  correctTypo(machine: Machine): void {
-    if (this.#mistyped.delete(machine)) this.configure(machine);
+  correctTypo(node: SiteNode): void {
+    if (this.#mistyped.delete(node)) this.configure(node);
   }
 
   /** Kills a node. A typo goes with it, because only a running node knows which folder was meant. */
-  crash(machine: Machine): void {
-    machine.kill();
-    this.correctTypo(machine);
+  crash(node: SiteNode): void {
+    node.kill();
+    this.correctTypo(node);
   }
 
-  /** Makes a machine found a cluster of its own, with the same secret. Its other data stays. */
-  async foundAlone(machine: Machine): Promise<void> {
-    this.configure(machine, [machine], 'other-data');
-    await machine.start();
-    await eventually(`${machine.id} leads its own cluster`, () => machine.status()?.role === 'leader');
+  /** Makes a node found a cluster of its own, with the same secret. Its other data stays. */
+  async foundAlone(node: SiteNode): Promise<void> {
+    this.configure(node, [node], 'other-data');
+    await node.start();
+    await eventually(`${node.id} leads its own cluster`, () => node.status()?.role === 'leader');
   }
 
   /** Starts the members that are down, and waits until the cluster has settled. */
@@ -126,7 +164,7 @@ export class Site {
     if (leader === null || !leader.membershipCommitted || leader.versions.behaviour !== NEWEST) return false;
 
     const voters = leader.members.filter(({ role }) => role === 'voter').map(({ id }) => id);
-    const isCurrent = (member: Machine): boolean => {
+    const isCurrent = (member: SiteNode): boolean => {
       const status = this.statusOf(member);
       const isReady = status?.standing === 'voting' && status.incarnation !== null;
       return isReady && status.appliedIndex === leader.lastIndex && voters.includes(member.id);
@@ -134,29 +172,36 @@ export class Site {
     return leader.members.length === this.members.length && this.members.every(isCurrent);
   }
 
-  /** The status of a machine's node; null unless it runs, and belongs to this cluster. */
-  statusOf(machine: Machine): NodeStatus | null {
-    const status = machine.status();
+  /** The status of a node; null unless it runs, and belongs to this cluster. */
+  statusOf(node: SiteNode): NodeStatus | null {
+    const status = node.status();
     return this.clusterId === null || status?.clusterId === this.clusterId ? status : null;
   }
 
   /** The members that run, and belong to this cluster. */
-  get running(): readonly Machine[] {
+  get running(): readonly SiteNode[] {
     return this.members.filter((member) => this.statusOf(member) !== null);
   }
 
+  /** The running members that no partition cuts off. */
+  get connected(): readonly SiteNode[] {
+    return this.running.filter((member) => !this.minority.includes(member));
+  }
+
+  /** A node that is cut off does not count, although it may still believe that it leads. */
   get leader(): NodeStatus | null {
-    return findLeader(this.machines.flatMap((machine) => this.statusOf(machine) ?? []));
+    const candidates = this.nodes.filter((node) => !this.minority.includes(node));
+    return findLeader(candidates.flatMap((node) => this.statusOf(node) ?? []));
   }
 
   /** The status of the node with the most recent log; undefined if no node runs. */
   get newestStatus(): NodeStatus | undefined {
-    const statuses = this.machines.flatMap((machine) => this.statusOf(machine) ?? []);
+    const statuses = this.nodes.flatMap((node) => this.statusOf(node) ?? []);
     return statuses.toSorted((a, b) => b.term - a.term || b.lastIndex - a.lastIndex)[0];
   }
 
-  /** Those of the machines that have an intact copy of the file on their disk. */
-  holdersOf({ id, content }: UploadedFile, machines = this.members): readonly Machine[] {
-    return machines.filter((machine) => hasContent(machine.copyOf(id), content));
+  /** Those of the nodes that have an intact copy of the file in their folder. */
+  holdersOf({ id, content }: UploadedFile, nodes = this.members): readonly SiteNode[] {
+    return nodes.filter((node) => hasContent(node.copyOf(id), content));
   }
 }

@@ -1,10 +1,19 @@
 /* The situations that the runs must reach. A run records those that it has reached in `World.reached`. */
 
 import { IS_DEEP } from '../support/test-depth.ts';
-import { COMMAND_NAMES, HAZARDS } from './plan.ts';
+import {
+  COMMAND_NAMES,
+  HAZARDS,
+  SHARED_LAYOUTS,
+  isPartition,
+  type CommandName,
+  type Layout,
+  type Round,
+  type TroubleKind,
+} from './plan.ts';
 
 /** Stands for whichever command at the start of a situation. */
-const ANY_COMMAND = 'any command';
+export const ANY_COMMAND = 'any command';
 
 /** The options that no run passes, and why that loses nothing. */
 const UNUSED_OPTIONS: Readonly<Record<string, string>> = {
@@ -29,31 +38,113 @@ async function declaredOptions(): Promise<readonly string[]> {
   }).filter((option) => !(option in UNUSED_OPTIONS));
 }
 
-/** A short run needs each hazard with any command, and a deep run with each command that it can strike. */
-export async function requiredSituations(): Promise<readonly string[]> {
-  const hazards = COMMAND_NAMES.flatMap((command) => {
-    const { troubles, interruptions } = HAZARDS[command];
-    return [...troubles, ...interruptions].map((it) => `${IS_DEEP ? command : ANY_COMMAND} meets ${it}`);
-  });
-  const successes = COMMAND_NAMES.map((command) => `${command} succeeds`);
-  const ofEveryRun = [
-    ...new Set(hazards),
-    ...successes,
-    'all nodes restart in turn',
-    'recover is interrupted between its renames',
-  ];
-  if (!IS_DEEP) return ofEveryRun;
+/** What makes a situation likely. The troubles begin in this order, and strike the round's member. */
+interface Recipe {
+  readonly layouts: readonly Layout[];
+  readonly troubles: readonly TroubleKind[];
+  readonly choices?: object;
+}
 
-  // `snapshot` meets no trouble that makes it fail.
-  const failures = COMMAND_NAMES.filter((name) => name !== 'snapshot').map((name) => `${name} fails`);
+/** The situations that need a combination of troubles and choices, which chance alone rarely draws. */
+const RECIPES: Readonly<Record<string, Recipe>> = {
+  'backup passes over a stale node': {
+    layouts: ['abc', ...SHARED_LAYOUTS],
+    troubles: ['leader-deposed'],
+    choices: { asks: true },
+  },
+  'backup reaches only a stale node': { layouts: ['abc'], troubles: ['machine-cut-off'] },
+  'backup waits for a last copy': { layouts: ['abc', ...SHARED_LAYOUTS], troubles: ['last-copy-down'] },
+  'backup lacks a lost file': { layouts: ['a'], troubles: ['damaged-copies'] },
+  'recover passes over a longer log of an older term': {
+    layouts: SHARED_LAYOUTS,
+    troubles: ['leader-deposed'],
+    choices: { namesNode: false },
+  },
+  'recover passes over an older log with a later snapshot': {
+    layouts: SHARED_LAYOUTS,
+    troubles: ['node-cut-off', 'uneven-snapshots'],
+    choices: { namesNode: true },
+  },
+  'recover finds a file only in another folder': {
+    layouts: SHARED_LAYOUTS,
+    troubles: ['last-copy-down'],
+    choices: { namesNode: false, isSudden: true, isKilledAtRenames: true },
+  },
+  'recover finds a snapshot without later entries': {
+    layouts: SHARED_LAYOUTS,
+    troubles: ['uneven-snapshots'],
+    choices: { isSudden: false },
+  },
+  'recover cannot reach a working majority': { layouts: ['abc'], troubles: ['machine-cut-off'] },
+  'recover finds a leader that is not configured': { layouts: ['abc'], troubles: ['leader-deposed'] },
+  'members remove warns about a last copy': {
+    layouts: ['abc', ...SHARED_LAYOUTS],
+    troubles: ['last-copy-down'],
+  },
+};
+
+const OTHER_SITUATIONS = [
+  'recover is interrupted between its renames',
+  'recover passes over a shorter log of the same term',
+  'recover is given a node with a newer neighbor',
+  'recover starts from a stale folder',
+  'recover finds a running node with data',
+  'recover finds a running node without data',
+  'restart takes all nodes in turn',
+];
+
+/** Returns the first of these situations that has a recipe for this command and layout. */
+export const firstWithRecipe = (
+  situations: readonly string[],
+  command: CommandName,
+  layout: Layout,
+): string | undefined =>
+  situations.find((it) => it.startsWith(command) && RECIPES[it]?.layouts.includes(layout));
+
+/** Gives a round the troubles and choices of a situation's recipe. The rest stays random. */
+export function aimAt(situation: string, round: Round): Round {
+  const { troubles, choices } = RECIPES[situation]!;
+  const { file = 0, damage = 'changed' } = round.troubles[0] ?? {};
+  return {
+    ...round,
+    choices: { ...round.choices, ...choices },
+    troubles: troubles.map((kind) => ({ kind, node: null, file, damage, spared: 0 })),
+  };
+}
+
+/** Each of these commands must meet every partition at any depth. */
+const READING_HISTORIES: readonly CommandName[] = ['backup', 'recover'];
+
+/** By default, most hazards must strike some command. In a deep run, they must strike each that they can. */
+export async function requiredSituations(): Promise<readonly string[]> {
+  const ofCommands = COMMAND_NAMES.flatMap((command) => {
+    const { troubles, interruptions } = HAZARDS[command];
+    const hazards = [...troubles, ...interruptions].map((kind) => {
+      const isSpecific =
+        IS_DEEP || kind === 'leader-deposed' || (isPartition(kind) && READING_HISTORIES.includes(command));
+      return `${isSpecific ? command : ANY_COMMAND} meets ${kind}`;
+    });
+    const sites = ['with 1 node', 'with 3 nodes', 'with a shared machine'].map(
+      (site) => `${command} runs ${site}`,
+    );
+    // `snapshot` meets no trouble that makes it fail.
+    const failure = command === 'snapshot' ? [] : [`${command} fails`];
+    return [...hazards, ...sites, ...failure, `${command} succeeds`];
+  });
   return [
-    ...ofEveryRun,
-    ...failures,
-    ...COMMAND_NAMES.flatMap((name) => [`${name} runs with 1 node`, `${name} runs with 3 nodes`]),
-    ...(await declaredOptions()),
-    'backup lacks a lost file',
-    'a removal warns about a last copy',
+    ...new Set([...ofCommands, ...Object.keys(RECIPES), ...OTHER_SITUATIONS, ...(await declaredOptions())]),
   ];
+}
+
+/** The commands whose rounds can reach these situations. */
+export function commandsFor(situations: readonly string[]): readonly CommandName[] {
+  const commandOf = (situation: string): CommandName | undefined =>
+    COMMAND_NAMES.findLast((name) => situation.startsWith(name)) ??
+    COMMAND_NAMES.find((name) => {
+      const { troubles, interruptions } = HAZARDS[name];
+      return [...troubles, ...interruptions].some((kind) => situation.endsWith(` meets ${kind}`));
+    });
+  return [...new Set(situations.flatMap((situation) => commandOf(situation) ?? COMMAND_NAMES))];
 }
 
 export function stillMissing(required: readonly string[], reached: readonly string[]): readonly string[] {

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { damageFile, eventually, majorityOf, picked } from './claims.ts';
 import { disks, type DiskSpace } from './host/disks.ts';
 import type { UploadedFile } from './ledger.ts';
-import type { Machine } from './machine.ts';
+import type { SiteNode } from './site-node.ts';
 import type { Trouble, TroubleKind } from './plan.ts';
 import type { World } from './world.ts';
 
@@ -15,7 +15,7 @@ export const DISK_ERROR = /EIO/;
 export const OTHER_CLUSTER = /another cluster|different clusters|cluster of its own/;
 
 /** Matches a message that blames this node for being down, or names what the cluster lacks without it. */
-export const absenceOf = ({ id, host }: Machine): RegExp =>
+export const absenceOf = ({ id, machine: { host } }: SiteNode): RegExp =>
   new RegExp(`\\b${id}\\b|${host}|leader|majority|no member of a cluster responds`);
 
 /** A trouble that has begun. */
@@ -28,12 +28,12 @@ export interface ActiveTrouble {
   readonly end?: () => unknown;
 }
 
-/** The machines that a trouble can strike. */
+/** The nodes that a trouble can strike. */
 export interface Targets {
   /** The member that the command is about. */
-  readonly subject: Machine;
-  /** The machine that is about to join, if any. */
-  readonly newcomer?: Machine;
+  readonly subject: SiteNode;
+  /** The node that is about to join, if any. */
+  readonly newcomer?: SiteNode;
 }
 
 /** Resolves with null if the trouble is impossible now, such as damage to a file in a chat without files. */
@@ -45,15 +45,59 @@ const RELOAD_MS = 3_000;
 const SLOW_FILE_MS = 400;
 /** With this delay, a snapshot is still running when the command asks for one. */
 const SLOW_SNAPSHOT_MS = 1_500;
+/** More entries than the majority usually writes in the rest of a round. */
+const ENTRIES_IN_VAIN = 20;
+/** Longer than the election after a transfer of leadership. */
+const TRANSFER_MS = 200;
 
 export const TROUBLES: Readonly<Record<TroubleKind, Begin>> = {
   'node-down': (world, trouble, targets) => takeDown(world, memberFor(world, trouble, targets)),
 
   async 'node-behind'(world, trouble, targets) {
-    const machine = memberFor(world, trouble, targets);
-    const down = await takeDown(world, machine);
+    const node = memberFor(world, trouble, targets);
+    const down = await takeDown(world, node);
     await world.user.act({ kind: 'file', bytes: 1_000 });
-    return down && { ...down, beforeCommand: () => machine.start() };
+    return down && { ...down, beforeCommand: () => node.start() };
+  },
+
+  async 'node-cut-off'(world, trouble, targets) {
+    const node = memberFor(world, trouble, targets);
+    if (!canCutOff(world, [node])) return null;
+
+    world.note(`(${node.id} is cut off)`);
+    world.site.cutOffNode(node);
+    return leaveBehind(world);
+  },
+
+  async 'leader-deposed'(world, trouble, targets) {
+    const { site, user } = world;
+    const node = memberFor(world, trouble, targets);
+    if (!canCutOff(world, [node]) || !canElect(world)) return null;
+
+    if (site.leader?.node !== node.id) await world.conclave(node, ['transfer', node.id]);
+    await sleep(TRANSFER_MS);
+    if (site.leader?.node !== node.id) return null;
+
+    world.note(`(${node.id} is cut off as the leader, and goes on writing)`);
+    await user.writeInVain(node, ENTRIES_IN_VAIN, () => site.cutOffNode(node));
+    return leaveBehind(world);
+  },
+
+  async 'machine-cut-off'(world, trouble, targets) {
+    const { site } = world;
+    const candidates = [memberFor(world, trouble, targets), ...site.members].map((node) => node.machine);
+    const machine = candidates.find((it) => canCutOff(world, site.membersOn(it)));
+    if (machine === undefined) return null;
+
+    world.note(`(${machine.host} is cut off)`);
+    site.cutOffMachine(machine);
+    return leaveBehind(world);
+  },
+
+  async 'uneven-snapshots'(world, trouble, targets) {
+    const node = memberFor(world, trouble, targets);
+    if (world.site.statusOf(node) === null) return null;
+    return { beforeCommand: () => world.conclave(node, ['snapshot', node.id]) };
   },
 
   'low-disk': (world, trouble, targets) => limitSpace(world, diskFor(world, trouble, targets), 'low'),
@@ -67,7 +111,7 @@ export const TROUBLES: Readonly<Record<TroubleKind, Begin>> = {
   },
 
   async 'damaged-copies'(world, trouble, targets) {
-    // The machines are spared in their order, beginning with the chosen one.
+    // The nodes are spared in their order, beginning with the chosen one.
     const { members } = world.site;
     const first = members.indexOf(memberFor(world, trouble, targets));
     const spared = Array.from({ length: trouble.spared }, (_, index) => picked(members, first + index)!);
@@ -79,19 +123,19 @@ export const TROUBLES: Readonly<Record<TroubleKind, Begin>> = {
   },
 
   async 'unreadable-copy'(world, trouble, targets) {
-    const machine = memberFor(world, trouble, targets);
-    const file = await leaveLastCopy(world, trouble, machine);
+    const node = memberFor(world, trouble, targets);
+    const file = await leaveLastCopy(world, trouble, node);
     if (file === null) return null;
 
-    const path = machine.copyOf(file.id);
-    world.note(`(${machine.id} cannot read ${file.name})`);
+    const path = node.copyOf(file.id);
+    world.note(`(${node.id} cannot read ${file.name})`);
     disks.unreadable.add(path);
     return { cause: /cannot read|did not list its files/, end: () => disks.unreadable.delete(path) };
   },
 
   async 'last-copy-down'(world, trouble, targets) {
-    const machine = memberFor(world, trouble, targets);
-    return (await leaveLastCopy(world, trouble, machine)) && takeDown(world, machine);
+    const node = memberFor(world, trouble, targets);
+    return (await leaveLastCopy(world, trouble, node)) && takeDown(world, node);
   },
 
   async 'running-snapshot'(world) {
@@ -105,7 +149,7 @@ export const TROUBLES: Readonly<Record<TroubleKind, Begin>> = {
     const snapshots: Promise<unknown>[] = [];
     return {
       async beforeCommand() {
-        snapshots.push(...site.running.map((machine) => world.conclave(machine, ['snapshot', machine.id])));
+        snapshots.push(...site.running.map((node) => world.conclave(node, ['snapshot', node.id])));
         // The clock advances only once the nodes have nothing left to do but wait for their disks.
         await sleep(100);
         await user.act({ kind: 'message' });
@@ -121,27 +165,28 @@ export const TROUBLES: Readonly<Record<TroubleKind, Begin>> = {
     // The command runs on the subject's machine. If only the foreign node answered, nothing would expose it.
     const { site } = world;
     const others = site.running.filter((member) => member !== subject);
-    const machine = picked(others, trouble.machine ?? 0);
-    if (machine === undefined || others.length < 2 || disks.space.has(machine.root)) return null;
+    const node = picked(others, trouble.node ?? 0);
+    if (node === undefined || others.length < 2 || disks.space.has(node.machine.root)) return null;
+    if (node.sharesMachine || site.minority.length > 0) return null;
 
-    await takeDown(world, machine);
-    world.note(`(${machine.id} founds a cluster of its own)`);
-    await site.foundAlone(machine);
-    const cause = new RegExp(`${OTHER_CLUSTER.source}|${absenceOf(machine).source}`);
-    return { cause, end: () => machine.kill() };
+    await takeDown(world, node);
+    world.note(`(${node.id} founds a cluster of its own)`);
+    await site.foundAlone(node);
+    const cause = new RegExp(`${OTHER_CLUSTER.source}|${absenceOf(node).source}`);
+    return { cause, end: () => node.kill() };
   },
 
   async 'no-ssh'(world, _trouble, { newcomer }) {
     world.note('(ssh fails)');
-    newcomer!.canUseSsh = false;
-    return { end: () => (newcomer!.canUseSsh = true) };
+    newcomer!.machine.canUseSsh = false;
+    return { end: () => (newcomer!.machine.canUseSsh = true) };
   },
 
   async 'mistyped-folder'(world, _trouble, { subject }) {
     const { site } = world;
-    if (site.statusOf(subject) === null) return null;
+    if (site.statusOf(subject) === null || subject.sharesMachine) return null;
 
-    world.note(`(dataDir is mistyped on ${subject.host})`);
+    world.note(`(dataDir is mistyped on ${subject.machine.host})`);
     site.mistypeFolder(subject);
     await sleep(RELOAD_MS);
 
@@ -153,59 +198,81 @@ export const TROUBLES: Readonly<Record<TroubleKind, Begin>> = {
   },
 };
 
-const memberFor = ({ site }: World, { machine }: Trouble, { subject }: Targets): Machine =>
-  machine === null ? subject : picked(site.members, machine)!;
+const memberFor = ({ site }: World, { node }: Trouble, { subject }: Targets): SiteNode =>
+  node === null ? subject : picked(site.members, node)!;
 
 /** The disk that matters most is the one that is to receive the files. */
-const diskFor = (world: World, trouble: Trouble, targets: Targets): Machine =>
+const diskFor = (world: World, trouble: Trouble, targets: Targets): SiteNode =>
   memberFor(world, trouble, { subject: targets.newcomer ?? targets.subject });
 
 /** Kills a node, and waits for the election if the others can hold one. */
-async function takeDown(world: World, machine: Machine): Promise<ActiveTrouble | null> {
+async function takeDown(world: World, node: SiteNode): Promise<ActiveTrouble | null> {
   const { site } = world;
-  if (site.statusOf(machine) === null) return null;
+  if (site.statusOf(node) === null) return null;
 
-  world.note(`(${machine.id} is killed)`);
-  site.crash(machine);
-
-  const able = site.running.filter(({ root }) => disks.space.get(root) !== 'full');
-  if (able.length >= majorityOf(site.members.length))
-    await eventually('the others elect a leader', () => site.leader !== null);
-  return { cause: absenceOf(machine) };
+  world.note(`(${node.id} is killed)`);
+  site.crash(node);
+  await awaitElection(world);
+  return { cause: absenceOf(node) };
 }
 
-async function limitSpace(world: World, machine: Machine, space: DiskSpace): Promise<ActiveTrouble> {
-  world.note(`(the disk of ${machine.host} is ${space})`);
-  disks.space.set(machine.root, space);
+function canElect({ site }: World): boolean {
+  const able = site.connected.filter(({ machine }) => disks.space.get(machine.root) !== 'full');
+  return able.length >= majorityOf(site.members.length);
+}
 
-  // The machine then misses this file, if the others can store it.
+async function awaitElection(world: World): Promise<void> {
+  if (canElect(world)) await eventually('the others elect a leader', () => world.site.leader !== null);
+}
+
+/** There is one partition at a time, and it cuts off a minority of running members. */
+function canCutOff({ site }: World, nodes: readonly SiteNode[]): boolean {
+  const isMinority = nodes.length < majorityOf(site.members.length);
+  return site.minority.length === 0 && isMinority && nodes.every((node) => site.statusOf(node) !== null);
+}
+
+/** Lets the majority, if there is one, acknowledge a file and a deletion that the minority misses. */
+async function leaveBehind(world: World): Promise<ActiveTrouble> {
+  const { site, user } = world;
+  await awaitElection(world);
+  await user.replaceFile();
+
+  const cause = new RegExp(site.minority.map((node) => absenceOf(node).source).join('|'));
+  return { cause, end: () => site.heal() };
+}
+
+async function limitSpace(world: World, node: SiteNode, space: DiskSpace): Promise<ActiveTrouble> {
+  world.note(`(the disk of ${node.machine.host} is ${space})`);
+  disks.space.set(node.machine.root, space);
+
+  // The node then misses this file, if the others can store it.
   await world.user.act({ kind: 'file', bytes: 1_000 });
-  return { cause: FULL_DISK, end: () => disks.space.delete(machine.root) };
+  return { cause: FULL_DISK, end: () => disks.space.delete(node.machine.root) };
 }
 
 function damageCopies(
   world: World,
   file: UploadedFile,
   { damage }: Trouble,
-  spared: readonly Machine[],
+  spared: readonly SiteNode[],
 ): void {
   const struck = world.site.members.filter((it) => !spared.includes(it) && existsSync(it.copyOf(file.id)));
   world.note(`(${file.name} is ${damage} on ${struck.map(({ id }) => id).join(', ') || 'no node'})`);
 
-  for (const machine of struck) damageFile(machine.copyOf(file.id), damage);
+  for (const node of struck) damageFile(node.copyOf(file.id), damage);
   world.acceptLosses();
 }
 
-/** Removes all copies of a file but the one on this machine. Resolves with the file; null if it has none. */
-async function leaveLastCopy(world: World, trouble: Trouble, machine: Machine): Promise<UploadedFile | null> {
+/** Removes all copies of a file but the one on this node. Resolves with the file; null if it has none. */
+async function leaveLastCopy(world: World, trouble: Trouble, node: SiteNode): Promise<UploadedFile | null> {
   // The file is new if possible, so that no backup has it. The last nodes get their copies during the pause.
   await world.user.act({ kind: 'file', bytes: 1_000 });
   await sleep(100);
 
-  const held = world.ledger.files.filter((file) => world.site.holdersOf(file).includes(machine));
+  const held = world.ledger.files.filter((file) => world.site.holdersOf(file).includes(node));
   const file = held.at(-1);
   if (file === undefined) return null;
 
-  damageCopies(world, file, { ...trouble, damage: 'removed' }, [machine]);
+  damageCopies(world, file, { ...trouble, damage: 'removed' }, [node]);
   return file;
 }

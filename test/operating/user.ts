@@ -7,11 +7,12 @@
 
 import { randomBytes } from 'node:crypto';
 import { request, type IncomingMessage } from 'node:http';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { ConnectionEndedError, LineClient } from '../support/line-client.ts';
 import { check, eventually, majorityOf, picked } from './claims.ts';
 import { spaceAt } from './host/disks.ts';
 import { POST_NAME, type Ledger, type Post, type UploadedFile } from './ledger.ts';
-import type { Machine } from './machine.ts';
+import type { SiteNode } from './site-node.ts';
 import type { Traffic } from './plan.ts';
 import type { Site } from './site.ts';
 
@@ -19,6 +20,8 @@ const ROOM = '#hall';
 const LINES_PER_PAGE = 100;
 /** Higher than any message's ID. */
 const END_OF_HISTORY = 10 ** 14;
+/** While a node waits for a commit, it writes another entry only for this many commands. */
+const FULL_BATCH = 128;
 
 /** A post as the history shows it. */
 export interface HistoryLine {
@@ -43,12 +46,12 @@ export class User {
 
   /** Does this through some node. Resolves with whether it was acknowledged, which troubles may prevent. */
   async act(traffic: Traffic): Promise<boolean> {
-    const machine = this.#usableMachine(traffic);
-    if (machine === undefined) return false;
+    const node = this.#usableNode(traffic);
+    if (node === undefined) return false;
 
     try {
-      return await this.#loggedIn(machine, (client) => {
-        if (traffic.kind === 'file') return this.#postFile(client, machine, traffic.bytes);
+      return await this.#loggedIn(node, (client) => {
+        if (traffic.kind === 'file') return this.#postFile(client, node, traffic.bytes);
         if (traffic.kind === 'deletion') return this.#delete(client, traffic.post);
 
         const name = this.#ledger.nextName('message');
@@ -73,25 +76,44 @@ export class User {
     await this.act({ kind: 'deletion', post: oldest });
   }
 
+  /** Logs in to the leader, lets `cutOff` take its majority, and adds entries that it cannot commit. */
+  async writeInVain(leader: SiteNode, entries: number, cutOff: () => void): Promise<void> {
+    await this.#loggedIn(leader, async (client) => {
+      cutOff();
+      const { name } = this.#ledger.add(this.#ledger.nextName('message'), null);
+      client.send(`3|${ROOM}|${name}`);
+
+      // The further messages go to a room that does not exist, so that the chat stays small.
+      for (let entry = 0; entry < entries; entry += 1) {
+        client.write('3|#none|x\n'.repeat(FULL_BATCH));
+        await sleep(2);
+      }
+    });
+  }
+
   /** Returns a voter that can do this, if a majority can. Otherwise the user would only wait in vain. */
-  #usableMachine({ kind }: Traffic): Machine | undefined {
+  #usableNode({ kind }: Traffic): SiteNode | undefined {
     const site = this.#site;
     const voters = site.leader?.members.filter(({ role }) => role === 'voter') ?? [];
 
-    const usable = site.machines.filter((machine) => {
-      const isVoter = voters.some(({ id }) => id === site.statusOf(machine)?.node);
-      return isVoter && (kind !== 'file' || spaceAt(machine.root) === 'ample');
+    const usable = site.nodes.filter((node) => {
+      const isVoter = voters.some(({ id }) => id === site.statusOf(node)?.node);
+      return (
+        isVoter &&
+        !site.minority.includes(node) &&
+        (kind !== 'file' || spaceAt(node.machine.root) === 'ample')
+      );
     });
     return usable.length >= majorityOf(voters.length) ? usable[0] : undefined;
   }
 
-  async #postFile(client: LineClient, machine: Machine, bytes: number): Promise<boolean> {
+  async #postFile(client: LineClient, node: SiteNode, bytes: number): Promise<boolean> {
     const ticket = /ticket=([\w.-]+)/.exec(await client.ask(`upload|${bytes}`))?.[1];
     if (ticket === undefined) return false;
 
     const name = this.#ledger.nextName('file');
     const content = randomBytes(bytes);
-    const reply = await this.#http(machine, `/files?name=${name}&ticket=${ticket}`, content);
+    const reply = await this.#http(node, `/files?name=${name}&ticket=${ticket}`, content);
     if (reply === null) return false;
 
     const { id } = JSON.parse(reply.toString()) as { id: string };
@@ -110,27 +132,27 @@ export class User {
   }
 
   /** Reads all posts from this node. */
-  async history(machine: Machine): Promise<readonly HistoryLine[]> {
-    const lines = await this.#loggedIn(machine, readHistory);
-    check(lines !== false, `${machine.id} does not let the user log in`);
+  async history(node: SiteNode): Promise<readonly HistoryLine[]> {
+    const lines = await this.#loggedIn(node, readHistory);
+    check(lines !== false, `${node.id} does not let the user log in`);
     return lines;
   }
 
   /** Downloads a file from this node. Resolves with null if that fails. */
-  download(machine: Machine, { id, name }: UploadedFile): Promise<Buffer | null> {
-    return this.#http(machine, `/files/${id}/${name}`);
+  download(node: SiteNode, { id, name }: UploadedFile): Promise<Buffer | null> {
+    return this.#http(node, `/files/${id}/${name}`);
   }
 
-  #connect({ host }: Machine): Promise<LineClient> {
-    return LineClient.connect({ host, port: this.#site.ports.client });
+  #connect({ machine: { host }, ports }: SiteNode): Promise<LineClient> {
+    return LineClient.connect({ host, port: ports.client });
   }
 
   /** Resolves with the result of `work`, or with false if the login fails. */
   async #loggedIn<Result>(
-    machine: Machine,
+    node: SiteNode,
     work: (client: LineClient) => Promise<Result>,
   ): Promise<Result | false> {
-    const client = await this.#connect(machine);
+    const client = await this.#connect(node);
     try {
       return (await client.ask('0|ann123')).includes('is now logged in') && (await work(client));
     } finally {
@@ -139,8 +161,8 @@ export class User {
   }
 
   /** Sends a GET, or a POST if there is a body. Resolves with the response's body; null on failure. */
-  async #http({ host }: Machine, path: string, body?: Buffer): Promise<Buffer | null> {
-    const options = { host, port: this.#site.ports.http, path, method: body ? 'POST' : 'GET', agent: false };
+  async #http({ machine: { host }, ports }: SiteNode, path: string, body?: Buffer): Promise<Buffer | null> {
+    const options = { host, port: ports.http, path, method: body ? 'POST' : 'GET', agent: false };
     try {
       const response = await new Promise<IncomingMessage>((resolve, reject) =>
         request(options, resolve).on('error', reject).end(body),

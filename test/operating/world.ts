@@ -6,8 +6,8 @@ import { check, checkNone } from './claims.ts';
 import { watchSyncs } from './host/disks.ts';
 import { HostedProcess, runAs } from './host/hosted-process.ts';
 import { Ledger } from './ledger.ts';
-import type { Machine } from './machine.ts';
-import { Site, type Ports } from './site.ts';
+import type { Ports, SiteNode } from './site-node.ts';
+import { Site } from './site.ts';
 import { User } from './user.ts';
 
 /** How a command has ended. */
@@ -32,7 +32,7 @@ export class World {
   readonly reached = new Set<string>();
   readonly #commands = new Set<HostedProcess>();
 
-  constructor(folder: string, ports: Ports) {
+  constructor(folder: string, ports: readonly Ports[]) {
     this.site = new Site(folder, ports);
     this.user = new User(this.site, this.ledger);
     this.shelf = new BackupShelf(this.site.backups, this.ledger);
@@ -43,20 +43,20 @@ export class World {
   }
 
   /**
-   * Runs `conclave` with these arguments, and checks what holds for every command.
+   * Runs `conclave` on this node's machine, and checks what holds for every command.
    * @param prepare gets the command's process before it starts.
    */
   async conclave(
-    machine: Machine,
+    node: SiteNode,
     args: readonly string[],
     prepare: (command: HostedProcess) => void = () => undefined,
   ): Promise<Outcome> {
-    const command = new HostedProcess(machine.host);
+    const command = new HostedProcess(node.machine.host);
     const unsynced = watchSyncs(command);
     prepare(command);
 
-    this.note(`${machine.host}$ conclave ${args.join(' ')}`);
-    const code = await this.#untilEnd(command, [...args, '--config', machine.configFile]);
+    this.note(`${node.machine.host}$ conclave ${args.join(' ')}`);
+    const code = await this.#untilEnd(command, [...args, '--config', node.machine.configFile]);
     const { stdout, stderr } = command;
     this.note(`${stdout}${stderr}[${code === null ? 'killed' : `exit code ${code}`}]`.replace(/^/gm, '    '));
 
@@ -90,9 +90,18 @@ export class World {
     for (const file of this.ledger.files) file.isLost = this.site.holdersOf(file).length === 0;
   }
 
+  /** Records which members have all that was promised so far. Any other one keeps its earlier record. */
+  recordStored(): void {
+    const { leader, connected } = this.site;
+    for (const member of connected)
+      if (leader !== null && member.status()!.appliedIndex >= leader.commitIndex)
+        member.stored = this.ledger.promises;
+  }
+
   /** Kills all commands and nodes. */
   end(): void {
+    this.site.heal();
     for (const command of this.#commands) command.end();
-    for (const machine of this.site.machines) machine.kill();
+    for (const node of this.site.nodes) node.kill();
   }
 }

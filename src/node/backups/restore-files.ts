@@ -19,7 +19,7 @@ export interface RestoredFiles extends CheckedFiles {
 /** Returns the folder that has the intact copy of a file. */
 type FolderOf = (file: ReferencedFile) => string;
 
-/** Checks a chat's files in `folder`. A faulty one counts as intact if one of `otherFolders` has it intact. */
+/** Checks a chat's files in `folder`. An intact copy in one of `otherFolders` replaces a faulty one. */
 export async function findFiles(
   chat: SavedChat,
   folder: string,

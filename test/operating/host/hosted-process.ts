@@ -33,6 +33,8 @@ export const runAs = <Result>(owner: HostedProcess | undefined, code: () => Resu
 export class HostedProcess {
   /** The name of its machine. */
   readonly host: string;
+  /** The ID of its node; null for a command. */
+  readonly nodeId: string | null;
   stdout = '';
   stderr = '';
   /** Called before each step. It may end the process, or return the error with which the step fails. */
@@ -44,8 +46,9 @@ export class HostedProcess {
   readonly #releases = new Set<() => void>();
   #hasEnded = false;
 
-  constructor(host: string) {
+  constructor(host: string, nodeId: string | null = null) {
     this.host = host;
+    this.nodeId = nodeId;
   }
 
   get hasEnded(): boolean {

@@ -9,10 +9,14 @@
 
 import dns from 'node:dns';
 import http from 'node:http';
-import { Server, Socket, isIP, type ListenOptions } from 'node:net';
+import { Server, Socket, isIP, type ListenOptions, type TcpSocketConnectOpts } from 'node:net';
 import os from 'node:os';
 import tls from 'node:tls';
 import { currentProcess, runAs, type HostedProcess } from './hosted-process.ts';
+import { areSeparated, trackConnection } from './partition.ts';
+
+/** The process that listens at each `address:port`. */
+const listeners = new Map<string, HostedProcess>();
 
 /** The name of the machine with this number, from 1 to 254. */
 export const hostName = (number: number): string => `m${number}.localhost`;
@@ -92,6 +96,12 @@ function installServers(): void {
     this.once('close', owner.atEnd(close));
     this.prependOnceListener('listening', () => owner.hasEnded && close());
     this.prependListener('connection', (socket: Socket) => adopt(socket.setNoDelay(), owner));
+
+    const endpoint = `${host}:${options.port}`;
+    this.prependOnceListener('listening', () => {
+      listeners.set(endpoint, owner);
+      owner.atEnd(() => listeners.get(endpoint) === owner && listeners.delete(endpoint));
+    });
     return listen.call(this, { ...options, host }, ...callbacks);
   };
 }
@@ -100,9 +110,16 @@ function installClients(): void {
   const connect = Reflect.get(Socket.prototype, 'connect') as (...args: readonly unknown[]) => Socket;
   Socket.prototype.connect = function (this: Socket, ...args: readonly unknown[]): Socket {
     const owner = currentProcess();
-    connect.apply(this, [...args]);
-    this.setNoDelay();
-    if (owner !== undefined) adopt(this, owner);
+    if (owner === undefined) return connect.apply(this, [...args]).setNoDelay();
+
+    // `net.connect` passes its arguments as one array.
+    const { host = '', port } = args.flat()[0] as TcpSocketConnectOpts;
+    const server = listeners.get(`${addressOf(host)}:${port}`);
+    if (server !== undefined && areSeparated(owner, server)) failWithoutRoute(this);
+    else connect.apply(this, [...args]).setNoDelay();
+
+    if (server !== undefined) trackConnection(this, owner, server);
+    adopt(this, owner);
     return this;
   };
 
@@ -113,6 +130,15 @@ function installClients(): void {
     if (path !== '/status') currentProcess()?.step('request');
     return request(...args);
   };
+}
+
+function failWithoutRoute(socket: Socket): void {
+  const error = Object.assign(new Error('connect EHOSTUNREACH'), {
+    code: 'EHOSTUNREACH',
+    syscall: 'connect',
+  });
+  Object.assign(socket, { connecting: true });
+  setTimeout(() => socket.destroy(error), 1);
 }
 
 /** Moves the idle timeouts of sockets to the clock of `clock.ts`. One may fire up to a period late. */

@@ -3,9 +3,19 @@
 import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { check, checkNone, contentOf, isPrivate, lostFrom, treeOf, type Tree } from '../claims.ts';
+import {
+  check,
+  checkNone,
+  contentOf,
+  isPrivate,
+  lostFrom,
+  majorityOf,
+  treeOf,
+  type Tree,
+} from '../claims.ts';
+import { disks, spaceAt } from '../host/disks.ts';
 import { namesOf, type Promises } from '../ledger.ts';
-import type { Machine } from '../machine.ts';
+import type { SiteNode } from '../site-node.ts';
 import type { Attempt, Operator, Task } from '../operator.ts';
 import type { Choices } from '../plan.ts';
 import type { World } from '../world.ts';
@@ -34,11 +44,15 @@ export async function backUp(operator: Operator, { name, asks, damages }: Choice
   await operator.persist(backupTask(operator, name, options), () => site.startMembers());
 }
 
-/** Makes a backup without interruptions, for the commands that need one. */
+/** Makes a backup without interruptions, unless there is a usable one. The round's troubles then end. */
 export async function ensureBackup(operator: Operator, name: string): Promise<void> {
-  const { shelf } = operator.world;
-  if (!shelf.has(name) || !shelf.inspect(name).isSnapshotIntact)
-    await operator.attempt(backupTask(operator, name, []));
+  const { shelf, site } = operator.world;
+  const isUsable = (): boolean => shelf.has(name) && shelf.inspect(name).isSnapshotIntact;
+  if (!isUsable() || site.minority.length > 0) await operator.attempt(backupTask(operator, name, []));
+
+  await operator.endTroubles();
+  await site.settle();
+  if (!isUsable()) await operator.attempt(backupTask(operator, name, []));
 }
 
 /** Tries a backup before a node is removed, if the only copy of a file is out of reach. */
@@ -52,7 +66,7 @@ interface Before {
   readonly tree: Tree;
   /** The files of the older backup that were intact, as paths in `tree`. */
   readonly intactPaths: readonly string[];
-  readonly times: ReadonlyMap<Machine, string | null>;
+  readonly times: ReadonlyMap<SiteNode, string | null>;
 }
 
 function backupTask({ world, subject }: Operator, name: string, options: readonly string[]): Task {
@@ -73,13 +87,43 @@ function backupTask({ world, subject }: Operator, name: string, options: readonl
       times: backupTimes(world),
     };
 
+    const mustSucceed = isAllWithinReach(world, subject);
+
     return async (attempt) => {
+      if (mustSucceed && attempt.interruption === null) {
+        check(attempt.code === 0, 'the command fails although a working majority has everything');
+        if (site.minority.length > 0) world.reached.add('backup passes over a stale node');
+      }
+
+      if (
+        site.minority.length > 0 &&
+        !site.connected.some(({ machine }) => subject.machine.reaches(machine.host))
+      )
+        world.reached.add('backup reaches only a stale node');
+      if (attempt.stderr.includes('may have it')) world.reached.add('backup waits for a last copy');
+
       hasNewest = await checkBackup(world, name, before, attempt);
       if (shelf.has(name)) await checkVerify(world, subject, name);
       return attempt.code === 0 ? 'again' : 'not-done';
     };
   };
-  return { machine: subject, args: ['backup', path, ...options], disk: site.backups, prepare };
+  return { node: subject, args: ['backup', path, ...options], disk: site.backups, prepare };
+}
+
+/** Whether a command on this node's machine reaches a working majority that has every file. */
+function isAllWithinReach({ site, ledger }: World, { machine }: SiteNode): boolean {
+  const { leader, connected, members } = site;
+  const hasForeignNode = members.some((member) => member.isRunning && site.statusOf(member) === null);
+  if (leader === null || hasForeignNode || disks.unreadable.size > 0) return false;
+
+  const working = connected.filter(
+    (member) =>
+      machine.reaches(member.machine.host) &&
+      spaceAt(member.machine.root) !== 'full' &&
+      member.status()!.appliedIndex >= leader.commitIndex,
+  );
+  const hasAllFiles = ledger.undeletedFiles.every((file) => site.holdersOf(file, working).length > 0);
+  return working.length >= majorityOf(members.length) && hasAllFiles;
 }
 
 /** Checks one attempt. Resolves with whether it has published a backup. */
@@ -148,7 +192,7 @@ export const countAfter = (words: string, output: string): number =>
   Number(new RegExp(`${words} (\\d+) files?\\b`).exec(output)?.[1] ?? 0);
 
 /** The time of the last backup on each member that runs. */
-export const backupTimes = ({ site }: World): ReadonlyMap<Machine, string | null> =>
+export const backupTimes = ({ site }: World): ReadonlyMap<SiteNode, string | null> =>
   new Map(site.running.map((member) => [member, member.status()?.backupAt ?? null]));
 
 /** The time that monitoring sees must move if the command succeeds, and only for a published backup. */
@@ -190,13 +234,13 @@ export async function verify(operator: Operator, { name, damages }: Choices<'bac
 }
 
 /** `--verify` must succeed exactly if the backup is complete, and name each file that it lacks. */
-async function checkVerify(world: World, machine: Machine, name: string): Promise<void> {
+async function checkVerify(world: World, node: SiteNode, name: string): Promise<void> {
   const { shelf, site } = world;
   const { isSnapshotIntact, intact, excused, faulty } = shelf.inspect(name);
   const isComplete = isSnapshotIntact && faulty.length === 0;
 
   const before = treeOf(site.backups);
-  const { code, stdout, stderr } = await world.conclave(machine, ['backup', '--verify', shelf.pathOf(name)]);
+  const { code, stdout, stderr } = await world.conclave(node, ['backup', '--verify', shelf.pathOf(name)]);
   checkNone(lostFrom(before, treeOf(site.backups)), '--verify has changed');
   world.reached.add(`backup --verify ${code === 0 ? 'succeeds' : 'fails'}`);
 
@@ -233,7 +277,5 @@ export async function snapshot(operator: Operator): Promise<void> {
       return 'done';
     };
   };
-  await operator.persist({ machine: operator.subject, args: ['snapshot'], prepare }, () =>
-    site.startMembers(),
-  );
+  await operator.persist({ node: operator.subject, args: ['snapshot'], prepare }, () => site.startMembers());
 }

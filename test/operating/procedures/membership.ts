@@ -10,16 +10,14 @@ import { loadConfig } from '../../../src/config/load-config.ts';
 import { TEMP_SUFFIX } from '../../../src/disk/durable-files.ts';
 import { check, checkNone, eventually, isPrivate, lostFrom, treeOf } from '../claims.ts';
 import { namesOf } from '../ledger.ts';
-import type { Machine } from '../machine.ts';
+import type { SiteNode } from '../site-node.ts';
 import type { Attempt, Operator, Task } from '../operator.ts';
-import type { Choices } from '../plan.ts';
+import { MAX_MEMBERS, type Choices } from '../plan.ts';
 import { OTHER_CLUSTER } from '../troubles.ts';
 import type { Outcome, World } from '../world.ts';
 import { backUpIfAtRisk } from './backups.ts';
 import { Removal } from './removal.ts';
 
-/** A cluster of this size grows no further, because each node makes all later rounds more expensive. */
-const MAX_MEMBERS = 4;
 /** A node can lose its disk only if the others are a majority. */
 const MIN_MEMBERS_TO_REINSTALL = 3;
 
@@ -32,12 +30,13 @@ const MIN_MEMBERS_TO_REINSTALL = 3;
 export async function join(operator: Operator, choices: Choices<'join'>): Promise<void> {
   const { world, subject } = operator;
   const { site } = world;
-  const purpose = possiblePurpose(choices.purpose, site.members.length);
+  const purpose = possiblePurpose(choices.purpose, site.members.length, subject);
   const old = purpose === 'replace' ? subject : null;
-  const newcomer = purpose === 'reinstall' ? subject : site.addMachine();
+  // The command copies the ports of the old node, or else of the first.
+  const newcomer = purpose === 'reinstall' ? subject : site.addNode((old ?? site.members[0]!).ports);
   const host = site.members.find((member) => member !== subject) ?? subject;
 
-  const args = ['join', host.host, '--address', newcomer.host];
+  const args = ['join', host.machine.host, '--address', newcomer.machine.host];
   if (purpose !== 'add') args.push('--replace', subject.id);
   if (purpose === 'reinstall') await loseDisk(world, subject);
   else await refuseMistakes(operator, choices.mistake, newcomer, args);
@@ -48,8 +47,8 @@ export async function join(operator: Operator, choices: Choices<'join'>): Promis
   if (old !== null) await backUpIfAtRisk(operator);
 
   // Without ssh, the operator has to copy both files by hand.
-  if (!newcomer.canUseSsh && !choices.hasFiles) {
-    await operator.expectRefusal(newcomer, args, /with ssh/, newcomer.root);
+  if (!newcomer.machine.canLogInTo(host.machine.host) && !choices.hasFiles) {
+    await operator.expectRefusal(newcomer, args, /with ssh/, newcomer.machine.root);
     site.configure(newcomer);
   }
 
@@ -57,7 +56,7 @@ export async function join(operator: Operator, choices: Choices<'join'>): Promis
   const removal = old && new Removal(world, old, members);
 
   const prepare: Task['prepare'] = async () => {
-    const [files, starts] = [treeOf(newcomer.root), newcomer.starts];
+    const [files, starts] = [treeOf(newcomer.machine.root), newcomer.starts];
     return (attempt) => {
       removal?.checkAttempt(attempt);
       if (attempt.code === 0) {
@@ -70,7 +69,7 @@ export async function join(operator: Operator, choices: Choices<'join'>): Promis
       const isWarned = attempt.stderr.includes('could not be undone');
       const canUndo = attempt.code !== null && attempt.interruption !== 'disk-error' && !isWarned;
       if (canUndo && newcomer.starts === starts && !newcomer.isRunning) {
-        const after = treeOf(newcomer.root);
+        const after = treeOf(newcomer.machine.root);
         // It may have removed a temporary file of an earlier attempt.
         const lost = lostFrom(files, after).filter((path) => !path.endsWith(TEMP_SUFFIX));
         checkNone([...lost, ...lostFrom(after, files)], 'the command failed, but changed');
@@ -78,26 +77,31 @@ export async function join(operator: Operator, choices: Choices<'join'>): Promis
       return 'not-done';
     };
   };
-  await operator.persist({ machine: newcomer, args, prepare }, () => startAgain(world, newcomer));
+  await operator.persist({ node: newcomer, args, prepare }, () => startAgain(world, newcomer));
 
   await operator.endTroubles();
   await removal?.finish();
   site.members = members;
 }
 
-function possiblePurpose(wanted: Choices<'join'>['purpose'], members: number): Choices<'join'>['purpose'] {
+function possiblePurpose(
+  wanted: Choices<'join'>['purpose'],
+  members: number,
+  subject: SiteNode,
+): Choices<'join'>['purpose'] {
   // A single node grows in `remove` instead.
   if (wanted === 'add' && (members === 1 || members >= MAX_MEMBERS)) return 'replace';
-  if (wanted === 'reinstall' && members < MIN_MEMBERS_TO_REINSTALL) return 'replace';
+  if (wanted === 'reinstall' && (members < MIN_MEMBERS_TO_REINSTALL || subject.sharesMachine))
+    return 'replace';
   return wanted;
 }
 
-async function loseDisk(world: World, machine: Machine): Promise<void> {
-  world.note(`(${machine.id} loses its disk)`);
-  machine.kill();
+async function loseDisk(world: World, node: SiteNode): Promise<void> {
+  world.note(`(${node.id} loses its disk)`);
+  node.kill();
   await sleep(1);
 
-  machine.wipe();
+  node.wipe();
   world.acceptLosses();
   await eventually('the others elect a leader', () => world.site.leader !== null);
 }
@@ -106,12 +110,17 @@ async function loseDisk(world: World, machine: Machine): Promise<void> {
 async function refuseMistakes(
   operator: Operator,
   mistake: Choices<'join'>['mistake'],
-  newcomer: Machine,
+  newcomer: SiteNode,
   args: readonly string[],
 ): Promise<void> {
   mkdirSync(newcomer.dataFolder, { recursive: true });
   writeFileSync(joinPath(newcomer.dataFolder, 'identity.json'), 'of an earlier node');
-  await operator.expectRefusal(newcomer, [...args, '--id', newcomer.id], /already exists/, newcomer.root);
+  await operator.expectRefusal(
+    newcomer,
+    [...args, '--id', newcomer.id],
+    /already exists/,
+    newcomer.machine.root,
+  );
   newcomer.wipe();
   if (mistake === 'none') return;
 
@@ -125,22 +134,27 @@ async function refuseMistakes(
 }
 
 /** Starts every node that should run during a change, and waits for a leader. */
-async function startAgain({ site }: World, newcomer?: Machine): Promise<void> {
+async function startAgain({ site }: World, newcomer?: SiteNode): Promise<void> {
   for (const member of site.members) {
     if (member === newcomer || member.isRunning) continue;
-    site.configure(member);
+    if (member.machine !== newcomer?.machine) site.configure(member);
     await member.start();
   }
 
   if (newcomer !== undefined && existsSync(newcomer.dataFolder)) await newcomer.start();
   await eventually('there is a leader', () => site.leader?.membershipCommitted);
+  await eventually('the running members follow it', () => {
+    const { leader, running } = site;
+    const listed = running.filter(({ id }) => leader?.members.some((member) => member.id === id));
+    return leader !== null && listed.every((member) => member.status()!.appliedIndex >= leader.commitIndex);
+  });
 }
 
 /** Checks the claim "NEW is a voter, and OLD has been removed". */
-function checkAdmitted(world: World, newcomer: Machine, old: Machine | null, attempt: Attempt): void {
+function checkAdmitted(world: World, newcomer: SiteNode, old: SiteNode | null, attempt: Attempt): void {
   const { site, ledger } = world;
   check(attempt.stdout.includes(`${newcomer.id} is a voter`), 'the command does not report a new voter');
-  check(isPrivate(newcomer.secretFile), 'other users of the machine can read the secret');
+  check(isPrivate(newcomer.machine.secretFile), 'other users of the machine can read the secret');
   // A node may have been killed after the command's last look at the cluster.
   if (attempt.interruption === 'node-killed' && !newcomer.isRunning) return;
 
@@ -157,41 +171,44 @@ function checkAdmitted(world: World, newcomer: Machine, old: Machine | null, att
 }
 
 /** Whether the node with the most recent log lists this member. */
-function isListed({ site }: World, { id }: Machine): boolean {
+function isListed({ site }: World, { id }: SiteNode): boolean {
   return site.newestStatus?.members.some((member) => member.id === id) ?? true;
 }
 
 /** Every member's configuration must list the new node and not the old one, or the output must say so. */
 function checkConfigurations(
-  members: readonly Machine[],
-  newcomer: Machine,
-  old: Machine | null,
+  members: readonly SiteNode[],
+  newcomer: SiteNode,
+  old: SiteNode | null,
   { stdout }: Outcome,
 ): void {
-  const outdated = members.filter(({ configFile, host }) => {
-    const ids: readonly string[] = loadConfig(configFile).nodes.map(({ id }) => id);
-    const isUpdated = ids.includes(newcomer.id) && (old === null || !ids.includes(old.id));
-    return !isUpdated && !stdout.includes(`The configuration on ${host} could not be updated`);
-  });
+  const outdated = members
+    .map(({ machine }) => machine)
+    .filter(({ configFile, host }) => {
+      const ids: readonly string[] = loadConfig(configFile).nodes.map(({ id }) => id);
+      const isUpdated = ids.includes(newcomer.id) && (old === null || !ids.includes(old.id));
+      return !isUpdated && !stdout.includes(`The configuration on ${host} could not be updated`);
+    });
   const hosts = outdated.map(({ host }) => host);
   checkNone(hosts, 'the configuration is out of date on');
 }
 
 /**
  * Replaces the round's member without systemd. With `startsLate`, the command runs first while the new node
- * is still down. A `mistake` comes first, and must be refused.
+ * is still down. With `staysOnMachine`, the new node runs next to the old one. On a machine of its own, a
+ * `mistake` comes first, and must be refused.
  */
 export async function replace(operator: Operator, choices: Choices<'members replace'>): Promise<void> {
   const { world, subject: old } = operator;
   const { site } = world;
-  const newcomer = site.addMachine();
+  const newcomer = choices.staysOnMachine ? site.addNeighbor(old) : site.addNode();
   const args = ['members', 'replace', old.id, newcomer.id];
   const addresses = (['peer', 'client', 'http'] as const).flatMap((port) => [
     `--${port}`,
     site.addressOf(newcomer, port),
   ]);
 
-  if (choices.mistake === 'own-cluster') {
+  if (choices.mistake === 'own-cluster' && !choices.staysOnMachine) {
     await site.foundAlone(newcomer);
     await operator.expectRefusal(old, [...args, ...addresses], OTHER_CLUSTER);
     await newcomer.stop();
@@ -219,7 +236,7 @@ export async function replace(operator: Operator, choices: Choices<'members repl
     checkAdmitted(world, newcomer, old, attempt);
     return 'done';
   };
-  const task = { machine: newcomer, args, prepare, ownCause: () => goneCause(world, old) };
+  const task = { node: newcomer, args, prepare, ownCause: () => goneCause(world, old) };
   await operator.persist(task, async () => {
     await newcomer.start();
     await startAgain(world, newcomer);
@@ -230,10 +247,10 @@ export async function replace(operator: Operator, choices: Choices<'members repl
   site.members = members;
 }
 
-const isUnknown = ({ id }: Machine): RegExp => new RegExp(`${id} is not a member`);
+const isUnknown = ({ id }: SiteNode): RegExp => new RegExp(`${id} is not a member`);
 
 /** An interrupted command may have done its work. The next attempt then rightly finds no such member. */
-const goneCause = (world: World, old: Machine): RegExp | null =>
+const goneCause = (world: World, old: SiteNode): RegExp | null =>
   isListed(world, old) ? null : isUnknown(old);
 
 /** Removes the round's member. With `asks`, the command gets that node's address. */
@@ -245,8 +262,13 @@ export async function remove(operator: Operator, { asks }: Choices<'members remo
   // The only node cannot leave, so the operator first adds another one.
   if (site.members.length === 1) {
     await operator.expectRefusal(old, args, /is the last voter/);
-    const newcomer = site.addMachine();
-    const joined = await world.conclave(newcomer, ['join', old.host, '--address', newcomer.host]);
+    const newcomer = site.addNode(old.ports);
+    const joined = await world.conclave(newcomer, [
+      'join',
+      old.machine.host,
+      '--address',
+      newcomer.machine.host,
+    ]);
     check(joined.code === 0, 'the command fails although nothing is wrong');
     checkAdmitted(world, newcomer, null, { ...joined, interruption: null });
     site.members = [old, newcomer];
@@ -264,7 +286,7 @@ export async function remove(operator: Operator, { asks }: Choices<'members remo
     check(!isListed(world, old), `${old.id} is still a member`);
     return 'done';
   };
-  const task = { machine: old, args, prepare, ownCause: () => goneCause(world, old) };
+  const task = { node: old, args, prepare, ownCause: () => goneCause(world, old) };
   await operator.persist(task, () => startAgain(world));
 
   await operator.endTroubles();

@@ -4,30 +4,30 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { LAST_COPY } from '../../../src/status/file-copies.ts';
 import { check, contentOf, majorityOf } from '../claims.ts';
 import type { UploadedFile } from '../ledger.ts';
-import type { Machine } from '../machine.ts';
+import type { SiteNode } from '../site-node.ts';
 import type { Attempt } from '../operator.ts';
 import type { World } from '../world.ts';
 
 /** The removal of one member, over all attempts of its command. */
 export class Removal {
   readonly #world: World;
-  readonly #old: Machine;
-  readonly #remaining: readonly Machine[];
+  readonly #old: SiteNode;
+  readonly #remaining: readonly SiteNode[];
   /** The files that a running node had before the command. A majority must get these. */
   readonly #reachable: readonly UploadedFile[];
-  /** Whether the old node has been down. The cluster then cannot wait for the files that only it has. */
+  /** Whether the old node has been down or cut off. Nobody can then copy the files that only it has. */
   #wasDown: boolean;
   #hasKilledNode = false;
   #isWarned = false;
   #isChecked = false;
 
-  constructor(world: World, old: Machine, remaining: readonly Machine[]) {
+  constructor(world: World, old: SiteNode, remaining: readonly SiteNode[]) {
     const { site, ledger } = world;
     this.#world = world;
     this.#old = old;
     this.#remaining = remaining;
-    this.#reachable = ledger.files.filter((file) => site.holdersOf(file, site.running).length > 0);
-    this.#wasDown = site.statusOf(old) === null;
+    this.#reachable = ledger.files.filter((file) => site.holdersOf(file, site.connected).length > 0);
+    this.#wasDown = !site.connected.includes(old);
   }
 
   /** Checks the copies as soon as the member is gone, whether or not the command has seen that. */
@@ -41,7 +41,9 @@ export class Removal {
     if (this.#isChecked || members === undefined || members.some(({ id }) => id === this.#old.id)) return;
     this.#isChecked = true;
 
-    const running = this.#remaining.filter((member) => site.statusOf(member) !== null);
+    const running = this.#remaining.filter(
+      (member) => site.statusOf(member) !== null && !site.minority.includes(member),
+    );
     const hasMajority = running.length >= majorityOf(this.#remaining.length);
     check(hasMajority || this.#hasKilledNode, `the removal of ${this.#old.id} has left no majority`);
 
@@ -53,7 +55,7 @@ export class Removal {
       const sentence = `${this.#old.id} was removed with ${copies} of ${needed} copies of ${file.name}`;
       check(this.#wasDown && copies === 0, sentence);
       check(this.#isWarned || code !== 0, `${sentence}, and without a warning`);
-      this.#world.reached.add('a removal warns about a last copy');
+      this.#world.reached.add('members remove warns about a last copy');
     }
   }
 
@@ -62,7 +64,7 @@ export class Removal {
     return this.#remaining.filter((member) => contentOf(member.copyOf(id))?.length === content.length).length;
   }
 
-  /** Destroys the old machine. */
+  /** Destroys the old node's data. */
   async finish(): Promise<void> {
     const { site, ledger } = this.#world;
     this.#old.kill();

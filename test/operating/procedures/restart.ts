@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { check, checkNone, majorityOf } from '../claims.ts';
-import type { Machine } from '../machine.ts';
+import type { SiteNode } from '../site-node.ts';
 import type { Operator, Task } from '../operator.ts';
 import type { Choices } from '../plan.ts';
 import type { Site } from '../site.ts';
@@ -15,10 +15,16 @@ const MIN_MEMBERS_TO_SPARE = 3;
 /** How long systemd takes to stop a node in a rolling restart. Each other command polls in that time. */
 const STOP_DELAY_MS = 600;
 
-const ARGS = ['restart', '--wait', String(WAIT_SECONDS)];
+/** On a shared machine, the command needs the node's ID. */
+const argsFor = ({ id, sharesMachine }: SiteNode): readonly string[] => [
+  'restart',
+  ...(sharesMachine ? [id] : []),
+  '--wait',
+  String(WAIT_SECONDS),
+];
 
 /**
- * Restarts the round's member. With `isEverywhere`, the command runs on all machines at once. Once the
+ * Restarts the round's member. With `isEverywhere`, the command runs for all nodes at once. Once the
  * troubles are over, a cluster that can spare a node gets a rolling restart.
  */
 export async function restart(operator: Operator, { isEverywhere }: Choices<'restart'>): Promise<void> {
@@ -44,54 +50,54 @@ export async function restart(operator: Operator, { isEverywhere }: Choices<'res
   await restartInTurn(operator);
 }
 
-/** Runs the command on all machines of a healthy cluster at once. All must succeed, one after the other. */
+/** Runs the command for all nodes of a healthy cluster at once. All must succeed, one after the other. */
 async function restartInTurn({ world }: Operator): Promise<void> {
   const { site } = world;
   world.note('(all troubles end, and a rolling restart begins)');
 
   const wrongStops: string[] = [];
-  const restartOne = async (machine: Machine): Promise<void> => {
-    const { starts } = machine;
-    machine.beforeRestart = async () => {
+  const restartOne = async (node: SiteNode): Promise<void> => {
+    const { starts } = node;
+    node.beforeRestart = async () => {
       await sleep(STOP_DELAY_MS);
-      wrongStops.push(...objectionsToStop(site, machine));
-      if (site.running.length < site.members.length) wrongStops.push(`${machine.id} did not wait its turn`);
+      wrongStops.push(...objectionsToStop(site, node));
+      if (site.running.length < site.members.length) wrongStops.push(`${node.id} did not wait its turn`);
     };
 
-    const { code } = await world.conclave(machine, ARGS);
+    const { code } = await world.conclave(node, argsFor(node));
     check(code === 0, 'the command fails although nothing is wrong');
-    check(machine.starts === starts + 1, `${machine.id} was not restarted once`);
+    check(node.starts === starts + 1, `${node.id} was not restarted once`);
   };
 
   await Promise.all(site.members.map(restartOne));
   checkNone(wrongStops, 'the rolling restart has put the chat at risk');
-  world.reached.add('all nodes restart in turn');
+  world.reached.add('restart takes all nodes in turn');
 }
 
 /** Says why a node must not stop now. */
-function objectionsToStop(site: Site, machine: Machine): readonly string[] {
+function objectionsToStop(site: Site, node: SiteNode): readonly string[] {
   if (site.members.length < MIN_MEMBERS_TO_SPARE) return [];
 
-  const others = site.running.filter((member) => member !== machine);
-  if (others.length < majorityOf(site.members.length)) return [`${machine.id} was needed for the majority`];
-  return machine.status()?.role === 'leader' ? [`${machine.id} was still the leader`] : [];
+  const others = site.connected.filter((member) => member !== node);
+  if (others.length < majorityOf(site.members.length)) return [`${node.id} was needed for the majority`];
+  return site.leader?.node === node.id ? [`${node.id} was still the leader`] : [];
 }
 
-function restartTask(operator: Operator, machine: Machine): Task {
+function restartTask(operator: Operator, node: SiteNode): Task {
   const { world } = operator;
 
   const prepare: Task['prepare'] = async () => {
-    const { starts } = machine;
-    const backupTime = backupTimes(world).get(machine);
+    const { starts } = node;
+    const backupTime = backupTimes(world).get(node);
 
     return ({ code, stderr }) => {
       if (operator.hasKilledNode) return code === 0 ? 'done' : 'not-done';
-      if (stderr.includes('was not restarted')) check(machine.starts === starts, 'the node was restarted');
+      if (stderr.includes('was not restarted')) check(node.starts === starts, 'the node was restarted');
       if (code !== 0) return 'not-done';
 
-      const status = world.site.statusOf(machine);
-      check(machine.starts > starts, `${machine.id} was not restarted`);
-      check(status?.standing === 'voting', `${machine.id} does not vote in its cluster`);
+      const status = world.site.statusOf(node);
+      check(node.starts > starts, `${node.id} was not restarted`);
+      check(status?.standing === 'voting', `${node.id} does not vote in its cluster`);
       check(
         backupTime === undefined || status.backupAt === backupTime,
         'the time of the last backup changed',
@@ -102,5 +108,5 @@ function restartTask(operator: Operator, machine: Machine): Task {
 
   // A restart that is held up, or whose command is killed, keeps the others waiting.
   const ownCause = () => (operator.isDisturbed ? /is restarting|transferred leadership/ : null);
-  return { machine, args: ARGS, prepare, ownCause };
+  return { node, args: argsFor(node), prepare, ownCause };
 }
