@@ -61,6 +61,8 @@ export class ShownMessages {
    * the account that it belongs to. Unlike `#login`, that account is kept after a logout.
    */
   #cursor: { readonly login: string | null; readonly last: number };
+  /** For a device, the highest ID that the cluster has accepted as acknowledged during this login. */
+  #acknowledgedUpTo: number = NO_MESSAGE;
   /** The messages that arrived while the login was uncertain; null when it is certain. */
   #arrivedWhileUncertain: number[] | null = null;
   /** The IDs of messages that were shown, but not read yet. */
@@ -108,7 +110,8 @@ export class ShownMessages {
 
   /** The IDs to save, so that a later run does not show these messages again. */
   get remembered(): readonly number[] {
-    return [...this.#shown].filter((id) => !this.#unread.has(id));
+    // `#shown` keeps acknowledged lines that this connection may still push. A later run is not pushed them.
+    return [...this.#shown].filter((id) => id > this.#acknowledgedUpTo && !this.#unread.has(id));
   }
 
   /**
@@ -189,6 +192,7 @@ export class ShownMessages {
       if (this.#isDevice && this.#cursor.login !== null) this.#forgetReadUpTo(Infinity);
       this.#cursor = { login: outcome.login, last: NO_MESSAGE };
     }
+    this.#acknowledgedUpTo = NO_MESSAGE;
     this.#clearAcknowledgeable();
 
     // After a switch of accounts, a message may belong to either. Without an earlier login, all messages
@@ -248,6 +252,7 @@ export class ShownMessages {
     // that were not pushed again because they were deleted or skipped. But after a restart, this reply can
     // overtake lines that are still to be pushed again, which lie beyond the cursor.
     if (this.#isDevice) this.#forgetReadUpTo(Math.min(upTo, this.#cursor.last));
+    if (this.#isDevice) this.#acknowledgedUpTo = Math.max(this.#acknowledgedUpTo, upTo);
     this.#removeAcknowledgeable(covers, nowMs);
   }
 

@@ -13,6 +13,8 @@ import { defaultLimits, type ClientMachineOptions } from '../../src/client/clien
 import { randomRuns } from '../support/test-depth.ts';
 import { PipeHarness } from '../transport/pipe/pipe-harness.ts';
 import { HarnessDevice } from './harness-device.ts';
+import { Situations } from '../base/generated-runs.ts';
+import { assertCovering } from '../support/assert-covering.ts';
 
 const { ackAfterMs, ackAfterRoomLines, pingMs } = defaultLimits;
 const HOUR_MS = 3_600_000;
@@ -154,6 +156,24 @@ describe('a device with unacknowledged lines of rooms', () => {
     expect(device.handled).toEqual(['direct', 'for both']);
   });
 
+  it('stops remembering lines whose acknowledgement is answered only after a restart', () => {
+    const { ann, write, written } = setUp({ acknowledge: 'when-read', ackAfterRoomLines: 2 });
+    write('#tea', 2);
+    ann.receive();
+    ann.read();
+    ann.restart();
+    ann.exchange();
+    expect(ann.remembered).toEqual([]);
+
+    // The next ping saves that state. A run that starts from it is not pushed the lines again.
+    ann.pass(pingMs);
+    expect(ann.saved?.shown).toEqual([]);
+    ann.restart();
+    ann.exchange();
+    ann.read();
+    expect(ann.handled).toEqual(written);
+  });
+
   const step = fc.constantFrom(
     'room',
     'room',
@@ -170,7 +190,18 @@ describe('a device with unacknowledged lines of rooms', () => {
   it.each(['when-shown', 'when-read'] as const)(
     'handles each line once across restarts and changes of node, acknowledging %s',
     (acknowledge) => {
-      const steps = fc.array(step, { maxLength: 80, size: 'max' });
+      const situations = new Situations(
+        'a cut with an unanswered acknowledgement',
+        'a restart with an unanswered acknowledgement',
+        'a restart with remembered lines',
+      );
+      // A later acknowledgement repairs what a restart has left, so many schedules end with a restart.
+      const endings = fc.constantFrom(
+        [] as const,
+        ['wait', 'room', 'room', 'receive', 'read', 'restart'] as const,
+      );
+      const steps = fc.tuple(fc.array(step, { maxLength: 80 }), endings).map((parts) => parts.flat());
+
       const property = fc.property(steps, fc.constantFrom(2, 5, ackAfterRoomLines), (schedule, limit) => {
         const { ann, write, written, mailbox } = setUp({
           acknowledge,
@@ -186,7 +217,14 @@ describe('a device with unacknowledged lines of rooms', () => {
           cut: () => ann.cut(),
           restart: () => ann.restart(),
         };
-        for (const name of schedule) actions[name]();
+        for (const name of schedule) {
+          const isAcknowledging = ann.saved?.unanswered.some(({ line }) => line.startsWith('6|')) === true;
+          if (name === 'cut' || name === 'restart')
+            situations.note(`a ${name} with an unanswered acknowledgement`, isAcknowledging);
+          if (name === 'restart')
+            situations.note('a restart with remembered lines', ann.remembered.length > 0);
+          actions[name]();
+        }
 
         ann.pass(10_000);
         ann.read();
@@ -195,7 +233,7 @@ describe('a device with unacknowledged lines of rooms', () => {
         expect(mailbox()).toEqual([]);
         expect(ann.remembered.length).toBeLessThan(limit);
       });
-      fc.assert(property, { numRuns: randomRuns(480) });
+      assertCovering(property, randomRuns(1_800), situations.reached);
     },
   );
 });
