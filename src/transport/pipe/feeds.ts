@@ -303,6 +303,14 @@ function* readBatch(
   query: LinesQuery,
   watchesActivity: boolean,
 ): Pausing<Batch> {
+  const { last } = views;
   const { lines, upTo } = yield* views.loadLines(account, after, query);
-  return { lines, upTo, matches: watchesActivity ? yield* activityMatches(views, account, lines) : null };
+  const matches = watchesActivity ? yield* activityMatches(views, account, lines) : null;
+  if (views.last === last) return { lines, upTo, matches };
+
+  // Lines were added while the read was suspended. One may be the account's departure from a room, after
+  // which it gets none of that room's lines.
+  const isStillDue = ({ id, conversation }: Line): boolean =>
+    !conversation.startsWith('#') || views.seesLine(account, id);
+  return { lines: yield* views.read(() => lines.filter(isStillDue)), upTo, matches };
 }
