@@ -1,7 +1,7 @@
 /*
  * A simulated run must depend only on its seed. `drawPlan` generates the settings and faults of a run from
  * the seed, which also decides the options that are null. The digest of a run is a checksum of all its
- * events. `randomRuns(n)` is n in the long test run, and less otherwise.
+ * events. `randomRuns(n)` is n in the deep run, and less otherwise.
  *
  * All randomness comes from `Dice`: `new Dice(seed).of(...name)` is the stream of numbers with that name.
  */
@@ -12,12 +12,13 @@ import type { RecordedEvent } from './report/event-log.ts';
 import { runWithDigest } from './run.ts';
 import { Dice } from './world/dice.ts';
 import { randomRuns } from '../support/test-depth.ts';
+import { seedsOfRuns } from '../base/generated-runs.ts';
 
 const planForSeed = (seed: number) => drawPlan(seed, { nodes: null, steps: 2_000, budget: null });
 
 describe('simulator determinism', () => {
   it('produces the same digest for the same seed, with or without a listener', () => {
-    for (let seed = 1; seed <= randomRuns(4); seed += 1) {
+    for (const seed of seedsOfRuns(randomRuns(4))) {
       const events: RecordedEvent[] = [];
       const first = runWithDigest(planForSeed(seed));
       const again = runWithDigest(planForSeed(seed));

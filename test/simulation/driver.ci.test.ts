@@ -9,16 +9,12 @@
 
 import { describe, expect, it } from 'vitest';
 import { IS_DEEP } from '../support/test-depth.ts';
-import { drawPlan } from './faults/draw-plan.ts';
+import { expectThemeReaches } from './expect-passes.ts';
 import { DRIVER_THEMES } from './faults/driver-themes.ts';
 import type { RareEventCounter } from './oracle/rare-event-counter.ts';
-import { runAndCheck } from './scenario-helpers.ts';
-import { SEED } from '../support/seed.ts';
 
 type Situation = keyof RareEventCounter['counts'];
 
-/** If this many runs miss a situation, the theme no longer produces it. */
-const MAX_RUNS = 60;
 const MIN_RUNS = IS_DEEP ? 15 : 1;
 
 const SITUATIONS_OF_THEME: Readonly<Record<string, readonly Situation[]>> = {
@@ -40,28 +36,15 @@ const SITUATIONS_OF_THEME: Readonly<Record<string, readonly Situation[]>> = {
   'real settings': ['snapshots by request', 'refusedProposals'],
 };
 
-/** `npm test` runs only these themes. */
-const SHORT_THEMES = ['returning leaders', 'requested snapshots', 'heavy load'];
-const THEMES = Object.entries(SITUATIONS_OF_THEME).filter(([name]) => IS_DEEP || SHORT_THEMES.includes(name));
-
 describe('Raft driver in a simulated cluster', () => {
   it('has situations to reach in each of its themes', () => {
     expect(Object.keys(SITUATIONS_OF_THEME)).toEqual(DRIVER_THEMES.map(({ name }) => name));
   });
 
-  it.each(THEMES)('holds all invariants in the theme %s', (theme, situations) => {
-    // The settings of a run depend only on its seed, so each theme gets its own seeds.
-    const position = DRIVER_THEMES.findIndex(({ name }) => name === theme);
-    const firstSeed = (SEED * DRIVER_THEMES.length + position) * MAX_RUNS;
-
-    let missing = situations;
-    for (let runs = 0; runs < MIN_RUNS || (missing.length > 0 && runs < MAX_RUNS); runs += 1) {
-      const counts = runAndCheck(
-        drawPlan(firstSeed + runs, { nodes: null, steps: null, budget: 'within', theme }),
-      );
-      missing = missing.filter((situation) => counts[situation] === 0);
-    }
-
-    expect(missing, `never reached in ${MAX_RUNS} runs`).toEqual([]);
-  });
+  it.each(Object.entries(SITUATIONS_OF_THEME))(
+    'holds all invariants in the theme %s',
+    (theme, situations) => {
+      expectThemeReaches(theme, situations, { minRuns: MIN_RUNS, steps: null });
+    },
+  );
 });

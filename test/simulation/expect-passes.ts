@@ -4,23 +4,27 @@
  */
 
 import { expect } from 'vitest';
+import { seedOfRun } from '../base/generated-runs.ts';
 import { IS_DEEP } from '../support/test-depth.ts';
 import { drawPlan } from './faults/draw-plan.ts';
 import type { Budget, Plan } from './faults/plan.ts';
+import { THEMES } from './faults/themes.ts';
 import { failureReport } from './report/failure-report.ts';
 import { run, type Outcome } from './run.ts';
 
 const SEEDS_PER_TEST = 4;
 /** The faults of a run end after this many events. */
 export const STEPS = IS_DEEP ? 12_000 : 4_000;
+/** If this many runs miss a situation, the theme does not produce it. */
+export const MAX_RUNS = 150;
 /** How many of its last events the report of a failed run shows. */
 const REPORTED_EVENTS = 40;
 
-/** Splits the seeds from 1 to `runs` into [first, last] ranges, one for each test. */
+/** Splits the seeds of this many runs into [first, last] ranges, one for each test. */
 export const seedRanges = (runs: number) =>
   Array.from({ length: Math.ceil(runs / SEEDS_PER_TEST) }, (_, group): [number, number] => [
-    group * SEEDS_PER_TEST + 1,
-    Math.min((group + 1) * SEEDS_PER_TEST, runs),
+    seedOfRun(group * SEEDS_PER_TEST + 1),
+    seedOfRun(Math.min((group + 1) * SEEDS_PER_TEST, runs)),
   ]);
 
 /** The counters of the runs that have passed, by plan. Some tests draw the same plans. */
@@ -47,4 +51,25 @@ export function expectNoFailure(
 ): void {
   for (let seed = first; seed <= last; seed += 1)
     expectPasses(drawPlan(seed, { nodes: null, steps: STEPS, budget, theme }));
+}
+
+/**
+ * Simulates runs of a theme. They prove little unless its situations occur, so it adds runs until each of
+ * these counters has been above zero.
+ */
+export function expectThemeReaches(
+  theme: string,
+  situations: readonly string[],
+  { minRuns, steps }: { readonly minRuns: number; readonly steps: number | null },
+): void {
+  // The settings of a run depend only on its seed, so each theme gets its own seeds.
+  const firstSeed = seedOfRun((1 + THEMES.findIndex(({ name }) => name === theme)) * MAX_RUNS);
+
+  let missing = situations;
+  for (let runs = 0; runs < minRuns || (missing.length > 0 && runs < MAX_RUNS); runs += 1) {
+    const counts = expectPasses(drawPlan(firstSeed + runs, { nodes: null, steps, budget: 'within', theme }));
+    missing = missing.filter((situation) => (counts[situation] ?? 0) === 0);
+  }
+
+  expect(missing.join(', '), `never reached in ${MAX_RUNS} runs`).toBe('');
 }

@@ -7,7 +7,7 @@ import { run } from './run.ts';
 import { IS_DEEP } from '../support/test-depth.ts';
 
 const files = readdirSync(REGRESSIONS).filter((name) => name.endsWith('.json'));
-/** `npm test` replays every 24th case; a deep run replays all of them. */
+/** CI replays every 24th case; a deep run replays all of them. */
 const replayed = files.filter((_, index) => IS_DEEP || index % 24 === 0);
 
 /** Each file holds the plan of a simulated run that once failed, and the invariant that it broke. */

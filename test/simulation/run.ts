@@ -65,6 +65,7 @@ function runInto(eventLog: EventLog, plan: Plan): Outcome {
       rulesVersion: checker.reference.behaviour,
       trimmedWebhookLines: checker.reference.chat?.state.conversations?.trimmedWebhookLines ?? 0,
       terms: checker.history.leaderOfTerm.size,
+      leaderChanges: Math.max(0, checker.history.leaderOfTerm.size - 1),
       lost: world.hosts.filter(({ health }) => health.lost !== null || health.isForeign).length,
       voters: world.operator.voterIds.length,
       ...checker.census.counts,

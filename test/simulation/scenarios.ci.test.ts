@@ -14,7 +14,7 @@
  * - `hints`: a node found that the leader's process was gone, without waiting for the election timeout.
  *
  * A listener, the second argument of `runAndCheck`, sees each event of the run as a `happening`. `IS_DEEP` is
- * set in the long test run.
+ * set in the deep run.
  */
 
 import { describe, expect, it } from 'vitest';

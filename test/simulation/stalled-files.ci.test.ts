@@ -53,15 +53,6 @@ describe('simulated node with a stalled file', () => {
     // The exact number depends on the clients. More than ten writes show that the log was not held up.
     expect(logWritesDuringStall('snapshot')).toBeGreaterThan(10);
   });
-
-  it.each(['stalled files', 'stalled backlogs', 'stalled history'])(
-    'holds all invariants under the random faults of the theme "%s"',
-    (theme) => {
-      const heldCalls = [1, 2, 3].map((seed) => runAndCheck(planOfTheme(theme, seed))['heldCalls'] ?? 0);
-      // In at least one of the runs, a stall really held back a disk call.
-      expect(Math.max(...heldCalls)).toBeGreaterThan(0);
-    },
-  );
 });
 
 describe('simulated node with a long log', () => {

@@ -1,9 +1,17 @@
-/* Random simulated runs that each focus on one area of the chat. */
+/* Further runs of some themes, with checks of their features. `themes.ci.test.ts` runs every theme. */
 
 import { describe, expect, it } from 'vitest';
+import { seedOfRun } from '../base/generated-runs.ts';
 import { NEXT } from '../support/next-rules.ts';
 import { randomRuns } from '../support/test-depth.ts';
-import { expectNoFailure, expectPasses, seedRanges, STEPS } from './expect-passes.ts';
+import {
+  expectNoFailure,
+  expectPasses,
+  expectThemeReaches,
+  MAX_RUNS,
+  seedRanges,
+  STEPS,
+} from './expect-passes.ts';
 import { drawPlan } from './faults/draw-plan.ts';
 
 const RUNS_WITH_ROOMS = randomRuns(16);
@@ -30,14 +38,14 @@ describe('simulated cluster whose clients ping often and acknowledge rooms rarel
 
 describe('simulated cluster under versions 7 and 8 of the chat rules', () => {
   it.each(['administrators', 'webhooks'])('holds all invariants in the theme %s', (theme) => {
-    expectNoFailure(1, randomRuns(6), 'within', theme);
+    expectNoFailure(seedOfRun(1), seedOfRun(randomRuns(6)), 'within', theme);
   });
 
   it('holds all invariants while webhooks post several parts, retry and edit', () => {
     const unusedFeatures = new Set(['post-parts', 'post-repeat', 'edit-post']);
-    for (let seed = 1; seed <= 40 && unusedFeatures.size > 0; seed += 1) {
+    for (let run = 1; run <= MAX_RUNS && unusedFeatures.size > 0; run += 1) {
       const counts = expectPasses(
-        drawPlan(seed, { nodes: 3, steps: STEPS, budget: 'within', theme: 'webhooks' }),
+        drawPlan(seedOfRun(run), { nodes: 3, steps: STEPS, budget: 'within', theme: 'webhooks' }),
       );
       for (const feature of Object.keys(counts)) unusedFeatures.delete(feature);
     }
@@ -47,9 +55,9 @@ describe('simulated cluster under versions 7 and 8 of the chat rules', () => {
   it("holds all invariants while users' webhooks flood a full history", () => {
     // Not every run has a flood, so this adds runs until one has had one.
     let trimmedLines = 0;
-    for (let seed = 1; seed <= 4 || (trimmedLines === 0 && seed <= 40); seed += 1) {
+    for (let run = 1; run <= 4 || (trimmedLines === 0 && run <= MAX_RUNS); run += 1) {
       const counts = expectPasses(
-        drawPlan(seed, { nodes: 1, steps: STEPS, budget: 'within', theme: 'webhook floods' }),
+        drawPlan(seedOfRun(run), { nodes: 1, steps: STEPS, budget: 'within', theme: 'webhook floods' }),
       );
       trimmedLines += counts['trimmedWebhookLines'] ?? 0;
     }
@@ -76,9 +84,9 @@ describe('simulated cluster under version 6 of the chat rules', () => {
 
   it('exercises every version 6 feature in a run that also installs a snapshot', () => {
     const unusedFeatures = new Set(FEATURES.split(' '));
-    for (let seed = 1; seed <= 60 && unusedFeatures.size > 0; seed += 1) {
+    for (let run = 1; run <= MAX_RUNS && unusedFeatures.size > 0; run += 1) {
       const counts = expectPasses(
-        drawPlan(seed, { nodes: null, steps: STEPS, budget: 'within', theme: 'rooms' }),
+        drawPlan(seedOfRun(run), { nodes: null, steps: STEPS, budget: 'within', theme: 'rooms' }),
       );
 
       // `installed` counts the snapshots that nodes installed.
@@ -88,4 +96,13 @@ describe('simulated cluster under version 6 of the chat rules', () => {
 
     expect([...unusedFeatures]).toEqual([]);
   });
+});
+
+describe('simulated node with a stalled file', () => {
+  it.each(['stalled files', 'stalled backlogs', 'stalled history'])(
+    'holds all invariants under the random faults of the theme "%s"',
+    (theme) => {
+      expectThemeReaches(theme, ['heldCalls'], { minRuns: 3, steps: 8_000 });
+    },
+  );
 });

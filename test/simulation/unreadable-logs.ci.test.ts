@@ -3,8 +3,7 @@
  * or the cluster does not recover.
  *
  * `planWithFaults(seed, budget, faults)` builds a run with only these faults, and `drawPlan` one with random
- * faults. The budget 'within' means that the cluster must recover. These tests are part of the long test run
- * only (`IS_DEEP`).
+ * faults. The budget 'within' means that the cluster must recover.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -12,6 +11,7 @@ import { nodeId } from '../../src/base/ordered-log.ts';
 import { planWithFaults, runAndCheck } from './scenario-helpers.ts';
 import { drawPlan, nodeIds } from './faults/draw-plan.ts';
 import type { Fault } from './faults/plan.ts';
+import { seedsOfRuns } from '../base/generated-runs.ts';
 
 const [n1, n2, n3, n4] = [nodeId('n1'), nodeId('n2'), nodeId('n3'), nodeId('n4')];
 
@@ -26,7 +26,7 @@ const crash = (id: number, atMs: number, node: typeof n1, downMs: number): Fault
 });
 
 describe('simulated cluster with unreadable logs', () => {
-  it.each([1, 2, 3, 4])('holds all invariants under random read faults, seed %i', (seed) => {
+  it.each(seedsOfRuns(4))('holds all invariants under random read faults, seed %i', (seed) => {
     runAndCheck(drawPlan(seed, { nodes: null, steps: 6_000, budget: 'within', theme: 'unreadable logs' }));
   });
 

@@ -22,6 +22,7 @@ import type { RecordedEvent } from '../report/event-log.ts';
 import { run } from '../run.ts';
 import { TraceChecker } from '../../../src/raft/checker/trace-checker.ts';
 import { TraceRejected, type TraceLine } from '../../../src/raft/checker/trace-file.ts';
+import { seedOfRun } from '../../base/generated-runs.ts';
 import { IS_DEEP, randomRuns } from '../../support/test-depth.ts';
 
 /**
@@ -95,7 +96,7 @@ describe('TraceChecker on traces of simulated runs', () => {
     expect(() => checkTrace(parseTrace(readFileSync(path, 'utf8')))).not.toThrow();
   });
 
-  it.each(IS_DEEP ? [5, 6, 7, 8, 9] : [9])(
+  it.each((IS_DEEP ? [5, 6, 7, 8, 9] : [9]).map(seedOfRun))(
     'accepts a trace with snapshots and membership changes, seed %i',
     (seed) => {
       const path = join(folder, `all-${seed}.ndjson`);
